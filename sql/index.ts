@@ -1,4 +1,4 @@
-/** The public face of `sql`. */
+/** The public API of the `sql` layer. */
 export {
   type BinlogNote,
   type BinlogSettings,

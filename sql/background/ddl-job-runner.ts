@@ -1,7 +1,7 @@
 /**
- * Goes on with schema changes whose processes are gone, each with one server: it takes the job over in a transaction, then runs
- * the statement again as its client meant it, and that finds the job where it stood (`ddl/online-job.ts`). What cannot go on is
- * taken back.
+ * Resumes DDL jobs whose owner process has died. One server takes over each job in a transaction and re-executes its
+ * statement with the original session settings. The statement then continues the job from its saved progress
+ * (`ddl/online-job.ts`). A job that cannot be resumed is rolled back.
  */
 
 import { type Env, PeriodicTask } from '../../base/index.ts';
@@ -38,7 +38,7 @@ export class JobRunner {
     this.#rounds.startNow();
   }
 
-  /** A job under way stays where it stands, for the next start or another server. */
+  /** Stops the runner. A running job keeps its progress, so that another server or the next start can resume it. */
   async close(): Promise<void> {
     this.#rounds.close();
     this.#catalog.isClosing = true;
@@ -55,7 +55,7 @@ export class JobRunner {
     }
   }
 
-  /** Undefined: somebody else was faster. */
+  /** Returns undefined if another server took the job first. */
   async #takeOver(found: DdlJob): Promise<DdlJob | undefined> {
     const { storage, gatewayId } = this.#catalog;
     const transaction = storage.begin(await storage.currentTs(), { mode: 'optimistic', maxMemoryBytes: RECORD_BYTES });
@@ -85,7 +85,7 @@ export class JobRunner {
       try {
         await this.#runAgain(job);
       } catch (error) {
-        // The statement has taken its job back, or never came to it.
+        // The statement has rolled back its job, or failed before reaching it.
         if (!(error instanceof SqlError)) throw error;
         failure = error;
       }
@@ -103,12 +103,12 @@ export class JobRunner {
     this.#session = session;
     const run = (sql: string): Promise<unknown> => resultOf(session, sql);
     try {
-      // The text is kept in UTF-8, whatever its client sent.
+      // The statement text is stored as UTF-8, whatever the client's character set was.
       const { database, character_set_client: _, ...settings } = variables;
       for (const [name, value] of Object.entries(settings)) {
         if (value !== null) await run(`SET ${name} = ${typeof value === 'number' ? value : quote(value)}`);
       }
-      // The statement has passed the checks of its own session.
+      // The statement has already passed the compatibility checks in its original session.
       await run(`SET ${STRICT_COMPATIBILITY} = OFF`);
       if (typeof database === 'string') await run(`USE \`${database.replaceAll('`', '``')}\``);
       await run(query);

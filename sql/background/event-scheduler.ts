@@ -1,6 +1,6 @@
 /**
- * Runs events when they are due, each once in the cluster: who writes down its time first has it. An event that is never due
- * again goes, or is disabled where it says PRESERVE.
+ * The event scheduler. Each occurrence of an event runs once in the cluster, on the server that first records its due
+ * time. An event with no further occurrences is dropped, or disabled if it has ON COMPLETION PRESERVE.
  */
 
 import { type Env, PeriodicTask } from '../../base/index.ts';
@@ -23,7 +23,7 @@ import { requireVariable } from '../variables/variable-definition.ts';
 const SCHEDULER = requireVariable('event_scheduler');
 const LOOK_MS = 1000;
 const RECORD_BYTES = 1 << 20;
-/** Events at work at a time; others wait for the next look. */
+/** The maximum number of events that run at once. Others wait for the next poll. */
 const MAX_RUNNING = 16;
 
 /** An event has no client to send its error to. `event` is its name with the database. */
@@ -36,7 +36,7 @@ export class EventScheduler {
   readonly #sessions: SqlSessionFactory;
   readonly #onFailure: EventFailureListener | undefined;
   readonly #rounds: PeriodicTask;
-  /** Since when this server looks: what was due before is not made up for. */
+  /** The time at which this scheduler started. Recurring events that were due earlier are not caught up. */
   readonly #openedSeconds: number;
   readonly #running = new Map<number, { readonly session: ClientSession; readonly done: Promise<void> }>();
 
@@ -88,14 +88,14 @@ export class EventScheduler {
       const zone = findTimeZone(event.timeZone) ?? this.#server.systemTimeZone;
       const due = dueAt(event, undefined, now, zone);
       if (due !== undefined && (await this.#claim(id, due))) {
-        // A server that was down makes up for what happens once, not for every time that it has missed.
+        // After downtime, missed one-time events still run, but missed occurrences of recurring events are skipped.
         if (event.every === undefined || due >= this.#openedSeconds - LOOK_MS / 1000) this.#begin(info);
       }
       if (isOver(event, now)) await this.#retire(info);
     }
   }
 
-  /** False where somebody has run the event of that time. */
+  /** Returns false if this occurrence of the event has already been claimed. */
   async #claim(id: number, due: number): Promise<boolean> {
     const { storage } = this.#catalog;
     const transaction = storage.begin(await storage.currentTs(), { mode: 'optimistic', maxMemoryBytes: RECORD_BYTES });
@@ -145,7 +145,7 @@ export class EventScheduler {
         }
       });
     } catch (error) {
-      // Another server does it, or this one in a second.
+      // Another server retires the event, or this one retries at the next poll.
       if (!(error instanceof TransactionError) && !(error instanceof SqlError)) throw error;
     }
   }

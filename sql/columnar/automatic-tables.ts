@@ -1,6 +1,7 @@
 /**
- * Which tables get a columnar copy without ALTER TABLE: those that queries over many rows read again and again, as long as the
- * copies stay within a budget. A pure function of what it was told; `ColumnarReplicas` makes and ends the copies.
+ * The policy for automatic columnar replicas. A table gets a replica without ALTER TABLE if large queries read it
+ * repeatedly, as long as all such replicas stay within a budget. This class only decides, from the calls it receives;
+ * `ColumnarReplicas` creates and drops the replicas.
  */
 
 import type { CopySize } from './copy-frames.ts';
@@ -20,18 +21,18 @@ export interface Budget {
 }
 
 interface Watched {
-  /** Rows that queries read, an older one counting less: half after `HALF_LIFE_MS`. */
+  /** The number of rows that queries have read, with exponential decay (`HALF_LIFE_MS`). */
   read: number;
   atMs: number;
   hasCopy: boolean;
-  /** Until then it gets none. */
+  /** The table gets no replica before this time. */
   refusedUntilMs: number;
   reason: string;
 }
 
 export interface LargeRead {
   readonly tables: readonly number[];
-  /** Of all tables together. */
+  /** The number of rows read from all the tables together. */
   readonly rows: number;
 }
 
@@ -51,17 +52,17 @@ export class AutomaticTables {
     return [...this.#watched].filter(([, { hasCopy }]) => hasCopy === haveCopy);
   }
 
-  /** Tables that have a copy. */
+  /** Returns the tables that have an automatic replica. */
   copied(): ReadonlySet<number> {
     return new Set(this.#those(true).map(([table]) => table));
   }
 
-  /** Why the table has a copy, or has none; undefined where nothing is known of it. */
+  /** Returns the reason why the table has a replica or not, or undefined if the table is not tracked. */
   reasonOf(table: number): string | undefined {
     return this.#watched.get(table)?.reason;
   }
 
-  /** A query that columns would answer, or did. */
+  /** Records a query that used columnar replicas or would have used them. */
   note({ tables, rows }: LargeRead, nowMs: number): void {
     for (const table of tables) {
       const watched = this.#watch(table, nowMs);
@@ -84,7 +85,9 @@ export class AutomaticTables {
     if (least !== undefined) this.#watched.delete(least);
   }
 
-  /** Whether the table gets a copy now: queries have read several times the rows that would have to be copied. */
+  /**
+   * Decides whether the table gets a replica now. It does once queries have read several times as many rows as it has.
+   */
   begin(table: number, { rows, columns }: { readonly rows: number; readonly columns: number }, nowMs: number): boolean {
     const watched = this.#watched.get(table);
     if (watched === undefined || watched.hasCopy || nowMs < watched.refusedUntilMs) return false;
@@ -99,14 +102,14 @@ export class AutomaticTables {
     return true;
   }
 
-  /** There are files of a copy from before a restart. */
+  /** Keeps a replica whose files remain from before a restart. */
   resume(table: number, nowMs: number): void {
     const watched = this.#watch(table, nowMs);
     watched.hasCopy = true;
     watched.reason = 'had a copy before the server started';
   }
 
-  /** It has no copy any more, and gets none for a while. */
+  /** Drops the table's replica, and refuses a new one for a while. */
   end(table: number, reason: string, nowMs: number): void {
     const watched = this.#watched.get(table);
     if (watched === undefined) return;
@@ -115,12 +118,12 @@ export class AutomaticTables {
     watched.reason = reason;
   }
 
-  /** Forgets tables that are gone. */
+  /** Forgets tables that were dropped. */
   keepOnly(isThere: (table: number) => boolean): void {
     for (const table of this.#watched.keys()) if (!isThere(table)) this.#watched.delete(table);
   }
 
-  /** Ends the copies that nobody has read for long, and those read least while all together take more than the budget. */
+  /** Drops idle replicas, and then the least read ones until the total size is within the budget. */
   trim(sizes: ReadonlyMap<number, CopySize>, nowMs: number): void {
     for (const [table, { hasCopy, atMs }] of this.#watched) {
       if (hasCopy && nowMs - atMs > IDLE_MS) this.end(table, 'has not been read for long', nowMs);
@@ -134,7 +137,7 @@ export class AutomaticTables {
     }
   }
 
-  /** Somebody asked for a copy that has no room. */
+  /** Drops the least read automatic replica, to free memory for an explicitly requested one. */
   giveWay(nowMs: number): void {
     const least = leastRead(this.#those(true), nowMs);
     if (least !== undefined) this.end(least, 'gave way to a copy that was asked for', nowMs);

@@ -1,6 +1,7 @@
 /**
- * Runs plans over columnar copies: waits until those have what the query has to see, and hands it over. Where they cannot
- * answer the rows do, unless the session reads columnar copies only.
+ * Runs query plans on columnar replicas. It waits until the replicas have caught up to the query's timestamp, and then
+ * sends them the plan. If they are unavailable, the query falls back to the row store, unless the session allows only
+ * columnar reads.
  */
 
 import { chain, defined, type ValueOrPromise } from '../../base/index.ts';
@@ -22,12 +23,12 @@ type Outcome = ValueOrPromise<StatementOutcome> | undefined;
 
 export class ColumnarQueries implements PlanOffload {
   readonly #columns: Columns;
-  /** For all other plans. */
+  /** Handles the plans that do not use columnar replicas. */
   readonly #others: PlanOffload | undefined;
   readonly #tableRows: TableRows;
-  /** What each plan reads, where somebody wants to know. */
+  /** The estimated number of rows that each plan reads. It is computed only if automatic replicas are enabled. */
   readonly #rowsRead = new WeakMap<SelectPlan, number>();
-  /** Queries that columnar copies answered. */
+  /** The number of queries that columnar replicas have served. */
   queries = 0;
 
   constructor(columns: Columns, others: PlanOffload | undefined, tableRows: TableRows) {
@@ -50,7 +51,8 @@ export class ColumnarQueries implements PlanOffload {
         return this.#rows(execution, new ColumnsUnavailable('a part of the query is computed for each row'));
       }
       if (ts === undefined || relay === undefined) {
-        const reason = ts === undefined ? 'the transaction has written' : 'the query uses what only the server has';
+        const reason =
+          ts === undefined ? 'the transaction has written' : 'the query depends on state in the SQL server';
         return this.#rows(execution, new ColumnsUnavailable(reason));
       }
       const query = new ColumnarQuery(plan, {
@@ -70,7 +72,7 @@ export class ColumnarQueries implements PlanOffload {
     });
   }
 
-  /** Tables that queries over many rows read often get copies by themselves. */
+  /** Reports a large read to the policy for automatic replicas. */
   #note(plan: SelectPlan): void {
     if (plan.readTables === undefined) return;
     let rows = this.#rowsRead.get(plan);
@@ -94,9 +96,9 @@ function readsRows(run: StatementRun): boolean {
 interface Ways {
   /** Rejects with ColumnsUnavailable. */
   start(): Promise<Operator>;
-  /** Throws where the rows must not answer. */
+  /** Runs the query on the row store. Throws if the session forbids that. */
   rows(reason: ColumnsUnavailable): ValueOrPromise<StatementOutcome>;
-  /** The copies answer. */
+  /** Called when the replicas return their first result. */
   begun(): void;
 }
 
@@ -139,13 +141,14 @@ class ColumnarQuery implements Operator {
     return defined(this.#source, 'the query is open');
   }
 
-  /** Throws every other error. */
+  /** Falls back to the row store after ColumnsUnavailable. Rethrows any other error. */
   async #readRows(error: unknown): Promise<void> {
     if (!(error instanceof ColumnsUnavailable)) throw error;
     await this.#source?.close();
     this.#source = undefined;
     const outcome = await this.#ways.rows(error);
-    if (outcome.kind !== 'rows') throw new Error(`${this.#plan.columns.length} columns without rows`);
+    if (outcome.kind !== 'rows')
+      throw new Error(`a query with ${this.#plan.columns.length} columns returned no result set`);
     this.#source = outcome.source;
     this.#hasAnswered = true;
     await outcome.source.open();

@@ -1,6 +1,6 @@
 /**
- * The columnar copies that this server keeps: one of each table that is to have some, all in one process of their own. It is
- * started with the first of them and replaced when it dies; its copies are made anew then.
+ * Manages the columnar replicas of this server. All replicas live in one child process, which starts with the first
+ * replica. If the process dies, it is restarted and its replicas are rebuilt.
  */
 
 import { join } from 'node:path';
@@ -32,30 +32,38 @@ import { TableCopy } from './table-copy.ts';
 export interface ColumnarSettings {
   readonly feed: ChangeFeed;
   readonly processes: Processes;
-  /** What the process runs; it makes a `Helper` with `ColumnCopies`. */
+  /** The script that the process runs. It creates a `Helper` with `ColumnCopies`. */
   readonly script: string;
   readonly heapMegabytes: number;
-  /** What all copies may take together, beside the heap. One that would take more fails; its table is read from the rows. */
+  /**
+   * The memory limit for all replicas together, in addition to the heap. A replica that would exceed it fails, and its
+   * table is read from the row store.
+   */
   readonly copiesMegabytes: number;
   readonly temporaryDirectory: string;
-  /** Where copies outlive a restart; nobody else writes there. Without it they are made anew. */
+  /**
+   * A directory, used for nothing else, in which replicas are persisted. Without it, they are rebuilt after a restart.
+   */
   readonly directory?: string | undefined;
-  /** Of the rows of each table, those that are kept here; absent: all of them. */
+  /** The shard of each table that is stored here. If absent, all rows are. */
   readonly share?: Share | undefined;
-  /** Where large transactions wait until they are decided; without it copies are behind while those commit. */
+  /**
+   * Spill files for large transactions that are not yet committed or rolled back. Without them, replicas lag while such
+   * a transaction commits.
+   */
   readonly temporaryFiles?: TemporaryFiles | undefined;
-  /** Tables that are often read whole get copies by themselves, which together stay within this. */
+  /** Enables automatic replicas for frequently scanned tables, and limits their total size. */
   readonly automatic?: Budget | undefined;
-  /** Told of copies that nobody asked for, as they come and go. */
+  /** Called when an automatic replica is created or dropped. */
   readonly onAutomatic?: ((table: string, hasCopy: boolean, reason: string) => void) | undefined;
-  /** Told of copies that failed, and why. They are made anew. */
+  /** Called when a replica fails. The replica is then rebuilt. */
   readonly onFailure?: ((table: string, reason: string) => void) | undefined;
 }
 
-/** How long a query waits for its copies. */
+/** Limits how long a query waits for its replicas to catch up. */
 export interface Patience {
   readonly limitMs: number;
-  /** Asked every now and then. */
+  /** Called periodically during the wait. */
   checkInterrupted(): void;
 }
 
@@ -72,20 +80,20 @@ export class ColumnarReplicas implements ColumnarStatus {
   /** By table id. */
   readonly #copies = new Map<number, Kept>();
   readonly #byNumber = new Map<number, TableCopy>();
-  /** Tables whose copy failed, until it is made again. */
+  /** The tables whose replica has failed and is waiting to be rebuilt. */
   readonly #failures = new Map<number, { readonly count: number; readonly timer: TimerHandle }>();
-  /** Tables that get copies without being asked for; undefined: none do. */
+  /** The policy for automatic replicas, or undefined if they are disabled. */
   readonly #automatic: AutomaticTables | undefined;
   readonly #trims: PeriodicTask;
   readonly #releaseHistory: (() => void) | undefined;
   #host: HelperHost | undefined;
-  /** Ends the process that has no copies. */
+  /** The timer that stops the process once it has no replicas. */
   #lingering: TimerHandle | undefined;
   #lastNumber = 0;
   #processes = 0;
   #isClosed = false;
   #isResting = false;
-  /** Changes when a table has got its copy or lost it. */
+  /** Changes whenever a table gains or loses its replica. */
   epoch = 0;
 
   constructor(env: Env, storage: Storage, catalog: Catalog, settings: ColumnarSettings) {
@@ -102,7 +110,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     void this.#removeOldFiles();
   }
 
-  /** Tables that are to have a copy, by id. */
+  /** Returns the tables that should have a replica, by id. */
   #wanted(): Map<number, TableInfo> {
     const wanted = new Map<number, TableInfo>();
     if (this.#isResting) return wanted;
@@ -116,7 +124,10 @@ export class ColumnarReplicas implements ColumnarStatus {
     return columnarReplicasOf(table) > 0 || this.isAutomatic(table.id);
   }
 
-  /** Those of copies that were given up when nobody was there to remove them; copies that nobody asked for go on. */
+  /**
+   * Removes the files of replicas that were dropped while no process was running. Automatic replicas are resumed
+   * instead.
+   */
   async #removeOldFiles(): Promise<void> {
     const { directory } = this.#settings;
     const { disk } = this.#env;
@@ -129,11 +140,11 @@ export class ColumnarReplicas implements ColumnarStatus {
         await disk.remove(join(directory, name));
       }
     } catch {
-      // There are none yet, or they stay.
+      // The directory does not exist yet, or the files could not be removed. Both are harmless.
     }
   }
 
-  /** Begins and ends copies as the schema wants them. */
+  /** Creates and drops replicas to match the schema. */
   #follow(): void {
     if (this.#isClosed) return;
     const wanted = this.#wanted();
@@ -155,7 +166,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     else if (this.#host !== undefined) this.#lingering ??= this.#env.timers.after(LINGER_MS, () => this.#endProcess());
   }
 
-  /** Others have the copies: none are kept here. */
+  /** Suspends the local replicas while columnar nodes hold the replicas, or resumes them. */
   rest(isResting: boolean): void {
     this.#isResting = isResting;
     this.#follow();
@@ -205,18 +216,18 @@ export class ColumnarReplicas implements ColumnarStatus {
     this.epoch++;
   }
 
-  // ---- copies that nobody asked for -----------------------------------------------------------------------------------
+  // ---- automatic replicas ----
 
   isAutomatic(tableId: number): boolean {
     return this.#automatic?.has(tableId) === true;
   }
 
-  /** Whether it pays to `note` what queries read. */
+  /** Whether automatic replicas are enabled, so that callers should report reads with `note`. */
   get isWatching(): boolean {
     return this.#automatic !== undefined;
   }
 
-  /** A query over many rows reads these tables, from rows or from columns. */
+  /** Records that a large query reads these tables, from either the row store or replicas. */
   note(tables: readonly number[], rows: number): void {
     const nowMs = this.#env.clock.monotonicMs();
     const catalog = this.#catalog.snapshot();
@@ -244,7 +255,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     this.#change((automatic) => automatic.trim(sizes, this.#env.clock.monotonicMs()));
   }
 
-  /** Begins and ends copies as `decide` wants it. */
+  /** Applies `decide` to the policy, and then creates and drops replicas accordingly. */
   #change(decide: (automatic: AutomaticTables) => void): void {
     const automatic = this.#automatic;
     if (automatic === undefined || this.#isClosed) return;
@@ -288,7 +299,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     });
     const host = new HelperHost(this.#env, process, new ReadDesk(this.#env), (_, queries, error) => {
       for (const query of queries) query.end(new ColumnsUnavailable(error.message));
-      // One that nobody wanted any more ends beside the next one, which has the copies.
+      // A process that was stopped on purpose may exit after its successor has taken over the replicas.
       if (this.#host !== host) return;
       this.#host = undefined;
       for (const { copy } of [...this.#copies.values()]) copy.fail(error);
@@ -321,7 +332,7 @@ export class ColumnarReplicas implements ColumnarStatus {
 
   // ---- readers --------------------------------------------------------------------------------------------------------
 
-  /** Copies that went on with their files. */
+  /** The number of replicas that were restored from their files. */
   get resumed(): number {
     return [...this.#copies.values()].filter(({ copy }) => copy.hasResumed).length;
   }
@@ -330,7 +341,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     return [...this.#copies.values()].filter(({ copy }) => copy.isReady).length;
   }
 
-  /** What was committed up to then all ready copies have; undefined where there is none. */
+  /** The timestamp up to which all ready replicas have every commit, or undefined if none is ready. */
   get reachedTs(): Ts | undefined {
     let reached: Ts | undefined;
     for (const { copy } of this.#copies.values()) {
@@ -341,7 +352,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     return reached;
   }
 
-  /** What there is here, for others. */
+  /** Returns the status of each local replica, for a columnar node to report to gateways. */
   tables(): readonly NodeTable[] {
     return [...this.#copies].map(([id, { copy }]) => ({
       id,
@@ -376,14 +387,14 @@ export class ColumnarReplicas implements ColumnarStatus {
   }
 
   /**
-   * Answers the process once the copies have what was committed up to `ts`. Rejects with ColumnsUnavailable where one has
-   * ended, or does not get there in time, and with what `checkInterrupted` throws.
+   * Returns the replica process once the replicas have every commit up to `ts`. Rejects with ColumnsUnavailable if a
+   * replica was dropped or does not catch up in time. Also rejects with any error that `checkInterrupted` throws.
    */
   async reach(tables: readonly number[], ts: Ts, { limitMs, checkInterrupted }: Patience): Promise<HelperHost> {
     const copies = tables.map((id) => this.#copies.get(id)?.copy);
     const host = this.#host;
     if (host === undefined || copies.some((copy) => copy?.isReady !== true)) {
-      throw new ColumnsUnavailable('a table has no columnar copy now');
+      throw new ColumnsUnavailable('a table has no available columnar replica');
     }
     const reached = Promise.all(copies.map(async (copy) => copy?.reach(ts))).then(
       () => true,
@@ -396,7 +407,7 @@ export class ColumnarReplicas implements ColumnarStatus {
       if (isThere === true) return host;
       checkInterrupted();
       const isLate = isThere === undefined && clock.monotonicMs() > endMs;
-      if (isLate || isThere === false) throw new ColumnsUnavailable('a columnar copy is behind');
+      if (isLate || isThere === false) throw new ColumnsUnavailable('a columnar replica is lagging');
     }
   }
 

@@ -1,6 +1,6 @@
 /**
- * Where columnar copies are: on the columnar nodes of the cluster if it has any, otherwise beside this server. Planner, queries and
- * system tables ask here.
+ * Routes access to columnar replicas: to the cluster's columnar nodes if there are any, and otherwise to this server's
+ * replica process. The planner, queries and system tables all go through this class.
  */
 
 import type { Ts } from '../../base/index.ts';
@@ -13,10 +13,10 @@ import type { ColumnarStatus, CopyStatus } from '../session/columnar-status.ts';
 import type { ColumnarReplicas, Patience } from './columnar-replicas.ts';
 import type { ColumnarNodes } from './nodes/columnar-nodes.ts';
 
-/** The way of one query to the copies. */
+/** The route from one query to the replicas. */
 export interface ColumnarWay {
   readonly spread?: SpreadCopies | undefined;
-  /** Rejects with ColumnsUnavailable, and with what `checkInterrupted` throws. */
+  /** Rejects with ColumnsUnavailable, or with any error that `checkInterrupted` throws. */
   reach(
     tables: readonly number[],
     ts: Ts,
@@ -40,12 +40,12 @@ export class Columns implements ColumnarStatus {
     return this.#nodes?.isThere === true ? this.#nodes : undefined;
   }
 
-  /** Changes when a table has got its copy or lost it. */
+  /** Changes whenever a table gains or loses its replica. */
   get epoch(): number {
     return this.#replicas.epoch + (this.#nodes?.epoch ?? 0);
   }
 
-  /** Whether it pays to `note` what queries read. */
+  /** Whether automatic replicas are enabled, so that callers should report reads with `note`. */
   get isWatching(): boolean {
     return this.#others() === undefined && this.#replicas.isWatching;
   }

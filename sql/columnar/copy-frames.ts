@@ -1,18 +1,20 @@
-/** What a server and the process with the columnar copies say to each other about one copy. */
+/** The messages that a server and its replica process exchange about one columnar replica. */
 
 import { NO_TS, type Ts } from '../../base/index.ts';
 
 /**
- * | order | body |
+ * The server's commands:
+ *
+ * | command | body and meaning |
  * |---|---|
- * | resume | packed TableInfo: is there a copy on disk that can go on? |
- * | begin | packed `CopyStart`: a new copy, instead of one of the same number |
- * | define | packed TableInfo: the table has other columns from now on |
- * | load | rows as they were at the beginning, as pairs |
- * | change | committed changes |
- * | resolve | u64: all that was committed up to then has been told |
- * | end | it is not followed any more; what is on disk stays |
- * | forget | nobody wants it any more |
+ * | resume | Packed TableInfo. Restores the replica from disk if possible. |
+ * | begin | Packed start state. Creates a replica, replacing any with the same number. |
+ * | define | Packed TableInfo. The table's columns have changed. |
+ * | load | Key-value pairs of the initial snapshot. |
+ * | change | Committed changes. |
+ * | resolve | A u64 timestamp. Every commit up to it has been sent. |
+ * | end | Stops replication and keeps the files. |
+ * | forget | Drops the replica and its files. |
  */
 const ORDERS = ['resume', 'begin', 'define', 'load', 'change', 'resolve', 'end', 'forget'] as const;
 
@@ -24,7 +26,7 @@ export function orderBytes(order: CopyOrder): Uint8Array {
 
 export function readOrder(body: Buffer): { readonly order: CopyOrder; readonly rest: Buffer } {
   const order = ORDERS[body[0] ?? -1];
-  if (order === undefined) throw new Error('an order of this build');
+  if (order === undefined) throw new Error('unknown columnar replica command');
   return { order, rest: body.subarray(1) };
 }
 
@@ -36,7 +38,7 @@ export function tsBytes(ts: Ts): Buffer {
 
 const HEADER_BYTES = 28;
 
-/** What a copy takes. */
+/** The memory and disk usage of a replica. */
 export interface CopySize {
   readonly memoryBytes: number;
   readonly diskBytes: number;
@@ -44,12 +46,14 @@ export interface CopySize {
 
 const NO_SIZE: CopySize = { memoryBytes: 0, diskBytes: 0 };
 
-/** What became of an order: how many bytes of it were taken, and why the copy cannot go on. */
+/** The acknowledgement of a command: how many bytes were consumed, and the error if the replica has failed. */
 export interface Copied {
   readonly bytes: number;
-  /** Of `resume`: the copy goes on behind it; undefined where there is none. */
+  /**
+   * In the response to `resume`, the timestamp after which replication continues. Undefined if nothing was restored.
+   */
   readonly resumedTs?: Ts | undefined;
-  /** What the copy takes now. */
+  /** The replica's current size. */
   readonly size?: CopySize | undefined;
   readonly failure: string | undefined;
 }
@@ -75,9 +79,9 @@ export function decodeCopied(body: Buffer): Copied {
 
 const FILES = 'table-';
 
-/** Where the files of a copy are, in the directory of all. */
+/** Returns the name of the subdirectory that holds a table's replica. */
 export const filesOf = (tableId: number): string => `${FILES}${tableId}`;
 
-/** The opposite; undefined for other names. */
+/** Returns the table id for a subdirectory name, or undefined for any other name. */
 export const tableOfFiles = (name: string): number | undefined =>
   name.startsWith(FILES) ? Number(name.slice(FILES.length)) : undefined;

@@ -1,6 +1,6 @@
 /**
- * Rows or columns: which of the two plans of a query is taken. Hints and tidb_isolation_read_engines say so; else columns are
- * read where all tables have them and the rows would be many.
+ * Chooses between a query's row store plan and its columnar plan. Hints and tidb_isolation_read_engines take
+ * precedence. Otherwise, columnar replicas are used if all tables have one and the query reads many rows.
  */
 
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
@@ -16,16 +16,16 @@ export interface KnownCopies {
 }
 
 export interface Choice<Plan extends PreparedPlan> {
-  /** As the rows would be read. */
+  /** The plan for the row store. */
   readonly plan: Plan;
   readonly engines: ReadEngines;
   readonly copies: KnownCopies;
   tableRows(tableId: number): number;
-  /** The same query over columnar copies. */
+  /** Plans the same query on columnar replicas. */
   overColumns(): Plan;
 }
 
-/** Throws 1815 where only columns may be read and a table has none. */
+/** Throws error 1815 if only columnar reads are allowed and a table has no replica. */
 export function chooseEngine<Plan extends PreparedPlan>(choice: Choice<Plan>): Plan {
   const { plan, engines, copies } = choice;
   const plans = plansOf(plan);
@@ -34,7 +34,7 @@ export function chooseEngine<Plan extends PreparedPlan>(choice: Choice<Plan>): P
   const missing = tables.find(({ id }) => !copies.isReady(id));
   if (!engines.rows) {
     if (missing !== undefined)
-      throw sqlErrors.noColumnarAccess(`table '${missing.name}' has no copy that is available`);
+      throw sqlErrors.noColumnarAccess(`table '${missing.name}' has no available columnar replica`);
     const over = choice.overColumns();
     const locked = plansOf(over)
       .flatMap(tablesOfRows)
@@ -46,19 +46,22 @@ export function chooseEngine<Plan extends PreparedPlan>(choice: Choice<Plan>): P
   return rowsOf(plan, choice.tableRows) < MANY_ROWS ? plan : choice.overColumns();
 }
 
-/** Whether a part of the query is computed for each row of another: over several nodes it would be asked of them each time. */
+/**
+ * Returns whether the query re-executes a subplan for each outer row. On columnar nodes, each execution would be a
+ * remote call.
+ */
 export function repeatsParts(plan: PreparedPlan): boolean {
   const repeats = (step: PhysicalPlan): boolean =>
     (step.kind === 'apply' && step.isRepeated) || physicalChildren(step).some(repeats);
   return plansOf(plan).some(repeats);
 }
 
-/** Rows that a query reads where they are read as rows. */
+/** Estimates how many rows the query reads from the row store. */
 export function rowsOf(plan: PreparedPlan, tableRows: (tableId: number) => number): number {
   return plansOf(plan).reduce((sum, each) => sum + rowsRead(each, tableRows), 0);
 }
 
-/** Whether a table of the query is to have a copy. */
+/** Returns whether any table of the query is declared to have a columnar replica. */
 export function wantsColumns(plan: PreparedPlan): boolean {
   return plansOf(plan).some((each) => tablesOf(each).some((table) => columnarReplicasOf(table) > 0));
 }
@@ -78,7 +81,7 @@ function tablesOfRows(plan: PhysicalPlan): readonly TableInfo[] {
   return children.length === 0 ? tablesOf(plan) : children.flatMap(tablesOfRows);
 }
 
-/** A hint has said so. */
+/** Returns whether a hint has already made a scan columnar. */
 function isColumnar(plan: PhysicalPlan): boolean {
   return plan.kind === 'scan' ? plan.isColumnar === true : physicalChildren(plan).some(isColumnar);
 }

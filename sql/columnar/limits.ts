@@ -1,48 +1,57 @@
-/** Bounds of columnar copies on the server's side. */
+/** Limits and intervals for columnar replicas, on the server's side. */
 
-/** Rows and single reads, from which on it pays to ask another process and to wait until its copies have followed. */
+/** The number of rows and lookups above which it pays to use the replica process and wait for it to catch up. */
 export const MANY_ROWS = 50_000;
 
-/** Rows and changes on their way to the copies' process; then their source waits. */
+/** The maximum bytes in flight to the replica process. Above it, backpressure pauses the load or the feed. */
 export const MAX_UNDER_WAY_BYTES = 8 * 1024 * 1024;
 
-/** A query waits so long until its copies have what was committed before it, where the rows can answer, too. */
+/** How long a query waits for its replicas to catch up, if it can fall back to the row store. */
 export const MAX_BEHIND_MS = 1000;
 
-/** How often a query that waits is asked whether it was killed. */
+/** How often a waiting query checks whether it was killed. */
 export const LOOK_MS = 50;
 
-/** Before a copy that failed is made anew: the first time, and at most. */
+/** The initial and maximum backoff before a failed replica is rebuilt. */
 export const FIRST_RETRY_MS = 200;
 export const MAX_RETRY_MS = 600_000;
-/** A copy that lasted for so long is made anew at once when it fails. */
+/** The backoff is reset for a replica that ran this long before it failed. */
 export const STEADY_MS = 60_000;
 
-/** A query that does not stop takes the copies with it only after this time: they are dear. */
+/**
+ * The replica process is killed if a cancelled query keeps running this long. The limit is high because replicas are
+ * expensive to rebuild.
+ */
 export const STOPPING_MS = 60_000;
 
-/** The process stays for so long after its last copy: a table that is dropped is often made again, and a start takes most of a second. */
+/**
+ * The process stays this long after its last replica is dropped, because dropped tables are often recreated and
+ * starting a process is slow.
+ */
 export const LINGER_MS = 5000;
 
-/** Pairs of a page when a copy is made. */
+/** The number of key-value pairs per page of the initial load. */
 export const LOAD_PAIRS = 1024;
 
-/** How often gateways and columnar nodes ask which nodes there are, and gateways what those have. */
+/** How often gateways and columnar nodes poll PD for the node list, and gateways poll the nodes for their status. */
 export const NODES_LOOK_MS = 1000;
 
-// ---- copies that nobody asked for ----
+// ---- automatic replicas ----------------------------------------------------------------------------------------
 
-/** A table gets one when queries over many rows have lately read so many times its rows: that costs more than making it. */
+/**
+ * A table gets a replica once large queries have recently read this many times its row count, which costs more than
+ * building the replica.
+ */
 export const WORTH_READS = 5;
-/** After this time what a query read counts half. */
+/** The half-life of a table's count of rows read. */
 export const HALF_LIFE_MS = 600_000;
-/** A copy that no large query has read for so long ends. */
+/** A replica that no large query has read for this long is dropped. */
 export const IDLE_MS = 86_400_000;
-/** A table whose copy ended gets no other for so long. */
+/** After a table's replica is dropped, the table gets no new one for this long. */
 export const REFUSED_MS = 3_600_000;
-/** Tables of which it is known how much is read; the one that is read least is forgotten. */
+/** The maximum number of tables whose reads are tracked. The least read one is evicted. */
 export const MAX_WATCHED = 1000;
-/** No column takes less for a row. */
+/** A lower bound for the size of one value, used to estimate a replica's size. */
 export const LEAST_COLUMN_BYTES = 1;
-/** How often copies that nobody asked for are looked over. */
+/** How often automatic replicas are checked for idleness and against the budget. */
 export const TRIM_MS = 10_000;

@@ -1,37 +1,41 @@
 /**
- * Which columnar node holds a row: that of the first column of its primary key where this is an integer, so that rows of several
- * tables with the same one are neighbours and can be joined where they are; otherwise that of its whole key.
+ * Hash sharding of rows across columnar nodes. If the first primary key column is an integer, only that column is
+ * hashed, so rows of different tables with the same value are co-located and can be joined locally. Otherwise, the
+ * whole key is hashed.
  */
 
 import { type Datum, HANDLE_START, type PackedRows, type TableInfo } from '../../engine/index.ts';
 import type { ChangeBatch } from '../../tikv-lite/index.ts';
 
-/** One of `of` nodes, the first is 0. */
+/** Shard number `index` out of `of` shards, counted from 0. */
 export interface Share {
   readonly index: number;
   readonly of: number;
 }
 
-/** `0/2`, for a process that is started with it. */
+/** Formats a shard as a command-line argument, such as `0/2`. */
 export function shareText({ index, of }: Share): string {
   return `${index}/${of}`;
 }
 
-/** The opposite; undefined for nothing. */
+/** Parses the output of `shareText`. Returns undefined for an empty string. */
 export function shareIn(text: string): Share | undefined {
   const [index = '', of = ''] = text.split('/');
   return text === '' ? undefined : { index: Number(index), of: Number(of) };
 }
 
-/** Set in keys where an integer is not negative. */
+/** This bit is set in the key encoding of a non-negative integer. */
 const SIGN_BIT = 0x8000_0000;
-/** Of the first column in a key of several: integers with and without a sign. */
+/** The type flags of a signed and an unsigned integer as the first column of a composite key. */
 const INT_FLAG = 3;
 const UINT_FLAG = 4;
 const FACTOR = 0x27d4_eb2f;
 const WORD = 2 ** 32;
 
-/** Of an integer of 64 bits, as two halves. Unlike the hash by which a copy finds its rows: those of one share differ there. */
+/**
+ * Returns the shard of a 64-bit integer, given as two halves. The hash differs from the one in a replica's key index,
+ * so that the keys of one shard still spread evenly there.
+ */
 function shareOfHalves(high: number, low: number, of: number): number {
   let hash = Math.imul(high ^ 0x165667b1, FACTOR) ^ low;
   hash = Math.imul(hash ^ (hash >>> 15), FACTOR);
@@ -49,7 +53,7 @@ function shareOfKey(bytes: Buffer, start: number, end: number, isInteger: boolea
   return shareOfHalves(0, hash, of);
 }
 
-/** Of a value of an integer column; NULL has one, too. */
+/** Returns the shard of a value of an integer column. NULL is treated as 0. */
 export function shareOfValue(value: Datum, of: number): number {
   if (typeof value === 'bigint') {
     return shareOfHalves(Number(BigInt.asIntN(32, value >> 32n)), Number(BigInt.asIntN(32, value)), of);
@@ -58,7 +62,7 @@ export function shareOfValue(value: Datum, of: number): number {
   return shareOfHalves(Math.floor(number / WORD) | 0, number | 0, of);
 }
 
-/** The offset of the column whose value says where a row is; undefined where that is its whole key. */
+/** Returns the offset of the sharding column, or undefined if the whole key is hashed. */
 export function shareColumnOf(table: TableInfo): number | undefined {
   const first = table.indexes.find(({ primary }) => primary)?.columns[0];
   const column = table.columns[first?.columnOffset ?? -1];
@@ -76,7 +80,7 @@ function placesIn({ bytes, places, count }: PackedRows, isInteger: boolean, { in
   return found.subarray(0, length);
 }
 
-/** Those rows that are in the share; `isInteger`: their handles are. */
+/** Returns the rows that belong to the shard. `isInteger` says whether their handles are integers. */
 export function rowsIn(share: Share, rows: PackedRows, isInteger: boolean): PackedRows {
   return rowsAt(rows, placesIn(rows, isInteger, share));
 }

@@ -1,6 +1,6 @@
 /**
- * The server's side of one columnar copy: reads the table once, then follows what is committed to it. Whatever goes wrong ends
- * the copy; its owner makes another.
+ * The server's side of one columnar replica. It loads a snapshot of the table and then replicates committed changes
+ * from the CDC feed. Any error ends the replica, and its owner creates a new one.
  */
 
 import { type Env, type TemporaryFiles, type Ts, yieldNow } from '../../base/index.ts';
@@ -24,11 +24,11 @@ export interface CopyOptions {
   readonly storage: Storage;
   readonly feed: ChangeFeed;
   readonly temporaryFiles: TemporaryFiles | undefined;
-  /** Its process may have the copy on disk. */
+  /** The replica process may restore the replica from disk. */
   readonly mayResume: boolean;
-  /** To the copy in its process. */
+  /** Sends a command to the replica process. */
   send(...parts: readonly Uint8Array[]): void;
-  /** `readyMs`: for how long it had followed the table. */
+  /** Called on failure. `readyMs` is how long the replica had been ready. */
   failed(reason: string, readyMs: number): void;
 }
 
@@ -41,13 +41,13 @@ export class TableCopy {
   #isEnded = false;
   #resumed: ((ts: Ts | undefined) => void) | undefined;
   #readySinceMs = 0;
-  /** It went on with files of an earlier process. */
+  /** The replica was restored from the files of an earlier process. */
   hasResumed = false;
-  /** Rows that were read for it. */
+  /** The number of rows read during the initial load. */
   loadedRows = 0;
-  /** It has all that was committed, and goes on to. */
+  /** The replica has caught up and is following new commits. */
   isReady = false;
-  /** As its process said last. */
+  /** The size that the replica process last reported. */
   size: CopySize | undefined;
 
   constructor(table: TableInfo, options: CopyOptions) {
@@ -159,7 +159,7 @@ export class TableCopy {
     for (const resolve of taken) resolve();
   }
 
-  /** The schema has another definition of the table. Rows that are written by it come later than this. */
+  /** Applies a new table definition. Rows written under that definition arrive after this call. */
   define(table: TableInfo): void {
     if (table === this.#table) return;
     this.#table = table;
@@ -170,9 +170,9 @@ export class TableCopy {
     return this.#subscription?.resolvedTs;
   }
 
-  /** Resolves when the copy has been sent all that was committed up to `ts`. Rejects when it has ended. */
+  /** Resolves when every commit up to `ts` has been sent to the replica. Rejects if the replica has ended. */
   async reach(ts: Ts): Promise<void> {
-    if (this.#subscription === undefined) throw new Error('the copy is being made');
+    if (this.#subscription === undefined) throw new Error('the columnar replica is still loading');
     await this.#subscription.reach(ts);
   }
 
@@ -183,7 +183,7 @@ export class TableCopy {
     this.#options.failed(error instanceof Error ? error.message : String(error), readyMs);
   }
 
-  /** `isUnwanted`: its files go, too. */
+  /** Stops replication. If `isUnwanted` is set, the replica's files are removed too. */
   end(isUnwanted = false): void {
     if (this.#isEnded) return;
     this.#send(isUnwanted ? 'forget' : 'end');

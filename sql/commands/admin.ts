@@ -1,4 +1,4 @@
-/** ADMIN SHOW DDL [JOBS], ADMIN CANCEL DDL JOBS: TiDB's view of schema changes. */
+/** TiDB's ADMIN statements, including ADMIN SHOW DDL [JOBS] and ADMIN CANCEL DDL JOBS. */
 
 import { fieldTypes, sqlErrors } from '../../engine/index.ts';
 import type { AdminStatement } from '../../parser/index.ts';
@@ -69,7 +69,10 @@ export async function runAdmin(
   }
 }
 
-/** Each gateway works at the statements of its own clients: the owner is that of the oldest job, or whoever is asked. */
+/**
+ * ADMIN SHOW DDL. There is no single DDL owner, because each gateway runs its own clients' statements. The owner shown
+ * is that of the oldest job, or this gateway.
+ */
 async function showOverview(session: Session, answer: Answer): Promise<void> {
   const { storage, address, gateways } = session.server;
   const jobs = await runningJobsOf(storage);

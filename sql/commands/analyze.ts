@@ -1,4 +1,4 @@
-/** ANALYZE TABLE: statistics collected now, and the histograms that users ask for. */
+/** ANALYZE TABLE, which collects statistics immediately or updates and drops histograms. */
 
 import { type ColumnInfo, type Datum, SqlError, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type { AnalyzeTable, TableName } from '../../parser/index.ts';
@@ -42,7 +42,7 @@ function checkNames(session: Session, tables: readonly TableName[]): void {
   }
 }
 
-/** What ANALYZE TABLE says of one table. */
+/** Analyzes one table and returns its result messages. */
 export async function analyzeTable(session: Session, name: TableName): Promise<readonly Message[]> {
   try {
     if (isVirtual(session, name)) return [['status', 'OK']];
@@ -55,7 +55,7 @@ export async function analyzeTable(session: Session, name: TableName): Promise<r
   }
 }
 
-/** There is no such database or table, or it is a view. */
+/** The errors for a missing database, a missing table and a view. */
 const TABLE_ERRORS: ReadonlySet<number> = new Set([1049, 1146, 1347]);
 
 function isVirtual({ planner, state }: Session, { schema, name }: TableName): boolean {

@@ -1,4 +1,4 @@
-/** BACKUP, RESTORE and their SHOW statements, with TiDB's words, columns and error numbers. */
+/** BACKUP, RESTORE and their SHOW statements, with TiDB's syntax, columns and error numbers. */
 
 import { ExpectedError, LOGICALS_PER_MS } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
@@ -8,7 +8,7 @@ import type { BackupRecord, Backups, LogBackupStatus, RestoreOptions } from '../
 
 const MEGABYTE = 1 << 20;
 const MAX_CONCURRENCY = 64;
-/** Options of TiDB that have no counterpart: what they ask for happens anyway, or does no harm when it does not. */
+/** TiDB options that are ignored, because their effect is either the default or harmless to omit. */
 const PASSED_OVER: ReadonlySet<string> = new Set(['checksum', 'send_credentials_to_tikv', 'ignore_stats']);
 
 function requireBackups({ server }: Session, what: string): Backups {
@@ -25,7 +25,7 @@ async function checkDirectory({ access, server: { files } }: Session, target: st
 
 type Options = ReadonlyMap<string, number | string>;
 
-/** Throws 1235 for an option that is none of `known`. */
+/** Throws error 1235 for an option that is not in `known`. */
 function optionsOf({ options }: BackupStatement, ...known: readonly string[]): Options {
   const given = options.filter(({ name }) => !PASSED_OVER.has(name));
   const unknown = given.find(({ name }) => !known.includes(name));
@@ -81,7 +81,7 @@ export async function runBackup(session: Session, statement: BackupStatement, an
   }
 }
 
-/** LAST_BACKUP = 'newest', a time in the session's time zone, or a timestamp of the cluster. */
+/** Parses LAST_BACKUP, which is 'newest', a time in the session's time zone, or a TSO. */
 async function lastBackupIn(session: Session, options: Options): Promise<number | undefined> {
   const last = options.get('last_backup');
   if (last === undefined) return undefined;
@@ -91,7 +91,10 @@ async function lastBackupIn(session: Session, options: Options): Promise<number 
 
 const TSO = /^\d{15,20}$/;
 
-/** RESTORED_TS = '2026-03-01 12:00:00' in the session's time zone, a TSO, or 'end'; RESTORED_GTID = 'source:number'. */
+/**
+ * Parses the restore point. RESTORED_TS is a time in the session's time zone, a TSO, or 'end'. RESTORED_GTID is
+ * 'source:number'.
+ */
 async function untilOf(session: Session, options: Options): Promise<RestoreOptions['until']> {
   const gtid = options.get('restored_gtid');
   if (gtid !== undefined) return { gtid: String(gtid) };
@@ -118,7 +121,7 @@ async function told<T>(work: () => Promise<T>, failed: (message: string) => Erro
 
 /* ------------------------------------------------------------------ SHOW */
 
-/** Reads the same whatever the session's sql_mode and character set. */
+/** Returns a string literal that is independent of the session's sql_mode and character set. */
 function literal(text: string): string {
   return text === '' ? "''" : `CONVERT(0x${Buffer.from(text).toString('hex')} USING utf8mb4)`;
 }
@@ -192,7 +195,7 @@ const NO_STATUS: LogBackupStatus = {
   message: '',
 };
 
-/** `where` is what of the answer is wanted, as SQL. */
+/** `where` is the SQL text of the WHERE clause that filters the result. */
 export async function showBackups(
   session: Session,
   kind: 'backups' | 'restores' | 'backup logs status',
@@ -208,7 +211,7 @@ export async function showBackups(
     const wanted = kind === 'backups' ? 'backup' : 'restore';
     rows = backups.records.filter((record) => record.kind === wanted).map(recordOf);
   }
-  // An empty answer has columns, too.
+  // An empty result still needs its columns.
   const none = `${kind === 'backup logs status' ? logStatusOf(NO_STATUS, 0) : recordOf(NO_RECORD)} LIMIT 0`;
   const text = rows.length === 0 ? `(SELECT ${none})` : rows.map((row) => `SELECT ${row}`).join(' UNION ALL ');
   await session.statements.runText(`SELECT * FROM (${text}) AS shown${where}`, answer);

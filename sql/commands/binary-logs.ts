@@ -1,6 +1,6 @@
 /**
- * Statements that change the binary log's files. All but PURGE are records in the storage, so that everybody who writes the log
- * does the same at the same place.
+ * Statements that change the binlog's files. All except PURGE write a record to storage, so every process that writes
+ * the binlog applies them at the same position.
  */
 
 import { pause } from '../../base/index.ts';
@@ -23,7 +23,7 @@ const LARGEST_FILE_NUMBER = 2_000_000_000;
 const RESTART_POLLS = 50;
 const RESTART_POLL_MS = 200;
 
-/** PURGE BINARY LOGS TO, BEFORE. */
+/** PURGE BINARY LOGS TO and PURGE BINARY LOGS BEFORE. */
 export async function purgeBinaryLogs(
   session: Session,
   { to, before }: PurgeBinaryLogs,
@@ -46,14 +46,17 @@ export async function purgeBinaryLogs(
   session.ok(answer);
 }
 
-/** FLUSH BINARY LOGS: a new file begins behind everything that was committed before. */
+/** FLUSH BINARY LOGS. A new file starts after all transactions committed so far. */
 export async function rotateBinaryLog({ server }: Session): Promise<void> {
   if (server.binlog === undefined) return;
   const value = Buffer.from(String(await server.storage.currentTs()));
   await changeKeys(server.storage, [{ key: binlogRotationKey, value }]);
 }
 
-/** RESET MASTER [TO n], RESET BINARY LOGS AND GTIDS [TO n]: the log begins anew, with the first GTID and the first file, or file n. */
+/**
+ * RESET MASTER [TO n] and RESET BINARY LOGS AND GTIDS [TO n]. The binlog restarts at the first GTID, with file 1 or
+ * file n.
+ */
 export async function resetBinaryLogs({ server, env }: Session, target: string): Promise<void> {
   const { binlog, storage } = server;
   const text = /\bto\s+(\S+)$/.exec(target)?.[1] ?? '1';
@@ -79,7 +82,7 @@ export async function resetBinaryLogs({ server, env }: Session, target: string):
   await binlog.status();
 }
 
-/** Returns undefined while the binlog is stopped because its history was collected. */
+/** Returns undefined while the binlog is stopped because the history that it needs was garbage collected. */
 async function statusUnlessStopped(binlog: BinaryLog): Promise<LogStatus | undefined> {
   try {
     return await binlog.status();
@@ -89,7 +92,7 @@ async function statusUnlessStopped(binlog: BinaryLog): Promise<LogStatus | undef
   }
 }
 
-/** START and STOP REPLICA on a server that is none. */
+/** START REPLICA and STOP REPLICA, which respond as on a MySQL server that is not a replica. */
 export function controlReplica(session: Session, { action, text }: ReplicationStatement, answer: Answer): void {
   const isAboutReplica = /^\S+\s+(replica|slave)\b/i.test(text);
   if (action === 'start' && isAboutReplica) throw sqlErrors.badSlave();

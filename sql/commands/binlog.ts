@@ -1,4 +1,4 @@
-/** BINLOG '…': changes from a binlog, as mysqlbinlog hands them to a server. */
+/** The BINLOG '…' statement, which applies base64-encoded row events from the output of mysqlbinlog. */
 
 import { sqlErrors } from '../../engine/index.ts';
 import type { BinlogStatement } from '../../parser/index.ts';
@@ -11,7 +11,7 @@ const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 /** A session's decoder remembers the format description and the table maps of its earlier BINLOG statements. */
 const decoders = new WeakMap<Session, EventDecoder>();
 
-/** Throws what is wrong with the events, and what is in the way of their rows; then nothing of them stays. */
+/** Throws if the events are invalid or their rows cannot be applied. In that case none of them takes effect. */
 export async function runBinlog(session: Session, { text }: BinlogStatement, answer: Answer): Promise<void> {
   const decoder = decoders.get(session) ?? session.server.openDecoder?.();
   if (decoder === undefined) throw sqlErrors.notSupportedYet('BINLOG');
@@ -27,7 +27,7 @@ function changeNeed({ database, table, kind }: ReplayedRows): Need {
   return { kind: 'table', database, table, privileges: [kind.toUpperCase()], isOnWhole: true };
 }
 
-/** Each event begins on a line of its own and has padding of its own. */
+/** Decodes the base64 text. Each event starts on a new line and is padded separately. */
 function bytesOf(text: string): Buffer {
   const parts = text.split(/(?<==)\s+/);
   const bytes = parts.map((part) => {

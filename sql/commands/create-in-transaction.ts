@@ -1,6 +1,6 @@
 /**
- * CREATE TABLE … START TRANSACTION: how MySQL's binlog has CREATE TABLE … SELECT, with the rows behind it. The table is there at
- * once, the rows are a transaction of their own, in which the binlog has both.
+ * CREATE TABLE … START TRANSACTION, the form in which MySQL's binlog records CREATE TABLE … SELECT, followed by its
+ * rows. The table is created immediately. The rows are a separate transaction, with which Shoal's binlog logs both.
  */
 
 import { type CreateTable, type Statement, statementSource } from '../../parser/index.ts';
@@ -8,7 +8,7 @@ import type { Answer, Session } from '../session/session.ts';
 import { tellStatement } from './logged-statements.ts';
 import { hasExactLog } from './xa.ts';
 
-/** Behind the columns, in front of other options. */
+/** Matches the clause between the column list and the other table options. */
 const WORDS = /\)\s*START\s+TRANSACTION\b/gi;
 
 export function startsTransaction(statement: Statement): statement is CreateTable {
@@ -23,7 +23,7 @@ function withoutLast(text: string): string {
   return last === undefined ? text : `${text.slice(0, last.index + 1)}${text.slice(last.index + last[0].length)}`;
 }
 
-/** A GTID that the client gave goes to the rows. */
+/** A GTID that the client has set applies to the transaction with the rows. */
 export async function createInTransaction(
   session: Session,
   { start, end }: CreateTable,

@@ -1,4 +1,4 @@
-/** What PREPARE tells of a statement: the types of its parameters, and its columns. */
+/** Computes the metadata that PREPARE returns for a statement: its parameter types and result columns. */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { FieldType } from '../../engine/index.ts';
@@ -10,7 +10,7 @@ import { lookedUpEarly } from './prepare-validation.ts';
 import { findProcedure } from './programs/program-settings.ts';
 import { hasInto } from './select-into.ts';
 
-/** Looks up what the statement names. `shared`: where other sessions find the answer, too. */
+/** Resolves the names in the statement. `shared` caches the description for other sessions. */
 export function describePrepared(
   session: Session,
   { statement, source, parameterCount }: PreparedStatement,

@@ -1,4 +1,4 @@
-/** PREPARE, EXECUTE, DO. */
+/** PREPARE, EXECUTE and DEALLOCATE PREPARE, and the simple commands DO, USE and HELP. */
 
 import { chain, type ValueOrPromise, withFinally } from '../../base/index.ts';
 import { Decimal, sqlErrors, type TypedValue } from '../../engine/index.ts';
@@ -28,7 +28,7 @@ export const SESSION_COMMANDS = {
 
 function runPrepare(session: Session, statement: PrepareStatement, answer: Answer): ValueOrPromise<void> {
   const { name, source } = statement;
-  // The former one is gone even if this one cannot be prepared.
+  // A previous statement of this name is deallocated even if the new one fails to prepare.
   session.prepared.forgetNamed(name.name);
   const text = source.kind === 'text' ? source.text : textOf(session.functions.userVariable(source.name));
   const prepared = session.statements.parsePrepared(Buffer.from(text, 'utf8'));
@@ -64,14 +64,14 @@ function runExecute(session: Session, statement: ExecuteStatement, answer: Answe
   );
 }
 
-/** DO evaluates and forgets. */
+/** DO evaluates its expressions and discards the results. */
 async function runDo(session: Session, statement: DoStatement, answer: Answer, source: Buffer): Promise<void> {
   const texts = statement.expressions.map(({ start, end }) => source.toString('utf8', start, end));
   await session.statements.runText(`SELECT ${texts.join(', ')}`, { writer: new CapturingWriter(), more: false });
   session.ok(answer);
 }
 
-/** A number out of an expression's value, for KILL and the like; undefined when it is none. */
+/** Converts a value to an integer for statements such as KILL. Returns undefined if it is not a number. */
 export function integerOf({ value }: TypedValue): number | undefined {
   if (typeof value === 'number') return Math.trunc(value);
   if (typeof value === 'bigint') return Number(value);

@@ -1,4 +1,7 @@
-/** EXPLAIN FOR CONNECTION: the plan of what another connection of this server is running, as it would be made now. */
+/**
+ * EXPLAIN FOR CONNECTION. It plans the statement that another connection of this server is running, so it shows the
+ * plan that would be chosen now.
+ */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
@@ -14,7 +17,7 @@ export function explainConnection(
   { format, target: what }: ExplainStatement,
   answer: Answer,
 ): ValueOrPromise<void> {
-  // A statement is the planner's business.
+  // EXPLAIN of a statement is handled by the planner and does not get here.
   const id = what.kind === 'connection' ? literalValue(session, what.id) : undefined;
   const connectionId = id === undefined ? 0 : (integerOf(id) ?? 0);
   const target = session.server.processes.find(connectionId);

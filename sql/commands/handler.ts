@@ -1,6 +1,6 @@
 /**
- * HANDLER … OPEN, READ and CLOSE: a table read row by row, in the order of an index. Each READ is a query of its own, which begins
- * behind the row that the one before ended with.
+ * HANDLER … OPEN, READ and CLOSE, which read a table row by row in index order. Each READ is a separate query that
+ * continues after the last row of the previous one.
  */
 
 import type { ValueOrPromise } from '../../base/index.ts';
@@ -40,7 +40,7 @@ async function readRows(
     open.order = orderOf(open.table, index);
     open.indexId = index?.id;
     open.position = 'start';
-    // Behind another index a step begins at the end that it comes from.
+    // After switching to another index, NEXT starts at the beginning and PREV at the end.
     if (read.to === 'prev') open.position = 'end';
   }
   const { order } = open;
@@ -68,7 +68,7 @@ function indexOf(table: TableInfo, alias: string, { index }: HandlerRead): Index
   return found;
 }
 
-/** The index, and what tells its equal entries apart. */
+/** Returns the sort order: the index columns, followed by the primary key or row id to break ties. */
 function orderOf(table: TableInfo, index: IndexInfo | undefined): readonly OrderColumn[] {
   const primary = table.indexes.find((candidate) => candidate.primary);
   const parts = [...(index?.columns ?? []), ...(primary?.columns ?? [])];
@@ -80,7 +80,7 @@ function orderOf(table: TableInfo, index: IndexInfo | undefined): readonly Order
   return primary === undefined ? [...order.values(), { name: ROW_ID, descending: false }] : [...order.values()];
 }
 
-/* ------------------------------------------------------------------ where to go on */
+/* ------------------------------------------------------------------ read position */
 
 interface Condition {
   readonly text: string;
@@ -118,7 +118,7 @@ async function valuesOf(session: Session, texts: readonly string[]): Promise<rea
   try {
     await session.statements.runText(`SELECT ${texts.join(', ')}`, { writer, more: false });
   } catch (error) {
-    // They are no functions of the row.
+    // Key values must not refer to columns.
     if (error instanceof SqlError && error.errno === UNKNOWN_COLUMN) throw sqlErrors.wrongArguments('HANDLER ... READ');
     throw error;
   }
@@ -141,7 +141,7 @@ function either(conditions: readonly Condition[]): Condition {
   };
 }
 
-/** The rows behind those with the values, in the order or against it. NULL comes before everything else. */
+/** Returns the condition for rows after `values`, in forward or backward order. NULL sorts before all other values. */
 function beyond(order: readonly OrderColumn[], values: readonly BoundParameter[], isBackward: boolean): Condition {
   const conditions = values.map((bound, i): Condition => {
     const { name, descending } = order[i] as OrderColumn;
@@ -157,9 +157,9 @@ function beyond(order: readonly OrderColumn[], values: readonly BoundParameter[]
   return either(conditions);
 }
 
-/* ------------------------------------------------------------------ the answer */
+/* ------------------------------------------------------------------ result */
 
-/** Hands rows on without the columns behind the table's own, which say where the last one lies. */
+/** Forwards rows without the extra key columns at their end, and remembers the last row's key as the read position. */
 class HandlerWriter implements ResultWriter {
   last: readonly BoundParameter[] | undefined;
   readonly #to: ResultWriter;

@@ -1,4 +1,7 @@
-/** Values of expressions that need no planner: literals, signed numbers, variables. SET sends little else. */
+/**
+ * Evaluates simple expressions without the planner: literals, signed numbers and variables. Most SET statements contain
+ * nothing else.
+ */
 
 import { canonicalInt, Decimal, fieldTypes, type TypedValue } from '../../engine/index.ts';
 import type { Expression } from '../../parser/index.ts';
@@ -15,7 +18,10 @@ function decimalValue(text: string, negative: boolean): TypedValue | undefined {
   return { value, type: fieldTypes.decimal(Math.max(parsed.integerDigits + parsed.scale, 1), parsed.scale) };
 }
 
-/** Undefined where the planner has to evaluate. A bare word is its own text, as in `SET sql_mode = ansi`. */
+/**
+ * Returns undefined if the expression needs the planner. A bare word evaluates to its own text, as in `SET sql_mode =
+ * ansi`.
+ */
 export function literalValue(session: Session, expression: Expression): TypedValue | undefined {
   switch (expression.kind) {
     case 'string':

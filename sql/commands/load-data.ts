@@ -1,6 +1,6 @@
 /**
- * LOAD DATA and LOAD XML: rows of a file, which the client sends or the server finds on its machine, go into the table in
- * batches, all in one transaction. Between batches other connections get their turn.
+ * LOAD DATA and LOAD XML. The rows of a client or server file are inserted in batches, all in one transaction. The
+ * statement yields to other connections between batches.
  */
 
 import { defined, InterruptibleWaits, type RandomAccessFile, type SourceFile, yieldNow } from '../../base/index.ts';
@@ -33,11 +33,11 @@ import type { Answer, Session } from '../session/session.ts';
 import { StatementRun } from '../session/statement-run.ts';
 
 const ROWS_PER_BATCH = 256;
-/** Where SET has functions that wait: each of them makes its batch run from the start again. */
+/** The batch size if the SET clause has functions that wait, because each wait restarts its batch. */
 const ROWS_PER_WAITING_BATCH = 8;
-/** Names the state before the statement inside a transaction; no client can. */
+/** The savepoint that makes the statement atomic inside a transaction. A client cannot use this name. */
 const SAVEPOINT = '\0load data';
-/** From here on an empty table is filled aside, for the price of a schema change. */
+/** A file above this size is loaded into an empty table through a shadow table, which costs a schema change. */
 const LARGE_FILE_BYTES = 1024 * 1024;
 
 export async function runLoadData(session: Session, statement: LoadData, answer: Answer): Promise<void> {
@@ -62,7 +62,7 @@ async function loadText(session: Session, statement: LoadData): Promise<LoadTota
   return loader.totals;
 }
 
-/** Fields find their columns by name, unless the statement lists where they go. */
+/** Loads a Parquet file. Fields are matched to columns by name, unless the statement has a column list. */
 async function loadParquet(session: Session, statement: LoadData): Promise<LoadTotals> {
   const { ParquetSource } = await import('../files/parquet/parquet-source.ts');
   const file = await openRandomAccess(session, statement);
@@ -82,10 +82,10 @@ async function loadParquet(session: Session, statement: LoadData): Promise<LoadT
   }
 }
 
-/** What the client sends is kept on disk: such a file is read from its end. */
+/** Opens the file for random access. A client's file is first copied to disk, because Parquet is read from the end. */
 async function openRandomAccess(session: Session, { local, file: name }: LoadData): Promise<RandomAccessFile> {
   if (!local) return requireFiles(session.server).openRandomAccess(name);
-  const copy = defined(session.server.memory.files, 'a server with temporary files').create();
+  const copy = defined(session.server.memory.files, 'the server has a directory for temporary files').create();
   let sizeBytes = 0;
   try {
     for await (const piece of session.control.requestLocalFile(name)) {
@@ -103,7 +103,7 @@ async function openRandomAccess(session: Session, { local, file: name }: LoadDat
 async function openFile(session: Session, { local, file: name }: LoadData): Promise<SourceFile> {
   if (local) return clientFile(session.control.requestLocalFile(name));
   const file = await requireFiles(session.server).open(name);
-  // Whoever writes to a pipe may be late.
+  // The file may be a pipe with a slow writer, so the wait must be interruptible.
   const waits = new InterruptibleWaits(session.env.timers);
   return { next: async () => waits.until(file.next(), () => session.checkKilled()), close: () => file.close() };
 }
@@ -115,7 +115,7 @@ function delimitedFormat(fields: FileFormat, charset: string): DelimitedFormat {
   return { ...fields, isWide: wideCharacters(charset) };
 }
 
-/** Where a field goes. */
+/** The destination of a field. */
 type Target = { readonly column: ColumnInfo } | { readonly variable: string };
 
 function targetsOf({ columns }: LoadData, table: TableInfo): readonly Target[] {
@@ -128,7 +128,7 @@ function targetsOf({ columns }: LoadData, table: TableInfo): readonly Target[] {
   });
 }
 
-/** As the statement writes them: the names of an XML file are compared letter by letter. */
+/** Returns the field names as spelled in the statement, because XML names are case-sensitive. */
 function xmlNames({ columns }: LoadData, targets: readonly Target[]): readonly string[] {
   if (columns.length === 0) return targets.map((target) => ('column' in target ? target.column.name : target.variable));
   return columns.map((column) => (column.kind === 'column' ? column.name.name : column.name));
@@ -136,7 +136,7 @@ function xmlNames({ columns }: LoadData, targets: readonly Target[]): readonly s
 
 function xmlReader(statement: LoadData, targets: readonly Target[], charset: Charset): RowReader {
   const { rowsIdentifiedBy, fields, ignoreLines } = statement;
-  // The tag with its brackets, whatever they are.
+  // Strip the tag's first and last character, whether or not they are angle brackets.
   const rowTag = (fields.linesTerminatedBy ?? rowsIdentifiedBy ?? '<row>').slice(1, -1);
   const names = xmlNames(statement, targets).map(asBytes);
   return new XmlReader({ rowTag: asBytes(rowTag), names, charset }, ignoreLines);
@@ -155,7 +155,10 @@ function readerOf(format: DelimitedFormat, targets: readonly Target[], ignoredLi
   return new FixedReader(format, widths, ignoredLines);
 }
 
-/** Stored functions are called before the rows of a batch are looked at: each row has one of its own. */
+/**
+ * Returns the batch size. Stored functions are called before a batch's rows are processed, so with them each row is its
+ * own batch.
+ */
 function rowsPerBatch({ assignments }: LoadData): number {
   const calls = (test: (call: FunctionCall) => boolean): boolean =>
     containsNode(assignments, (node) => node.kind === 'call' && test(node as FunctionCall));
@@ -173,7 +176,7 @@ class Loader {
   readonly #text: FileText;
   readonly #targets: readonly Target[];
   readonly #rowsPerBatch: number;
-  /** On their way into a batch. */
+  /** The rows collected for the next batch. */
   #rows: SourceRow[] = [];
 
   constructor(session: Session, statement: LoadData) {
@@ -184,7 +187,7 @@ class Loader {
     this.#session = session;
     this.#statement = statement;
     this.#rowsPerBatch = rowsPerBatch(statement);
-    // Where the client sends the file it is too late for errors.
+    // LOCAL implies IGNORE, because the client cannot be stopped once it is sending the file.
     this.#ignore = duplicates === 'ignore' || (local && duplicates === undefined);
     this.#text = new FileText(statement.charset ?? String(state.variables.getByName('character_set_database')));
     const { planner } = session;
@@ -212,7 +215,7 @@ class Loader {
     this.#session.state.warn({ level: 'Warning', errno, message });
   }
 
-  /** Of a line that went on behind the last field. */
+  /** Reports a line that has more fields than expected. */
   #reportTooLong(row: number, to: Pick<EvaluationContext, 'warn'> = this.#session.state): void {
     const error = sqlErrors.warnTooManyRecords(row);
     if (this.#session.state.sqlMode.strict && !this.#ignore) throw error;
@@ -239,7 +242,7 @@ class Loader {
     }
   }
 
-  /** As a statement of the client's transaction. */
+  /** Loads the file as one statement of the client's open transaction. */
   async #loadInside(file: RowSource): Promise<void> {
     const { transaction } = this.#session;
     transaction.savepoint(SAVEPOINT);
@@ -256,7 +259,7 @@ class Loader {
     await this.#session.statements.loadRows(this.#statement, this.#ignore, batch);
   };
 
-  /** Whole rows wait until they make a batch. */
+  /** Reads all rows and inserts them in batches. */
   async #takeAll(file: RowSource, insert: InsertBatch): Promise<void> {
     await file.eachRow((row) => {
       this.#rows.push(row);
@@ -269,7 +272,7 @@ class Loader {
     const rows = this.#rows;
     if (rows.length === 0) return;
     this.#rows = [];
-    // A function may be given the row's variables.
+    // Assign the row's user variables first, because a stored function may receive them as arguments.
     if (this.#rowsPerBatch === 1) this.#fieldsOf(rows[0] as SourceRow);
     await insert(this.#batchOf(rows));
     if (rows.at(-1)?.isTooLong === true) this.#reportTooLong(this.totals.records);
@@ -286,7 +289,7 @@ class Loader {
       fieldType: this.#text.type,
       totals,
       fields: (at, evaluation) => {
-        // The batch begins anew after a write conflict, and so do its warnings.
+        // A batch is retried after a write conflict, so the warnings of the earlier attempt are discarded.
         if (at === 0) state.diagnostics.returnTo(diagnostics);
         else if (rows[at - 1]?.isTooLong === true) this.#reportTooLong(before + at, evaluation);
         return this.#fieldsOf(rows[at] as SourceRow);
@@ -294,7 +297,7 @@ class Loader {
     };
   }
 
-  /** Those that go into columns; the others go into their variables here. */
+  /** Returns the row's column values, and assigns the other fields to their user variables. */
   #fieldsOf({ fields }: SourceRow): readonly (Datum | undefined)[] {
     const values: (Datum | undefined)[] = [];
     for (const [i, target] of this.#targets.entries()) {

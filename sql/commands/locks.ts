@@ -1,4 +1,4 @@
-/** LOCK TABLES, UNLOCK TABLES, LOCK INSTANCE FOR BACKUP, and the kinds of FLUSH TABLES that lock. */
+/** LOCK TABLES, UNLOCK TABLES, LOCK INSTANCE FOR BACKUP, and the forms of FLUSH TABLES that take locks. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
@@ -18,7 +18,9 @@ async function runLockTables(session: Session, { tables }: LockTables, answer: A
   session.ok(answer);
 }
 
-/** Commits only what LOCK TABLES began: dump tools send it inside their snapshot. */
+/**
+ * UNLOCK TABLES commits only if LOCK TABLES is in effect, because dump tools send it inside their snapshot transaction.
+ */
 function runUnlockTables(session: Session, answer: Answer): ValueOrPromise<void> {
   const { locks } = session;
   return locks.isEmpty ? session.ok(answer) : unlockTables(session, answer);
@@ -40,7 +42,10 @@ async function runLockInstance(session: Session, { kind }: LockControl, answer: 
   session.ok(answer);
 }
 
-/** The open transaction is committed already. Nothing is kept open that could be closed: only the locks are left to do. */
+/**
+ * FLUSH TABLES only has to take locks, because there are no open table files to close. The open transaction has already
+ * been committed.
+ */
 export async function flushTables(session: Session, { tables, lock }: FlushStatement): Promise<void> {
   const { locks } = session;
   if (lock === undefined) return locks.checkFlushed();

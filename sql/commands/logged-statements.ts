@@ -1,4 +1,4 @@
-/** Statements that the binlog has as text, though they change no row and no definition. */
+/** Writes statements to the binlog as text, although they change neither rows nor the schema. */
 
 import { DefinitionEditor, type Statement, statementSource } from '../../parser/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';
@@ -9,7 +9,10 @@ import type { Session } from '../session/session.ts';
 import { traitsOf } from '../statement/traits.ts';
 import type { Handler } from './command.ts';
 
-/** For the transaction that does what the text says; undefined where the binlog does not hear of it. */
+/**
+ * Returns a function that logs the text in the transaction that carries out the statement, or undefined if the session
+ * is not logged.
+ */
 export function tellStatement(
   session: Session,
   text: string,
@@ -32,7 +35,7 @@ export function tellStatement(
   });
 }
 
-/** Wraps a handler so that the statement's text goes to the binlog after it has run, if its traits say so. */
+/** Wraps a handler so that the statement's text goes to the binlog after it has run, if its traits require that. */
 export function logged<S extends Statement>(handler: Handler<S>): Handler<S> {
   return async (session, statement, answer, source) => {
     await handler(session, statement, answer, source);

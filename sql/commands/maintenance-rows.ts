@@ -1,4 +1,4 @@
-/** What the statements of table maintenance answer: rows that say what became of each table. */
+/** The result set of table maintenance statements, which has status messages for each table. */
 
 import { sqlErrors } from '../../engine/index.ts';
 import type { PartitionNames, TableName } from '../../parser/index.ts';
@@ -17,7 +17,7 @@ export function qualifiedName(session: Session, table: TableName): string {
   return `${schema}.${table.name.name}`;
 }
 
-/** What is said of a table that has not the partitions which the statement names; undefined where it has. */
+/** Returns the error messages if the table lacks a partition that the statement names, and undefined otherwise. */
 export function wrongPartitions(
   { planner, state }: Session,
   table: TableName,

@@ -1,4 +1,7 @@
-/** FLUSH, RESET, KILL, and the table maintenance that a store without files has nothing to do for. */
+/**
+ * FLUSH, RESET, KILL and the table maintenance statements. Most maintenance has nothing to do, because tables have no
+ * files of their own.
+ */
 
 import { type Datum, sqlErrors } from '../../engine/index.ts';
 import type { FlushStatement, KillStatement, ResetStatement, TableMaintenance, TableName } from '../../parser/index.ts';
@@ -44,7 +47,10 @@ async function runKill(session: Session, statement: KillStatement, answer: Answe
   session.ok(answer);
 }
 
-/** Everybody his own, an administrator those of others, and those of system users only one of them. */
+/**
+ * Users may kill their own connections, and administrators those of others. Killing a system user's connection also
+ * requires SYSTEM_USER.
+ */
 async function mayKill(session: Session, connectionId: number, target: Process | undefined): Promise<boolean> {
   const { access, server } = session;
   const isAdministrator = access.holdsGlobally('SUPER', 'CONNECTION_ADMIN');
@@ -74,7 +80,10 @@ async function runFlush(session: Session, statement: FlushStatement, answer: Ans
   session.ok(answer);
 }
 
-/** ALTER INSTANCE RELOAD TLS. tls_version applies as soon as it is set, and certificates are read only at the start. */
+/**
+ * ALTER INSTANCE RELOAD TLS only warns. tls_version applies as soon as it is set, and certificates are read only at
+ * startup.
+ */
 function runReloadTls(session: Session, answer: Answer): void {
   const { errno, message } = sqlErrors.notSupportedYet('reloading certificates without a restart');
   session.state.warn({ level: 'Warning', errno, message });
@@ -141,7 +150,7 @@ async function runMaintenance(session: Session, statement: TableMaintenance, ans
   answerRows(session, MAINTENANCE_COLUMNS, rows, answer);
 }
 
-/** Views and system tables have nothing of their own to look at. */
+/** Returns false for views and system tables, which have no stored data to check. */
 function isStored({ planner, state }: Session, { schema, name }: TableName): boolean {
   const table = planner.schema().table(schema?.name ?? state.database ?? '', name.name);
   return table !== undefined && table.view === undefined;

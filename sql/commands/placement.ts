@@ -1,4 +1,4 @@
-/** What the placement driver does with regions and why: ADMIN WHY REGION n, ADMIN WHY STORE n. */
+/** ADMIN WHY REGION n and ADMIN WHY STORE n, which explain PD's scheduling decisions. */
 
 import { sqlErrors } from '../../engine/index.ts';
 import { type AdminAnswer, type AdminQuestion, PdError } from '../../pd/index.ts';
@@ -8,7 +8,10 @@ import { answerRows, textColumn } from './rows.ts';
 const TEXT_LENGTH = 1024;
 const REASON_COLUMNS = [textColumn('ABOUT', 64), textColumn('VERDICT', 64), textColumn('REASON', TEXT_LENGTH)];
 
-/** Throws 1235 for a storage without regions, 9001 when the placement driver does not answer, 1105 with what it refuses. */
+/**
+ * Sends a request to PD. Throws error 1235 if the storage has no regions, 9001 if PD is unreachable, and 1105 if PD
+ * rejects the request.
+ */
 export async function askDriver<Question extends AdminQuestion>(
   { server }: Session,
   question: Question,
@@ -21,7 +24,7 @@ export async function askDriver<Question extends AdminQuestion>(
   }
 }
 
-/** What a client is told when the placement driver refuses or does not answer. */
+/** Converts a PD error to the SQL error for the client. */
 export function refusalOfDriver(error: unknown): unknown {
   if (!(error instanceof PdError)) return error;
   return error.kind === 'unavailable' ? sqlErrors.pdServerTimeout() : sqlErrors.unknownError(error.message);

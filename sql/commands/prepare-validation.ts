@@ -1,13 +1,16 @@
-/** What a statement names is looked up when it is prepared, so that mistakes show there. */
+/** Prepare-time validation. The names in a statement are resolved by PREPARE, so that errors are reported there. */
 
 import { type Expression, queryOf, type SetStatement, type Statement } from '../../parser/index.ts';
 
-/** Only these keep what their plan says of columns and parameters. */
+/** Returns whether the statement keeps the column and parameter metadata of the plan made at PREPARE. */
 export function isPlannedEarly({ kind }: Statement): boolean {
   return kind === 'query' || kind === 'insert' || kind === 'update' || kind === 'delete';
 }
 
-/** A statement with a plan that has the tables, columns and functions of `statement`; undefined where nothing is looked up. */
+/**
+ * Returns a statement whose planning resolves the tables, columns and functions of `statement`, or undefined if nothing
+ * needs validation.
+ */
 export function lookedUpEarly(statement: Statement): Statement | undefined {
   if (isPlannedEarly(statement)) return statement;
   switch (statement.kind) {
@@ -28,7 +31,10 @@ export function lookedUpEarly(statement: Statement): Statement | undefined {
   }
 }
 
-/** Of SET; a name that is given to a system variable is a word. */
+/**
+ * Returns the value expressions of SET. An identifier assigned to a system variable is a bare word, not a column, and
+ * is skipped.
+ */
 function valuesOf({ assignments }: SetStatement): Expression[] {
   return assignments.flatMap((assignment) => {
     if (assignment.kind === 'user-variable') return [assignment.value];

@@ -1,8 +1,8 @@
-/** Names and texts of statements that the session writes itself. */
+/** Quotes identifiers and strings for SQL that the session generates internally. */
 
 import type { Session } from '../session/session.ts';
 
-/** A string literal that reads the same under every sql_mode. */
+/** Returns a string literal, escaped for the session's sql_mode. */
 export function quoteText(session: Session, text: string): string {
   const doubled = text.replaceAll("'", "''");
   return `'${session.state.sqlMode.noBackslashEscapes ? doubled : doubled.replaceAll('\\', '\\\\')}'`;

@@ -1,4 +1,4 @@
-/** Small results made by the session itself. */
+/** Builds small result sets for statements that have no plan. */
 
 import { type Batch, type Datum, type FieldType, fieldTypes } from '../../engine/index.ts';
 import type { Answer, Session } from '../session/session.ts';
@@ -19,7 +19,7 @@ export function batchOf(columns: readonly ResultColumn[], rows: readonly (readon
   };
 }
 
-/** Sends a whole small result set; `warnings` is what the answer says of the statement itself. */
+/** Sends a complete small result set. `warnings` is the warning count that is reported with it. */
 export function answerRows(
   session: Session,
   columns: readonly ResultColumn[],

@@ -1,4 +1,4 @@
-/** Checks the values of the global variables that decide who may connect, and with which roles. */
+/** Validates the global variables that control connections and roles: tls_version and mandatory_roles. */
 
 import { type Datum, sqlErrors } from '../../engine/index.ts';
 import { isSystemRole, parseRoleList, roleListText } from '../privilege/roles.ts';

@@ -1,6 +1,6 @@
 /**
- * SELECT … INTO OUTFILE and INTO DUMPFILE: the rows go into a new file of the server as they come. What was written of a statement
- * that fails stays there, as in MySQL.
+ * SELECT … INTO OUTFILE and INTO DUMPFILE, which stream rows to a new file on the server. As in MySQL, a failed
+ * statement leaves its partial file behind.
  */
 
 import type { NewFile, ValueOrPromise } from '../../base/index.ts';
@@ -16,7 +16,7 @@ import type { Answer, Session } from '../session/session.ts';
 import type { ResultColumn } from '../statement/result.ts';
 
 type IntoFile = Exclude<IntoClause, { readonly kind: 'variables' }>;
-/** What a batch is in the file, as binary strings. */
+/** Formats a batch as binary strings for the file. */
 type BatchText = (batch: Batch) => Iterable<string>;
 type MakeOutput = (columns: readonly ResultColumn[]) => FileOutput;
 
@@ -28,7 +28,7 @@ export async function selectIntoFile(
   run: (answer: Answer) => ValueOrPromise<void>,
   answer: Answer,
 ): Promise<void> {
-  // Whoever may not do it learns nothing of files.
+  // Privileges are checked first, so that an unauthorized user cannot probe for files.
   session.access.check(session.planner.needsOf(query, session.state.database));
   const output = into.kind === 'parquet' ? await parquetOutput(session) : asText(textOf(session, into));
   const files = requireFiles(session.server);
@@ -87,7 +87,7 @@ function requireCharset(name: string): Charset {
   return charset;
 }
 
-/** Values one behind the other, a NUL for NULL. Two rows are let through, as by MySQL. */
+/** Concatenates the values, with a NUL byte for NULL. Like MySQL, it accepts up to two rows. */
 function dumpText(columns: readonly ResultColumn[]): BatchText {
   const texts = columns.map((column) => valueText(column, undefined, () => undefined));
   let rows = 0;
@@ -139,7 +139,10 @@ class FileWriter implements ResultWriter {
     for (const piece of this.#output?.end() ?? []) await file.append(piece);
   }
 
-  /** Not before there are rows, or it is known that there are none: a plan may turn out to be of yesterday. */
+  /**
+   * Creates the file only once there are rows or the result is known to be empty, because an outdated plan may cause a
+   * retry before that.
+   */
   async create(): Promise<NewFile> {
     this.#file ??= await this.#files.create(this.#path);
     return this.#file;

@@ -1,4 +1,7 @@
-/** SELECT … INTO: the result goes into a file, or its one row into user variables, instead of to the client. */
+/**
+ * SELECT … INTO, which writes the result to a file or its single row to user variables, instead of sending it to the
+ * client.
+ */
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
@@ -13,7 +16,10 @@ export function hasInto(statement: Statement): statement is QueryInto {
   return statement.kind === 'query' && statement.into !== undefined;
 }
 
-/** Variables: throws 1172 for more than one row, 1222 for another number of columns; no row: a warning. */
+/**
+ * With variables, throws error 1172 for more than one row and 1222 for a wrong number of columns. An empty result gives
+ * a warning.
+ */
 export async function selectInto(
   session: Session,
   query: QueryInto,

@@ -1,4 +1,4 @@
-/** SET CONFIG: how the placement drivers schedule regions, as TiDB changes it. */
+/** TiDB's SET CONFIG statement, which changes PD's scheduling settings. */
 
 import { sqlErrors } from '../../engine/index.ts';
 import type { SetConfig } from '../../parser/index.ts';
@@ -6,7 +6,7 @@ import { settingNamed } from '../cluster/scheduling-names.ts';
 import type { Answer, Session } from '../session/session.ts';
 import { askDriver } from './placement.ts';
 
-/** Throws 1105 for what no process changes while it runs, and for what the placement driver refuses. */
+/** Throws error 1105 for a setting that cannot be changed at run time, or one that PD rejects. */
 export async function runSetConfig(
   session: Session,
   { target, name, value: given }: SetConfig,
@@ -14,10 +14,10 @@ export async function runSetConfig(
   source: Buffer,
 ): Promise<void> {
   if (target.toLowerCase() !== 'pd') {
-    const way = 'change its configuration file and start it again; of pd the settings of scheduling can be changed';
-    throw sqlErrors.unknownError(`${target} takes no settings while it runs: ${way}`);
+    const way = 'edit its configuration file and restart it; SET CONFIG changes only the scheduling settings of pd';
+    throw sqlErrors.unknownError(`${target} cannot be reconfigured at run time: ${way}`);
   }
-  if (given === 'default') throw sqlErrors.unknownError(`${name} has to be given a value`);
+  if (given === 'default') throw sqlErrors.unknownError(`${name} requires an explicit value`);
   const isWord = given.kind === 'column' && given.table === undefined;
   const value = isWord
     ? given.name.name

@@ -1,4 +1,7 @@
-/** Assigning one system variable: scope rules, conversion, the checks of single variables, what follows from the change. */
+/**
+ * Assigns a system variable: scope rules, type conversion, validation of individual variables, and the side effects of
+ * the change.
+ */
 
 import { isPromise } from '../../base/index.ts';
 import {
@@ -29,7 +32,7 @@ import { findVariable, type VariableDefinition } from '../variables/variable-def
 import { convertForVariable } from '../variables/variable-values.ts';
 import { checkSecuritySetting } from './security-settings.ts';
 
-/** Session values that clients cannot set although they exist per session: 1621. */
+/** Variables that have a session value which clients cannot set (error 1621). */
 const SESSION_READ_ONLY: ReadonlySet<string> = new Set([
   'max_allowed_packet',
   'max_user_connections',
@@ -38,7 +41,7 @@ const SESSION_READ_ONLY: ReadonlySet<string> = new Set([
 
 const ENGINES: ReadonlySet<string> = new Set(['innodb', 'shoal', 'myisam', 'memory', 'csv', 'archive', 'blackhole']);
 
-/** Throws 1193, 1228, 1229, 1238, 1621 and what `checked` throws. */
+/** Throws errors 1193, 1228, 1229, 1238 and 1621, and the errors of `checked`. */
 export async function assignSystemVariable(
   session: Session,
   scope: VariableScope | undefined,
@@ -48,7 +51,7 @@ export async function assignSystemVariable(
   await expressionAssignment(session, scope, name, typedVariable(requireSettable(scope, name), value))();
 }
 
-/** What is left of an assignment once its value is known and allowed. */
+/** Performs an assignment whose value has been computed and validated. */
 export type Assignment = () => Promise<void>;
 
 /** SET x = expression. */
@@ -63,7 +66,7 @@ export function expressionAssignment(
   return assignment(session, scope, definition, converted);
 }
 
-/** SET x = DEFAULT: the global value for a session, the built-in one globally. */
+/** SET x = DEFAULT. A session variable gets the global value, and a global variable the built-in default. */
 export function defaultAssignment(session: Session, scope: VariableScope | undefined, name: string): Assignment {
   const definition = requireSettable(scope, name);
   const { globals } = session.server;
@@ -73,7 +76,7 @@ export function defaultAssignment(session: Session, scope: VariableScope | undef
   return assignment(session, scope, definition, value);
 }
 
-/** Reports a value that would have no effect, before anything is assigned. */
+/** Returns the assignment. A value that would have no effect is reported now, before anything is assigned. */
 function assignment(
   session: Session,
   scope: VariableScope | undefined,
@@ -220,12 +223,15 @@ async function store(
   if (definition.name === 'innodb_thread_concurrency') session.server.resources.limitStatements(Number(value));
   if (definition.name === 'mandatory_roles') session.server.accounts.rightsChanged();
   alsoSetGlobally(globals, definition.name, value);
-  // Files lie on the machine of a server; everything else is the same on all gateways.
+  // File paths are local to each server. All other global variables are propagated to every gateway.
   if (definition.name.endsWith('_file')) return;
   await session.server.gateways?.tellGlobal(definition.name, variableText(value));
 }
 
-/** Whoever is audited does not say of what. Throws 1227 and 1231. */
+/**
+ * Validates log settings. Audit settings require AUDIT_ADMIN, so that audited users cannot change them. Throws errors
+ * 1227 and 1231.
+ */
 function checkLogSetting({ access, server }: Session, name: string, value: Datum): void {
   if (name.startsWith('audit_log_') && !access.holdsGlobally('AUDIT_ADMIN')) {
     throw sqlErrors.specificAccessDenied('AUDIT_ADMIN');
@@ -236,7 +242,7 @@ function checkLogSetting({ access, server }: Session, name: string, value: Datum
   if (isWrong) throw sqlErrors.wrongValueForVariable(name, String(value ?? 'NULL'));
 }
 
-/** A transaction is in the binlog as a whole, in one form. */
+/** Variables that cannot change inside a transaction, because a transaction is logged as a whole and in one format. */
 const WHOLE_TRANSACTION: ReadonlyMap<string, () => SqlError> = new Map([
   ['sql_log_bin', sqlErrors.sqlLogBinInTransaction],
   ['binlog_format', sqlErrors.binlogFormatInTransaction],
@@ -264,7 +270,7 @@ async function storeInSession(session: Session, definition: VariableDefinition, 
   state.noteVariable(name);
 }
 
-/** Variables that go together: a connection's character set and its collation. */
+/** Keeps each character set variable consistent with its collation variable. */
 function alsoSet(session: Session, name: string, value: Datum): void {
   const { variables } = session.state;
   for (const kind of ['connection', 'database', 'server']) {

@@ -1,4 +1,4 @@
-/** SET: variables of both kinds, NAMES, CHARACTER SET. */
+/** The SET statement: user variables, system variables, NAMES and CHARACTER SET. */
 
 import { type Charset, findCharset, findCollation, sqlErrors, type TypedValue } from '../../engine/index.ts';
 import type { Expression, SetAssignment, SetStatement } from '../../parser/index.ts';
@@ -43,7 +43,10 @@ async function assignmentOf(session: Session, assignment: SetAssignment, source:
   }
 }
 
-/** Literals and names without the planner; a column name is a bare word (`SET sql_mode = ansi`). */
+/**
+ * Evaluates a value, without the planner if it is simple. A column name is treated as a bare word (`SET sql_mode =
+ * ansi`).
+ */
 async function evaluated(session: Session, expression: Expression, source: Buffer): Promise<TypedValue> {
   const known = await session.plans.withLog(() => literalValue(session, expression));
   if (known !== undefined) return known;
@@ -66,7 +69,10 @@ function namesAssignment(session: Session, given: string | undefined, collation:
   };
 }
 
-/** Without a name that of new connections. `others`: names that are taken for another one's. Throws 1115. */
+/**
+ * Resolves a character set name, or the global default if none is given. `others` maps aliases to names. Throws error
+ * 1115.
+ */
 function charsetOf(session: Session, given: string | undefined, others?: ReadonlyMap<string, string>): Charset {
   const name = given ?? String(session.functions.systemVariable('global', 'character_set_client').value);
   const word = name.toLowerCase();
@@ -75,7 +81,7 @@ function charsetOf(session: Session, given: string | undefined, others?: Readonl
   return charset;
 }
 
-/** What conversions between two sets were once called. */
+/** Obsolete names of character set conversions, which SET CHARACTER SET still accepts. */
 const FORMER_CHARSETS: ReadonlyMap<string, string> = new Map([
   ['cp1250_latin2', 'cp1250'],
   ['cp1251_koi8', 'cp1251'],

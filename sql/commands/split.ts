@@ -1,6 +1,6 @@
 /**
- * SPLIT TABLE t [INDEX i] BETWEEN (low) AND (high) REGIONS n | BY (…), (…): the table's regions are split at the keys of the
- * given rows and spread over the stores before data comes.
+ * SPLIT TABLE t [INDEX i] BETWEEN (low) AND (high) REGIONS n | BY (…), (…). It pre-splits the table's regions at the
+ * given keys and scatters them across the stores.
  */
 
 import type { Key } from '../../base/index.ts';
@@ -22,14 +22,14 @@ import { answerRows, resultColumn } from './rows.ts';
 import { askCluster, indexOf, tableOf } from './show/show-regions.ts';
 
 const MAX_REGIONS = 1000;
-/** Rows with integer keys that a region shall hold at least. */
+/** The minimum number of integer keys per region. */
 const MIN_STEP = 1000n;
 const COLUMNS = [
   resultColumn('TOTAL_SPLIT_REGION', fieldTypes.bigint()),
   resultColumn('SCATTER_FINISH_RATIO', fieldTypes.double()),
 ];
 
-/** Throws 8212 for ranges that make no sense, and what evaluating the values throws. */
+/** Throws error 8212 for an invalid range, and any error from evaluating the values. */
 export async function runSplit(
   session: Session,
   statement: SplitStatement,
@@ -48,13 +48,13 @@ export async function runSplit(
   answerRows(session, COLUMNS, [[newRegions, regionIds.length === 0 ? 0 : regionIds.length / unique.length]], answer);
 }
 
-/** What is split, and how a row's values become a key in it. */
+/** The table or index to split, with the encoding of values to its keys. */
 interface Target {
   readonly name: string;
   readonly columns: readonly { readonly name: string; readonly type: Parameters<typeof convertForStore>[2]['type'] }[];
-  /** Whole-number keys, between which equal steps are taken. */
+  /** The keys are integers, so the range is divided arithmetically. */
   readonly isInteger: boolean;
-  /** Where the parts begin whatever the values are. */
+  /** Boundaries at which regions are always split, regardless of the values. */
   readonly edges: readonly Key[];
   keyOf(values: readonly Datum[]): Key;
 }
@@ -142,7 +142,7 @@ async function valuesOf(
   return values;
 }
 
-/** The first keys of the second to the last of `count` parts of equal width. */
+/** Divides the range into `count` equal parts, and returns the first key of each part except the first. */
 function integerKeys(target: Target, low: Datum, high: Datum, count: number): Key[] {
   const first = BigInt(low as number | bigint);
   const step = (BigInt(high as number | bigint) - first) / BigInt(count);
@@ -154,7 +154,10 @@ function integerKeys(target: Target, low: Datum, high: Datum, count: number): Ke
   return Array.from({ length: count - 1 }, (_, at) => target.keyOf([first + step * BigInt(at + 1)]));
 }
 
-/** `low` and keys in even distances behind it: the eight bytes after what both ends have in common are divided. */
+/**
+ * Returns `low` and evenly spaced keys after it. The spacing is computed on the eight bytes after the common prefix of
+ * both ends.
+ */
 function keysBetween(low: Key, high: Key, count: number): Key[] {
   let common = 0;
   while (common < low.length && low[common] === high[common]) common++;

@@ -1,4 +1,7 @@
-/** What reads tables from end to end: CHECK TABLE and CHECKSUM TABLE, TiDB's ADMIN CHECK TABLE and ADMIN CHECKSUM TABLE. */
+/**
+ * Statements that read whole tables: CHECK TABLE and CHECKSUM TABLE, and TiDB's ADMIN CHECK TABLE and ADMIN CHECKSUM
+ * TABLE.
+ */
 
 import { defined, type Key, keyToBytes, Task } from '../../base/index.ts';
 import {
@@ -28,7 +31,7 @@ import { answerRows, resultColumn, textColumn } from './rows.ts';
 /** TIMESTAMP values are read as they are stored. */
 const UTC = defined(findTimeZone('UTC'), 'UTC is a time zone');
 
-/** There is no such database or table, or it is a view. */
+/** The errors for a missing database, a missing table and a view. */
 const TABLE_ERRORS: ReadonlySet<number> = new Set([1049, 1146, 1347]);
 
 /** Throws 1049, 1146, 1347. */
@@ -40,7 +43,7 @@ function hostOf(session: Session, reader: Reader): CheckHost {
   return { reader, zone: UTC, yieldPoint: new Task(session.env, session).yieldPoint() };
 }
 
-/** Of what is committed; however long the work takes, it stays. */
+/** Runs `work` on a snapshot of committed data, which is protected from garbage collection until it finishes. */
 async function atOneTime<T>(session: Session, work: (host: CheckHost) => Promise<T>): Promise<T> {
   const { storage } = session.server;
   const snapshot = storage.snapshot(await storage.currentTs());
@@ -56,7 +59,7 @@ async function atOneTime<T>(session: Session, work: (host: CheckHost) => Promise
 
 type Message = readonly [type: string, text: string];
 
-/** What CHECK TABLE says of one table. Throws what ends the statement. */
+/** Checks one table and returns its result messages. Errors that abort the statement are thrown. */
 export async function checkTable(session: Session, name: TableName): Promise<readonly Message[]> {
   const table = storedTable(session, name);
   let check: TableCheck;
@@ -74,14 +77,14 @@ export async function checkTable(session: Session, name: TableName): Promise<rea
   return [...faulty.map((index): Message => ['Warning', faultText(check, index)]), ['error', 'Corrupt']];
 }
 
-/** In InnoDB's words where the numbers differ. */
+/** Describes an inconsistent index. A wrong entry count uses InnoDB's wording. */
 function faultText({ rows }: TableCheck, { index, entries, faults }: IndexCheck): string {
   if (entries !== rows) return `Index '${index}' contains ${entries} entries, should be ${rows}.`;
   const shown = faults.map(({ kind, handle }) => `${kind === 'missing' ? 'none' : 'a wrong one'} for row ${handle}`);
   return `Index '${index}' has wrong entries: ${shown.join(', ')}.`;
 }
 
-/** ADMIN CHECK TABLE: no rows when all is well. Throws 8223 with the first fault. */
+/** ADMIN CHECK TABLE. It returns no rows on success, and throws error 8223 for the first inconsistency. */
 export async function adminCheck(session: Session, names: readonly TableName[], answer: Answer): Promise<void> {
   const tables = names.map((name) => storedTable(session, name));
   for (const table of tables) {
@@ -98,7 +101,10 @@ export async function adminCheck(session: Session, names: readonly TableName[], 
 
 const CHECKSUM_COLUMNS = [textColumn('Table', 128), resultColumn('Checksum', fieldTypes.bigint())];
 
-/** MySQL's own values, as the running transaction sees the tables; NULL and a warning where there is none. */
+/**
+ * CHECKSUM TABLE. It computes the same values as MySQL, on the current transaction's view. A missing table gives NULL
+ * and a warning.
+ */
 export async function checksumTables(
   session: Session,
   names: readonly TableName[],
@@ -110,7 +116,7 @@ export async function checksumTables(
   answerRows(session, CHECKSUM_COLUMNS, rows, answer);
 }
 
-/** QUICK asks for a checksum that is kept with the table: InnoDB keeps none. */
+/** QUICK asks for a stored checksum. As in InnoDB, there is none, so the result is NULL. */
 async function checksumOf(session: Session, name: TableName, options: readonly string[]): Promise<number | null> {
   let table: TableInfo;
   try {
@@ -136,7 +142,7 @@ const ADMIN_CHECKSUM_COLUMNS = [
   resultColumn('Total_bytes', fieldTypes.bigint({ unsigned: true })),
 ];
 
-/** ADMIN CHECKSUM TABLE: of the keys and values that are stored, records and indexes. */
+/** ADMIN CHECKSUM TABLE, which checksums the stored keys and values of rows and indexes. */
 export async function adminChecksum(session: Session, names: readonly TableName[], answer: Answer): Promise<void> {
   const rows: Datum[][] = [];
   for (const name of names) {

@@ -1,4 +1,4 @@
-/** BEGIN, COMMIT, ROLLBACK, savepoints, SET TRANSACTION. */
+/** Transaction control statements: BEGIN, COMMIT, ROLLBACK, savepoints and SET TRANSACTION. */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import type {
@@ -29,7 +29,7 @@ export const TRANSACTION_COMMANDS = {
   'set-transaction': setTransaction,
 } satisfies Commands;
 
-/** What MySQL's storage engine calls something it cannot do. */
+/** MySQL's storage engine error code for an unsupported operation. */
 const HA_ERR_UNSUPPORTED = 138;
 
 function startTransaction(
@@ -61,7 +61,7 @@ function warnOfIgnoredSnapshot(session: Session): void {
   });
 }
 
-/** START TRANSACTION READ ONLY AS OF TIMESTAMP: everything in it reads as of that time. */
+/** START TRANSACTION READ ONLY AS OF TIMESTAMP, in which all reads are stale reads at that time. */
 async function startInPast(session: Session, time: Expression, source: Buffer, answer: Answer): Promise<void> {
   const asOf = await timestampOf(session, time, source);
   await commitAndUnlock(session);
@@ -69,12 +69,12 @@ async function startInPast(session: Session, time: Expression, source: Buffer, a
   session.ok(answer);
 }
 
-/** LOCK TABLES ends where a transaction begins. */
+/** Starting a transaction releases the locks of LOCK TABLES. */
 function commitAndUnlock(session: Session): ValueOrPromise<void> {
   return chain(commit(session), () => (session.locks.hasTables ? session.locks.unlockTables() : undefined));
 }
 
-/** Commits what is open; a failure comes as MySQL reports it. */
+/** Commits the open transaction, and converts a failure to MySQL's error. */
 function commit(session: Session): ValueOrPromise<void> {
   const rethrow = (error: unknown): never => {
     throw error instanceof TransactionError ? transactionFailure(error, true).error : error;
@@ -87,7 +87,7 @@ function commit(session: Session): ValueOrPromise<void> {
   }
 }
 
-/** A server that became read-only meanwhile takes no more changes. */
+/** Commits, or rolls back if the transaction has writes and the server has since become read-only. */
 function commitIfAllowed(session: Session): ValueOrPromise<void> {
   const error = session.transaction.isDirty ? readOnlyServerError(session.server.globals, session.access) : undefined;
   if (error === undefined) return commit(session);
@@ -138,7 +138,7 @@ function runSavepoint(session: Session, statement: SavepointStatement, answer: A
   session.ok(answer);
 }
 
-/** SET TRANSACTION: without a scope for the next transaction, else through the variables. */
+/** Without a scope, SET TRANSACTION applies to the next transaction only. With one, it sets the system variables. */
 async function setTransaction(
   session: Session,
   statement: SetTransaction,

@@ -1,4 +1,4 @@
-/** TRUNCATE TABLE of what performance_schema has counted, and of logs: they begin anew. */
+/** TRUNCATE TABLE on performance_schema summary tables, `mysql.slow_log` and `mysql.general_log`. */
 
 import type { Statement } from '../../parser/index.ts';
 import type { Answer, Session } from '../session/session.ts';
@@ -6,10 +6,10 @@ import type { Answer, Session } from '../session/session.ts';
 const SCHEMA = 'performance_schema';
 const DIGESTS = 'events_statements_summary_by_digest';
 const STATEMENTS = /^events_statements_summary_\w+_by_event_name$/;
-/** Summaries and histories; other tables there cannot be emptied. */
+/** Matches the summary and history tables. Other performance_schema tables cannot be truncated. */
 const COUNTED = /^(events|file|memory|objects|socket|table)_\w*(summary|history)\w*$/;
 
-/** False for any other statement. */
+/** Returns false if the statement is not a TRUNCATE of one of these tables. */
 export function truncatesSummary(session: Session, statement: Statement, answer: Answer): boolean | Promise<void> {
   if (statement.kind !== 'truncate-table') return false;
   const { schema, name } = statement.table;

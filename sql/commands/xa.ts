@@ -1,6 +1,7 @@
 /**
- * XA statements: START … END … PREPARE … COMMIT. Until PREPARE a branch is its session's, and ends with it; then it is the server's
- * (`prepared-branches.ts`). Sessions with temporary tables, and those with xa_detach_on_prepare off, keep theirs.
+ * XA statements. Before XA PREPARE, an XA transaction belongs to its session and ends with it. After that, it belongs
+ * to the server (`session/prepared-xa-transactions.ts`). It stays attached if the session has temporary tables or
+ * xa_detach_on_prepare is off.
  */
 
 import { type Datum, fieldTypes, sqlErrors } from '../../engine/index.ts';
@@ -11,7 +12,7 @@ import type { Answer, Session } from '../session/session.ts';
 import { isTold, toldBranch } from '../session/xa-rollback.ts';
 import { answerRows, resultColumn, textColumn } from './rows.ts';
 
-/** Whether the statement commits or rolls back a branch that was prepared. */
+/** Returns whether the statement commits or rolls back a prepared XA transaction. */
 export function endsPrepared(session: Session, { action, xid }: XaStatement): boolean {
   if (xid === undefined || (action !== 'commit' && action !== 'rollback')) return false;
   return session.xa.isPrepared || session.server.branches.has(xid);
@@ -74,7 +75,7 @@ function prepare(session: Session, xid: Xid, branch: Branch | undefined): void {
   if (!isKept) session.xa.detach(branch);
 }
 
-/** COMMIT and ROLLBACK. */
+/** XA COMMIT and XA ROLLBACK. */
 async function finish(
   session: Session,
   { action, option }: XaStatement,
@@ -100,7 +101,10 @@ async function finish(
   await session.transaction.commit();
 }
 
-/** Behind PREPARE the binlog has it as MySQL's has: with its rows, which were never there. */
+/**
+ * Rolls back an XA transaction. If it was prepared, the binlog records it with its rows, as MySQL's does, although they
+ * are never committed.
+ */
 async function rollback(session: Session, xid: Xid, wasPrepared: boolean): Promise<void> {
   const { transaction, server } = session;
   const note = wasPrepared ? noteOf(session, xid, { isOnePhase: false, isRolledBack: true }) : undefined;
@@ -118,12 +122,12 @@ async function rollback(session: Session, xid: Xid, wasPrepared: boolean): Promi
   }
 }
 
-/** The binlog has branches, and tables that come with their rows, as MySQL's has them. */
+/** Returns whether the binlog format logs XA transactions and CREATE TABLE … SELECT exactly as MySQL does. */
 export function hasExactLog({ server }: Session): boolean {
   return (server.logSettings?.kinds.eventFormat ?? 1) >= EXACT_FORMAT;
 }
 
-/** Undefined where the binlog is not told of it. */
+/** Returns the binlog metadata record for the XA transaction, or undefined if it is not logged. */
 function noteOf(session: Session, xid: Xid, how: Pick<XaNote, 'isOnePhase' | 'isRolledBack'>): XaNote | undefined {
   const { changeNotes } = session.state;
   if (changeNotes === undefined || changeNotes.transaction?.isHidden === true) return undefined;

@@ -13,7 +13,7 @@ const TO_READ: readonly Need[] = [{ kind: 'global', anyOf: ['REPLICATION SLAVE']
 
 const NANOSECONDS_PER_MS = 1e6;
 
-/** The variable goes by a new and an old name; clients set one of them or both. */
+/** Reads a user variable that has both a new and an old name. Clients may set either or both. */
 function given(session: Session, suffix: string, prefixes: readonly string[] = ['source', 'master']): Datum {
   const values = prefixes.map((prefix) => session.state.userVariable(`${prefix}_${suffix}`).value);
   return values.find((value) => value !== null) ?? null;
@@ -39,8 +39,8 @@ function heartbeatMs(session: Session): number {
 }
 
 /**
- * A file named `@` and a time, or a timestamp of the store, is the place behind everything committed until then; `@` alone is
- * the log's end. Throws 1236 for what is no time, and for one that the files do not reach back to.
+ * Resolves the start position. A file name of `@` plus a time or TSO means the position after all commits up to then,
+ * and `@` alone means the end of the binlog. Throws error 1236 for an invalid time or one before the oldest file.
  */
 async function placeOf(session: Session, binlog: BinaryLog, { file, position }: DumpCommand): Promise<LogPosition> {
   if (!file.startsWith('@')) return { file, position };
@@ -79,7 +79,7 @@ export async function dumpLog(session: Session, command: DumpCommand, open: () =
   session.process.reader = reader;
   const identity = { uuid: uuidOf(session), serverId };
   replicas.startReading(session.process.connectionId, { ...identity, reader });
-  // Whoever cannot be asked has no connection that lasts.
+  // Errors are ignored, because an unreachable gateway cannot keep a dump connection alive.
   gateways?.tellOfReader(identity).catch(() => undefined);
   try {
     await reader.read(binlog);

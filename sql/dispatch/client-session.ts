@@ -1,6 +1,6 @@
 /**
  * Implements the commands of the wire protocol (COM_QUERY, COM_STMT_EXECUTE, ...) on a session. Each call stays
- * synchronous as long as the parser, the planner and the store return at once.
+ * synchronous as long as the parser, the planner and the store do.
  */
 
 import { isPromise, type ValueOrPromise } from '../../base/index.ts';

@@ -1,4 +1,4 @@
-/** What a DDL statement does to the session and to accounts, besides changing the schema. */
+/** The side effects of DDL statements on the session and on accounts. */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { Statement } from '../../parser/index.ts';

@@ -1,4 +1,4 @@
-/** Statements that the server runs for itself, with the rights of root and without a client. */
+/** Internal sessions, in which the server runs its own statements with root's privileges and without a client. */
 
 import type { Datum } from '../../engine/index.ts';
 import type { ConnectionControl, SqlSession } from '../server/session-port.ts';
@@ -10,7 +10,7 @@ import type { SqlSessionFactory } from './session-factory.ts';
 export const NO_CLIENT: ConnectionControl = {
   disconnect: () => undefined,
   requestLocalFile: () => {
-    throw new Error('no client to ask for a file');
+    throw new Error('an internal session has no client to request a file from');
   },
   tlsDetails: () => undefined,
 };
@@ -21,7 +21,10 @@ export function openOwnSession(sessions: SqlSessionFactory): ClientSession {
 
 export type ResultRow = Readonly<Record<string, Datum>>;
 
-/** The rows by their columns' names; empty for a statement without a result. Rejects with SqlError. */
+/**
+ * Runs a statement and returns its rows as objects keyed by column name, or no rows if it has no result set. Rejects
+ * with SqlError.
+ */
 export async function resultOf(session: Pick<SqlSession, 'query'>, sql: string): Promise<ResultRow[]> {
   const writer = new CapturingWriter();
   await session.query(Buffer.from(sql, 'utf8'), writer, { multiStatements: false });

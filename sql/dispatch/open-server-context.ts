@@ -45,49 +45,60 @@ import { GlobalVariables } from '../variables/variable-store.ts';
 export interface SessionLayerOptions {
   readonly env: Env;
   readonly storage: Storage;
-  /** The clock that timestamps follow, where a test gives SQL another one. */
+  /** The clock of storage timestamps, if a test gives the SQL layer a different clock. */
   readonly storageClock?: Env['clock'] | undefined;
-  /** Other gateways work on the same storage: schema changes are agreed with them. Default: false. */
+  /** Other gateways share the storage, so schema changes must be coordinated with them. The default is false. */
   readonly isShared?: boolean | undefined;
-  /** Follows `8.0.44-Shoal-`. */
+  /** The part of the version string after `8.0.44-Shoal-`. */
   readonly version: string;
-  /** IANA name of the zone SYSTEM stands for. */
+  /** The IANA name of the SYSTEM time zone. */
   readonly systemTimeZone: string;
-  /** Values of this server: port, server_uuid, hostname, datadir, server_id, max_connections … */
+  /** Server-specific variable values, such as port, server_uuid, hostname, datadir, server_id and max_connections. */
   readonly variables: Readonly<Record<string, Datum>>;
-  /** What SHOW TABLE REGIONS, SPLIT TABLE and the system tables about regions speak of. */
+  /** Serves SHOW TABLE REGIONS, SPLIT TABLE and the system tables about regions. */
   readonly cluster?: ClusterView | undefined;
-  /** What information_schema.cluster_info and its like speak of. */
+  /** Serves information_schema.cluster_info and related tables. */
   readonly members?: ClusterMembers | undefined;
-  /** What log_bin, SHOW BINARY LOGS and COM_BINLOG_DUMP speak of; absent: log_bin is OFF. */
+  /** Serves SHOW BINARY LOGS and COM_BINLOG_DUMP. If absent, log_bin is OFF. */
   readonly binlog?: BinaryLog | undefined;
-  /** What BACKUP, RESTORE and SHOW BACKUPS speak to; without it they are refused. */
+  /** Serves BACKUP, RESTORE and SHOW BACKUPS. If absent, those statements fail. */
   readonly backups?: Backups | undefined;
-  /** Reads the events of BINLOG statements, one for each session; without it they are refused. */
+  /** Creates a session's decoder for BINLOG statements. If absent, those statements fail. */
   readonly openDecoder?: (() => EventDecoder) | undefined;
-  /** Absent: there are no columnar copies. */
+  /** If absent, there are no columnar replicas. */
   readonly columnarStatus?: ColumnarStatus | undefined;
-  /** Where statements go on when memory gets short. Default: below the machine's temporary directory. Closed with the layer. */
+  /**
+   * Spill files for statements that run out of memory. They default to the system's temporary directory, and are closed
+   * with the layer.
+   */
   readonly temporaryFiles?: TemporaryFiles | undefined;
-  /** How files that statements name are reached; what of them, secure_file_priv among the variables says. Absent: not at all. */
+  /**
+   * Access to the server files that statements name, as restricted by secure_file_priv. If absent, there is no access.
+   */
   readonly outsideFiles?: OutsideFiles | undefined;
-  /** Memory of one running statement and of all together; 1037 beyond. Default: what the heap has for it. */
+  /**
+   * The memory limits for one statement and for all together. Exceeding them gives error 1037. The defaults are derived
+   * from the heap size.
+   */
   readonly memory?:
     | {
         readonly statementBytes: number;
         readonly serverBytes: number;
-        /** Keys and values that one transaction may write; what it takes to hold and commit them is many times that. */
+        /**
+         * The limit on the keys and values that one transaction writes. Buffering and committing them takes several
+         * times as much memory.
+         */
         readonly transactionBytes?: number;
       }
     | undefined;
 }
 
-/** Where clients connect, host:port. */
+/** Returns the host:port on which clients connect. */
 export function addressOf({ variables }: Pick<SessionLayerOptions, 'variables'>): string {
   return `${variables['bind_address'] ?? 'localhost'}:${variables['port'] ?? 0}`;
 }
 
-/** Reads accounts and persisted variables. */
+/** Creates the context, which loads the accounts and persisted variables. */
 export async function openServerContext(
   options: SessionLayerOptions,
   sharedPlanner: StatementPlanner,

@@ -1,6 +1,7 @@
 /**
- * From a statement to its running plan: one that was kept for its text or for the prepared statement, or one that is made now,
- * for the time that the session reads. Where the schema moves before the statement has read anything, it is planned again.
+ * Finds or builds the plan for a statement and runs it. The plan comes from the plan cache, from the prepared
+ * statement, or from the planner, for the timestamp that the session reads. If the schema changes before the statement
+ * has read anything, it is planned again.
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
@@ -28,14 +29,14 @@ import { aroundDefinition } from './ddl-side-effects.ts';
 
 const TYPE_CONVERSIONS = requireVariable('replica_type_conversions');
 
-/** Parses a text, which may hold any statements, and runs them. */
+/** Parses a text, which may contain any statements, and runs them. */
 type RunParsed = (text: Buffer, writer: ResultWriter) => ValueOrPromise<void>;
 
 export class PlannedStatements {
   readonly #session: Session;
   readonly #runner: PlanRunner;
   readonly #runParsed: RunParsed;
-  /** Times the running command was planned again because the schema had moved. */
+  /** The number of times that the current command was replanned after a schema change. */
   #replans = 0;
 
   constructor(session: Session, runParsed: RunParsed) {
@@ -44,13 +45,13 @@ export class PlannedStatements {
     this.#runParsed = runParsed;
   }
 
-  /** Another command of the client, or another statement of a procedure. */
+  /** Starts a new client command, or the next statement of a procedure. */
   begin(): void {
     this.#replans = 0;
     this.#runner.begin();
   }
 
-  /** A single query or DML statement goes through the plan cache, everything else is parsed. */
+  /** Runs a single query or DML statement through the plan cache. Any other text is parsed. */
   runText(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
     const { normalizer } = this.#session.server;
     const { cache: plans, planner } = this.#session.plans;
@@ -78,14 +79,16 @@ export class PlannedStatements {
     return isPromise(done) ? this.#orAgain(done, () => this.runText(text, writer)) : done;
   }
 
-  /** A cached plan reads the present, and runs without the checks for LOCK TABLES, GTID_NEXT, XA and account limits. */
+  /**
+   * A cached plan reads current data, and runs without the checks for LOCK TABLES, GTID_NEXT, XA and account limits.
+   */
   #mayUsePlanCache(): boolean {
     const { gtidNext, locks, login, transaction, xa } = this.#session;
     const needsChecks = locks.hasTables || gtidNext.isGiven || xa.branch !== undefined || login.limits?.isWatching;
     return needsChecks !== true && !this.#readsPast() && transaction.behindSchema === undefined;
   }
 
-  /** Plans a normalised statement with its literals as parameters, and keeps the plan. */
+  /** Plans a normalized statement with its literals as parameters, and caches the plan. */
   #planText(text: Buffer, literals: LiteralValues, answer: Answer): ValueOrPromise<void> {
     const { normalizer } = this.#session.server;
     const { cache: plans, planner } = this.#session.plans;
@@ -141,7 +144,7 @@ export class PlannedStatements {
     parameters: readonly BoundParameter[],
     answer: Answer,
   ): ValueOrPromise<void> {
-    // Plans are kept of what reads the present only.
+    // Only plans that read current data are cached.
     if (this.#readsPast() || (prepared.plan === undefined && namesTime(prepared.statement, prepared.source))) {
       return this.#runInPast(prepared.statement, prepared.source, parameters, answer);
     }
@@ -157,7 +160,7 @@ export class PlannedStatements {
     const values = parameters.map(({ value }) => value);
     const { statement, source } = prepared;
     const behind = this.#session.transaction.behindSchema;
-    // With temporary tables names mean something else.
+    // Temporary tables can shadow table names, so a session that has any does not share plans.
     const shared = this.#session.plans.temporary === undefined ? prepared.shared : undefined;
     const schemaVersion = this.#session.planner.schema().version;
     const settings = this.#session.state.planSettings;
@@ -180,12 +183,14 @@ export class PlannedStatements {
     );
   }
 
-  /** Once only: or it might never be through between two changes of the schema. */
+  /**
+   * Planning yields only on the first attempt. Otherwise, frequent schema changes could keep it from ever finishing.
+   */
   #mayRest(statement: Statement): boolean {
     return isLong(statement) && this.#replans === 0 && !isSchemaChange(statement);
   }
 
-  /** Others are served between the steps of planning. Throws SchemaMoved. */
+  /** Plans a long statement, and yields between the planning steps. Throws SchemaMoved. */
   #planWithRests(
     statement: Statement,
     source: Buffer,
@@ -201,14 +206,16 @@ export class PlannedStatements {
     });
   }
 
-  /** One batch of LOAD DATA, as a statement of the open transaction. `ignore`: what it says, or LOCAL implies. */
+  /**
+   * Runs one batch of LOAD DATA as a statement of the open transaction. `ignore` is set by IGNORE or implied by LOCAL.
+   */
   loadRows(statement: LoadData, ignore: boolean, batch: LoadBatch): ValueOrPromise<void> {
     const plan = this.#session.planner.planLoad(statement, this.#session.plans.request([]), ignore, batch);
     const done = this.#runner.run(plan, [], 'insert', ignore, { writer: new CapturingWriter(), more: false });
     return isPromise(done) ? this.#orAgain(done, () => this.loadRows(statement, ignore, batch)) : done;
   }
 
-  /** Changes out of a binlog, as one statement of the open transaction or of its own. */
+  /** Applies binlog row events as one statement, in the open transaction or with autocommit. */
   replay(events: readonly ReplayedRows[]): ValueOrPromise<void> {
     const settings: ReplaySettings = {
       conversions: new Set(String(this.#session.server.globals.get(TYPE_CONVERSIONS) ?? '').split(',')),
@@ -219,7 +226,7 @@ export class PlannedStatements {
     return isPromise(done) ? this.#orAgain(done, () => this.replay(events)) : done;
   }
 
-  /** Whether statements read another time than the present, as far as the session knows without looking at them. */
+  /** Returns whether the session's settings or transaction make statements use stale reads. */
   #readsPast(): boolean {
     const { state } = this.#session;
     return (
@@ -227,7 +234,7 @@ export class PlannedStatements {
     );
   }
 
-  /** Like `runStatement`, as of the time that the statement or the session names. */
+  /** Like `runStatement`, for a stale read at the time that the statement or the session specifies. */
   async #runInPast(
     statement: Statement,
     source: Buffer,
@@ -271,7 +278,7 @@ export class PlannedStatements {
       : done;
   }
 
-  /** `again` when the schema moved before the statement had read anything. */
+  /** Calls `again` if the schema changed before the statement had read anything. */
   #orAgain(done: Promise<void>, again: () => ValueOrPromise<void>): Promise<void> {
     return done.catch((error: unknown) => {
       if (!(error instanceof SchemaMoved)) throw error;

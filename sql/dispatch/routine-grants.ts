@@ -1,4 +1,7 @@
-/** The grants that come and go with a stored routine, as MySQL's automatic_sp_privileges describes them. */
+/**
+ * Grants privileges automatically when a stored routine is created and revokes them when it is dropped, as with MySQL's
+ * automatic_sp_privileges.
+ */
 
 import type { CreateProgram, DropProgram } from '../../parser/index.ts';
 import { type Account, accountName } from '../privilege/account-store.ts';
@@ -16,7 +19,7 @@ function routineOf({ state }: Session, { type, name }: CreateProgram | DropProgr
   return { type, database, name: table };
 }
 
-/** Runs CREATE PROCEDURE or CREATE FUNCTION with `create`, then lets the creator run and change the new routine. */
+/** Runs CREATE PROCEDURE or CREATE FUNCTION with `create`, then grants the creator EXECUTE and ALTER ROUTINE on it. */
 export async function withCreatorGrants(
   session: Session,
   statement: CreateProgram,
@@ -28,7 +31,7 @@ export async function withCreatorGrants(
     routine && session.planner.schema().program(routine.type, routine.database, routine.name);
   const before = find();
   await create();
-  // IF NOT EXISTS grants nothing on a routine that was there, or that another account has created meanwhile.
+  // IF NOT EXISTS grants nothing on a routine that already existed, or that another account has created meanwhile.
   if (routine === undefined || before !== undefined || find()?.creator !== session.currentAccount) return;
   if (server.globals.number('automatic_sp_privileges') !== 1) return;
   if (CREATOR_PRIVILEGES.every((privilege) => access.holdsOnRoutine(routine, privilege))) return;
@@ -42,7 +45,7 @@ export async function withCreatorGrants(
   ]);
 }
 
-/** After DROP PROCEDURE or DROP FUNCTION: the next routine of that name begins without the grants on this one. */
+/** Revokes all grants on a dropped routine, so that a new routine of the same name does not inherit them. */
 export async function revokeRoutineGrants(session: Session, statement: DropProgram): Promise<void> {
   const routine = routineOf(session, statement);
   if (routine === undefined) return;

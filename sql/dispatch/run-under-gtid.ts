@@ -7,7 +7,7 @@ import { endsPrepared, hasExactLog } from '../commands/xa.ts';
 import type { Answer, Session } from '../session/session.ts';
 import { traitsOf } from '../statement/traits.ts';
 
-/** What this server committed before the log has it: enough for the moments between. */
+/** The number of GTIDs remembered between their commit on this server and their appearance in the binlog. */
 const MAX_RECENT = 4096;
 
 /** Runs a statement while GTID_NEXT is a GTID. */
@@ -34,13 +34,13 @@ export async function runUnderGtid(
     if (!transaction.inTransaction) gtidNext.end();
     throw error;
   }
-  // Rows that were not there to be changed leave the GTID for the next statement.
+  // A statement that changed no rows leaves the GTID for the next statement.
   if (transaction.inTransaction || (logged === 'rows' && transaction.commits === commits)) return;
   remember(session);
   gtidNext.end();
 }
 
-/** What MySQL logs of a transaction without changes is its GTID. */
+/** Ends a transaction under GTID_NEXT. As in MySQL, an empty transaction still logs its GTID. */
 async function endUnderGtid(session: Session, statement: Statement, run: () => ValueOrPromise<void>): Promise<void> {
   const { transaction, gtidNext } = session;
   const isXa = statement.kind === 'xa';
@@ -53,7 +53,7 @@ async function endUnderGtid(session: Session, statement: Statement, run: () => V
   if (ends && commitsHere && !isXa && !transaction.isDirty && gtidNext.owned !== undefined) await noteGtid(session);
   try {
     await run();
-    // A prepared transaction commits under the GTID that it was prepared with, and may tell the other one itself.
+    // A prepared XA transaction commits under the GTID with which it was prepared, and may log the current GTID itself.
     const hasCommitted = transaction.commits > commits;
     const isTold = hasCommitted && (!wasPrepared || hasExactLog(session));
     if (isXa && statement.action === 'commit' && !isTold) await commitNothing(session);
@@ -70,7 +70,7 @@ function remember({ gtidNext, server }: Session): void {
   server.recentGtids.add(owned);
 }
 
-/** The open transaction, or a new one, has the GTID although nothing else is in it. */
+/** Records the GTID in the open transaction, or in a new one, so that it is logged even without changes. */
 async function noteGtid(session: Session): Promise<void> {
   const gtid = session.gtidNext.owned;
   if (gtid === undefined) return;

@@ -20,7 +20,7 @@ import { roleSettings } from '../variables/role-settings.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { ClientSession } from './client-session.ts';
 
-/** Clients that may use an account without a password: those on this machine. */
+/** Only local clients may use an account without a password. */
 const LOOPBACK: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1']);
 
 export class SqlSessionFactory implements SessionFactory {
@@ -37,7 +37,7 @@ export class SqlSessionFactory implements SessionFactory {
     return gateways && (() => gateways.newConnectionId());
   }
 
-  /** One more than the variable says: an administrator's, who may have to make room. */
+  /** One connection more than max_connections is reserved for an administrator. */
   get maxConnections(): number {
     return this.#server.globals.number('max_connections') + 1;
   }
@@ -109,7 +109,7 @@ export class SqlSessionFactory implements SessionFactory {
     return session;
   }
 
-  /** A session without a connection: for embedding and for tests. It has all rights of root. */
+  /** Opens a session with root's privileges and no connection, for embedding and for tests. */
   openInternal(connectionId: number, control: ConnectionControl): ClientSession {
     const identity: ConnectionIdentity = {
       user: 'root',

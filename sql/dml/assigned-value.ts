@@ -1,4 +1,6 @@
-/** One value that INSERT or UPDATE gives to a column: how it is computed, and how it becomes a value of the column. */
+/**
+ * Compiles a value that INSERT or UPDATE assigns to a column: its evaluation, and its conversion to the column's type.
+ */
 
 import {
   type ColumnAssigner,
@@ -13,12 +15,12 @@ import {
 } from '../../engine/index.ts';
 
 export interface AssignedValue {
-  /** Undefined: the column's default. So is its result where a field is missing in a file. */
+  /** Undefined for the column's default. The function returns undefined if the field is missing from a loaded file. */
   readonly value: ((...args: Parameters<CompiledExpression['evaluateRow']>) => Datum | undefined) | undefined;
   readonly assign: ColumnAssigner;
 }
 
-/** A column and, for messages, its table. */
+/** A column, with its table name for error messages. */
 type AssignedColumn = ColumnInfo & { readonly table: string };
 
 export function assignedColumn(table: TableInfo, offset: number): AssignedColumn {
@@ -28,7 +30,7 @@ export function assignedColumn(table: TableInfo, offset: number): AssignedColumn
 }
 
 /**
- * Rows of one INSERT mostly have the same types, so assigners are shared through `assigners`, filled here. `refusesNull`: see
+ * Rows of one INSERT mostly have the same types, so assigners are cached in `assigners`. For `refusesNull`, see
  * `AssignmentOptions`.
  */
 export function assignedValue(
@@ -59,7 +61,7 @@ function compileValue(item: Expression): CompiledExpression['evaluateRow'] {
   return () => value;
 }
 
-/** A constant: an INSERT may have thousands of them. */
+/** A compact representation of a constant, because an INSERT may have thousands of them. */
 class AssignedConstant implements AssignedValue {
   readonly assign: ColumnAssigner;
   readonly #constant: Datum;
@@ -74,15 +76,15 @@ class AssignedConstant implements AssignedValue {
   }
 }
 
-/** More types than that hardly share an assigner. */
+/** The cache limit. With more distinct types than this, few values share an assigner. */
 const MAX_KNOWN_TYPES = 1024;
 
-/** How the values of many rows get into one column. */
+/** Compiles the values that many rows assign to one column. */
 export class ColumnValues {
   readonly #column: AssignedColumn;
   readonly #refusesNull: boolean;
   readonly #assigners = new Map<string, ColumnAssigner>();
-  /** Literals alike have one type object. */
+  /** Similar literals share one type object, so assigners can be cached by its identity. */
   readonly #byIdentity = new Map<FieldType, ColumnAssigner>();
 
   constructor(table: TableInfo, offset: number, refusesNull: boolean) {

@@ -1,4 +1,4 @@
-/** CREATE TABLE … SELECT's second half: an INSERT … SELECT in a transaction of its own. */
+/** The second half of CREATE TABLE … SELECT, which runs an INSERT … SELECT in its own transaction. */
 
 import { runToCompletion } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
@@ -16,10 +16,10 @@ import { type WrittenRow, writtenRows } from './written-rows.ts';
 
 const TRANSACTION_BYTES = 1 << 30;
 
-/** What a session sees beside the cluster's tables: its temporary ones. */
+/** The session's view of storage and schema, which includes its temporary tables. */
 export interface SessionView {
   readonly storage: Storage;
-  /** The name of the new table in that schema, where it is not its own. */
+  /** The name of the new table in that schema, if it differs from its real name. */
   readonly targetName?: string;
   over(schema: CatalogSnapshot): CatalogSnapshot;
 }
@@ -27,9 +27,9 @@ export interface SessionView {
 interface CopyTarget {
   readonly database: string;
   readonly info: TableInfo;
-  /** It is in no schema yet. */
+  /** The table has not been published in the schema yet. */
   readonly isHidden?: boolean;
-  /** Is given its rows where the binlog needs them in their order. */
+  /** Receives the written rows if the binlog needs them in insertion order. */
   readonly tell?: ((rows: readonly WrittenRow[]) => void) | undefined;
 }
 
@@ -49,7 +49,8 @@ export async function copyIntoTable(
   const environment: PlanEnvironment = { ...origin.environment, catalog: origin.view?.over(stored) ?? stored };
   const insert = insertNode(table, columns, select, origin.view?.targetName);
   const plan = runToCompletion(InsertPlan.of(runToCompletion(bindInsert(insert, environment)), catalog));
-  // The binlog has the rows where the table appears; what they were in between is to be known until then.
+  // The binlog logs a hidden table's rows when the table is published, so their intermediate versions must be recorded
+  // until then.
   const notes = isHidden ? { changeNotes: tell && {} } : origin.context;
   const ts = await catalog.storage.currentTs();
   const { storage } = origin.view ?? catalog;
@@ -66,7 +67,7 @@ export async function copyIntoTable(
   }
 }
 
-/** The same within the running statement and its transaction, for temporary tables. */
+/** Like `copyIntoTable`, but within the current statement and transaction. It is used for temporary tables. */
 export async function copyWithStatement(
   catalog: Catalog,
   origin: { readonly environment: PlanEnvironment; readonly context: StatementContext },

@@ -1,6 +1,6 @@
 /**
- * DELETE: reads and locks the rows, and removes them with what hangs on them: a batch before the next is read where only one
- * table is looked at and nothing hangs on its rows.
+ * Executes DELETE. It reads and locks the rows, and deletes them with their cascades and triggers. With a single table
+ * and neither of those, each batch is deleted before the next is read.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
@@ -82,7 +82,7 @@ export class DeletePlan {
     return okOutcome({ affectedRows });
   }
 
-  /** One table after the other. */
+  /** Deletes the buffered rows from each target table in turn. */
   async #removeAll(held: SpillableRowBuffer, session: WriteSession): Promise<StatementOutcome> {
     const removed: [TargetRows, number][] = [];
     for (const target of this.#targets) {
@@ -95,7 +95,7 @@ export class DeletePlan {
     return this.#outcome(removed);
   }
 
-  /** `seen`: rows that are gone already. */
+  /** `seen` holds the rows that have already been deleted. */
   readonly #removeRows = (
     target: TargetRows,
     session: WriteSession,
@@ -112,7 +112,7 @@ export class DeletePlan {
     return target.changer.remove(session, rows);
   };
 
-  /** One by one: a row may be gone with an earlier one, and then counts for nothing. */
+  /** Deletes parent rows one by one, because an earlier cascade may have removed a row, which is then not counted. */
   readonly #removeParents = async (
     target: TargetRows,
     session: WriteSession,

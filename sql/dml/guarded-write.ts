@@ -1,6 +1,6 @@
 /**
- * A write plan behind metadata locks: its transaction takes a shared lock on every table the statement may change. When
- * the schema has changed by the time they are there, the statement has to be planned again.
+ * Wraps a write plan with metadata locks. The transaction takes a shared lock on every table that the statement may
+ * change. If the schema has changed by the time the locks are granted, the statement must be replanned.
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
@@ -18,12 +18,12 @@ import {
 } from '../statement/statement-context.ts';
 import type { WrittenTable } from '../table/row-changer.ts';
 
-/** The catalog that has a table: the cluster's, or the session's own for temporary ones. */
+/** Returns the catalog that holds a table: the cluster's, or the session's for a temporary table. */
 export type CatalogOf = (table: TableInfo) => Catalog;
 
 export interface GuardedWriteOptions {
   readonly catalog: Catalog;
-  /** The newest schema of the session that made the plan. */
+  /** Returns the latest schema of the session that made the plan. */
   readonly newest: () => CatalogSnapshot;
   /** The schema the plan was made for. */
   readonly snapshot: CatalogSnapshot;
@@ -31,7 +31,7 @@ export interface GuardedWriteOptions {
   readonly cacheable: boolean;
   readonly fixedSlots: readonly number[];
   readonly needs: readonly Need[];
-  /** Ids of the tables that the statement names, those that it changes included. */
+  /** The ids of all tables that the statement names, including its targets. */
   readonly namedTables: ReadonlySet<number>;
   /** Tables that its queries read FOR UPDATE or FOR SHARE. */
   readonly lockingReads?: GuardedTables;
@@ -39,11 +39,11 @@ export interface GuardedWriteOptions {
 }
 
 export interface ReachedTable extends WrittenTable {
-  /** Only looked into. */
+  /** The table is only read, for a foreign key check. */
   readonly isParent?: boolean;
 }
 
-/** The targets, the tables that foreign keys carry changes on to, and those in which they look for parents. */
+/** Returns the targets, the tables that foreign key cascades can change, and the parent tables that are checked. */
 export function reachedTables(snapshot: CatalogSnapshot, targets: readonly WrittenTable[]): readonly ReachedTable[] {
   const reached = new Map<number, ReachedTable>();
   const visit = (written: WrittenTable): void => {
@@ -71,7 +71,7 @@ export class GuardedWrite implements ExecutablePlan {
   readonly fixedSlots: readonly number[];
   readonly needs: readonly Need[];
   readonly #options: GuardedWriteOptions;
-  /** Those of the cluster: temporary tables have no other writers. */
+  /** The tables to lock. Temporary tables are excluded, because they have no other writers. */
   readonly #tables: GuardedTables;
   readonly writesOwnOnly: boolean;
   readonly namedTables: ReadonlySet<number>;

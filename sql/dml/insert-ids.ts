@@ -1,7 +1,7 @@
 /**
- * AUTO_INCREMENT values of one statement, and the id that it answers. A row that is not kept gives its id back, so that the
- * next one gets it, as with MySQL's innodb_autoinc_lock_mode = 0. Only rows that update others in their place use ids up, as
- * with its default: whoever upserts sees them missing there, too.
+ * Generates one statement's AUTO_INCREMENT values and its last insert id. A row that is not inserted returns its id for
+ * the next row, as with MySQL's innodb_autoinc_lock_mode = 0. Only an upsert that updates an existing row consumes an
+ * id, which leaves the same gaps as MySQL's default mode.
  */
 
 import { chain, isPromise, type Key, type ValueOrPromise } from '../../base/index.ts';
@@ -17,7 +17,7 @@ const INTEGER_BITS: Readonly<Record<string, bigint>> = {
   int: 32n,
   bigint: 64n,
 };
-/** Up to where floating point numbers hold every whole one. */
+/** The number of bits up to which floating-point types represent every integer. */
 const REAL_BITS: Readonly<Record<string, bigint>> = { float: 24n, double: 53n };
 
 const NOTHING_TO_UNDO = (): void => undefined;
@@ -27,7 +27,7 @@ export interface IdSource {
   readonly key: Key;
   readonly allocator: IdAllocator;
   readonly everyId: IdSeries;
-  /** INSERT … SELECT: an id that no row kept is lost with the end of the statement. */
+  /** For INSERT … SELECT, an id that no row used is discarded at the end of the statement. */
   readonly losesIds: boolean;
 }
 
@@ -37,22 +37,22 @@ export class InsertIds {
   readonly #changesBefore: number;
   readonly #lastBefore: number | bigint;
   #series: IdSeries | undefined;
-  /** The allocator before the first row, and before and after the one under way. */
+  /** The allocator's position before the first row, and before and after the current row. */
   #start: bigint | undefined;
   #mark = 0n;
   #after = 0n;
   #isGenerated = false;
-  /** The last id that a row was refused with. */
+  /** The id of the last rejected row. */
   #refused: Datum = null;
-  /** How many ids were made for rows that updated others instead, and the one behind those of the other rows. */
+  /** The number of ids generated for rows that became updates, and the first id after those of the inserted rows. */
   #spent = 0n;
   #unused = 0n;
   #firstGenerated: number | bigint | undefined;
-  /** That of the row handled last, and whether any was kept. */
+  /** The id of the last row processed, and whether any row was stored. */
   #last: Datum = null;
   #isAnyKept = false;
 
-  /** `source`: undefined for a table without an AUTO_INCREMENT column. */
+  /** `source` is undefined for a table without an AUTO_INCREMENT column. */
   constructor(statement: StatementContext, source: IdSource | undefined) {
     this.#statement = statement;
     this.#source = source;
@@ -61,7 +61,10 @@ export class InsertIds {
     this.#lastBefore = session.lastInsertId();
   }
 
-  /** Gives the row its id: `given`, or the next one for undefined, NULL and mostly 0. Throws 1467. */
+  /**
+   * Sets the row's id to `given`, or generates one for undefined, NULL and (unless NO_AUTO_VALUE_ON_ZERO is set) 0.
+   * Throws error 1467.
+   */
   settle(values: Datum[], given: Datum | undefined): ValueOrPromise<void> {
     if (this.#source === undefined) return;
     const { allocator, key } = this.#source;
@@ -100,7 +103,7 @@ export class InsertIds {
     return allocator.allocate(key, this.#series);
   }
 
-  /** Later ids are larger than one that was given. */
+  /** Advances the allocator past an explicit id. */
   #follow(given: Datum): ValueOrPromise<void> {
     const { allocator, key } = this.#source as IdSource;
     this.#last = given;
@@ -108,7 +111,7 @@ export class InsertIds {
     return used > 0n ? allocator.rebase(key, used) : undefined;
   }
 
-  /** The row is in the table. */
+  /** Records that the row was inserted. */
   kept(): void {
     this.#mark = this.#after;
     this.#isAnyKept = true;
@@ -117,7 +120,10 @@ export class InsertIds {
     if (this.#spent > 0n) this.#unused = BigInt(this.#last as number | bigint) + this.#increment();
   }
 
-  /** Another row is there in its place: the next one of this statement may have its id, later statements may not. */
+  /**
+   * Records that the row updated an existing row instead. This statement may reuse its id, but later statements may
+   * not.
+   */
   gaveWay(): void {
     if (this.#isGenerated) {
       this.#spent++;
@@ -126,15 +132,15 @@ export class InsertIds {
     this.refused();
   }
 
-  /** That other row changed, and its id is `id` now. */
+  /** Records that the existing row was changed and now has `id`. */
   changed(id: Datum): void {
     this.#isAnyKept = true;
     this.#last = id;
   }
 
   /**
-   * Returns a function that goes back to the current row after later rows have been given ids ahead. It returns their ids to the
-   * allocator, unless another statement has taken one meanwhile.
+   * Returns a function that rewinds to the current row after later rows have been given ids. It returns those ids to
+   * the allocator, unless another statement has allocated one meanwhile.
    */
   savepoint(): () => void {
     const source = this.#source;
@@ -148,7 +154,7 @@ export class InsertIds {
     };
   }
 
-  /** The row is not in the table: the next one may have its id. */
+  /** Records that the row was not inserted, so the next row may reuse its id. */
   refused(): void {
     if (this.#source === undefined || this.#after === this.#mark) return;
     this.#source.allocator.giveBack(this.#source.key, this.#mark, this.#after);
@@ -168,8 +174,8 @@ export class InsertIds {
   }
 
   /**
-   * The statement ends at the row under way. Where it failed, LAST_INSERT_ID() answers an id that it made before, all the
-   * same; else it runs again from its start, with the same ids if nobody has taken others.
+   * Ends the statement at the current row. After a SQL error, LAST_INSERT_ID() still returns the first id generated.
+   * After any other error, the statement is retried and gets the same ids, unless others were allocated meanwhile.
    */
   abandon(error: unknown): ValueOrPromise<void> {
     if (!(error instanceof SqlError)) return this.takeBack();
@@ -178,7 +184,10 @@ export class InsertIds {
     return this.#loseIds();
   }
 
-  /** The whole statement runs again: its rows get the same ids if nobody has taken others, and what it answered was never said. */
+  /**
+   * Undoes the statement for a retry. It returns the ids unless others were allocated meanwhile, and restores
+   * LAST_INSERT_ID().
+   */
   takeBack(): void {
     this.#mark = this.#start ?? this.#mark;
     this.refused();
@@ -186,7 +195,7 @@ export class InsertIds {
     if (session.lastInsertIdChanges !== this.#changesBefore) session.setLastInsertId(this.#lastBefore);
   }
 
-  /** At the end: sets what LAST_INSERT_ID() answers from now on, and answers the id for the client. */
+  /** Sets LAST_INSERT_ID() at the end of the statement, and returns the insert id for the OK packet. */
   finish(): ValueOrPromise<number | bigint> {
     return chain(this.#loseIds(), () => this.#answer());
   }
@@ -200,12 +209,12 @@ export class InsertIds {
     if (session.lastInsertIdChanges !== this.#changesBefore) return session.lastInsertId();
     if (!this.#isAnyKept || this.#last === null) return 0;
     const id = wholeId(this.#last);
-    // The protocol has no sign: clients see -1 as 2^64 - 1.
+    // The protocol field is unsigned, so clients see -1 as 2^64 - 1.
     return id < 0n ? BigInt.asUintN(64, id) : (this.#last as number | bigint);
   }
 }
 
-/** All ids that a column has room for. */
+/** Returns the series of all ids that a column of this type can hold. */
 export function everyId(type: FieldType): IdSeries {
   const bits = INTEGER_BITS[type.name];
   const max = bits === undefined ? 2n ** (REAL_BITS[type.name] ?? 53n) : 2n ** (type.unsigned ? bits : bits - 1n) - 1n;

@@ -1,4 +1,4 @@
-/** INSERT and REPLACE: the statement's own rows, or those of a query, go into the table. */
+/** Executes INSERT and REPLACE, with rows from a VALUES list or from a query. */
 
 import { chain, defined, isPromise, mapInSteps, type Steps, type ValueOrPromise } from '../../base/index.ts';
 import type { Operator, SqlWarning } from '../../engine/index.ts';
@@ -26,18 +26,18 @@ export class InsertPlan {
   readonly #bound: BoundInsert;
   readonly #catalog: Catalog;
   readonly #inserter: RowInserter;
-  /** Behind the plain ones. */
+  /** The VALUES rows that follow `plainRows`. */
   #rows: readonly (readonly AssignedValue[])[] = [];
   readonly #source: OperatorFactory | undefined;
   readonly #sourceItems: readonly AssignedValue[];
   readonly #initial: readonly CompiledInitialSubquery[];
   readonly #rowSubqueries: readonly CompiledInitialSubquery[];
-  /** The query may be read while rows go into the table. */
+  /** The source query can be streamed while rows are inserted. */
   readonly #insertsWhileReading: boolean;
   readonly #callsPrograms: boolean;
-  /** Several rows: the answer counts records, duplicates and warnings. */
+  /** The statement has several rows, so its OK packet reports records, duplicates and warnings. */
   readonly #isBulk: boolean;
-  /** An upsert reads the row that it meets, and its subqueries read beside that. */
+  /** The number of table reads. An upsert reads the conflicting row, and its subqueries read in addition. */
   readonly #tableReads: number;
 
   static *of(bound: BoundInsert, catalog: Catalog): Steps<InsertPlan> {
@@ -119,7 +119,7 @@ export class InsertPlan {
     try {
       await eachBatch(source, session.evaluation, (batch) => gathered.add(batch));
     } catch (error) {
-      // What stands in the way of the rows before the one that cannot be read comes first.
+      // Insert the earlier rows first, because their errors take precedence over the read error.
       await gathered.end();
       throw error;
     }
@@ -136,7 +136,8 @@ export class InsertPlan {
     insertAll: () => ValueOrPromise<void>,
   ): ValueOrPromise<StatementOutcome> {
     const fail = (cause: unknown): ValueOrPromise<never> => {
-      // Rows before the one that failed may be refused, which comes first.
+      // An earlier row may have an unchecked duplicate key, whose error takes precedence. A write conflict forces a
+      // retry with checks.
       const isEarly = run.claimsAtCommit && cause instanceof SqlError;
       const error = isEarly ? new TransactionError('write-conflict', cause.message) : cause;
       return chain(run.ids.abandon(error), () => {
@@ -154,7 +155,7 @@ export class InsertPlan {
     return isPromise(inserted) ? inserted.then(finish, fail) : finish();
   }
 
-  /** The commit found a key taken: the rows will be counted, and get their ids, once more. */
+  /** Undoes the row count and ids after the commit found a duplicate key, because the statement is retried. */
   #takeBack(run: InsertRun): void {
     this.#catalog.statistics.add(this.#bound.table.id, -run.added);
     run.ids.takeBack();
@@ -167,7 +168,7 @@ export class InsertPlan {
     this.#catalog.statistics.add(table.id, run.added);
     if (run.claimsAtCommit) run.session.statement.whenRedone(() => this.#takeBack(run));
     const updated = context.environment.countFoundRows ? run.touched : run.updated;
-    // Of the rows of a query only those that changed count.
+    // For INSERT … SELECT, only rows that changed count as duplicates.
     const duplicates = ignore ? records - copied : deleted + (this.#source === undefined ? updated : run.updated);
     return okOutcome({
       affectedRows: copied + deleted + updated,

@@ -1,6 +1,6 @@
 /**
- * Rows of a file on their way into a table: LOAD DATA hands them over in batches, each of which runs like a statement of its
- * own, with its locks, its redo after a write conflict and its rollback. What the batches share is in `LoadTotals`.
+ * Inserts the rows of LOAD DATA. Each batch runs like a separate statement, with its own locks, retry after a write
+ * conflict, and rollback. The state that batches share is in `LoadTotals`.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
@@ -22,33 +22,33 @@ import type { AssignedValue } from './assigned-value.ts';
 import { type InsertRun, type RowFeed, RowInserter } from './row-inserter.ts';
 import { okOutcome } from './write-outcome.ts';
 
-/** What the rows of a file came to so far. One object per LOAD DATA; a batch adds to it when it is through. */
+/** The running totals of one LOAD DATA statement. Each batch adds to them when it finishes. */
 export class LoadTotals {
   records = 0;
   /** Rows that REPLACE removed. */
   deleted = 0;
-  /** Rows that are not in the table. */
+  /** The number of rows that were not inserted. */
   skipped = 0;
   affectedRows = 0;
-  /** The first AUTO_INCREMENT value, else the last id that the file gave. */
+  /** The first generated AUTO_INCREMENT value, or else the last explicit id in the file. */
   lastInsertId: number | bigint = 0;
 }
 
 export interface LoadBatch {
   readonly count: number;
-  /** All fields are texts, or bytes, of this type. */
+  /** The string or binary type of all fields. */
   readonly fieldType: FieldType;
   readonly totals: LoadTotals;
   /**
-   * The fields of row `at` for the columns of the statement's list, or all columns of the table, in their order; user variables
-   * of the list are not among them. Undefined: the file has no such field. Asked for when the
-   * row's turn has come, and from the first row on when the batch is redone: here user variables get their values, and
-   * warnings of the row are raised through `evaluation`, which keeps them in order with the others.
+   * Returns the fields of row `at` for the statement's column list, or for all table columns, without the fields for
+   * user variables. A missing field is undefined. It is called when the row is processed, and again from the first row
+   * on a retry. It assigns the user variables, and raises the row's warnings through `evaluation` to keep them in
+   * order.
    */
   fields(at: number, evaluation: Pick<EvaluationContext, 'warn'>): readonly (Datum | undefined)[];
 }
 
-/** Serves as many batches as there are while the schema stays. */
+/** The plan for LOAD DATA. It is reused for all batches until the schema changes. */
 export class LoadPlan {
   readonly #bound: BoundInsert;
   readonly #catalog: Catalog;

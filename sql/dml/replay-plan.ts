@@ -1,6 +1,7 @@
 /**
- * Changed rows of a binlog, applied as MySQL's replicas do: rows are found by their keys, ids and columns that an event lacks
- * follow the table's rules, foreign keys are looked at as the event says. All events of a BINLOG statement are one statement.
+ * Applies binlog row events as a MySQL replica does. Rows are found by their keys, missing ids and columns follow the
+ * table's defaults, and foreign keys are checked according to the event's flags. All events of a BINLOG statement form
+ * one statement.
  */
 
 import { defined, type ValueOrPromise } from '../../base/index.ts';
@@ -30,7 +31,7 @@ import { okOutcome } from './write-outcome.ts';
 export interface ReplaySettings {
   /** replica_type_conversions. */
   readonly conversions: ReadonlySet<string>;
-  /** rbr_exec_mode = IDEMPOTENT: rows that are there are replaced, those that are missing passed over. */
+  /** With rbr_exec_mode = IDEMPOTENT, existing rows are replaced and missing rows are skipped. */
   readonly isIdempotent: boolean;
 }
 
@@ -40,7 +41,7 @@ interface PlacedRow {
 }
 
 const UTC = defined(findTimeZone('+00:00'), 'UTC');
-/** Rows whose keys are claimed together, where locks travel. */
+/** The number of rows whose unique keys are locked in one batch. */
 const ROWS_AHEAD = 128;
 
 export class ReplayPlan {
@@ -63,12 +64,12 @@ export class ReplayPlan {
 
   async execute(statement: StatementContext): Promise<StatementOutcome> {
     const context = await openExecution(statement, 0, 'write', 1);
-    // What the source has stored is stored here, too, whatever the session's sql_mode says of it.
+    // Values that the source stored must be accepted, regardless of the session's sql_mode.
     const sqlMode: SqlMode = { ...context.evaluation.sqlMode, strict: false, noZeroDate: false, noZeroInDate: false };
     const evaluation = deriveEvaluation(context.evaluation, { sqlMode, timeZone: UTC });
     let before: ReplayedRows | undefined;
     for (const [event, target] of this.#events) {
-      // To the binlog here, events with other flags are another statement.
+      // Events with different flags become separate statements in this server's binlog.
       const goesOn = before?.checksForeignKeys === event.checksForeignKeys;
       if (!goesOn && statement.outermost !== undefined) statement.outermost.firstWrites = undefined;
       const session = new WriteSession(statement, evaluation, locksOf(context), goesOn);
@@ -162,7 +163,7 @@ class EventApplier {
     }
   }
 
-  /** Later ids are larger than those of the event. */
+  /** Advances AUTO_INCREMENT past the ids in the event. */
   async #followIds(images: readonly RowImage[]): Promise<void> {
     const { rules, table } = this.#changer;
     if (rules.autoIncrement === undefined) return;
@@ -196,7 +197,7 @@ class EventApplier {
 
 type Convert = (evaluation: EvaluationContext, value: Datum, rowNumber: number) => Datum;
 
-/** The rows of an event by the columns of the table, converted where they have to be. Throws 1677. */
+/** Maps an event's rows to the table's columns, and converts types where needed. Throws error 1677. */
 function placeRows(
   event: ReplayedRows,
   { database, table }: WrittenTable,

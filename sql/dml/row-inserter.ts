@@ -32,17 +32,20 @@ import { type AssignedValue, assignedColumn, assignedValue, ColumnValues } from 
 import { everyId, type IdSource, InsertIds } from './insert-ids.ts';
 import { isIgnorable } from './write-outcome.ts';
 
-/** Rows made ahead of their locks. */
+/** The number of rows that are built before their keys are locked in one batch. */
 const ROWS_AHEAD = 128;
-/** A statement with more keys locks them from the start, because its commit takes long and a conflict would waste too much. */
+/**
+ * The most keys for which the uniqueness check is deferred to a one-phase commit. A larger statement must lock its keys
+ * as it goes.
+ */
 const MAX_UNCLAIMED_KEYS = 49_152;
 
-/** The rows of one call: each is asked for when its turn has come, and again when the statement is redone. */
+/** The rows of one call. Each is requested when it is processed, and again if the statement is retried. */
 export interface RowFeed {
   readonly count: number;
-  /** How the given columns get their values. */
+  /** Returns the values for the listed columns. */
   items(at: number): readonly AssignedValue[];
-  /** What the items are computed over; undefined: the row as far as it is made. */
+  /** Returns the input over which the items are evaluated, or undefined to use the row under construction. */
   input(at: number, evaluation: EvaluationContext): readonly Datum[] | undefined;
 }
 
@@ -50,9 +53,9 @@ export interface RowFeed {
 export class InsertRun {
   readonly session: WriteSession;
   readonly ids: InsertIds;
-  /** Rows so far, for messages. */
+  /** The number of rows so far, for messages. */
   records: number;
-  /** Those that a check kept out under IGNORE: MySQL does not count them. */
+  /** The rows that a CHECK constraint rejected under IGNORE. MySQL does not count them. */
   omitted = 0;
   /** Rows that were stored, updated ones included. */
   copied = 0;
@@ -60,14 +63,14 @@ export class InsertRun {
   updated = 0;
   /** Rows that an upsert found, changed or not. */
   touched = 0;
-  /** By how much the table has grown. */
+  /** The net change in the table's row count. */
   added = 0;
-  /** Whether the keys of its rows are free is left to the commit. */
+  /** The uniqueness check is deferred to the commit. */
   claimsAtCommit = false;
-  /** Where ON DUPLICATE KEY UPDATE has subqueries that depend on the row. */
+  /** Set if ON DUPLICATE KEY UPDATE has subqueries that depend on the row. */
   evaluateSubquery: ((subquery: RowSubquery, row: readonly Datum[]) => Promise<void>) | undefined;
 
-  /** `before`: rows of the statement that came before those of this execution. */
+  /** `before` is the number of the statement's rows in earlier executions. */
   constructor(session: WriteSession, ids: InsertIds, before = 0) {
     this.session = session;
     this.ids = ids;
@@ -114,22 +117,24 @@ export class RowInserter {
   readonly #bound: BoundInsert;
   readonly #catalog: Catalog;
   readonly #changer: RowChanger;
-  /** By column offset. */
+  /** The value compilers, by column offset. */
   readonly #columnValues: ColumnValues[] = [];
   readonly #onDuplicate: readonly Assignment[];
   readonly #updatedOffsets: ReadonlySet<number>;
   readonly #sets: readonly Assignment[];
-  /** Columns that no row gives a value: those with an expression for a default, and those that ought to have been given. */
+  /** The omitted columns: those with a default expression, and those without any default. */
   readonly #computed: readonly LeftColumn[];
   readonly #required: readonly LeftColumn[];
   readonly #refusesNull: boolean;
   readonly #idSource: IdSource | undefined;
-  /** The AUTO_INCREMENT column; -1 for none. */
+  /** The offset of the AUTO_INCREMENT column, or -1 if there is none. */
   readonly #idOffset: number;
   readonly #rowIdKey;
   readonly #ascendingKeys: AscendingKeys | undefined;
 
-  /** `ascendingKeys`: of a table that nobody else writes, and that has no unique key but that of its records. */
+  /**
+   * `ascendingKeys` may be given only for a table that has no other writers and no unique key except its record key.
+   */
   constructor(bound: BoundInsert, catalog: Catalog, ascendingKeys?: AscendingKeys) {
     const { table, database, offsets } = bound;
     const { environment } = bound.context;
@@ -171,7 +176,7 @@ export class RowInserter {
     return { offset, subquery, ...assignedValue(value, column, new Map(), refusesNull) };
   }
 
-  /** How a column gets the value of `item`. */
+  /** Compiles the assignment of `item` to a column. */
   item(item: InsertItem, offset: number): AssignedValue {
     let column = this.#columnValues[offset];
     if (column === undefined) {
@@ -181,7 +186,9 @@ export class RowInserter {
     return column.of(item);
   }
 
-  /** The same for the field of a file: its NULL is nothing to a column that must have a value. */
+  /**
+   * Like `item`, for a field of a file. NULL for a NOT NULL column is reported and replaced by the implicit default.
+   */
   fileItem(item: InsertItem, offset: number): AssignedValue {
     const { type, name } = assignedColumn(this.#bound.table, offset);
     const given = this.item(item, offset);
@@ -198,7 +205,7 @@ export class RowInserter {
     };
   }
 
-  /** Starts an execution; `before` rows of the statement went in with others. */
+  /** Starts an execution. `before` is the number of the statement's rows in earlier executions. */
   begin(session: WriteSession, before = 0): InsertRun {
     const { table, offsets, replace, namesColumns } = this.#bound;
     const given = [...offsets, ...this.#sets.map(({ offset }) => offset), ...this.#updatedOffsets];
@@ -208,8 +215,8 @@ export class RowInserter {
   }
 
   /**
-   * Hardly ever is somebody in the way of a row: its keys are not claimed one by one. Should one not be
-   * free after all, the statement runs again, and does so.
+   * Defers the uniqueness check to the commit if possible, because duplicates are rare. If the commit finds one, the
+   * statement is retried with ordinary checks.
    */
   leaveClaimsToCommit(run: InsertRun, rows: number): void {
     const { session } = run;
@@ -219,13 +226,13 @@ export class RowInserter {
     run.claimsAtCommit = isOnePhase && mayWait && this.#changer.needsOnlyKeys(session) && writer.maySkipClaims(session);
   }
 
-  /** No other table changes with the rows that go in. */
+  /** Returns whether the insert changes no other table, through triggers or cascades. */
   changesOnlyTarget(session: WriteSession): boolean {
     if (this.#changer.hasTriggers) return false;
     return !this.#handlesDuplicates() || this.#changer.isWithoutChildren(session);
   }
 
-  /** A promise only where a row has to wait, or others have waited long enough; from there on row by row. */
+  /** Inserts the rows. It stays synchronous until a row has to wait or the statement must yield. */
   insert(run: InsertRun, feed: RowFeed): ValueOrPromise<void> {
     if (feed.count > 1 && this.#locksInBatches(run)) return this.#insertInBatches(run, feed);
     for (let i = 0; i < feed.count; i++) {
@@ -327,9 +334,9 @@ export class RowInserter {
     return this.#ascendingKeys?.isAbove(this.#changer.writer.codec.recordKey(handle)) === true;
   }
 
-  /* ---------------------------------------------------------------- making rows */
+  /* ---------------------------------------------------------------- building rows */
 
-  /** Undefined for a row that IGNORE leaves out. */
+  /** Builds a row. Returns undefined if IGNORE skips it. */
   #makeRow(
     run: InsertRun,
     session: Evaluating,
@@ -340,7 +347,7 @@ export class RowInserter {
     const { rules } = this.#changer;
     const values = rules.initial.slice();
     const given = this.#fill(session, values, items, input ?? values, number);
-    // Said once per statement.
+    // A missing required column is reported only once per statement.
     const isTriggered = this.#changer.triggers.hasBefore('INSERT');
     if (isTriggered) for (const { offset } of this.#required) values[offset] = null;
     else if (number === 1)
@@ -350,7 +357,7 @@ export class RowInserter {
     return this.#finishRow(run, session, values, given, number);
   }
 
-  /** An id that is still to be made is 0 to triggers. */
+  /** Runs the BEFORE INSERT triggers. They see 0 for an id that has not been generated yet. */
   #makeTriggered(
     run: InsertRun,
     values: Datum[],
@@ -362,7 +369,7 @@ export class RowInserter {
     const before = at < 0 ? null : (values[at] as Datum);
     if (at >= 0 && before === null) values[at] = 0;
     return chain(this.#changer.triggers.before(session, 'INSERT', undefined, values), () => {
-      // A trigger may give what the statement has left out.
+      // A trigger may supply a value that the statement omitted.
       for (const { offset, value } of this.#required) {
         if (values[offset] === null) values[offset] = value(values, session.evaluation, number);
       }
@@ -399,7 +406,7 @@ export class RowInserter {
     return isPromise(settled) ? settled.then(() => this.#encode(run, values)) : this.#encode(run, values);
   }
 
-  /** Answers what the AUTO_INCREMENT column was given. */
+  /** Assigns the given values. Returns the value given to the AUTO_INCREMENT column. */
   #fill(
     session: Evaluating,
     values: Datum[],
@@ -456,7 +463,7 @@ export class RowInserter {
     return isPromise(rowId) ? rowId.then(encode) : encode(rowId);
   }
 
-  /** Undefined for a row that belongs nowhere, where IGNORE leaves it out. */
+  /** Encodes the row. Returns undefined if it fits no partition and IGNORE skips it. */
   #place(run: InsertRun, values: Datum[], rowId: bigint): NewRow | undefined {
     const { session } = run;
     try {
@@ -471,7 +478,7 @@ export class RowInserter {
 
   /* ---------------------------------------------------------------- writing rows */
 
-  /** Rows may take the place of others, or give way to them. */
+  /** Returns whether duplicate keys are handled by REPLACE, IGNORE or ON DUPLICATE KEY UPDATE. */
   #handlesDuplicates(): boolean {
     const { replace, ignore } = this.#bound;
     return replace || ignore || this.#onDuplicate.length > 0;
@@ -496,7 +503,7 @@ export class RowInserter {
     run.ids.kept();
   }
 
-  /** Where other rows may be in the way: IGNORE, REPLACE, ON DUPLICATE KEY UPDATE. */
+  /** Writes a row with duplicate-key handling: IGNORE, REPLACE or ON DUPLICATE KEY UPDATE. */
   async #writeOver(run: InsertRun, row: NewRow, input: readonly Datum[] | undefined): Promise<void> {
     const { session } = run;
     const { ignore, replace } = this.#bound;
@@ -529,7 +536,8 @@ export class RowInserter {
       handles.add(handle);
       const existing = await writer.read(session, handle);
       if (existing === undefined) continue;
-      // Where no other key is left to look at MySQL makes it an update: it compares the rows, and logs one change.
+      // If the conflict is on the last unique key, MySQL turns REPLACE into an update, which compares the rows and logs
+      // one change.
       const isUpdate = isLast && isWithoutChildren && !this.#changer.triggers.has('DELETE');
       if (isUpdate && isSameRow(existing.values, row.values)) {
         run.copied++;
@@ -563,7 +571,7 @@ export class RowInserter {
       if (value === undefined) {
         values[offset] = (this.#changer.rules.defaults[offset] as RowValue)(values, session.evaluation, number);
       } else {
-        // NULL for an AUTO_INCREMENT column is no error here, but makes no id either.
+        // NULL for an AUTO_INCREMENT column is not an error here, but does not generate an id either.
         values[offset] = given === null && offset === this.#idOffset ? 0 : assign(session.evaluation, given, number);
       }
       both[offset] = values[offset] as Datum;

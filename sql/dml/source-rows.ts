@@ -1,6 +1,7 @@
 /**
- * The rows that a write reads before it changes something: batch by batch, or all of them first where the changes would show
- * in what is still to be read. Then they are kept, on disk when they are many.
+ * Reads the input rows of a write statement. They are streamed in batches, unless the changes could affect rows that
+ * are still to be read (the Halloween problem). In that case all rows are buffered first, and spill to disk if
+ * necessary.
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
@@ -18,14 +19,14 @@ import { type PhysicalPlan, physicalChildren } from '../plan/physical-plan.ts';
 
 export type Row = Datum[];
 
-/** Below this a batch is not worth a look at the clock. */
+/** Smaller batches skip the check for yielding, which reads the clock. */
 const MIN_ROWS_FOR_PAUSE = 16;
 const MIN_GATHERED_ROWS = 128;
 const MAX_GATHERED_BYTES = 1 << 20;
 
 /**
- * Hands the batches of `operator` to `take`, which may keep them; the next one is read when it is done. At once where nothing
- * has to wait. The operator is closed in any case.
+ * Passes each batch of `operator` to `take`, which may retain it, and waits for `take` before reading the next. It
+ * stays synchronous if nothing waits, and always closes the operator.
  */
 export function eachBatch(
   operator: Operator,
@@ -74,7 +75,7 @@ function pauseAfter(batch: Batch, evaluation: EvaluationContext): Promise<void> 
   return batch.length < MIN_ROWS_FOR_PAUSE ? undefined : evaluation.yieldIfDue?.();
 }
 
-/** Reads all rows before `use` gets them, which may go through them more than once. */
+/** Buffers all rows and then calls `use`, which may read them more than once. */
 export function afterReading<T>(
   operator: Operator,
   evaluation: EvaluationContext,
@@ -103,7 +104,7 @@ async function closeAfter<T>(held: SpillableRowBuffer, done: Promise<T>): Promis
   }
 }
 
-/** All rows of an operator, charged to the statement. */
+/** Returns all rows of an operator, and charges their memory to the statement. */
 export function allRows(operator: Operator, evaluation: EvaluationContext): ValueOrPromise<Row[]> {
   const all: Row[] = [];
   const done = eachBatch(operator, evaluation, (batch) => {
@@ -114,8 +115,7 @@ export function allRows(operator: Operator, evaluation: EvaluationContext): Valu
 }
 
 /**
- * Puts small batches together before somebody gets their rows, for whom each call is a trip over the network. Who has handed over
- * all batches calls `end`.
+ * Coalesces small batches for a consumer whose calls each cost a network round trip. Call `end` after the last batch.
  */
 export class GatheredRows {
   readonly #take: (rows: readonly Row[]) => ValueOrPromise<void>;
@@ -152,9 +152,9 @@ export function rowsOf({ columns, length }: Batch): Row[] {
 }
 
 /**
- * The rows come from one range of one table, which a scan shows as it was in the beginning, so that rows may change while
- * later ones are still to be read. `changed`: columns that do; a row whose key moves could be found again all the same where
- * ranges are read one after the other.
+ * Returns whether rows may be changed while later ones are still to be read. That holds for a single range of one
+ * table, because a scan sees the data as of its start. `changed` lists the modified columns: a row whose key moves
+ * could be found again in a later range.
  */
 export function mayChangeWhileRead(plan: PhysicalPlan, changed: ReadonlySet<number>): boolean {
   switch (plan.kind) {
@@ -177,7 +177,7 @@ export function mayChangeWhileRead(plan: PhysicalPlan, changed: ReadonlySet<numb
   }
 }
 
-/** Whether the plan reads rows of a table, beside what its initial subqueries did. */
+/** Returns whether the plan reads the table, not counting its initial subqueries. */
 export function readsTable(plan: PhysicalPlan, tableId: number): boolean {
   if (plan.kind === 'reader') return plan.scan.table.id === tableId;
   if ((plan.kind === 'scan' || plan.kind === 'point-get') && plan.table.id === tableId) return true;

@@ -1,4 +1,4 @@
-/** The stored rows of one table that UPDATE and DELETE find in the rows of their plan. */
+/** Extracts the stored rows of one target table from the rows of an UPDATE or DELETE plan. */
 
 import { type Datum, nullRow } from '../../engine/index.ts';
 import type { BoundTarget } from '../binder/bind-write.ts';
@@ -9,10 +9,10 @@ import type { WriteSession } from '../table/write-session.ts';
 export class TargetRows {
   readonly changer: RowChanger;
   readonly #target: BoundTarget;
-  /** Of the hidden id or a part of the primary key, which is NULL where an outer join found no row. */
+  /** The position of the hidden row id or of a primary key column, which is NULL if an outer join found no row. */
   readonly #keyPosition: number;
   readonly #nulls: readonly Datum[];
-  /** The statement may have changed a row by the time its turn comes. */
+  /** The statement itself may have changed a row before that row is processed. */
   readonly #mayHaveChanged: boolean;
 
   constructor(target: BoundTarget, targets: readonly BoundTarget[], changers: RowChangers) {
@@ -26,13 +26,13 @@ export class TargetRows {
     this.#mayHaveChanged = isNamedTwice || this.changer.isReachedByCascades;
   }
 
-  /** Undefined where an outer join found none, and for a row that the statement has removed meanwhile. */
+  /** Returns undefined if an outer join found no row, or if the statement has already deleted it. */
   find(session: WriteSession, row: readonly Datum[]): StoredRow | undefined {
     const found = this.#read(session, row);
     return found !== undefined && this.#mayHaveChanged ? this.changer.writer.current(session, found) : found;
   }
 
-  /** Puts the new values of a row into a row of the plan. */
+  /** Copies a row's new values into a row of the plan. */
   show(row: Datum[], values: readonly Datum[]): void {
     for (const [offset, position] of this.#target.positions.entries()) {
       if (position >= 0) row[position] = values[offset] ?? null;

@@ -1,7 +1,7 @@
 /**
- * UPDATE: reads and locks the rows, and changes them one by one: those of a batch before the next is read, or all of them
- * in the end where a change could show in what is read later. Later assignments see what earlier ones set; of several tables
- * that is so for the first one only, whose changes all others see.
+ * Executes UPDATE. It reads and locks the rows, and changes them one by one. Batches are streamed, unless a change
+ * could affect later reads, in which case all rows are read first. Later assignments see the results of earlier ones.
+ * In a multi-table update, only the first table's changes are visible in this way.
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
@@ -49,11 +49,11 @@ export class UpdatePlan {
   readonly #initial: readonly CompiledInitialSubquery[];
   readonly #tableReads: number;
   readonly #targets: readonly Target[];
-  /** Several assignments, or several tables: those of the first table are seen by what follows them. */
+  /** There are several assignments, and later ones must see the first table's new values. */
   readonly #showsChanges: boolean;
   readonly #isNamedTwice: boolean;
   readonly #isSlow: boolean;
-  /** A batch of rows may change before the next one is read, as long as nothing hangs on them. */
+  /** A batch may be changed before the next is read, provided that there are no triggers or cascades. */
   readonly #changesWhileReading: boolean;
 
   constructor(bound: BoundUpdate, catalogOf: CatalogOf) {
@@ -110,13 +110,13 @@ export class UpdatePlan {
     const { session: functions } = session.evaluation;
     return okOutcome({
       affectedRows: this.#bound.context.environment.countFoundRows ? matched : changed,
-      // LAST_INSERT_ID(n) is told to the client, too.
+      // The value of LAST_INSERT_ID(n) is also sent to the client.
       lastInsertId: functions.lastInsertIdChanges === idChanges ? 0 : functions.lastInsertId(),
       info: `Rows matched: ${matched}  Changed: ${changed}  Warnings: ${warnings()}`,
     });
   }
 
-  /** A promise only where a row has to wait, or others have waited long enough; from there on step by step. */
+  /** Updates the rows. It stays synchronous until a row has to wait or the statement must yield. */
   #updateAll(run: UpdateRun, rows: readonly Row[]): ValueOrPromise<void> {
     for (let t = 0; t < this.#targets.length; t++) {
       for (let i = -1; i < rows.length; i++) {
@@ -146,7 +146,7 @@ export class UpdatePlan {
     run.before += rows.length;
   }
 
-  /** One row of a target; −1 begins with the target. */
+  /** Processes row `i` of target `t`. An `i` of −1 starts the target. */
   #step(run: UpdateRun, rows: readonly Row[], t: number, i: number): Promise<void> | undefined {
     const target = this.#targets[t] as Target;
     if (i < 0) {
@@ -175,7 +175,7 @@ export class UpdatePlan {
       return false;
     }
     const values = row.values.slice();
-    // What one scan finds it finds once.
+    // A single streamed scan never returns a row twice, so it needs no tracking.
     if (!this.#changesWhileReading) run.seen.set(row.handle, this.#isSeenByOthers(target) ? values : NO_VALUES);
     run.matched++;
     const changed = this.#bound.ignore
@@ -192,7 +192,7 @@ export class UpdatePlan {
     return this.#targets.length > 1 && target === this.#targets[0] && !this.#isNamedTwice;
   }
 
-  /** IGNORE: a row that cannot be changed stays as it is, and so do those that it would take with it. */
+  /** Updates a row under IGNORE. On an ignorable error, the row and its cascades are rolled back. */
   async #tryUpdate(
     session: WriteSession,
     target: Target,
@@ -230,7 +230,7 @@ export class UpdatePlan {
       const next =
         value === undefined
           ? (changer.rules.defaults[offset] as RowValue)(values, evaluation, number)
-          : // A trigger may have another value for a column that takes no NULL.
+          : // A BEFORE trigger may still replace NULL in a NOT NULL column.
             given === null && changer.triggers.hasBefore('UPDATE')
             ? null
             : assign(evaluation, given, number);
@@ -251,7 +251,7 @@ function assignmentsOf({ assignments }: BoundUpdate, target: BoundTarget, index:
     }));
 }
 
-/** What the statement may change of a row: what it assigns, and what follows from that. */
+/** Returns the columns that may change: assigned, generated and ON UPDATE columns. */
 function changedColumns({ rows, assigned }: Target): ReadonlySet<number> {
   const { generated, onUpdateNow } = rows.changer.rules;
   return new Set([...assigned, ...[...generated, ...onUpdateNow].map(({ offset }) => offset)]);
@@ -260,9 +260,9 @@ function changedColumns({ rows, assigned }: Target): ReadonlySet<number> {
 interface UpdateRun {
   readonly session: WriteSession;
   readonly idChanges: number;
-  /** Rows of the statement in earlier batches. */
+  /** The number of rows in earlier batches. */
   before: number;
-  /** The rows of the table under way by their old handles, with their new values where later tables see them. */
+  /** The current table's processed rows by old handle, with their new values if later tables need them. */
   readonly seen: Map<string, readonly Datum[]>;
   readonly warnings: () => number;
   matched: number;

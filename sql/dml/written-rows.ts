@@ -1,6 +1,6 @@
 /**
- * The rows of a table that one transaction has filled, in the order in which it wrote them: for the binlog, which reads a new table
- * by its key otherwise.
+ * Collects the rows that one transaction wrote to a new table, in write order. The binlog needs this because it would
+ * otherwise log a new table's rows in key order.
  */
 
 import type { Key } from '../../base/index.ts';
@@ -11,15 +11,15 @@ import { binlogNotesOf, decodeBinlogNote, placeOfBinlogNote } from '../catalog/b
 export interface WrittenRow {
   readonly order: StatementOrder;
   readonly key: Key;
-  /** Undefined: it went again. */
+  /** Undefined if the row was deleted again. */
   readonly value: Uint8Array | undefined;
 }
 
-/** They are written once more, with the definition. Larger tables come by their key. */
+/** The size limit, because the rows are stored a second time with the DDL. Larger tables are logged in key order. */
 const MAX_BYTES = 16 << 20;
 const ROW_BYTES = 128;
 
-/** Undefined where the key tells the same, or for too many. */
+/** Returns undefined if key order equals write order, or if the rows are too large. */
 export function writtenRows(transaction: Transaction, table: TableInfo): readonly WrittenRow[] | undefined {
   const rows: WrittenRow[] = [];
   let bytes = 0;

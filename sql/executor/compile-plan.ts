@@ -1,6 +1,6 @@
 /**
- * From physical plans to operators. A plan is compiled once (expressions to closures, ranges, decoders); each execution
- * makes operators from it. What differs between executions lives in the ExecutionContext.
+ * Compiles physical plans to operators. A plan is compiled once into closures, ranges and decoders, and each execution
+ * creates its operators from those. Per-execution state lives in the ExecutionContext.
  */
 
 import { defined } from '../../base/index.ts';
@@ -64,7 +64,7 @@ const NO_ROW: readonly never[] = [];
 
 let watch: OperatorWatch | undefined;
 
-/** Has the operators of all plans that `compile` compiles watched: EXPLAIN ANALYZE. Others are none the slower. */
+/** Instruments all plans compiled inside `compile`, for EXPLAIN ANALYZE. Other plans have no overhead. */
 export function compileWatched<T>(watched: OperatorWatch | undefined, compile: () => T): T {
   const before = watch;
   watch = watched;
@@ -75,20 +75,20 @@ export function compileWatched<T>(watched: OperatorWatch | undefined, compile: (
   }
 }
 
-/** Who watches what is compiled now, for those who compile it in their own way. */
+/** Returns the instrumentation in effect, for alternative compilers. */
 export function currentWatch(): OperatorWatch | undefined {
   return watch;
 }
 
 /**
- * Computes a plan in a way of its own; undefined for one that it leaves to the operators here. `compileOperators` compiles
- * the plan itself into those, its parts as they come.
+ * An alternative compiler. It returns undefined to leave a plan to the ordinary operators. `compileOperators` compiles
+ * the plan's top node to an ordinary operator, and its children by whichever compiler accepts them.
  */
 export type PlanCompiler = (plan: PhysicalPlan, compileOperators: () => OperatorFactory) => OperatorFactory | undefined;
 
 let other: PlanCompiler | undefined;
 
-/** Has `compiler` asked first for each part of the plans that `compile` compiles, from the top down. */
+/** Offers each subplan compiled inside `compile` to `compiler` first, from the top down. */
 export function compileWith<T>(compiler: PlanCompiler, compile: () => T): T {
   const before = other;
   other = compiler;
@@ -99,7 +99,7 @@ export function compileWith<T>(compiler: PlanCompiler, compile: () => T): T {
   }
 }
 
-/** `goal`: how many of the plan's rows are taken at most. */
+/** `goal` is the maximum number of rows that the consumer takes. */
 export function compilePlan(plan: PhysicalPlan, goal?: RowGoal): OperatorFactory {
   const make = other?.(plan, () => compileStep(plan, goal)) ?? compileStep(plan, goal);
   const watched = watch;
@@ -223,11 +223,14 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
     case 'recursive-cte':
       return compileRecursive(plan);
     case 'exchange':
-      throw new Error('an exchange is compiled by those who know the columnar nodes');
+      throw new Error('an exchange operator can be compiled only by the columnar engine');
   }
 }
 
-/** Rows that are locked, or counted by EXPLAIN ANALYZE, are all of those that the conditions let pass. */
+/**
+ * Returns whether the scan may skip rows as an optimization. Locking scans and EXPLAIN ANALYZE must see every matching
+ * row.
+ */
 function mayLeaveOut(plan: PhysicalPlan): plan is PhysicalScan {
   return plan.kind === 'scan' && plan.lock === undefined && watch === undefined;
 }
@@ -251,7 +254,7 @@ function compileLimit(count: Expression, offset: Expression | undefined): LimitF
   });
 }
 
-/** What EXECUTE gives for `LIMIT ?`. Throws 1210 for what is no whole number, 1690 for less than none. */
+/** Validates the value of `LIMIT ?`. Throws error 1210 for a non-integer and 1690 for a negative number. */
 function rowNumber(value: Datum): number {
   const rows = Number(value ?? 0);
   if (!Number.isInteger(rows)) throw sqlErrors.wrongArguments('EXECUTE');
@@ -305,7 +308,7 @@ function compileApply(plan: PhysicalApply): OperatorFactory {
   };
 }
 
-/** What common table expressions held for the row before. */
+/** Discards the results of correlated common table expressions that were materialized for the previous row. */
 export async function forgetSpools({ spools }: ExecutionContext, definitions: readonly CteDefinition[]): Promise<void> {
   for (const definition of definitions) {
     await spools.get(definition)?.close();
@@ -337,7 +340,7 @@ function compileSetOperation(plan: Extract<PhysicalPlan, { kind: 'set-operation'
   };
 }
 
-/** References of one execution read one spool; inside a recursive step, the rows found last. */
+/** All references in one execution read one spool. Inside a recursive step, they read the previous iteration's rows. */
 function compileCteScan(plan: Extract<PhysicalPlan, { kind: 'cte-scan' }>): OperatorFactory {
   const { definition } = plan;
   const source = plan.plan === undefined ? undefined : compilePlan(plan.plan);

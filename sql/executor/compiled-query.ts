@@ -1,4 +1,4 @@
-/** A query that is ready to run: its operators, the subqueries before them, and what it reads through. */
+/** A compiled query: its operator factory, its initial subqueries, and the kind of reader that it needs. */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { FieldType, Operator } from '../../engine/index.ts';
@@ -31,7 +31,7 @@ export class CompiledQuery {
     this.#tableReads = access === 'read' && !readsTables ? 0 : countReads({ plan, initial });
   }
 
-  /** The operator of one execution, not yet opened. */
+  /** Creates the operator for one execution. The caller opens it. */
   open(statement: StatementContext): ValueOrPromise<Operator> {
     const opened = openExecution(statement, this.#slotCount, this.#access, this.#tableReads);
     return chain(opened, (context) => {
@@ -41,7 +41,7 @@ export class CompiledQuery {
   }
 }
 
-/** Evaluates the initial subqueries when it is opened, then is the plan itself. */
+/** Evaluates the initial subqueries when it is opened, and then delegates to the plan's operator. */
 class WithInitial implements Operator {
   readonly output: readonly FieldType[];
   readonly #initial: readonly CompiledInitialSubquery[];

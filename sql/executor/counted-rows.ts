@@ -1,11 +1,14 @@
-/** COUNT(*) of a whole table: the store's count where it has one; else the rows are counted, and the store is told. */
+/**
+ * COUNT(*) of a whole table. It uses the store's cached row count if there is one. Otherwise, it counts the rows and
+ * reports the result to the store.
+ */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type FieldType, type Operator, Values } from '../../engine/index.ts';
 import type { PhysicalAggregate } from '../plan/physical-plan.ts';
 import type { OperatorFactory } from './execution-context.ts';
 
-/** `counting` reads the rows, and answers one row of their number. */
+/** `counting` is the ordinary aggregation, which returns one row with the count. */
 export function compileCountedRows(plan: PhysicalAggregate, counting: OperatorFactory): OperatorFactory {
   const table = plan.countedTable;
   if (table === undefined) return counting;

@@ -1,6 +1,6 @@
 /**
- * The rows of one DAG over ranges: the stores compute it; where the transaction has writes of its own in the ranges, the
- * same DAG runs here, over its view of them.
+ * Runs a pushed-down plan (a coprocessor DAG) over key ranges. The stores execute it, unless the transaction has
+ * uncommitted writes in those ranges. Then the same DAG runs here, on the transaction's view.
  */
 
 import { isPromise, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
@@ -20,11 +20,11 @@ import type { ExecutionContext } from './execution-context.ts';
 
 export class DagRows {
   readonly #stream: DagStream | undefined;
-  /** The DAG at work on this side. */
+  /** The operator that runs the DAG locally. */
   readonly #local: Operator | undefined;
   #isOpen = false;
 
-  /** `parameters`: values of the DAG's parameters by index. */
+  /** `parameters` holds the values of the DAG's parameters by index. */
   constructor(
     {
       reader,
@@ -68,7 +68,7 @@ function settingsOf(evaluation: EvaluationContext): DagSettings {
   return { sqlMode, timeZone, statementKind, ignoreErrors, maxAllowedPacket };
 }
 
-/** The pairs of several ranges, one behind the other. */
+/** Reads the pairs of several ranges in sequence. */
 class RangesSource implements PairSource {
   readonly #reader: Reader;
   readonly #ranges: readonly KeyRange[];
@@ -99,7 +99,7 @@ class RangesSource implements PairSource {
     return this.next(maxPairs);
   }
 
-  /** Ends the range at hand. */
+  /** Closes the current range. */
   close(): void {
     this.#scanner?.close();
     this.#scanner = undefined;

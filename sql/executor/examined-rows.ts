@@ -1,4 +1,4 @@
-/** What statements read, counted for whoever asks: logs and resource groups. */
+/** Counts the rows and bytes that a statement examines, for logs and resource groups. */
 
 import { bytesOfPairs, type KvPair } from '../../base/index.ts';
 import { bytesOfPacked, type PackedRows } from '../../engine/index.ts';

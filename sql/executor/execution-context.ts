@@ -1,4 +1,4 @@
-/** What one execution of a plan carries: the statement's context with its parameters, and what it reads from. */
+/** The state of one execution of a plan: the statement's context, its parameters and its reader. */
 
 import { chain, defined, isPromise, type KeyRange, type ValueOrPromise } from '../../base/index.ts';
 import type { Datum, EvaluationContext, Operator, Spool } from '../../engine/index.ts';
@@ -13,25 +13,25 @@ import type { LockContext } from '../table/write-session.ts';
 export interface ExecutionContext {
   readonly statement: StatementContext;
   readonly evaluation: EvaluationContext;
-  /** The statement's parameters and the slots behind them, which Applies and initial subqueries fill. */
+  /** The statement's parameters, followed by the slots that Apply operators and initial subqueries fill. */
   readonly parameters: Datum[];
   readonly reader: Reader;
   /** Present for statements that lock rows. */
   readonly locks: LockContext | undefined;
   /** Common table expressions that several references share. */
   readonly spools: Map<CteDefinition, Spool>;
-  /** What index joins ask their right sides for, by their number. */
+  /** The key ranges that each index join requests from its right side, by join number. */
   readonly givenRanges: Map<number, readonly KeyRange[]>;
-  /** The rows found last, inside the step of a recursive common table expression. */
+  /** The previous iteration's rows, inside the step of a recursive common table expression. */
   readonly working: Map<CteDefinition, () => Operator>;
 }
 
-/** The locks of a statement that was opened for locking. */
+/** Returns the lock context of a statement that was opened for locking. */
 export function locksOf(context: ExecutionContext): LockContext {
   return defined(context.locks, 'a write has a transaction');
 }
 
-/** The evaluation context with room for `slotCount` parameters. */
+/** Returns an evaluation context whose parameter array has `slotCount` entries. */
 function withSlots(evaluation: EvaluationContext, slotCount: number): EvaluationContext {
   const parameters = evaluation.parameters.slice();
   while (parameters.length < slotCount) parameters.push(null);
@@ -48,7 +48,7 @@ const READING_STEPS: ReadonlySet<PhysicalPlan['kind']> = new Set([
 
 export type OperatorFactory = (context: ExecutionContext) => Operator;
 
-/** For statements without tables: no timestamp is taken for them. */
+/** The reader for statements without tables, which need no timestamp. */
 const noReader: Reader = {
   get: () => undefined,
   batchGet: () => new Map(),
@@ -61,7 +61,7 @@ class Execution implements ExecutionContext {
   readonly parameters: Datum[];
   readonly reader: Reader;
   readonly locks: LockContext | undefined;
-  /** Has the maps, if this is a part of it. */
+  /** The parent context that owns the maps, if this context is derived from another. */
   readonly #whole: ExecutionContext | undefined;
   #spools: Map<CteDefinition, Spool> | undefined;
   #working: Map<CteDefinition, () => Operator> | undefined;
@@ -98,18 +98,21 @@ class Execution implements ExecutionContext {
   }
 }
 
-/** The same execution for a part of its plan that is evaluated in another context. */
+/** Returns the same execution with a different evaluation context, for a part of its plan. */
 export function withEvaluation(context: ExecutionContext, evaluation: EvaluationContext): ExecutionContext {
   return new Execution(context.statement, evaluation, context.reader, context.locks, context);
 }
 
 /**
- * What a statement does with the rows that it reads. FOR SHARE locks them in a read-only transaction, too. 'write-one': it
- * reads one key, and does nothing where no row is.
+ * How a statement uses the rows that it reads. 'share' locks them, even in a read-only transaction. 'write-one' reads a
+ * single key and does nothing if the row is missing.
  */
 export type RowAccess = 'read' | 'share' | 'write' | 'write-one';
 
-/** Opens the reader that the statement needs: a consistent one, or a current one that can lock. `tableReads`: see `countReads`. */
+/**
+ * Opens the reader that the statement needs: a snapshot reader, or a current reader that can lock. For `tableReads`,
+ * see `countReads`.
+ */
 export function openExecution(
   statement: StatementContext,
   slotCount: number,
@@ -131,7 +134,7 @@ export function openExecution(
     chain(own.forUpdateTs(), (forUpdateTs) => {
       const reader = transaction.currentReader(forUpdateTs);
       const waitTimeoutMs = own.lockWaitTimeoutMs;
-      // A lock that ends at once keeps nobody from anything.
+      // With autocommit, a lock on a missing key would be released immediately, so it is not taken.
       const locksMissingKeys = !(access === 'write-one' && own.isAutocommit) && own.locksMissingKeys;
       const locks = {
         transaction,

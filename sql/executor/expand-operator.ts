@@ -1,4 +1,7 @@
-/** WITH ROLLUP's input: each row once per prefix of the groups, with the groups behind the prefix NULL. */
+/**
+ * The Expand operator for WITH ROLLUP. It repeats each row once per prefix of the group keys, with the remaining keys
+ * set to NULL.
+ */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { Batch, CompiledExpression, Datum, EvaluationContext, FieldType, Operator } from '../../engine/index.ts';
@@ -38,7 +41,7 @@ export class Expand implements Operator {
     });
   }
 
-  /** The batch with the last `level` groups rolled up. */
+  /** Returns the batch with the last `level` group keys rolled up. */
   #copy(batch: Batch, groups: readonly (readonly Datum[])[], level: number): Batch {
     const { length } = batch;
     const kept = groups.length - level;

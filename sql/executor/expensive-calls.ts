@@ -1,10 +1,13 @@
-/** Which steps of a plan call functions that may take long for one row, and get their rows in pieces for it (`Pace`). */
+/**
+ * Finds the plan nodes that call functions which may be slow for a single row. Such nodes get their input in smaller
+ * batches, so that they can yield (`Pace`).
+ */
 
 import { type Expression, mayTakeLong, Paced } from '../../engine/index.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import type { OperatorFactory } from './execution-context.ts';
 
-/** `input` is one of those of `plan`. */
+/** `input` is one of the inputs of `plan`. */
 export function pacedFor(plan: PhysicalPlan, input: OperatorFactory): OperatorFactory {
   return callsLong(plan) ? paced(input) : input;
 }
@@ -17,7 +20,10 @@ export function callsLong(plan: PhysicalPlan): boolean {
   return computedOfInput(plan).some(mayTakeLong);
 }
 
-/** What a step computes of each batch that it gets. Windows, and the conditions of scans and joins, keep a pace by themselves. */
+/**
+ * Returns the expressions that a node evaluates on each input batch. Windows and the conditions of scans and joins pace
+ * themselves.
+ */
 function computedOfInput(plan: PhysicalPlan): readonly Expression[] {
   switch (plan.kind) {
     case 'filter':

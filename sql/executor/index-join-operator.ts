@@ -1,6 +1,6 @@
 /**
- * Joins batch by batch: each batch of left rows says which keys of the right side it needs, these are read together, and a
- * hash join over both answers. Rows come in the order of the left side unless a batch finds more than memory has room for.
+ * A batched index nested-loop join. For each batch of left rows, it reads the matching key ranges of the right side
+ * together and hash-joins the two. Rows keep the order of the left side, unless a batch's matches spill to disk.
  */
 
 import type { KeyRange, ValueOrPromise } from '../../base/index.ts';
@@ -19,16 +19,16 @@ import { compileRanges, type RangeFunction } from './key-ranges.ts';
 const MAX_TOGETHER = 1024;
 const GROWTH = 4;
 
-/** What all executions of one join share. */
+/** The state that all executions of one join share. */
 interface CompiledIndexJoin {
   readonly plan: PhysicalIndexJoin;
   readonly options: JoinOptions;
   readonly left: OperatorFactory;
   readonly right: OperatorFactory;
   readonly ranges: RangeFunction;
-  /** Left rows to put together at most. */
+  /** The maximum number of left rows to combine into one batch. */
   readonly maxTogether: number;
-  /** Of the rows that it answers. */
+  /** The types of the output columns. */
   readonly output: readonly FieldType[];
 }
 
@@ -58,10 +58,10 @@ class IndexJoin implements Operator {
   readonly #join: CompiledIndexJoin;
   readonly #context: ExecutionContext;
   readonly #left: Operator;
-  /** Of the present batch of left rows. */
+  /** The hash join for the current batch of left rows. */
   #current: Operator | undefined;
   #isAtEnd = false;
-  /** Rows to read for together: few at first, for whoever wants no more. */
+  /** The target batch size. It starts small, in case the consumer needs only a few rows. */
   #wanted = 1;
 
   constructor(join: CompiledIndexJoin, context: ExecutionContext) {
@@ -97,7 +97,7 @@ class IndexJoin implements Operator {
     }
   }
 
-  /** Where conditions leave a handful of rows of each batch, several are put together. */
+  /** Returns the next left batch. Small batches, such as those after a selective filter, are combined. */
   async #nextLeft(): Promise<Batch | null> {
     const first = this.#isAtEnd ? null : await this.#left.next();
     if (first === null) return null;
@@ -113,7 +113,7 @@ class IndexJoin implements Operator {
     return rows.view();
   }
 
-  /** In key order; rows with equal keys share theirs. */
+  /** Returns the ranges for a batch in key order, without duplicates. */
   #rangesFor(batch: Batch): readonly KeyRange[] {
     const { plan, ranges } = this.#join;
     const { evaluation, parameters } = this.#context;
@@ -138,7 +138,7 @@ function isLonger(one: KeyRange, other: KeyRange): boolean {
   return other.end !== undefined && (one.end === undefined || one.end > other.end);
 }
 
-/** No pair may be read twice. */
+/** Merges overlapping ranges, so that no pair is read twice. */
 function disjoint(sorted: readonly KeyRange[]): readonly KeyRange[] {
   const ranges: KeyRange[] = [];
   for (const range of sorted) {
@@ -149,7 +149,7 @@ function disjoint(sorted: readonly KeyRange[]): readonly KeyRange[] {
   return ranges;
 }
 
-/** One batch, once. */
+/** An operator that returns one given batch. */
 class GivenRows implements Operator {
   readonly output: readonly FieldType[];
   #batch: Batch | null;

@@ -1,6 +1,7 @@
 /**
- * Scans that find their records first, each once, and then read them in their own order: by the elements of a multi-valued index,
- * and by several indexes for the sides of an OR. All conditions stay filters, so whoever finds too much, or gives up, loses time only.
+ * Index merge. The scan first collects distinct record keys, either from a multi-valued index or from several indexes
+ * for the branches of an OR, and then reads the records in key order. All conditions remain as filters, so finding too
+ * many records or falling back to a full scan only costs time.
  */
 
 import { defined, type Key, type KeyRange, nextKey, prefixNextKey, type ValueOrPromise } from '../../base/index.ts';
@@ -19,9 +20,12 @@ import { countPairs } from './examined-rows.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { compileRanges } from './key-ranges.ts';
 
-/** No join and no text search has this number; the ranges are taken as soon as they are given. */
+/**
+ * A number for `givenRanges` that no join or text search uses. It can be shared, because the ranges are consumed as
+ * soon as they are set.
+ */
 const GIVEN_BY_FINDER = -1;
-/** Where indexes lead to more, all records are read. */
+/** If the indexes yield more records than this, the whole table is scanned. */
 const MAX_FOUND = 50_000;
 const PAGE_ENTRIES = 128;
 
@@ -31,7 +35,7 @@ interface Sought {
   readonly ranges: readonly KeyRange[];
 }
 
-/** Undefined: no index can tell the records. */
+/** Returns undefined if no index can narrow down the records. */
 type Seeker = (context: ExecutionContext) => readonly Sought[] | undefined;
 
 export function compileFoundRecords(
@@ -75,7 +79,7 @@ function arraySeeker(plan: PhysicalScan, { wanted, needsAll }: ArraySearch): See
   };
 }
 
-/** In key order, and apart; undefined where they are too many. */
+/** Returns the records as disjoint ranges in key order, or undefined if there are too many. */
 async function recordsOf(
   { table }: PhysicalScan,
   sought: readonly Sought[],

@@ -1,4 +1,6 @@
-/** Subqueries without free columns: evaluated once, before the statement's own plan, into parameters. */
+/**
+ * Uncorrelated subqueries. Each is evaluated once before the main plan, and its result is stored in a parameter slot.
+ */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { type Datum, type Operator, sqlErrors } from '../../engine/index.ts';
@@ -28,7 +30,10 @@ export async function evaluateInitial(
   }
 }
 
-/** One that depends on a row, once more. What its common table expressions held for that row is forgotten afterwards. */
+/**
+ * Re-evaluates a subquery that depends on a row. Common table expressions that it materializes for that row are
+ * discarded afterwards.
+ */
 export async function evaluateForRow(
   subquery: CompiledInitialSubquery,
   { inputs }: RowSubquery,
@@ -45,7 +50,10 @@ export async function evaluateForRow(
   );
 }
 
-/** The execution of a statement that writes, once its initial subqueries are known. `source`: of the rows that it changes. */
+/**
+ * Opens the execution of a write statement and evaluates its initial subqueries. `source` is the plan that finds the
+ * rows to change.
+ */
 export function openWriting(
   statement: StatementContext,
   slotCount: number,

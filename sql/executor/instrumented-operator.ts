@@ -1,19 +1,21 @@
-/** Operators that count for EXPLAIN ANALYZE: rows, and time with everything below. */
+/**
+ * Operator instrumentation for EXPLAIN ANALYZE. It counts rows, and measures time including that of child operators.
+ */
 
 import { isPromise, type ValueOrPromise } from '../../base/index.ts';
 import type { Batch, Operator } from '../../engine/index.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 
-/** Over all executions of one step of a plan. */
+/** Statistics over all executions of one plan node. */
 export interface OperatorFigures {
   loops: number;
   rows: number;
-  /** Until the first rows came. */
+  /** The time until the first rows were returned. */
   firstMs: number;
   totalMs: number;
-  /** Of steps that a generated loop over columns did. */
+  /** Set if the node ran in a generated columnar loop. */
   isColumnar?: boolean;
-  /** Of a scan over columns: packs of rows, and those that it left out by their bounds. */
+  /** For a columnar scan, the number of packs and how many the zone maps skipped. */
   packs?: { readonly packs: number; readonly skipped: number };
 }
 
@@ -21,7 +23,7 @@ export class OperatorWatch {
   readonly #clock: () => number;
   readonly #figures = new Map<PhysicalPlan, OperatorFigures>();
 
-  /** `clock` answers milliseconds with a fraction. */
+  /** `clock` returns fractional milliseconds. */
   constructor(clock: () => number) {
     this.#clock = clock;
   }
@@ -38,7 +40,7 @@ export class OperatorWatch {
     return this.#clock();
   }
 
-  /** To be added to by those who do the step in another way. */
+  /** Returns a node's statistics, which alternative executors update directly. */
   countFor(plan: PhysicalPlan): OperatorFigures {
     let figures = this.#figures.get(plan);
     if (figures === undefined) {

@@ -1,4 +1,4 @@
-/** What a planned join says to the hash join that computes it. */
+/** Converts a physical join plan to the options of the hash join operator. */
 
 import {
   compileConjunction,

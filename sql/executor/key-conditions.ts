@@ -1,4 +1,4 @@
-/** Conditions over the parts of a key, compiled once; each execution makes a tree of intervals of them. */
+/** Compiles conditions on key columns. Each execution evaluates them to an interval tree. */
 
 import { decodeBytes, encodeBytes, invertBytes, type Key, prefixNextKey } from '../../base/index.ts';
 import type { Datum, EvaluationContext, FieldType, TimeZone } from '../../engine/index.ts';
@@ -73,7 +73,7 @@ function compilePart(condition: Exclude<KeyPartCondition, { kind: 'switch' }>, s
         const { found, hasNull } = keys(context, encodeIn(context.timeZone));
         if (hasNull) return [];
         const all = boundLimits(undefined, undefined, limited, context, encodeIn(context.timeZone));
-        // The key holds the start of a value only: others may have the same.
+        // A prefix index stores only the start of a value, which other values may share, so no point can be excluded.
         return between(all?.start ?? '', all?.end ?? END, limited.prefix ? [] : ascending(found));
       };
     }
@@ -82,7 +82,7 @@ function compilePart(condition: Exclude<KeyPartCondition, { kind: 'switch' }>, s
   }
 }
 
-/** The encodings of values that the column can have, and whether NULL was among them. */
+/** Returns a function that encodes the values that the column can hold, and reports whether NULL was among them. */
 function compileKeys(
   values: Extract<KeyPartCondition, { kind: 'points' }>['values'],
   type: FieldType,
@@ -108,7 +108,7 @@ function pointAt(key: string): Interval {
   return { start: key, end: endOf(key), isPoint: true, next: undefined };
 }
 
-/** A descending NULL is the last of all encodings. */
+/** In a descending key, NULL has the largest encoding. */
 function endOf(key: string): string {
   return key === '\xff' ? END : after(key);
 }
@@ -117,7 +117,7 @@ function range(start: string, end: string): readonly Interval[] {
   return start < end ? [{ start, end, isPoint: false, next: undefined }] : [];
 }
 
-/** What lies around the given points. */
+/** Returns the intervals around the given points, excluding the points themselves. */
 function between(start: string, end: string, points: readonly string[]): readonly Interval[] {
   const intervals: Interval[] = [];
   let from = start;
@@ -130,7 +130,7 @@ function between(start: string, end: string, points: readonly string[]): readonl
 
 /* ------------------------------------------------------------------ LIKE */
 
-/** All texts whose key starts with that of the pattern's literal start. */
+/** Returns the interval of all strings whose key starts with the key of the pattern's literal prefix. */
 function compileLike(
   pattern: CompiledValue,
   mark: string,
@@ -155,7 +155,7 @@ function compileLike(
   };
 }
 
-/** Sort keys of these have the accents, and then the cases, of all letters behind the letters themselves. */
+/** In these collations, a sort key has all base letters first, then the accents, and then the cases. */
 const SEVERAL_LEVELS = /_0900_as_/;
 
 function firstLevel(key: string): string {
@@ -163,13 +163,16 @@ function firstLevel(key: string): string {
   return key;
 }
 
-/** For a column of texts, bytes that end within a character tell nothing. */
+/**
+ * Returns the literal prefix of a binary pattern. For a string column, a prefix that ends inside a character is
+ * unusable.
+ */
 function bytesStart(pattern: Uint8Array, mark: string, column: FieldType): Datum {
   const start = Buffer.from(literalStart(Buffer.from(pattern).toString('latin1'), mark), 'latin1');
   return column.class === 'bytes' ? start : (column.charset.decode(start) ?? '');
 }
 
-/** The characters before the first wildcard. */
+/** Returns the characters before the first wildcard. */
 function literalStart(pattern: string, mark: string): string {
   let text = '';
   for (let i = 0; i < pattern.length; i++) {

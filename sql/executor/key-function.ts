@@ -1,4 +1,4 @@
-/** The record or index key that a point access names, from the execution's parameters. */
+/** Computes the record or index key of a point get from the execution's parameters. */
 
 import type { Key } from '../../base/index.ts';
 import {
@@ -28,7 +28,7 @@ const NO_ROW: readonly Datum[] = [];
 
 export function compileKey({ table, index, key, partitions }: PhysicalPointGet): KeyFunction {
   if (partitions === undefined) return compileTableKey(table, index, key, () => undefined);
-  // A unique key has all columns that decide on the partition.
+  // A unique key contains all partitioning columns.
   const place = partitionFunction(table);
   const { offsets } = place;
   const parts = keyParts(table, index);
@@ -48,7 +48,7 @@ export function compileKey({ table, index, key, partitions }: PhysicalPointGet):
   };
 }
 
-/** `tell` hears of each value that the key is made of. */
+/** `tell` is called with each value of the key. */
 function compileTableKey(
   table: TableInfo,
   index: IndexInfo | undefined,

@@ -1,25 +1,26 @@
 /**
- * Sets of keys as trees: disjoint intervals of one part's encodings in ascending order, each with what must hold of the
- * parts behind it. AND cuts such trees, OR puts them together. An answer may hold more keys than asked for, never fewer.
+ * Interval trees for range analysis. A tree holds sorted, disjoint intervals of one key part's encoding, each with a
+ * subtree for the following parts. AND intersects trees and OR unites them. A result may contain more keys than the
+ * condition allows, but never fewer.
  */
 
-/** `[start, end)`, binary strings. */
+/** The interval `[start, end)` of binary strings. */
 export interface Interval {
   readonly start: string;
   readonly end: string;
-  /** All keys in it have one value, so that what holds of the next part can be used. */
+  /** The interval is a single value, so the next part's conditions can narrow it. */
   readonly isPoint: boolean;
-  /** Undefined: everything behind it. */
+  /** Undefined if the following parts are unrestricted. */
   readonly next: KeyTree | undefined;
 }
 
-/** Says nothing of parts before `part`. */
+/** A tree does not restrict the parts before `part`. */
 export interface KeyTree {
   readonly part: number;
   readonly intervals: readonly Interval[];
 }
 
-/** Behind every encoding: its only character is no byte. */
+/** Sorts after every encoding, because its only character is larger than any byte. */
 export const END = '\uffff';
 
 export function isEmpty(tree: KeyTree): boolean {
@@ -30,14 +31,14 @@ function smaller(left: string, right: string): string {
   return left < right ? left : right;
 }
 
-/** Undefined stands for all keys, here and below. */
+/** Intersects the trees. Throughout this file, undefined stands for all keys. */
 export function intersectAll(
   trees: readonly (KeyTree | undefined)[],
   from = 0,
   to = trees.length,
 ): KeyTree | undefined {
   if (to - from <= 1) return trees[from];
-  // In halves: one after the other, each `<>` would go through the intervals of all before it.
+  // Divide and conquer. Intersecting sequentially would be quadratic for many `<>` conditions.
   const middle = (from + to) >> 1;
   return intersect(intersectAll(trees, from, middle), intersectAll(trees, middle, to));
 }
@@ -90,7 +91,7 @@ function uniteTwo(left: KeyTree | undefined, right: KeyTree | undefined): KeyTre
   return left.part === right.part ? { part: left.part, intervals: merge(left.intervals, right.intervals) } : undefined;
 }
 
-/** Where intervals overlap they are cut, so that each piece knows what may follow it. */
+/** Merges two interval lists. Overlapping intervals are split, so that each fragment has its own subtree. */
 function merge(left: readonly Interval[], right: readonly Interval[]): readonly Interval[] {
   const merged: Interval[] = [];
   let i = 0;
@@ -126,7 +127,7 @@ function within({ isPoint, next }: Interval, start: string, end: string): Interv
   return { start, end, isPoint, next };
 }
 
-/** Neighbours are one interval, but for single values: a condition on the next part may yet follow them. */
+/** Coalesces adjacent intervals, except for points, which may still get a condition on the next part. */
 function append(intervals: Interval[], next: Interval): void {
   const last = intervals.at(-1);
   if (last?.end === next.start && isPlain(last) && isPlain(next)) {

@@ -1,4 +1,4 @@
-/** From the bounds of a plan to the ends of a range among the encodings of one key part, per execution. */
+/** Evaluates a plan's range bounds to start and end encodings of one key part, for each execution. */
 
 import { decodeBytes, encodeBytes, invertBytes, type Key, prefixNextKey } from '../../base/index.ts';
 import {
@@ -14,9 +14,9 @@ import type { RangeBound } from '../plan/physical-plan.ts';
 import { type KeyBound, keyBound } from '../table/key-bounds.ts';
 
 export const NO_ROW: readonly Datum[] = [];
-/** Lies behind NULL and before every other value. */
+/** Sorts after NULL and before every other value. */
 export const MIN_NOT_NULL = '\x01';
-/** NULL in a descending part: it lies behind all values. */
+/** The encoding of NULL in a descending part, which sorts after all values. */
 const DESCENDING_NULL = '\xff';
 
 export interface CompiledValue {
@@ -38,7 +38,7 @@ export function compileBound(bound: RangeBound | undefined): CompiledBound | und
 
 export interface Limits {
   readonly start: string;
-  /** Undefined: to the end of the part. */
+  /** Undefined if the range has no upper limit. */
   readonly end: string | undefined;
 }
 
@@ -46,11 +46,11 @@ export interface LimitedPart {
   readonly type: FieldType;
   readonly descending: boolean;
   readonly prefix: boolean;
-  /** Before it lies NULL alone; handles that are integers are never NULL. */
+  /** The lower limit of non-NULL values. It is empty for integer handles, which are never NULL. */
   readonly minimum: typeof MIN_NOT_NULL | '';
 }
 
-/** Undefined when nothing can lie between the bounds. */
+/** Returns undefined if the range is empty. */
 export function boundLimits(
   low: CompiledBound | undefined,
   high: CompiledBound | undefined,
@@ -62,7 +62,7 @@ export function boundLimits(
   const upper = high === undefined ? undefined : evaluateBound(high, part.type, context, 'above');
   if (lower === null || upper === null) return undefined;
   if (lower?.kind === 'above' || upper?.kind === 'below') return undefined;
-  // Two letters may sort as one, whose place the first of them does not tell.
+  // The collation may sort two letters as one, so a prefix does not determine a value's position.
   if (part.prefix && part.type.collation.stored !== undefined) {
     return part.descending ? { start: '', end: DESCENDING_NULL } : { start: part.minimum, end: undefined };
   }
@@ -89,8 +89,9 @@ export function boundLimits(
 }
 
 /**
- * Texts that go on with a control character come before the text that ends there, as if a space followed it; their keys come
- * behind it, but before that of a text that goes on with a space.
+ * Returns the upper limit for a PAD SPACE collation. A string that continues with a control character compares less
+ * than the bound, which is padded with spaces. Its key sorts after the bound's key, but before the key of the bound
+ * followed by a space.
  */
 function beforeSpace(key: string, { type, descending }: LimitedPart): string {
   const encoded = descending ? invertBytes(key) : key;
@@ -100,20 +101,23 @@ function beforeSpace(key: string, { type, descending }: LimitedPart): string {
   return descending ? invertBytes(end) : end;
 }
 
-/** Each once, in order; `keys` are sorted in place. */
+/** Sorts `keys` in place, and returns them without duplicates. */
 export function ascending(keys: string[]): readonly string[] {
   keys.sort((left, right) => (left < right ? -1 : 1));
   return keys.filter((key, i) => i === 0 || key !== keys[i - 1]);
 }
 
-/** Where the keys end that start with this. */
+/** Returns the end of the range of keys with this prefix. */
 export function after(key: string): string {
   return prefixNextKey(key as Key) ?? `${key}\xff`;
 }
 
 const CONTROL = /[\0-\x1f]/;
 
-/** Null when the bound is NULL: no value compares with it. `unbounded` stands for a text that keys cannot bound. */
+/**
+ * Returns null if the bound is NULL, which matches nothing. `unbounded` is returned for a string that cannot be used as
+ * a key bound.
+ */
 export function evaluateBound(
   bound: CompiledBound,
   column: FieldType,

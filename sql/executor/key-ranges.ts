@@ -1,6 +1,6 @@
 /**
- * From key ranges with expressions to ranges of bytes. Ranges come out in key order and never overlap. A range may hold
- * more rows than the conditions allow (cut prefixes, rounded values); the plan keeps those conditions as filters.
+ * Evaluates a plan's key ranges to byte ranges, which are in key order and never overlap. A range may contain more rows
+ * than the conditions allow (prefix indexes, rounded values), so the plan keeps those conditions as filters.
  */
 
 import { defined, type Key, type KeyRange, prefixNextKey } from '../../base/index.ts';
@@ -35,7 +35,7 @@ import {
 } from './key-limits.ts';
 import { compilePartitions } from './partition-pruning.ts';
 
-/** The ranges of one scan in one execution: its own, or those that an index join gives it. */
+/** Returns a function for a scan's ranges in one execution: its own, or those supplied by an index join. */
 export function compileScanRanges(plan: PhysicalScan): (context: ExecutionContext) => readonly KeyRange[] {
   const { givenBy } = plan;
   if (givenBy !== undefined) return ({ givenRanges }) => givenRanges.get(givenBy) ?? [];
@@ -49,7 +49,7 @@ export type RangeFunction = (context: EvaluationContext) => readonly KeyRange[];
 /** Encodes one value of a key part. */
 type PartEncoder = (position: number, value: Datum, zone: TimeZone) => string;
 
-/** In the partitions that are read, one after the other. */
+/** Compiles a scan's ranges. For a partitioned table, they are repeated for each partition that is read. */
 export function compileRanges({ table, index, ranges, partitions }: PhysicalScan): RangeFunction {
   const own = compileTableRanges(table, index, ranges);
   if (partitions === undefined) return own;
@@ -78,7 +78,7 @@ function compileTableRanges(table: TableInfo, index: IndexInfo | undefined, rang
   return compileKeyRanges(table, index, ranges, prefix, encode);
 }
 
-/** What each part of a common handle adds to the handle of the parts before it. */
+/** Returns an encoder for the individual parts of a common handle. */
 function handlePartEncoder(table: TableInfo): PartEncoder {
   const primary = defined(
     table.indexes.find((index) => index.primary),
@@ -101,7 +101,7 @@ function compileKeyRanges(
   const high = compileBound(ranges.high);
   const space: KeySpace = { parts: parts.map((part) => ({ ...part, minimum: MIN_NOT_NULL })), encode };
   const condition = ranges.condition && compileKeyCondition(ranges.condition, space);
-  /** Joins ask with one value for each part, row after row. */
+  /** This is the common case for joins, which look up one value per part for each row. */
   const isPlain = points.every(({ values }) => values.length === 1);
   const encodePoint = (position: number, { value, type: from }: CompiledValue, context: EvaluationContext) => {
     const datum = value(NO_ROW, context);
@@ -151,7 +151,7 @@ function compileKeyRanges(
   };
 }
 
-/** Each prefix with each part behind it. */
+/** Returns every prefix concatenated with every part. */
 function combined(prefixes: readonly string[], parts: readonly string[]): string[] {
   const all: string[] = [];
   for (const prefix of prefixes) for (const part of parts) all.push(prefix + part);
@@ -167,8 +167,8 @@ function limitEnd(prefix: string, end: string | undefined): Key | undefined {
 }
 
 /**
- * The keys of a tree that start with `prefix`, which ends before `part`. A condition counts behind single values of all parts
- * before it.
+ * Returns the ranges of a tree under `prefix`, which covers the parts before `part`. A part's condition is usable only
+ * if all earlier parts are points.
  */
 function treeRanges(prefix: string, tree: KeyTree | undefined, part: number): KeyRange[] {
   if (tree?.part !== part) return [wholePrefix(prefix)];
@@ -194,7 +194,10 @@ function treeRanges(prefix: string, tree: KeyTree | undefined, part: number): Ke
 const INT64_MIN = -(2n ** 63n);
 const INT64_MAX = 2n ** 63n - 1n;
 
-/** Record ranges of integer handles; unsigned values from 2^63 on lie before 0 and need a range of their own. */
+/**
+ * Compiles record ranges for integer handles. Unsigned values from 2^63 up are stored before 0 and need a separate
+ * range.
+ */
 function compileIntRanges(table: TableInfo, ranges: KeyRanges): RangeFunction {
   const codec = tableCodec(table);
   const prefix = codec.recordPrefix;
@@ -263,15 +266,15 @@ function compileIntRanges(table: TableInfo, ranges: KeyRanges): RangeFunction {
   };
 }
 
-/** Handles whose order is that of their values, and back: unsigned ones have their first bit inverted. */
+/** Converts a handle between key order and value order, by inverting the first bit if it is unsigned. */
 function inValueOrder(handle: string, isUnsigned: boolean): string {
   return isUnsigned && handle !== '' ? String.fromCharCode(handle.charCodeAt(0) ^ 0x80) + handle.slice(1) : handle;
 }
 
-/** The first unsigned handle from 2^63 on, in the order of values; the first below it, in that of keys. */
+/** The first byte of 2^63 in value order, and of 0 in key order. */
 const MIDDLE = '\x80';
 
-/** In the order of the values: unsigned handles from 2^63 on come last, though their keys lie before the others. */
+/** Returns ranges in value order. Unsigned handles from 2^63 up come last, although their keys sort first. */
 function handleRanges(prefix: string, tree: KeyTree | undefined, isUnsigned: boolean): KeyRange[] {
   if (!isUnsigned) return treeRanges(prefix, tree, 0);
   const intervals = tree?.intervals ?? [{ start: '', end: END }];

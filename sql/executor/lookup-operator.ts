@@ -1,7 +1,7 @@
 /**
- * Reads through an index that leads to records, both halves computed where the data lies. Entries are taken in groups that
- * grow; the records of a group are read in their own order and put back into that of the index. Where stores answer later,
- * several groups are under way, a bounded number of them, and none ahead of the first.
+ * An index lookup with both the index scan and the table reads pushed down to the stores. Index entries are taken in
+ * growing groups. Each group's records are read in key order and then restored to index order. With asynchronous
+ * stores, a bounded number of groups is prefetched, starting after the first group.
  */
 
 import { chain, isPromise, type Key, type KeyRange, nextKey, type ValueOrPromise } from '../../base/index.ts';
@@ -20,15 +20,15 @@ import type { ExecutionContext } from './execution-context.ts';
 import type { CompiledReader } from './reader-operator.ts';
 import { batchOf } from './table-access.ts';
 
-/** Entries in the first group, and at most. */
+/** The initial and maximum number of entries in a group. */
 const FIRST_GROUP = 256;
 const MAX_GROUP = 2048;
-/** Groups under way besides the one that is waited for. */
+/** The maximum number of groups prefetched in addition to the current one. */
 const MAX_AHEAD = 3;
 
 type Handle = number | bigint;
 
-/** Rows of a group in the order of the index; null behind the last one. */
+/** The rows of a group in index order, or null after the last group. */
 type Group = Batch | null;
 
 export class LookupOperator implements Operator {
@@ -39,7 +39,7 @@ export class LookupOperator implements Operator {
   readonly #recordPrefix: Key;
   #parameters: readonly Datum[] = [];
   #entries: DagRows | undefined;
-  /** The last group of entries that was asked for: the next one follows it. */
+  /** The last group of entries requested. The next request is chained to it. */
   #gathering: ValueOrPromise<readonly Handle[]> = [];
   #groupSize = FIRST_GROUP;
   #isAtEnd = false;
@@ -73,7 +73,7 @@ export class LookupOperator implements Operator {
     }
   }
 
-  /** A group without rows, which is not the end. */
+  /** Returns whether the group has no rows but is not the end. It also widens the prefetch window. */
   #isEmpty(group: Group): boolean {
     this.#maxAhead = Math.min(MAX_AHEAD, this.#maxAhead * 2 + 1);
     return group !== null && group.length === 0;
@@ -82,7 +82,7 @@ export class LookupOperator implements Operator {
   #askAhead(): void {
     while (this.#ahead.length < this.#maxAhead && !this.#isAtEnd) {
       const group = this.#nextGroup();
-      // Whoever takes the group hears of its failure.
+      // The error is reported when the group is awaited.
       if (isPromise(group)) group.catch(() => undefined);
       this.#ahead.push(group);
     }
@@ -95,7 +95,7 @@ export class LookupOperator implements Operator {
     return chain(this.#gathering, (handles) => (handles.length === 0 ? null : this.#records(handles)));
   }
 
-  /** The handles of about `size` entries. */
+  /** Collects the handles of about `size` entries. */
   #gather(handles: Handle[], size: number): ValueOrPromise<readonly Handle[]> {
     while (handles.length < size && !this.#isAtEnd) {
       const batch = this.#entries?.next() ?? null;
@@ -147,7 +147,7 @@ function compareKeys(left: Key, right: Key): number {
   return left < right ? -1 : left > right ? 1 : 0;
 }
 
-/** The rows of `batches`, whose last column is their handle, in the order of `handles`; without that column. */
+/** Returns the rows of `batches` in the order of `handles`, without their last column, which is the handle. */
 function inOrder(handles: readonly Handle[], batches: readonly Batch[], types: readonly FieldType[]): Batch {
   const places = new Map<Handle, { readonly batch: Batch; readonly row: number }>();
   for (const batch of batches) {

@@ -1,4 +1,4 @@
-/** Passes one row on; a second one is error 1242. */
+/** The operator for scalar subqueries. It passes on one row, and throws error 1242 if there is a second. */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type FieldType, type Operator, sqlErrors } from '../../engine/index.ts';

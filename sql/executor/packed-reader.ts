@@ -1,6 +1,6 @@
 /**
- * Rows as bytes become values column by column: those of the first condition for all rows, and each other column only for the
- * rows that have passed until it is needed.
+ * Decodes packed rows with late materialization. The first condition's columns are decoded for all rows, and every
+ * other column only for the rows that have passed so far.
  */
 
 import {
@@ -19,21 +19,21 @@ import {
 import type { PhysicalScan } from '../plan/physical-plan.ts';
 import { batchOf, valuesAt } from './table-access.ts';
 
-/** The rows that pass, and where they lie. */
+/** The rows that pass, both decoded and in packed form. */
 export interface PassingRows {
   readonly batch: Batch;
   readonly rows: PackedRows;
 }
 
-/** `bound`: rows behind it do not count. */
+/** Rows beyond `bound`, the current top-N threshold, are dropped. */
 export type PackedReader = (rows: PackedRows, evaluation: EvaluationContext, bound?: RowBound) => PassingRows;
 
 interface Step {
-  /** Columns that nobody has read yet. */
+  /** The columns that no earlier step has decoded. */
   readonly columns: readonly number[];
   readonly append: PackedAppender;
   readonly select: CompiledConjunction['select'] | undefined;
-  /** The column is there that tells whether a row lies behind the bound. */
+  /** This step decodes the column that is compared with the bound. */
   readonly isBounded?: boolean;
 }
 
@@ -69,7 +69,10 @@ function plain(type: FieldType, values: Datum[]): Vector {
   return { kind: 'plain', type, values };
 }
 
-/** An entry of an index is read from its beginning: all of its columns at once. */
+/**
+ * Returns the decoding steps. An index entry can only be decoded from its start, so all its columns are decoded at
+ * once.
+ */
 function stepsOf(
   { table, index, offsets }: PhysicalScan,
   conditions: CompiledConjunction | undefined,
@@ -100,7 +103,7 @@ function stepsOf(
   return left.size === 0 ? steps : [...steps, reading([...left], undefined)];
 }
 
-/** In place: nobody asks for the others any more. */
+/** Keeps only the wanted rows. It compacts in place, because the others are no longer needed. */
 function rowsAt({ bytes, places }: PackedRows, wanted: readonly number[]): PackedRows {
   let kept = 0;
   for (const row of wanted) {

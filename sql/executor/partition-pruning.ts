@@ -1,6 +1,7 @@
 /**
- * Which partitions an execution has to read. Conditions become ranges of keys, as for an index over the columns that decide;
- * ranges and lists are looked up in these, anything else is computed for each value where the conditions leave few.
+ * Partition pruning at execution time. Conditions become key ranges, as for an index on the partitioning columns. RANGE
+ * and LIST partitions are looked up in those ranges. For other schemes, the partition function is evaluated for each
+ * value, if there are few enough.
  */
 
 import { defined } from '../../base/index.ts';
@@ -24,14 +25,14 @@ import { compileKeyCondition, type KeySpace } from './key-conditions.ts';
 import { END, type Interval, type KeyTree } from './key-intervals.ts';
 import { MIN_NOT_NULL } from './key-limits.ts';
 
-/** Positions among the table's `partitionLeaves`, ascending. */
+/** Returns positions in the table's `partitionLeaves`, in ascending order. */
 export type PartitionChoice = (context: EvaluationContext) => readonly number[];
 
-/** Positions of partitions, or of the subpartitions of each; undefined for all of them. */
+/** Returns the positions of partitions, or of the subpartitions within each, or undefined for all. */
 type PartChoice = (context: EvaluationContext) => ReadonlySet<number> | undefined;
 
 export function compilePartitions(table: TableInfo, access: PartitionAccess): PartitionChoice {
-  const partitioning = defined(table.partitioning, 'only tables with partitions have a choice of them');
+  const partitioning = defined(table.partitioning, 'partition pruning is applied to a partitioned table');
   const leaves = partitionLeaves(partitioning);
   const named = access.named ?? leaves.map((_, at) => at);
   const { partitions, subpartitions } = partitionFunction(table);
@@ -101,7 +102,7 @@ interface Keys {
   readonly end: string;
 }
 
-/** All keys of a tree, from the part `part` on; those in front of it are `prefix`. */
+/** Returns the key ranges of a tree from `part` on. `prefix` encodes the earlier parts. */
 function keysOf(prefix: string, tree: KeyTree | undefined, part: number): readonly Keys[] {
   if (tree?.part !== part) return [{ start: prefix, end: prefix + END }];
   return tree.intervals.flatMap((interval) => {
@@ -122,7 +123,7 @@ function partsIn({ rule, bounds, listed }: Chooser, ranges: readonly Keys[]): Re
   for (const { start, end } of ranges) {
     const first = rangeOf(bounds, start);
     if (first < 0) continue;
-    // The last one is that in which the range ends: its bound is the first that is not below the end.
+    // The range ends in the first partition whose bound is not below the range's end.
     for (let at = first; at < bounds.length; at++) {
       found.add(at);
       if ((bounds[at] as string) >= end) break;
@@ -133,11 +134,11 @@ function partsIn({ rule, bounds, listed }: Chooser, ranges: readonly Keys[]): Re
 
 /* ------------------------------------------------------------------ values */
 
-/** Values that are tried one by one: MySQL's limit. */
+/** The longest range whose values are enumerated, as in MySQL. */
 const MAX_WALK = 32;
 const MAX_ROWS = 4096;
 
-/** Functions that grow with their argument. NULL comes of dates that do not exist. */
+/** Monotonic functions. Some return NULL for invalid dates. */
 const GROWING: ReadonlyMap<string, { readonly mayBeNull: boolean }> = new Map([
   ['year', { mayBeNull: false }],
   ['to_days', { mayBeNull: true }],
@@ -156,7 +157,10 @@ class ValueWalk {
     this.#count = count;
   }
 
-  /** `seen`: the values that the keys were made of. Undefined where too many are left, or nobody knows which. */
+  /**
+   * Returns the partitions, or undefined if the values are too many or unknown. `seen` maps encoded keys back to their
+   * values.
+   */
   partsOf(tree: KeyTree, seen: ReadonlyMap<string, Datum>): ReadonlySet<number> | undefined {
     const found = new Set<number>();
     const row: Datum[] = [];
@@ -181,7 +185,7 @@ class ValueWalk {
     return visit(tree, 0) ? found : undefined;
   }
 
-  /** Undefined where they are too many to go through. */
+  /** Enumerates an interval's values. Returns undefined if there are too many. */
   #valuesOf(interval: Interval, part: number, seen: ReadonlyMap<string, Datum>): readonly Datum[] | undefined {
     const { start, end, isPoint } = interval;
     const point = isPoint ? seen.get(start) : undefined;
@@ -194,7 +198,10 @@ class ValueWalk {
     return Array.from({ length: Number(length) }, (_, i) => canonicalInt(first + BigInt(i)));
   }
 
-  /** Adds the partitions of a range of dates, whose function grows with them. False where it does not. */
+  /**
+   * Adds the partitions for a date range under a monotonic partition function. Returns false if the function is not
+   * one.
+   */
   #growing({ start, end }: Interval, found: Set<number>): boolean {
     const { expression, rule, offsets, types } = this.#chooser;
     if (expression?.kind !== 'call' || (rule.method !== 'range' && rule.method !== 'list')) return false;
@@ -218,7 +225,7 @@ class ValueWalk {
   }
 }
 
-/** The last moment before; of what is no moment itself. */
+/** Returns the microsecond before `end`, or `end` itself if there is no such valid time. */
 function before(end: DateTime): DateTime {
   return DateTime.fromEpochMicros(end.toEpochMicros() - 1) ?? end;
 }

@@ -1,4 +1,7 @@
-/** At most one row by a unique key, inside a larger plan. The hot path of single point reads is in `point-select.ts`. */
+/**
+ * A point get inside a larger plan, which reads at most one row by a unique key. The fast path for standalone point
+ * reads is in `point-select.ts`.
+ */
 
 import { chain, type Key, type ValueOrPromise } from '../../base/index.ts';
 import {
@@ -78,7 +81,7 @@ class PointGet implements Operator {
     });
   }
 
-  /** `via`: the entry of the unique index that led here. */
+  /** `via` is the unique index entry that led to the record. */
   #readRecord(key: Key, via: IndexEntry | undefined): ValueOrPromise<Batch | null> {
     const { locks } = this.#context;
     const { lock } = this.#get.plan;
@@ -104,14 +107,14 @@ class PointGet implements Operator {
     });
   }
 
-  /** The locked row may be newer than the entry: if that leads elsewhere by now, the statement has to look again. */
+  /** The locked row may be newer than the index entry. If they no longer match, the statement must be retried. */
   #checkEntry(key: Key, value: Uint8Array | undefined, via: IndexEntry): void {
     const { codec } = this.#get;
     const zone = this.#context.evaluation.timeZone;
     const handle = codec.handleOf(key);
     const row = value === undefined ? undefined : codec.rowDecoder().decode(handle, value, zone);
     if (row !== undefined && via.index.encodeKey(row, handle, zone) === via.key) return;
-    throw new TransactionError('write-conflict', 'the row that was locked is another one than the index led to', key);
+    throw new TransactionError('write-conflict', 'the locked row no longer matches its index entry', key);
   }
 
   #decode(key: Key, value: Uint8Array | undefined): Batch | null {

@@ -1,7 +1,7 @@
 /**
- * SELECT columns FROM t WHERE key = ?: the hot path. Key from the parameters, one read, decode the wanted columns; no
- * operators, and no promise where the store answers at once. Outside a transaction it reads the newest committed version
- * and needs no timestamp.
+ * The fast path for `SELECT columns FROM t WHERE key = ?`. It computes the key, does one read and decodes the columns,
+ * without operators, and synchronously if the store allows. Outside a transaction, it reads the latest committed
+ * version and needs no timestamp.
  */
 
 import { chain, type Key, type ValueOrPromise } from '../../base/index.ts';
@@ -21,7 +21,7 @@ interface PointShape {
   readonly offsets: readonly number[];
 }
 
-/** The shape of a plan that is one read by record key and nothing else. */
+/** Returns the shape of a plan that consists only of one read by record key. */
 function pointShape({ plan, initial }: PreparedQuery): PointShape | undefined {
   const get = plan.kind === 'project' ? plan.child : plan;
   if (initial.length > 0 || get.kind !== 'point-get' || get.lock !== undefined || get.conditions.length > 0) {
@@ -44,7 +44,7 @@ function projected(
   return offsets;
 }
 
-/** Undefined when the query is more than a point read. */
+/** Returns undefined if the query is more than a point read. */
 export function pointSelect(prepared: PreparedQuery): PointSelectPlan | undefined {
   const shape = pointShape(prepared);
   return shape === undefined ? undefined : new PointSelectPlan(prepared, shape);
@@ -109,7 +109,7 @@ export class PointSelectPlan implements ExecutablePlan {
   }
 }
 
-/** Hands one batch out, once. */
+/** An operator that returns one given batch. */
 class OneBatch implements Operator {
   readonly output: readonly FieldType[];
   #batch: Batch | null;

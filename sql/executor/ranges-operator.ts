@@ -1,7 +1,7 @@
 /**
- * Reads of many small ranges, such as those of an IN list: entries are gathered over all of them before anything is decoded,
- * and the records of one batch are asked for together. Where each range is one whole key, the keys are. Rows come in key
- * order and are not locked.
+ * Scans many small ranges, such as those of an IN list. Entries are collected across ranges before decoding, and each
+ * batch's records are fetched together. If every range is a single full key, a batch get is used. Rows are returned in
+ * key order and are not locked.
  */
 
 import { chain, isPromise, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
@@ -15,12 +15,15 @@ import { batchOf, gather } from './table-access.ts';
 
 const FIRST_BATCH = 128;
 const MAX_BATCH = 1024;
-/** Pairs that a range is asked for first, and by how much more next: most hold a handful, and large pages go through whole files. */
+/**
+ * The first page size for a range, and its growth factor. Most ranges are tiny, and large pages make the store read
+ * whole files.
+ */
 const FIRST_OF_RANGE = 64;
 const GROWTH = 4;
-/** Ranges whose first pairs are read from disk beside each other. */
+/** The number of ranges whose first pages are read from disk concurrently. */
 const MAX_AHEAD = 16;
-/** Ranges that are asked for together. */
+/** The maximum number of ranges that are read from the cache in one call. */
 const MAX_KNOWN = 128;
 
 export function hasManyRanges({ lock, ranges, givenBy }: PhysicalScan): boolean {
@@ -42,9 +45,9 @@ export class RangesOperator implements Operator {
   #ranges: readonly KeyRange[] = [];
   #at = 0;
   #scanner: Scanner | undefined;
-  /** Of the next ranges, with what they were asked for already. */
+  /** The prefetched scans of the following ranges. */
   #ahead: StartedScan[] = [];
-  /** Pairs to ask the present range for. */
+  /** The next page size for the current range. */
   #pageSize = FIRST_OF_RANGE;
   #batchSize: number;
 
@@ -70,7 +73,7 @@ export class RangesOperator implements Operator {
     }
   }
 
-  /** The pairs under the next keys; undefined behind the last one. */
+  /** Returns the pairs for the next batch of keys, or undefined after the last key. */
   #getKeys(): ValueOrPromise<readonly KvPair[] | undefined> {
     if (this.#at >= this.#ranges.length) return undefined;
     const keys: Key[] = [];
@@ -91,7 +94,7 @@ export class RangesOperator implements Operator {
     });
   }
 
-  /** The pairs of all ranges, where these are few and at hand: then they cost much less together. */
+  /** Reads all ranges in one call if they are few and cached, which is much cheaper than one by one. */
   #scanKnown(): readonly KvPair[] | undefined {
     const { length } = this.#ranges;
     if (this.#at > 0 || this.#scanner !== undefined || length === 0 || length > MAX_KNOWN) return undefined;
@@ -101,7 +104,9 @@ export class RangesOperator implements Operator {
     return pairs;
   }
 
-  /** Adds pairs of this range and the next ones until a batch is full; undefined behind the last one. */
+  /**
+   * Adds pairs from the current and following ranges until the batch is full. Returns undefined after the last range.
+   */
   #fill(pairs: KvPair[]): ValueOrPromise<readonly KvPair[] | undefined> {
     while (pairs.length < this.#batchSize) {
       const range = this.#ranges[this.#at];
@@ -119,7 +124,7 @@ export class RangesOperator implements Operator {
     return pairs;
   }
 
-  /** The first pairs of the range. Where they have to come from disk, those of the next ranges are on their way, too. */
+  /** Returns the range's first page. If that needs a disk read, the following ranges are prefetched too. */
   #begin(range: KeyRange, wanted: number): ValueOrPromise<readonly KvPair[]> {
     const { scanner, page } = this.#ahead.shift() ?? this.#start(range, wanted);
     this.#scanner = scanner;
@@ -132,7 +137,7 @@ export class RangesOperator implements Operator {
   #start(range: KeyRange, wanted: number): StartedScan {
     const scanner = this.#context.reader.scan(range, { reverse: this.#scan.plan.reverse, limit: wanted });
     const page = scanner.next(wanted);
-    // Whoever gets to it hears of its failure.
+    // The error is reported when the page is awaited.
     if (isPromise(page)) page.catch(() => undefined);
     return { scanner, page };
   }
@@ -149,7 +154,7 @@ export class RangesOperator implements Operator {
     this.#at++;
   }
 
-  /** Null at the end, undefined where no row passes. */
+  /** Returns null at the end, and undefined if no row passes. */
   #answer(pairs: readonly KvPair[] | undefined): ValueOrPromise<Batch | null | undefined> {
     if (pairs === undefined) return null;
     countPairs(this.#context.statement, pairs);

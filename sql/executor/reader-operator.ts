@@ -1,4 +1,4 @@
-/** Reads through the stores: they compute a DAG over their rows and answer batches in the order of the scan. */
+/** The reader for coprocessor pushdown. The stores run a DAG over their rows and return batches in scan order. */
 
 import type { KeyRange, ValueOrPromise } from '../../base/index.ts';
 import {
@@ -17,12 +17,12 @@ import { LookupOperator } from './lookup-operator.ts';
 
 const NO_ROW: readonly Datum[] = [];
 
-/** What all executions of one reader share. */
+/** The state that all executions of one reader share. */
 export interface CompiledReader {
   readonly plan: PhysicalReader;
   readonly ranges: (context: ExecutionContext) => readonly KeyRange[];
   readonly output: readonly FieldType[];
-  /** The statement's parameters and what this side computes for the DAGs. */
+  /** Returns the statement's parameters, plus the values that are precomputed here for the DAGs. */
   readonly parameters: (evaluation: EvaluationContext) => Datum[];
 }
 

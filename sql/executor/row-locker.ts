@@ -1,12 +1,12 @@
-/** Pessimistic locks on the rows that a locking read hands on, a few at a time. */
+/** Takes pessimistic locks on the rows that a locking read returns, in batches. */
 
 import { chain, type Key, type ValueOrPromise } from '../../base/index.ts';
 import type { RowLock } from '../plan/logical-plan.ts';
 import { KEYS_PER_LOCK, type LockContext } from '../table/write-session.ts';
 
 /**
- * Locks the first `wanted` rows, `keys[i]` being the record key of row i; with SKIP LOCKED the next ones take the place of
- * those that others hold. Answers the rows that are locked now, ascending.
+ * Locks the first `wanted` rows, where `keys[i]` is the record key of row i. With SKIP LOCKED, later rows replace those
+ * that other transactions hold. Returns the indexes of the locked rows in ascending order.
  */
 export function lockRows(
   locks: LockContext,

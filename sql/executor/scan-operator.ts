@@ -1,8 +1,7 @@
 /**
- * Table and index scans. Rows are decoded from key-value pairs straight into vectors; batches start small, so that short
- * queries read little, and grow. An index that does not hold all columns is followed by a batched read of the records, in
- * index order. Scans of locking statements lock the rows that pass their conditions before handing them on, and no more
- * rows than the plan above will take.
+ * Table and index scans. Rows are decoded from key-value pairs straight into vectors. Batches start small, so that
+ * short queries read little, and then grow. A non-covering index is followed by a batched read of the records, in index
+ * order. A locking scan locks only the rows that pass its conditions, and no more than the plan above will take.
  */
 
 import {
@@ -45,11 +44,11 @@ import { lockRows } from './row-locker.ts';
 import { batchOf, gather } from './table-access.ts';
 
 const FIRST_BATCH = 128;
-/** At first, where conditions leave an unknown share of the rows. */
+/** The rows to read initially per wanted row, if conditions filter out an unknown share. */
 const READ_PER_WANTED = 8;
 const MAX_BATCH = 1024;
 
-/** What all executions of one scan share. */
+/** The state that all executions of one scan share. */
 export interface CompiledScan {
   readonly plan: PhysicalScan;
   readonly codec: TableCodec;
@@ -57,19 +56,19 @@ export interface CompiledScan {
   readonly append: RowAppender;
   readonly readPacked: PackedReader;
   readonly predicate: CompiledConjunction | undefined;
-  /** The conditions from the first one on that may take long; for the rows that have passed `predicate`. */
+  /** The conditions from the first slow one onward. They are applied to the rows that pass `predicate`. */
   readonly slowPredicate: CompiledConjunction | undefined;
   readonly output: readonly FieldType[];
-  /** The index entries lead to records. */
+  /** The index is not covering, so the records must be read too. */
   readonly lookup: boolean;
-  /** Each range is the whole key of one pair. */
+  /** Each range is exactly one full key. */
   readonly hasWholeKeys: boolean;
 }
 
 /** How many rows of an operator the plan above it takes at most, in one execution. */
 export type RowGoal = (context: ExecutionContext) => number;
 
-/** `boundedColumn`: the one by which the plan above tells, row by row, what it takes no more. */
+/** `boundedColumn` is the sort column of a top-N above, whose current threshold lets the scan drop rows early. */
 export function compileScan(
   plan: PhysicalScan,
   goal: RowGoal | undefined,
@@ -123,7 +122,7 @@ class ScanOperator implements Operator {
   #pace: Pace | undefined;
   #scanner: Scanner | undefined;
   #batchSize: number;
-  /** Rows that the plan above will still take; of interest where they are locked. */
+  /** The number of rows that the plan above will still take, which limits how many are locked. */
   #wanted: number;
 
   constructor(scan: CompiledScan, context: ExecutionContext, wanted: number, bound: RowBound | undefined) {
@@ -156,14 +155,17 @@ class ScanOperator implements Operator {
     }
   }
 
-  /** Enough are wanted to be read as bytes, of which only the wanted columns become values. */
+  /** Returns whether to read packed rows and decode only the needed columns, which pays for large batches. */
   #readsBytes(): boolean {
     const { plan, lookup, hasWholeKeys } = this.#scan;
     if (lookup || plan.reverse || hasWholeKeys || this.#batchSize < FIRST_BATCH) return false;
     return plan.index === undefined || plan.lock === undefined;
   }
 
-  /** The next page, which came as `rows` or is asked for now; undefined when no row of it passes, or the range is at its end. */
+  /**
+   * Processes the next page, which is `rows` or is read now. Returns undefined if no row passes or the range is
+   * exhausted.
+   */
   #read(rows: PackedRows | undefined, scanner: Scanner): ValueOrPromise<Batch | undefined> {
     if (rows !== undefined) return this.#takePacked(rows);
     return chain(scanner.next(this.#batchSize), (page) => this.#take(page));
@@ -179,12 +181,12 @@ class ScanOperator implements Operator {
     return batch.length === 0 ? this.#pause() : this.#finish(batch, keys);
   }
 
-  /** Nobody above hears of rows that do not pass. */
+  /** Yields if due. The operators above cannot do that while no rows reach them. */
   #pause(): ValueOrPromise<undefined> {
     return this.#context.evaluation.yieldIfDue?.()?.then(() => undefined);
   }
 
-  /** The slow conditions, and the locks where `keys` are given; undefined when no row is left. */
+  /** Applies the slow conditions, and takes locks if `keys` are given. Returns undefined if no row remains. */
   #finish(batch: Batch, keys: readonly Key[] | undefined): ValueOrPromise<Batch | undefined> {
     const { slowPredicate } = this.#scan;
     if (slowPredicate === undefined) return keys === undefined ? batch : this.#lock(batch, keys);
@@ -205,7 +207,7 @@ class ScanOperator implements Operator {
     return this.#scan.plan.lock !== undefined && this.#context.locks !== undefined;
   }
 
-  /** The rows that could be locked, of those that the plan above still wants; undefined when there are none. */
+  /** Locks as many rows as the plan above still wants, and returns those. Returns undefined if there are none. */
   #lock(batch: Batch, keys: readonly Key[]): ValueOrPromise<Batch | undefined> {
     const { lock } = this.#scan.plan;
     const { locks } = this.#context;
@@ -224,7 +226,7 @@ class ScanOperator implements Operator {
     return this.#scanner;
   }
 
-  /** Rows of one page that pass; undefined when none do or the range is at its end. */
+  /** Returns the rows of one page that pass, or undefined if none do or the range is exhausted. */
   #take(pairs: readonly KvPair[]): ValueOrPromise<Batch | undefined> {
     if (pairs.length === 0) {
       this.#scanner?.close();

@@ -1,4 +1,4 @@
-/** Queries: a compiled plan that answers rows. */
+/** The executable plan of a SELECT statement. */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import type { Operator } from '../../engine/index.ts';
@@ -27,18 +27,18 @@ export class SelectPlan implements ExecutablePlan {
   readonly isOneRow: boolean;
   readonly hasLimit: boolean;
   readonly readsWholeTable: boolean;
-  /** Ids of the tables that it reads from columnar copies, where those are at hand. */
+  /** The ids of the tables that the plan reads from columnar replicas, if those are available. */
   readonly columnarTables: readonly number[];
   readonly namedTables: ReadonlySet<number>;
   /** For EXPLAIN. */
   readonly physical: PreparedQuery;
-  /** EXPLAIN ANALYZE: the answer is what its steps did. */
+  /** The plan is for EXPLAIN ANALYZE, so its result is the execution statistics. */
   readonly isAnalyzed: boolean;
   readonly #compiled: CompiledQuery;
   readonly #access: RowAccess;
   #metadataLocks: MetadataLocks | undefined;
 
-  /** `analysis`: what answers instead of the query, with what its steps did. */
+  /** For EXPLAIN ANALYZE, `analysis` describes the result that replaces the query's own. */
   constructor(prepared: PreparedQuery, analysis?: Pick<ExecutablePlan, 'columns' | 'needs'>) {
     this.physical = prepared;
     this.isAnalyzed = analysis !== undefined;
@@ -62,7 +62,10 @@ export class SelectPlan implements ExecutablePlan {
     this.#compiled = new CompiledQuery(prepared, this.#access, this.readTables !== undefined);
   }
 
-  /** Row locks belong to keys, which a copying ALTER TABLE changes. So a locking read keeps schema changes waiting, as a write does. */
+  /**
+   * Makes a locking read take metadata locks as a write does, because row locks belong to keys, which a copying ALTER
+   * TABLE changes.
+   */
   guardedBy(metadataLocks: MetadataLocks): this {
     if (this.isWrite) this.#metadataLocks = metadataLocks;
     return this;
@@ -84,13 +87,13 @@ export class SelectPlan implements ExecutablePlan {
     return chain(this.open(statement), (source) => ({ kind: 'rows', columns: this.columns, source }));
   }
 
-  /** The operator of one execution, not yet opened. */
+  /** Creates the operator for one execution. The caller opens it. */
   open(statement: StatementContext): ValueOrPromise<Operator> {
     return this.#compiled.open(statement);
   }
 }
 
-/** Stored functions run statements of their own. */
+/** Returns whether the plan calls stored functions, which run statements of their own. */
 export function callsPrograms(plan: PhysicalPlan): boolean {
   return plan.kind === 'stored-call' || physicalChildren(plan).some(callsPrograms);
 }
@@ -105,7 +108,7 @@ function rowLocks(plan: PhysicalPlan): readonly RowLock[] {
   return physicalChildren(plan).flatMap(rowLocks);
 }
 
-/** No index, no range of the primary key and no LIMIT spares it any row. */
+/** Returns whether the plan has a full table scan that no index, key range or LIMIT shortens. */
 function readsWholeTable(plan: PhysicalPlan): boolean {
   if (plan.kind === 'limit' && isEveryRow(plan.child)) return false;
   const scan = plan.kind === 'reader' ? plan.scan : plan;
@@ -115,7 +118,7 @@ function readsWholeTable(plan: PhysicalPlan): boolean {
   );
 }
 
-/** Of a table, as it comes: whoever wants a few reads no more. */
+/** Returns whether the plan outputs a table's rows unfiltered, so that a LIMIT above it stops the scan early. */
 function isEveryRow(plan: PhysicalPlan): boolean {
   if (plan.kind === 'project') return isEveryRow(plan.child);
   if (plan.kind === 'reader') return plan.dag.executors.every(({ kind }) => kind === 'limit' || kind === 'projection');

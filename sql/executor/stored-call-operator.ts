@@ -1,4 +1,4 @@
-/** Calls a stored function, or LOAD_FILE(), once: one row with what it answers. */
+/** Calls a stored function or LOAD_FILE() once, and returns its result as one row. */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import {

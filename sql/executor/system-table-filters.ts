@@ -1,6 +1,6 @@
 /**
- * What conditions over a computed table say of single columns: `column = text`, `column LIKE text` and `column IN (texts)`.
- * They are tried on a value before the row that it belongs to is made, and again on the row.
+ * Predicate pushdown into system tables. Conditions of the form `column = string`, `column LIKE string` and `column IN
+ * (strings)` are tested on a value before its row is generated, and again on the finished row.
  */
 
 import { compilePredicate, type EvaluationContext, type Expression } from '../../engine/index.ts';
@@ -8,7 +8,7 @@ import type { RowPrefilter } from '../catalog/virtual-schema.ts';
 import type { PhysicalVirtualScan } from '../plan/physical-plan.ts';
 
 interface EarlyTest {
-  /** Of the column, in capitals. */
+  /** The column name in upper case. */
   readonly name: string;
   passes(value: string, context: EvaluationContext): boolean;
 }
@@ -40,14 +40,14 @@ function operandsOf(condition: Expression): readonly Expression[] {
   return condition.kind === 'call' && condition.name === 'and' ? condition.args.flatMap(operandsOf) : [condition];
 }
 
-/** Which column is compared, with nothing but texts that are the same for all rows. */
+/** Returns the index of the column, if the condition compares it only with constant strings. */
 function columnOfTexts(condition: Expression): number | undefined {
   if (condition.kind !== 'call' || !COMPARISONS.has(condition.name)) return undefined;
   const [column, ...texts] = condition.args;
   return column?.kind === 'column' && column.type.class === 'string' && texts.every(isText) ? column.index : undefined;
 }
 
-/** As it is, or in the character set of the column. */
+/** Returns whether the node is a constant string, possibly cast to another character set. */
 function isText(node: Expression): boolean {
   if (node.type.class !== 'string' || node.kind === 'column') return false;
   return node.kind !== 'call' || (node.name === 'cast' && node.args.every(isText));

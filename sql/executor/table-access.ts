@@ -1,4 +1,4 @@
-/** Batches of rows read from a table. */
+/** Utility functions for batches of rows read from a table. */
 
 import type { Key, KvPair } from '../../base/index.ts';
 import type { Batch, Datum, FieldType } from '../../engine/index.ts';
@@ -7,7 +7,7 @@ export function batchOf(vectors: readonly Datum[][], types: readonly FieldType[]
   return { length, columns: vectors.map((values, i) => ({ kind: 'plain', type: types[i] as FieldType, values })) };
 }
 
-/** The rows of `batch` at `rows`, ascending; the batch itself when all are kept. */
+/** Returns the rows of `batch` at the ascending positions `rows`, or the batch itself if all are kept. */
 export function gather(batch: Batch, rows: readonly number[]): Batch {
   if (rows.length === batch.length) return batch;
   return {

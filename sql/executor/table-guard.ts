@@ -5,7 +5,7 @@ import type { Transaction } from '../../tikv-lite/index.ts';
 import type { MetadataLocks, TableLockMode } from '../catalog/metadata-locks.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 
-/** By table id. 'read' is for rows that are only locked FOR SHARE. */
+/** Lock modes by table id. 'read' is for tables whose rows are only locked FOR SHARE. */
 export type GuardedTables = ReadonlyMap<number, TableLockMode>;
 
 /** Returns a promise if it has to wait. The schema may then have changed, which the caller checks. */

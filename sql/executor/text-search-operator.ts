@@ -1,6 +1,7 @@
 /**
- * The search that goes before a statement with MATCH: counts the rows that have each word, out of the index or, where that has no entries, out of the
- * rows themselves. Answers the figures as a text, and leaves the records that can match as the ranges of the search.
+ * The full-text search that precedes a statement with MATCH. It counts the rows that contain each word, from the index
+ * or, if the index stores no entries, from the table. It returns these statistics as JSON, and sets the candidate
+ * records as the ranges of the following scan.
  */
 
 import { type Key, type KeyRange, nextKey, type ValueOrPromise } from '../../base/index.ts';
@@ -26,18 +27,18 @@ import { tableCodec } from '../table/table-codec.ts';
 import { searchedWords, type WordIndex } from '../table/word-index.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 
-/** Of what is searched for, as a tree of words. */
+/** The estimated memory of the parsed search string, per character. */
 const BYTES_PER_CHARACTER = 100;
 
 const PAGE = 1024;
-/** Tables of up to so many rows are counted; of larger ones the statistics are good enough. */
+/** Tables of up to this many rows are counted exactly. For larger ones, the statistics are good enough. */
 const COUNTED_ROWS = 8192;
-/** Rows whose handles are kept; where more match, all records are read. */
+/** The maximum number of candidate handles. If more rows match, the whole table is scanned. */
 const MAX_CANDIDATES = 500_000;
-/** Rows that lend their words to WITH QUERY EXPANSION. */
+/** The maximum number of rows whose words WITH QUERY EXPANSION adds. */
 const MAX_EXPANDED = 10_000;
 
-/** The rows that have a word. */
+/** The posting list of a word. */
 interface Posting {
   rows: number;
   handles: Set<Handle>;
@@ -108,7 +109,7 @@ class TextSearchOperator implements Operator {
     return store.view();
   }
 
-  /** The rows that have the words of the query. */
+  /** Loads the posting lists of the query's words. */
   async #look(nodes: readonly SearchNode[]): Promise<void> {
     const names = new Set(namesIn(nodes).filter((name) => !this.#postings.has(name)));
     for (const name of names) this.#postings.set(name, { rows: 0, handles: new Set() });
@@ -158,7 +159,7 @@ class TextSearchOperator implements Operator {
       new SearchedRow(decoder.decode(handle, value, timeZone) as (string | null)[], this.#words);
   }
 
-  /** False from `visit` ends it. */
+  /** Scans the range until `visit` returns false. */
   async #eachPair(range: KeyRange, visit: (key: Key, value: Uint8Array) => unknown): Promise<void> {
     const { reader, evaluation } = this.#context;
     const scanner = reader.scan(range, { limit: PAGE });
@@ -181,7 +182,7 @@ class TextSearchOperator implements Operator {
     return rows < COUNTED_ROWS ? rows : Math.max(rows, this.#plan.rows);
   }
 
-  /** WITH QUERY EXPANSION: the query, and all words of the rows that it finds. */
+  /** Returns the query extended by all words of the rows that it found, for WITH QUERY EXPANSION. */
   async #expand(nodes: readonly SearchNode[], handles: ReadonlySet<Handle>): Promise<readonly SearchNode[]> {
     const { recordPrefix } = tableCodec(this.#plan.table);
     const decode = this.#decoder();
@@ -219,7 +220,7 @@ function prefixOf(name: string): string | undefined {
   return name.endsWith(end) ? name.slice(0, -end.length) : undefined;
 }
 
-/** Of the words that a query looks up, as often as it does. */
+/** Returns the words that a query looks up, including repetitions. */
 function namesIn(nodes: readonly SearchNode[]): readonly string[] {
   return nodes.flatMap((node) => {
     if (node.kind === 'group') return namesIn(node.nodes);
@@ -228,7 +229,7 @@ function namesIn(nodes: readonly SearchNode[]): readonly string[] {
   });
 }
 
-/** All rows that can match, and perhaps others. */
+/** Returns a superset of the rows that can match. */
 function candidates(nodes: readonly SearchNode[], postings: ReadonlyMap<string, Posting>): ReadonlySet<Handle> {
   const required = nodes.filter(({ operator }) => operator === '+').map((node) => havingOne(node, postings));
   if (required.length > 0) return required.reduce((least, next) => (next.size < least.size ? next : least));

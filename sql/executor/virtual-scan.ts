@@ -1,4 +1,4 @@
-/** Reads a computed table: information_schema and the like. */
+/** Scans a virtual table, such as one in information_schema. */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type Datum, emptyVectors, type FieldType, type Operator } from '../../engine/index.ts';

@@ -1,4 +1,4 @@
-/** Window plans to the engine's Window operator. */
+/** Compiles window plans to the engine's Window operator. */
 
 import {
   columnExpressions,
@@ -22,7 +22,9 @@ function compileBound(bound: FrameBound): CompiledFrame['start'] {
   return bound.kind === 'range' ? { kind: 'range', target: compileExpression(bound.target) } : bound;
 }
 
-/** A window computes its expressions for a whole partition at once: those that may take long become columns before it. */
+/**
+ * A window evaluates its expressions for a whole partition at once, so slow ones are precomputed as columns below it.
+ */
 export function compileWindow(plan: PhysicalWindow, child: OperatorFactory): OperatorFactory {
   const width = plan.child.columns.length;
   const early: Expression[] = [];

@@ -1,4 +1,4 @@
-/** EXPLAIN ANALYZE: a query that runs to its end, and answers what its steps did. */
+/** EXPLAIN ANALYZE, which runs a query to completion and returns the statistics of its operators. */
 
 import { type Batch, drain, type FieldType, fieldTypes } from '../../engine/index.ts';
 import type { PreparedPlan } from '../binder/prepare-query.ts';
@@ -11,7 +11,7 @@ import { apartFilters } from './separate-filters.ts';
 
 export const TREE_TYPE: FieldType = fieldTypes.longtext();
 
-/** The tree as text. `compile`: the query for where it runs. */
+/** Returns the annotated plan tree as text. `compile` compiles the query for the process in which it runs. */
 export async function analyzeQuery(
   { plan, initial, slotCount }: PreparedPlan,
   statement: StatementContext,

@@ -1,4 +1,4 @@
-/** Expressions of physical plans as people write them: positions of the input become table.column. */
+/** Prints the expressions of physical plans for EXPLAIN, with input positions replaced by table.column. */
 
 import { type Expression, printExpression } from '../../engine/index.ts';
 import { rewrite } from '../plan/expressions.ts';
@@ -10,7 +10,7 @@ export interface NamedColumn {
   readonly column: string;
 }
 
-/** Where the column at `position` of a plan's output comes from; undefined for computed ones. */
+/** Returns the table column at `position` of a plan's output, or undefined for a computed column. */
 export function columnSource(plan: PhysicalPlan, position: number): NamedColumn | undefined {
   const column = plan.columns[position];
   return column === undefined ? undefined : findColumn(plan, column.uid);
@@ -29,10 +29,10 @@ function findColumn(plan: PhysicalPlan, uid: number): NamedColumn | undefined {
   return undefined;
 }
 
-/** Stands before the number of a parameter: what it is can be said when the whole plan is known. */
+/** Marks a parameter number in printed text, until the whole plan is known and it can be named. */
 const PARAMETER = '\ue000';
 
-/** Parameters that carry a column of another step bear its name, all others are question marks. */
+/** Replaces each parameter with the name of the outer column that it carries, or else with a question mark. */
 export function nameParameters(text: string, plans: readonly PhysicalPlan[]): string {
   const names = new Map<number, string>();
   const visit = (plan: PhysicalPlan): void => {
@@ -48,7 +48,7 @@ export function nameParameters(text: string, plans: readonly PhysicalPlan[]): st
   return text.replace(/`\ue000(\d+)`/g, (_, slot) => names.get(Number(slot)) ?? '?');
 }
 
-/** `inputs`: the plans whose columns the expression is over, one behind the other. */
+/** `inputs` are the plans whose concatenated columns the expression refers to. */
 export function printOver(expression: Expression, inputs: readonly PhysicalPlan[]): string {
   const named = rewrite(expression, (node) => {
     if (node.kind === 'parameter') {

@@ -1,6 +1,6 @@
 /**
- * EXPLAIN FORMAT=JSON: the plan in the words of MySQL's documents (version 1, that of 8.0), as tools read and draw them.
- * Steps that MySQL has no word for are passed over; what they do shows in their children.
+ * EXPLAIN FORMAT=JSON, in the version 1 format of MySQL 8.0, which visualization tools read. Operators without a MySQL
+ * equivalent are omitted, and only their children appear.
  */
 
 import { type Expression, printExpression } from '../../engine/index.ts';
@@ -12,7 +12,7 @@ interface JsonObject {
   readonly [name: string]: JsonValue;
 }
 
-/** The document of a statement's plan, and of the subqueries that are computed before it. */
+/** Returns the JSON document for a statement's plan and its initial subqueries. */
 export function explainJson(plan: PhysicalPlan | undefined, subqueries: readonly PhysicalPlan[]): string {
   const block = {
     ...queryBlock(plan, 1),
@@ -117,7 +117,7 @@ function materialized(name: string, plan: PhysicalPlan | undefined): JsonObject 
   return { ...own, materialized_from_subquery: materialization };
 }
 
-/** The tables of a join, in the order in which they are read; sides that are more than a table stand as they are. */
+/** Returns the tables of a join in read order. An input that is more than a table keeps its own structure. */
 function joined(plan: PhysicalPlan, isHash: boolean): readonly JsonValue[] {
   return physicalChildren(plan).flatMap((child, i): readonly JsonValue[] => {
     const step = stepOf(child);

@@ -1,4 +1,6 @@
-/** EXPLAIN of a reader: its own line at the root, and the steps that the stores compute below it, the scan last. */
+/**
+ * EXPLAIN output for a reader: a root line, followed by the operators pushed down to the stores, with the scan last.
+ */
 
 import { type Expression, printExpression } from '../../engine/index.ts';
 import type { DagExecutor, DagRequest } from '../../tikv-lite/index.ts';
@@ -14,14 +16,14 @@ export interface ReaderStep {
   readonly info: string;
 }
 
-/** A reader: its own line, and below it one list of steps, or two where an index leads to records. */
+/** A reader's root line and its list of pushed-down operators, or two lists for an index lookup. */
 export interface ReaderLines {
   readonly root: ReaderStep;
-  /** Each step is below the one before. */
+  /** In each list, an operator is the child of the one before it. */
   readonly branches: readonly (readonly ReaderStep[])[];
 }
 
-/** `object` names the table, and its index, as other lines do; `table` the table alone. */
+/** `object` names the table and its index, as on other lines. `table` names only the table. */
 export function readerLines(plan: PhysicalReader, object: string, table: string): ReaderLines {
   const { scan, dag, lookup, estimatedRows } = plan;
   const kind = scan.index === undefined ? 'Table' : 'Index';

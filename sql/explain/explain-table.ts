@@ -1,4 +1,4 @@
-/** EXPLAIN FORMAT=TRADITIONAL: one row per table, in the columns and words of MySQL. */
+/** EXPLAIN FORMAT=TRADITIONAL, which has one row per table, with MySQL's columns and terms. */
 
 import {
   type ColumnInfo,
@@ -40,19 +40,19 @@ export const TABLE_COLUMNS = [
 
 export type TableRow = readonly (string | number | null)[];
 
-/** What stands above a table and shows in its row. */
+/** The context from the operators above a table that appears in the table's row. */
 interface Above {
   readonly id: number;
   readonly type: string;
-  /** Of the steps above that the first table tells. */
+  /** Extra notes from the operators above, which are shown in the first table's row. */
   readonly extra: readonly string[];
   /** Names of the columns that parameters stand for. */
   readonly bound: ReadonlyMap<number, string>;
-  /** With the statement's parameters. */
+  /** The evaluation context with the statement's parameters. */
   readonly evaluation: EvaluationContext;
 }
 
-/** `plans`: the statement's, then those of the subqueries that are computed before it. */
+/** `plans` holds the statement's plan, followed by those of its initial subqueries. */
 export function explainTable(
   plans: readonly PhysicalPlan[],
   kind: string,
@@ -191,7 +191,7 @@ function accessRow(plan: Access, above: Above): TableRow {
   });
 }
 
-/** Subpartitions with their partitions in front. */
+/** Lists the partitions that are read. A subpartition is prefixed with its partition's name. */
 function partitionsRead({ table, partitions }: Access, evaluation: EvaluationContext): string | null {
   const { partitioning } = table;
   if (partitioning === undefined || partitions === undefined) return null;
@@ -232,7 +232,7 @@ function keyPartsUsed(plan: Access, points: number, used: IndexInfo | undefined)
   return points + (isRange ? 1 : 0);
 }
 
-/** Those whose first column is in the conditions. */
+/** Lists the used index and those whose first column appears in the conditions. */
 function possibleKeys({ table, conditions, columns, offsets }: Access, used: IndexInfo | undefined): string | null {
   const named = new Set<number>();
   for (const condition of conditions) {
@@ -249,7 +249,7 @@ function reference(value: Expression | undefined, bound: ReadonlyMap<number, str
   return value?.kind === 'constant' ? 'const' : 'func';
 }
 
-/** database.table.column, where the column is one of a table. */
+/** Returns database.table.column, or 'func' for a computed column. */
 function nameOf(plan: PhysicalPlan, position: number): string {
   const source = columnSource(plan, position);
   return source === undefined ? 'func' : `${source.database}.${source.table}.${source.column}`;
@@ -279,7 +279,7 @@ const VARYING: ReadonlySet<string> = new Set([
   'longblob',
 ]);
 
-/** InnoDB's: texts count with all the bytes that their characters may take, and two for a length. */
+/** Returns a value's key length as in InnoDB. A string counts its maximum bytes, plus two if its length varies. */
 function valueBytes(type: FieldType, prefixLength: number): number {
   const { name, length, scale } = type;
   const fraction = Math.ceil(Math.max(0, scale) / 2);

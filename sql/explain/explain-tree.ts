@@ -1,4 +1,6 @@
-/** EXPLAIN FORMAT=TREE and EXPLAIN ANALYZE: a plan as MySQL 8 words it, one line per step with what it costs and answers. */
+/**
+ * EXPLAIN FORMAT=TREE and EXPLAIN ANALYZE, in MySQL 8's wording. Each operator has a line with its cost and row count.
+ */
 
 import { assertNever } from '../../base/index.ts';
 import type { Expression } from '../../engine/index.ts';
@@ -36,7 +38,7 @@ function draw({ text, plan, children }: Step, depth: number, watch: OperatorWatc
   return own + children.map((child) => draw(child, depth + 1, watch)).join('');
 }
 
-/** Averages of one loop, as MySQL has them. */
+/** Formats the estimates and the measured statistics. As in MySQL, the latter are averages per loop. */
 function figuresOf(plan: PhysicalPlan, watch: OperatorWatch | undefined): string {
   const estimated = `  (cost=${short(shownCost(plan))} rows=${short(plan.estimatedRows)})`;
   if (watch === undefined) return estimated;
@@ -45,14 +47,14 @@ function figuresOf(plan: PhysicalPlan, watch: OperatorWatch | undefined): string
   const { loops, rows, firstMs, totalMs } = figures;
   const time = `${short(firstMs / loops)}..${short(totalMs / loops)}`;
   const { isColumnar, packs } = figures;
-  // The rows answer where the copies cannot.
+  // A columnar scan falls back to the row store if its replica is unavailable.
   const isFromRows = plan.kind === 'scan' && plan.isColumnar === true;
   const engine = isColumnar === true ? ' engine=columnar' : isFromRows ? ' engine=rows' : '';
   const skipped = packs === undefined ? '' : ` skipped=${packs.skipped}/${packs.packs} packs`;
   return `${estimated} (actual time=${time} rows=${short(rows / loops)} loops=${loops}${engine}${skipped})`;
 }
 
-/** Three digits, as MySQL writes them. */
+/** Formats a number with three significant digits, as MySQL does. */
 function short(value: number): string {
   if (value >= 1e6) return value.toExponential(2).replace(/\.?0+e/, 'e');
   return value >= 100 ? value.toFixed(0) : String(Number(value.toPrecision(3)));
@@ -189,7 +191,7 @@ function joinText(plan: PhysicalHashJoin | PhysicalLoopJoin): string {
   return `${hash} ${keys.join(', ')}${extra}`;
 }
 
-/** The side that is kept in memory. */
+/** Returns the step for the build side of a join. */
 function hashed(plan: PhysicalHashJoin | PhysicalLoopJoin): Step {
   const right = stepOf(plan.right);
   return plan.kind === 'loop-join' ? right : { text: 'Hash', children: [right] };
@@ -249,7 +251,7 @@ function scanText(scan: PhysicalScan): string {
   return `${start} lookup ${name} (${parts.join(', ')})${order}`;
 }
 
-/** The stores compute its steps: they stand behind the access, the first one first. */
+/** Describes a reader: the table access, followed by the pushed-down operators in execution order. */
 function readerText({ scan, dag, lookup }: PhysicalReader): string {
   const steps = [...(lookup?.dag.executors ?? []), ...dag.executors].map(({ kind }) => kind);
   return `${scanText(scan)}${steps.length === 0 ? '' : `, with ${steps.join(', ')} in the stores`}`;

@@ -1,6 +1,6 @@
 /**
- * EXPLAIN: the physical plan as rows, one per operator, in a tree drawn with lines; with FORMAT=TREE, JSON and TRADITIONAL in the
- * forms that MySQL has, and with ANALYZE after it has run.
+ * EXPLAIN. By default, it shows the physical plan as a tree with one row per operator. FORMAT=TREE, JSON and
+ * TRADITIONAL use MySQL's formats, and ANALYZE runs the query first.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
@@ -26,7 +26,7 @@ import { apartFilters } from './separate-filters.ts';
 const SUMMARY_COLUMNS = ['id', 'estRows', 'task', 'access object', 'operator info'];
 const TEXT_COLUMN = ['EXPLAIN'];
 
-/** `source`: the query that finds the rows of a statement that writes. */
+/** `source` is the query that finds the rows of a write statement. */
 export function explainPlan(
   node: ExplainStatement,
   target: ExecutablePlan | undefined,
@@ -64,12 +64,12 @@ function physicalOf(target: ExecutablePlan): Explained | undefined {
   return target instanceof SelectPlan || target instanceof PointSelectPlan ? target.physical : undefined;
 }
 
-/** The statement's, then those of the subqueries that are computed before it. */
+/** Returns the statement's plan, followed by those of its initial subqueries. */
 function plansOf(physical: Explained | undefined): readonly PhysicalPlan[] {
   return physical === undefined ? [] : [physical.plan, ...physical.initial.map(({ plan }) => plan)];
 }
 
-/** EXPLAIN ANALYZE: the query runs to its end, and its steps tell what they did. */
+/** Returns the plan for EXPLAIN ANALYZE, which runs the query to completion and reports operator statistics. */
 function analyzePlan({ format }: ExplainStatement, target: ExecutablePlan): ExecutablePlan {
   if (format !== undefined && format !== 'tree') {
     throw sqlErrors.notSupportedYet(`EXPLAIN ANALYZE with ${format.toUpperCase()} format`);
@@ -85,7 +85,7 @@ function analyzePlan({ format }: ExplainStatement, target: ExecutablePlan): Exec
   return new AnalyzedSelect(physical, plan);
 }
 
-/** Runs where the columns are. */
+/** EXPLAIN ANALYZE of a columnar query. It is a SelectPlan so that it is sent to the replica process. */
 class AnalyzedSelect extends SelectPlan {
   readonly #fromRows: ExecutablePlan;
 
@@ -106,7 +106,7 @@ const NUMBERS: Readonly<Record<string, FieldType>> = {
   filtered: { ...fieldTypes.double(), length: 5, scale: 2 },
 };
 
-/** Who may not see what is behind a view is not told by its plan either. */
+/** Returns a plan that outputs `rows`. Explaining a view requires the privileges to see its definition. */
 function answering(
   target: ExecutablePlan,
   names: readonly string[],
@@ -144,7 +144,7 @@ function answering(
   };
 }
 
-/** INTO: nothing is answered, the text goes into a user variable. */
+/** EXPLAIN … INTO, which stores the text in a user variable instead of returning it. */
 function storing(target: ExecutablePlan, variable: string, text: () => string): ExecutablePlan {
   return {
     ...answering(target, [], () => []),

@@ -1,8 +1,8 @@
-/** What all forms of EXPLAIN say of an index merge. */
+/** The description of an index merge that all EXPLAIN formats share. */
 
 import type { PhysicalPointGet, PhysicalScan } from '../plan/physical-plan.ts';
 
-/** Their names, with commas between; undefined for any other way to the rows. */
+/** Returns the comma-separated index names, or undefined for any other access path. */
 export function mergedKeys(plan: PhysicalScan | PhysicalPointGet): string | undefined {
   const merged = plan.kind === 'scan' ? plan.merged : undefined;
   return merged && [...new Set(merged.map(({ index }) => index?.name ?? 'PRIMARY'))].join();

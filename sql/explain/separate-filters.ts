@@ -1,4 +1,4 @@
-/** Plans for EXPLAIN: conditions that a scan checks itself become steps of their own, with figures of their own. */
+/** Rewrites a plan for EXPLAIN, so that a scan's conditions become a separate filter with its own statistics. */
 
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 
@@ -6,7 +6,7 @@ export function apartFilters(plan: PhysicalPlan): PhysicalPlan {
   switch (plan.kind) {
     case 'scan':
     case 'point-get': {
-      // Rows are locked once they have passed.
+      // A locking scan keeps its conditions, because it locks only the rows that pass.
       if (plan.conditions.length === 0 || plan.lock !== undefined) return plan;
       const { columns, conditions } = plan;
       const estimatedRows = plan.passingRows ?? plan.estimatedRows;

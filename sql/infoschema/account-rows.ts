@@ -1,4 +1,7 @@
-/** performance_schema about accounts, users and hosts: their connections, and what these ran since the start of this server. */
+/**
+ * The performance_schema tables about accounts, users and hosts: their connections, and their statements since this
+ * server started.
+ */
 
 import { type AccountActivity, StatementTotals } from '../monitoring/account-activity.ts';
 import type { Process } from '../monitoring/process-list.ts';
@@ -12,7 +15,7 @@ interface Owner {
   readonly activities: AccountActivity[];
 }
 
-/** Activities with the same user, host, or both. */
+/** Groups the activities by user, host, or both. */
 function owners({ server }: VirtualContext, columns: readonly Column[]): Iterable<Owner> {
   const found = new Map<string, Owner>();
   for (const activity of server.activities.all()) {
@@ -40,7 +43,7 @@ function* connections(context: VirtualContext, ...columns: readonly Column[]): G
   }
 }
 
-/** Without columns of all together. */
+/** With no `columns`, the totals cover all accounts. */
 function* statements(context: VirtualContext, ...columns: readonly Column[]): Generator<VirtualRow> {
   for (const { names, activities } of owners(context, columns)) {
     const totals = new Map<string, StatementTotals>();

@@ -1,4 +1,4 @@
-/** Columns of stored tables as information_schema describes them: sizes, default, key, extra. */
+/** Formats column attributes for information_schema: lengths, precision, default, key and extra. */
 
 import {
   type ColumnInfo,
@@ -121,7 +121,7 @@ export function defaultText(column: ColumnInfo): string | null {
   return escapedText(given.text.startsWith('(') ? given.text.slice(1, -1) : given.text);
 }
 
-/** Bytes are shown as a number, up to the first zero: zeros fill a BINARY column up. */
+/** Formats bytes as hexadecimal up to the first zero byte, because BINARY columns are padded with zeros. */
 function hexText(value: Datum): string | null {
   if (value === null) return null;
   const bytes = Buffer.from(value as Uint8Array);
@@ -129,7 +129,7 @@ function hexText(value: Datum): string | null {
   return bytes.length === 0 ? '' : `0x${bytes.toString('hex', 0, end < 0 ? bytes.length : end).toUpperCase()}`;
 }
 
-/** The text of an expression as information_schema has it: ready to stand inside quotes. */
+/** Escapes quotes and backslashes in an expression's text, as information_schema does. */
 export function escapedText(text: string): string {
   return text.replace(/['\\]/g, (char) => `\\${char}`);
 }

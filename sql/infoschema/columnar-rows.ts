@@ -1,4 +1,7 @@
-/** The columnar copies of this server: information_schema.tiflash_replica, in TiDB's shape, and columnar_copies, which says more. */
+/**
+ * The system tables about columnar replicas: information_schema.tiflash_replica as in TiDB, and the more detailed
+ * columnar_copies.
+ */
 
 import type { TableInfo } from '../../engine/index.ts';
 import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
@@ -17,7 +20,7 @@ const NO_COPY: CopyStatus = {
 interface SeenTable {
   readonly database: string;
   readonly table: TableInfo;
-  /** As ALTER TABLE wants it. */
+  /** The replica count requested with ALTER TABLE. */
   readonly wanted: number;
   readonly status: CopyStatus;
 }

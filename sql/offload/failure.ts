@@ -1,11 +1,13 @@
-/** Errors on their way between processes: those of SQL and of transactions stay what they are. */
+/** Serializes errors between a server and its helper processes. SQL errors and transaction errors keep their type. */
 
 import { ExpectedError } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
 import { TransactionError, type TransactionErrorKind } from '../../tikv-lite/index.ts';
 import { pack, unpack } from './packing.ts';
 
-/** A columnar copy is not at hand, or not as of the time that is wanted: the row store can answer. */
+/**
+ * A columnar replica is unavailable or cannot serve the requested timestamp. The query can fall back to the row store.
+ */
 export class ColumnsUnavailable extends ExpectedError {
   override readonly name = 'ColumnsUnavailable';
 }

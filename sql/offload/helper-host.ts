@@ -1,4 +1,7 @@
-/** The server's side of one helper process: the queries in it, their ends, and its own. */
+/**
+ * The server's handle for one helper process. It tracks the queries that run there, cancels them, and detects when the
+ * process hangs or exits.
+ */
 
 import {
   type ChildProcess,
@@ -17,7 +20,7 @@ import type { ReadDesk } from './read-proxy.ts';
 
 const MAX_NUMBER = 2 ** 32 - 1;
 
-/** Called when the process is gone, with the queries that ran in it and what became of them. */
+/** Called when the process has exited, with the queries that were running in it and the error for them. */
 export type HostEnding = (host: HelperHost, queries: readonly HostedQuery[], error: SqlError) => void;
 
 export class HelperHost implements QueryHost {
@@ -27,24 +30,27 @@ export class HelperHost implements QueryHost {
   readonly #link: Link;
   readonly #queries = new Map<number, HostedQuery>();
   readonly #numbers = new Map<HostedQuery, number>();
-  /** Told to stop, and since when. */
+  /** The queries that were cancelled but have not stopped yet, with the time of cancellation. */
   readonly #stopping = new Map<number, number>();
   readonly #onEnd: HostEnding;
   #last = 0;
   #look: TimerHandle | undefined;
-  /** It has loaded its code: before that it can neither stop a query nor give a sign of life. */
+  /** The process has loaded its code. Before that, it can neither cancel a query nor respond to a liveness probe. */
   isReady = false;
   #probedMs = 0;
-  /** Why the server ended it. */
+  /** The reason why the server killed the process. */
   #givenUp: string | undefined;
   isGone = false;
-  /** A query has it to itself. */
+  /** One query has exclusive use of the process. */
   isTaken = false;
-  /** Monotonic milliseconds since when it has nothing to do. */
+  /** The monotonic time at which the process became idle. */
   idleSinceMs: number;
-  /** A query that was told to stop may go on for so long; where more than queries would be lost with the process, for longer. */
+  /**
+   * How long a cancelled query may keep running before the process is killed. It is raised for a process that holds
+   * replicas.
+   */
   stoppingMs = STOPPING_MS;
-  /** Told what became of `copy` frames. */
+  /** Receives the responses to `copy` frames. */
   onCopied: ((copy: number, body: Buffer) => void) | undefined;
 
   constructor(env: Env, process: ChildProcess, desk: ReadDesk, onEnd: HostEnding) {
@@ -61,18 +67,18 @@ export class HelperHost implements QueryHost {
     return this.#process.processId;
   }
 
-  /** Queries that run in it or have been told to stop. */
+  /** The number of running queries, including cancelled ones that have not stopped yet. */
   get load(): number {
     return this.#queries.size + this.#stopping.size;
   }
 
-  /** `reason`: what it did, for those whose queries ran in it. */
+  /** Kills the process. `reason` appears in the error for the queries that were running in it. */
   kill(reason?: string): void {
     this.#givenUp ??= reason;
     this.#process.kill();
   }
 
-  /** To the columnar copy of this number. */
+  /** Sends a command to the columnar replica with this number. */
   tellCopy(copy: number, ...parts: readonly Uint8Array[]): void {
     if (!this.isGone) this.#link.send('copy', copy, ...parts);
   }
@@ -125,7 +131,7 @@ export class HelperHost implements QueryHost {
     if (this.isGone) return;
     this.#stopping.set(number, this.#env.clock.monotonicMs());
     this.#process.interrupt(number);
-    // It may wait for room for its rows, or for a read that nobody answers any more.
+    // Unblock the query, which may be waiting for flow control or for a read that will get no response.
     this.#link.send('more', number, u32(MAX_NUMBER));
     for (const call of query.openCalls) this.#refuse(number, call);
   }
@@ -165,7 +171,7 @@ export class HelperHost implements QueryHost {
     query.receive(frame);
   }
 
-  /** Ends queries that were killed or are out of time, and the helper where one does not stop. */
+  /** Cancels queries that were killed or timed out, and kills the helper if one does not stop. */
   #lookAround(): void {
     this.#look = undefined;
     if (this.isGone) return;
@@ -183,13 +189,13 @@ export class HelperHost implements QueryHost {
     else this.#rest(nowMs);
   }
 
-  /** Ends it where it does not stop a query, or shows no sign of life. */
+  /** Kills the process if it does not stop a cancelled query or does not respond to probes. */
   #lookAfterProcess(nowMs: number): void {
     for (const sinceMs of this.#stopping.values())
-      if (nowMs - sinceMs > this.stoppingMs) this.kill('did not stop another');
+      if (nowMs - sinceMs > this.stoppingMs) this.kill('did not stop another query');
     if (nowMs - this.#probedMs <= PROBE_MS) return;
     this.#probedMs = nowMs;
-    if (this.#process.unansweredProbes > MAX_UNANSWERED_PROBES) this.kill('did not answer any more');
+    if (this.#process.unansweredProbes > MAX_UNANSWERED_PROBES) this.kill('stopped responding');
     this.#process.probe();
   }
 

@@ -1,4 +1,4 @@
-/** The helper processes of a server: started when they are needed, replaced when they die, ended when nobody needs them. */
+/** The pool of a server's helper processes. They start on demand, are replaced when they die, and stop when idle. */
 
 import { type Env, PeriodicTask, type Processes } from '../../base/index.ts';
 import type { SqlError } from '../../engine/index.ts';
@@ -9,14 +9,14 @@ import type { ReadDesk } from './read-proxy.ts';
 
 export interface HelperSettings {
   readonly processes: Processes;
-  /** What a helper runs; it makes a `Helper`. */
+  /** The script that a helper runs. It creates a `Helper`. */
   readonly script: string;
   readonly heapMegabytes: number;
-  /** All queries go there that can, light ones, too. */
+  /** Offloads every eligible query, even cheap ones. */
   readonly isForced: boolean;
-  /** Where helpers make directories for what does not fit into memory. */
+  /** The directory in which helpers create their spill directories. */
   readonly temporaryDirectory: string;
-  /** Told of helpers that ended before their time. */
+  /** Called when a helper exits unexpectedly. */
   readonly onDeath?: ((reason: string) => void) | undefined;
 }
 
@@ -25,12 +25,12 @@ export class HelperPool {
   readonly #settings: HelperSettings;
   readonly #desk: ReadDesk;
   readonly #hosts = new Set<HelperHost>();
-  /** Runs while there are helpers. */
+  /** Stops idle helpers. It runs only while there are helpers. */
   #idle: PeriodicTask | undefined;
   #started = 0;
-  /** In a row: helpers that died before they had loaded their code. */
+  /** The number of consecutive helpers that died before loading their code. */
   #failedStarts = 0;
-  /** Helpers that ended before they were told to. */
+  /** The number of helpers that exited unexpectedly. */
   deaths = 0;
 
   constructor(env: Env, settings: HelperSettings, desk: ReadDesk) {
@@ -39,7 +39,7 @@ export class HelperPool {
     this.#desk = desk;
   }
 
-  /** For one more query; `isAlone`: others should not wait for it. */
+  /** Returns a helper for a new query. `isAlone` asks for exclusive use, because the query would block others. */
   host(isAlone: boolean): HelperHost {
     const free = [...this.#hosts].filter((host) => !host.isTaken && (!isAlone || host.load === 0));
     const known = free[0] ?? (this.#hosts.size >= MAX_HELPERS ? this.#leastLoaded() : undefined);
@@ -48,12 +48,12 @@ export class HelperPool {
     return host;
   }
 
-  /** False where processes cannot be started: then everything runs in the server. */
+  /** False if processes cannot be started. All queries then run in the server. */
   get isUsable(): boolean {
     return this.#failedStarts < MAX_FAILED_STARTS;
   }
 
-  /** Whether one is there that has loaded its code; otherwise it will be soon. */
+  /** Starts a helper if there is none, and returns whether one is ready. */
   warmUp(): boolean {
     if (this.#hosts.size === 0) this.#start();
     return [...this.#hosts].some(({ isReady }) => isReady);
@@ -67,7 +67,8 @@ export class HelperPool {
     const { processes, script, heapMegabytes, temporaryDirectory } = this.#settings;
     const directory = `${temporaryDirectory}/helper-${++this.#started}`;
     const process = processes.start(script, heapMegabytes, directory);
-    // Nobody is left to remove what it kept on disk. A server that cannot do it either does so at its next start.
+    // A dead helper cannot remove its spill files. If this removal fails too, the server removes them at its next
+    // start.
     void process.ending.then(() => this.#env.disk.remove(directory).catch(() => undefined));
     const host = new HelperHost(this.#env, process, this.#desk, (...ending) => this.#ended(...ending));
     this.#hosts.add(host);
@@ -80,8 +81,8 @@ export class HelperPool {
   }
 
   /**
-   * Whoever was alone in it has the error. Of several it cannot be told whose fault it was: those that have answered nothing
-   * yet run again, each by itself.
+   * Handles a helper's death. A query that ran alone gets the error. With several queries the cause is unknown, so each
+   * one that has returned no rows is retried with exclusive use of a helper.
    */
   #ended(host: HelperHost, queries: readonly HostedQuery[], error: SqlError): void {
     if (!this.#hosts.delete(host)) return;
@@ -109,7 +110,7 @@ export class HelperPool {
     this.#idle = undefined;
   }
 
-  /** Queries under way, those that were told to stop included. */
+  /** The number of running queries, including cancelled ones that have not stopped yet. */
   get load(): number {
     return [...this.#hosts].reduce((sum, host) => sum + host.load, 0);
   }

@@ -1,6 +1,6 @@
 /**
- * The helper's side of the link: runs the queries that it is sent, beside each other, each with the session it came from.
- * It holds no data and no schema; plans bring with them what they need.
+ * The query executor inside a helper process. It runs the queries that the server sends concurrently, each with a
+ * snapshot of its session. It has no data or schema of its own, because plans are self-contained.
  */
 
 import {
@@ -32,25 +32,28 @@ import { type RowsSink, RowsWindow } from './rows-window.ts';
 import { globalsFrom, ImageFunctions, keepWarnings, stateFrom } from './session-image.ts';
 import type { PortableQuery, QueryPart, ReadCall, Task, TaskResult } from './task.ts';
 
-/** The columnar copies that live in this process. */
+/** The columnar replicas in this process. */
 export interface ColumnarCopies {
-  /** Rows, changes and orders for one of them; answers what the server is told of it. */
+  /** Applies a command to one replica, and returns the response for the server. */
   receive(copy: number, body: Buffer): ValueOrPromise<Buffer>;
-  /** Reads them as of a timestamp. Throws ColumnsUnavailable, as what it compiles may. `nodes`: where they are on several. */
+  /**
+   * Returns a compiler for reads at `ts`. It and its operators may throw ColumnsUnavailable. `nodes` is given if the
+   * replicas are sharded.
+   */
   compilerAt(ts: Ts, nodes?: NodeCalls): PlanCompiler;
-  /** The same queries across several nodes. */
+  /** Returns the distributed form of a plan. */
   distribute(plan: PreparedPlan, nodes: number): PreparedPlan;
-  /** Takes the rows of a part. */
+  /** Returns the sink for a plan fragment's rows. */
   partRows(part: QueryPart, nodes: number, window: RowsWindow, run: StatementRun): Promise<RowsSink<Batch>>;
 }
 
-/** How a query asks the columnar nodes. */
+/** A query's access to the columnar nodes. */
 export interface NodeCalls {
   readonly nodes: number;
-  /** Of the query itself. */
+  /** The task of the calling query. */
   readonly task: Task;
   call(call: PartCall): Promise<Buffer>;
-  /** What a part of it has left. */
+  /** Adds a fragment's warnings to the query's. */
   keep(result: TaskResult): void;
 }
 
@@ -58,9 +61,9 @@ export interface HelperOptions {
   readonly env: Env;
   readonly connection: Connection;
   isInterrupted(statement: number): boolean;
-  /** What the operators of all queries may hold together. */
+  /** The memory limit for the operators of all queries together. */
   readonly memoryBytes: number;
-  /** Its own, for what does not fit into memory. The server removes it when the helper is gone. */
+  /** This helper's own spill directory. The server removes it when the helper exits. */
   readonly temporaryDirectory: string;
   readonly copies?: ColumnarCopies | undefined;
 }
@@ -70,7 +73,7 @@ interface Waiting {
   readonly reject: (error: Error) => void;
 }
 
-/** NOW() is what it was when the statement began, in the server. */
+/** A statement run whose NOW() is the time at which the statement started in the server. */
 class TimedRun extends StatementRun {
   readonly #micros: number;
 
@@ -96,7 +99,7 @@ class HelperStatement {
     this.#link = link;
   }
 
-  /** Sends how it ends. */
+  /** Runs the statement and sends its result or error to the server. */
   async run(body: Buffer, options: HelperOptions, memory: MemoryAccount): Promise<void> {
     try {
       const taskAt = 4 + body.readUInt32LE(0);
@@ -174,7 +177,7 @@ class HelperStatement {
       return;
     }
     const number = body.readUInt32LE(0);
-    const waiting = defined(this.#calls.get(number), 'an answer to a call');
+    const waiting = defined(this.#calls.get(number), 'a response matches a pending call');
     this.#calls.delete(number);
     if (kind === 'answer') waiting.resolve(body.subarray(4));
     else waiting.reject(unpackFailure(body.subarray(4)));
@@ -211,13 +214,13 @@ export class Helper {
   #receive(frame: Frame): void {
     const number = frame.statement;
     if (frame.kind === 'copy') {
-      const answer = defined(this.#options.copies, 'a helper with copies').receive(number, frame.body);
+      const answer = defined(this.#options.copies, 'the helper holds columnar replicas').receive(number, frame.body);
       if (isPromise(answer)) void answer.then((late) => this.#link.send('copied', number, late));
       else this.#link.send('copied', number, answer);
       return;
     }
     if (frame.kind !== 'run') {
-      // A statement that failed may still be answered.
+      // Responses may still arrive for a statement that has already failed.
       this.#statements.get(number)?.receive(frame);
       return;
     }
@@ -257,10 +260,10 @@ function resultOf(run: StatementRun, state: RunningSession['state'], functions: 
   };
 }
 
-/** A transaction that only reads; everything else stays in the server. */
+/** Returns a read-only transaction. Writes and locks are never offloaded. */
 function readingTransaction(reader: RelayedReader): StatementTransaction {
   const refuse = (): never => {
-    throw new Error('a helper only reads');
+    throw new Error('a helper process cannot write or lock');
   };
   return {
     consistentReader: () => reader,

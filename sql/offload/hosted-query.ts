@@ -1,4 +1,4 @@
-/** A query that runs in a helper and the helper that it runs in, as the server sees them. */
+/** The interfaces, on the server's side, between an offloaded query and the helper process that runs it. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { Frame } from './link.ts';
@@ -6,27 +6,27 @@ import type { Frame } from './link.ts';
 export interface HostedQuery {
   /** The packed plan and task. */
   readonly body: readonly Uint8Array[];
-  /** Reads that have no answer yet. */
+  /** The reads that are waiting for a response. */
   readonly openCalls: Set<number>;
   readonly isOver: boolean;
-  /** Whether it can run anew in another helper: once, where no row of it has arrived. */
+  /** Whether the query can be retried in another helper. That is allowed once, and only before any row has arrived. */
   readonly mayStartAgain: boolean;
-  /** Throws when it was killed or its time is over. */
+  /** Throws if the query was killed or has timed out. */
   checkInterrupted(): void;
   receive(frame: Frame): void;
-  /** Nothing more comes. */
+  /** Ends the query. No more frames will arrive. */
   end(error: unknown): void;
   startAgain(host: QueryHost): void;
 }
 
-/** What a query asks of the helper that it runs in. */
+/** The operations that a query needs from its helper. */
 export interface QueryHost {
-  /** Hands the query over. */
+  /** Sends the query to the helper. */
   start(query: HostedQuery): void;
-  /** So many bytes of rows were passed on. */
+  /** Acknowledges that this many bytes of rows were consumed (flow control). */
   passed(query: HostedQuery, bytes: number): void;
-  /** Answers in the order of asking, when it is this query's turn. */
+  /** Queues a read for the helper, and sends the response. Reads start in request order. */
   read(query: HostedQuery, call: number, work: () => ValueOrPromise<Buffer>): void;
-  /** Nothing more is wanted of it. */
+  /** Cancels the query. */
   stop(query: HostedQuery): void;
 }

@@ -1,48 +1,53 @@
-/** Limits of the link between a server and its helper, and of the helpers themselves. */
+/** Limits for helper processes and for the link between them and the server. */
 
-/** Pairs of one page of a scan: what the server reads before others get a turn. The first pages are smaller. */
+/** The number of pairs in a scan page, which the server reads without yielding. Pages start small and grow. */
 export const FIRST_PAGE_PAIRS = 128;
 export const MAX_PAGE_PAIRS = 1024;
 
 /** Pages of long values have fewer pairs, to stay near this size. */
 export const PAGE_BYTES = 512 * 1024;
 
-/** Records that are asked for with one call. */
+/** The maximum number of keys in one batch get. */
 export const MAX_KEYS_PER_CALL = 512;
 
-/** Bytes of rows on their way to a client that reads slowly; then the helper waits. */
+/** The flow control window for result rows. The helper waits while this many bytes are unacknowledged. */
 export const ROWS_WINDOW_BYTES = 1024 * 1024;
 
-/** Rows leave the helper once they take this much, or at the end. */
+/** The helper sends buffered rows once they reach this size, or when the query ends. */
 export const ROWS_FRAME_BYTES = 60 * 1024;
 
-/** Calls of helpers are answered for so long before the server turns to others. */
+/** The server serves helpers' reads for this long before it yields to the event loop. */
 export const ANSWERING_MS = 1;
 
-/** How often the queries of a helper are asked whether they were killed or ran out of time. */
+/** How often offloaded queries are checked for KILL and timeouts. */
 export const LOOK_MS = 50;
 
-/** A query that was told to stop and goes on for so long takes its helper with it; its client has long been answered. */
+/** A helper is killed if a cancelled query keeps running this long. The client has already received its error. */
 export const STOPPING_MS = 3000;
 
-/** A helper without work ends after this time. */
+/** An idle helper is stopped after this time. */
 export const IDLE_MS = 5 * 60_000;
 
-/** Microseconds of work from which on a query goes to a helper. See `plan-weight.ts`. */
+/** The estimated CPU time above which a query is offloaded. See `plan-weight.ts`. */
 export const HEAVY_MICROS = 100_000;
 
-/** Queries of less work do not wait for the first helper to start: they run in the server, in slices. */
+/** Cheaper queries do not wait for the first helper to start. They run in the server, in time slices. */
 export const WORTH_WAITING_MICROS = 1_000_000;
 
-/** Helpers at a time. Queries share one; those that nothing can interrupt for long have one to themselves. */
+/**
+ * The maximum number of helpers. Queries share one, except that a query with long uninterruptible calls gets its own.
+ */
 export const MAX_HELPERS = 4;
 
-/** A helper is asked for signs of life this often while it works, and given up after so many without an answer. */
+/** The interval of liveness probes to a busy helper, and the number of missed probes after which it is killed. */
 export const PROBE_MS = 1000;
 export const MAX_UNANSWERED_PROBES = 10;
 
-/** After so many helpers in a row that could not even start no more are tried. */
+/** After this many consecutive failed starts, no more helpers are started. */
 export const MAX_FAILED_STARTS = 3;
 
-/** The greatest regexp_time_limit under which patterns of queries run in the server: four times the default, a tenth of a second. */
+/**
+ * The highest regexp_time_limit at which regular expressions still run in the server. It is four times the default,
+ * about a tenth of a second.
+ */
 export const MAX_PATTERN_TICKS_IN_SERVER = 128;

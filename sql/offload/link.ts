@@ -1,27 +1,27 @@
 /**
- * Frames over a byte stream between the server and its helper: length, kind, statement, body. What may be under way is
- * bounded by those who use it (a page per scan that was asked for, a window of rows), so nothing here waits.
+ * The framing protocol between a server and a helper process. A frame consists of its length, kind, statement number
+ * and body. The link itself never blocks: its users bound the data in flight, with one page per scan request and a
+ * window for rows.
  */
 
 import { assert, type Connection } from '../../base/index.ts';
 
 /**
- * | from the server | |
- * |---|---|
- * | run | a plan with everything it needs of its session |
- * | stop | the statement is not wanted any more |
- * | more | so many bytes of rows were taken |
- * | answer, refusal | of a call |
+ * The frame kinds:
  *
- * | from the helper | |
- * |---|---|
- * | ready | it has loaded its code |
- * | call | something is read through the server |
- * | packets, values | rows, as packets of MySQL's protocol or as values |
- * | done, failed | the end of a statement |
+ * | kind | sender | meaning |
+ * |---|---|---|
+ * | run | server | A plan and a snapshot of its session. |
+ * | stop | server | The statement is cancelled. |
+ * | more | server | This many bytes of rows were consumed. |
+ * | answer, refusal | server | The response to a call, or its error. |
+ * | ready | helper | The helper has loaded its code. |
+ * | call | helper | A read request to the server. |
+ * | packets, values | helper | Rows, as MySQL protocol packets or as values. |
+ * | done, failed | helper | The statement has ended. |
  *
- * Columnar copies live in a helper of their own: `copy` brings it rows and changes, `copied` says what became of them. Both
- * carry the number of a copy instead of a statement's.
+ * Columnar replicas live in a dedicated helper. `copy` sends it rows and changes, and `copied` acknowledges them. Both
+ * carry a replica number instead of a statement number.
  */
 const KINDS = [
   'run',
@@ -43,9 +43,9 @@ export type FrameKind = (typeof KINDS)[number];
 
 export interface Frame {
   readonly kind: FrameKind;
-  /** The statement it belongs to. */
+  /** The number of the statement that the frame belongs to. */
   readonly statement: number;
-  /** May be kept. */
+  /** The receiver may retain this buffer. */
   readonly body: Buffer;
 }
 
@@ -54,7 +54,7 @@ const HEADER_BYTES = 12;
 export class Link {
   readonly #connection: Connection;
   readonly #receive: (frame: Frame) => void;
-  /** The start of a frame whose rest has not arrived. */
+  /** The start of a frame that has not fully arrived. */
   #partial: Buffer = Buffer.alloc(0);
   #filled = 0;
 
@@ -64,7 +64,7 @@ export class Link {
     connection.onData((bytes) => this.#take(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)));
   }
 
-  /** The parts become one body. */
+  /** Sends a frame whose body is the concatenation of `parts`. */
   send(kind: FrameKind, statement: number, ...parts: readonly Uint8Array[]): void {
     const length = parts.reduce((sum, part) => sum + part.length, HEADER_BYTES);
     const frame = Buffer.allocUnsafe(length);
@@ -100,7 +100,7 @@ export class Link {
     }
   }
 
-  /** Goes on with a frame that came in pieces; answers how much of the chunk was used. */
+  /** Continues a partially received frame. Returns how many bytes of the chunk were consumed. */
   #fill(chunk: Buffer, from: number): number {
     const used = chunk.copy(this.#partial, this.#filled, from);
     this.#filled += used;
@@ -108,7 +108,7 @@ export class Link {
     const frame = this.#partial;
     const length = frame.readUInt32LE(0);
     if (length > frame.length) {
-      // Only the header was here, and with it the length.
+      // Only the header has been buffered so far, and it gives the full length.
       this.#partial = Buffer.allocUnsafe(length);
       frame.copy(this.#partial);
       return used;
@@ -121,7 +121,7 @@ export class Link {
 
   #deliver(frame: Buffer): void {
     const kind = KINDS[frame.readUInt32LE(4)];
-    assert(kind !== undefined, 'a frame of this build');
+    assert(kind !== undefined, 'the frame kind is known');
     this.#receive({ kind, statement: frame.readUInt32LE(8), body: frame.subarray(HEADER_BYTES) });
   }
 }

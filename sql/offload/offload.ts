@@ -1,4 +1,4 @@
-/** Which queries go to a helper process, and how they get there. */
+/** Decides which queries are offloaded to a helper process, and starts them there. */
 
 import { chain, type Env, type ValueOrPromise } from '../../base/index.ts';
 import type { Datum } from '../../engine/index.ts';
@@ -18,7 +18,7 @@ export class Offload implements PlanOffload {
   readonly #isForced: boolean;
   readonly #tableRows: TableRows;
   readonly helpers: HelperPool;
-  /** Queries that went to a helper. */
+  /** The number of offloaded queries. */
   queries = 0;
 
   constructor(env: Env, settings: HelperSettings, tableRows: TableRows) {

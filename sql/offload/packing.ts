@@ -1,7 +1,7 @@
 /**
- * Plans, values and settings as bytes for another process of the same build. Shared parts stay shared, circles stay
- * circles. What is known on both sides (collations, character sets) goes by name, values with a class are made anew, and
- * what only works here (functions) is refused.
+ * Serializes plans, values and settings for another process of the same build. Shared references and cycles are
+ * preserved. Collations and character sets are sent by name, instances of value classes are reconstructed, and
+ * functions are rejected.
  */
 
 import { deserialize, serialize } from 'node:v8';
@@ -18,12 +18,12 @@ import {
 } from '../../engine/index.ts';
 import { textForBytes } from '../statement/literal-collation.ts';
 
-/** The value holds something that cannot leave this process. */
+/** The value contains something that cannot be sent to another process. */
 export class NotPortable extends Error {
   override readonly name = 'NotPortable';
 }
 
-/** Stands for what is not plain data. No plan has a property of this name. */
+/** The property that tags values that are not plain data. No plan has a property of this name. */
 const MARK = '§';
 
 type Marked =
@@ -34,7 +34,7 @@ type Marked =
 
 let known: Map<object, Marked> | undefined;
 
-/** Collations and character sets are single objects, told apart by identity. */
+/** Collations and character sets are singletons, which are recognized by identity. */
 function knownObjects(): Map<object, Marked> {
   if (known !== undefined) return known;
   known = new Map();
@@ -50,9 +50,9 @@ function knownObjects(): Map<object, Marked> {
 }
 
 export interface PackOptions {
-  /** Objects that others are sent for. */
+  /** Replacements to send instead of certain objects. */
   readonly instead: ReadonlyMap<object, object>;
-  /** Functions of SQL that must not be called elsewhere. */
+  /** Returns whether a SQL function must not run in another process. */
   refuses(call: string): boolean;
 }
 
@@ -123,7 +123,7 @@ class Packer {
   }
 }
 
-/** Changes what it is given in place: nobody else has it. */
+/** Restores deserialized values in place, which is safe because nothing else refers to them. */
 class Unpacker {
   readonly #unpacked = new Map<object, object>();
 

@@ -1,6 +1,6 @@
 /**
- * Key-value pairs as bytes: their number, the lengths of each, all keys, all values. Written and read with few calls, as
- * both sides do this for every row of a large scan.
+ * A binary encoding for batches of key-value pairs: the count, all lengths, all keys, then all values. It needs few
+ * calls to write and read, which matters because every row of a large scan goes through it.
  */
 
 import type { Key, KvPair } from '../../base/index.ts';
@@ -30,7 +30,7 @@ export function encodePairs(pairs: readonly KvPair[]): Buffer {
   return bytes;
 }
 
-/** The same of pairs that are bytes already. */
+/** Like `encodePairs`, for rows that are already packed. */
 export function encodeRows({ bytes: source, places, count }: PackedRows): Buffer {
   const lengths = new Uint32Array(1 + 2 * count);
   lengths[0] = count;
@@ -57,7 +57,7 @@ export function countOf(bytes: Buffer): number {
   return bytes.readUInt32LE(0);
 }
 
-/** Encoded pairs as they are: what is read of them needs no objects. */
+/** Returns a view of encoded pairs, without allocating an object per row. */
 export function rowsOf(bytes: Buffer): PackedRows {
   const count = countOf(bytes);
   const lengths = new Uint32Array(2 * count);
@@ -77,7 +77,7 @@ export function rowsOf(bytes: Buffer): PackedRows {
   return { bytes, places, count };
 }
 
-/** The values are views of `bytes`. */
+/** Decodes pairs. The values are views of `bytes`. */
 export function decodePairs(bytes: Buffer): KvPair[] {
   const count = countOf(bytes);
   const lengths = new Uint32Array(2 * count);

@@ -1,39 +1,41 @@
 /**
- * Parts of a query that run on columnar nodes, as the server sees them that stands between a helper and those nodes: it passes
- * bytes on and looks at none of them.
+ * Relays plan fragments between a helper process and the columnar nodes. The server forwards their bytes without
+ * decoding them.
  */
 
 import type { Ts, ValueOrPromise } from '../../base/index.ts';
 
-/** One part on one node. */
+/** The request that starts one fragment on one node. */
 export interface PartStart {
   readonly node: number;
-  /** Copies that it reads, and as of when. */
+  /** The tables whose replicas the fragment reads, at `ts`. */
   readonly tables: readonly number[];
   readonly ts: Ts;
   /** The packed plan and task. */
   readonly query: Uint8Array;
 }
 
-/** What a message of a part is, by its first byte. */
+/** The first byte of a fragment's message gives its type. This type carries rows. */
 export const PART_ROWS = 0;
-/** The last one: what the query leaves, packed. */
+/** The last message, which carries the packed `TaskResult`. */
 export const PART_END = 1;
 
 export interface PartStream {
-  /** The next message. Rejects with what ended the part, ColumnsUnavailable where its node is not there. */
+  /**
+   * Returns the next message. Rejects with the fragment's error, or with ColumnsUnavailable if its node is unreachable.
+   */
   next(): Promise<Buffer>;
-  /** Nothing more is wanted of it. */
+  /** Cancels the fragment. */
   close(): void;
 }
 
-/** The columnar nodes, for the parts of one query. */
+/** Starts one query's fragments on the columnar nodes. */
 export interface PartSource {
   start(part: PartStart): PartStream;
 }
 
 export type PartCall =
-  /** The next message of a part; the first call says of which. */
+  /** Requests a fragment's next message. The first call also starts the fragment. */
   | { readonly kind: 'part'; readonly part: number; readonly first?: PartStart | undefined }
   | { readonly kind: 'end-part'; readonly part: number };
 

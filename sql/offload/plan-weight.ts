@@ -1,4 +1,4 @@
-/** Estimates how much of the server's CPU time a query would save by running in a worker process. */
+/** Estimates how much of the server's CPU time a query would save by running in a helper process. */
 
 import type { Datum, Expression } from '../../engine/index.ts';
 import type { PreparedPlan } from '../binder/prepare-query.ts';

@@ -1,4 +1,4 @@
-/** Query plans made ready to travel: packed once, however often they run. */
+/** Serializes query plans for helper processes. A plan is serialized once, however often it runs. */
 
 import { functionTraits } from '../../engine/index.ts';
 import { callsPrograms, type SelectPlan } from '../executor/select-plan.ts';
@@ -9,7 +9,7 @@ import type { PortableQuery } from './task.ts';
 
 const packed = new WeakMap<SelectPlan, Buffer | 'stays'>();
 
-/** Undefined for a plan that only works in the server. */
+/** Returns the serialized plan, or undefined if it can run only in the server. */
 export function packedQuery(plan: SelectPlan): Buffer | undefined {
   let query = packed.get(plan);
   if (query === undefined) {
@@ -39,7 +39,7 @@ function packQuery({ physical, columns, readTables, isAnalyzed }: SelectPlan): B
   }
 }
 
-/** Operators know common table expressions by their identity only; what they were planned from stays here. */
+/** Replaces CTE definitions with stubs. Operators use only their identity, so their logical plans need not be sent. */
 function collectDefinitions(plan: PhysicalPlan, into: Map<CteDefinition, CteDefinition>): void {
   const add = (definition: CteDefinition): void => {
     if (!into.has(definition)) into.set(definition, { name: definition.name, plan: undefined, references: 0 });

@@ -1,6 +1,6 @@
 /**
- * Answers the reads of helpers, in the server. Reads of all queries queue here, and after a moment's work the event loop
- * gets a turn, so that a large scan never holds other connections up for long.
+ * The read proxy, which serves helpers' reads in the server. Reads of all queries share one queue, which yields to the
+ * event loop after each short time slice, so a large scan does not block other connections.
  */
 
 import {
@@ -35,7 +35,7 @@ export class ReadDesk {
     this.#timers = timers;
   }
 
-  /** Calls `work` in this turn or a later one. Helpers wait for their answers, which bounds the queue. */
+  /** Calls `work` now or in a later event loop iteration. Helpers wait for their responses, which bounds the queue. */
   take(work: () => void): void {
     this.#queue.push(work);
     if (this.#isAnswering) return;
@@ -57,7 +57,7 @@ export class ReadDesk {
 
 type ExaminingStatement = Pick<StatementContext, 'evaluation' | 'rowsExamined' | 'bytesExamined'>;
 
-/** What one query reads. */
+/** Serves the reads of one query. */
 export class QueryReads {
   readonly #reader: Reader | undefined;
   readonly #statement: ExaminingStatement;
@@ -65,7 +65,7 @@ export class QueryReads {
   readonly #streams = new Map<number, DagRows>();
   readonly #parts: OpenParts | undefined;
 
-  /** Without a reader for a query without tables; `nodes`: the columnar nodes, for one that asks them. */
+  /** `reader` is undefined for a query without tables. `nodes` is given for a query that uses columnar nodes. */
   constructor(reader: Reader | undefined, statement: ExaminingStatement, nodes?: PartSource) {
     this.#reader = reader;
     this.#statement = statement;
@@ -87,11 +87,14 @@ export class QueryReads {
       case 'get':
         return chain(this.#tables().batchGet(call.keys), (found) => encodePairs(pairsOf(call.keys, found)));
       default:
-        return defined(this.#parts, 'a query over several nodes').answer(call);
+        return defined(this.#parts, 'a query with plan fragments has columnar nodes').answer(call);
     }
   }
 
-  /** Where the stores cannot compute it, as over writes of the transaction, it is computed here. */
+  /**
+   * Returns the next batch of a pushed-down plan. If the stores cannot run it, for example over uncommitted writes, it
+   * runs here.
+   */
   #rows({ stream, first }: Extract<ReadCall, { kind: 'rows' }>): ValueOrPromise<Buffer> {
     if (first !== undefined) {
       const statement = this.#statement;
@@ -140,7 +143,7 @@ export class QueryReads {
     return stream?.close();
   }
 
-  /** Ends what is open now; more may be opened meanwhile. */
+  /** Closes the scans and streams that are open now. New ones may be opened meanwhile. */
   async close(): Promise<void> {
     this.#parts?.close();
     for (const scanner of this.#scans.values()) scanner.close();

@@ -1,4 +1,4 @@
-/** A plan on its way into another process, with all that it needs of its session. */
+/** Prepares a plan for execution in another process, together with the session state that it needs. */
 
 import type { Reader } from '../../tikv-lite/index.ts';
 import type { SelectPlan } from '../executor/select-plan.ts';
@@ -20,17 +20,18 @@ export interface Execution {
   readonly writer: ResultWriter;
 }
 
-/** Makes the query once its reader is there; undefined for a plan that only works in the server. */
+/** Creates the offloaded query, once its reader is available. */
 export type Relay = (host: QueryHost, reader: Reader | undefined, nodes?: PartSource) => RelayedQuery;
 
-/** `columns`: see `Task`. */
+/** Returns undefined if the plan can run only in the server. For `columns`, see `Task`. */
 export function relayOf(
   { plan, run, session, writer }: Execution,
   columns: Pick<Task, 'columnsAt' | 'spread'> = {},
 ): Relay | undefined {
   const query = packedQuery(plan);
   if (query === undefined) return undefined;
-  // A limit of the session's cuts batches, which packets are not; so do rows that were sent before.
+  // Encoded packets cannot be sliced, so values are requested if sql_select_limit applies or rows already sent must be
+  // skipped.
   const rowFormat = run.selectLimit === undefined && run.sentRows === 0 ? writer.rowFormat : undefined;
   const task: Task = {
     parameters: run.parameters,
@@ -49,7 +50,10 @@ export function relayOf(
     new RelayedQuery(host, new QueryReads(reader, run, nodes), { run, session, deadlineMs }, output, body);
 }
 
-/** In the server the time of these is looked at where they wait: SLEEP outlives it. What comes here does not sleep. */
+/**
+ * Returns the deadline of a one-row query. The server checks those only where they wait, so that SLEEP can survive the
+ * timeout. Offloaded queries never sleep.
+ */
 function oneRowDeadlineMs(plan: SelectPlan, { state, env }: RunningSession): number {
   const limitMs = plan.isOneRow ? (plan.maxExecutionTimeMs ?? state.number('max_execution_time')) : 0;
   return limitMs === 0 ? Number.POSITIVE_INFINITY : env.clock.monotonicMs() + limitMs;

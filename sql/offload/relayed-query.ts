@@ -1,4 +1,4 @@
-/** A query that runs in a helper, as the session sees it: an operator whose batches come from there. */
+/** The operator that represents an offloaded query in its session. Its batches come from the helper process. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type FieldType, type Operator, sqlErrors } from '../../engine/index.ts';
@@ -15,7 +15,7 @@ import type { ReadCall, TaskResult } from './task.ts';
 export interface RelayedStatement {
   readonly run: StatementRun;
   readonly session: RunningSession;
-  /** Of its own, beside that of `run`; monotonic milliseconds. */
+  /** A deadline in monotonic milliseconds, in addition to that of `run`. */
   readonly deadlineMs: number;
 }
 
@@ -28,7 +28,7 @@ export class RelayedQuery implements Operator, HostedQuery {
   readonly output: readonly FieldType[];
   /** The packed plan and task. */
   readonly body: readonly Uint8Array[];
-  /** Reads that have no answer yet. */
+  /** The reads that are waiting for a response. */
   readonly openCalls = new Set<number>();
   #host: QueryHost;
   readonly #reads: QueryReads;
@@ -36,7 +36,7 @@ export class RelayedQuery implements Operator, HostedQuery {
   readonly #session: RunningSession;
   readonly #deadlineMs: number;
   readonly #arrived: Arrived[] = [];
-  /** Bytes of the batch that the session has now. */
+  /** The size of the batch that the session is currently consuming. */
   #passing = 0;
   #hasAnswered = false;
   #hasStartedAgain = false;
@@ -85,7 +85,7 @@ export class RelayedQuery implements Operator, HostedQuery {
     return this.#reads.close();
   }
 
-  /** Throws when the statement was killed or its time is over. */
+  /** Throws if the statement was killed or has timed out. */
   checkInterrupted(): void {
     this.#run.checkInterrupted();
     if (this.#session.env.clock.monotonicMs() >= this.#deadlineMs) throw sqlErrors.queryTimeout();
@@ -115,22 +115,22 @@ export class RelayedQuery implements Operator, HostedQuery {
     }
   }
 
-  /** Once, where no row of it has arrived. */
+  /** A retry is allowed once, and only before any row has arrived. */
   get mayStartAgain(): boolean {
     return !this.#hasAnswered && !this.#hasStartedAgain;
   }
 
-  /** From its start, in another helper. */
+  /** Restarts the query from the beginning in another helper. */
   startAgain(host: QueryHost): void {
     this.#hasStartedAgain = true;
-    // Nobody waits for these any more.
+    // The results of these reads are no longer needed.
     this.#reads.close().catch(() => undefined);
     this.openCalls.clear();
     this.#host = host;
     host.start(this);
   }
 
-  /** Nothing more comes. */
+  /** Ends the query. No more frames will arrive. */
   end(error: unknown): void {
     if (this.#end !== undefined) return;
     this.#end = { error };
@@ -141,7 +141,7 @@ export class RelayedQuery implements Operator, HostedQuery {
     return this.#end !== undefined;
   }
 
-  /** What the query leaves in its session. */
+  /** Applies the query's side effects to its session. */
   #keep(result: TaskResult): void {
     const { state, functions } = this.#session;
     keepWarnings(state, result);

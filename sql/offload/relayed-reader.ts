@@ -1,4 +1,7 @@
-/** The helper's view of the data: every read is a call to the server, which answers it like a read of its own. */
+/**
+ * The storage reader inside a helper process. Each read is a call to the server, which performs it in the session's
+ * transaction.
+ */
 
 import { chain, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
 import type { Batch, PackedRows } from '../../engine/index.ts';
@@ -40,7 +43,7 @@ export class RelayedReader implements Reader {
   }
 }
 
-/** What the stores compute; warnings of its rows stay in the server. */
+/** Streams the result of a plan that is pushed down to the stores. Its warnings are recorded in the server. */
 class RelayedRows implements DagStream {
   readonly #call: CallServer;
   readonly #stream: number;
@@ -69,15 +72,15 @@ class RelayedRows implements DagStream {
   }
 }
 
-/** Asks for the next page while the last one is used, unless the caller said that it wants no more. */
+/** A scanner that prefetches the next page while the current one is consumed, up to the caller's limit. */
 class RelayedScanner implements Scanner {
   readonly #call: CallServer;
   readonly #scan: number;
   #first: ScanStart | undefined;
-  /** Pairs that the caller wants beyond those asked for. */
+  /** The number of pairs that remain within the caller's limit. */
   #wanted: number;
   #pagePairs = FIRST_PAGE_PAIRS;
-  /** Not decoded yet. */
+  /** A page that has not been decoded yet. */
   #bytes: Buffer | undefined;
   #page: readonly KvPair[] = [];
   #at = 0;
@@ -108,7 +111,7 @@ class RelayedScanner implements Scanner {
   }
 
   async #turnPage(maxPairs: number): Promise<void> {
-    // It comes for more than it said: then it may want everything.
+    // The caller reads past its stated limit, so assume that it wants everything.
     if (this.#wanted <= 0) this.#wanted = Number.POSITIVE_INFINITY;
     const bytes = await (this.#ahead ?? this.#ask(Math.min(Math.max(1, maxPairs), this.#wanted, this.#pagePairs)));
     this.#ahead = undefined;
@@ -120,7 +123,7 @@ class RelayedScanner implements Scanner {
     const fitting = Math.max(1, Math.floor((PAGE_BYTES * count) / bytes.length));
     this.#pagePairs = Math.min(MAX_PAGE_PAIRS, this.#pagePairs * 4, fitting);
     this.#ahead = this.#ask(Math.min(this.#pagePairs, this.#wanted));
-    // Whoever takes the page hears of its failure.
+    // The error is reported when the page is awaited.
     this.#ahead.catch(() => undefined);
   }
 

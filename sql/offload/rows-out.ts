@@ -1,4 +1,4 @@
-/** The rows of a query, encoded as the client wants them. */
+/** Encodes an offloaded query's rows in the client's protocol and sends them to the server. */
 
 import type { Batch } from '../../engine/index.ts';
 import { binaryWriter, writeBinaryRow } from '../server/protocol/binary-row.ts';

@@ -1,14 +1,14 @@
-/** Rows on their way out of a helper: no more of them than the server takes. */
+/** Flow control for the rows that a helper sends. It applies backpressure when the server falls behind. */
 
 import { ROWS_WINDOW_BYTES } from './limits.ts';
 
 export type SendRows = (kind: 'packets' | 'values', rows: number, bytes: Uint8Array) => void;
 
-/** What a query's rows go into. */
+/** The consumer of a query's rows. */
 export interface RowsSink<Batch> {
-  /** Resolves when there is room for more. */
+  /** Resolves when the sink can accept more. */
   take(batch: Batch): Promise<void>;
-  /** Sends what is left. */
+  /** Sends the buffered rows. */
   flush(): void;
 }
 
@@ -26,7 +26,7 @@ export class RowsWindow {
     this.#send(kind, rows, bytes);
   }
 
-  /** The server has passed on so many bytes; or the statement is over, and nobody waits any more. */
+  /** Called when the server has consumed this many bytes, or to unblock a cancelled statement. */
   passed(bytes: number): void {
     this.#underWay -= bytes;
     this.#taken?.();

@@ -1,4 +1,6 @@
-/** A session as its queries see it: taken in the server, made again in the helper. */
+/**
+ * A snapshot of the session state that queries can read. It is taken in the server and restored in the helper process.
+ */
 
 import { type Datum, type SessionFunctions, sqlErrors, type TypedValue } from '../../engine/index.ts';
 import { statementDigestText } from '../monitoring/statement-digest.ts';
@@ -64,7 +66,7 @@ export function globalsFrom(image: SessionImage): GlobalVariables {
   return globals;
 }
 
-/** Those of a query that ran elsewhere; more may have been counted than are told. */
+/** Adds the warnings of a query that ran in another process. The counts may exceed the number of listed warnings. */
 export function keepWarnings(state: SessionState, { warnings, warningCount, errorCount }: TaskResult): void {
   for (const warning of warnings) state.warn(warning);
   const { diagnostics } = state;
@@ -72,7 +74,7 @@ export function keepWarnings(state: SessionState, { warnings, warningCount, erro
   diagnostics.errorCount += errorCount - warnings.filter(({ level }) => level === 'Error').length;
 }
 
-/** What a helper's queries ask of their session. Plans with user-level locks and SLEEP do not come here. */
+/** Implements session functions from the snapshot. Plans with user-level locks or SLEEP are never offloaded. */
 export class ImageFunctions implements SessionFunctions {
   lastInsertIdChanges = 0;
   /** User variables that were set here. */

@@ -1,4 +1,4 @@
-/** What a helper is told of a statement, and what it tells at the end. */
+/** The messages that describe a statement to a helper process, its result, and its read requests. */
 
 import type { Key, Ts } from '../../base/index.ts';
 import type { Datum, Expression, SqlWarning, TypedValue } from '../../engine/index.ts';
@@ -8,46 +8,46 @@ import type { RowFormat } from '../server/session-port.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { PartCall } from './parts.ts';
 
-/** A query as it is packed once for all its executions. */
+/** The part of a query that is serialized once for all its executions. */
 export interface PortableQuery {
   readonly plan: PreparedPlan;
   readonly columns: readonly ResultColumn[];
   readonly readsTables: boolean;
-  /** Its answer is what its steps did. */
+  /** The query is EXPLAIN ANALYZE, so its result is the execution statistics. */
   readonly isAnalyzed: boolean;
 }
 
 export interface Task {
   readonly parameters: readonly Datum[];
-  /** How rows are wanted: as packets of a protocol, or undefined for values. */
+  /** The protocol in which to encode rows, or undefined to send values. */
   readonly rowFormat: RowFormat | undefined;
-  /** NOW(). */
+  /** The value of NOW(). */
   readonly statementMicros: number;
-  /** Errors of the data end it, as they do where a program gives a variable its value. */
+  /** Invalid data raises errors instead of warnings, as it does when a stored program assigns a variable. */
   readonly isStrict?: boolean | undefined;
   readonly session: SessionImage;
-  /** Tables marked as columnar are read from their copies, as of this timestamp; absent: from the rows. */
+  /** The timestamp at which columnar scans read their replicas. If absent, they read the row store. */
   readonly columnsAt?: Ts | undefined;
   readonly spread?: SpreadCopies | undefined;
 }
 
-/** The columnar copies are on several nodes, each of which has its share of the rows. */
+/** Present if the columnar replicas are sharded across several nodes. */
 export interface SpreadCopies {
   readonly nodes: number;
-  /** The task is a part of a query, which each node computes over its own share; absent: it is the whole query. */
+  /** Set if the task is a fragment that each node runs on its own shard. If absent, the task is the whole query. */
   readonly part?: QueryPart | undefined;
 }
 
 export interface QueryPart {
-  /** Only the rows are wanted whose value has the share of `asker`. */
+  /** The shuffle key. Only rows whose key hashes to node `asker` are sent. */
   readonly key?: Expression | undefined;
   readonly asker?: number | undefined;
 }
 
-/** Of system variables those that are not at their default: position and value. */
+/** The system variables that differ from their defaults, as pairs of index and value. */
 export type VariableValues = readonly (readonly [index: number, value: Datum])[];
 
-/** Everything of a session that its queries can see. */
+/** All session state that a query can read. */
 export interface SessionImage {
   readonly connectionId: number;
   readonly database: string | null;
@@ -64,24 +64,24 @@ export interface SessionImage {
   readonly userVariables: ReadonlyMap<string, TypedValue>;
 }
 
-/** What a query leaves in its session. */
+/** A query's side effects on its session. */
 export interface TaskResult {
   readonly warnings: readonly SqlWarning[];
   readonly warningCount: number;
   readonly errorCount: number;
   readonly foundRows: number | undefined;
-  /** LAST_INSERT_ID(n) was called. */
+  /** Set if LAST_INSERT_ID(n) was called. */
   readonly lastInsertId: number | bigint | undefined;
   readonly userVariables: ReadonlyMap<string, TypedValue>;
 }
 
-/** A read through the server; the answer carries its number. */
+/** A read request to the server. The response carries the request's number. */
 export type ReadCall =
-  /** The next pairs of a scan; the first call says of what. */
+  /** Requests the next pairs of a scan. The first call also describes the scan. */
   | { readonly kind: 'page'; readonly scan: number; readonly maxPairs: number; readonly first?: ScanStart | undefined }
-  /** The next batch of what the stores compute, packed; null at the end. */
+  /** Requests the next batch of a pushed-down plan. The response is packed, and is null at the end. */
   | { readonly kind: 'rows'; readonly stream: number; readonly first?: DagStart | undefined }
-  /** Of a scan or a stream. */
+  /** Closes a scan or a stream. */
   | { readonly kind: 'end'; readonly scan: number }
   | { readonly kind: 'get'; readonly keys: readonly Key[] }
   | PartCall;

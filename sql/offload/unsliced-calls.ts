@@ -1,12 +1,12 @@
-/** Calls in a plan that cannot be cut into slices: nothing else runs meanwhile. */
+/** Finds the function calls in a plan that cannot yield, and therefore block the event loop while they run. */
 
 import { functionTraits } from '../../engine/index.ts';
 import type { PreparedPlan } from '../binder/prepare-query.ts';
 
 export interface UnslicedCalls {
-  /** One of them may take for ever. */
+  /** One of the calls may run for an unbounded time. */
   readonly isEndless: boolean;
-  /** They take as long as regexp_time_limit allows. */
+  /** The plan has regular expressions, which may run for as long as regexp_time_limit allows. */
   readonly hasPatterns: boolean;
 }
 
@@ -24,7 +24,7 @@ export function unslicedCalls(prepared: PreparedPlan): UnslicedCalls {
   return calls;
 }
 
-/** Of a plan's nodes and expressions; what they say of tables and types calls nothing. */
+/** Properties of plan nodes and expressions that describe tables and types, and contain no calls. */
 const WITHOUT_CALLS: ReadonlySet<string> = new Set([
   'table',
   'index',

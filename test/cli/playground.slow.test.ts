@@ -128,7 +128,7 @@ test('scheduling is set in SQL as by ctl, and every process knows it', async () 
   ]);
   assert.match(await ctl('config'), /leader-schedule-limit +\| 7 /);
   await assert.rejects(left.query("SET CONFIG pd max-store-down-time = '1'"), /at least 30s, not '1'/);
-  await assert.rejects(left.query('SET CONFIG tikv x = 1'), /takes no settings while it runs/);
+  await assert.rejects(left.query('SET CONFIG tikv x = 1'), /cannot be reconfigured at run time/);
 });
 
 test('a stopping gateway turns unready and lets a transaction end; its command brings it back', async () => {

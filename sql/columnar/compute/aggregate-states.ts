@@ -1,6 +1,6 @@
 /**
- * What groups keep for their aggregates: numbers, one array for each. Aggregates share them, as SUM(x), AVG(x) and COUNT(*)
- * do, so that a row adds to each once.
+ * Aggregate accumulators for generated loops. Each accumulator is an array with one number per group. Aggregates such
+ * as SUM(x), AVG(x) and COUNT(*) share accumulators, so a row updates each one only once.
  */
 
 import {
@@ -24,23 +24,23 @@ import { hasClasses, ValueClasses } from './value-classes.ts';
 
 type Descriptor = PhysicalAggregate['aggregates'][number]['descriptor'];
 
-/** Sums are exact as long as neither they nor what is added to them is larger. */
+/** A sum stays exact as long as neither it nor the added value exceeds this. */
 const MAX_SUM = 2 ** 52;
 
 const KNOWN: ReadonlySet<string> = new Set(['count', 'sum', 'avg', 'min', 'max', 'any_value']);
 
-/** Whether generated loops know the aggregate. */
+/** Returns whether generated loops support the aggregate. */
 export function isKnownAggregate({ name, args, distinct }: Descriptor): boolean {
   return KNOWN.has(name) && args.length <= 1 && (!distinct || name === 'count');
 }
 
-/** Names in a loop. */
+/** The variable names that the generated code uses for the current row's group. */
 export interface GroupedRow {
   readonly writer: KernelWriter;
   readonly terms: TermWriter;
   readonly table: string;
   readonly group: string;
-  /** The arrays of the numbers. */
+  /** The names of the accumulator arrays. */
   readonly states: readonly string[];
 }
 
@@ -61,7 +61,7 @@ export type GroupResult = (table: GroupTable) => GroupColumn;
 export class AggregateStates {
   readonly #states: State[] = [];
   readonly #memory: MemoryTracker;
-  /** There is one group, also without any row. */
+  /** There is no GROUP BY, so exactly one group exists even if there are no rows. */
   readonly #isOneGroup: boolean;
 
   constructor(isOneGroup: boolean, memory: MemoryTracker) {
@@ -77,7 +77,7 @@ export class AggregateStates {
     for (const [n, state] of this.#states.entries()) state.write(row, `${row.states[n]}[${row.group}]`);
   }
 
-  /** The number that has what `kind` says of `arg`. */
+  /** Returns the index of the accumulator for `kind` and `arg`, and creates it if necessary. */
   #number(kind: string, arg: Expression | undefined, initial: number, write: State['write']): number {
     const known = this.#states.findIndex((state) => state.kind === kind && isSame(state.arg, arg));
     return known >= 0 ? known : this.#states.push({ kind, arg, initial, write }) - 1;
@@ -100,7 +100,7 @@ export class AggregateStates {
     };
   }
 
-  /** Rows of the group, or those in which `arg` is not NULL. */
+  /** Returns the accumulator that counts the group's rows, or those in which `arg` is not NULL. */
   #present(arg: Expression | undefined): number {
     if (arg === undefined || !arg.type.nullable) {
       return this.#number('rows', undefined, 0, ({ writer }, old) => writer.line(`${old}++;`));
@@ -126,11 +126,12 @@ export class AggregateStates {
     const scale = arg.type.class === 'decimal' ? computedScaleOf(arg.type) : 0;
     const sum = this.#number(isReal ? 'real sum' : 'sum', arg, 0, (row, old) => {
       const term = row.terms.term(arg);
-      if (term.form.kind === 'decimal' && term.form.scale !== scale) throw new Unfit('a sum at another scale');
+      if (term.form.kind === 'decimal' && term.form.scale !== scale)
+        throw new Unfit('the SUM argument has an unexpected scale');
       if (isReal) writeRealSum(row, old, term);
       else writeSum(row, old, term, row.states.indexOf(old.slice(0, old.indexOf('['))));
     });
-    // A group has rows; so it has a sum, unless all of them are NULL.
+    // A group always has rows, so its sum is NULL only if all values are NULL.
     const isAlways = !isAverage && !this.#isOneGroup && !arg.type.nullable;
     const present = isAlways ? undefined : this.#present(arg);
     return (table) => {
@@ -148,7 +149,7 @@ export class AggregateStates {
     };
   }
 
-  /** MIN and MAX, or the first value that is there. */
+  /** Computes MIN, MAX, or ANY_VALUE (the first non-NULL value). */
   extreme(arg: Expression, name: string): GroupResult {
     const compare = comparatorOf(arg.type);
     const found: { shape: ColumnShape } = { shape: NO_VALUE };
@@ -177,23 +178,23 @@ function isSame(one: Expression | undefined, other: Expression | undefined): boo
 
 const NO_VALUE: ColumnShape = { form: { kind: 'int' }, nullable: true, least: 0, greatest: 0 };
 
-/** A number that is the same for equal values. */
+/** Returns code for a number that is the same for equal values. */
 function classOf(writer: KernelWriter, { form, code }: Term, classes: ValueClasses | undefined): string {
   if (form.kind !== 'place') return code;
-  if (classes === undefined) throw new Unfit('values of two kinds');
+  if (classes === undefined) throw new Unfit('the DISTINCT argument has mixed encodings');
   const { values } = form;
   return `${writer.constant(classes, `over ${code}`, () => classes.over(values))}(${code})`;
 }
 
 function writeRealSum({ writer }: GroupedRow, old: string, term: Term): void {
-  if (term.form.kind !== 'real') throw new Unfit('a sum of other numbers');
+  if (term.form.kind !== 'real') throw new Unfit('the SUM argument has an unsupported encoding');
   writer.line(`${term.nullable ? `if (!${isNull(term)}) ` : ''}${old} += ${term.code};`);
 }
 
-/** Sums of whole numbers are exact: what is more than a number holds stands beside it. */
+/** Generates an exact integer sum. When the sum grows too large for a double, it is carried into a bigint. */
 function writeSum({ writer, table, group }: GroupedRow, old: string, term: Term, state: number): void {
   const { form, code, least, greatest } = term;
-  if (form.kind !== 'decimal' && form.kind !== 'int') throw new Unfit('a sum of other numbers');
+  if (form.kind !== 'decimal' && form.kind !== 'int') throw new Unfit('the SUM argument has an unsupported encoding');
   const isLarge = (value: string): string => {
     const isLow = least >= 0 ? '' : ` || ${value} < ${-MAX_SUM}`;
     return `${value} > ${MAX_SUM}${isLow}`;
@@ -228,7 +229,7 @@ function realResult(
   return { shape: { form: { kind: 'real' }, nullable: true, ...bounds }, values };
 }
 
-/** Sums as they stand in their groups. */
+/** Returns the sums directly from their accumulator. None of them has a carry. */
 function wholeResult(sums: NumberColumn, counts: NumberColumn | undefined, count: number, scale: number): GroupColumn {
   let [least, greatest, nullable] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, false];
   for (let group = 0; group < count; group++) {
@@ -244,7 +245,7 @@ function wholeResult(sums: NumberColumn, counts: NumberColumn | undefined, count
   return { shape: { form: { kind: 'decimal', scale }, nullable, least, greatest }, values: sums };
 }
 
-/** Decimals as numbers where all of them are. */
+/** Encodes decimal results as numbers if all of them fit, and otherwise as positions in a list. */
 function exactResult(count: number, type: FieldType, resultOf: (group: number) => Decimal | null): GroupColumn {
   const values = new Float64Array(count);
   const results: (Decimal | null)[] = [];

@@ -1,6 +1,7 @@
 /**
- * What conditions ask of single columns of a scan, so that rows can be left out before a loop looks at them. Conditions that may warn
- * are asked for every row, and so is what stands behind them.
+ * Extracts single-column predicates from a scan's conditions, so that rows can be filtered before the generated loop
+ * runs. Extraction stops at the first condition that may raise a warning, because that condition must be evaluated for
+ * every row.
  */
 
 import {
@@ -19,7 +20,7 @@ import { isFixed } from './fixed.ts';
 import { besideNumbers } from './form.ts';
 import { conjuncts } from './stream.ts';
 
-/** One end of a range. NaN, which stands for NULL, lets nothing pass. */
+/** One end of a range. NaN stands for NULL and matches nothing. */
 export interface Bound {
   readonly number: number;
   readonly isIncluded: boolean;
@@ -28,7 +29,7 @@ export interface Bound {
 export type Demand = { readonly column: ColumnInfo } & (
   | { readonly kind: 'range'; readonly low: Bound; readonly high: Bound }
   | { readonly kind: 'members'; readonly members: readonly number[] }
-  /** Of a column of texts; NULL is asked about, too. */
+  /** A predicate on a string column. It is also called for NULL. */
   | { readonly kind: 'text'; passes(text: Datum): boolean }
 );
 
@@ -39,7 +40,7 @@ const NO_LOW: Bound = { number: Number.NEGATIVE_INFINITY, isIncluded: true };
 const NO_HIGH: Bound = { number: Number.POSITIVE_INFINITY, isIncluded: true };
 const NO_ROW: readonly Datum[] = [];
 
-/** Whether it can neither warn nor fail for a row. What is the same for all rows is tried. */
+/** Returns whether the expression can neither warn nor fail for any row. Constant parts are evaluated to find out. */
 export function isQuiet(expression: Expression, evaluation: EvaluationContext): boolean {
   if (compileExpression(expression).quiet) return true;
   const known = rewrite(expression, (node): Expression | undefined => {
@@ -49,7 +50,7 @@ export function isQuiet(expression: Expression, evaluation: EvaluationContext): 
   return compileExpression(foldConstants(known, evaluation)).quiet;
 }
 
-/** `conditions`: of the scan's rows, in the order in which they are asked. */
+/** Returns the predicates in `conditions`, which refer to the scan's columns and must be given in evaluation order. */
 export function demandsOf(
   plan: PhysicalScan,
   conditions: readonly Expression[],
@@ -64,7 +65,10 @@ export function demandsOf(
   return demands;
 }
 
-/** Undefined for the hidden row id, and for a TIMESTAMP: it stands in UTC, and is compared in the session's zone. */
+/**
+ * Returns undefined for the hidden row id, and for a TIMESTAMP, which is stored in UTC but compared in the session's
+ * time zone.
+ */
 export function columnAt({ table, offsets }: PhysicalScan, index: number): ColumnInfo | undefined {
   const column = table.columns[offsets[index]!];
   return column?.type.name === 'timestamp' ? undefined : column;

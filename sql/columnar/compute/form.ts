@@ -1,17 +1,21 @@
 /**
- * Inside a generated loop every value is a number. Its form says what the number stands for: the value itself, a coefficient,
- * a date, or the place of a value in a list. NULL is NaN, and as a place NO_PLACE.
+ * Numeric encodings of SQL values. Inside a generated loop, every value is a number. Its form says what the number
+ * means: the value itself, a decimal coefficient, a date, or a position ("place") in a list of values. NULL is NaN, or
+ * NO_PLACE for a position.
  */
 
 import type { DateTime, Datum, Decimal, FieldType, PiecesPattern } from '../../../engine/index.ts';
 import { fromNumber, type NumberForm, numberFormOf, toNumber } from '../../../tikv-lite/index.ts';
 
-/** Values that are known by their places. */
+/** A list of values that loops refer to by position. */
 export interface Places {
   at(place: number): Datum;
-  /** Places are below it; Infinity where there are too many to keep something for each. */
+  /** The exclusive upper bound of positions, or Infinity if there are too many for a lookup table. */
   readonly size: number;
-  /** 1 for texts that hold the pieces, 2 for others, 3 for NULL; 0 where the text has to be looked at. */
+  /**
+   * Returns a function that gives 1 for a string that matches the pattern, 2 for one that does not, 3 for NULL, and 0
+   * if the caller must test the string itself.
+   */
   search?(pattern: PiecesPattern): (place: number) => number;
 }
 
@@ -19,7 +23,7 @@ export type Form = NumberForm | { readonly kind: 'place'; readonly values: Place
 
 export const NO_PLACE = -1;
 
-/** The generated loop cannot hold a value or a result: the query goes on with operators that can. */
+/** Thrown when a generated loop cannot represent a value or result. The query then falls back to ordinary operators. */
 export class Unfit extends Error {
   override readonly name = 'Unfit';
 }
@@ -27,7 +31,7 @@ export class Unfit extends Error {
 /** With more fraction digits than this, the coefficient of an ordinary quotient is not a safe integer. */
 const MAX_COMPUTED_SCALE = 12;
 
-/** The form of computed values of a type; those without numbers are places in a list of their own. */
+/** Returns the form for computed values of a type. Values without a numeric encoding are positions in a new list. */
 export function formOf(type: FieldType, list: () => ValueList): Form {
   if (type.computedScale !== undefined) {
     return type.computedScale <= MAX_COMPUTED_SCALE
@@ -37,7 +41,7 @@ export function formOf(type: FieldType, list: () => ValueList): Form {
   return numberFormOf(type) ?? { kind: 'place', values: list() };
 }
 
-/** The value of a number, NULL included. */
+/** Returns a function that decodes a number to its SQL value, including NULL. */
 export function boxOf(form: Form): (number: number) => Datum {
   if (form.kind === 'place') {
     const { values } = form;
@@ -47,17 +51,17 @@ export function boxOf(form: Form): (number: number) => Datum {
   return (number) => (Number.isNaN(number) ? null : toValue(number));
 }
 
-/** The number of a value. Throws Unfit where it has none. */
+/** Returns a function that encodes a SQL value as a number. That function throws Unfit if there is no encoding. */
 export function unboxTo(form: Form): (value: Datum) => number {
   if (form.kind === 'place') {
     const { values } = form;
-    if (!(values instanceof ValueList)) throw new Unfit('values of a list that is closed');
+    if (!(values instanceof ValueList)) throw new Unfit('cannot add a value to a read-only list');
     return (value) => (value === null ? NO_PLACE : values.add(value));
   }
   return (value) => {
     if (value === null) return Number.NaN;
     const number = toNumber(form, form.kind === 'decimal' ? atScale(value as Decimal, form.scale) : value);
-    if (number === undefined) throw new Unfit(`a value beyond the numbers`);
+    if (number === undefined) throw new Unfit('the value has no exact numeric encoding');
     return number;
   };
 }
@@ -66,13 +70,13 @@ function atScale(value: Decimal, scale: number): Decimal {
   return value.scale < scale ? value.round(scale) : value;
 }
 
-/** Most values that a loop keeps beside its numbers. */
+/** The maximum number of values in a `ValueList`. */
 const MAX_VALUES = 4_000_000;
 
-/** Values as they come, each a place of its own; equal texts share one, unless all of them are only passing. */
+/** A growing list of values. Equal strings share a position, unless the list is transient (`isPassing`). */
 export class ValueList implements Places {
   readonly size = Number.POSITIVE_INFINITY;
-  /** Its places are given to other values once those that have come so far are handed on. */
+  /** The list is transient: its positions are reused once the current rows have been output. */
   readonly isPassing: boolean;
   #values: Datum[] = [];
   readonly #texts = new Map<string, number>();
@@ -96,13 +100,16 @@ export class ValueList implements Places {
     return place;
   }
 
-  /** Those that passed are not asked for any more. */
+  /** Discards the values of rows that have been output. */
   clear(): void {
     this.#values = [];
   }
 }
 
-/** A fixed value as it is compared with numbers of `form`: where none stands for it, one between its neighbours. */
+/**
+ * Encodes a constant for comparison with numbers of `form`. If it has no exact encoding, returns a number between its
+ * two neighbours.
+ */
 export function besideNumbers(form: NumberForm, value: Datum): number {
   if (value === null) return Number.NaN;
   switch (form.kind) {
@@ -131,7 +138,10 @@ export function besideNumbers(form: NumberForm, value: Datum): number {
   }
 }
 
-/** Half a unit cannot be told beyond 2^52; no column has numbers there that it would meet. */
+/**
+ * A double cannot represent halves above 2^52. Infinity is used there, because no column has such numbers to compare
+ * with.
+ */
 function wholeOr(whole: bigint, rest: number): number {
   const number = Number(whole);
   if (Math.abs(number) < 2 ** 52) return number + rest;

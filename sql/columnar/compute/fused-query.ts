@@ -1,6 +1,7 @@
 /**
- * Parts of plans that run as generated loops: scans of columnar copies with what filters, computes, joins and groups their
- * rows. Other operators stand above and below them. What the loops cannot hold goes on with operators that can, from its start.
+ * Operator fusion. Scans of columnar replicas are compiled into generated loops, together with the filters,
+ * projections, joins and aggregations over them. Ordinary operators can be above or below a fused part. If a loop
+ * cannot represent a value, the part is restarted with ordinary operators.
  */
 
 import {
@@ -50,7 +51,7 @@ type FusedPlan =
   | PhysicalHashJoin
   | PhysicalAggregate;
 
-/** Whether generated loops can compute the plan's own step. */
+/** Returns whether generated loops can compute the plan's top operator. */
 function isFused(plan: PhysicalPlan): plan is FusedPlan {
   switch (plan.kind) {
     case 'scan':
@@ -72,12 +73,12 @@ function isFused(plan: PhysicalPlan): plan is FusedPlan {
   }
 }
 
-/** Rows need not come one by one. */
+/** Returns whether the expression does not require row-by-row evaluation. */
 function isPlain(expression: Expression): boolean {
   return !compileExpression(expression).sequential;
 }
 
-/** A scan with something to do for its rows. */
+/** Returns whether the plan is a columnar scan with some work to do on its rows. */
 export function isWorthFusing(plan: PhysicalPlan): boolean {
   if (!isFused(plan)) return false;
   return plan.kind === 'scan' ? plan.conditions.length > 0 : readsColumns(plan);
@@ -89,16 +90,16 @@ function readsColumns(plan: PhysicalPlan): boolean {
   return plan.kind === 'hash-join' ? readsColumns(plan.left) || readsColumns(plan.right) : readsColumns(plan.child);
 }
 
-/** How the rest of the plan is computed; compiled when it is needed. */
+/** Provides the rest of the plan to a fused part. Operators are compiled on demand. */
 export interface FusedParts {
   viewOf(scan: PhysicalScan): TableView;
-  /** Most rows of one answer. */
+  /** The maximum number of rows in an output batch. */
   readonly batchRows: number;
-  /** What its loops may hold, if the statement's quota allows it. */
+  /** The memory limit for the loops. The statement's quota also applies. */
   readonly loopBytes: number;
-  /** Plans that no loop computes. */
+  /** Compiles a subplan that cannot be fused. */
   factoryOf(plan: PhysicalPlan): OperatorFactory;
-  /** The same plan, itself without a loop. */
+  /** Compiles the same plan with an ordinary operator at the top. */
   whole(): OperatorFactory;
 }
 
@@ -115,7 +116,10 @@ export function compileFused(plan: PhysicalPlan, parts: FusedParts): OperatorFac
   return (context) => new FusedQuery(plan, { ...parts, factoryOf, whole }, watch, context);
 }
 
-/** Their copies are looked at before the query begins, all as of one time. Behind an exchange other copies are read. */
+/**
+ * Returns the scans whose views must be taken before the query starts, all at one timestamp. Scans below an exchange
+ * read other nodes' replicas.
+ */
 function collectScans(plan: PhysicalPlan): readonly PhysicalScan[] {
   if (plan.kind === 'exchange') return [];
   if (plan.kind === 'scan') return plan.isColumnar === true ? [plan] : [];
@@ -129,12 +133,12 @@ class FusedQuery implements Operator {
   readonly #context: ExecutionContext;
   #batches: AsyncGenerator<Batch, void> | undefined;
   #hasAnswered = false;
-  /** Goes on where no loop does. */
+  /** The ordinary operator that takes over after a fallback. */
   #instead: Operator | undefined;
   readonly #memory: HeldMemory;
-  /** Rows that need not be grouped, as a join above has no partner for their group. */
+  /** Filters, by aggregation, that drop rows whose group has no match in a join above. */
   readonly #spared = new Map<PhysicalPlan, (stream: Stream) => Stream>();
-  /** EXPLAIN ANALYZE. */
+  /** Collects statistics for EXPLAIN ANALYZE. */
   readonly #watch: OperatorWatch | undefined;
 
   constructor(plan: PhysicalPlan, parts: FusedParts, watch: OperatorWatch | undefined, context: ExecutionContext) {
@@ -165,7 +169,8 @@ class FusedQuery implements Operator {
       this.#instead = this.#parts.whole()(this.#context);
       await this.#instead.open();
       if (!this.#hasAnswered) return this.#instead.next();
-      // Only what is no answer at all gets here so late, such as a DOUBLE out of range: the other operators say so.
+      // After rows were returned, only a real error gets here, such as a DOUBLE out of range. The ordinary operators
+      // raise the proper SQL error.
       while ((await this.#instead.next()) !== null);
       throw error;
     }
@@ -200,7 +205,7 @@ class FusedQuery implements Operator {
       rows = numberRows(shapes, memory);
       return rows;
     }, this.#memory);
-    // What a chunk leaves is handed on before the next one.
+    // The output of each chunk is returned before the next chunk is processed.
     const ready: Batch[] = [];
     const pause = (): Promise<unknown> | undefined => {
       if (rows !== undefined && rows.count > 0) {
@@ -240,14 +245,17 @@ class FusedQuery implements Operator {
     return this.#stream(plan.child, columnsIn(plan.expressions)).then((stream) => withStep(stream, step));
   }
 
-  /** Computes what has to be there before the first row. `above`: what is asked of the plan's rows next. */
+  /**
+   * Builds the pipeline, after computing the join tables and groups that it needs. `above` holds the conditions that
+   * are applied to its output next.
+   */
   async #stream(plan: PhysicalPlan, wanted?: WantedColumns, above: readonly Expression[] = []): Promise<Stream> {
     if (!isFused(plan)) return { source: new RowsSource(await this.#rowsOf(plan)), steps: [] };
     const watch = this.#watch;
     if (watch === undefined) return this.#steps(plan, wanted, above);
     const figures = watch.countFor(plan);
     figures.isColumnar = true;
-    // Who watches the whole query counts its last step.
+    // The top operator is counted by the wrapper around the whole fused part.
     if (plan === this.#plan) return this.#steps(plan, wanted, above);
     const loop = watchedLoop(figures, watch);
     return watchedStream(await this.#steps(plan, wanted, above), figures, loop);
@@ -322,7 +330,7 @@ class FusedQuery implements Operator {
     for await (const _ of drive(stream, sink, this.#pacing()));
   }
 
-  /** The rows of another operator, as numbers. */
+  /** Runs an ordinary operator and encodes its rows as numbers. */
   async #rowsOf(plan: PhysicalPlan): Promise<NumberRows> {
     const forms = typesOf(plan).map((type) => formOf(type, () => new ValueList()));
     const shapes = forms.map((form): { -readonly [K in keyof ColumnShape]: ColumnShape[K] } => ({
@@ -358,10 +366,10 @@ class FusedQuery implements Operator {
   }
 }
 
-/** 1037, from a statement's account: other operators can go on on disk. */
+/** The error for an exceeded statement memory quota. Ordinary operators can spill to disk instead. */
 const OUT_OF_MEMORY = 1037;
 
-/** What the loops of one query hold, given back all at once. */
+/** Tracks the memory of one query's loops, so that it can be released all at once. */
 class HeldMemory implements MemoryTracker {
   readonly #tracker: MemoryTracker;
   readonly #limitBytes: number;

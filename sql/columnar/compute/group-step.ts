@@ -1,4 +1,4 @@
-/** Groups in generated loops: each row finds its group and is added to what its aggregates have come to. */
+/** Hash aggregation in generated loops. Each row looks up its group and updates that group's accumulators. */
 
 import type { EvaluationContext, MemoryTracker } from '../../../engine/index.ts';
 import type { PhysicalAggregate } from '../../plan/physical-plan.ts';
@@ -13,9 +13,12 @@ import { newScope, type Sink } from './stream.ts';
 import { domainOf, type Term, TermWriter } from './term.ts';
 import { hasClasses, ValueClasses } from './value-classes.ts';
 
-/** Stands for NULL among keys, where it is equal to itself. */
+/** Represents NULL in group keys. Unlike NaN, it is equal to itself. */
 const NULL_KEY = Number.POSITIVE_INFINITY;
-/** So many combinations of keys have a place each, or so many for each row that is expected. */
+/**
+ * Groups are indexed directly, without hashing, if there are at most this many key combinations in total or per
+ * expected row.
+ */
 const FEW_COMBINATIONS = 65_536;
 const COMBINATIONS_PER_ROW = 2;
 const MAX_COMBINATIONS = 1 << 24;
@@ -26,9 +29,9 @@ export class Groups {
   readonly #evaluation: EvaluationContext;
   readonly #memory: MemoryTracker;
   readonly #states: AggregateStates;
-  /** Positions of the keys that tell groups apart. */
+  /** The positions of the keys that distinguish groups. */
   readonly #keys: readonly number[];
-  /** Those of other keys, then of aggregates. */
+  /** The results of the functionally dependent keys, followed by those of the aggregates. */
   readonly #results: readonly GroupResult[];
   readonly #classes: readonly (ValueClasses | undefined)[];
   readonly #scope = newScope();
@@ -79,14 +82,14 @@ export class Groups {
   #keyShape(term: Term, k: number): ColumnShape {
     const classes = this.#classes[k];
     if (term.form.kind !== 'place') {
-      if (classes !== undefined) throw new Unfit('a key of two kinds');
+      if (classes !== undefined) throw new Unfit('the group key has mixed encodings');
       return shapeOf(term);
     }
-    if (classes === undefined) throw new Unfit('a key without numbers');
+    if (classes === undefined) throw new Unfit('the group key has no numeric encoding');
     return { ...shapeOf(term), form: { kind: 'place', values: classes } };
   }
 
-  /** JavaScript for a number that is the same for equal keys, NULL included. */
+  /** Returns code for a number that is the same for equal keys, including NULL. */
   #keyCode(writer: KernelWriter, { form, code, nullable }: Term, k: number): string {
     const classes = this.#classes[k];
     if (form.kind === 'place' && classes !== undefined) {
@@ -96,13 +99,13 @@ export class Groups {
     return nullable ? `(${code} === ${code} ? ${code} : Infinity)` : code;
   }
 
-  /** The name of the row's group, a new one where it is the first. */
+  /** Generates the lookup of the row's group, which creates the group if it is new. Returns the variable's name. */
   #find(writer: KernelWriter, values: readonly Term[], table: string, reload: string): string {
     const domains = values.map((term) => domainOf(term, MAX_COMBINATIONS));
     const size = domains.reduce((product, domain) => product * (domain?.size ?? Number.POSITIVE_INFINITY), 1);
     const group = writer.name();
     const expected = Math.min(MAX_COMBINATIONS, this.#plan.child.estimatedRows * COMBINATIONS_PER_ROW);
-    // Others may be NULL without a place, or equal in different ones.
+    // Other keys may be NULL, which has no array slot, or may be equal although their positions differ.
     const isPlace = values.every(({ form, nullable }) => form.kind !== 'place' && !nullable);
     if (size > Math.max(FEW_COMBINATIONS, isPlace ? expected : 0)) {
       writer.line(`let ${group};`);
@@ -120,7 +123,7 @@ export class Groups {
       }, ''),
     );
     writer.line(`let ${group} = ${combinations}[${place}] - 1;`);
-    // NULL among numbers has no place.
+    // A numeric NULL has no array slot.
     writer.line(`if (!(${group} >= 0)) {`);
     if (isPlace) writer.line(`${group} = ${table}.append(${values.map(({ code }) => code).join(', ')}); ${reload}`);
     else this.#search(writer, values, { table, reload, group });
@@ -134,7 +137,7 @@ export class Groups {
     { table, reload, group }: { readonly table: string; readonly reload: string; readonly group: string },
   ): void {
     const codes = values.map((term, k) => writer.bind(this.#keyCode(writer, term, k)));
-    // Rows of one group often come one after the other.
+    // Rows of the same group are often consecutive.
     const last = codes.map(() => writer.name());
     const lastGroup = writer.name();
     writer.head(`let ${last.map((name) => `${name} = NaN`).join(', ')}, ${lastGroup} = 0;`);
@@ -157,7 +160,7 @@ export class Groups {
     writer.line(`${last.map((name, k) => `${name} = ${codes[k]};`).join(' ')} ${lastGroup} = ${group}; }`);
   }
 
-  /** The groups as rows: keys, then aggregates. */
+  /** Returns the groups as rows, with the keys followed by the aggregates. */
   finish(): ComputedRows {
     const table = this.#table ?? this.#tableFor(this.#keys.map(() => NO_KEY));
     const { groupBy, determined = [] } = this.#plan;

@@ -1,4 +1,4 @@
-/** The groups of an aggregation: their keys, and what their aggregates have come to. */
+/** The hash table of an aggregation, which holds the keys and accumulators of each group. */
 
 import type { MemoryTracker } from '../../../engine/index.ts';
 import { bitsOf } from './key-hash.ts';
@@ -7,17 +7,17 @@ import { type ColumnShape, NumberRows } from './number-rows.ts';
 const FIRST_SLOTS = 4096;
 
 export class GroupTable extends NumberRows {
-  /** Group + 1 by hash, with open addressing. */
+  /** An open-addressing hash table whose entries are the group index plus 1. */
   slots = new Int32Array(FIRST_SLOTS);
   mask = FIRST_SLOTS - 1;
   #hashes = new Int32Array(this.capacity);
-  /** One number per group for each counter, sum or extreme. */
+  /** The accumulators. Each counter, sum, minimum or maximum has one number per group. */
   readonly states: Float64Array[];
   readonly #initial: readonly number[];
-  /** What sums have beyond their numbers, by state. */
+  /** The carried parts of large sums, by accumulator and group. */
   readonly #beyond: Map<number, bigint>[];
 
-  /** `initial`: what the states of a new group are. */
+  /** `initial` holds the accumulator values of a new group. */
   constructor(keys: readonly ColumnShape[], initial: readonly number[], memory: MemoryTracker) {
     super(keys, memory);
     this.#initial = initial;
@@ -25,12 +25,12 @@ export class GroupTable extends NumberRows {
     this.#beyond = initial.map(() => new Map());
   }
 
-  /** The only group, where there are no keys. */
+  /** Creates the single group of an aggregation without keys. */
   addOnly(): void {
     this.count = 1;
   }
 
-  /** A new group that is found without a hash. The arrays may be others afterwards. */
+  /** Adds a group that is indexed directly, without a hash. This may reallocate the arrays. */
   append(...keys: readonly number[]): number {
     if (this.count === this.capacity) this.grow();
     const group = this.count++;
@@ -38,7 +38,7 @@ export class GroupTable extends NumberRows {
     return group;
   }
 
-  /** A new group, whose place in `slots` is `slot`. The arrays may be others afterwards. */
+  /** Adds a group at position `slot` of the hash table. This may reallocate the arrays. */
   add(slot: number, hash: number, ...keys: readonly number[]): number {
     const group = this.append(...keys);
     this.#hashes[group] = hash;
@@ -71,19 +71,22 @@ export class GroupTable extends NumberRows {
     this.mask = mask;
   }
 
-  /** A sum has become so large that the next addition may not be exact: it begins at 0 again. */
+  /**
+   * Moves a sum into its bigint carry before the next addition could be inexact. Returns 0, the accumulator's new
+   * value.
+   */
   carry(state: number, group: number, sum: number): number {
     const beyond = this.#beyond[state]!;
     beyond.set(group, (beyond.get(group) ?? 0n) + BigInt(sum));
     return 0;
   }
 
-  /** Whether `states` has all of each sum. */
+  /** Returns whether no sum of this accumulator has a carry. */
   isWhole(state: number): boolean {
     return this.#beyond[state]!.size === 0;
   }
 
-  /** The whole sum. */
+  /** Returns the sum including its carry. */
   total(state: number, group: number): bigint | number {
     const rest = this.states[state]![group]!;
     const beyond = this.#beyond[state]!.get(group);
@@ -91,7 +94,7 @@ export class GroupTable extends NumberRows {
   }
 }
 
-/** Pairs of a group and a value that it has met. */
+/** A hash set of (group, value) pairs, for COUNT(DISTINCT). */
 export class DistinctPairs {
   #slots = new Int32Array(FIRST_SLOTS);
   #groups = new Int32Array(FIRST_SLOTS / 2);
@@ -103,7 +106,7 @@ export class DistinctPairs {
     this.#memory = memory;
   }
 
-  /** 1 for a new pair, else 0. */
+  /** Returns 1 if the pair is new, and 0 otherwise. */
   add(group: number, value: number): number {
     const mask = this.#slots.length - 1;
     let slot = hashPair(group, value) & mask;

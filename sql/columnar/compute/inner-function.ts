@@ -1,6 +1,7 @@
 /**
- * Functions of functions of a text: what SUBSTRING(phone, 1, 2) IN ('13', …) makes of a phone depends on two characters of it.
- * These are made for each text; what becomes of them is computed once and remembered.
+ * Memoization of nested string functions. `SUBSTRING(phone, 1, 2) IN ('13', …)` depends on only two characters of
+ * `phone`. The inner function is evaluated for each string, and the outer result is cached for each distinct inner
+ * value.
  */
 
 import {
@@ -13,16 +14,19 @@ import {
 import { rewrite } from '../../plan/expressions.ts';
 import { isFixed } from './fixed.ts';
 
-/** Where there are more different values, remembering them does not pay. */
+/** With more distinct values than this, caching does not pay. */
 const MAX_VALUES = 4096;
 
 interface Nested {
   readonly inner: Expression;
-  /** The same over column 0, which holds the value of `inner`. */
+  /** The whole expression, with `inner` replaced by column 0. */
   readonly outer: Expression;
 }
 
-/** Undefined where the innermost function that has a column is all there is, or answers no text. */
+/**
+ * Splits the expression at the innermost function of a column. Returns undefined if that function is the whole
+ * expression or does not return a string.
+ */
 function nestedIn(expression: Expression): Nested | undefined {
   let inner = expression;
   for (;;) {
@@ -38,7 +42,10 @@ function nestedIn(expression: Expression): Nested | undefined {
   return { inner, outer: rewrite(expression, (node) => (node === inner ? column : undefined)) };
 }
 
-/** What a pure function of one text comes to, as `convert` writes it. Undefined where there is nothing to remember. */
+/**
+ * Returns a memoized evaluator for a pure function of one string, with results encoded by `convert`. Returns undefined
+ * if the expression has no suitable inner function.
+ */
 export function throughInnerFunction(
   expression: Expression,
   convert: (value: Datum) => number,
@@ -55,7 +62,7 @@ export function throughInnerFunction(
     if (found !== undefined) return found;
     const before = count();
     const answer = convert(outer.evaluateRow([value], evaluation));
-    // What warns does so each time.
+    // A result that raised a warning is not cached, so that it warns every time.
     if (count() === before && known.size < MAX_VALUES) known.set(value, answer);
     return answer;
   };

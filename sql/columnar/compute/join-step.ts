@@ -1,4 +1,4 @@
-/** Joins in generated loops: the right side as a table, and the search for each left row. */
+/** Hash joins in generated loops. The right side is built into a table, which each left row probes. */
 
 import {
   compileExpression,
@@ -20,7 +20,10 @@ import { type Columns, isNull, type Term, TermWriter } from './term.ts';
 import { hasClasses, ValueClasses } from './value-classes.ts';
 import { atTheirPlaces, keptColumns } from './wanted-columns.ts';
 
-/** Conditions that are told twice, as in each arm of an OR, make one key: single ones may be found by their place. */
+/**
+ * Removes duplicate join keys, such as a condition repeated in each branch of an OR. A single key may then allow direct
+ * indexing.
+ */
 export function withoutTwins(plan: PhysicalHashJoin): PhysicalHashJoin {
   const { leftKeys, rightKeys, nullSafe } = plan;
   const isTwin = (one: number, other: number): boolean =>
@@ -60,7 +63,7 @@ export class HashedSide {
 
 /** A hash join that builds its table from the right side and probes it with the left. */
 export class JoinBuild extends HashedSide {
-  /** For the loop over the right side. */
+  /** The sink for the loop over the right (build) side. */
   get sink(): Sink {
     return (writer, columns) => {
       const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.build);
@@ -74,26 +77,29 @@ export class JoinBuild extends HashedSide {
     };
   }
 
-  /** For the loop over the left side; the right one is there. */
+  /** The step for the loop over the left (probe) side. The build must have finished. */
   get step(): Step {
     const table = this.build.rows;
     const index = table?.finish();
     const { type } = this.plan;
     if (table === undefined || index === undefined || table.count === 0) {
-      // NOT IN over nothing but NULL is never true.
+      // NOT IN is never true if the right side contains only NULL.
       const mayPass = type === 'left' || type === 'anti' || (type === 'null-aware-anti' && table?.hasNull !== true);
       return emptyStep(type, mayPass, this.plan.right.columns.length);
     }
     return (writer, columns, next) => this.#search(writer, columns, next, table, index);
   }
 
-  /** The right side, once it is there; undefined where left rows without a partner are wanted. */
+  /** The finished build table, or undefined if the join also outputs unmatched left rows. */
   get partners(): JoinTable | undefined {
     const { type } = this.plan;
     return type === 'inner' || type === 'semi' ? this.build.rows : undefined;
   }
 
-  /** For a loop further down: leaves out rows whose `keys` nobody on the right side has. Some that nobody has may pass. */
+  /**
+   * Adds a runtime filter to an earlier loop, which drops rows whose `keys` do not occur on the right side. It may have
+   * false positives.
+   */
   filter(stream: Stream, keys: readonly Expression[]): Stream {
     const table = this.partners;
     if (table === undefined || table.count === 0) return stream;
@@ -148,7 +154,7 @@ export class JoinBuild extends HashedSide {
           return term;
         };
       });
-    // What is loaded inside a loop of its own is not there behind it.
+    // Load the columns first: variables declared inside the inner loop are out of scope after it.
     for (const column of conditions.flatMap((condition) => compileExpression(condition).columns)) columns[column]?.();
     const right = atTheirPlaces(keptAt(type === 'left'), this.wanted, this.plan.right.columns.length);
     const pairs = [...columns, ...right];
@@ -172,7 +178,7 @@ export class JoinBuild extends HashedSide {
       writer.block(
         `for (let ${row} = ${found}, ${isMatched} = false; ${row} >= 0 || !${isMatched}; ${row} = ${row} < 0 ? -1 : ${after(row)})`,
       );
-      // Conditions are about pairs: a row without a partner passes without them.
+      // The conditions apply to matched pairs, so an unmatched row skips them.
       const all = [...isKey(row), ...conditions.map((condition) => pairTerms.truth(condition))];
       if (all.length > 0) writer.line(`if (${row} >= 0 && !(${all.join(' && ')})) continue;`);
       writer.line(`${isMatched} = true;`);
@@ -192,33 +198,33 @@ export class JoinBuild extends HashedSide {
   }
 }
 
-/** By key: what those have that are no numbers. Both sides of a join share them. */
+/** Returns the equivalence classes for each non-numeric key. Both sides of a join share them. */
 export function classesOf(keys: readonly Expression[]): readonly (ValueClasses | undefined)[] {
   return keys.map(({ type }) => (hasClasses(type) ? new ValueClasses(type) : undefined));
 }
 
 export function keyTerm(writer: KernelWriter, term: Term, classes: ValueClasses | undefined): Term {
   if (classes === undefined) {
-    if (term.form.kind === 'place') throw new Unfit('a key without numbers');
+    if (term.form.kind === 'place') throw new Unfit('the join key has no numeric encoding');
     return term;
   }
-  if (term.form.kind !== 'place') throw new Unfit('a key of two kinds');
+  if (term.form.kind !== 'place') throw new Unfit('the join key has mixed encodings');
   const { values } = term.form;
   const classOf = writer.constant(classes, `over ${term.code}`, () => classes.over(values));
   return { ...term, code: writer.bind(`${classOf}(${term.code})`), form: { kind: 'place', values: classes } };
 }
 
-/** JavaScript for the first row that may have the keys; −1 for none. */
+/** Returns code for the first row that may match the keys, or −1 if there is none. */
 export function firstRow(writer: KernelWriter, hash: KeyHash, keys: readonly Term[], index: JoinIndex): string {
   const { heads, first, shift, isExact } = index;
   const table = writer.constant(index, 'heads', () => heads);
   if (first !== undefined) {
     const { code } = keys[0]!;
     const from = writer.constant(index, 'first', () => first);
-    // Neither NaN nor what lies between whole numbers is in there, or there it meets another key.
+    // NaN and fractions find no entry, or one whose key then fails the comparison.
     const place = isExact ? `${code} - ${from}` : `(${code} - ${from}) >> ${shift}`;
     if (!isNarrow(keys[0]!) || first !== (first | 0)) return `((${table}[${place}] || 0) - 1)`;
-    // To read beside an array costs more than to look first.
+    // An out-of-bounds array read is slower than a bounds check.
     const at = writer.bind(place);
     return `(${at} >= 0 && ${at} < ${table}.length ? ${table}[${at}] - 1 : -1)`;
   }
@@ -229,7 +235,7 @@ export function firstRow(writer: KernelWriter, hash: KeyHash, keys: readonly Ter
   return `${table}[${hashed} & ${writer.constant(index, 'mask', () => heads.length - 1)}] - 1`;
 }
 
-/** A join with nothing on its right side. */
+/** Returns the step of a join whose right side is empty. */
 function emptyStep(type: PhysicalHashJoin['type'], mayPass: boolean, rightColumns: number): Step {
   return (writer, columns, next) => {
     if (!mayPass) writer.line('continue;');
@@ -245,12 +251,12 @@ function emptyStep(type: PhysicalHashJoin['type'], mayPass: boolean, rightColumn
   };
 }
 
-/** Past the test for NULL. */
+/** Marks a term as not nullable, for use after the NULL check. */
 function present(term: Term): Term {
   return { ...term, nullable: false };
 }
 
-/** A key as a number of the form that the table has. */
+/** Converts a probe key to the form of the table's key. */
 export function inFormOf(term: Term, { form }: ColumnShape, writer: KernelWriter): Term {
   const own = term.form;
   if (own.kind === 'decimal' && form.kind === 'decimal' && own.scale !== form.scale) {
@@ -262,7 +268,7 @@ export function inFormOf(term: Term, { form }: ColumnShape, writer: KernelWriter
     return { ...term, form, nullable: true, code: writer.bind(code) };
   }
   if (isSame(own, form)) return term;
-  throw new Unfit(`keys of two forms, ${own.kind} and ${form.kind}`);
+  throw new Unfit(`the join keys have different encodings: ${own.kind} and ${form.kind}`);
 }
 
 function isSame(one: Form, other: Form): boolean {

@@ -1,49 +1,51 @@
-/** The right side of a join: its rows, and where those with a key are. */
+/** The build side of a hash join: its rows, and an index from keys to rows. */
 
 import type { MemoryTracker } from '../../../engine/index.ts';
 import { KeyHash, widthOf } from './key-hash.ts';
 import { type ColumnShape, type NumberColumn, NumberRows } from './number-rows.ts';
 
-/** Keys in so many numbers per row, or fewer, need no hashing. */
+/** Keys are indexed directly, without hashing, if their range is at most this many times the number of rows. */
 const MAX_SPREAD = 8;
 const SMALL_RANGE = 65_536;
-/** Differences of keys are numbers of 32 bits. */
+/** Differences between keys must fit in 32 bits. */
 const LONGEST_RANGE = 2 ** 31 - 1;
-/** So many rows may have one of another key behind them: more than by chance, and a hash spreads them better. */
+/**
+ * The share of rows that may collide with another key. With more collisions than this, a hash spreads the keys better.
+ */
 const MAX_STRANGERS = 0.5;
-/** Few rows get more places than they need: most of those without a partner are told apart by their place alone. */
+/** Small tables get extra buckets, so that most probes without a match hit an empty bucket. */
 const FEWEST_PLACES = 16_384;
 
 export interface JoinIndex {
-  /** Row + 1 of the first row with a hash, or with a key; 0 for none. */
+  /** For each bucket, the index of its first row plus 1, or 0 if it is empty. */
   readonly heads: Int32Array;
-  /** Row + 1 of the next one by row; undefined where each head has one row. */
+  /** For each row, the index of the next row in its bucket plus 1. Undefined if no bucket has more than one row. */
   readonly next: Int32Array | undefined;
-  /** Present where `heads` is by key: (key − first) >> shift. */
+  /** Set if buckets are indexed by key instead of by hash. The bucket is (key − first) >> shift. */
   readonly first: number | undefined;
   readonly shift: number;
-  /** A place has rows of one key only. */
+  /** Each bucket holds only one key, so probes need not compare keys. */
   readonly isExact: boolean;
 }
 
 const NO_ORDER = { first: undefined, shift: 0, isExact: false };
 
 export class JoinTable extends NumberRows {
-  /** Of its keys. */
+  /** The hash function for the keys. */
   readonly hash: KeyHash;
   readonly #keys: number;
-  /** A row had NULL in its key: it was counted, not kept. */
+  /** A row had a NULL key and was not stored. */
   hasNull = false;
   index: JoinIndex | undefined;
 
-  /** The first `keys` columns are the key. */
+  /** The first `keys` columns form the key. */
   constructor(shapes: readonly ColumnShape[], keys: number, memory: MemoryTracker) {
     super(shapes, memory);
     this.#keys = keys;
     this.hash = new KeyHash(shapes.slice(0, keys).map(widthOf));
   }
 
-  /** All rows are there. */
+  /** Builds the index. Call it after all rows have been added. */
   finish(): JoinIndex {
     this.index ??= this.#byKey() ?? this.#byHash();
     return this.index;
@@ -61,7 +63,7 @@ export class JoinTable extends NumberRows {
       if (key > greatest) greatest = key;
     }
     const range = this.count === 0 ? 1 : greatest - least + 1;
-    // Where all keys are NULL there is no range.
+    // If all keys are NULL, there is no range.
     if (!(range >= 1)) return undefined;
     const first = this.count === 0 ? 0 : least;
     if (range <= Math.max(SMALL_RANGE, this.count * MAX_SPREAD)) {
@@ -72,8 +74,8 @@ export class JoinTable extends NumberRows {
   }
 
   /**
-   * Keys far apart, but evenly: neighbours share a place. Rows that come in the order of the key look at one place after the
-   * other, where a hash would send them all over the memory.
+   * Indexes sparse but evenly spread keys by their high bits, so that neighbouring keys share a bucket. Probes in key
+   * order then read memory sequentially, whereas a hash would cause random access.
    */
   #byNeighbourhood(keys: NumberColumn, first: number, range: number): JoinIndex | undefined {
     let shift = 1;
@@ -97,7 +99,7 @@ export class JoinTable extends NumberRows {
     return { ...this.#chain(new Int32Array(size), (row) => hash.at(columns, row) & mask), ...NO_ORDER };
   }
 
-  /** Rows of one place come in their order. */
+  /** Links the rows of each bucket in row order. */
   #chain(heads: Int32Array, placeOf: (row: number) => number): Pick<JoinIndex, 'heads' | 'next'> {
     let next: Int32Array | undefined;
     for (let row = this.count - 1; row >= 0; row--) {

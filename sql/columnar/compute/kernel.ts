@@ -1,16 +1,16 @@
 /**
- * The text of one generated loop, and what it works with. Loops with the same text are the same function, however many
- * queries they serve; so texts hold no values, which lie in numbered slots.
+ * Code generation for one loop (a kernel). Kernels are cached by their source text and shared between queries. The text
+ * therefore contains no values; those are passed in numbered slots.
  */
 
-/** Slots of all loops of one pipeline: who asks again for the same thing gets the same slot. */
+/** The slots of all loops of one pipeline. Repeated requests for the same value get the same slot. */
 export class KernelState {
   readonly slots: unknown[] = [];
-  /** To be cleared whenever the rows that have come so far are handed on. */
+  /** Transient lists, which must be cleared whenever the current rows have been output. */
   readonly passing: { clear(): void }[] = [];
   readonly #known = new Map<unknown, Map<string, number>>();
 
-  /** `make` is called when `owner` asks for `purpose` first. */
+  /** Returns the slot for `owner` and `purpose`. Calls `make` to fill it on the first request. */
   slot(owner: unknown, purpose: string, make: () => unknown): number {
     let owned = this.#known.get(owner);
     if (owned === undefined) {
@@ -26,10 +26,10 @@ export class KernelState {
   }
 }
 
-/** Columns of a source, in the order in which the loop was written for them. */
+/** The column arrays of a source, in the order that the loop expects. */
 export type KernelColumns = readonly (Int32Array | Float64Array | Uint8Array | undefined)[];
 
-/** Works through rows `from` to `to` − 1, or those that `rows` names there. */
+/** Processes rows `from` to `to` − 1, or the rows that this range of the selection vector `rows` lists. */
 export type Kernel = (
   slots: readonly unknown[],
   from: number,
@@ -64,31 +64,31 @@ export class KernelWriter {
     this.state = state;
   }
 
-  /** A name that nothing else has. */
+  /** Returns a new variable name. */
   name(): string {
     return `v${this.#names++}`;
   }
 
-  /** The slot as a constant of the loop. */
+  /** Declares the slot as a constant before the loop, and returns its name. */
   constant(owner: unknown, purpose: string, make: () => unknown): string {
     const slot = this.state.slot(owner, purpose, make);
     this.headOnce(`s${slot}`, `const s${slot} = S[${slot}];`);
     return `s${slot}`;
   }
 
-  /** Before the loop, for whoever asks first. */
+  /** Adds a line before the loop, at most once per name. */
   headOnce(name: string, line: string): void {
     if (this.#used.has(name)) return;
     this.#used.add(name);
     this.#head.push(line);
   }
 
-  /** Before the loop. */
+  /** Adds a line before the loop. */
   head(line: string): void {
     this.#head.push(line);
   }
 
-  /** After the loop. */
+  /** Adds a line after the loop. */
   tail(line: string): void {
     this.#tail.push(line);
   }
@@ -97,7 +97,7 @@ export class KernelWriter {
     this.#body.push(text);
   }
 
-  /** A value that is of use more than once. */
+  /** Assigns `code` to a variable so that it is evaluated only once, and returns the name. */
   bind(code: string): string {
     if (/^[\w.]+$/.test(code)) return code;
     const name = this.name();
@@ -111,7 +111,7 @@ export class KernelWriter {
     this.#open++;
   }
 
-  /** `isSelected`: only some rows are wanted. */
+  /** Compiles the loop. `isSelected` makes it iterate over a selection vector. */
   finish(isSelected: boolean): Kernel {
     const row = isSelected ? 'const i = rows[x];' : 'const i = x;';
     return compileKernel(

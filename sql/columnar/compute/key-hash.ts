@@ -1,16 +1,18 @@
-/** Hashes of keys, in generated loops and beside them: both sides of a join and all loops of a group agree. */
+/**
+ * The hash function for join and group keys, as generated code and as ordinary code. The two must give the same result.
+ */
 
 import type { KernelWriter } from './kernel.ts';
 import { type ColumnShape, isNarrow, type NumberColumn } from './number-rows.ts';
 
-/** How much of a key's number counts: 32 bits, whole numbers beyond, or any double. */
+/** How a key is hashed: as a 32-bit integer, a larger integer, or any double. */
 export type KeyWidth = 'narrow' | 'wide' | 'real';
 
 const double = new Float64Array(1);
 const halves = new Int32Array(double.buffer);
 
 export function bitsOf(key: number): number {
-  // Both zeros are one key.
+  // Adding 0 turns −0 into +0, so both hash alike.
   double[0] = key + 0;
   return halves[0]! ^ Math.imul(halves[1]!, 0x9e3779b1);
 }
@@ -22,7 +24,7 @@ export class KeyHash {
     this.#widths = widths;
   }
 
-  /** The name of a whole number of 32 bits. */
+  /** Generates the 32-bit hash of the keys, and returns the variable's name. */
   write(writer: KernelWriter, keys: readonly string[]): string {
     let hash = '';
     for (const [k, key] of keys.entries()) {

@@ -1,6 +1,7 @@
 /**
- * Keys of a join that are keys of groups below it: groups that have no partner need not be made. So a join with few rows on its
- * right side spares most of an aggregation on its left, as in `x > (SELECT AVG(x) … WHERE key = outer.key)`.
+ * Semi-join reduction below an aggregation. If a join's keys are group keys of an aggregation on its left side, groups
+ * without a match need not be computed. A small right side then avoids most of the aggregation, as in `x > (SELECT
+ * AVG(x) … WHERE key = outer.key)`.
  */
 
 import type { Expression } from '../../../engine/index.ts';
@@ -8,11 +9,11 @@ import type { PhysicalAggregate, PhysicalHashJoin, PhysicalPlan } from '../../pl
 
 export interface KeysBelow {
   readonly groups: PhysicalAggregate;
-  /** Over the columns of what is grouped. */
+  /** The join keys, expressed over the aggregation's input. */
   readonly keys: readonly Expression[];
 }
 
-/** Undefined where a key is no column of its own, or none that tells groups apart. */
+/** Returns undefined unless every join key is a plain column that maps to a group key. */
 export function keysBelow({ left, leftKeys }: PhysicalHashJoin): KeysBelow | undefined {
   let plan: PhysicalPlan = left;
   let keys = leftKeys;

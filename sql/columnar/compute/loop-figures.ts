@@ -1,9 +1,12 @@
-/** EXPLAIN ANALYZE of steps that share a loop: each counts its rows; time is that from the step's beginning to the loop's end. */
+/**
+ * EXPLAIN ANALYZE statistics for steps that are fused into one loop. Each step counts its own rows. Its time runs from
+ * the step's start to the end of the loop.
+ */
 
 import type { OperatorFigures, OperatorWatch } from '../../executor/instrumented-operator.ts';
 import { type Step, type Stream, type WatchedLoop, withStep } from './stream.ts';
 
-/** The step begins now. */
+/** Starts timing the step. */
 export function watchedLoop(figures: OperatorFigures, watch: OperatorWatch): WatchedLoop {
   const startMs = watch.nowMs();
   figures.loops++;

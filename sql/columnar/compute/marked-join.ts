@@ -1,6 +1,6 @@
 /**
- * EXISTS and NOT EXISTS the other way round: where few left rows ask a large right side, they are the table, and each right row
- * marks those that it answers.
+ * Semi joins and anti joins (EXISTS, NOT EXISTS) with swapped sides. If the left side is much smaller, it becomes the
+ * hash table, and each right row marks the left rows that it matches.
  */
 
 import type { PhysicalHashJoin, PhysicalPlan } from '../../plan/physical-plan.ts';
@@ -11,14 +11,14 @@ import type { Sink, Stream } from './stream.ts';
 import { type Columns, isNull, type Term, TermWriter } from './term.ts';
 import { atTheirPlaces, keptColumns } from './wanted-columns.ts';
 
-/** It pays when the right side has so many times the rows. */
+/** Swapping pays if the right side has this many times more rows. */
 const MUCH_LARGER = 4;
 
 export function isMarkedJoin({ type, left, right }: PhysicalHashJoin): boolean {
   return (type === 'semi' || type === 'anti') && rowsOf(right) > rowsOf(left) * MUCH_LARGER;
 }
 
-/** Those that pass its conditions, where it has some. */
+/** Returns the estimated number of rows after the plan's conditions. */
 function rowsOf(plan: PhysicalPlan): number {
   return plan.kind === 'scan' ? (plan.passingRows ?? plan.estimatedRows) : plan.estimatedRows;
 }
@@ -27,7 +27,7 @@ export class MarkedJoin extends HashedSide {
   /** For each left row, 1 if a right row matches it. */
   #marks = new Int32Array(0);
 
-  /** For the loop over the left side. Rows with NULL in their keys are kept: nothing answers them. */
+  /** The sink for the loop over the left side. Rows with a NULL key are kept, but never match. */
   get sink(): Sink {
     return (writer, columns) => {
       const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.build);
@@ -36,12 +36,12 @@ export class MarkedJoin extends HashedSide {
     };
   }
 
-  /** The left rows, once they are there: right ones without a partner among them are of no use. */
+  /** The finished table of left rows. Right rows without a match in it can be filtered out early. */
   get partners(): JoinTable | undefined {
     return this.build.rows;
   }
 
-  /** For the loop over the right side, afterwards; undefined where there is no left row. */
+  /** The sink for the later loop over the right side, or undefined if there are no left rows. */
   get marking(): Sink | undefined {
     const table = this.build.rows;
     if (table === undefined || table.count === 0) return undefined;
@@ -82,7 +82,7 @@ export class MarkedJoin extends HashedSide {
     return atTheirPlaces(kept, this.wanted, this.plan.left.columns.length);
   }
 
-  /** The left rows that pass. */
+  /** The left rows that the join outputs. */
   get stream(): Stream {
     const table = this.build.rows;
     const keys = this.plan.leftKeys.length;

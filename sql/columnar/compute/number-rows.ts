@@ -1,4 +1,4 @@
-/** Rows of numbers, column by column, that a generated loop adds to and reads. */
+/** A growable, column-oriented buffer of numerically encoded rows, which generated loops write and read. */
 
 import type { MemoryTracker } from '../../../engine/index.ts';
 import type { Form } from './form.ts';
@@ -6,7 +6,7 @@ import type { Term } from './term.ts';
 
 export type NumberColumn = Int32Array | Float64Array;
 
-/** What a column holds; its bounds may be wider than its values. */
+/** The encoding, nullability and bounds of a column. The bounds may be wider than the actual values. */
 export type ColumnShape = Omit<Term, 'code'>;
 
 const FIRST_ROWS = 1024;
@@ -16,7 +16,7 @@ export function shapeOf({ form, nullable, least, greatest }: Term): ColumnShape 
   return { form, nullable, least, greatest };
 }
 
-/** Whether 32 bits hold all of it. */
+/** Returns whether every value of the column fits in an Int32Array. */
 export function isNarrow({ form, nullable, least, greatest }: ColumnShape): boolean {
   if (form.kind === 'place') return true;
   return form.kind !== 'real' && !nullable && least >= -MAX_INT32 && greatest <= MAX_INT32;
@@ -30,7 +30,7 @@ export class NumberRows {
   count = 0;
   capacity = FIRST_ROWS;
 
-  /** Throws 1037 from `memory` here and when it grows. */
+  /** Throws error 1037 if the memory quota is exceeded, here and in `grow`. */
   constructor(shapes: readonly ColumnShape[], memory: MemoryTracker) {
     this.shapes = shapes;
     this.#memory = memory;
@@ -38,14 +38,14 @@ export class NumberRows {
     this.#chargeColumns();
   }
 
-  /** As much as they take now. */
+  /** Charges the current size of the arrays to the memory tracker. */
   #chargeColumns(): void {
     const bytes = this.columns.reduce((sum, column) => sum + column.byteLength, 0);
     this.#memory.consume(bytes);
     this.#bytes += bytes;
   }
 
-  /** The arrays are others afterwards. */
+  /** Doubles the capacity, which reallocates the arrays. */
   grow(): void {
     this.#chargeColumns();
     this.capacity *= 2;

@@ -1,9 +1,9 @@
-/** Packs of rows that a scan leaves out: the bounds of a column say that none of them passes one of the conditions. */
+/** Zone maps. A scan skips a pack of rows if a column's min/max bounds show that no row can satisfy a predicate. */
 
 import { type BlockView, PACK_ROWS } from '../../../tikv-lite/index.ts';
 import type { Demand } from './demands.ts';
 
-/** `to` is not part of it. */
+/** A range of row positions. `to` is exclusive. */
 export interface PlaceRange {
   readonly from: number;
   readonly to: number;
@@ -11,7 +11,7 @@ export interface PlaceRange {
 
 export class PackFilter {
   readonly #demands: readonly Demand[];
-  /** Of all blocks that were asked about. */
+  /** The number of packs in all blocks examined so far. */
   packs = 0;
   skipped = 0;
 
@@ -19,7 +19,7 @@ export class PackFilter {
     this.#demands = demands;
   }
 
-  /** Places of the block where rows may pass, ascending. */
+  /** Returns the ranges of the block that may contain matching rows, in ascending order. */
   rangesIn(block: BlockView): readonly PlaceRange[] {
     const count = Math.ceil(block.length / PACK_ROWS);
     this.packs += count;

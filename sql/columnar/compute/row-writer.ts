@@ -1,11 +1,14 @@
-/** The end of a generated loop: its rows go into columns of numbers. */
+/** The sink at the end of a generated loop, which appends the loop's rows to numeric columns. */
 
 import type { MemoryTracker } from '../../../engine/index.ts';
 import type { KernelWriter } from './kernel.ts';
 import { type ColumnShape, NumberRows, shapeOf } from './number-rows.ts';
 import type { Term } from './term.ts';
 
-/** All loops of one pipeline add to the same rows; what they hold may be wider than what the first loop saw. */
+/**
+ * All loops of one pipeline append to the same rows. Later loops may write values outside the bounds that the first
+ * loop saw.
+ */
 export class RowsSink<Rows extends NumberRows = NumberRows> {
   readonly #make: (shapes: readonly ColumnShape[], memory: MemoryTracker) => Rows;
   readonly #memory: MemoryTracker;
@@ -16,7 +19,7 @@ export class RowsSink<Rows extends NumberRows = NumberRows> {
     this.#memory = memory;
   }
 
-  /** Undefined where no loop was written: there were no rows. */
+  /** Undefined if no loop was generated because there were no rows. */
   get rows(): Rows | undefined {
     return this.#rows;
   }

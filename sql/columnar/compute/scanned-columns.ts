@@ -1,6 +1,6 @@
 /**
- * Which columns of a stream are still those of its scan, so that a join can tell the scan's sieve its keys. Nothing is known behind
- * a step that may warn: it has to see every row.
+ * Tracks which columns of a pipeline come unchanged from its scan, so that a join can push its keys into the scan's
+ * runtime filter. Tracking stops at a step that may raise a warning, because that step must see every row.
  */
 
 import type { ColumnInfo, EvaluationContext, Expression } from '../../../engine/index.ts';
@@ -11,11 +11,11 @@ import type { Sieve } from './sieve.ts';
 export interface ScannedColumns {
   readonly sieve: Sieve;
   readonly evaluation: EvaluationContext;
-  /** By position in the stream; none where it is computed, or comes from a join. */
+  /** The table columns by position in the pipeline. Computed and joined columns are undefined. */
   readonly columns: readonly (ColumnInfo | undefined)[];
 }
 
-/** Behind a step that computes `expressions` and leaves the columns where they are. */
+/** Returns the tracked columns after a step that evaluates `expressions` without moving columns. */
 export function behind(
   scanned: ScannedColumns | undefined,
   expressions: readonly Expression[],
@@ -31,7 +31,7 @@ export function projected(
   return before && { ...before, columns: expressions.map((expression) => columnOf(before, expression)) };
 }
 
-/** Rows of the stream are wanted only where each of `keys` is a value that `table` has for it. */
+/** Adds runtime filters to the scan, so that it keeps only rows whose `keys` occur in `table`. */
 export function keepPartners(scanned: ScannedColumns | undefined, keys: readonly Expression[], table: JoinTable): void {
   const before = behind(scanned, keys);
   if (before === undefined) return;

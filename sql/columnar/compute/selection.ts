@@ -1,9 +1,10 @@
 /**
- * Loops that choose places of a column of 32 bits. They have no branch that depends on a value, so they take the same time
- * however the rows that pass are spread. Each writes the places that pass to `chosen`, which may be `places`, and answers their count.
+ * Loops that build selection vectors over a 32-bit column. They are branch-free, so their speed does not depend on the
+ * distribution of matching rows. Each writes the matching positions to `chosen`, which may be the input `places`, and
+ * returns their count.
  */
 
-/** Of the places `from` to `to` − 1. */
+/** Selects from the positions `from` to `to` − 1. */
 export function chooseBetween(
   values: Int32Array,
   from: number,
@@ -14,7 +15,7 @@ export function chooseBetween(
 ): number {
   let count = 0;
   let at = from;
-  // Four at a time: what a turn of the loop costs is as much as a value.
+  // The loop is unrolled, because an iteration's overhead is as large as testing one value.
   for (; at + 4 <= to; at += 4) {
     const a = values[at]!;
     const b = values[at + 1]!;
@@ -33,7 +34,7 @@ export function chooseBetween(
   return count;
 }
 
-/** Of `places`. */
+/** Selects from the positions in `places`. */
 export function keepBetween(
   values: Int32Array,
   places: Int32Array,
@@ -51,7 +52,7 @@ export function keepBetween(
   return count;
 }
 
-/** `flags`: 1 or 0 for each value that there is, from `first` on. */
+/** `flags` holds 1 or 0 for every possible value, starting at `first`. */
 export function chooseFlagged(
   values: Int32Array,
   from: number,

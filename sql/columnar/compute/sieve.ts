@@ -1,7 +1,7 @@
 /**
- * Rows of a scan that cannot pass its conditions, or have no partner in a join further up, are left out column by column before
- * the loop sees them. The loop asks everything again of those that stay, so a sieve may let any row through, and uses only the
- * meshes that hold back many rows of a sample, the finest first.
+ * Runtime filters for columnar scans. Rows that cannot satisfy the scan's conditions, or have no match in a join above,
+ * are dropped column by column before the generated loop runs. The loop checks everything again, so false positives are
+ * harmless. Only filters that are selective on a sample are used, the most selective first.
  */
 
 import type { ColumnInfo } from '../../../engine/index.ts';
@@ -9,20 +9,20 @@ import { type BlockView, type ColumnPart, NO_TEXT } from '../../../tikv-lite/ind
 import type { Demand } from './demands.ts';
 import { chooseBetween, chooseFlagged, keepBetween, keepFlagged } from './selection.ts';
 
-/** What lets some values of one column through. */
+/** A filter on one column. */
 type Mesh = { readonly column: ColumnInfo } & (
   | { readonly kind: 'between'; least: number; greatest: number }
   | { readonly kind: 'flags'; readonly first: number; readonly flags: Uint8Array; readonly of: ColumnPart['kind'] }
 );
 
 const [MIN_INT32, MAX_INT32] = [-(2 ** 31), 2 ** 31 - 1];
-/** A mesh that lets a larger share through costs more than it spares. */
+/** A filter that passes a larger share of rows costs more than it saves. */
 const COARSEST = 0.6;
 const SAMPLED_ROWS = 1024;
-/** Numbers that get a flag each: at most, and for each row of the scan. */
+/** The maximum size of a flag array, in total and per scanned row. */
 const MAX_FLAGS = 1 << 24;
 const FLAGS_PER_ROW = 8;
-/** Texts are asked about one by one, which pays where so many rows share each. */
+/** A string predicate is evaluated for each dictionary entry, which pays if there are this many rows per entry. */
 const ROWS_PER_TEXT = 16;
 const FEW_TEXTS = 16;
 
@@ -30,7 +30,7 @@ export class Sieve {
   readonly #blocks: readonly BlockView[];
   readonly #rows: number;
   readonly #meshes: Mesh[] = [];
-  /** Those that are used, once the first block was asked for. */
+  /** The filters in use. They are chosen when the first block is read. */
   #fine: readonly Mesh[] | undefined;
   #chosen = new Int32Array(0);
 
@@ -44,13 +44,16 @@ export class Sieve {
     }
   }
 
-  /** Rows whose number in the column is none of the first `count` of `numbers` are not wanted; nor are those with NULL. */
+  /**
+   * Adds a filter for rows whose value in the column is among the first `count` of `numbers`. Rows with NULL may be
+   * dropped too.
+   */
   keepOnly(column: ColumnInfo, numbers: ArrayLike<number>, count: number): void {
     let [first, last] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
     for (const block of this.#blocks) {
       const part = block.part(column.id);
       if (part?.kind !== 'numbers' || !(part.values instanceof Int32Array)) continue;
-      // Where NULL is there stands 0.
+      // A NULL is stored as 0 in the values.
       const zero = part.nulls === undefined ? [] : [0];
       first = Math.min(first, part.least, ...zero);
       last = Math.max(last, part.greatest, ...zero);
@@ -77,7 +80,7 @@ export class Sieve {
     }
   }
 
-  /** All blocks of a column that have codes share one dictionary. */
+  /** All dictionary-encoded blocks of a column share one dictionary. */
   #addTexts({ column, passes }: Extract<Demand, { kind: 'text' }>): void {
     const part = this.#blocks.map((block) => block.part(column.id)).find((one) => one?.kind === 'codes');
     if (part === undefined || part.dictionary.texts.length > Math.max(FEW_TEXTS, this.#rows / ROWS_PER_TEXT)) return;
@@ -86,8 +89,9 @@ export class Sieve {
   }
 
   /**
-   * Of the block's places `from` to `to` − 1, or of `places` where not all of its rows are there, those that may be wanted, ascending.
-   * Undefined for all of them. Valid until the next call.
+   * Returns the positions that may match, in ascending order, or undefined if nothing was filtered. The input is
+   * `places` if the block has invisible rows, and otherwise `from` to `to` − 1. The result is valid until the next
+   * call.
    */
   sift(block: BlockView, from: number, to: number, places: Int32Array | undefined): Int32Array | undefined {
     this.#fine ??= this.#fineMeshes();
@@ -111,7 +115,7 @@ export class Sieve {
       .map(({ mesh }) => mesh);
   }
 
-  /** Of rows at even distances. */
+  /** Estimates the share of rows that pass, from an evenly spaced sample. */
   #shareOf(mesh: Mesh): number {
     const step = Math.ceil(this.#rows / SAMPLED_ROWS);
     let [all, passing] = [0, 0];
@@ -125,7 +129,7 @@ export class Sieve {
   }
 }
 
-/** Undefined where the block has the column in another way, or not at all. */
+/** Returns undefined if the block lacks the column or stores it in another encoding. */
 function valuesOf(mesh: Mesh, block: BlockView): Int32Array | undefined {
   const part = block.part(mesh.column.id);
   if (part?.kind !== (mesh.kind === 'flags' ? mesh.of : 'numbers')) return undefined;

@@ -1,4 +1,4 @@
-/** Where the rows of a generated loop come from: the blocks of a columnar copy, or rows that were computed before. */
+/** Row sources for generated loops: the blocks of a columnar replica, or previously computed rows. */
 
 import { lowerBound } from '../../../base/index.ts';
 import {
@@ -19,13 +19,13 @@ import type { Sieve } from './sieve.ts';
 import type { Columns, Term } from './term.ts';
 import { searchTexts } from './text-search.ts';
 
-/** Rows that one call of a loop works through. */
+/** The rows that one call of a loop processes. */
 export interface Chunk {
   readonly from: number;
   readonly to: number;
   readonly rows: Int32Array | undefined;
   readonly columns: KernelColumns;
-  /** Place of row 0 among all rows of the source. */
+  /** The position of row 0 among all rows of the source. */
   readonly base: number;
   /** Chunks of one layout are read by the same loop. */
   readonly layout: string;
@@ -33,13 +33,13 @@ export interface Chunk {
 
 export interface Source {
   chunks(): Iterable<Chunk>;
-  /** How a loop for chunks of this layout loads columns. */
+  /** Returns the column loaders for a loop over chunks of this layout. */
   columns(writer: KernelWriter, layout: string): Columns;
 }
 
 const CHUNK_ROWS = 65_536;
 
-/** Each column is loaded once, where it is first asked for. */
+/** Returns a loader that generates the load once, at the column's first use. */
 function loaded(writer: KernelWriter, shape: ColumnShape, load: () => string): () => Term {
   let term: Term | undefined;
   return () => {
@@ -80,9 +80,9 @@ export class RowsSource implements Source {
   }
 }
 
-/* ------------------------------------------------------------------ columnar copies */
+/* ------------------------------------------------------------------ columnar replicas */
 
-/** How a column of one block is read. The letters make up the layout. */
+/** How a column of one block is read. A chunk's layout lists this for each column. */
 type Loading = 'numbers' | 'numbers or null' | 'places' | 'rows' | 'rows or null' | 'missing';
 const LETTERS: readonly Loading[] = ['numbers', 'numbers or null', 'places', 'rows', 'rows or null', 'missing'];
 
@@ -94,9 +94,9 @@ interface BlockColumn {
 
 interface ScannedColumn {
   readonly shape: ColumnShape;
-  /** For blocks that are older than the column. */
+  /** The value for blocks that are older than the column. */
   readonly missing: number;
-  /** TIMESTAMP: from UTC to the session's zone. */
+  /** Converts a TIMESTAMP from UTC to the session's time zone. */
   readonly convert: ((number: number) => number) | undefined;
   inBlock(block: BlockView): BlockColumn;
 }
@@ -213,7 +213,7 @@ function numbersColumn(
   zone: TimeZone,
 ): ScannedColumn {
   const form = formOf(column.type, () => {
-    throw new Unfit('a column without numbers');
+    throw new Unfit('the column has no numeric encoding');
   });
   const isLocal = column.type.name === 'timestamp';
   const local = (value: Datum): Datum =>
@@ -238,9 +238,9 @@ function numbersColumn(
   };
 }
 
-/** Neighbours mostly have the same value or the same day. */
+/** Caches the last conversion, because consecutive rows often have the same value. */
 function zoneShift(form: Form, zone: TimeZone): (number: number) => number {
-  if (form.kind !== 'datetime') throw new Unfit('a TIMESTAMP without numbers');
+  if (form.kind !== 'datetime') throw new Unfit('the TIMESTAMP column has no numeric encoding');
   const toValue = fromNumber(form);
   const numberOf = unboxTo(form);
   let [last, shifted] = [Number.NaN, Number.NaN];
@@ -253,7 +253,7 @@ function zoneShift(form: Form, zone: TimeZone): (number: number) => number {
   };
 }
 
-/** Values that are only looked at where they are needed: known by the place of their row. */
+/** Returns a column that is decoded lazily. Loops refer to each value by the position of its row. */
 function rowsColumn(column: ColumnInfo, view: TableView, zone: TimeZone): ScannedColumn {
   const { blocks } = view;
   const parts = partsOf(view, column);
@@ -320,7 +320,7 @@ function nullsIn(part: ColumnPart | undefined, length: number, missing: Datum): 
   return hasAny ? nulls : undefined;
 }
 
-/** The hidden row id. */
+/** Returns the column of hidden row ids. */
 function handleColumn({ blocks }: TableView): ScannedColumn {
   const handles = new Map(blocks.map((block) => [block, handlesIn(block)]));
   const bounds = { least: -Number.MAX_SAFE_INTEGER, greatest: Number.MAX_SAFE_INTEGER };
@@ -336,7 +336,7 @@ function handlesIn(block: BlockView): Float64Array {
   const handles = new Float64Array(block.length);
   for (let place = 0; place < handles.length; place++) {
     const handle = block.handles(place);
-    if (typeof handle !== 'number') throw new Unfit('a row id beyond the numbers');
+    if (typeof handle !== 'number') throw new Unfit('the row id is not a safe integer');
     handles[place] = handle;
   }
   return handles;

@@ -1,7 +1,7 @@
 /**
- * Plans as generated loops. A stream is a source of rows and the steps that each row passes; the loop has all of them in one
- * body, so that a row is never put together before it is known to be wanted. Where all rows are needed first (the right side
- * of a join, groups) a loop of its own ends there.
+ * Pipelines compiled to loops. A stream is a row source and the steps that each row goes through. All steps share one
+ * loop body, so a row is not materialized before it has passed the filters. A pipeline breaker (a join's build side, an
+ * aggregation) ends the loop.
  */
 
 import { BatchSizer } from '../../../base/index.ts';
@@ -11,14 +11,17 @@ import type { ScannedColumns } from './scanned-columns.ts';
 import type { Source } from './source.ts';
 import { type Columns, TermWriter } from './term.ts';
 
-/** Writes what becomes of a row; `next` goes on with the columns that it has then, at most once. */
+/**
+ * Generates the code of one step. It calls `next` at most once, with its output columns, to generate the following
+ * steps.
+ */
 export type Step = (writer: KernelWriter, columns: Columns, next: (columns: Columns) => void) => void;
 
 export interface Stream {
   readonly source: Source;
   readonly steps: readonly Step[];
   readonly scanned?: ScannedColumns | undefined;
-  /** Told when the loop begins and when it is over. */
+  /** Observers of the loop's start and end. */
   readonly watched?: readonly WatchedLoop[];
 }
 
@@ -27,14 +30,14 @@ export interface WatchedLoop {
   ends(): void;
 }
 
-/** `scanned`: what is known of the columns behind the step. */
+/** Appends a step. `scanned` describes the columns after it. */
 export function withStep(stream: Stream, step: Step, scanned?: ScannedColumns): Stream {
   return { ...stream, scanned, steps: [...stream.steps, step] };
 }
 
 let scopes = 0;
 
-/** Tells apart what the same expression needs in different places of one loop. */
+/** Returns a new scope, which separates the slots of one expression that is used in several places of a loop. */
 export function newScope(): string {
   return `in ${++scopes}`;
 }
@@ -55,7 +58,7 @@ export function conjuncts(condition: Expression): readonly Expression[] {
   return condition.kind === 'call' && condition.name === 'and' ? condition.args.flatMap(conjuncts) : [condition];
 }
 
-/** `isAnswer`: nobody computes with the values. */
+/** `isAnswer` means that the values are final output, which no later step computes with. */
 export function projectStep(expressions: readonly Expression[], evaluation: EvaluationContext, isAnswer = false): Step {
   const scope = newScope();
   return (writer, columns, next) => {
@@ -63,7 +66,7 @@ export function projectStep(expressions: readonly Expression[], evaluation: Eval
     next(
       expressions.map((expression) => {
         if (expression.kind === 'column') return columns[expression.index]!;
-        // Computed for every row, as it warns for every row.
+        // The expression is evaluated eagerly, because it must raise its warnings for every row.
         const term = isAnswer ? terms.answer(expression) : terms.value(expression);
         return () => term;
       }),
@@ -71,7 +74,7 @@ export function projectStep(expressions: readonly Expression[], evaluation: Eval
   };
 }
 
-/** What a loop does with its rows at the end. */
+/** Generates the code that consumes the rows at the end of a loop. */
 export type Sink = (writer: KernelWriter, columns: Columns) => void;
 
 /** Rows per call of a generated loop, which cannot yield or be killed inside a call. No chunk has more than the maximum. */
@@ -79,11 +82,11 @@ const ROW_BATCHES = { firstSize: 1024, maxSize: 65_536, slices: 2 };
 
 export interface Pacing {
   nowMicros(): number;
-  /** Asked after each call of a loop. */
+  /** Called after each call of a loop. Returns a promise if the query should yield. */
   pause(): Promise<unknown> | undefined;
 }
 
-/** Works through all rows of the stream, and answers after each call of a loop. */
+/** Runs the stream over all its rows. The generator yields after each call of a loop. */
 export async function* drive(
   { source, steps, watched = [] }: Stream,
   sink: Sink,

@@ -1,4 +1,7 @@
-/** Expressions as JavaScript over numbers. What has no such form is asked of the engine's own functions. */
+/**
+ * Compiles expressions to JavaScript over numerically encoded values. Expressions that cannot be compiled this way call
+ * the engine's ordinary functions.
+ */
 
 import {
   type CompiledExpression,
@@ -21,23 +24,23 @@ import { throughInnerFunction } from './inner-function.ts';
 import type { KernelWriter } from './kernel.ts';
 
 export interface Term {
-  /** A name or a number: costs nothing to repeat. */
+  /** JavaScript for the value. It is cheap enough to repeat, typically a name or a literal. */
   readonly code: string;
   readonly form: Form;
   readonly nullable: boolean;
-  /** Bounds of what is not NULL. */
+  /** The bounds of the non-NULL values. */
   readonly least: number;
   readonly greatest: number;
 }
 
-/** The columns of a row. Asking for one loads it, once and where it is needed first. */
+/** The columns of a row. Calling an entry generates its load once, at its first use. */
 export type Columns = readonly (() => Term)[];
 
 type CallExpression = Extract<Expression, { kind: 'call' }>;
 
 const NO_ROW: readonly Datum[] = [];
 const EXACT = Number.MAX_SAFE_INTEGER;
-/** Functions of one column remember their answers for so many values. */
+/** A function of one column is memoized if the column has fewer possible values than this. */
 const MAX_REMEMBERED = 1 << 20;
 const MAX_REMEMBERED_LENGTH = 255;
 
@@ -64,7 +67,7 @@ export class TermWriter {
   readonly #evaluation: EvaluationContext;
   readonly #scope: string;
 
-  /** `scope`: the same in all loops of a pipeline, and another one for other columns. */
+  /** `scope` must be the same in all loops of a pipeline, and must differ for a different set of columns. */
   constructor(writer: KernelWriter, columns: Columns, evaluation: EvaluationContext, scope: string) {
     this.#scope = scope;
     this.#writer = writer;
@@ -78,12 +81,12 @@ export class TermWriter {
 
   // ---- conditions -----------------------------------------------------------------------------------------------------
 
-  /** JavaScript that is true where the expression is TRUE: neither FALSE nor NULL. */
+  /** Returns code that is true if the expression is TRUE, and false if it is FALSE or NULL. */
   truth(expression: Expression): string {
     return this.#condition(expression, true);
   }
 
-  /** … where it is FALSE. */
+  /** Returns code that is true only if the expression is FALSE. */
   #falsity(expression: Expression): string {
     return this.#condition(expression, false);
   }
@@ -119,12 +122,12 @@ export class TermWriter {
     const operator = (wanted ? OPERATORS : NEGATED)[name]!;
     const text = `${left.code} ${operator} ${right.code}`;
     if (operator !== '!==') return `(${text})`;
-    // NaN differs from everything.
+    // NaN (NULL) is unequal to everything, so it must be excluded explicitly.
     const present = [left, right].filter(({ nullable }) => nullable).map(({ code }) => ` && ${code} === ${code}`);
     return `(${text}${present.join('')})`;
   }
 
-  /** Both sides as numbers of one form; undefined where they are none. */
+  /** Returns both operands in a common numeric form, or undefined if there is none. */
   #compared(left: Expression, right: Expression): readonly [Term, Term] | undefined {
     if (isFixed(left) && isFixed(right)) return undefined;
     if (isFixed(right)) {
@@ -140,7 +143,7 @@ export class TermWriter {
     return this.inOneForm(terms[0], terms[1]);
   }
 
-  /** Undefined where their numbers cannot be compared with each other. */
+  /** Converts two terms to a common form. Returns undefined if their numbers are not comparable. */
   inOneForm(left: Term, right: Term): readonly [Term, Term] | undefined {
     const [a, b] = [left.form, right.form];
     if (a.kind === 'place' || b.kind === 'place') return undefined;
@@ -164,14 +167,14 @@ export class TermWriter {
     ]);
   }
 
-  /** Undefined where the result may be too large to be exact. */
+  /** Returns undefined if the result may be too large to be exact. */
   #exact(code: string, form: Form, nullable: boolean, bounds: readonly number[]): Term | undefined {
     const [least, greatest] = [Math.min(...bounds), Math.max(...bounds)];
     if (least < -EXACT || greatest > EXACT) return undefined;
     return { code: `(${code})`, form, nullable, least, greatest };
   }
 
-  /** A value that is the same for all rows, as it is compared with `form`. */
+  /** Encodes a constant expression for comparison with numbers of `form`. */
   #beside(expression: Expression, form: NumberForm): Term {
     const name = this.#constant(expression, `beside ${JSON.stringify(form)}`, () =>
       besideNumbers(form, this.#fixedValue(expression)),
@@ -183,7 +186,7 @@ export class TermWriter {
     return compileExpression(expression).evaluateRow(NO_ROW, this.#evaluation);
   }
 
-  /** IN over numbers. */
+  /** Compiles IN over a short list of numeric constants. */
   #members(args: readonly Expression[]): { readonly truth: string; readonly falsity: string } | undefined {
     const [value, ...items] = args as [Expression, ...Expression[]];
     if (isFixed(value) || !items.every(isFixed) || items.length > 16) return undefined;
@@ -201,18 +204,18 @@ export class TermWriter {
 
   // ---- values ---------------------------------------------------------------------------------------------------------
 
-  /** What an expression comes to, for somebody who computes with it. It is wanted for sure. */
+  /** Compiles an expression whose result is used in further computation. It is evaluated unconditionally. */
   term(expression: Expression): Term {
     return this.#bound(this.#tryTerm(expression) ?? this.#boxedTerm(expression, this.#formOf(expression)));
   }
 
-  /** … for somebody who may also show it. */
+  /** Like `term`, for a result that may also be displayed and must keep its exact digits. */
   value(expression: Expression): Term {
     if (!mayHaveFewerDigits(expression)) return this.term(expression);
     return this.#bound(this.#boxedTerm(expression, { kind: 'place', values: this.#list(expression) }));
   }
 
-  /** … for the answer, which takes any value of the type. */
+  /** Like `term`, for final output, which may be any value of the type. */
   answer(expression: Expression): Term {
     const term = mayHaveFewerDigits(expression) ? undefined : this.#tryTerm(expression);
     if (term !== undefined) return this.#bound(term);
@@ -225,7 +228,7 @@ export class TermWriter {
     return { ...term, code: this.#writer.bind(term.code) };
   }
 
-  /** Undefined where only the engine's function can tell. */
+  /** Returns undefined if only the engine's function can evaluate the expression. */
   #tryTerm(expression: Expression): Term | undefined {
     switch (expression.kind) {
       case 'column':
@@ -327,7 +330,7 @@ export class TermWriter {
     if (term === undefined) return undefined;
     const { form } = term;
     if (form.kind === 'place') {
-      // The same text in another order: of interest to those who compare.
+      // Only the collation changes, which matters to comparisons but not to the value.
       const isSame = value.type.class === 'string' && type.class === 'string' && type.length >= value.type.length;
       return isSame && value.type.collation.charset === type.collation.charset ? term : undefined;
     }
@@ -368,7 +371,7 @@ export class TermWriter {
 
   // ---- the engine's own functions -------------------------------------------------------------------------------------
 
-  /** LIKE over texts that are searched all at once, where they can be. */
+  /** Compiles LIKE to a search over whole blocks, if the column and pattern allow it. */
   #searched(expression: Expression): string | undefined {
     if (expression.kind !== 'call' || expression.name !== 'like' || expression.args.length !== 2) return undefined;
     const [text, pattern] = expression.args as [Expression, Expression];
@@ -383,7 +386,7 @@ export class TermWriter {
     return `(${code} < 0 ? 3 : ${search}(${code}) || ${this.#boxedTruth(expression)})`;
   }
 
-  /** 1 for TRUE, 2 for FALSE, 3 for NULL. */
+  /** Returns code that gives 1 for TRUE, 2 for FALSE and 3 for NULL. */
   #boxedTruth(expression: Expression): string {
     return this.#boxed(expression, 'truth', {
       areLasting: true,
@@ -407,7 +410,7 @@ export class TermWriter {
     return { code, form, nullable: true, ...UNBOUND };
   }
 
-  /** Of the one column that a pure function has, if there are few enough values to remember what becomes of each. */
+  /** Returns the domain of a pure function's only column, if it is small enough for memoization. */
   #domainOf(expression: Expression): ReturnType<typeof domainOf> {
     const [column, ...others] = compileExpression(expression).columns;
     if (column === undefined || others.length > 0 || !isPure(expression) || isLong(expression.type)) return undefined;
@@ -439,11 +442,11 @@ export class TermWriter {
 }
 
 interface Answers {
-  /** The same number stands for a value until the loop is over. */
+  /** A number keeps standing for the same value until the loop ends. */
   readonly areLasting: boolean;
   convert(): (value: Datum) => number;
   memory(size: number): Uint8Array | Float64Array;
-  /** JavaScript for what stands at `place`, which is `call` the first time. */
+  /** Returns code that reads the memoized result at `place`, or evaluates `call` if there is none yet. */
   remembered(place: string, call: string): string;
 }
 
@@ -457,12 +460,12 @@ const NULL_TERM: Term = {
   greatest: Number.NEGATIVE_INFINITY,
 };
 
-/** Results that may take more room than their column: nobody remembers them. */
+/** Returns whether results of this type may be too large to memoize. */
 function isLong({ class: typeClass, length }: FieldType): boolean {
   return ['string', 'bytes', 'json'].includes(typeClass) && !(length <= MAX_REMEMBERED_LENGTH);
 }
 
-/** Those whose DECIMAL always has the digits of its type. Others answer one of their arguments as it is. */
+/** The functions whose DECIMAL result always has the scale of its type. Others may return an argument unchanged. */
 const ALL_DIGITS: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%', 'unary -', 'round', 'cast', 'to decimal']);
 
 function mayHaveFewerDigits(expression: Expression): boolean {
@@ -475,7 +478,7 @@ export function isNull({ code, form, nullable }: Term): string {
   return form.kind === 'place' ? `(${code} < 0)` : `(${code} !== ${code})`;
 }
 
-/** Numbers that stand for few enough values: fewer than `limit`. */
+/** Returns the range of the term's possible numbers, if there are fewer than `limit`. */
 export function domainOf(
   { form, least, greatest }: Term,
   limit = MAX_REMEMBERED,
@@ -488,7 +491,7 @@ export function domainOf(
   return form.kind !== 'real' && size > 0 && size < limit ? { first: least, size } : undefined;
 }
 
-/** What warns does so each time. */
+/** Memoizes `compute`. A result that raised a warning is not cached, so that it warns every time. */
 function remembering(
   compute: (...numbers: number[]) => number,
   countWarned: () => number,
@@ -498,7 +501,7 @@ function remembering(
   return (number) => {
     const before = countWarned();
     const answer = compute(number);
-    // NaN is no place in an array.
+    // NaN is not a valid array index.
     if (countWarned() === before && number - first >= 0) memory[number - first] = answer;
     return answer;
   };
@@ -511,13 +514,16 @@ interface Neighbourhood {
   readonly memory: Uint8Array | Float64Array;
   readonly first: number;
   readonly size: number;
-  /** Computes and remembers the answer for one value. */
+  /** Computes and memoizes the result for one value. */
   one(number: number): number;
 }
 
 const NEIGHBOURS_BITS = 6;
 
-/** Who asks for one value mostly asks for those beside it, too; many at once cost less. Those that warn or fail wait until they are asked for. */
+/**
+ * Memoizes a whole batch of neighbouring values on a miss, because they are likely to be needed and vectorized
+ * evaluation is cheaper. If the batch warns or fails, its values are computed one by one on demand.
+ */
 function withNeighbours(
   { compiled, box, convert, memory, first, size, one }: Neighbourhood,
   base: EvaluationContext,
@@ -542,13 +548,13 @@ function withNeighbours(
   return (number) => {
     const at = number - first;
     const part = at >> NEIGHBOURS_BITS;
-    // NaN has no place.
+    // NaN is not a valid array index.
     if (!(at >= 0) || tried[part] === 1) return one(number);
     tried[part] = 1;
     try {
       compute(part << NEIGHBOURS_BITS, Math.min(size, (part + 1) << NEIGHBOURS_BITS));
     } catch {
-      // Whoever asks for the value that fails hears of it.
+      // The error is raised again if the failing value is actually requested.
     }
     const known = memory[at]!;
     return known === unknown ? one(number) : known;
@@ -592,7 +598,7 @@ function isTrue(value: Datum): boolean {
   return value !== 0;
 }
 
-/** DOUBLE overflows with an error, which the engine's function has. */
+/** DOUBLE overflow is a SQL error, which the engine's function raises after the fallback. */
 function finite(value: number): number {
   if (value === Number.POSITIVE_INFINITY || value === Number.NEGATIVE_INFINITY)
     throw new Unfit('a DOUBLE out of range');

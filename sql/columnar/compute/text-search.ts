@@ -1,26 +1,29 @@
-/** LIKE '%…%' over all texts of a block at once: they lie one behind the other, and what is found tells its row. */
+/**
+ * Evaluates LIKE over all strings of a block at once. The strings are stored contiguously, so one substring search
+ * covers them all, and the offset of a match identifies its row.
+ */
 
 import type { PiecesPattern } from '../../../engine/index.ts';
 import { type ColumnPart, NO_TEXT } from '../../../tikv-lite/index.ts';
 
-/** What a condition comes to. */
+/** The three truth values of a condition. */
 const [TRUE, FALSE, UNKNOWN] = [1, 2, 3];
 
 const PRINTABLE_ASCII = /^[ -~]*$/;
 const CAPITAL = /[A-Z]/;
 
-/** All texts of a block, and where the next piece begins in them. */
+/** The concatenated strings of a block, with a search for the literal pieces of the pattern. */
 interface Texts {
   readonly length: number;
-  /** Entry i + 1 is where text i ends. */
+  /** Entry i + 1 is the end offset of string i. */
   readonly ends: Uint32Array;
   readonly nulls: Uint8Array | undefined;
-  /** Negative when there is none from `from` on. */
+  /** Returns the offset of the piece at or after `from`, or a negative number if there is none. */
   find(piece: number, from: number): number;
   startsWith(text: string, at: number): boolean;
 }
 
-/** How the letters of texts are written, which decides what a search without case has to do first. */
+/** The kinds of characters in the strings, which decide how a case-insensitive search must prepare them. */
 type Letters = 'small' | 'mixed' | 'others, too';
 
 function lettersOf(text: string): Letters {
@@ -28,7 +31,7 @@ function lettersOf(text: string): Letters {
   return CAPITAL.test(text) ? 'mixed' : 'small';
 }
 
-/** Of the first bytes of a part, which stay as they are. */
+/** Caches the result for a column part. Parts are append-only, so it stays valid while the length is the same. */
 const lettersIn = new WeakMap<ColumnPart, { readonly length: number; readonly letters: Letters }>();
 
 function lettersOfPart(part: ColumnPart, bytes: Buffer): Letters {
@@ -39,7 +42,7 @@ function lettersOfPart(part: ColumnPart, bytes: Buffer): Letters {
   return letters;
 }
 
-/** Undefined where each text has to be looked at by itself. */
+/** Returns undefined if each string must be matched individually. */
 function textsOf(part: ColumnPart, length: number, { pieces, isFolded }: PiecesPattern): Texts | undefined {
   if (part.kind === 'texts') {
     if (!part.isAscii) return undefined;
@@ -87,7 +90,7 @@ function textsIn(
   };
 }
 
-/** By place: 1 for TRUE, 2 for FALSE, 3 for NULL. Undefined where each text has to be looked at by itself. */
+/** Returns 1 (TRUE), 2 (FALSE) or 3 (NULL) for each row, or undefined if each string must be matched individually. */
 export function searchTexts(
   part: ColumnPart | undefined,
   length: number,
@@ -104,7 +107,7 @@ export function searchTexts(
   return found;
 }
 
-/** `find` for places that only grow: where each piece stands next, at or behind the place that it was last looked for. */
+/** Wraps `find` for increasing offsets. It caches each piece's next occurrence, so no text is searched twice. */
 function finder(texts: Texts, pieces: readonly string[]): (piece: number, from: number) => number {
   const next = pieces.map(() => -1);
   return (piece, from) => {
@@ -116,7 +119,7 @@ function finder(texts: Texts, pieces: readonly string[]): (piece: number, from: 
   };
 }
 
-/** Rows are looked at only where the first piece is. */
+/** Examines only the rows that contain the first piece. */
 function searchAll(texts: Texts, pieces: readonly string[], found: Uint8Array): void {
   const { ends } = texts;
   const find = finder(texts, pieces);
@@ -128,7 +131,7 @@ function searchAll(texts: Texts, pieces: readonly string[], found: Uint8Array): 
   }
 }
 
-/** How texts start and end tells most of them apart. */
+/** Tests the prefix and suffix first, because they rule out most strings. */
 function searchEach(texts: Texts, { start, pieces, end }: PiecesPattern, found: Uint8Array): void {
   const { ends } = texts;
   const find = finder(texts, pieces);

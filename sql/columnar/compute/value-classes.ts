@@ -1,9 +1,12 @@
-/** Values that are equal in the sense of their type share a class: texts of one collation, whichever list they stand in. */
+/**
+ * Equivalence classes of non-numeric values. Values that compare equal for their type, such as strings under a
+ * collation, get the same number, whichever list they come from.
+ */
 
 import { type Datum, type FieldType, type GroupKey, groupKeyOf } from '../../../engine/index.ts';
 import { NO_PLACE, type Places, Unfit } from './form.ts';
 
-/** Values of all other types are numbers. */
+/** Returns whether the type needs classes. Values of the other types are compared as numbers. */
 export function hasClasses({ class: typeClass }: FieldType): boolean {
   return !['int', 'real', 'decimal', 'datetime', 'time', 'enum', 'set'].includes(typeClass);
 }
@@ -15,7 +18,7 @@ export class ValueClasses implements Places {
   readonly size = Number.POSITIVE_INFINITY;
   readonly #keyOf: (value: Datum) => GroupKey;
   readonly #classes = new Map<GroupKey, number>();
-  /** The first of each class. */
+  /** The first value of each class. */
   readonly #values: Datum[] = [];
 
   constructor(type: FieldType) {
@@ -37,7 +40,7 @@ export class ValueClasses implements Places {
     return added;
   }
 
-  /** The class of each place of a list; that of NO_PLACE is NO_PLACE. */
+  /** Returns a function from a position in `places` to its class. NO_PLACE maps to NO_PLACE. */
   over(places: Places): (place: number) => number {
     if (places.size === Number.POSITIVE_INFINITY) {
       return (place) => (place < 0 ? NO_PLACE : this.#classOf(places.at(place)));

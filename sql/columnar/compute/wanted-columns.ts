@@ -1,11 +1,11 @@
-/** Which columns of a plan somebody above it looks at: joins keep no others. */
+/** Column pruning for generated loops. A join stores only the columns that operators above it use. */
 
 import { compileExpression, type Expression } from '../../../engine/index.ts';
 import type { PhysicalHashJoin } from '../../plan/physical-plan.ts';
 import { Unfit } from './form.ts';
 import type { Columns } from './term.ts';
 
-/** Positions; undefined: all. */
+/** Column positions, or undefined for all columns. */
 export type WantedColumns = ReadonlySet<number> | undefined;
 
 export function columnsIn(expressions: readonly Expression[]): ReadonlySet<number> {
@@ -16,7 +16,7 @@ export function withColumnsIn(wanted: WantedColumns, expressions: readonly Expre
   return wanted && new Set([...wanted, ...columnsIn(expressions)]);
 }
 
-/** Of both sides: behind the search for partners, keys apart. */
+/** Returns the columns of each side that are needed after the probe. Use as a join key does not count. */
 export function wantedOfJoin(
   { left, right, type, conditions }: PhysicalHashJoin,
   wanted: WantedColumns,
@@ -31,19 +31,19 @@ export function wantedOfJoin(
   };
 }
 
-/** The columns of `wanted` in their order: how they are kept. */
+/** Returns the columns in `wanted`, in the order in which they are stored. */
 export function keptColumns<T>(columns: readonly T[], wanted: ReadonlySet<number>): readonly T[] {
   return columns.filter((_, c) => wanted.has(c));
 }
 
-/** The opposite: `width` columns, of which only those that were kept can be asked for. */
+/** Reverses `keptColumns`. Returns `width` columns, of which only the stored ones can be loaded. */
 export function atTheirPlaces(kept: Columns, wanted: ReadonlySet<number>, width: number): Columns {
   let next = 0;
   return Array.from({ length: width }, (_, c) =>
     wanted.has(c)
       ? kept[next++]!
       : () => {
-          throw new Unfit('a column that was not kept');
+          throw new Unfit('the column was pruned from the join');
         },
   );
 }

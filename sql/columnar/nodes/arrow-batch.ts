@@ -1,6 +1,6 @@
 /**
- * Rows on their way between columnar nodes: a batch as a stream of Arrow's IPC format with one record batch. Columns are numbers and
- * texts wherever all their values are; what has no such form travels as bytes of our own. Nothing is lost or rounded.
+ * The wire format of rows between columnar nodes: an Arrow IPC stream with one record batch. A column uses a native
+ * Arrow type if all its values fit, and Shoal's own binary encoding otherwise. The encoding is lossless.
  */
 
 import { type Batch, DateTime, type Datum, Decimal, type FieldType } from '../../../engine/index.ts';
@@ -37,7 +37,7 @@ function formOfValue(value: Exclude<Datum, null>): Form {
   }
 }
 
-/** What all values of a column are, and the scale that all its decimals have. */
+/** Returns the encoding that fits all values of a column, and the common scale of its decimals. */
 function formOf(values: readonly Datum[]): { readonly form: Form; readonly scale: number } {
   let form: Form | undefined;
   let scale = 0;
@@ -106,12 +106,12 @@ function columnOf(arrow: Arrow, name: string, values: readonly Datum[]): Column 
   }
 }
 
-/** The opposite. */
+/** Decodes the output of `encodeBatch`. */
 export function decodeBatch(arrow: Arrow, bytes: Uint8Array, types: readonly FieldType[]): Batch {
-  // Arrow looks at numbers where they lie: eight bytes apart.
+  // Arrow reads numbers in place, which requires 8-byte alignment.
   const table = arrow.tableFromIPC(bytes.byteOffset % 8 === 0 ? bytes : new Uint8Array(bytes));
   const [batch] = table.batches;
-  if (batch === undefined) throw new Error('a batch without rows');
+  if (batch === undefined) throw new Error('the Arrow stream contains no record batch');
   const length = batch.numRows;
   const columns = types.map((type, at) => {
     const metadata = table.schema.fields[at]!.metadata;

@@ -1,6 +1,6 @@
 /**
- * A process of a cluster that holds its share of the rows of all tables with columnar copies. It follows the schema and what is
- * committed like a gateway, and computes parts of queries for those.
+ * A columnar node: a cluster process that holds one shard of every columnar replica. It follows the schema and the CDC
+ * feed as a gateway does, and executes plan fragments for the gateways.
  */
 
 import { join } from 'node:path';
@@ -21,15 +21,15 @@ export interface ColumnarNodeOptions {
   readonly storage: Storage;
   readonly driver: PdAdmin;
   readonly links: NodeLinks;
-  /** How others reach it: its name among the nodes. */
+  /** The node's advertised address, which also identifies it. */
   readonly address: string;
-  /** Only queries of the same program can be read. */
+  /** The build id. Only queries from the same build can be decoded. */
   readonly build: string;
-  /** Where copies outlive a restart; nobody else writes there. */
+  /** A directory, used for nothing else, in which replicas are persisted. */
   readonly directory: string;
   readonly columnar: Omit<ColumnarSettings, 'share' | 'directory'>;
   readonly temporaryFiles?: TemporaryFiles | undefined;
-  /** It was taken out of the cluster. */
+  /** Called when the node has been removed from the cluster. */
   onRemoved(): void;
 }
 
@@ -47,7 +47,7 @@ export class ColumnarNode {
     this.#looks = new PeriodicTask({ timers, intervalMs: NODES_LOOK_MS, round: () => this.#look() });
   }
 
-  /** Rejects with PdError where the placement driver knows no columnar nodes. */
+  /** Rejects with PdError if PD does not support columnar nodes. */
   static async open(options: ColumnarNodeOptions): Promise<ColumnarNode> {
     const { env, storage, driver, address } = options;
     const joined = await driver.ask({ kind: 'join-columnar-node', address });
@@ -59,7 +59,7 @@ export class ColumnarNode {
     return node;
   }
 
-  /** Its share is another one as soon as there are more nodes, or fewer: then its copies are made anew. */
+  /** Applies a node list. If the list has changed, the node's shard is recomputed and its replicas are recreated. */
   #place(nodes: readonly string[]): void {
     if (nodes.join() === this.#nodes.join()) return;
     const { env, storage, address, columnar } = this.#options;
@@ -77,7 +77,7 @@ export class ColumnarNode {
     this.#replicas = new ColumnarReplicas(env, storage, this.#catalog, { ...columnar, share, directory });
   }
 
-  /** Files of another share are of no use. */
+  /** Removes the files of other shards. */
   async #keepOnly(place: string): Promise<void> {
     const { env, directory } = this.#options;
     try {
@@ -85,7 +85,7 @@ export class ColumnarNode {
         if (name !== place) await env.disk.remove(join(directory, name));
       }
     } catch {
-      // There are none yet, or they stay.
+      // The directory does not exist yet, or the files could not be removed. Both are harmless.
     }
   }
 
@@ -94,7 +94,7 @@ export class ColumnarNode {
       const nodes = await this.#options.driver.ask({ kind: 'columnar-nodes' });
       this.#place(nodes.map(({ address }) => address));
     } catch {
-      // As long as nobody can tell, the shares stay as they are.
+      // While PD is unreachable, the current sharding stays in effect.
     }
   }
 
@@ -107,20 +107,20 @@ export class ColumnarNode {
     return { build, nodes: this.#nodes, tables: this.#replicas?.tables() ?? [] };
   }
 
-  /** Answers how to stop it. */
+  /** Starts a plan fragment, and returns a function that cancels it. */
   run(request: PartRequest, taker: PartTaker): () => void {
     let isStopped = false;
     let part: ServedPart | undefined;
     const start = async (): Promise<void> => {
       const { links, build } = this.#options;
-      if (request.build !== build) throw new ColumnsUnavailable('a columnar node is of another version');
+      if (request.build !== build) throw new ColumnsUnavailable('a columnar node runs a different version');
       if (request.nodes.join() !== this.#nodes.join() || this.#replicas === undefined) {
         throw new ColumnsUnavailable('the columnar nodes have changed');
       }
       const host = await this.#replicas.reach(request.tables, request.ts, {
         limitMs: request.patienceMs,
         checkInterrupted: () => {
-          if (isStopped) throw new ColumnsUnavailable('nobody waits any more');
+          if (isStopped) throw new ColumnsUnavailable('the query was cancelled');
         },
       });
       if (isStopped) return;

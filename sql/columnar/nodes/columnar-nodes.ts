@@ -1,4 +1,7 @@
-/** The columnar nodes of a cluster as a gateway sees them: which there are, what they have, and the way of a query to them. */
+/**
+ * A gateway's view of the cluster's columnar nodes: their addresses, their replicas, and the routing of queries to
+ * them.
+ */
 
 import { type Env, PeriodicTask } from '../../../base/index.ts';
 import type { PdAdmin } from '../../../pd/index.ts';
@@ -14,9 +17,9 @@ export interface ColumnarNodesOptions {
   readonly env: Env;
   readonly driver: PdAdmin;
   readonly links: NodeLinks;
-  /** Only nodes with the same program can read its queries. */
+  /** The build id. Only nodes of the same build can decode this gateway's queries. */
   readonly build: string;
-  /** Where what is left to do with the rows of all nodes is done. */
+  /** The helper processes that run the final part of a plan over the rows from all nodes. */
   readonly helpers: HelperSettings;
 }
 
@@ -25,13 +28,13 @@ export class ColumnarNodes {
   readonly #helpers: HelperPool;
   readonly #looks: PeriodicTask;
   #nodes: readonly string[] = [];
-  /** In the order of the nodes; undefined: it does not answer, or sees other nodes. */
+  /** The status of each node, or undefined if it is unreachable or has a different build or node list. */
   #statuses: readonly (NodeStatus | undefined)[] = [];
-  /** Tables that can be read. */
+  /** The tables whose replica is available on all nodes. */
   #ready: ReadonlySet<number> = new Set();
-  /** Changes with the tables that can be read. */
+  /** Changes whenever the set of available tables does. */
   epoch = 0;
-  /** Told when the first node has joined, or the last one was taken out. */
+  /** Called when the first node has joined or the last one has been removed. */
   onChange: (() => void) | undefined;
 
   constructor(options: ColumnarNodesOptions) {
@@ -48,7 +51,7 @@ export class ColumnarNodes {
     try {
       nodes = (await driver.ask({ kind: 'columnar-nodes' })).map(({ address }) => address);
     } catch {
-      // Nobody can tell now; one of an earlier version has none.
+      // PD is unreachable, or is of an earlier version without columnar nodes.
       nodes = this.#nodes;
     }
     const statuses = await Promise.all(nodes.map((address) => links.status(address).catch(() => undefined)));
@@ -73,7 +76,7 @@ export class ColumnarNodes {
     return new Set([...(first ?? [])].filter((id) => others.every((other) => other.has(id))));
   }
 
-  /** Whether the cluster has any: then gateways keep no copies of their own. */
+  /** Whether the cluster has columnar nodes. If so, gateways keep no replicas of their own. */
   get isThere(): boolean {
     return this.#nodes.length > 0;
   }
@@ -82,7 +85,9 @@ export class ColumnarNodes {
     return this.#ready.has(tableId);
   }
 
-  /** What each node has of a table; undefined for one that does not answer, or has none of it yet. */
+  /**
+   * Returns each node's status for a table. An entry is undefined if the node is unreachable or has no shard of it yet.
+   */
   sharesOf(tableId: number): readonly (NodeTable | undefined)[] {
     return this.#statuses.map((status) => status?.tables.find(({ id }) => id === tableId));
   }
@@ -92,7 +97,8 @@ export class ColumnarNodes {
     return {
       spread: { nodes: nodes.length },
       reach: async (tables, _, { limitMs }) => {
-        if (!tables.every((id) => this.isReady(id))) throw new ColumnsUnavailable('a columnar node has no copy now');
+        if (!tables.every((id) => this.isReady(id)))
+          throw new ColumnsUnavailable('a columnar node has no available replica');
         const { links, build } = this.#options;
         return {
           host: this.#helpers.host(false),

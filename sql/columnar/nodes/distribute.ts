@@ -1,9 +1,10 @@
 /**
- * One plan across several columnar nodes. What can be computed over the rows of one node alone runs on all of them, and an
- * exchange stands where rows of several have to meet. Pure.
+ * Turns a plan into a distributed (MPP) plan for several columnar nodes. Operators that need only local rows run on
+ * every node, and an exchange is inserted where rows from several nodes must be combined. The transformation has no
+ * side effects.
  *
- * A part of a plan is either *spread* (each node has some of its rows, all of them together the answer) or *whole* (whoever runs it gets
- * all of its rows, through the exchanges in it). The root is whole.
+ * A subplan is either *spread* (each node produces part of its rows) or *whole* (the process that runs it gets all
+ * rows, through the exchanges in it). The root is whole.
  */
 
 import { type Expression, findCollation, type ResolveOptions } from '../../../engine/index.ts';
@@ -25,20 +26,20 @@ import { shareColumnOf } from '../share.ts';
 interface Spread {
   readonly isSpread: true;
   readonly plan: PhysicalPlan;
-  /** Columns whose values say at which node a row is. */
+  /** The columns by which the rows are partitioned across nodes. */
   readonly by: readonly number[];
 }
 
 interface Whole {
   readonly isSpread: false;
   readonly plan: PhysicalPlan;
-  /** Every node can run it, and gets the same. */
+  /** Any node can run the subplan and gets the same result. */
   readonly isMovable: boolean;
 }
 
 type Placed = Spread | Whole;
 
-/** The same queries with exchanges between `nodes` nodes. */
+/** Returns the plan and its subqueries with exchanges for `nodes` nodes. */
 export function distribute({ plan, initial, slotCount }: PreparedPlan, nodes: number): PreparedPlan {
   const distribution = new Distribution(nodes);
   return {
@@ -48,7 +49,7 @@ export function distribute({ plan, initial, slotCount }: PreparedPlan, nodes: nu
   };
 }
 
-/** Steps over whole inputs that every node can run as well as any other. */
+/** The operators that give the same result on any node when their inputs are whole. */
 const MOVABLE: ReadonlySet<PhysicalPlan['kind']> = new Set([
   'filter',
   'project',
@@ -64,7 +65,7 @@ const MOVABLE: ReadonlySet<PhysicalPlan['kind']> = new Set([
 
 class Distribution {
   readonly #nodes: number;
-  /** A plan that is used in several places stays shared. */
+  /** Memoizes results, so that a subplan used in several places stays shared. */
   readonly #placed = new Map<PhysicalPlan, Placed>();
 
   constructor(nodes: number) {
@@ -108,7 +109,7 @@ class Distribution {
       case 'distinct': {
         const child = this.#place(plan.child);
         if (!child.isSpread) return this.#stay(plan);
-        // Each node answers a row once; the same rows of several nodes meet above.
+        // Each node removes its own duplicates. Duplicates across nodes are removed above the exchange.
         const near = over(child, plan);
         return child.by.length > 0
           ? near
@@ -120,7 +121,7 @@ class Distribution {
         if (!child.isSpread || plan.found !== undefined || plan.offset !== undefined) return this.#stay(plan);
         const isChoice = plan.kind === 'top-n' && !plan.items.every(({ expression }) => isSteady(expression));
         if (isChoice) return this.#stay(plan);
-        // Which of several equal rows are answered may differ from place to place.
+        // Ties may be broken differently on each node, so the result is not movable.
         return { isSpread: false, plan: { ...plan, child: exchange(over(child, plan)) }, isMovable: false };
       }
       case 'set-operation': {
@@ -134,7 +135,7 @@ class Distribution {
     }
   }
 
-  /** The step itself is computed where all of its rows are. */
+  /** Runs the operator in one process, after gathering all its input. */
   #stay(plan: PhysicalPlan): Whole {
     const children = new Map(physicalChildren(plan).map((child) => [child, gathered(this.#place(child))]));
     const isMovable =
@@ -171,7 +172,7 @@ class Distribution {
     };
   }
 
-  // ---- joins ----------------------------------------------------------------------------------------------------------
+  // ---- joins -----------------------------------------------------------------------------------------------------
 
   #join(plan: PhysicalHashJoin | PhysicalLoopJoin): Placed {
     if (!isSteadyStep(plan)) return this.#stay(plan);
@@ -181,7 +182,7 @@ class Distribution {
     return ways[0]?.make() ?? this.#stay(plan);
   }
 
-  /** `rows`: how many go from one process to another. */
+  /** Returns the possible join strategies, each with the number of rows that it transfers. */
   #waysToJoin(plan: PhysicalHashJoin | PhysicalLoopJoin, left: Placed, right: Placed): Way[] {
     const nodes = this.#nodes;
     const [leftRows, rightRows] = [plan.left.estimatedRows, plan.right.estimatedRows];
@@ -193,7 +194,7 @@ class Distribution {
     });
     const behind = (by: readonly number[]): readonly number[] => by.map((at) => at + plan.left.columns.length);
     const ways: Way[] = [];
-    // Every node gets all rows of one side: of the right one for each kind of join, of the left one where all pairs are wanted.
+    // Broadcast join. The right side can be broadcast for any join type, and the left side only for an inner join.
     if (left.isSpread && (right.isSpread || right.isMovable)) {
       ways.push({ rows: rightRows * nodes, make: () => join(left.plan, gathered(right).plan, left.by) });
     }
@@ -201,7 +202,7 @@ class Distribution {
       ways.push({ rows: leftRows * nodes, make: () => join(gathered(left).plan, right.plan, behind(right.by)) });
     }
     if (plan.kind !== 'hash-join' || plan.type === 'null-aware-anti' || !left.isSpread || !right.isSpread) return ways;
-    // Or the rows that find each other by an integer are brought to the same node, unless they are there.
+    // Shuffle join on an integer key. A side that is already partitioned by that key does not move.
     for (const [i, leftKey] of plan.leftKeys.entries()) {
       const rightKey = plan.rightKeys[i] as Expression;
       if (!isInteger(leftKey) || !isInteger(rightKey)) continue;
@@ -225,7 +226,7 @@ interface Way {
   make(): Spread;
 }
 
-/** Conditions that are not the same everywhere are left to whoever gets the rows. */
+/** Distributes a scan. Volatile conditions are evaluated after the rows have been gathered. */
 function spreadScan(plan: PhysicalScan): Placed {
   const column = shareColumnOf(plan.table);
   const at = column === undefined ? -1 : plan.offsets.indexOf(column);
@@ -258,7 +259,7 @@ function moved(placed: Spread, key: Expression): Spread {
   return { isSpread: true, plan: exchange(placed, key), by: key.kind === 'column' ? [key.index] : [] };
 }
 
-/** Where among the expressions those columns are. */
+/** Returns the positions of the expressions that are references to one of `columns`. */
 function positionsIn(expressions: readonly Expression[], columns: readonly number[]): readonly number[] {
   return expressions.flatMap((expression, at) => (isAmong(expression, columns) ? [at] : []));
 }
@@ -267,7 +268,7 @@ function isAmong(expression: Expression, columns: readonly number[]): boolean {
   return expression.kind === 'column' && columns.includes(expression.index);
 }
 
-/** Integers have a share, by which rows can be sent. */
+/** Only integers can be used as shuffle keys. */
 function isInteger({ type }: Expression): boolean {
   return type.class === 'int' && type.name !== 'bit';
 }
@@ -299,7 +300,7 @@ function isSteadyStep(plan: PhysicalPlan): boolean {
   }
 }
 
-/** The partial halves are sums and counts, whose types depend on nothing of the session. */
+/** The partial aggregates are sums and counts, whose types do not depend on session settings. */
 const RESOLVE: ResolveOptions = {
   collationConnection: findCollation('binary')!,
   sqlMode: { noUnsignedSubtraction: false },

@@ -1,4 +1,4 @@
-/** The rows of a part of a plan from all columnar nodes, as they come. */
+/** The exchange operator. It runs a plan fragment on all columnar nodes and returns their rows in arrival order. */
 
 import type { Batch, FieldType, Operator } from '../../../engine/index.ts';
 import type { ExecutionContext, OperatorFactory } from '../../executor/execution-context.ts';
@@ -9,13 +9,13 @@ import type { PortableQuery, Task, TaskResult } from '../../offload/task.ts';
 import { type PhysicalExchange, type PhysicalPlan, physicalChildren } from '../../plan/physical-plan.ts';
 import { type Arrow, decodeBatch } from './arrow-batch.ts';
 
-/** `own`: the node on which this runs; undefined where the whole query does. */
+/** `own` is the index of the node that runs this operator, or undefined on the gateway's side. */
 export function compileExchange(plan: PhysicalExchange, nodes: NodeCalls, own: number | undefined): OperatorFactory {
   const tables = [...new Set(tablesOf(plan.child))];
   return (context) => new Exchange(plan, tables, { nodes, own }, context);
 }
 
-/** Copies that the part itself reads; what lies behind another exchange is read elsewhere. */
+/** Returns the tables that the fragment reads itself. Tables below another exchange belong to other fragments. */
 function tablesOf(plan: PhysicalPlan): readonly number[] {
   if (plan.kind === 'exchange') return [];
   return plan.kind === 'scan' ? [plan.table.id] : physicalChildren(plan).flatMap(tablesOf);
@@ -26,7 +26,7 @@ interface Place {
   readonly own: number | undefined;
 }
 
-/** Numbers the parts of one query. */
+/** The last fragment number that each query has used. */
 const lastParts = new WeakMap<NodeCalls, number>();
 
 function newPart(nodes: NodeCalls): number {
@@ -42,9 +42,9 @@ class Exchange implements Operator {
   readonly #place: Place;
   readonly #context: ExecutionContext;
   #arrow: Arrow | undefined;
-  /** Parts that have more to say. */
+  /** The fragments that have not finished. */
   readonly #open = new Set<number>();
-  /** A message of each open part at most. */
+  /** Holds at most one message for each open fragment. */
   readonly #arrived: { readonly part: number; readonly message: Buffer }[] = [];
   #failure: { readonly error: unknown } | undefined;
   #wake: (() => void) | undefined;
@@ -133,7 +133,10 @@ class Exchange implements Operator {
     }
   }
 
-  /** Every node that asks for the same part has the same warnings: the first one tells them. */
+  /**
+   * Keeps a fragment's warnings. All nodes that request the same fragment get the same warnings, so only the first node
+   * reports them.
+   */
   #keep(result: TaskResult): void {
     const { nodes, own = 0 } = this.#place;
     if (own === 0) nodes.keep(result);

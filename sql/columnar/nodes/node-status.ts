@@ -1,10 +1,10 @@
-/** What a columnar node tells of itself, as JSON; versions may add to it. */
+/** The status that a columnar node reports, as JSON. Later versions may add fields. */
 
 export interface NodeTable {
   readonly id: number;
-  /** All rows of the node's share are there, as new as those of the stores. */
+  /** The node has loaded its whole shard and has caught up with the stores. */
   readonly isAvailable: boolean;
-  /** Rows of the whole table that were read for it. */
+  /** The number of rows read during the initial load, including those of other shards. */
   readonly loadedRows: number;
   readonly memoryBytes: number;
   readonly diskBytes: number;
@@ -12,7 +12,7 @@ export interface NodeTable {
 
 export interface NodeStatus {
   readonly build: string;
-  /** Addresses of all nodes, in the order of their shares, as this one knows them. */
+  /** The addresses of all nodes in shard order, as this node knows them. */
   readonly nodes: readonly string[];
   readonly tables: readonly NodeTable[];
 }

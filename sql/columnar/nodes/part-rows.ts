@@ -1,4 +1,7 @@
-/** The rows of a part on their way to whoever asked for it: some thousands in a message, whatever the operators answer at a time. */
+/**
+ * Sends a plan fragment's rows to the requester. Rows are regrouped into messages of a few thousand, whatever the
+ * operators' batch size.
+ */
 
 import {
   type Batch,
@@ -13,7 +16,7 @@ import type { QueryPart } from '../../offload/task.ts';
 import { shareOfValue } from '../share.ts';
 import { type Arrow, encodeBatch } from './arrow-batch.ts';
 
-/** Rows of a message, and values: those of wide rows are fewer. */
+/** A message is sent once it has this many rows or this many values. */
 const MESSAGE_ROWS = 4096;
 const MESSAGE_VALUES = 65_536;
 

@@ -1,4 +1,7 @@
-/** A part of a query of others in the process with this node's copies: its rows go to whoever asked, as fast as they are taken. */
+/**
+ * Executes a plan fragment for a gateway or another node, in this node's replica process. Rows are streamed to the
+ * requester with backpressure.
+ */
 
 import type { ValueOrPromise } from '../../../base/index.ts';
 import { unpackFailure } from '../../offload/failure.ts';
@@ -7,9 +10,9 @@ import type { Frame } from '../../offload/link.ts';
 import { unpack } from '../../offload/packing.ts';
 import { OpenParts, PART_END, type PartCall, type PartSource } from '../../offload/parts.ts';
 
-/** Whoever asked for the part. */
+/** The requester of the fragment. */
 export interface PartTaker {
-  /** Resolves when there is room for more. */
+  /** Resolves when the requester can accept more. */
   send(message: Uint8Array): ValueOrPromise<void>;
   end(): void;
   fail(error: unknown): void;
@@ -26,7 +29,7 @@ export class ServedPart implements HostedQuery {
   readonly #taker: PartTaker;
   isOver = false;
 
-  /** `nodes`: for the parts that it asks of others itself. */
+  /** `nodes` starts the fragments that this fragment requests from other nodes. */
   constructor(query: Uint8Array, host: QueryHost, nodes: PartSource, taker: PartTaker) {
     this.body = [query];
     this.#host = host;
@@ -38,7 +41,7 @@ export class ServedPart implements HostedQuery {
     this.#host.start(this);
   }
 
-  /** Nobody wants it any more: whoever asked looks after kills and time limits. */
+  /** Cancels the fragment. KILL and time limits are handled by the requester. */
   stop(): void {
     if (this.isOver) return;
     this.isOver = true;
@@ -81,6 +84,6 @@ export class ServedPart implements HostedQuery {
   }
 
   startAgain(): void {
-    throw new Error('whoever asked for it asks again');
+    throw new Error('a plan fragment can be restarted only by its requester');
   }
 }

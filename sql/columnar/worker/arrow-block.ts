@@ -1,6 +1,7 @@
 /**
- * A block as an Arrow IPC file. Columns are called by their ids: numbers as they lie in memory, texts as UTF-8 or over a
- * dictionary, everything else as bytes of our own. Beside them stand the keys of the rows and when they came.
+ * Encodes a block as an Arrow IPC file. Columns are named by their ids. Numbers are stored as they are in memory,
+ * strings as UTF-8 or with a dictionary, and other values in Shoal's own binary encoding. Extra columns hold each row's
+ * key and the time at which it was added.
  */
 
 import type { Datum } from '../../../engine/index.ts';
@@ -109,19 +110,19 @@ function columnOf(arrow: Arrow, name: string, part: ColumnPart, length: number):
   }
 }
 
-/** What a file holds, without the rows that are gone. */
+/** The contents of a block file. Deletions are stored in the manifest instead. */
 export type StoredBlock = Omit<SavedBlock, 'owner' | 'removed'>;
 
-/** With arrays of their own, as more may be added. */
+/** Copies the handles into new arrays, because more may be appended. */
 function handlesIn({ values, valueOffsets }: ArrowData, length: number): SavedKeys {
   return { bytes: Buffer.from(values.subarray(0, valueOffsets[length])), ends: valueOffsets.slice(0, length + 1) };
 }
 
-/** `dictionaryOf`: those of the table, which its blocks share. */
+/** `dictionaryOf` returns a column's dictionary, which all blocks of the table share. */
 export function decodeBlock(arrow: Arrow, file: Uint8Array, dictionaryOf: (column: number) => Dictionary): StoredBlock {
   const table = arrow.tableFromIPC(file);
   const [batch] = table.batches;
-  if (batch === undefined) throw new Error('a block without rows');
+  if (batch === undefined) throw new Error('the block file contains no record batch');
   const length = batch.numRows;
   const dataOf = (name: string): ArrowData | undefined => {
     const at = table.schema.fields.findIndex((field) => field.name === name);
@@ -165,7 +166,7 @@ function partOf(
       const dictionary = dictionaryOf();
       const known = Array.from({ length: data.dictionary?.length ?? 0 }, (_, i) => {
         const code = dictionary.codeOf(data.dictionary!.get(i));
-        if (code === undefined) throw new Error('a dictionary without room');
+        if (code === undefined) throw new Error('the column dictionary is full');
         return code;
       });
       const codes = new Int32Array(length);

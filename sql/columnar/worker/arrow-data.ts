@@ -1,11 +1,11 @@
-/** Columns of Arrow from values and back, as far as copies on disk and rows between nodes need them alike. */
+/** Conversions between values and Arrow columns, shared by replica files and by the exchange between nodes. */
 
 import type { Field } from 'apache-arrow';
 
 export type Arrow = typeof import('apache-arrow');
 export type Column = readonly [field: Field, data: ReturnType<Arrow['makeData']>];
 
-/** Bit i is set where row i has a value. */
+/** Returns an Arrow validity bitmap, in which bit i is set if row i is not NULL. */
 export function bitmapOf(
   length: number,
   isNull: (row: number) => boolean,
@@ -19,7 +19,7 @@ export function bitmapOf(
   return { nullCount, nullBitmap };
 }
 
-/** The opposite; undefined where there are only values. */
+/** Converts a validity bitmap to NULL flags. Returns undefined if there are no NULLs. */
 export function nullsOf(bitmap: Uint8Array, nullCount: number, length: number): Uint8Array | undefined {
   if (nullCount === 0) return undefined;
   const nulls = new Uint8Array(length);

@@ -1,4 +1,6 @@
-/** The columnar copies of this process: fed by the server that started it, read by the queries that it sends. */
+/**
+ * The columnar replicas inside the replica process. The parent server feeds them and sends the queries that read them.
+ */
 
 import type { Env, TableId, Ts, ValueOrPromise } from '../../../base/index.ts';
 import type { Batch, TableInfo } from '../../../engine/index.ts';
@@ -23,34 +25,37 @@ import { CopyFiles } from './copy-files.ts';
 
 export interface CopyStart {
   readonly table: TableInfo;
-  /** At which the rows that are loaded were read. */
+  /** The timestamp of the initial snapshot. */
   readonly baseTs: Ts;
 }
 
-/** Smaller ones answer the same, more slowly. */
+/** Smaller sizes give the same results, more slowly. */
 export interface BatchSizes {
-  /** Of a block. */
+  /** The number of rows in a block. */
   readonly blockRows?: number;
-  /** Of one answer. */
+  /** The number of rows in an output batch. */
   readonly batchRows?: number;
-  /** What the loops of a query hold at most, below its quota; then operators go on, which can spill. */
+  /**
+   * A memory limit for a query's generated loops, below its quota. Above it, ordinary operators take over, which can
+   * spill.
+   */
   readonly loopBytes?: number;
 }
 
 export interface CopiesOptions extends BatchSizes {
   readonly env: Pick<Env, 'clock' | 'disk'>;
-  /** Of all copies together; one that would take more ends. */
+  /** The memory limit for all replicas together. A replica that exceeds it fails. */
   readonly limitBytes: number;
-  /** Where they outlive this process. */
+  /** The directory in which replicas are persisted. */
   readonly directory?: string | undefined;
-  /** Of the rows of each table that are kept here; absent: all of them. */
+  /** The shard of each table that is stored here. If absent, all rows are. */
   readonly share?: Share | undefined;
 }
 
-/** Rows of one answer. */
+/** The default number of rows in an output batch. */
 const BATCH_ROWS = 4096;
 
-/** How often a copy that changes is written down; what came later is told again after a restart. */
+/** How often a changing replica is saved. After a restart, later changes are replayed from the feed. */
 const SAVE_MS = 30_000;
 
 interface Kept {
@@ -64,11 +69,14 @@ interface Kept {
 }
 
 export class ColumnCopies implements ColumnarCopies {
-  /** By the number that the server gave them. */
+  /** The replicas, by the number that the server assigned. */
   readonly #copies = new Map<number, Kept>();
-  /** The numbers of copies, by the id of the table that they are of. */
+  /** The replica number for each table id. */
   readonly #numbers = new Map<TableId, number>();
-  /** Copies whose files are being read. What is ordered meanwhile waits: the server takes the first answer for that to `resume`. */
+  /**
+   * The replicas that are being restored from disk. Their other commands wait, because the server takes the first
+   * response as the response to `resume`.
+   */
   readonly #resuming = new Map<number, Promise<Buffer>>();
   readonly #options: CopiesOptions;
 
@@ -120,7 +128,7 @@ export class ColumnCopies implements ColumnarCopies {
   #keep(copy: number, info: TableInfo, table: ColumnTable, files: CopyFiles | undefined): void {
     const hasIntegerKeys = !info.isCommonHandle;
     this.#copies.set(copy, { table, hasIntegerKeys, files, savedMs: 0, savedTs: undefined, saving: undefined });
-    // The files of a copy that has ended may take longer than those of the next.
+    // A replica that has already ended may finish loading its files after its successor, so the highest number wins.
     this.#numbers.set(info.id, Math.max(copy, this.#numbers.get(info.id) ?? copy));
   }
 
@@ -131,7 +139,7 @@ export class ColumnCopies implements ColumnarCopies {
       return;
     }
     const kept = this.#copies.get(copy);
-    // It has failed, and the server has heard of it.
+    // The replica has failed, and the server has already been notified.
     if (kept === undefined) return;
     const { table, hasIntegerKeys } = kept;
     const { share } = this.#options;
@@ -165,7 +173,7 @@ export class ColumnCopies implements ColumnarCopies {
     }
   }
 
-  /** A copy that cannot be written down, as on a full disk, goes on in memory. */
+  /** Saves the replica if that is due. If saving fails, for example on a full disk, the replica continues in memory. */
   #save(kept: Kept): void {
     const nowMs = this.#options.env.clock.monotonicMs();
     const { table, files } = kept;
@@ -185,7 +193,7 @@ export class ColumnCopies implements ColumnarCopies {
     let bytes = 0;
     for (const { table } of this.#copies.values()) bytes += table.bytes;
     const { limitBytes } = this.#options;
-    if (bytes > limitBytes) throw new Error(`the copies take more than ${limitBytes / 2 ** 20} MB`);
+    if (bytes > limitBytes) throw new Error(`the columnar replicas take more than ${limitBytes / 2 ** 20} MB`);
   }
 
   distribute(plan: PreparedPlan, nodes: number): PreparedPlan {
@@ -201,7 +209,7 @@ export class ColumnCopies implements ColumnarCopies {
     return new PartRows(await import('apache-arrow'), window, part, { evaluation, nodes });
   }
 
-  /** Undefined where there is no copy that shows this time. */
+  /** Returns undefined if no replica of the table can serve this timestamp. */
   view(table: TableId, ts: Ts): TableView | undefined {
     return this.#copies.get(this.#numbers.get(table) ?? -1)?.table.view(ts);
   }
@@ -213,7 +221,7 @@ export class ColumnCopies implements ColumnarCopies {
       const known = views.get(table.id);
       if (known !== undefined) return known;
       const view = this.view(table.id, ts);
-      if (view === undefined) throw new ColumnsUnavailable(`no copy of table ${table.name} as of ${ts}`);
+      if (view === undefined) throw new ColumnsUnavailable(`no columnar replica of table ${table.name} as of ${ts}`);
       views.set(table.id, view);
       return view;
     };

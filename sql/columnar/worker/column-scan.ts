@@ -1,6 +1,6 @@
 /**
- * Rows of a columnar copy as batches of values, for operators that work on those. Columns become values one after the other,
- * and only for the rows that have passed the conditions before.
+ * A scan of a columnar replica that returns batches of values, for ordinary operators. It uses late materialization:
+ * each column is decoded only for the rows that passed the earlier conditions.
  */
 
 import type { ValueOrPromise } from '../../../base/index.ts';
@@ -41,7 +41,7 @@ export function compileColumnScan(plan: PhysicalScan, view: TableView, batchRows
   return (context) => new ColumnScan(scan, view, context);
 }
 
-/** Undefined: the hidden row id. */
+/** An undefined `column` stands for the hidden row id. */
 function readerOf(column: ColumnInfo | undefined): ReadValues {
   if (column === undefined) return (block, rows) => Array.from(rows, block.handles);
   const missing = column.originDefault ?? null;
@@ -60,7 +60,7 @@ class ColumnScan implements Operator {
   readonly #view: TableView;
   readonly #context: ExecutionContext;
   #block = 0;
-  /** Of the block's rows. */
+  /** The position within the current block's rows. */
   #at = 0;
 
   constructor(scan: CompiledScan, view: TableView, context: ExecutionContext) {

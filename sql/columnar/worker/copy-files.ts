@@ -1,6 +1,6 @@
 /**
- * Copies on disk: a directory for each table with its blocks as Arrow files, and a list of those that make up the copy at one
- * timestamp. Files are written once; the list takes the place of the one before in one step, and names their checksums.
+ * Persistence of columnar replicas. Each table has a directory with one immutable Arrow file per block, and a manifest
+ * that lists the blocks of the replica at one timestamp, with their checksums. The manifest is replaced atomically.
  */
 
 import { join } from 'node:path';
@@ -10,20 +10,20 @@ import { pack, unpack } from '../../offload/packing.ts';
 import { filesOf } from '../copy-frames.ts';
 import { decodeBlock, encodeBlock } from './arrow-block.ts';
 
-/** Of the list and of what it names; others are not read. */
+/** The format version of the manifest and its files. Other versions are ignored. */
 export const FORMAT = 1;
 const LIST = 'blocks';
 
 interface FileEntry {
   readonly name: string;
-  /** Of rows. */
+  /** The number of rows. */
   readonly length: number;
-  /** Absent in lists of earlier versions. */
+  /** Absent in manifests of earlier versions. */
   readonly bytes?: number;
   readonly checksum: number;
 }
 
-/** A file, and the rows of it that are gone: their places and since when, as bytes. */
+/** A block file and its deleted rows, whose positions and deletion times are stored as bytes. */
 interface ListEntry extends FileEntry {
   readonly places: Uint8Array;
   readonly times: Uint8Array;
@@ -41,10 +41,10 @@ function bytesOf(array: Int32Array | Float64Array): Uint8Array {
 export class CopyFiles {
   readonly #disk: Disk;
   readonly #directory: string;
-  /** What stands in a file, by the block that it is of. */
+  /** The file entry of each block that has been written. */
   readonly #written = new WeakMap<object, FileEntry>();
   #files = 0;
-  /** What the files take that the list names. */
+  /** The total size of the files in the manifest. */
   bytes = 0;
 
   constructor(disk: Disk, directory: string, tableId: TableId) {
@@ -52,7 +52,7 @@ export class CopyFiles {
     this.#directory = join(directory, filesOf(tableId));
   }
 
-  /** The copy as it was written last; undefined where there is none that is whole. */
+  /** Returns the last saved replica, or undefined if there is no intact one. */
   async read(): Promise<ColumnTable | undefined> {
     try {
       const bytes = await this.#disk.readFile(join(this.#directory, LIST));
@@ -74,7 +74,7 @@ export class CopyFiles {
         if (file === undefined || crc32c(file, 0, file.length) !== entry.checksum) return undefined;
         this.bytes += file.length;
         this.#files = Math.max(this.#files, Number.parseInt(entry.name.replace(/\D/g, ''), 10));
-        // Arrow looks at numbers where they lie: eight bytes apart.
+        // Arrow reads numbers in place, which requires 8-byte alignment.
         const block = decodeBlock(arrow, file.byteOffset % 8 === 0 ? file : new Uint8Array(file), dictionaryOf);
         const removed = {
           places: new Int32Array(new Uint8Array(places).buffer),
@@ -85,7 +85,7 @@ export class CopyFiles {
       }
       return ColumnTable.restore({ ...table, blocks: restored }, dictionaries);
     } catch {
-      // Whatever is wrong with the files, the rows are there.
+      // If the files are unreadable for any reason, the replica is rebuilt from the row store.
       return undefined;
     }
   }
@@ -129,7 +129,7 @@ export class CopyFiles {
     }
   }
 
-  /** Nobody wants the copy any more. */
+  /** Deletes the replica's files. */
   remove(): Promise<void> {
     return this.#disk.remove(this.#directory);
   }

@@ -1,2 +1,2 @@
-/** The face of `sql` for the program beside a server. */
+/** The part of the SQL layer's API that a helper process imports. */
 export { runHelper } from './run-helper.ts';

@@ -1,4 +1,7 @@
-/** The program beside a server: runs heavy queries for it (`sql/offload`), and holds its columnar copies. */
+/**
+ * The entry point of a helper process, which runs expensive queries for a server (`sql/offload`) or holds its columnar
+ * replicas.
+ */
 
 import { tmpdir } from 'node:os';
 import { connectToParent, memoryShares, realEnv } from '../../../base/index.ts';
@@ -10,10 +13,11 @@ const MEGABYTE = 1 << 20;
 
 /** Called once, by a process or thread that a server started. */
 export function runHelper(sizes: BatchSizes = {}): void {
-  // They reach every process of a terminal or a service; the server hears them, too, and ends its helpers.
+  // These signals go to every process of a terminal or service. The server receives them too, and stops its helpers
+  // itself.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
   const { connection, isInterrupted } = connectToParent();
-  /** There are no caches beside the queries. */
+  /** A helper has no caches, so queries get that memory too. */
   const { statementsBytes, cacheBytes } = memoryShares(realEnv.host);
   const [, , temporaryDirectory = tmpdir(), copiesMegabytes, copiesDirectory = '', share = ''] = process.argv;
   new Helper({

@@ -1,6 +1,6 @@
 /**
- * What the binlog has of statements about accounts: as MySQL writes them, with hashes in the place of passwords and with what
- * the session adds to names. The others stand as they were sent.
+ * Builds the binlog text of account statements. As in MySQL, passwords are replaced by their hashes, and names that
+ * depend on the session are resolved. Other statements are logged as they were sent.
  */
 
 import type {
@@ -29,7 +29,8 @@ export function accountText(session: Session, statement: AccountStatement, sourc
     case 'create-user':
       return createText(session, statement, hashOf);
     case 'alter-user':
-      // MySQL knows no text with both; a password must not stay as it was sent.
+      // MySQL has no syntax for both default roles and a password. A cleartext password must never be logged, so it
+      // forces the rewrite.
       if (statement.defaultRoles === undefined || statement.users.some(tellsPassword))
         return alterText(session, statement, hashOf);
       break;
@@ -44,7 +45,9 @@ export function accountText(session: Session, statement: AccountStatement, sourc
   return editedText(session, statementSource(source, statement, session.state.sqlMode));
 }
 
-/** A replica has no current user, and refuses privileges that it does not know. */
+/**
+ * Replaces CURRENT_USER and non-MySQL privileges, because a replica has no current user and rejects unknown privileges.
+ */
 function editedText(session: Session, text: string): string {
   const editor = new DefinitionEditor(text, session.state.sqlMode);
   editor.replace('current-user', nameText(session, { kind: 'current-user' }));
@@ -109,7 +112,7 @@ function credentialsText(session: Session, given: UserSpecification, hashOf: Has
   ].join('');
 }
 
-/** MySQL's order of what is said of passwords behind ACCOUNT LOCK. */
+/** The order in which MySQL writes the password options after ACCOUNT LOCK. */
 const PASSWORD_OPTIONS = ['PASSWORD HISTORY', 'PASSWORD REUSE', 'PASSWORD REQUIRE', 'FAILED_LOGIN', 'PASSWORD_LOCK'];
 
 function optionTexts({ require, resources, password, locked, comment, attribute }: UserOptions): readonly string[] {

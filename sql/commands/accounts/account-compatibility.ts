@@ -1,4 +1,4 @@
-/** Reports the parts of account statements that Shoal reads and does not enforce. */
+/** Reports the clauses of account statements that Shoal parses but does not enforce. */
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Session } from '../../session/session.ts';

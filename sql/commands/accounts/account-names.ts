@@ -1,4 +1,4 @@
-/** Statements about accounts, and whom their names mean. */
+/** The types of account statements, and the resolution of the account names in them. */
 
 import type {
   AccountName,
@@ -35,14 +35,14 @@ export type AccountStatement =
   | SetRole
   | SetDefaultRole;
 
-/** user and host of a name; in a stored program, the current user may be its definer. */
+/** Returns the user and host of an account name. In a stored program, CURRENT_USER may be the definer. */
 export function resolveAccount(session: Session, name: AccountName): { readonly user: string; readonly host: string } {
   if (name.kind === 'account') return { user: name.user, host: name.host.toLowerCase() };
   const [user, host] = splitAccountName(session.currentAccount);
   return { user, host };
 }
 
-/** What ALTER USER would say for it. */
+/** Converts SET PASSWORD to the equivalent ALTER USER specification. */
 export function specificationOf({ account, password, replace, retainCurrent }: SetPassword): UserSpecification {
   return {
     account: account ?? { kind: 'current-user' },

@@ -1,4 +1,7 @@
-/** IDENTIFIED … and SET PASSWORD: an account's next password, held against its policy and the server's. */
+/**
+ * Password changes by IDENTIFIED … and SET PASSWORD. A new password is checked against the account's policy and the
+ * server's.
+ */
 
 import { yieldNow } from '../../../base/index.ts';
 import { isStrongEnough, sqlErrors } from '../../../engine/index.ts';
@@ -14,20 +17,23 @@ import { requireVariable } from '../../variables/variable-definition.ts';
 
 type Plugin = Account['plugin'];
 
-/** What IDENTIFIED WITH … AS may say. */
+/** The valid hash formats for IDENTIFIED WITH … AS. */
 const HASHES: { readonly [Name in Plugin]: RegExp } = {
   caching_sha2_password: /^(\$A\$[0-9A-F]{3}\$.{63})?$/is,
   mysql_native_password: /^(\*[0-9A-F]{40})?$/i,
   sha256_password: /^(\$5\$.+)?$/s,
 };
-/** Each costs some milliseconds at every change. */
+/** The limit on password history. Checking each entry takes a few milliseconds at every password change. */
 const MAX_FORMER_PASSWORDS = 1000;
-/** 64 of them, so that each is as likely as the others; none needs an escape in SQL or in a URL's password. */
+/**
+ * There are 64 characters, so that a random byte selects each with equal probability. None needs escaping in SQL or in
+ * a URL's password.
+ */
 const RANDOM_CHARACTERS = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnpqrstuvwxyz23456789-_.~+*,=';
-/** Until one is strong enough. */
+/** The maximum number of attempts to generate a password that satisfies the policy. */
 const MAX_RANDOM_PASSWORDS = 1000;
 
-/** The time of the statement, which `SET timestamp` may name. */
+/** Returns the statement's time, which `SET timestamp` can override. */
 export function changeTimeMs({ state, env }: Session): number {
   return Math.floor((state.variables.getByName('timestamp') as number) * 1000) || env.clock.nowMs();
 }
@@ -42,7 +48,7 @@ function isAllowed({ server, identity: { user } }: Session, password: string): b
   return isStrongEnough(password, user, (name) => server.globals.get(requireVariable(`validate_password.${name}`)));
 }
 
-/** Throws 1819 where the server asks for more than `generated_random_password_length` has room for. */
+/** Throws error 1819 if no password of `generated_random_password_length` satisfies the server's policy. */
 export function randomPassword(session: Session): string {
   const length = session.state.number('generated_random_password_length');
   for (let made = 0; made < MAX_RANDOM_PASSWORDS; made++) {
@@ -53,7 +59,9 @@ export function randomPassword(session: Session): string {
   throw sqlErrors.notValidPassword();
 }
 
-/** What `account` is to store by `given`; undefined where that says nothing of it. Throws 1524 and 1827. */
+/**
+ * Returns the authentication string to store, or undefined if `given` does not change it. Throws errors 1524 and 1827.
+ */
 export function authenticationBy(session: Session, account: Account, given: UserSpecification): string | undefined {
   const plugin = given.plugin === undefined ? account.plugin : pluginOf(given.plugin);
   if (given.authenticationString !== undefined) {
@@ -67,7 +75,7 @@ export function authenticationBy(session: Session, account: Account, given: User
   return hash(given.password, session.env.random.bytes(20));
 }
 
-/** A new account with its first password. Throws 1524, 1819 and 1827. */
+/** Returns a new account with its first password. Throws errors 1524, 1819 and 1827. */
 export function withFirstPassword(session: Session, account: Account, given: UserSpecification): Account {
   const authentication = authenticationBy(session, account, given) ?? '';
   if (given.authenticationString === undefined && !isAllowed(session, given.password ?? ''))
@@ -76,7 +84,7 @@ export function withFirstPassword(session: Session, account: Account, given: Use
   return { ...account, plugin, authentication, passwordChangedMs: changeTimeMs(session) };
 }
 
-/** The account with what IDENTIFIED …, RETAIN and DISCARD say. Throws what its policy refuses. */
+/** Applies the IDENTIFIED, RETAIN and DISCARD clauses to the account. Throws if they violate its password policy. */
 export async function withNextPassword(session: Session, account: Account, given: UserSpecification): Promise<Account> {
   const authentication = authenticationBy(session, account, given);
   if (authentication === undefined) return given.discardOld ? { ...account, secondAuthentication: undefined } : account;
@@ -94,12 +102,14 @@ export async function withNextPassword(session: Session, account: Account, given
     secondAuthentication: given.retainCurrent ? account.authentication : second,
     formerPasswords: isSamePlugin ? account.formerPasswords : undefined,
     passwordChangedMs: changeTimeMs(session),
-    // Another plugin without a password is one that still has to be given.
+    // Changing the plugin without giving a password expires the account's password.
     expired: given.password === undefined && given.authenticationString === undefined,
   };
 }
 
-/** Once its password has changed, and its policy is what it is going to be. */
+/**
+ * Adds the current password to the account's history. Call it after both the password and the policy have been updated.
+ */
 export function withPasswordRemembered(session: Session, account: Account): Account {
   const { authentication, formerPasswords = [], passwordChangedMs: sinceMs = 0 } = account;
   if (authentication === '') return account;
@@ -107,7 +117,7 @@ export function withPasswordRemembered(session: Session, account: Account): Acco
   return { ...account, formerPasswords: kept.length === 0 ? undefined : kept };
 }
 
-/** Those of `passwords`, the newest first, that may not be used again. */
+/** Returns the passwords that must not be reused. `passwords` is ordered newest first. */
 function forbidden(
   session: Session,
   { policy }: Account,
@@ -131,7 +141,10 @@ async function checkNotUsed(session: Session, account: Account, password: string
   }
 }
 
-/** REPLACE: who changes their own password may have to know it, unless they may change anybody's. */
+/**
+ * Checks the REPLACE clause. Users who change their own password may have to give the current one, unless they can
+ * change any account's password.
+ */
 function checkCurrent(session: Session, account: Account, { replace }: UserSpecification): void {
   const isOwn = session.currentAccount === accountName(account.user, account.host);
   if (replace !== undefined) {

@@ -1,4 +1,7 @@
-/** CREATE, ALTER, DROP, RENAME USER; roles; GRANT and REVOKE; SET PASSWORD. All are recorded in the AccountStore. */
+/**
+ * CREATE, ALTER, DROP and RENAME USER, role statements, GRANT, REVOKE and SET PASSWORD. Changes are stored in the
+ * AccountStore.
+ */
 
 import { type SqlError, sqlErrors } from '../../../engine/index.ts';
 import type {
@@ -184,7 +187,7 @@ function keyOfAccount(session: Session, name: AccountName): string {
   return accountName(user, host);
 }
 
-/** As messages show accounts: 'user'@'host'. */
+/** Formats an account as error messages show it: 'user'@'host'. */
 function shown(session: Session, name: AccountName): string {
   const { user, host } = resolveAccount(session, name);
   return `'${user}'@'${host}'`;
@@ -196,7 +199,7 @@ function current(session: Session, changes: Changes, key: string): Account | und
   return session.server.accounts.get(key.slice(0, at), key.slice(at + 1));
 }
 
-/** Throws 1396 naming all accounts that stand in the way, or notes them when the statement is conditional. */
+/** Throws error 1396 listing the offending accounts. With IF [NOT] EXISTS, adds a note for each instead. */
 function refuse(
   session: Session,
   names: readonly AccountName[],
@@ -216,7 +219,7 @@ function refuse(
 
 // ---- users ----------------------------------------------------------------------------------------------------------
 
-/** What a statement says of the next password of the session's own account. */
+/** Returns the part of the statement that sets the password of the session's own account, if any. */
 function ownPassword(session: Session, statement: AccountStatement): UserSpecification | undefined {
   const named = statement.kind === 'alter-user' ? statement.users : [];
   return (statement.kind === 'set-password' ? [specificationOf(statement)] : named).find(
@@ -225,7 +228,10 @@ function ownPassword(session: Session, statement: AccountStatement): UserSpecifi
   );
 }
 
-/** What the account has by now; those that IF NOT EXISTS left alone would have got a hash of their own. */
+/**
+ * Returns the account's new hash. For an account that IF NOT EXISTS left unchanged, computes the hash that it would
+ * have had.
+ */
 function authenticationOf(session: Session, given: UserSpecification, changes: Changes): string {
   const { user, host } = resolveAccount(session, given.account);
   const account = changes.get(accountName(user, host));
@@ -278,7 +284,7 @@ function dropAccounts(
   forgetRoles(session, changes);
 }
 
-/** An account that is gone is nobody's role any more, nor is the next one of its name. */
+/** Revokes dropped roles from all accounts, so that a new account of the same name is not granted implicitly. */
 function forgetRoles(session: Session, changes: Changes): void {
   const gone = new Set([...changes].filter(([, account]) => account === undefined).map(([key]) => key));
   for (const { user, host } of session.server.accounts.all()) {
@@ -304,7 +310,7 @@ function renameUsers(session: Session, statement: RenameUser, changes: Changes):
   }
 }
 
-/** It was granted to somebody. */
+/** Returns whether the account has been granted to another account as a role. */
 function isRole(session: Session, key: string): boolean {
   return session.server.accounts.all().some(({ roles }) => roles.some(({ role }) => role === key));
 }
@@ -360,7 +366,7 @@ function refuseLoop({ server }: Session, grantee: string, roles: readonly string
   }
 }
 
-/** user@host of each. Throws what `missing` makes of the first that does not exist. */
+/** Returns user@host for each role. Throws the error from `missing` for the first one that does not exist. */
 function knownRoles(
   session: Session,
   roles: readonly AccountName[],
@@ -373,7 +379,7 @@ function knownRoles(
   return keys;
 }
 
-/** The active roles of the session, until the next SET ROLE. Throws 3530. */
+/** Sets the session's active roles. Throws error 3530. */
 function setRole(session: Session, { roles }: SetRole): void {
   const { access } = session;
   // Roles that a stored program activates for its definer end with the program.
@@ -429,7 +435,10 @@ function grantPrivileges(session: Session, statement: GrantPrivileges, changes: 
   }
 }
 
-/** Privileges on a table that does not exist are only for its maker. Throws 1054 and 1146. */
+/**
+ * Checks that the object of a GRANT exists. A missing table is allowed only if CREATE is granted. Throws errors 1054
+ * and 1146.
+ */
 function checkObject(session: Session, level: GrantLevel, privileges: readonly Privilege[]): void {
   if (level.schema === '*' || level.object === '*') return;
   const { planner } = session;

@@ -1,6 +1,6 @@
 /**
- * Views and stored programs name their definer, who need not exist. An account that is created under such a name takes those
- * objects over, so that takes the privilege to choose definers.
+ * Protects the definers of views and stored programs. A definer account need not exist, and creating an account under
+ * its name takes over those objects. That therefore requires the privilege to choose definers.
  */
 
 import { sqlErrors } from '../../../engine/index.ts';
@@ -42,7 +42,10 @@ export function checkDefinerUse(
   session.state.warn({ level: 'Warning', errno, message });
 }
 
-/** Adds note 1449 if the DEFINER clause names an account that does not exist. Only accounts that may name it are told. */
+/**
+ * Adds note 1449 if the DEFINER clause names an account that does not exist. Only accounts that may choose definers get
+ * the note.
+ */
 export function noteMissingDefiner(session: Session, { definer }: AlterProgram | CreateProgram | CreateView): void {
   if (definer?.kind !== 'account' || !session.access.holdsGlobally('SET_USER_ID', 'SUPER')) return;
   if (session.server.accounts.get(definer.user, definer.host) !== undefined) return;

@@ -1,4 +1,4 @@
-/** BY RANDOM PASSWORD and TO RANDOM: the server makes the password, and tells it once. */
+/** BY RANDOM PASSWORD and TO RANDOM. The server generates the password and returns it to the client once. */
 
 import { fieldTypes } from '../../../engine/index.ts';
 import type { AccountName, SetRole, UserSpecification } from '../../../parser/index.ts';
@@ -21,7 +21,7 @@ const COLUMNS = [
   resultColumn('auth_factor', fieldTypes.bigint({ unsigned: true })),
 ];
 
-/** `complete` is the statement as if the client had named them. */
+/** Generates the passwords. `complete` is the statement as if the client had specified them. */
 export function withRandomPasswords(
   session: Session,
   statement: Change,

@@ -1,6 +1,6 @@
 /**
- * The session as a running program sees it. Statements of a procedure that a client calls are run as if the client had sent
- * them; those of a function or trigger run inside the statement that needs it.
+ * The interface from a running stored program to its session. The statements of a procedure that a client calls run as
+ * if the client had sent them. Those of a function or trigger run inside the invoking statement.
  */
 
 import { isPromise, type ValueOrPromise } from '../../../base/index.ts';
@@ -31,7 +31,7 @@ import { defaultAssignment, expressionAssignment } from '../set-variable.ts';
 import type { InnerRunner } from './inner-runner.ts';
 import { findProcedure, insideProgram } from './program-settings.ts';
 
-/** Takes the rows of a query that the program itself wants. */
+/** Collects the rows of a query whose result the program itself uses. */
 class KeepingWriter implements ResultWriter {
   found: readonly ResultColumn[] = [];
   readonly kept: Datum[][] = [];
@@ -57,7 +57,7 @@ class KeepingWriter implements ResultWriter {
   end(): void {}
 }
 
-/** Takes those of a cursor. */
+/** Buffers the rows of a cursor. */
 class HoldingWriter implements ResultWriter {
   held: SpillableRowBuffer | undefined;
   readonly #session: Session;
@@ -79,7 +79,9 @@ class HoldingWriter implements ResultWriter {
   end(): void {}
 }
 
-/** Results of a procedure on their way to the client, who is told at the end of CALL that there are no more. */
+/**
+ * Forwards a procedure's result sets to the client. Each is flagged as having more results, until the final OK of CALL.
+ */
 export class ProcedureWriter implements ResultWriter {
   readonly #client: ResultWriter;
 
@@ -106,7 +108,7 @@ export class ProcedureWriter implements ResultWriter {
   }
 }
 
-/** Of a function or a trigger: there is nobody to take rows. */
+/** Rejects result sets, which functions and triggers must not return. */
 export class RefusingWriter implements ResultWriter {
   readonly #kind: string;
 
@@ -126,9 +128,9 @@ export class RefusingWriter implements ResultWriter {
 }
 
 export interface HostOptions {
-  /** Runs the statements of what is inside another statement. */
+  /** Runs the program's statements if the program is nested in another statement. */
   readonly inner: InnerRunner | undefined;
-  /** The statement around the program, or the program that called this one. */
+  /** The enclosing statement, or that of the calling program. */
   readonly outer: StatementRun | undefined;
   readonly writer: ResultWriter;
   readonly handled: () => Condition | undefined;
@@ -220,7 +222,10 @@ export class BodyHost implements ProgramHost {
     }
   }
 
-  /** Plans are kept with the statement, for all sessions; those over temporary tables are their session's own. */
+  /**
+   * Plans are cached with the statement and shared by all sessions. A session with temporary tables keeps its own
+   * copies.
+   */
   #prepared(statement: BodySql): PreparedStatement {
     const { temporary } = this.#session.plans;
     if (temporary === undefined) return statement as PreparedStatement;
@@ -263,7 +268,7 @@ export class BodyHost implements ProgramHost {
   assign(assignment: SetAssignment, value: TypedValue | undefined): ValueOrPromise<void> {
     const statement: Statement = { kind: 'set', assignments: [assignment], start: 0, end: 0 };
     if (assignment.kind !== 'system-variable') return this.run({ statement, source: NO_SOURCE, parameterCount: 0 }, []);
-    // The program has computed the value, so the statement does not pass through the session, which would check it.
+    // The program has computed the value, so the statement bypasses the dispatcher and must be authorized here.
     this.#session.statements.authorize(statement);
     const { scope, name } = assignment;
     // The calling statement is logged as a whole.

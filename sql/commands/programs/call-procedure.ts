@@ -1,4 +1,4 @@
-/** CALL, from clients and from other programs. */
+/** CALL statements from clients and from stored programs. */
 
 import type { TypedValue } from '../../../engine/index.ts';
 import type { CallStatement, Expression } from '../../../parser/index.ts';
@@ -11,13 +11,13 @@ import { userVariableOf } from '../../variables/typed-variable.ts';
 import { answerRows, resultColumn } from '../rows.ts';
 import { callProcedure, ProcedureWriter } from './body-host.ts';
 
-/** What comes back to the markers of a prepared CALL, which the client gets as a row. */
+/** An OUT parameter bound to a placeholder of a prepared CALL. The client receives these as one row. */
 interface ReturnedParameter {
   readonly name: string;
   readonly value: TypedValue;
 }
 
-/** CALL of a client. */
+/** Runs a CALL that a client sent. */
 export async function runCall(
   session: Session,
   statement: CallStatement,
@@ -53,7 +53,7 @@ function answerParameters(session: Session, returned: readonly ReturnedParameter
 
 interface CallText {
   readonly source: Buffer;
-  /** The values of its markers. */
+  /** The values of the statement's placeholders. */
   readonly bound: readonly BoundParameter[];
   readonly returned: ReturnedParameter[];
 }

@@ -1,4 +1,4 @@
-/** Functions and triggers: programs that run inside a statement. */
+/** Runs stored functions and triggers, which execute inside another statement. */
 
 import { chain, type ValueOrPromise, withFinally } from '../../../base/index.ts';
 import type { Datum, TableInfo, TypedValue } from '../../../engine/index.ts';
@@ -11,7 +11,7 @@ import { BodyHost, RefusingWriter } from './body-host.ts';
 import { runInside } from './inner-runner.ts';
 import { checkDepth, enterProgram } from './program-settings.ts';
 
-/** Without a promise as long as the program waits for nothing. */
+/** Runs a program inside `outer`. The call stays synchronous unless the program waits. */
 function inside<T>(
   session: Session,
   outer: StatementRun,
@@ -36,7 +36,7 @@ function inside<T>(
       session.programs.running.pop();
       leave();
       leaveSavepoints();
-      // LAST_INSERT_ID() and its like speak of the statement outside again.
+      // Restore the outer statement's LAST_INSERT_ID(), ROW_COUNT() and FOUND_ROWS().
       Object.assign(state, { lastInsertId, rowCount, foundRows });
       session.functions.lastInsertIdChanges = lastInsertIdChanges;
     },

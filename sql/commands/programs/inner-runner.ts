@@ -1,4 +1,4 @@
-/** Runs statements inside the running one: see `InnerStatements`. */
+/** Runs statements nested in the current one. See `InnerStatements`. */
 
 import { isPromise, type ValueOrPromise, withFinally } from '../../../base/index.ts';
 import { type Batch, batchBytes, type MemoryTracker, SqlError, type TypedValue } from '../../../engine/index.ts';
@@ -11,7 +11,7 @@ import { Diagnostics } from '../../statement/diagnostics.ts';
 import type { InnerResult, InnerStatement, InnerStatements } from '../../statement/inner-statements.ts';
 import { checkAllowedInFunction, traitsOf } from '../../statement/traits.ts';
 
-/** Rows count as memory of the running statement, which gives it back when it ends. */
+/** Charges the captured rows to the outer statement's memory, which is released when that statement ends. */
 class ChargedWriter extends CapturingWriter {
   readonly #memory: MemoryTracker;
 
@@ -50,7 +50,7 @@ export class InnerRunner implements InnerStatements {
     return { columns, rows, affectedRows: okResult?.affectedRows ?? 0 };
   }
 
-  /** The same with the result going to `writer`. */
+  /** Like `run`, but sends the result to `writer`. */
   runTo(prepared: PreparedStatement, parameters: readonly TypedValue[], writer: ResultWriter): ValueOrPromise<void> {
     checkAllowedInFunction(traitsOf(prepared.statement));
     const fail = (error: unknown): never => {
@@ -66,7 +66,7 @@ export class InnerRunner implements InnerStatements {
   }
 }
 
-/** `memory`: of the running statement. */
+/** `memory` is the outer statement's memory tracker. */
 export function runInside<T>(
   session: Session,
   memory: MemoryTracker,

@@ -1,6 +1,6 @@
 /**
- * What a session is while it runs a stored program: in the program's database, under the sql_mode and the character set of its
- * definition, and with the rights of its definer unless it says INVOKER.
+ * Switches a session to the context of a stored program: the program's database, the sql_mode and character set with
+ * which it was defined, and its definer's privileges unless it is SQL SECURITY INVOKER.
  */
 
 import type { ValueOrPromise } from '../../../base/index.ts';
@@ -22,7 +22,7 @@ const SETTINGS = [
 
 /** Returns the function that restores the session. Throws 1449, and the error for a privilege that the definer lacks. */
 export function enterProgram(session: Session, { info: program, definerPrivileges }: CompiledProgram): () => void {
-  // This comes first, so that a refusal leaves the session as it was.
+  // Privileges are checked first, so that an error leaves the session unchanged.
   const inner = accessOf(session, program);
   inner.check(definerPrivileges);
   const { state, access } = session;
@@ -45,7 +45,7 @@ export function enterProgram(session: Session, { info: program, definerPrivilege
       const isThere = outer === null || session.planner.hasDatabase(outer);
       state.enterDatabase(isThere ? outer : null);
     }
-    // What the program itself has set of these ends with it, too.
+    // Any change that the program made to these variables is undone too.
     let isChanged = false;
     for (const [name, property] of SETTINGS) {
       const known = changed.find(([each]) => each === name);
@@ -60,7 +60,7 @@ export function enterProgram(session: Session, { info: program, definerPrivilege
 
 function accessOf(session: Session, { kind, definer, routine }: ProgramInfo): SessionAccess {
   const { access, server } = session;
-  // An event runs in a session of the server's own, whose unlimited rights it never gets.
+  // An event runs in an internal session and must never inherit its unlimited privileges.
   if (kind !== 'event' && (routine?.security === 'INVOKER' || definer === session.currentAccount)) return access;
   const account = server.accounts.named(definer);
   if (account === undefined) throw sqlErrors.noSuchDefiner(...splitAccountName(definer));
@@ -72,7 +72,7 @@ function accessOf(session: Session, { kind, definer, routine }: ProgramInfo): Se
   return made;
 }
 
-/** Programs inside programs. */
+/** The maximum nesting depth of stored programs. */
 const MAX_DEPTH = 256;
 
 /** Throws 1046, 1305 and 1370. */
@@ -89,7 +89,7 @@ export function findProcedure(
   return { info, fullName };
 }
 
-/** Runs `body` with the session as the program wants it. Throws 1424, 1436 and 1456. */
+/** Runs `body` in the program's context. Throws errors 1424, 1436 and 1456. */
 export async function insideProgram<T>(
   session: Session,
   program: CompiledProgram,

@@ -1,4 +1,4 @@
-/** The body of an event, in a session of the server's own. */
+/** Runs the body of an event in an internal session. */
 
 import { compiledProgram, runEvent as runEventBody } from '../../program/compiled-program.ts';
 import { CapturingWriter } from '../../session/capture.ts';
@@ -7,7 +7,7 @@ import type { ProgramInfo } from '../../statement/program-info.ts';
 import { BodyHost } from './body-host.ts';
 import { insideProgram } from './program-settings.ts';
 
-/** What its queries answer nobody sees. */
+/** Discards the results of the event's queries. */
 class UnseenWriter extends CapturingWriter {
   override rows(): void {}
 }

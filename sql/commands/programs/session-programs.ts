@@ -1,4 +1,7 @@
-/** The stored programs of one session: those under way, and how statements and programs come to others. */
+/**
+ * A session's stored program state: the stack of running programs, and the entry points for calling functions and
+ * triggers.
+ */
 
 import type { ValueOrPromise } from '../../../base/index.ts';
 import type { Datum, MemoryTracker, TableInfo, TypedValue } from '../../../engine/index.ts';

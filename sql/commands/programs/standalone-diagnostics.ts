@@ -1,4 +1,4 @@
-/** SIGNAL, RESIGNAL and GET DIAGNOSTICS of a client: bodies of one statement. */
+/** Runs SIGNAL, RESIGNAL and GET DIAGNOSTICS outside a stored program, as a program body of one statement. */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import type { Statement } from '../../../parser/index.ts';

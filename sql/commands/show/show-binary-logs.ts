@@ -1,6 +1,6 @@
 /**
- * SHOW of the binary log, of who reads it, and of this server as a replica, which it never is. Old spellings answer with the
- * old titles, as MySQL 8.0 does.
+ * SHOW statements for the binlog, its replicas, and this server's replica status, which is always empty. As in MySQL
+ * 8.0, the deprecated spellings return the old column names.
  */
 
 import { type Datum, fieldTypes, sqlErrors, withNullable } from '../../../engine/index.ts';
@@ -70,7 +70,7 @@ const COLUMNS = {
   'slave status': REPLICA_STATUS.map((name) => textColumn(oldTitle(name), 256)),
 } as const;
 
-/** Undefined for what is none of these. */
+/** Returns undefined for any other SHOW statement. */
 export function showBinaryLogs(session: Session, what: ShowTarget, answer: Answer): Promise<void> | undefined {
   switch (what.kind) {
     case 'master status':
@@ -95,7 +95,7 @@ async function showReplicas(session: Session, kind: 'replicas' | 'slave hosts', 
   answerRows(session, COLUMNS[kind], await registered(session), answer);
 }
 
-/** Nothing; throws 3074 for a channel, as there are none. */
+/** Returns no rows. Throws error 3074 for a named channel, because there are no channels. */
 async function showReplicaStatus(
   session: Session,
   { kind, channel = '' }: ShowTarget & { readonly kind: 'replica status' | 'slave status' },
@@ -128,7 +128,7 @@ async function showFiles(session: Session, answer: Answer): Promise<void> {
   answerRows(session, LOG_COLUMNS, rows, answer);
 }
 
-/** Those of one file, the first where none is named; as the client reads them. */
+/** SHOW BINLOG EVENTS. It streams the events of the named file, or of the first file. */
 async function showEvents(
   session: Session,
   { file, position, limit }: ShowTarget & { readonly kind: 'binlog events' | 'relaylog events' },

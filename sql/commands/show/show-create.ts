@@ -1,4 +1,4 @@
-/** SHOW CREATE …, SHOW GRANTS. */
+/** SHOW CREATE … and SHOW GRANTS. */
 
 import { isPromise, type ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
@@ -24,7 +24,7 @@ import { showProgram } from './show-programs.ts';
 
 const MAX_TEXT = 16_777_215;
 
-/** What is neither goes on to `showFixed`. */
+/** Any other SHOW statement is passed on to `showFixed`. */
 export function showCreate(session: Session, what: ShowTarget, answer: Answer): ValueOrPromise<void> {
   switch (what.kind) {
     case 'create table':
@@ -75,7 +75,10 @@ function withMandatoryRoles(session: Session, account: Account): Account {
   return { ...account, roles: [...account.roles, ...others.map((role) => ({ role, adminOption: false }))] };
 }
 
-/** Whose privileges SHOW GRANTS adds: the roles behind USING, for oneself the active ones. Throws 3530. */
+/**
+ * Returns the roles whose privileges SHOW GRANTS includes: those in USING, or else the active roles for the current
+ * user. Throws error 3530.
+ */
 function rolesShown(
   session: Session,
   account: Account,
@@ -135,7 +138,10 @@ const KEYWORDS: ReadonlySet<string> = new Set([...RESERVED_WORDS, ...NONRESERVED
 const QUOTED = /'(?:[^'\\]|\\[\s\S]|'')*'|`((?:[^`]|``)*)`/g;
 const PLAIN = /^(?!\d+$)[\w$\u0080-\uffff]+$/;
 
-/** Names as the session wants them: within the quotes of ANSI_QUOTES, or bare where they can be, without `sql_quote_show_create`. */
+/**
+ * Requotes identifiers for the session: with double quotes under ANSI_QUOTES, and unquoted where possible if
+ * `sql_quote_show_create` is off.
+ */
 function asQuoted(session: Session, text: string): string {
   const variable = (name: string) => String(session.functions.systemVariable('session', name).value);
   const isAnsi = variable('sql_mode').includes('ANSI_QUOTES');

@@ -1,4 +1,7 @@
-/** SHOW statements answered from the session itself, and those about features that are absent: right columns, no rows. */
+/**
+ * SHOW statements whose result comes from session state or is constant. Those for unsupported features return MySQL's
+ * columns and no rows.
+ */
 
 import { type Datum, fieldTypes, sqlErrors } from '../../../engine/index.ts';
 import type { ShowLimit, ShowTarget } from '../../../parser/index.ts';
@@ -23,7 +26,7 @@ const WARNING_COLUMNS = [
   textColumn('Message', 512),
 ];
 
-/** Statements whose answer is always empty. */
+/** The statements whose result is always empty. */
 const EMPTY: ReadonlyMap<ShowTarget['kind'], readonly ResultColumn[]> = new Map<
   ShowTarget['kind'],
   readonly ResultColumn[]

@@ -1,4 +1,7 @@
-/** SHOW PLACEMENT [FOR …] and SHOW PLACEMENT LABELS: policies, what they are for, and how far the replicas have come. */
+/**
+ * SHOW PLACEMENT [FOR …] and SHOW PLACEMENT LABELS, which list placement policies, the objects that use them, and their
+ * scheduling state.
+ */
 
 import type { ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors, storedIds, type TableInfo, tableRange } from '../../../engine/index.ts';
@@ -27,7 +30,7 @@ export function isPlacement(what: ShowTarget): what is PlacementTarget {
   return KINDS.has(what.kind);
 }
 
-/** `where` is what of the answer is wanted, as SQL. */
+/** `where` is the SQL text of the WHERE clause that filters the result. */
 export async function showPlacement(
   session: Session,
   what: PlacementTarget,
@@ -58,10 +61,10 @@ function answerShown(
   return session.statements.runText(`SELECT * FROM (${lines.join(' UNION ALL ')}${limit}) AS shown${where}`, answer);
 }
 
-/** The rule that everything has which no policy is for. */
+/** Returns the row for the cluster's default rule, which applies to data without a policy. */
 async function clusterRows(session: Session): Promise<(readonly string[])[]> {
   const settings = await session.server.cluster?.ask({ kind: 'settings' }).catch((error: unknown) => {
-    // A database in memory has no placement driver.
+    // An in-memory database has no PD.
     if (error instanceof PdError && error.kind === 'invalid-value') return undefined;
     throw refusalOfDriver(error);
   });
@@ -70,7 +73,7 @@ async function clusterRows(session: Session): Promise<(readonly string[])[]> {
   return [['CLUSTER', `VOTERS=${settings['max-replicas']}`, faulty.length === 0 ? 'SCHEDULED' : 'INPROGRESS']];
 }
 
-/** The labels of the stores with their values, a JSON list. */
+/** Returns each store label with a JSON array of its values. */
 async function labelRows({ server }: Session): Promise<readonly (readonly string[])[]> {
   const values = new Map<string, Set<string>>();
   for (const { store } of (await server.cluster?.stores()) ?? []) {
@@ -160,7 +163,7 @@ class Places {
     return [{ target: `DATABASE ${name}`, policy, ranges }];
   }
 
-  /** The table and its partitions, or one of them. Throws 1735. */
+  /** Returns the table and its partitions, or only the named partition. Throws error 1735. */
   #ofTable(database: string, table: TableInfo, partition: string | undefined): readonly Place[] {
     const own = policyOf(table);
     const target = `TABLE ${database}.${table.name}`;
@@ -179,10 +182,10 @@ class Places {
     return [{ target, policy: own, ranges: rangesOf(table) }, ...places];
   }
 
-  /** Of each list of ranges the state of the one that is least far. */
+  /** Returns the least advanced scheduling state for each list of ranges. */
   async #states(places: readonly (readonly HexRange[])[]): Promise<readonly string[]> {
     if (places.length === 0) return [];
-    // With one store there is nothing to do.
+    // With a single store, nothing is scheduled.
     if (this.#session.planner.catalog.placement?.isEffective !== true) return places.map(() => 'PENDING');
     const states = await askDriver(this.#session, { kind: 'placement-states', ranges: places.flat() });
     let at = 0;

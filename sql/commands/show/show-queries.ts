@@ -1,4 +1,4 @@
-/** The SELECTs behind those SHOW statements whose text never changes, with the titles MySQL gives the columns. */
+/** The information_schema queries that implement simple SHOW statements, with MySQL's column names. */
 
 interface FixedQuery {
   readonly firstColumn: string;
@@ -11,7 +11,7 @@ function query(
   table: string,
   schemaColumn: string,
   columns: readonly (readonly [column: string, title: string])[],
-  /** What LIKE speaks of, where that is not the first column. */
+  /** The column that LIKE filters. The default is the first one. */
   named = columns[0]?.[1] ?? '',
 ): FixedQuery {
   const list = columns.map(([column, title]) => `${column} AS \`${title}\``).join(', ');

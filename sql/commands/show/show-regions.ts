@@ -1,4 +1,4 @@
-/** SHOW TABLE t [INDEX i] REGIONS, as TiDB answers it. */
+/** SHOW TABLE t [INDEX i] REGIONS, with TiDB's result columns. */
 
 import type { KeyRange } from '../../../base/index.ts';
 import {
@@ -52,7 +52,7 @@ export function indexOf(table: TableInfo, name: string): IndexInfo {
   return index;
 }
 
-/** Throws 1235 for a storage without regions, 9001 when the cluster does not answer. */
+/** Throws error 1235 if the storage has no regions, and 9001 if PD is unreachable. */
 export async function askCluster<T>(session: Session, ask: (cluster: ClusterView) => Promise<T>): Promise<T> {
   const { cluster } = session.server;
   if (cluster === undefined) throw sqlErrors.notSupportedYet('regions on this storage');
@@ -74,7 +74,7 @@ export async function showTableRegions(
   const ranges: readonly KeyRange[] =
     what.index === undefined ? tableRanges(table) : indexRanges(table, indexOf(table, what.index.name).id);
   const found = await askCluster(session, (cluster) => Promise.all(ranges.map((range) => cluster.regions(range))));
-  // Neighbouring partitions may share one.
+  // Adjacent partitions may share a region.
   const regions = [...new Map(found.flat().map((region) => [region.region.regionId, region])).values()];
   const rows = regions.map(rowOf);
   if (where === '') {

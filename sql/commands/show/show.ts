@@ -1,6 +1,6 @@
 /**
- * SHOW and DESCRIBE. What information_schema holds is asked from there, as MySQL 8 does: the statement becomes a SELECT
- * with MySQL's column titles, filtered by LIKE on its first column or by the WHERE as written.
+ * SHOW and DESCRIBE. As in MySQL 8, most are rewritten to a SELECT on information_schema with MySQL's column names.
+ * LIKE filters the first column, and WHERE is applied as written.
  */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
@@ -15,7 +15,7 @@ import { isPlacement, showPlacement } from './show-placement.ts';
 import { SHOW_QUERIES } from './show-queries.ts';
 import { showTableRegions } from './show-regions.ts';
 
-/** Text behind FROM (…): LIKE speaks of the first column. */
+/** Returns the WHERE clause for the statement's filter. LIKE applies to `firstColumn`. */
 function condition(session: Session, filter: ShowFilter | undefined, firstColumn: string, source: Buffer): string {
   if (filter === undefined) return '';
   if (filter.kind === 'like') return ` WHERE ${quoteName(firstColumn)} LIKE ${quoteText(session, filter.pattern)}`;
@@ -53,7 +53,10 @@ export function runShow(
     : chain(readsLog(session, statement, source), () => session.statements.runText(text, answer));
 }
 
-/** Variables that tell what the binary log holds wait for it only where somebody seems to look for them. */
+/**
+ * Waits for the binlog to catch up, but only if the SHOW VARIABLES statement appears to ask for the executed or purged
+ * GTIDs.
+ */
 function readsLog(
   { server, state }: Session,
   { what, start, end }: ShowStatement,
@@ -64,11 +67,14 @@ function readsLog(
   const read = (): void => {
     state.hasReadLog = true;
   };
-  // Where it does not answer the others are still known.
+  // If the binlog is unavailable, the other variables can still be shown.
   return server.binlog.status().then(read, read);
 }
 
-/** Answers `text` about one table. information_schema does not have the temporary ones, but these statements know them. */
+/**
+ * Runs a query about one table. A temporary table is not in information_schema, so the query then runs on the session's
+ * temporary catalog.
+ */
 function describe(session: Session, { schema, name }: TableName, text: string, answer: Answer): ValueOrPromise<void> {
   const { temporary } = session.plans;
   const isTemporary = temporary?.has(schema?.name ?? session.state.database ?? '', name.name) === true;
@@ -79,7 +85,7 @@ function describe(session: Session, { schema, name }: TableName, text: string, a
 
 interface ShowQuery {
   readonly text: string;
-  /** Title of the first column, which LIKE filters. */
+  /** The name of the first column, which LIKE filters. */
   readonly firstColumn: string;
 }
 
@@ -122,7 +128,7 @@ function queryOf(session: Session, what: ShowTarget, filter: ShowFilter | undefi
   }
 }
 
-/** With LIKE the pattern is part of the title. */
+/** As in MySQL, a LIKE pattern becomes part of the column name. */
 function titled(title: string, filter: ShowFilter | undefined): string {
   return filter?.kind === 'like' ? `${title} (${filter.pattern})` : title;
 }

@@ -78,7 +78,11 @@ export function mayMakeTables(sql: string): boolean {
 }
 
 /** Why a query reads rows although all of its tables have columns. */
-const READS_ROWS = ['the transaction has written', 'the query locks rows', 'the query uses what only the server has'];
+const READS_ROWS = [
+  'the transaction has written',
+  'the query locks rows',
+  'the query depends on state in the SQL server',
+];
 
 /** Any other refusal is a fault. */
 export function readsRowsRightly(refusal: string): boolean {
