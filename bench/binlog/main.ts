@@ -91,7 +91,7 @@ function makeTable(): TableInfo {
 
 const table = makeTable();
 
-/** Rows as they are committed; an update has the row of another id before. */
+/** Builds committed changes. For an update, the old value is the row of another id. */
 function makeChanges(rows: number, perTransaction: number, isUpdate: boolean): CommittedChange[] {
   const encoder = new RowEncoder(table.columns.slice(1));
   const rowOf = (id: number): Buffer =>
@@ -112,7 +112,7 @@ function makeChanges(rows: number, perTransaction: number, isUpdate: boolean): C
   });
 }
 
-/** As the merge hands them over. */
+/** Groups the changes into transactions, as the merge emits them. */
 function* transactionsOf(changes: readonly CommittedChange[], perTransaction: number): Generator<CommittedTransaction> {
   for (let at = 0; at < changes.length; at += perTransaction) {
     const [first] = changes.slice(at, at + 1);
@@ -154,12 +154,12 @@ async function translateAll(
   return bytes;
 }
 
-/** What a binlog node gives its merge at most. */
+/** The memory limit of the merge in a binlog node. */
 const MERGE_BYTES = 64 << 20;
 const LARGE_VALUE = 'a long text '.repeat(80);
 const PAGE = 1000;
 
-/** One transaction that is made while it is read, of rows of a kilobyte. */
+/** Runs one transaction of 1 KB rows, which are generated as they are consumed. */
 async function runLarge(translator: Translator, files: TemporaryFiles, sizeBytes: number): Promise<void> {
   const before = process.cpuUsage();
   const merge = new TransactionMerge({ files, maxBytes: MERGE_BYTES });

@@ -20,7 +20,7 @@ export interface FailoverOptions {
 export interface FailoverReport {
   readonly role: FailoverOptions['role'];
   readonly fault: FailoverOptions['fault'];
-  /** From the fault to the first write that was acknowledged although it began after it, per fault. */
+  /** For each fault, the time until the first acknowledgement of a write that began after it. */
   readonly resumedMs: readonly number[];
   /** The longest time between two acknowledgements around the fault. */
   readonly gapMs: readonly number[];
@@ -60,7 +60,7 @@ class Writers {
         this.acknowledged.push(id);
         this.times.push({ beganMs, ackedMs: performance.now() });
       } catch {
-        // Nothing was acknowledged.
+        // The write was not acknowledged.
         await delay(10);
       }
     }
@@ -68,7 +68,7 @@ class Writers {
   }
 }
 
-/** Undefined where networks cannot be cut. */
+/** Returns undefined if network partitions are not possible on this machine. */
 export async function benchFailover(options: FailoverOptions): Promise<FailoverReport | undefined> {
   const networks = options.fault === 'cut' ? Networks.make(NAMES) : undefined;
   if (options.fault === 'cut' && networks === undefined) return undefined;

@@ -24,12 +24,12 @@ interface Times {
 export interface SplitReport {
   readonly before: Times;
   readonly during: Times;
-  /** From its end until the leaders of the new regions are spread over the stores. */
+  /** From the end of the splits until the new regions' leaders are balanced across the stores. */
   readonly balancing: Times;
   readonly after: Times;
   /** How long the splitting took. */
   readonly splitMs: number;
-  /** Known to the placement driver in the end. */
+  /** The number of regions that PD knows at the end. */
   readonly regions: number;
 }
 
@@ -39,7 +39,7 @@ export interface SplitReport {
  */
 const BALANCED_SHARE = 0.37;
 const ROWS_PER_INSERT = 500;
-/** From one key to the next: regions of less than a thousand keys are not made. */
+/** The distance between keys. Regions that span fewer than a thousand keys are not created. */
 const STRIDE = 1000;
 
 async function fill(connection: Connection, rows: number): Promise<void> {

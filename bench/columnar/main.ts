@@ -117,7 +117,7 @@ export async function runColumnar(argv: readonly string[]): Promise<number> {
     const rowsPerSecond = await ingest(connection, target);
     await connection.end();
     const fresh = await freshness(target, seconds);
-    // The first run of each query has its loops compiled.
+    // Warm-up: the first run of each query compiles its loops.
     await analytics(target, scale, seconds / 2);
     const withQueries = await beside(target, () => analytics(target, scale, seconds));
     const withLoop = await beside(target, () => busyLoop(seconds));

@@ -7,14 +7,14 @@ import { pathToFileURL } from 'node:url';
 export interface Database {
   query(sql: string, values?: readonly unknown[]): Promise<{ readonly rows: readonly unknown[] }>;
   run(script: string): Promise<unknown>;
-  /** What a test does for a clean database: a copy of this one as it was at the first call. */
+  /** Returns a clean database for a test: a copy of this one as of the first call. */
   copy(): Promise<Database>;
   close(): Promise<void>;
 }
 
 export type DatabaseName = 'shoal' | 'pglite';
 
-/** The files of the package, not the thousand modules of this checkout. */
+/** Loads the bundled package instead of the individual modules of this checkout. */
 const SHOAL = join(import.meta.dirname, '..', '..', 'program', 'index.js');
 
 async function openShoal(): Promise<Database> {
@@ -34,7 +34,7 @@ async function openShoal(): Promise<Database> {
   return asDatabase(await Shoal.create());
 }
 
-/** As far as the benchmark uses it. */
+/** The part of PGlite's API that the benchmark uses. */
 interface PGlite {
   query(sql: string, values?: readonly unknown[]): Promise<{ readonly rows: readonly unknown[] }>;
   exec(script: string): Promise<unknown>;
@@ -52,7 +52,7 @@ async function openPGlite(packages: string): Promise<Database> {
   const asDatabase = (db: PGlite): Database => {
     let dump: Promise<Blob> | undefined;
     return {
-      // Each names its parameters in its own way.
+      // PGlite uses numbered placeholders.
       query: (sql, values) => db.query(sql.replace('?', '$1').replace('?', '$2'), values),
       run: (script) => db.exec(script),
       copy: async () => {

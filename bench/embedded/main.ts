@@ -23,7 +23,7 @@ const PEER_TESTS = [4, 12] as const;
 interface Measurement {
   readonly task: string;
   readonly what: string;
-  /** What one process does; the peer may do less of the same. */
+  /** The number of operations per process. The peer may run fewer. */
   readonly count: number;
   readonly peerCount?: number;
 }
@@ -60,7 +60,7 @@ function median(figures: readonly Figures[]): Figures {
   };
 }
 
-/** All tests over four processes; wall time from the start of the first to the end of the last. */
+/** Runs all tests in four processes. Wall time runs from the first start to the last exit. */
 async function suite(database: DatabaseName, tests: number, packages: string): Promise<Figures> {
   const startedMs = performance.now();
   const workers = Array.from({ length: WORKERS }, () => probe(database, 'tests', tests / WORKERS, packages));

@@ -36,7 +36,7 @@ type Statement = (db: Database, number: number) => Promise<unknown>;
 const insert: Statement = (db, i) => db.query('INSERT INTO t0 (id, name) VALUES (?, ?)', [i + 3, 'jam']);
 const select: Statement = (db, i) => db.query('SELECT * FROM t0 WHERE id = ?', [1 + (i % 2)]);
 
-/** Until V8 has compiled what they run through. */
+/** The number of warm-up statements, enough for V8 to compile the hot path. */
 const WARM_UP = 6000;
 
 /** The first `before` statements are not measured. */

@@ -16,7 +16,7 @@ export class LogClient {
   readonly #client: RawClient;
   bytes = 0;
   transactions = 0;
-  /** Milliseconds from commits to here, as far as both clocks are one. */
+  /** The delay from each commit to its arrival here, assuming that both clocks agree. */
   readonly delaysMs: number[] = [];
 
   private constructor(client: RawClient) {

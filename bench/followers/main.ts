@@ -16,7 +16,7 @@ import { LogClient } from './log-client.ts';
 const WRITERS = 8;
 const STALLED_READERS = 10;
 const MEGABYTE = 1_000_000;
-/** Each with its entry in an index, which moves: three keys. */
+/** Each changed row also moves its index entry, so it changes three keys. */
 const CHANGED_ROWS = 60_000;
 const TABLE =
   "CREATE TABLE sbtest (id INT AUTO_INCREMENT PRIMARY KEY, k INT NOT NULL, c CHAR(120) NOT NULL, pad CHAR(60) NOT NULL DEFAULT '', KEY (k))";
@@ -107,7 +107,7 @@ function quantile(values: readonly number[], share: number): number {
   return [...values].sort((a, b) => a - b)[Math.floor(values.length * share)] ?? 0;
 }
 
-/** Delays of what is written from the end of a large statement on. */
+/** Returns the delays of the writes that follow a large statement. */
 async function writeBehindLarge(admin: Connection, target: Target, seconds: number): Promise<readonly number[]> {
   await admin.query('CREATE TABLE followed.changing (id INT AUTO_INCREMENT PRIMARY KEY, k INT NOT NULL, KEY (k))');
   const rows = Array.from({ length: 4000 }, () => '(1)').join();

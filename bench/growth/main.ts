@@ -23,7 +23,7 @@ const RESTART = 'kill -9, start';
 const DATABASE = 'bench_growth';
 
 interface Cost {
-  /** Until the answer, and from there until the server is at rest. */
+  /** The time until the response, and from then until the server is idle. */
   readonly seconds: number;
   readonly laterSeconds: number;
   readonly cpuSeconds: number | undefined;
@@ -70,7 +70,7 @@ async function runStep(step: Step, target: Target, rows: number): Promise<Cost |
   }
 }
 
-/** From the start of the process to the answer of its first read. */
+/** Measures the time from process start to the response to the first read. */
 async function startCost(start: () => Promise<Target>): Promise<{ readonly target: Target; readonly cost: Cost }> {
   const startedAt = performance.now();
   const target = await start();

@@ -12,7 +12,7 @@ export interface Step {
   run(connection: Connection, rows: number): Promise<unknown>;
 }
 
-/** Spreads neighbouring numbers: the same rows on both servers, in no order that helps. */
+/** A deterministic hash, so that both servers get the same rows in a scattered order. */
 function scattered(id: number, below: number): number {
   return (Math.imul(id, 0x9e3779b1) >>> 0) % below;
 }
@@ -25,7 +25,7 @@ function rowText(id: number, rows: number): string {
   return `(${id},${scattered(id, rows)},${scattered(id, 500)},'customer ${scattered(id, 1e9)}','${note}')`;
 }
 
-/** INSERTs of a thousand rows, each made while the server works on the one before. */
+/** Loads the table in INSERTs of 1,000 rows. Each is built while the server executes the previous one. */
 async function load(connection: Connection, rows: number): Promise<void> {
   await connection.query('DROP TABLE IF EXISTS growth');
   await connection.query(CREATE);

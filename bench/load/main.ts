@@ -30,7 +30,7 @@ interface Figures {
   readonly p99Ms: number;
 }
 
-/** The same file each time. */
+/** Generates the same file on every run, in chunks. */
 function* pieces(rows: number): Generator<Buffer> {
   let seed = 12345;
   const below = (limit: number): number => {

@@ -18,7 +18,7 @@ import { prepare, WORKS, type Work } from './works.ts';
 interface Finding {
   readonly work: string;
   readonly seconds: number;
-  /** How it failed, and how long after KILL that was. */
+  /** The error, if any, and how long after KILL it occurred. */
   readonly ended: string;
   readonly failures: number;
   readonly all: Latencies;
@@ -32,7 +32,7 @@ interface Options {
   readonly rows: number;
   readonly seconds: number;
   readonly works: readonly Work[];
-  /** The process whose turns are asked for. */
+  /** The process whose event-loop iterations are profiled. */
   readonly watched?: number | undefined;
 }
 

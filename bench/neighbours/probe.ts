@@ -36,7 +36,7 @@ export class Probe {
     return new Probe(worker);
   }
 
-  /** Waits for the answers under way. */
+  /** Waits for the requests in flight. */
   async stop(): Promise<ProbeReport> {
     const report = once(this.#worker, 'message');
     this.#worker.postMessage('stop');

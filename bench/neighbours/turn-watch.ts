@@ -58,7 +58,7 @@ setInterval(() => {
   [lastMicros, lastCpuMs] = [now, cpu];
 }, 1).unref();
 
-/** Files and lines are those of the sources: the program runs from a few large files. */
+/** Maps the frame through the source map, because the program runs from a few bundles. */
 function nameOf({ callFrame }: Profiler.ProfileNode): string {
   const { functionName, url, lineNumber, columnNumber } = callFrame;
   if (url === '' || url.startsWith('node:')) return functionName;
@@ -68,7 +68,10 @@ function nameOf({ callFrame }: Profiler.ProfileNode): string {
   return `${functionName}@${basename(originalSource).replace(/\.[jt]s$/, '')}:${originalLine + 1}`;
 }
 
-/** Down from the root as long as one callee has most of the time; then the functions with most time of their own. */
+/**
+ * Follows the call path from the root while one callee has most of the time, then lists the functions with the most
+ * self time.
+ */
 function describe(turn: Turn, profile: Profiler.Profile): string {
   const nodes = new Map(profile.nodes.map((node) => [node.id, node]));
   const parents = new Map(profile.nodes.flatMap((node) => (node.children ?? []).map((child) => [child, node.id])));

@@ -10,12 +10,12 @@ export function turnsFile(pid: number): string {
   return join(tmpdir(), `shoal-turns-${pid}.json`);
 }
 
-/** Arguments of node that make a process tell its turns. */
+/** Returns the node arguments that enable the profiler in a process. */
 export function watchTurns(): readonly string[] {
   return ['--import', fileURLToPath(new URL('./turn-watch.js', import.meta.url))];
 }
 
-/** Since the last call, described. */
+/** Returns descriptions of the longest iterations since the last call. */
 export async function takeTurns(pid: number): Promise<readonly string[]> {
   const file = turnsFile(pid);
   process.kill(pid, 'SIGUSR2');

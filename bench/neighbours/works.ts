@@ -16,7 +16,7 @@ export interface Work {
   cleanUp?(): Promise<void>;
 }
 
-/** Rows that UPDATE and DELETE change, and that INSERT and LOAD DATA bring. */
+/** The number of rows that UPDATE and DELETE change, and that INSERT and LOAD DATA add. */
 const CHANGED_ROWS = 100_000;
 const LINES_PER_PIECE = 500;
 const ROWS_PER_INSERT = 1000;
@@ -48,7 +48,7 @@ function load(connection: Connection, table: string, first: number, count: numbe
   });
 }
 
-/** The tables of the neighbour, and the large one. */
+/** Creates the probe's tables and the large table. */
 export async function prepare(connection: Connection, rows: number): Promise<void> {
   await connection.query('SET GLOBAL local_infile = 1; DROP DATABASE IF EXISTS neighbour; CREATE DATABASE neighbour');
   await connection.query(`USE neighbour; CREATE TABLE point (id INT PRIMARY KEY, v INT);

@@ -50,11 +50,11 @@ export function resetPeak(pid: number | undefined): void {
   try {
     writeFileSync(`/proc/${pid}/clear_refs`, '5');
   } catch {
-    // Another user's process: its peak since it started, then.
+    // The process belongs to another user, so its peak since startup is used.
   }
 }
 
-/** The process that listens on a TCP port of this machine; undefined when it cannot be told. */
+/** Returns the process that listens on a local TCP port, or undefined if it cannot be determined. */
 export function listenerOn(port: number): number | undefined {
   try {
     const sockets = new Set(['tcp', 'tcp6'].flatMap((table) => listeningSockets(`/proc/net/${table}`, port)));

@@ -15,7 +15,7 @@ import { closePeer, openPeer } from './peer.ts';
 import { untilAtRest } from './rest.ts';
 import { type Load, prepare, reset, run, type Target } from './sysbench.ts';
 
-/** In this order: those that read find all rows, the last one removes them. */
+/** The order matters: the read scripts need all rows, and the last script deletes them. */
 const SCRIPTS = [
   'oltp_point_select',
   'select_random_points',
@@ -30,14 +30,14 @@ const SCRIPTS = [
   'oltp_delete',
 ] as const;
 
-/** There is nothing left of what its warm-up would delete. */
+/** This script gets no warm-up, which would delete the rows that it needs. */
 const LAST_SCRIPT = 'oltp_delete';
 
 interface Measured {
   /** Counts rows instead when rows are being loaded. */
   readonly transactionsPerSecond: number;
   readonly ignoredErrors: number;
-  /** Server CPU microseconds per transaction, with what it left to the background. */
+  /** The server's CPU microseconds per transaction, including background work. */
   readonly cpuMicros: number | undefined;
   /** Cores that the server kept busy. */
   readonly cores: number | undefined;

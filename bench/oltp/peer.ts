@@ -28,7 +28,7 @@ async function restart(): Promise<Target> {
   if (pid !== undefined) process.kill(pid, 'SIGKILL');
   // A large process takes a while to go.
   while (listenerOn(PORT) !== undefined) await delay(10);
-  // The starter takes the socket of a server for a sign that it runs, and MySQL its lock file.
+  // Removes the stale socket and lock file, which would make the start script and MySQL think that a server is running.
   for (const name of ['s.sock', 's.sock.lock']) await rm(join(DIRECTORY, `data-${PORT}`, name), { force: true });
   return start();
 }

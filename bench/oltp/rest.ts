@@ -7,7 +7,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { cpuMicros } from './cpu-time.ts';
 
 const LOOK_MS = 250;
-/** Of one core. */
+/** A process is idle below this share of one core. */
 const IDLE_SHARE = 0.1;
 const LIMIT_MS = 600_000;
 

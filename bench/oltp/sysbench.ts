@@ -28,7 +28,7 @@ export interface Report {
 }
 
 const DATABASE = 'sbtest';
-/** The tables of `bulk_insert`, which have the names of the others. */
+/** `bulk_insert` needs its own database, because its tables have the same names as the others. */
 const BULK_DATABASE = 'sbtest_bulk';
 const BULK_SCRIPT = 'bulk_insert';
 
@@ -87,7 +87,7 @@ function figure(output: string, pattern: RegExp, what: string): number {
   return Number(match[1]);
 }
 
-/** What a script needs before each run: `bulk_insert` always begins with the first id. */
+/** Prepares a script for another run. `bulk_insert` always starts at the first id and needs empty tables. */
 export async function reset(script: string, target: Target, load: Load): Promise<void> {
   if (script !== BULK_SCRIPT) return;
   await createDatabase(target, BULK_DATABASE);

@@ -31,7 +31,7 @@ function micros(job: Job, count: number): number {
   return Number(process.hrtime.bigint() - begin) / 1_000 / count;
 }
 
-/** The best round's microseconds of each job, all of them taking turns. */
+/** Runs the jobs interleaved and returns each one's best time in microseconds. */
 function bestTimes(jobs: readonly Job[]): number[] {
   const counts = jobs.map((job) => {
     micros(job, 300);

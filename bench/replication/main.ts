@@ -20,7 +20,9 @@ interface Figures {
 
 let rows = 0;
 
-/** New rows of one of two tables: what `propose` writes is no record of a transaction. */
+/**
+ * Returns a new row key in one of two tables. They are separate because `propose` does not write valid MVCC records.
+ */
 function rowKey(table: 'a' | 'b'): Key {
   return keyOf(`t\0\0\0\0\0\0\0${table}_r${String(rows++).padStart(8, '0')}`);
 }

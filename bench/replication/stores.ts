@@ -19,7 +19,7 @@ import {
 } from '../../tikv-lite/index.ts';
 import { addTikvService, GrpcStoreClient, GrpcStoreTransport } from '../../tikv-lite/server/index.ts';
 
-/** 'direct': objects are handed over in the next turn of the event loop, without bytes. */
+/** With 'direct', messages are passed as objects in the next event-loop iteration, without serialization. */
 export type Wire = 'direct' | 'grpc';
 
 export interface ReplicatedStores {

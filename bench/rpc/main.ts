@@ -37,7 +37,7 @@ async function cpuPerOperation({ count, run }: Measured): Promise<number> {
   return best;
 }
 
-/** Keeps `width` calls under way. */
+/** Keeps `width` calls in flight. */
 async function withWidth(width: number, count: number, call: () => Promise<unknown>): Promise<void> {
   let left = count;
   const worker = async (): Promise<void> => {

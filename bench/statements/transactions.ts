@@ -45,7 +45,7 @@ export class Worker {
     this.#part = part;
   }
 
-  /** In a turn of its own, as what arrives through a socket. */
+  /** Runs in its own event-loop iteration, like a request from a socket. */
   async run(name: QueryName, ...values: readonly (number | string)[]): Promise<void> {
     const id = this.#statements.get(name) ?? (await this.#client.prepare(QUERIES[name]));
     this.#statements.set(name, id);
@@ -99,7 +99,7 @@ export class Worker {
 }
 
 interface Transaction {
-  /** In one batch, of all clients together. */
+  /** The number of transactions per batch, across all clients. */
   readonly count: number;
   run(worker: Worker): Promise<void>;
 }

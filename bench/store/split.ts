@@ -42,7 +42,7 @@ async function load(storage: LocalStorage, rows: number): Promise<void> {
   }
 }
 
-/** Times of point reads in milliseconds, from the turn in which a client asks. */
+/** Returns point read latencies in milliseconds, measured from the iteration in which the client issues the read. */
 async function readFor(storage: LocalStorage, rows: number, isOver: () => boolean): Promise<number[]> {
   const times: number[] = [];
   const client = async (): Promise<void> => {

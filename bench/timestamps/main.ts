@@ -38,7 +38,7 @@ async function measure(name: string, pid: number, run: () => Promise<number>): P
   return { name, timestamps, perSecond, driverMicros, clientMicros: (user + system) / timestamps };
 }
 
-/** Asks for many at a time until the time is over. */
+/** Requests timestamps in large batches until `endMs`. */
 function inBatches(channel: GrpcChannel, clusterId: bigint, endMs: number): Promise<number> {
   const header = pdpb.RequestHeader.create({ clusterId });
   const stream = channel.client(pdpb.PDDefinition).tso();

@@ -11,12 +11,15 @@ type Rows = Measured['rows'];
 const QUOTIENTS: Readonly<Record<number, readonly number[]>> = { 1: [6, 7, 8], 8: [1], 14: [0], 17: [0] };
 const TOLERANCE = 1e-9;
 
-/** An answer that can be compared: `usual`, unless it has quotients, which MySQL rounds to too few digits for that. */
+/**
+ * Returns a result that can be compared. A query with quotients is run again with more precision, because MySQL rounds
+ * them too coarsely.
+ */
 export function comparable(query: number, sql: string, side: Side, usual: Measured): Measured | Promise<Measured> {
   return usual.failure === undefined && query in QUOTIENTS ? (side.askPrecisely?.(sql) ?? usual) : usual;
 }
 
-/** The rows may come in any order: the queries leave that of some open. */
+/** Row order is ignored, because some queries leave it unspecified. */
 export function isSame(query: number, left: Measured, right: Measured): boolean {
   if (left.failure !== undefined || right.failure !== undefined || left.rows.length !== right.rows.length) return false;
   const quotients = QUOTIENTS[query] ?? [];

@@ -140,7 +140,7 @@ const queries: readonly string[] = [
 
 export const QUERIES = queries.length;
 
-/** By its number in the benchmark; one of them has a constant that follows the scale. */
+/** Returns the query with the given TPC-H number. One query has a constant that depends on the scale. */
 export function queryAt(number: number, scale: number): string {
   return (queries[number - 1] as string).replace('FRACTION', (0.0001 / scale).toFixed(10));
 }

@@ -15,13 +15,13 @@ export interface Measured {
   readonly cpuMs: number | undefined;
   /** The values of each row as text. */
   readonly rows: readonly (readonly string[])[];
-  /** Why there is no answer. */
+  /** The error message, if the query failed. */
   readonly failure: string | undefined;
 }
 
 export interface Side {
   ask(sql: string): Promise<Measured>;
-  /** With quotients of at least twelve digits behind the point; missing where they always have that many. */
+  /** Runs the query with at least twelve decimal places in quotients. Absent if they always have that many. */
   askPrecisely?(sql: string): Promise<Measured>;
   close(): Promise<void>;
 }
@@ -66,7 +66,7 @@ export function serverSide(connection: Connection, { pid }: Target): Side {
 
 /* ------------------------------------------------------------------ DuckDB */
 
-/** Not among the packages that everybody installs: it is larger than all of them. */
+/** DuckDB is not a regular dependency, because it is larger than all the others together. */
 const PACKAGE = '@duckdb/node-api';
 export const DUCKDB_PACKAGE = `${PACKAGE}@1.5.6-r.1`;
 
@@ -90,7 +90,10 @@ function loadModule(place: string): DuckModule {
   }
 }
 
-/** The same tables in memory, without the keys that it does not use for them; one thread, as one of ours computes. `place`: where it is installed. */
+/**
+ * Loads the same tables into an in-memory DuckDB, without the indexes that it would not use. It runs on one thread, as
+ * Shoal does. `place` is its install directory.
+ */
 export async function openDuckDb(sizes: Sizes, place = process.cwd()): Promise<Side> {
   const instance = await loadModule(place).DuckDBInstance.create(':memory:', { threads: '1' });
   const connection = await instance.connect();

@@ -21,7 +21,7 @@ import { newKeyTree } from '../../tikv-lite/kv/key-tree.ts';
 const ROWS = 20_000;
 const VALUE = Buffer.alloc(120, 7);
 
-/** The cheapest region there is: what remains is the layer above. */
+/** A minimal region, so that only the cost of the layer above remains. */
 class BareRegion implements RegionKv, KvReader {
   readonly regionId = 1 as RegionId;
   readonly epoch = { confVer: 1, version: 1 };
@@ -47,7 +47,7 @@ class BareRegion implements RegionKv, KvReader {
     return this.#tree.get(key);
   }
 
-  /** Answers a repeated page from memory, so that the bench sees the cost above it. */
+  /** Caches the last page, so that only the cost of the layer above is measured. */
   scan(range: KeyRange, limit: number): readonly KvPair[] {
     if (range.start === this.#cachedRange?.start) return this.#cachedPage;
     const page: KvPair[] = [];

@@ -37,7 +37,7 @@ async function kill(playground: PlaygroundProcess): Promise<void> {
   while (playground.parts.some(({ pid }) => isAlive(pid))) await delay(20);
 }
 
-/** What was committed until then is in the target. */
+/** Waits until everything committed up to `ms` is in the backup target. */
 async function untilShipped(connection: Connection, ms: number): Promise<void> {
   for (let reachedMs = 0; reachedMs <= ms; await delay(100)) {
     const [[row]] = (await connection.query('SHOW BACKUP LOGS STATUS')) as unknown as [[unknown[]]];
@@ -87,7 +87,7 @@ export async function comesBack(target: string): Promise<void> {
     for (const name of ['sql-1', 'sql-2']) {
       connection = await connect(playground, name);
       assert.deepEqual(await answers(connection), wanted, name);
-      // Other gateways take up variables when they start.
+      // Other gateways load the variables when they start.
       const [settings] = await connection.query('SELECT @@GLOBAL.wait_timeout');
       if (name === 'sql-1') assert.deepEqual(settings, [[4321]]);
       connection.destroy();

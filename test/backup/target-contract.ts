@@ -79,7 +79,7 @@ async function leavesNothingOfAbandoned(open: OpenTarget): Promise<void> {
   await writer.append(bytesOf(9 * MEGABYTE, 1));
   await writer.abandon();
   assert.deepEqual([await target.list('left'), await target.get('left/half')], [[], undefined]);
-  // Another attempt, with other bytes from some place on.
+  // A second attempt, whose bytes differ from some offset on.
   const bytes = Buffer.concat([bytesOf(8 * MEGABYTE, 1), bytesOf(9 * MEGABYTE, 2)]);
   const again = await (await open()).create('left/half');
   await again.append(bytes);

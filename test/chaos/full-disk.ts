@@ -62,7 +62,7 @@ async function fill(connection: Connection, acknowledged: number[], firstId: num
   }
 }
 
-/** As another program would that shares the disk. */
+/** Fills the rest of the disk, as another program on it might. */
 async function takeRest(directory: string): Promise<void> {
   const rest = await open(join(directory, 'rest'), 'a');
   const chunk = Buffer.alloc(4096);
@@ -97,7 +97,7 @@ async function startWhereOthersTookAll(directory: string): Promise<void> {
   const isTaken = (await insert(connection, 1)) === undefined;
   connection.destroy();
   await server.stop();
-  // One that has nothing to replay leaves nothing behind to be freed.
+  // A server with no log to replay leaves nothing behind that could be freed.
   await (await startServer({ dataDirectory })).stop();
   for (const when of ['once', 'again']) {
     await takeRest(directory);
@@ -135,7 +135,7 @@ async function main(): Promise<number> {
     console.log(`the disk is full after ${acknowledged.length} rows: ${error.errno} ${error.message}`);
     check('a write on a full disk fails with an error of MySQL', (error.errno ?? 0) >= 1000);
     check('reads go on and everything acknowledged is there', (await damaged(connection, acknowledged)).length === 0);
-    // What the log gave up meanwhile may make room for a few more.
+    // Space freed from the log meanwhile may allow a few more writes.
     const again = await fill(connection, acknowledged, 3_000_000);
     check('writes go on failing cleanly', (again.errno ?? 0) >= 1000);
     connection.destroy();

@@ -19,7 +19,7 @@ import { createAccounts, isBalanced, TransferClients } from '../support/transfer
 const mainScript = join(import.meta.dirname, '..', '..', 'cli', 'shoal.cjs');
 const run = promisify(execFile);
 const REGIONS = 25;
-/** From the mean; one more or less is as even as it gets. */
+/** The allowed deviation from the mean. A difference of one always counts as balanced. */
 const TOLERANCE = 0.1;
 const POLL_MS = 200;
 

@@ -5,7 +5,7 @@ import { connectionLimit } from '../../cli/connection-limit.ts';
 
 const log = createLogger({ level: 'silent' });
 
-/** What is left of 100,000 wanted connections to a process that may open so many files. */
+/** Returns the effective limit when 100,000 connections are configured and the process may open `openFiles` files. */
 function limitAt(openFiles: string): Promise<number> {
   const contents = Buffer.from(
     `Limit  Soft Limit  Hard Limit  Units\nMax open files            ${openFiles}   4096  files\n`,

@@ -32,7 +32,7 @@ test('schema changes of large tables go on after kill -9', async (t) => {
   const rows = Array.from({ length: ROWS }, (_, i) => `(${i}, ${i % 7})`);
   await connection.query(`INSERT INTO d.t VALUES ${rows.join(', ')}`);
   for (const change of CHANGES) {
-    // The change waits for this one, so that it is under way when the server dies.
+    // The DDL waits for this transaction, so it is still running when the server dies.
     const open = await createConnection(server.url);
     open.on('error', () => undefined);
     await open.query('BEGIN');

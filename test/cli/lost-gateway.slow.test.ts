@@ -37,7 +37,7 @@ async function millisecondsOf(action: () => Promise<unknown>): Promise<number> {
   return performance.now() - startMs;
 }
 
-/** How long another gateway waits for rows that one holds, and for its global read lock. */
+/** Returns how long one gateway waits for the locks of another after `strike` hits that one. */
 async function waits(strike: () => Promise<void>): Promise<number> {
   const [holder, other] = [await connect(1), await connect(0)];
   await holder.query('BEGIN');

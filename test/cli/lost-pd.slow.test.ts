@@ -36,12 +36,12 @@ test('a placement driver made anew from the stores knows the cluster, and repeat
   await connection.query('CREATE DATABASE d');
   await connection.query('CREATE TABLE d.t (id INT PRIMARY KEY)');
   await connection.query('INSERT INTO d.t VALUES (1)');
-  // As long as a placement driver is there, nobody makes another one by mistake.
+  // Recovery is refused while a PD is still running, to prevent creating a second one by mistake.
   await assert.rejects(startRole('pd', [...recovery, '--addr', '127.0.0.1:0']), /ended before it was ready/);
   const before = await now();
   await pd.end('SIGKILL');
   await rm(join(directory, 'pd'), { recursive: true });
-  // A store that comes back meanwhile serves before anybody knows it.
+  // A store that restarts meanwhile serves before PD knows of it.
   await stores[0]?.end('SIGKILL');
   const returned = stores[0]?.start();
   let anew = await startRole('pd', recovery);
@@ -49,7 +49,7 @@ test('a placement driver made anew from the stores knows the cluster, and repeat
   assert.ok((await now()) > before);
   await connection.query('INSERT INTO d.t VALUES (2)');
   await connection.query('CREATE TABLE d.u (id INT PRIMARY KEY)');
-  // The same words again are an ordinary start.
+  // Running the same command again is an ordinary start.
   await anew.end('SIGTERM');
   anew = await startRole('pd', recovery);
   await connection.query('INSERT INTO d.u SELECT id FROM d.t');

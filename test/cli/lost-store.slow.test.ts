@@ -48,7 +48,7 @@ async function until(what: string, limitMs: number, isSo: () => Promise<boolean>
   const startMs = performance.now();
   const isKnownSo = (): Promise<boolean> =>
     isSo().catch((error: { readonly errno?: number }) => {
-      // The placement driver may be slow to answer on a busy machine.
+      // PD may be slow to respond on a busy machine.
       if (error.errno === 9001) return false;
       throw error;
     });
@@ -58,7 +58,7 @@ async function until(what: string, limitMs: number, isSo: () => Promise<boolean>
   }
 }
 
-/** Why the regions are as they are. */
+/** Returns PD's explanation of the state of each region. */
 async function reasons(): Promise<string> {
   const [regions] = await sql.query('SELECT DISTINCT REGION_ID FROM information_schema.tikv_region_peers');
   const told: string[] = [];
@@ -94,7 +94,7 @@ test('a spare store gets the replicas of one that stays away', async () => {
   const lost = await busiestStore(cluster);
   away = lost;
   await lost.end('SIGKILL');
-  // Sooner than its silence alone would tell.
+  // This is sooner than missed heartbeats alone would reveal.
   await until('it is disconnected', 15_000, async () => (await stateOf(lost))[0] === 'Disconnected');
   await until('it is down', 60_000, async () => (await stateOf(lost))[0] === 'Down');
   await until('its replicas are elsewhere', 120_000, () => isLeft(lost));

@@ -7,7 +7,7 @@ import { type Connection, createConnection, type RowDataPacket } from 'mysql2/pr
 import { startCluster } from '../support/cluster-process.ts';
 import { startServer } from '../support/server-process.ts';
 
-/** An election, and what a busy machine adds. */
+/** Allows for an election on a busy machine. */
 const MOST_MS = 15_000;
 const STORM_CONNECTIONS = 64;
 
@@ -22,7 +22,9 @@ async function connect(uri: string, database = 'mysql'): Promise<Connection> {
   return connection;
 }
 
-/** Lets this process read what its sockets hold already: the second turn has a poll of its own before it. */
+/**
+ * Lets this process read the data already in its sockets. The second event-loop iteration is preceded by a fresh poll.
+ */
 async function readWhatHasArrived(): Promise<void> {
   await setImmediate();
   await setImmediate();

@@ -63,7 +63,7 @@ before(async () => {
 
 after(async () => {
   connection.destroy();
-  // Most of the placement drivers have to be there until the others have ended.
+  // A PD quorum must stay up until the other processes have exited.
   await cluster.stop();
   await joined?.end('SIGTERM');
   await rm(directory, { recursive: true, force: true });

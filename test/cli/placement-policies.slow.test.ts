@@ -25,7 +25,7 @@ async function rowsOf(sql: string): Promise<unknown[][]> {
   return (await connection.query(sql))[0] as unknown[][];
 }
 
-/** `eu us us*`: the regions that the replicas of a table lie in, with a star for the leader's. */
+/** Returns the `region` labels of a table's replicas as `eu us us*`, with a star for the leader. */
 async function placesOf(table: string): Promise<string> {
   const labels = new Map<unknown, string>();
   for (const [storeId, label] of await rowsOf('SELECT STORE_ID, LABEL FROM information_schema.TIKV_STORE_STATUS')) {
@@ -40,7 +40,7 @@ async function placesOf(table: string): Promise<string> {
   return places.sort().join(' ');
 }
 
-/** Waits until the placement driver says that all replicas lie where they should. */
+/** Waits until PD reports that all replicas are placed correctly. */
 async function settled(table: string): Promise<string> {
   for (;;) {
     const [row] = await rowsOf(`SHOW PLACEMENT FOR TABLE ${table}`);

@@ -49,7 +49,7 @@ before(async () => {
 after(async () => {
   for (const connection of connections) connection.destroy();
   await playground.end('SIGKILL');
-  // Nobody is left behind.
+  // No child process may be left running.
   while (playground.parts.some(({ pid }) => isAlive(pid))) await delay(20);
   await rm(directory, { recursive: true, force: true });
 });

@@ -47,7 +47,7 @@ async function withDirectory(run: (directory: string) => Promise<void>): Promise
   }
 }
 
-/** One directory, and the server on it: the tests go on where the one before ended. */
+/** The tests share one data directory and server, and each continues from the previous one's state. */
 let dataDirectory: string;
 let server: ServerProcess;
 
@@ -61,7 +61,7 @@ after(async () => {
   await rm(dataDirectory, { recursive: true, force: true });
 });
 
-/** On the directory of the server, to be refused. */
+/** Starts a second server on the same directory, which must be refused. */
 function startOnceMore() {
   return runToEnd(['start', '--data-dir', dataDirectory, '--sql-port', '0', '--status-port', '0']);
 }

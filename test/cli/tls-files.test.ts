@@ -15,7 +15,7 @@ test('the certificate is made once, and a damaged one is named', async () => {
     assert.deepEqual(await load(), made);
     const path = join(directory, 'server-cert.pem');
     const bytes = await readFile(path);
-    // In the public key.
+    // This byte is in the public key.
     bytes[350] = bytes[350] === 65 ? 66 : 65;
     await writeFile(path, bytes);
     await assert.rejects(load(), (error) => error instanceof ConfigError && error.message.includes(path));

@@ -60,7 +60,7 @@ test('a statement leaves one trace, below that of its client, through gateway, s
     await cluster.stop();
     collector.close();
   }
-  // Nobody else asked for a trace.
+  // No other trace was requested.
   assert.deepEqual(new Set(collected.map((span) => span.traceId)), new Set([traceId]));
   const named = (name: string): CollectedSpan => {
     const span = collected.find((each) => each.name === name);

@@ -1,6 +1,6 @@
 /**
- * A cluster as a user runs it: a placement driver, stores and SQL gateways, each a process of its own with an address
- * and a directory that it keeps over restarts.
+ * Starts a cluster as a user would. PD, stores and SQL gateways are separate processes, each of which keeps its address
+ * and directory across restarts.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -22,11 +22,11 @@ export interface Site {
 export interface ClusterOptions {
   readonly stores: number;
   readonly gateways: number;
-  /** How many placement drivers share their state; one by default. */
+  /** The number of PD members; one by default. */
   readonly drivers?: number;
-  /** How many write the binary log; none by default. */
+  /** The number of binlog nodes; none by default. */
   readonly binlogs?: number;
-  /** How many hold columnar copies; none by default. */
+  /** The number of columnar nodes; none by default. */
   readonly columnars?: number;
   /** Kept when given; else a temporary one is made and removed by `stop`. */
   readonly directory?: string | undefined;

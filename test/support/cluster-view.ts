@@ -1,4 +1,4 @@
-/** What the status port of the leading placement driver tells of the cluster. */
+/** Reads the cluster state from the status port of the PD leader. */
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ClusterProcesses, Member } from './cluster-process.ts';

@@ -1,6 +1,6 @@
 /**
- * A small disk of its own for single members of a cluster: a file system in a file, so that it can be filled to the brim
- * and made to stall. Needs Linux, root, loop devices, e2fsprogs and util-linux.
+ * Gives individual cluster members a small loop-mounted file system, which tests can fill up or freeze. Needs Linux,
+ * root, loop devices, e2fsprogs and util-linux.
  */
 
 import { spawnSync } from 'node:child_process';
@@ -62,7 +62,7 @@ export class Disks {
     rmSync(join(this.#place(name), 'ballast'), { force: true });
   }
 
-  /** From now on whoever writes or syncs waits. */
+  /** Blocks all writes and syncs until `thaw`. */
   freeze(name: string): void {
     done('fsfreeze', '-f', this.#place(name));
   }

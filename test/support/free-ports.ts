@@ -1,4 +1,4 @@
-/** For programs of others, which have to be told theirs. */
+/** Finds free ports for third-party programs that must be given a port number. */
 
 import { once } from 'node:events';
 import { createServer } from 'node:net';

@@ -1,4 +1,4 @@
-/** Timers whose time comes when the test says so; turns of the event loop come by themselves. */
+/** Timers that fire only when the test triggers them. Event-loop callbacks still run normally. */
 
 import { realEnv, type TimerHandle, type Timers } from '../../base/index.ts';
 

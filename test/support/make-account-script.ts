@@ -1,4 +1,7 @@
-/** `node make-account-script.js PORT USER PASSWORD`: an account for clients of other machines, made on the gateway's own. */
+/**
+ * `node make-account-script.js PORT USER PASSWORD`: creates an account for remote clients. It must run on the gateway's
+ * own host.
+ */
 
 import { createConnection } from 'mysql2/promise';
 

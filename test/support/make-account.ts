@@ -1,4 +1,4 @@
-/** An account for clients of other machines than a gateway's: those without a password serve only the machine they are on. */
+/** Creates an account for clients on other hosts, because accounts without a password accept only local connections. */
 
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';

@@ -1,6 +1,6 @@
 /**
- * A network of its own for each member of a cluster: a network namespace, joined by a virtual cable to one bridge, so that
- * single members can be cut off. Needs Linux, root and iproute2.
+ * Gives each cluster member its own network namespace, attached to a shared bridge, so that individual members can be
+ * partitioned. Needs Linux, root and iproute2.
  */
 
 import { spawnSync } from 'node:child_process';

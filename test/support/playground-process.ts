@@ -1,4 +1,4 @@
-/** `shoal playground` as a child process: what it prints, and what it says of its parts. */
+/** Runs `shoal playground` as a child process and captures its log and the addresses of its components. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -7,7 +7,7 @@ import { createInterface } from 'node:readline';
 import { noteInternalErrors } from './internal-errors.ts';
 
 const mainScript = join(import.meta.dirname, '..', '..', 'cli', 'shoal.cjs');
-/** Below the ports that systems hand out by themselves; a machine that several people use may have others for each. */
+/** Below the ephemeral port range. On a shared machine, TEST_BASE_PORT selects another base. */
 const FIRST_PORT = 20_000;
 const GIVEN_PORT = process.env['TEST_BASE_PORT'];
 
@@ -60,7 +60,7 @@ export class PlaygroundProcess {
     return part;
   }
 
-  /** Waits until it has said something. */
+  /** Waits until the log matches the pattern. */
   async says(what: RegExp): Promise<RegExpExecArray> {
     for (;;) {
       const found = what.exec(this.log);

@@ -90,7 +90,7 @@ export async function startRole(
   };
 }
 
-/** Below the ports that systems hand out by themselves: one of those may be a client's before its server is up. */
+/** Below the ephemeral port range, where a client could take a port before its server starts. */
 const FIRST_PORT = 10_000;
 const PORTS_PER_PROCESS = 200;
 let nextPort = 0;

@@ -23,7 +23,7 @@ export interface ServerProcess {
   readonly host: string;
   readonly sqlPort: number;
   readonly statusPort: number;
-  /** Of all its listeners, by what they are for. */
+  /** The ports of all listeners, by role. */
   readonly ports: ReadonlyMap<string, number>;
   /** mysql://root@host:port, for mysql2. */
   readonly url: string;

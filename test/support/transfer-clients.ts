@@ -1,4 +1,4 @@
-/** Clients that move money between accounts, and take another gateway with each new connection. */
+/** Clients that transfer money between accounts and switch to another gateway with each new connection. */
 
 import { type Connection, createConnection } from 'mysql2/promise';
 
@@ -44,7 +44,7 @@ export class TransferClients {
   /** By client: where it is at work, and when it has left. */
   readonly #visits = new Map<number, { readonly url: string; readonly left: Promise<void> }>();
   transfers = 0;
-  /** What a client is not prepared for: errors within a transaction that do not tell it to begin again. */
+  /** Unexpected errors: those inside a transaction that are not retryable. */
   readonly surprises: string[] = [];
   /** Connections that were refused, or lost between two transactions. */
   readonly lost: string[] = [];

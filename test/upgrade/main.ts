@@ -1,10 +1,10 @@
 /**
  * `npm run test:upgrade [-- --checkout DIRECTORY]`
  *
- * A cluster of an earlier version is replaced by today's, one process at a time, as an operator does it. After each step
- * gateways of both versions change schema and rows of the same tables, and have to agree about them; clients that move
- * money all the while, on every gateway, lose none and meet no error that does not tell them to try again. The earlier version is built from the history of this repository, or stands built in
- * DIRECTORY.
+ * Tests a rolling upgrade from an earlier version, one process at a time. After each step, gateways of both versions
+ * run DDL and DML on the same tables and must agree on the result. Meanwhile clients transfer money on every gateway;
+ * they must lose none and see only retryable errors. The earlier version is built from this repository's history, or
+ * taken from a built checkout in DIRECTORY.
  */
 
 import assert from 'node:assert/strict';

@@ -1,7 +1,7 @@
 /**
- * Data that earlier versions stored. Each folder beside this file holds the data directory of the version that it is named
- * after: one that ran `contents.sql` and was killed while a transaction held locks. Today's version has to show the same
- * as a database that it makes from the same statements.
+ * Tests opening data stored by earlier versions. Each adjacent folder is the data directory of the version it is named
+ * after, which ran `contents.sql` and was killed while a transaction held locks. The current version must show the same
+ * contents as a new database built from the same statements.
  */
 
 import assert from 'node:assert/strict';
@@ -53,7 +53,7 @@ async function show(connection: Connection): Promise<Record<string, unknown>> {
   return shown;
 }
 
-/** What `contents.sql` makes today. */
+/** Returns the contents that `contents.sql` produces on the current version. */
 async function makeAnew(): Promise<Record<string, unknown>> {
   const server = await startServer();
   const connection = await connect(server);

@@ -1,4 +1,4 @@
-/** Two gateways change schema and rows of the same tables in turns; each has to see what the other did. */
+/** Two gateways alternately run DDL and DML on the same tables, and each must see the other's changes. */
 
 import assert from 'node:assert/strict';
 import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';

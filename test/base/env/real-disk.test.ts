@@ -111,7 +111,7 @@ test('a streamed file has every byte after each sync, whatever the sizes of its 
       await file.sync();
       assert.ok(written.equals(await readFile(path)), `after write ${turn}`);
     }
-    // One that does not continue the last.
+    // This write is not contiguous with the previous one.
     await file.write(3, [written.fill(7, 3, 9).subarray(3, 9)]);
     await file.write(written.length, [Buffer.of(1)]);
     await file.close();

@@ -28,7 +28,7 @@ export const SETTINGS: BinlogSettings = {
   rowMetadata: 'full',
 };
 
-/** What was committed at one time: a transaction, a rotation, or only time that passed. */
+/** An event at one timestamp: a transaction, a rotation, or merely the passing of time. */
 export interface Commit {
   readonly ts: Ts;
   readonly settings: BinlogSettings;
@@ -38,7 +38,7 @@ export interface Commit {
   readonly writes?: readonly string[] | undefined;
 }
 
-/** A transaction with one event of about so many bytes in each piece. */
+/** Builds a transaction with one event of roughly each size in `pieces`. */
 export function entryOf({ ts, pieces, gtid, writes }: Commit): LogEntry {
   const origin = { seconds: Math.floor(physicalMsOf(ts) / 1000), serverId: 7 };
   const events = pieces.map((bytes, i) => {
@@ -65,7 +65,7 @@ export function randomHistory(random: SeededRandom, length: number): readonly Co
   let ts: Ts = START_TS;
   let settings = SETTINGS;
   return Array.from({ length }, (_, i) => {
-    // Some transactions have the commit time of the one in front of them.
+    // Some transactions share the commit timestamp of their predecessor.
     if (random.below(5) > 0) ts = composeTs(physicalMsOf(ts) + random.below(400), 1 + i);
     if (random.below(30) === 0) settings = { ...settings, maxFileBytes: 4096 + random.below(9000) };
     const pieces = Array.from({ length: 1 + random.below(3) }, () => random.below(random.below(8) === 0 ? 6000 : 300));

@@ -5,7 +5,7 @@ import { LogTail } from '../../../binlog/files/log-tail.ts';
 
 const MB = 1 << 20;
 
-/** On a disk in memory whose syncs do what they are told. */
+/** Opens a log tail on an in-memory disk whose syncs the test controls. */
 function tailWith(sync: (file: DiskFile) => Promise<void>): LogTail {
   const disk: Disk = new MemoryDisk();
   const open = disk.open.bind(disk);

@@ -37,7 +37,7 @@ function documentOf(text: string): Json {
   return new Json(parseJsonText(text, 1, 'json'));
 }
 
-/** The column, the value, and what stands in the image. */
+/** Each case has a column type, a value, and its bytes in the row image. */
 const VALUES: readonly (readonly [FieldType, Datum, string])[] = [
   [fieldTypes.tinyint(), -1, 'ff'],
   [fieldTypes.smallint({ unsigned: true }), 65_535, 'ffff'],

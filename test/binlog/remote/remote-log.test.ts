@@ -43,7 +43,7 @@ after(async () => {
   await store.close();
 });
 
-/** One more way to the log, as another node would be. */
+/** Starts another endpoint for the same log, standing in for another node. */
 async function startNode(): Promise<{ readonly address: string; stop(): Promise<void> }> {
   const server = new GrpcServer({ logger });
   addBinlogService(server, node);

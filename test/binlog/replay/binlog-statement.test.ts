@@ -42,7 +42,7 @@ async function printed(): Promise<readonly string[]> {
   return [...printLog(await source.file())].filter((statement) => statement.startsWith('BINLOG'));
 }
 
-/** The BINLOG statements of what the source does, the log's format before them. */
+/** Returns the BINLOG statements for what the source executes, preceded by the format description. */
 async function logged(sql: string): Promise<readonly string[]> {
   const before = await printed();
   await source.log([sql]);
@@ -71,7 +71,7 @@ test('what is no list of row events is refused, as MySQL does', async () => {
   await replica.query(binlogStatement([map]));
   assert.match(await refusal(binlogStatement([map.subarray(0, 40)])), /^1149 /);
   const overlong = Buffer.from(map);
-  // The length of the database's name, behind the header, the table's number and the flags.
+  // The length of the database name, which follows the header, the table id and the flags.
   overlong[19 + 6 + 2] = 200;
   overlong.writeUInt32LE(checksumOf(overlong), overlong.length - 4);
   assert.match(await refusal(binlogStatement([overlong])), /^1149 /);

@@ -28,7 +28,7 @@ for (const name of readdirSync(folder)) {
     const replica = await openLoggedServer();
     try {
       for (const { statements } of parseCases(readFileSync(join(folder, name), 'utf8'))) {
-        // What is hidden from the log is on one side only.
+        // Statements hidden from the binlog would affect only the source.
         await source.log(statements.filter((statement) => !/sql_log_bin/i.test(statement)));
       }
       await replay(replica.sql, await source.file());

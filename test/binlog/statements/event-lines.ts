@@ -64,7 +64,7 @@ function queryLine({ body, flags }: ReadEvent): string {
     timeZone === undefined ? '' : `zone=${timeZone}`,
     rest.increments === undefined ? '' : `increments=${rest.increments.join()}`,
     rest.locale === undefined ? '' : `locale=${rest.locale}`,
-    // Shoal does not tell it of rows, whose time is that of their commit.
+    // Shoal omits this for row changes, whose time is that of their commit.
     rest.microseconds === undefined || isBegin ? '' : 'microseconds',
     rest.ddlXid === undefined ? '' : 'xid',
     rest.timestampsAreNullable === undefined ? '' : 'timestamps',

@@ -48,7 +48,7 @@ async function shoalLog(name: string): Promise<Buffer> {
   }
 }
 
-/** What differs between any two servers. */
+/** Patterns that differ between any two servers. */
 const OWN: readonly (readonly [RegExp, string])[] = [
   [/^# at \d+$/, '# at'],
   [/^#\d{6} +\d+:\d+:\d+ server id \d+ +end_log_pos \d+ CRC32 0x[0-9a-f]+ /, '# '],

@@ -29,7 +29,7 @@ const [url, ...words] = process.argv.slice(2);
 if (url === undefined) throw new Error('usage: rewrite.js mysql://user@host:port [WORDS…]');
 const observer = await createConnection({ uri: url });
 for (const name of readdirSync(folder).filter((file) => words.every((word) => file.includes(word)))) {
-  // Without what only this driver asks for.
+  // Disables the capability flags that only this driver sets.
   const session = await createConnection({ uri: url, flags: ['-IGNORE_SPACE', '-FOUND_ROWS'] });
   await session.query('SET NAMES utf8mb4');
   await session.query('DROP DATABASE IF EXISTS d');

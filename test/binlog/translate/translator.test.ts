@@ -42,7 +42,7 @@ after(async () => {
   await server.close();
 });
 
-/** As of now, as another node would begin. */
+/** Opens a translator on the current schema, as a new node would. */
 function openTranslator(): Translator {
   return Translator.open({
     databases: server.catalog.snapshot().databases.values(),

@@ -13,14 +13,14 @@ const BUCKETS = 8;
 export class Bank {
   /** Ids of transfers whose COMMIT was acknowledged. */
   readonly acknowledged = new Set<number>();
-  /** Ids whose outcome nobody knows. */
+  /** The ids of transfers whose outcome is unknown. */
   readonly unknown = new Set<number>();
   readonly aborted = new Set<number>();
   reads = 0;
   readonly #copies: Copies | undefined;
   #nextId = 1;
 
-  /** With `copies` some reads compare them with the rows. */
+  /** With `copies`, some reads compare the columnar replicas with the row store. */
   constructor(copies?: Copies) {
     this.#copies = copies;
   }

@@ -7,13 +7,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { type Connection, createConnection } from 'mysql2/promise';
 import { CheckFailed } from '../../simulation/support/outcome.ts';
 
-/** What a transaction came to, as far as its client knows. */
+/** The outcome of a transaction as its client saw it. */
 export type Outcome = 'committed' | 'aborted' | 'unknown';
 
 const STATEMENT_LIMIT_MS = 10_000;
 const CONNECT_LIMIT_MS = 10_000;
 const RECONNECT_PAUSE_MS = 100;
-/** Error 1180: the server itself does not know what became of the commit. */
+/** Error 1180: the server itself does not know the outcome of the commit. */
 const ERROR_DURING_COMMIT = 1180;
 
 interface MysqlError extends Error {
@@ -37,10 +37,7 @@ export class ChaosClient {
     this.#url = url;
   }
 
-  /**
-   * Runs BEGIN, `body`, COMMIT. Never rejects but with what `body` throws that is no error of the server or of the
-   * connection.
-   */
+  /** Runs BEGIN, `body` and COMMIT. Rejects only if `body` throws something other than a server or connection error. */
   async transaction(begin: string, body: (query: Query) => Promise<void>): Promise<Outcome> {
     const connection = await this.#connect();
     if (connection === undefined) return 'aborted';

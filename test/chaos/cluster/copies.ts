@@ -26,7 +26,7 @@ export class Copies {
     return client.transaction(SNAPSHOT, (query) => this.#readBoth(query));
   }
 
-  /** For a cluster that is well: rejects until the copies answer. */
+  /** Compares both engines on a healthy cluster. Rejects while the columnar replicas are unavailable. */
   async compare(query: Query): Promise<void> {
     await query(SNAPSHOT);
     await this.#readBoth(query);
@@ -46,7 +46,7 @@ export class Copies {
       }
       this.comparisons++;
     } finally {
-      // Whoever has lost the connection gets a new one with the default.
+      // If the connection was lost, the new one has the default anyway.
       await query('SET SESSION tidb_isolation_read_engines = DEFAULT').catch(() => undefined);
     }
   }

@@ -25,7 +25,7 @@ export function changeIndex(client: ChaosClient, random: SeededRandom): Promise<
   });
 }
 
-/** A copying ALTER beside transactions that hold accounts FOR UPDATE. */
+/** Runs a copying ALTER while transactions hold accounts FOR UPDATE. */
 export function rebuildAccounts(client: ChaosClient, random: SeededRandom): Promise<Outcome> {
   return client.transaction('BEGIN', async (query) => {
     await query(`SET lock_wait_timeout = ${1 + random.below(LOCK_WAIT_SECONDS)}`);
@@ -33,7 +33,7 @@ export function rebuildAccounts(client: ChaosClient, random: SeededRandom): Prom
   });
 }
 
-/** Any of the tables into a few regions; the placement driver merges them again. */
+/** Splits one of the tables into a few regions. PD merges them again. */
 export function splitTable(client: ChaosClient, random: SeededRandom): Promise<Outcome> {
   const parts = 2 + random.below(MAX_PARTS - 1);
   const statements = [
@@ -48,8 +48,8 @@ export function splitTable(client: ChaosClient, random: SeededRandom): Promise<O
 }
 
 /**
- * Everything that is wrong with the index, if it is there. In a transaction of its own: a snapshot from before the index
- * was made has no entries of it.
+ * Returns the inconsistencies of the index, if it exists. This needs its own transaction, because a snapshot from
+ * before the index was created has none of its entries.
  */
 export async function auditIndex(query: Query): Promise<string[]> {
   if (!(await hasIndex(query))) return [];

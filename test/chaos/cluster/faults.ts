@@ -34,7 +34,7 @@ export interface Tools {
   readonly cluster: ClusterProcesses;
   readonly networks: Networks | undefined;
   readonly disks: Disks | undefined;
-  /** Only members of this kind are struck. */
+  /** Only members of this kind get faults. */
   readonly aim?: MemberKind | undefined;
 }
 
@@ -47,8 +47,8 @@ const MAX_LEFT_BYTES = 20 * 2 ** 20;
 const MAX_STALL_MS = 400;
 
 /**
- * One fault of one member mostly, two at a time now and then, stores more often than others; in one round of four
- * something rarer.
+ * Usually plans one fault on one member, sometimes two at once, and favours stores. One round in four has a rarer
+ * fault.
  */
 export function planFaults(tools: Tools, random: SeededRandom): readonly Fault[] {
   const { cluster, disks } = tools;

@@ -69,7 +69,7 @@ export class Lists {
       appends ? this.#append(query, random, record, names) : this.#read(query, record, names, ''),
     );
     record.outcome = outcome;
-    // One whose answer was lost may commit after its client gave up.
+    // A transaction whose response was lost may commit after its client has given up.
     if (outcome !== 'unknown') record.endedAt = this.#instant++;
     return outcome;
   }
@@ -98,7 +98,7 @@ export class Lists {
     }
   }
 
-  /** What every transaction read and appended, for a person who looks for the anomaly. */
+  /** Returns every transaction's reads and appends, for debugging an anomaly. */
   dump(): string {
     const plain = (_: string, value: unknown): unknown => (typeof value === 'bigint' ? `${value}` : value);
     return this.#history.map((txn) => JSON.stringify(txn, plain)).join('\n');

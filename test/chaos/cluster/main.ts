@@ -56,7 +56,7 @@ interface Settings {
   readonly binlogs: number;
   readonly columnars: number;
   readonly clients: number;
-  /** Strike only members of this kind. */
+  /** Only members of this kind get faults. */
   readonly aim: MemberKind | undefined;
 }
 

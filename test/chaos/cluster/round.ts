@@ -27,9 +27,9 @@ export class Round {
   #acknowledged: Map<Member, number> | undefined;
   #isOver = false;
   readonly errors = new Map<number, number>();
-  /** Per client, for a person who looks for what held it up. */
+  /** The last error of each client, for debugging. */
   readonly lastErrors: string[] = [];
-  /** What came of the schema change. */
+  /** The outcome of the schema change. */
   definition: Outcome | undefined;
 
   constructor(gateways: readonly Member[], bank: Bank, lists: Lists, random: SeededRandom) {

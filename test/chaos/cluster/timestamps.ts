@@ -46,7 +46,7 @@ export class TimestampWatch {
     const client = await GrpcPdClient.connect({ endpoints, clock, timers, security: undefined, logger });
     while (!this.#isOver) {
       const before = this.#newest;
-      // Nobody may lead just now.
+      // There may be no PD leader at the moment.
       const ts = await client.getTs().catch(() => undefined);
       if (ts !== undefined) this.#note(ts, before);
       await new Promise((resolve) => timers.after(PAUSE_MS, () => resolve(undefined)));

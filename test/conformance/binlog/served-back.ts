@@ -5,7 +5,7 @@ import { openFiles, UUID } from '../../binlog/files/histories.ts';
 import { CollectingClient, REQUEST } from '../../binlog/serve/collecting-client.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 
-/** Where the format description says that the file is being written; clients are not told. */
+/** The offset of the format description's in-use flag, which is not sent to clients. */
 const IN_USE_AT = 21;
 
 export async function isServedBack(file: Buffer): Promise<boolean> {

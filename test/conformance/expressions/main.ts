@@ -31,7 +31,7 @@ async function open(uri: string): Promise<Connection> {
   return connection;
 }
 
-/** The rows found, in one line; or the number of the error. */
+/** Returns the rows as one line, or the error number. */
 async function ask(connection: Connection, sql: string): Promise<string> {
   try {
     const [rows] = await connection.query<RowDataPacket[]>(sql);
@@ -43,7 +43,7 @@ async function ask(connection: Connection, sql: string): Promise<string> {
   }
 }
 
-/** Questions about the table `t`. */
+/** Generates the queries on table `t`. */
 function* questions(): Generator<string> {
   for (const { name } of COLUMNS) {
     for (const [i, literal] of LITERALS.entries()) {

@@ -72,7 +72,7 @@ async function ask(connection: Connection, sql: string, values: readonly string[
   }
 }
 
-/** Our own answer: the printed statement and its names, or the refusal. */
+/** Returns Shoal's result: the printed statement and its column names, or the syntax error. */
 function read(
   sql: string,
   sqlMode: ParserMode,

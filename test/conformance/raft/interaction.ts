@@ -49,7 +49,7 @@ function firstId(args: readonly Argument[]): number {
   return id;
 }
 
-/** Numbers among a node's settings. Beside upstream's, all bounds that a Config has. */
+/** The numeric node settings: upstream's, plus all other limits of a Config. */
 const NUMBER_SETTINGS = {
   inflight: 'maxInflightMsgs',
   'max-inflight-bytes': 'maxInflightBytes',

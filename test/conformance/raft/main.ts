@@ -11,7 +11,7 @@ import { basename, join, resolve } from 'node:path';
 import { diffLines } from './diff.ts';
 import { type Kind, type Mismatch, type Mode, rewriteFile, runFile } from './run-file.ts';
 
-/** Where the cases of each kind may lie; the first folder that has any counts. */
+/** The possible folders for each kind of case. The first that has any cases is used. */
 const FOLDERS: readonly (readonly [Kind, readonly string[]])[] = [
   ['interaction', ['interaction', 'testdata', 'interaction/testdata']],
   ['confchange', ['confchange/testdata', 'confchange']],
@@ -31,7 +31,7 @@ function textFilesOf(folder: string): readonly string[] {
     .sort();
 }
 
-/** npm starts scripts in the package's folder; a relative DIR means the one the user stands in. */
+/** npm runs scripts in the package folder, so a relative DIR is resolved against the user's working directory. */
 function locate(directory: string): string {
   const fromUser = resolve(process.env['INIT_CWD'] ?? '.', directory);
   return statSync(fromUser, { throwIfNoEntry: false }) === undefined ? resolve(directory) : fromUser;

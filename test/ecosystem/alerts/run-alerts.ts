@@ -105,7 +105,7 @@ class Prometheus {
 /** Checks that every metric in the rules is exported by some process. */
 async function isAllTold(prometheus: Prometheus): Promise<void> {
   const names = new Set((await readFile(RULES, 'utf8')).match(/\bshoal_[a-z_]+\b/g));
-  // Of a log that goes to a backup, and of errors, which there are none yet.
+  // These metrics are absent, because there is no log backup and there have been no errors.
   for (const absent of ['shoal_backup_log_lag_seconds', 'shoal_sql_errors']) names.delete(absent);
   const endMs = Date.now() + FIRING_TIMEOUT_MS;
   for (const name of names)

@@ -21,7 +21,7 @@ export type Row = Readonly<Record<string, Value>>;
 export type Change =
   | { readonly database: string; readonly table: string; readonly before?: Row; readonly after?: Row }
   | { readonly database: string; readonly statement: string }
-  /** The end of a transaction, and where to go on behind it. */
+  /** The end of a transaction, with the position at which to resume. */
   | { readonly commit: string };
 
 interface Table {
@@ -74,7 +74,7 @@ export class ChangeApplier {
     return new ChangeApplier(connection, prefix, position, isLeftOut);
   }
 
-  /** Behind the last transaction that is in the copy. */
+  /** The position after the last transaction that was applied. */
   get position(): string {
     return this.#position;
   }

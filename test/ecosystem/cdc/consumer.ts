@@ -25,17 +25,17 @@ export interface LogPosition {
 /** Tables that a consumer filled, on a server that answers SQL. */
 export interface Copy {
   readonly connection: Connection;
-  /** What stands in the names of its databases for FOLLOWED. */
+  /** The prefix that replaces FOLLOWED in its database names. */
   readonly prefix: string;
 }
 
 export interface Consumer {
   readonly copy: Copy;
-  /** Ends it, or what connects it, at any point. */
+  /** Stops the consumer or its connection at an arbitrary point. */
   stop(): Promise<void>;
   /** Resumes from the last position. */
   resume(): Promise<void>;
-  /** Reads what is still missing, when it does not follow by itself. */
+  /** Reads the outstanding changes, for consumers that do not follow continuously. */
   catchUp?(): Promise<void>;
   /** Returns the consumer's own error message if it is stuck. */
   complaint(): Promise<string | undefined>;
@@ -51,9 +51,9 @@ export type IsLeftOut = (table: string, column: string) => boolean;
 
 export interface Surroundings {
   readonly source: Source;
-  /** A server for the copies of those that have none; it is started once. */
+  /** Returns a shared server for consumers that have none of their own. It is started once. */
   readonly copies: () => Promise<{ readonly port: number }>;
-  /** Of its own, empty. */
+  /** An empty directory for this consumer. */
   readonly directory: string;
   readonly isLeftOut: IsLeftOut;
 }
@@ -65,7 +65,7 @@ export interface ConsumerKind {
   readonly setting?: string;
   /** Copies the tables as they are and goes on from there; the others begin before the first table. */
   readonly takesSnapshot?: boolean;
-  /** Reads definitions from the source when rows come by, so that it must be there before they change. */
+  /** It reads table definitions from the source when rows arrive, so it must catch up before any DDL. */
   readonly readsDefinitionsLate?: boolean;
   /** Its copy may hold half a transaction for a while. */
   readonly dividesTransactions?: boolean;

@@ -4,7 +4,7 @@ import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
 import { type MySqlVersion, startMySql } from '../../support/mysql-server.ts';
 import { type Consumer, type ConsumerKind, FOLLOWED, type Surroundings } from './consumer.ts';
 
-/** Little memory, and no waiting for disks. */
+/** Options for low memory use and no binlog syncs. */
 export const SMALL_SERVER = ['--performance-schema=OFF', '--innodb-buffer-pool-size=64M', '--sync-binlog=0'] as const;
 const GTIDS = ['--log-bin=binlog', '--gtid-mode=ON', '--enforce-gtid-consistency=ON'] as const;
 
@@ -20,7 +20,7 @@ export async function connectTo(port: number): Promise<Connection> {
   return connection;
 }
 
-/** What the source had before the first table counts as done. */
+/** Marks the source's GTIDs from before the first table as already executed. */
 export async function skipWhatWas(connection: Connection, gtids: string, version: MySqlVersion = '8.0'): Promise<void> {
   await connection.query(version === '8.0' ? 'RESET MASTER' : 'RESET BINARY LOGS AND GTIDS');
   await connection.query('SET GLOBAL gtid_purged = ?', [gtids]);

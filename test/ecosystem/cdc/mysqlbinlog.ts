@@ -9,7 +9,7 @@ import { connectTo, skipWhatWas, startWithGtids } from './mysql-replica.ts';
 
 const MAX_COMPLAINT = 1000;
 
-/** What it said when it did not end well. */
+/** Returns the program's error output if it failed. */
 async function failureOf(program: ChildProcess): Promise<string | undefined> {
   let said = '';
   program.stderr?.on('data', (chunk: Buffer) => {

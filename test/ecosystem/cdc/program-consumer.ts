@@ -17,7 +17,10 @@ const GRACE_MS = 20_000;
 export interface ProgramOptions {
   readonly name: string;
   readonly command: readonly [string, ...string[]];
-  /** It keeps its place itself and is asked to end; the others are killed and told where to go on. */
+  /**
+   * It stores its own position and is stopped gracefully. Other programs are killed and given a position to resume
+   * from.
+   */
   readonly keepsPosition?: boolean;
 }
 
@@ -104,12 +107,12 @@ class ProgramConsumer implements Consumer {
     this.#reading = this.#read(program);
   }
 
-  /** Changes wait for the end of their transaction, since definitions among them could not be taken back. */
+  /** Buffers changes until their transaction commits, because DDL among them could not be rolled back. */
   async #read(program: Program): Promise<void> {
     const waiting: Change[] = [];
     try {
       for await (const line of createInterface({ input: program.stdout })) {
-        // libraries greet on standard output too
+        // Libraries also print banners to standard output.
         if (!line.startsWith('{')) continue;
         const change = JSON.parse(line) as Change;
         waiting.push(change);

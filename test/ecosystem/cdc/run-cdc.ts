@@ -31,17 +31,17 @@ const workload = join(folders.sources, '..', 'cdc', 'workload');
 interface Follower {
   readonly kind: ConsumerKind;
   readonly consumer: Consumer;
-  /** What is wrong with it; nothing more is asked of it then. */
+  /** The consumer's failure. Once it is set, the consumer is no longer checked. */
   problem?: string;
 }
 
 interface Options {
   /** What each session that writes begins with. */
   readonly prologue: string;
-  /** Of each round of traffic. */
+  /** The number of transactions per round of traffic. */
   readonly transactions: number;
   readonly seed: number;
-  /** Seconds that a consumer may stand still while it lacks something. */
+  /** The seconds that a lagging consumer may make no progress. */
   readonly patience: number;
 }
 
@@ -173,7 +173,10 @@ class Run {
     return altered.length === 1 ? [] : [`one altered row gave ${altered.length} differences`];
   }
 
-  /** Looks at the copies while they are written: half a transaction would show. Gives what ends it. */
+  /**
+   * Watches the copies for partially applied transactions while they are written. Returns a function that stops
+   * watching.
+   */
   watch(): () => Promise<void> {
     let isOver = false;
     const look = async (follower: Follower): Promise<void> => {
@@ -255,7 +258,7 @@ async function follow(run: Run, kinds: readonly ConsumerKind[]): Promise<void> {
   await endWatch();
 }
 
-/** Ends with a line `N passed, N failed`; gives the exit code. */
+/** Prints `N passed, N failed` and returns the exit code. */
 export async function runCdc(args: readonly string[]): Promise<number> {
   const { values, positionals } = parseArgs({
     args: [...args],

@@ -23,7 +23,7 @@ const RETRY_MS = 100;
 
 export interface RunningSource {
   readonly url: string;
-  /** Hurts it while others write and read, and waits until it is well again. */
+  /** Injects faults into the source and waits until it has recovered. */
   readonly disturb?: () => Promise<void>;
   /** What `disturb` did so far, in words. */
   readonly faults?: () => string;
@@ -38,7 +38,7 @@ async function openCluster(): Promise<RunningSource> {
   let rounds = 0;
   return {
     url,
-    // whoever leads a region is among them, and whoever the log is read from
+    // This includes every region leader and the binlog node that is being read.
     disturb: async () => {
       for (const member of [...cluster.stores, ...cluster.binlogs]) {
         await member.end('SIGKILL');

@@ -8,9 +8,9 @@ import { SeededRandom } from '../../raft/simulation/random.ts';
 
 const ACCOUNTS = 50;
 const WORDS = 60;
-/** What a transaction may run into on account of others: lock timeout, deadlock, changed definition, taken key. */
+/** Errors that concurrency can cause: lock wait timeout, deadlock, changed table definition and duplicate key. */
 const EXPECTED_ERRORS: ReadonlySet<number> = new Set([1205, 1213, 1412, 1062]);
-/** From here on they are a cluster's own: a store that does not answer, an unknown end. */
+/** Error numbers from here on are cluster errors, such as an unreachable store or an unknown commit outcome. */
 const CLUSTER_ERRORS = 8000;
 const CONNECT_ATTEMPTS = 60;
 const RETRY_MS = 1000;
@@ -33,7 +33,7 @@ class Session {
     this.#random = new SeededRandom(seed * 1000 + number);
   }
 
-  /** One transaction; false when others were in its way. */
+  /** Runs one transaction. Returns false if it failed because of a conflict. */
   async work(): Promise<boolean> {
     this.#step++;
     const action = this.#random.pick(this.#actions);
@@ -106,7 +106,7 @@ class Session {
     ];
   }
 
-  /** Comes, changes, changes its key, goes, comes again. */
+  /** Inserts one row, updates it, changes its key, deletes it and inserts it again. */
   #oneRowOften(): readonly string[] {
     const name = `'often ${this.#number}'`;
     return [
@@ -132,7 +132,7 @@ class Session {
   }
 }
 
-/** Nobody can sign in while the accounts are in a region without a leader. */
+/** Logins fail while the region that holds the accounts has no leader. */
 async function connectSoon(url: string): Promise<Connection> {
   for (let attempt = 1; ; attempt++) {
     try {
@@ -154,7 +154,7 @@ export interface TrafficOptions {
   readonly seed: number;
 }
 
-/** Runs so many transactions; how many of them took place. */
+/** Runs the given number of transactions and returns how many committed. */
 export async function runTraffic({ url, prologue, sessions, transactions, seed }: TrafficOptions): Promise<number> {
   let left = transactions;
   let done = 0;

@@ -1,9 +1,9 @@
 /**
- * Every kind of statement: what MySQL 8.0 answers to an account without a privilege, and exactly which privileges it asks
- * for. `statements.test.ts` and `contexts.slow.test.ts` hold Shoal to it, `against.ts` a MySQL server.
+ * Privilege cases for every kind of statement: the exact privileges that MySQL 8.0 requires, and its error without
+ * them. `statements.test.ts` and `contexts.slow.test.ts` run them on Shoal, and `against.ts` on a MySQL server.
  *
- * The account is `u@localhost`. There are the tables `d.t (a INT PRIMARY KEY, b INT)` and `d.s` like it, the view
- * `d.v` of both columns of `d.t`, the account `other@localhost` and the role `part`.
+ * The account is `u@localhost`. The fixture has the table `d.t (a INT PRIMARY KEY, b INT)`, a similar table `d.s`, the
+ * view `d.v` of both columns of `d.t`, the account `other@localhost` and the role `part`.
  */
 
 import type { Statement } from '../../../parser/index.ts';
@@ -15,9 +15,9 @@ export interface StatementCase {
   readonly before?: readonly string[];
   /** Done by the account beforehand, in the same session. */
   readonly first?: readonly string[];
-  /** `PRIVILEGE ON level`; all of them are needed. None: anybody may. */
+  /** The required privileges, each as `PRIVILEGE ON level`. Empty if any account may run the statement. */
   readonly needs: readonly string[];
-  /** Without any of them. */
+  /** The error when the account has none of them. */
   readonly refusal?: string;
   /** With temporary tables named `t`, `s` and `v`, the statement uses those and needs no privilege. */
   readonly usesTemporary?: boolean;

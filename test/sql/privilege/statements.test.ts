@@ -1,4 +1,6 @@
-/** Each kind of statement is refused without its privileges, with MySQL's error, and passes with exactly those. */
+/**
+ * Tests that each kind of statement fails with MySQL's error without its privileges, and succeeds with exactly those.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';

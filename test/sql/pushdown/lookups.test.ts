@@ -1,4 +1,7 @@
-/** Indexes that lead to records: what each half computes, handles of all kinds, large results, own writes. */
+/**
+ * Tests pushdown of index lookups: the work done in the index scan and in the table lookup, all handle types, large
+ * results, and the transaction's own writes.
+ */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { TwoWays } from './regions.ts';

@@ -1,4 +1,6 @@
-/** A SQL session over stores behind real sockets: pushes down by default, and answers as it does without. */
+/**
+ * Tests a SQL session over stores reached through real sockets. Pushdown is on by default and does not change results.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key } from '../../../base/index.ts';

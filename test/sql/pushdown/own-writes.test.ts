@@ -1,4 +1,4 @@
-/** What a transaction has written itself is seen through push-down, and so is everything else. */
+/** Tests that pushed-down queries see the transaction's own uncommitted writes together with the committed data. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TwoWays } from './regions.ts';

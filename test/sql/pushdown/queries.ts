@@ -1,4 +1,7 @@
-/** Queries over t(a int primary key, b int, c varchar(20), d decimal(10,2), e double, key(b)) with answers in a fixed order. */
+/**
+ * Queries with a deterministic row order over t(a int primary key, b int, c varchar(20), d decimal(10,2), e double,
+ * key(b)).
+ */
 
 export const queries: readonly string[] = [
   'select count(*) from t',

@@ -1,4 +1,4 @@
-/** Random queries answer the same with and without push-down, over one region and over many. */
+/** Tests that random queries give the same results with and without pushdown, over one region and over many. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../../base/index.ts';
@@ -18,7 +18,7 @@ for (const overWire of [false, true]) {
     for (let at = 0; at < QUERIES; at++) {
       const text = maker.query();
       const [plain, pushed] = await ways.both(text);
-      // Whether a row that fails is computed at all, a LIMIT leaves open.
+      // With LIMIT, it is unspecified whether a row that raises an error is evaluated.
       if (text.includes(' limit ') && isError(pushed) !== isError(plain)) continue;
       assert.deepEqual(pushed, plain, `seed ${seed}, query ${at}: ${text}`);
     }

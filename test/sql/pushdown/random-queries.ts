@@ -1,4 +1,4 @@
-/** Random tables of all column types, and random queries over them whose answers have a fixed order. */
+/** Generates random tables of all column types, and random queries over them with a deterministic row order. */
 
 import type { SeededRandom } from '../../../base/index.ts';
 import type { SqlHarness } from '../support/sql-harness.ts';

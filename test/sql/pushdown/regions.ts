@@ -1,4 +1,6 @@
-/** SQL sessions over one engine that is cut into regions at will: the same rows, read in two ways. */
+/**
+ * A harness that splits one engine into arbitrary regions, so that the same rows can be read with and without pushdown.
+ */
 
 import { chain, composeTs, type Key, type KeyRange, NO_TS, realEnv, type Ts } from '../../../base/index.ts';
 import { coprocessor } from '../../../base/rpc/index.ts';

@@ -1,4 +1,4 @@
-/** Shapes of tables and keys that a scan on a store has to know about, and the session's time zone. */
+/** Tests pushed-down scans on unusual table and index definitions, and with the session's time zone. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TwoWays } from './regions.ts';

@@ -1,6 +1,6 @@
 /**
- * A session for the wire tests: answers a few fixed statements and echoes bound parameters, so that the protocol is
- * tested without a database behind it.
+ * A fake session for wire protocol tests. It handles a few fixed statements and echoes bound parameters, so that no
+ * database is needed.
  */
 
 import { setImmediate } from 'node:timers/promises';

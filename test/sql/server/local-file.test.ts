@@ -1,4 +1,4 @@
-/** LOAD DATA LOCAL on the wire: files larger than what is buffered, clients that stop in the middle. */
+/** Tests the LOAD DATA LOCAL protocol with files larger than the buffers and with clients that stop partway. */
 
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';
@@ -34,7 +34,7 @@ async function* pieces(count: number): AsyncGenerator<Buffer> {
   for (let i = 0; i < count; i++) yield PIECE;
 }
 
-/** Sends some pieces, tells so, and never comes to its end. */
+/** Yields some chunks, calls `stalled`, and never finishes. */
 async function* stalling(count: number, stalled: () => void): AsyncGenerator<Buffer> {
   yield* pieces(count);
   stalled();

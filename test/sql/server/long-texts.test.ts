@@ -1,4 +1,4 @@
-/** Texts in packets: their bytes behind the right length, however many bytes a character has. */
+/** Tests that strings in packets get the correct length prefix, for characters of any byte length. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** A client that speaks the protocol byte by byte, for tests of what drivers hide. */
+/** A byte-level MySQL client, for testing protocol details that drivers hide. */
 
 import assert from 'node:assert/strict';
 import { connect, type Socket } from 'node:net';

@@ -1,4 +1,4 @@
-/** What performance_schema tells of accounts and their connections. */
+/** Tests the per-account and per-connection statistics in performance_schema. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,4 @@
-/** A multi-valued index finds what reading every row finds, whatever was done to the rows. */
+/** Tests that a multi-valued index finds the same rows as a full scan after any DML. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** The binary log as statements and clients see it, over a real one. */
+/** Tests the binlog statements and replication commands against a real binlog. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

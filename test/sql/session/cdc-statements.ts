@@ -1,6 +1,6 @@
 /**
- * What real readers of a binary log ask before and while they read it, and what a MySQL with GTIDs and full row metadata
- * answers. `*` stands for what is each server's own.
+ * The statements that real binlog consumers send, with the results of a MySQL that has GTIDs and full row metadata. `*`
+ * stands for server-specific values.
  */
 
 /** Columns and rows; undefined for statements that answer OK. */

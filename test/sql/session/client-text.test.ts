@@ -1,4 +1,7 @@
-/** Statements with bytes that are no UTF-8, from clients of several character sets; the answers are a MySQL server's. */
+/**
+ * Tests statements with bytes that are not UTF-8, from clients with various character sets. The expected results are
+ * MySQL's.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

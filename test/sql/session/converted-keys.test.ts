@@ -1,4 +1,4 @@
-/** A column that is compared as another type uses its key where that loses no row. */
+/** Tests that a column compared as another type uses its index whenever that cannot miss rows. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** COUNT of a whole table: when it reads no row, and that it is right either way. */
+/** Tests COUNT over a whole table: when it needs no scan, and that it is correct in either case. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Delimited files cut into rows; what MySQL makes of each of these texts was asked of a server. */
+/** Tests splitting delimited files into rows. The expected rows were recorded from MySQL. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

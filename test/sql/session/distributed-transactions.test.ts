@@ -1,4 +1,4 @@
-/** XA branches and the sessions that begin, prepare and end them. */
+/** Tests XA transactions across the sessions that begin, prepare and finish them. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,6 +1,6 @@
 /**
- * What drivers, ORMs, dump and change-data tools send, from the collection outside the repository (see
- * `test/parser/corpus.external.test.ts`): each statement answers as MySQL does. The few that fail there fail here.
+ * Runs the statements that drivers, ORMs, dump tools and CDC tools send, from the external corpus (see
+ * `test/parser/corpus.external.test.ts`). Each must succeed, except for the few that also fail on MySQL.
  */
 
 import assert from 'node:assert/strict';

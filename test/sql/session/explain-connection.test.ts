@@ -1,4 +1,4 @@
-/** EXPLAIN FOR CONNECTION shows the plan of what another connection runs. */
+/** Tests that EXPLAIN FOR CONNECTION shows the plan of another connection's statement. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Fair queueing of statements, on a clock of the test's own. */
+/** Tests fair queueing of statements, on a fake clock. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -6,7 +6,7 @@ import { Scheduler } from '../../../base/scheduler/scheduler.ts';
 import { partOf } from '../../../sql/resource-groups/quota-shares.ts';
 import { Share } from '../../../sql/resource-groups/share.ts';
 
-/** Turns of an event loop in which time passes only where somebody works. */
+/** Returns a fake event loop whose time advances only when the test simulates work. */
 function loop() {
   let nowMs = 1000;
   const turns: (() => void)[] = [];

@@ -1,4 +1,4 @@
-/** An OR over several keys reads their entries, and answers what reading every row does. */
+/** Tests index merge: an OR over several indexes uses them and returns the same rows as a full scan. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Statements inside a running one, as the body of a trigger or of a function has them. */
+/** Tests statements nested in a running statement, as in the body of a trigger or function. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** What is kept of prepared statements has a limit, and nobody notices what was let go. */
+/** Tests that the AST cache of prepared statements is bounded, and that eviction is invisible to clients. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

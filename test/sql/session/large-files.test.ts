@@ -1,4 +1,4 @@
-/** Files that are large enough to fill an empty table aside. */
+/** Tests LOAD DATA with files large enough to fill an empty table through a shadow table. */
 
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';

@@ -1,4 +1,4 @@
-/** LOAD DATA LOCAL INFILE over the wire: rows, counts and warnings are a MySQL server's for the same file. */
+/** Tests LOAD DATA LOCAL INFILE over the wire. Rows, counts and warnings must match MySQL's for the same file. */
 
 import assert from 'node:assert/strict';
 import { Readable } from 'node:stream';

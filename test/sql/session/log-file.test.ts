@@ -1,4 +1,4 @@
-/** A log of a server that was killed while it wrote. */
+/** Tests appending to a log file whose last line was cut off by a crash. */
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';

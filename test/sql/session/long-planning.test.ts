@@ -1,4 +1,7 @@
-/** Long statements rest between the steps of their planning, and whatever others do meanwhile counts. */
+/**
+ * Tests that planning a long statement yields between steps, and that changes made by other sessions meanwhile take
+ * effect.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -10,7 +13,7 @@ const LONG = `/* ${'.'.repeat(70_000)} */`;
 let server: SqlServer;
 let client: Connection;
 let other: Connection;
-/** While there is one, planning seems to take long; the first rest lasts until it is done. */
+/** While this is set, planning appears slow, and its first pause lasts until this function has finished. */
 let inRest: (() => Promise<unknown>) | undefined;
 let skippedMs = 0;
 

@@ -1,4 +1,7 @@
-/** `? IS NULL OR column = ?`: the filters that are given choose the key, and a plan that is kept answers for all values. */
+/**
+ * Tests optional filters such as `? IS NULL OR column = ?`. The supplied filters select the index, and a cached plan is
+ * correct for all values.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

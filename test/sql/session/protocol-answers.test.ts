@@ -1,4 +1,4 @@
-/** What clients learn from packets that drivers hide; the lines are a MySQL server's. */
+/** Tests response packet fields that drivers hide. The expected lines were recorded from MySQL. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Resource groups over the wire: their definitions, who counts for which, quotas, runaway statements. */
+/** Tests resource groups over the wire: their DDL, the assignment of sessions, quotas and runaway statements. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Files of the server over the wire: where they may be, who may name them, and statements that are killed over them. */
+/** Tests statements that access server-side files: allowed locations, required privileges, and KILL during file I/O. */
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

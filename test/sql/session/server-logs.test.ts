@@ -1,4 +1,7 @@
-/** The general, slow and audit log over the wire: files that MySQL's tools read, tables, who may see them, and no passwords. */
+/**
+ * Tests the general, slow and audit logs: file formats for MySQL's tools, log tables, access control and password
+ * redaction.
+ */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';

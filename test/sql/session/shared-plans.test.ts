@@ -1,11 +1,11 @@
-/** Sessions share their plans, never the settings that shaped them. */
+/** Tests that sessions share cached plans, but never a plan that was built under different settings. */
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Connection, QueryResult, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
 import { type SqlServer, startSqlServer } from './sql-server.ts';
 
-/** A text is planned when it comes, kept when it comes again, and taken from the cache from then on. */
+/** A statement is planned on first use, cached on the second, and read from the cache after that. */
 const TIMES_UNTIL_CACHED = 3;
 
 type Way = 'query' | 'execute';

@@ -1,4 +1,4 @@
-/** Joins and aggregates that need few rows read few, and answer what reading every row does. */
+/** Tests that joins and aggregates that need few rows read few, and return the same results as a full scan. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

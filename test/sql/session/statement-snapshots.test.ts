@@ -1,4 +1,4 @@
-/** A running statement keeps what its snapshot shows from garbage collection; nothing does once it is over. */
+/** Tests that a running statement protects its snapshot from GC, and releases it when it ends. */
 
 import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';

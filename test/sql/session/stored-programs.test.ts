@@ -1,4 +1,7 @@
-/** Stored programs where time, several connections or the log matter; what they answer is in `cases/program-*.test`. */
+/**
+ * Tests stored programs where time, several connections or the binlog matter. Their results are tested in
+ * `cases/program-*.test`.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

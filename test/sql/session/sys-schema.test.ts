@@ -1,4 +1,4 @@
-/** The database `sys`, where its answers hang on the server, on accounts, or on a database of that name that users have. */
+/** Tests the `sys` schema where results depend on the server, on accounts, or on a user database with the same name. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,7 @@
-/** Temporary tables belong to one session: its plans, its memory, its life. What they answer is in the SQL cases. */
+/**
+ * Tests that temporary tables are private to a session in their plans, memory and lifetime. Query results are tested in
+ * the SQL cases.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';

@@ -1,4 +1,4 @@
-/** XML files cut into rows; what MySQL makes of whole documents stands in the case file files-as-xml. */
+/** Tests splitting XML files into rows. MySQL's results for whole documents are in the case file files-as-xml. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,6 @@
-/** Collections of tables whose contents are known, and how far the answers are from the truth (the q-error). */
+/**
+ * Collects statistics on tables with known contents and checks the error of the cardinality estimates (the q-error).
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

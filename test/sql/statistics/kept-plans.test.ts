@@ -1,4 +1,4 @@
-/** Plans are kept for later executions, but not for values or tables that call for another one. */
+/** Tests that cached plans are reused, except when parameter values or table changes call for a different plan. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

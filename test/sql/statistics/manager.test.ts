@@ -1,4 +1,4 @@
-/** Row counts and statistics renew themselves, and outlive the server. */
+/** Tests that row counts and statistics are refreshed automatically and survive a restart. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

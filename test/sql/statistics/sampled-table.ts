@@ -1,4 +1,4 @@
-/** A table of rows that a function makes, without a store: what collections read. */
+/** Collects statistics on a table of generated rows, without a store. */
 
 import {
   type DatabaseId,

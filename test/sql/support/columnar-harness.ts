@@ -1,4 +1,7 @@
-/** SQL cases with every table as columns: one server for all of them, which each leaves without databases. */
+/**
+ * Runs the SQL cases with columnar replicas of all tables. All case files share one server, and each leaves it without
+ * databases.
+ */
 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

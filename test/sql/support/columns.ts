@@ -1,7 +1,8 @@
 /**
- * The SQL corpus over columnar copies: every table gets its copy, queries may read nothing else. `SHOAL_TEST_COLUMNS=1` has the
- * SQL cases run so, `--columns` the sqllogictest files; `SHOAL_TEST_COLUMNS=2` with blocks and batches of two rows, and together
- * with `SHOAL_TEST_SPILL=1` they go through files.
+ * Runs the SQL corpus on columnar replicas: every table gets one, and queries may not read the row store.
+ * `SHOAL_TEST_COLUMNS=1` enables this for the SQL cases, and `--columns` for the sqllogictest files.
+ * `SHOAL_TEST_COLUMNS=2` uses blocks and batches of two rows, and `SHOAL_TEST_SPILL=1` also makes queries spill to
+ * disk.
  */
 
 import { join, sep } from 'node:path';
@@ -10,7 +11,7 @@ import type { ColumnarSettings } from '../../../sql/index.ts';
 
 export const columnsOfTests = process.env['SHOAL_TEST_COLUMNS'];
 
-/** Statements of the cases that answer something else over columns, and may: by file, how they begin and why. */
+/** Statements that may give a different result on columnar replicas, by file, each with its prefix and the reason. */
 const leftOut: Readonly<Record<string, readonly (readonly [start: string, reason: string])[]>> = {
   'found-rows': [['EXECUTE s USING @x', 'LIMIT without an order takes the rows that come first']],
   json: [['select json_arrayagg(id)', 'a list has the rows in the order in which they come']],

@@ -1,4 +1,7 @@
-/** `SHOAL_TEST_HELPER=all npm test -- sql`: every query that can runs in a helper process, and answers the same. */
+/**
+ * Settings for query worker (helper) processes in tests. With `SHOAL_TEST_HELPER=all npm test -- sql`, every eligible
+ * query runs in one and must give the same result.
+ */
 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** The SQL server over a real store of its own, with a binary log. */
+/** Starts a SQL server over its own real store, with a binlog. */
 
 import { join } from 'node:path';
 import { createLogger, realEnv, TemporaryFiles } from '../../../base/index.ts';

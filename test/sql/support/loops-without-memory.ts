@@ -1,4 +1,7 @@
-/** The program beside a server, whose loops may hold nothing: operators take over, which can go on on disk. */
+/**
+ * A columnar worker entry point whose compiled loops get no memory, so that queries fall back to operators that can
+ * spill.
+ */
 
 import { runHelper } from '../../../sql/columnar/worker/index.ts';
 

@@ -1,4 +1,4 @@
-/** A real store with its data in memory, in a directory that goes with it, and what was committed there. */
+/** Opens a real store with in-memory data and a temporary directory, and lets tests inspect its committed versions. */
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -17,7 +17,7 @@ export interface CommittedVersion {
   readonly value: Uint8Array | undefined;
 }
 
-/** A commit goes on behind its answer: whoever reads finds it done. */
+/** Waits for commits that are still finishing in the background, by reading the range. */
 async function settle(storage: Storage, range: KeyRange): Promise<void> {
   const scanner = storage.snapshot(await storage.currentTs()).scan(range, {});
   while ((await scanner.next(1000)).length > 0);

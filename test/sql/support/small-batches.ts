@@ -1,4 +1,7 @@
-/** The program beside a server, with blocks and batches of two rows: every loop begins, ends and goes on all the time. */
+/**
+ * A columnar worker entry point with blocks and batches of two rows, so that every loop constantly crosses their
+ * boundaries.
+ */
 
 import { runHelper } from '../../../sql/columnar/worker/index.ts';
 

@@ -1,4 +1,4 @@
-/** A SQL session in process over a store in memory: text in, rows as MySQL's text out. */
+/** An in-process SQL session over an in-memory store. It runs SQL and returns rows in MySQL's text format. */
 
 import { type Env, realEnv } from '../../../base/index.ts';
 import { type Datum, SqlError, textFunction } from '../../../engine/index.ts';

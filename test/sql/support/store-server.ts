@@ -1,4 +1,4 @@
-/** The SQL server over a real store of its own. */
+/** Starts a SQL server over its own real store. */
 
 import type { LocalStorage } from '../../../tikv-lite/index.ts';
 import { type SqlServer, startSqlServer } from '../session/sql-server.ts';

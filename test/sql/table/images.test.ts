@@ -1,4 +1,7 @@
-/** A row that a transaction changes several times: what was there in between is told beside its last state. */
+/**
+ * Tests that a transaction that changes a row several times records the intermediate row images as well as the final
+ * state.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Tables of every type, and what a MySQL 9 answers for CHECKSUM TABLE: definition, rows, checksum. */
+/** Tables of every column type with MySQL 9's CHECKSUM TABLE result, as definition, rows and checksum. */
 
 export const CHECKSUMS: readonly (readonly [definition: string, rows: string, checksum: number])[] = [
   [

@@ -1,4 +1,4 @@
-/** Row changes are numbered by statement and row, whatever becomes of statements in between. */
+/** Tests that row changes are numbered by statement and row, regardless of the outcome of the statements in between. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,4 @@
-/** The cache over many pages, with keys and values of all lengths, beside an engine without one. */
+/** Tests the range cache against an uncached engine, over many pages and with keys and values of all lengths. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -72,7 +72,7 @@ export class Bank {
     txn.insert(receipt, bytes('done'));
   }
 
-  /** Reads all accounts as of now, by scan or by gets, and adds them up. */
+  /** Reads all accounts in a new snapshot, by scan or by gets, and checks their sum. */
   async audit(storage: Storage): Promise<void> {
     let sum: number;
     try {
@@ -86,7 +86,7 @@ export class Bank {
     this.reads++;
   }
 
-  /** After the dust has settled. */
+  /** Checks the final state once all transactions have finished. */
   async verify(storage: Storage): Promise<void> {
     const snapshot = storage.snapshot(await storage.currentTs());
     assert.equal(await sumByScan(snapshot, this.#random), OPENING * ACCOUNTS.length);

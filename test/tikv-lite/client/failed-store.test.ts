@@ -3,7 +3,9 @@ import { test } from 'node:test';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 import { bytes, key, openCluster, write } from './cluster.ts';
 
-/** The next life may find the commit in the log, below timestamps at which reads were served after the failure. */
+/**
+ * After a restart the commit may be found in the log, with a commit_ts below that of reads served after the failure.
+ */
 test('after a store failed in the middle of a one-phase commit, nothing is read as it was before', async () => {
   const cluster = await openCluster();
   await write(cluster, { a: '1', b: '1' });

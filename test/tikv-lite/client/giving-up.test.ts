@@ -1,4 +1,4 @@
-/** A read that gives up names what it waited for. */
+/** Tests that the error of a read that times out names what it was waiting for. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

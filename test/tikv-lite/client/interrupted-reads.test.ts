@@ -1,4 +1,4 @@
-/** A read that is not wanted any more ends, whatever it waits for; and nothing is asked for it after that. */
+/** Tests that an interrupted read ends regardless of what it is waiting for, and sends no further requests. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -87,7 +87,7 @@ test('so can reads inside a transaction, of its snapshot and of the newest data'
   await endsEarly(stores, client, (statement) => begin(statement).currentReader(forUpdateTs).get(A));
 });
 
-/** A transaction over two regions that is committed as soon as somebody says so to its keys, and nobody can. */
+/** Leaves a transaction over two regions prewritten, with all of its commit requests lost. */
 async function locked(): Promise<{ readonly stores: Stores; readonly client: Client }> {
   const stores = await Stores.open({ seed: 22, stores: 3 });
   await stores.split('m');

@@ -1,4 +1,4 @@
-/** Statements that lock many keys over the network: few requests, and the outcome of one request per key. */
+/** Tests batched pessimistic locking over the network: it needs few requests and behaves like one request per key. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

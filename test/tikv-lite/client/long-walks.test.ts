@@ -1,4 +1,4 @@
-/** Work of the client that passes many keys and has nothing to show for it: it lets others by, and ends when it is not wanted. */
+/** Tests that client operations which skip many keys without returning any still yield and can be interrupted. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

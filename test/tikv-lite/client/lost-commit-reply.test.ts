@@ -7,7 +7,7 @@ import { bytes, key, openCluster, text } from './cluster.ts';
 const A = key('a'.padEnd(2100, '.'));
 const Z = key('z'.padEnd(2100, '.'));
 
-/** The first commit of the primary happens, its answer is lost, and the client asks again. */
+/** The first commit of the primary succeeds, its response is lost, and the client retries. */
 test('a commit whose answer was lost is repeated at the same timestamp', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   const first = cluster.regions[0];

@@ -1,6 +1,7 @@
 /**
- * Transfers as a pipelined client makes them: it flushes values that later flushes take over, reads back what it flushed,
- * commits on the primary, and leaves some of the rest to whoever meets the locks. It asks again until it has an answer.
+ * Bank transfers as a pipelined transaction performs them. The client flushes values that later flushes overwrite,
+ * reads them back, commits the primary, and leaves some secondary locks for others to resolve. Requests are retried
+ * until they get a response.
  */
 
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-/** Readers of a region that is split into very many, a few at a time, are not left behind by it. */
+/** Tests that point reads stay fast while their region is split into very many, a few at a time. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

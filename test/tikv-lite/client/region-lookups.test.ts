@@ -1,4 +1,4 @@
-/** What a client asks the placement driver while it knows little of the regions. */
+/** Tests the requests that a client sends to PD while its region cache is cold. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

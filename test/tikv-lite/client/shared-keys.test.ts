@@ -1,4 +1,4 @@
-/** A key that one transaction writes without a lock while another one, which knows nothing of it, writes it, too. */
+/** Tests a key that one transaction writes without a lock while another, unaware of it, also writes it. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,6 @@
-/** Clients of a cluster whose disks are overloaded: they come back later, and every transaction commits once. */
+/**
+ * Tests that clients back off when the stores' disks are overloaded, and that every transaction commits exactly once.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** The number of a change is whole wherever it is buffered, sent or stored. */
+/** Tests that a change's statement order number keeps all of its bits when it is buffered, sent or stored. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,6 +1,6 @@
 /**
- * Transactions over several stores in a simulated world: real stores, a real placement driver, and clients whose calls
- * take time, get lost or lose their answers on purpose.
+ * A harness for transactions over several stores in a simulated world. The stores and PD are real, and the clients'
+ * requests and responses can be delayed or lost.
  */
 
 import {

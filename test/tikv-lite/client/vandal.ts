@@ -1,4 +1,4 @@
-/** Who troubles the stores of a bank while it works. */
+/** Injects faults into the stores while the bank workload runs. */
 
 import type { SeededRandom, StoreId } from '../../../base/index.ts';
 import type { Stores } from './stores.ts';

@@ -1,4 +1,7 @@
-/** Columnar copies against a plain model: random changes, read at any time, with values of many types. */
+/**
+ * Tests columnar tables against a simple model, with random changes, reads at arbitrary timestamps and many value
+ * types.
+ */
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

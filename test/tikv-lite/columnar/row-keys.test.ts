@@ -1,4 +1,4 @@
-/** Both kinds of keys beside a map, while rows come, move, go, and are saved. */
+/** Tests both row key indexes against a Map while rows are inserted, moved, deleted and saved. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

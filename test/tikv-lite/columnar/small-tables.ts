@@ -1,4 +1,4 @@
-/** Tables of a few columns, changes of their rows, and what a columnar copy shows of them. */
+/** Helpers for columnar tests: small tables, row changes, and reading the rows of a columnar replica. */
 
 import assert from 'node:assert/strict';
 import { composeTs, type Key, type Ts } from '../../../base/index.ts';

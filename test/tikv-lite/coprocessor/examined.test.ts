@@ -1,4 +1,4 @@
-/** What a reply says was read for it. */
+/** Tests the amount of data read that a coprocessor response reports. */
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

@@ -1,4 +1,7 @@
-/** Every function with a signature means the same after it went through tipb: same tree, same type, same values. */
+/**
+ * Tests that every function with a tipb signature has the same expression tree, type and values after a round trip
+ * through tipb.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tipb } from '../../../base/rpc/index.ts';

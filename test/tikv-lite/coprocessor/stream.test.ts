@@ -1,4 +1,4 @@
-/** A DAG over many regions: pages, order, and locks in the way. */
+/** Tests coprocessor DAG requests over many regions: paging, row order and lock conflicts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key, KeyRange, TableId } from '../../../base/index.ts';

@@ -1,4 +1,4 @@
-/** Transactions that give all of very many keys the same value, so that one of which a part is missing is seen. */
+/** Large transactions that write the same value to every key, so that a partially delivered one is detected. */
 
 import assert from 'node:assert/strict';
 import { keyOf } from '../../../base/index.ts';

@@ -1,4 +1,7 @@
-/** The change feed of simulated stores: what they tell takes time, connections end, and with a store all of its own. */
+/**
+ * The CDC feed of simulated stores. Delivery takes time, connections can break, and a store's crash breaks all of its
+ * connections.
+ */
 
 import type { SeededRandom, StoreId } from '../../../base/index.ts';
 import { feedOfCluster } from '../../../tikv-lite/feed/cluster-feed.ts';
@@ -6,7 +9,7 @@ import type { FeedFollower, FeedStream } from '../../../tikv-lite/feed/region-fe
 import type { ChangeFeed, ClusterStorage } from '../../../tikv-lite/index.ts';
 import type { Stores } from '../client/stores.ts';
 
-/** How long a follower takes to see that a store is gone. */
+/** The time that a subscriber takes to detect a dead store. */
 const SILENCE_MS = 300;
 
 export class WireFeeds {

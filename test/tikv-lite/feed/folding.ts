@@ -1,4 +1,4 @@
-/** Folds the changes of a feed; complains about versions that come twice, late or with a wrong old value. */
+/** Replays the changes of a CDC feed and detects versions that are duplicated, late or have a wrong old value. */
 
 import assert from 'node:assert/strict';
 import { keyOf, MIN_KEY, NO_TS, type TemporaryFiles, type Ts } from '../../../base/index.ts';

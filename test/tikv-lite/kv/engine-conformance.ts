@@ -1,4 +1,4 @@
-/** What every KvEngine must do. Each implementation runs it from a test file of its own. */
+/** The conformance suite for KvEngine. Each implementation runs it from its own test file. */
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';

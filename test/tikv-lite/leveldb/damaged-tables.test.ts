@@ -1,4 +1,4 @@
-/** Bytes that changed in LevelDB's tables are found by the checksums that LevelDB wrote. */
+/** Tests that corruption in SSTables is detected through LevelDB's checksums. */
 import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -6,7 +6,7 @@ import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const MB = 1 << 20;
 
-/** A directory of LevelDB's on a simulated disk, and what is done to its files. */
+/** A LevelDB directory on a simulated disk that records the operations on its files. */
 class Directory {
   readonly world = new SimulatedWorld(1);
   readonly machine = this.world.machine('store');

@@ -27,7 +27,7 @@ function operationOf({ key, length, isLong }: { key: number; length: number | nu
   return { kind: 'put', key: name, value: Buffer.from(`${round} ${'text '.repeat(length / 5)}`) } as const;
 }
 
-/** With as many pages as it takes. */
+/** Scans the whole range, page by page. */
 async function packedScan(engine: LevelEngine, pageSize: number): Promise<KvPair[]> {
   const found: KvPair[] = [];
   for (let start: Key | undefined = everything.start; start !== undefined; ) {
@@ -65,7 +65,7 @@ test('files of LevelDB tell what LevelDB tells: writes, deletions, tables of all
         );
       }
     } finally {
-      // Also where a comparison fails: an open engine keeps the process alive.
+      // Closes the engine even if an assertion fails, because an open engine keeps the process alive.
       await engine.close();
       await directory.remove();
     }
@@ -130,7 +130,7 @@ test('a page among thousands of writes on their way ends where it knows of all o
   await directory.remove();
 });
 
-/** Answers with `change` when a table is opened. */
+/** Returns a disk that calls `change` to open SSTables. */
 function diskWhere(change: (path: string) => ReturnType<Disk['open']>): Disk {
   return {
     ...disk,
@@ -211,7 +211,8 @@ test('a log of many writes in no order is sorted in turns, once for all who read
     directScanPairs: 1,
   };
   const engine = await openLevelEngine(options);
-  // Too few for reading them to take more than a turn. Neighbours have the same head, and each key comes twice.
+  // Few enough keys to be read in one event-loop iteration. Adjacent keys share a prefix, and each key is written
+  // twice.
   const nameOf = (number: number) => `d${'common '.repeat(2)}${String(number).padStart(6, '0')}${number % 7}` as Key;
   const numbers = Array.from({ length: 4000 }, (_, i) => ((i * 7919) % 4000) * 50);
   for (const text of ['old', 'new']) {

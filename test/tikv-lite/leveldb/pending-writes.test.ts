@@ -47,7 +47,7 @@ test('writes in key order and others over them are read as one map of the newest
         assert.deepEqual(new Map(overlay.entries()), model);
         for (let n = 0; n < KEYS; n++) {
           const [found, wanted] = [overlay.get(keyAt(n)), model.get(keyAt(n))];
-          // A run has copies of its values.
+          // A sorted batch holds copies of its values.
           if (wanted === undefined || wanted === TOMBSTONE) assert.equal(found, wanted);
           else assert.deepEqual(found, wanted);
         }

@@ -7,7 +7,7 @@ import { Segments, type Shelf } from '../../../tikv-lite/leveldb/direct-scan/seg
 const SEGMENT_BYTES = 1 << 20;
 const QUOTA_SEGMENTS = 10;
 
-/** Reads all segments of a table in order; answers how many were there. */
+/** Reads all segments of an SSTable in order and returns the number of cache hits. */
 function scan(segments: Segments, shelf: Shelf, count: number, isPassing = false): number {
   let found = 0;
   for (let number = 0; number < count; number++) {

@@ -1,4 +1,4 @@
-/** LevelDB itself, under a clock by which each of its reads takes as long as the test says. */
+/** Tests real LevelDB with a fake clock that controls how long each read appears to take. */
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

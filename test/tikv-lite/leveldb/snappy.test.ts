@@ -6,7 +6,7 @@ import { openLevelEngine } from '../../../tikv-lite/index.ts';
 import { uncompress } from '../../../tikv-lite/leveldb/sstable/snappy.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
 
-/** Noise of any length, and repeats from near and far. */
+/** Returns a mix of random bytes and of repeats at short and long distances. */
 function mixed(random: SeededRandom, length: number): Buffer {
   const bytes = Buffer.alloc(length);
   for (let at = 0; at < length; ) {

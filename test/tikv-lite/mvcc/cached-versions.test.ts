@@ -1,4 +1,4 @@
-/** What was the newest version a moment ago is read from memory. */
+/** Tests that recently superseded versions are read from the version cache. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

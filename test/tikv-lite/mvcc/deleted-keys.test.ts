@@ -1,4 +1,4 @@
-/** Scans among deleted keys: what they answer, and how many records they look at. */
+/** Tests scans over tombstones: their results, and the number of records that they examine. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -27,7 +27,7 @@ function packedPairs(pairs: readonly KvPair[]): PackedPairs {
 class Table {
   readonly space = new KeySpace();
   now = 10;
-  /** Records that scans have got. */
+  /** The number of records that scans have read. */
   looked = 0;
   /** Happens after the engine has made a page, before the scan gets it. */
   meanwhile: (() => void) | undefined;
@@ -67,7 +67,7 @@ class Table {
     return keys;
   }
 
-  /** From pages of bytes. */
+  /** Counts the rows by reading packed pages. */
   async count(at = this.now, range: KeyRange = { start: keyOf('') }): Promise<number> {
     let count = 0;
     for (let rest: KeyRange | undefined = range; rest !== undefined; ) {
@@ -130,7 +130,7 @@ for (const seed of [1, 2]) {
     const ROWS = 6000;
     const random = new SeededRandom(seed);
     const table = new Table();
-    /** Of each row the times at which it came and went, in turns. */
+    /** For each row, the alternating times at which it was inserted and deleted. */
     const changes: number[][] = Array.from({ length: ROWS }, () => []);
     const set = (row: number, isThere: boolean): void => {
       const times = changes[row] as number[];

@@ -7,7 +7,7 @@ import { ingest, ingestEven } from '../../../tikv-lite/mvcc/commands/ingest.ts';
 import { commitTsOf } from '../../../tikv-lite/mvcc/version.ts';
 import { KeySpace, ts } from './key-space.ts';
 
-/** Answers the keys that were left out. */
+/** Returns the keys that were skipped. */
 function put(space: KeySpace, keys: string, areDistinct = false, asOf = 5): string {
   const pairs = [...keys].map((key) => ({ key: keyOf(key), value: Buffer.from('old') }));
   const { changes, left } = ingest(space.reader, { pairs, asOf: ts(asOf), areDistinct });

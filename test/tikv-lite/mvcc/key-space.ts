@@ -1,4 +1,7 @@
-/** A key space for the pure commands: records in memory, locks in a map, changes applied at once. One-line steps. */
+/**
+ * A harness for the pure MVCC commands. Records and locks are kept in memory and changes apply immediately, so that
+ * each test step fits on one line.
+ */
 
 import {
   composeTs,
@@ -44,7 +47,7 @@ export type Opts = Partial<Omit<PrewriteRequest, 'mutations' | 'startTs' | 'prim
 
 export class KeySpace {
   readonly engine = new MemoryEngine();
-  /** The same as a store reads it. */
+  /** The same engine behind the range cache, as a store reads it. */
   readonly cached = new CachedEngine(this.engine, {
     cachedRange: { start: keyOf('d'), end: keyOf('e') },
     quotaBytes: 1 << 20,
@@ -57,7 +60,7 @@ export class KeySpace {
     return new MvccReader(this.engine, this.locks);
   }
 
-  /** Prewrites one key and answers the outcome in a word or two. */
+  /** Prewrites one key and returns a short description of the outcome. */
   prewrite(key: string, startTs: number, opts: Opts = {}): string {
     const { op = 'put', action, assertion, expectedForUpdateTs, order, primary = key, value, ...request } = opts;
     const mutation = {

@@ -1,4 +1,4 @@
-/** A scan beside changes: many keys at once whose newest version is too new for it. */
+/** Tests a scan concurrent with writes, where the latest version of many keys is newer than the snapshot. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

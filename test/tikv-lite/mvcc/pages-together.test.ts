@@ -1,4 +1,4 @@
-/** A command over many keys fetches what it needs from disk together. */
+/** Tests that a command over many keys fetches its data from disk in one batch. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -14,7 +14,7 @@ function inserts(count: number): Mutation[] {
   }));
 }
 
-/** How many records a prewrite looks up, and what comes of it. */
+/** Returns the number of lookups that a prewrite makes, and its outcome. */
 function lookups(space: KeySpace, mutations: readonly Mutation[], forUpdateTs = 0): { gets: number; kind: string } {
   let gets = 0;
   const kv: KvReader = {

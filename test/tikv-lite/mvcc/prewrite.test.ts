@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { keyOf } from '../../../base/index.ts';
 import { KeySpace, type Opts, ts } from './key-space.ts';
 
-/** One case: what is there, the prewrite of 'k' by transaction 10, and what comes of it. */
+/** A test case: the initial state, a prewrite of 'k' by transaction 10, and the expected outcome. */
 interface Row {
   readonly row: string;
   readonly given?: (space: KeySpace) => void;

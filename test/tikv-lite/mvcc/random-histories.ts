@@ -1,11 +1,16 @@
 /**
- * Random histories of transactions over the pure commands, held against the simplest oracle there is: a list of what was
- * decided. Coordinators follow the protocol but may stop for ever at any step; readers and a resolver clean up behind
- * them; garbage is collected under way.
+ * Runs random transaction histories over the pure MVCC commands and checks them against a simple model, a list of the
+ * decided outcomes. Coordinators follow the protocol but may stop at any step. Readers and a lock resolver clean up
+ * after them, and GC runs concurrently.
  *
- * Checked: I1 no lock of a transaction on a key where it is committed; I2 one commit_ts per transaction; I3 all keys of
- * a transaction share its fate; I4 commit_ts above start_ts and above what readers were promised; I5 reads repeat;
- * I6 max_ts covers every read; I7 every old version and every status record has its `d` record.
+ * The invariants:
+ * - I1: a transaction has no lock on a key where it is committed.
+ * - I2: a transaction has one commit_ts.
+ * - I3: all keys of a transaction have the same outcome.
+ * - I4: commit_ts is above start_ts and above what readers were promised.
+ * - I5: reads are repeatable.
+ * - I6: max_ts covers every read.
+ * - I7: every old version and every status record has its `d` record.
  */
 
 import assert from 'node:assert/strict';
@@ -34,7 +39,7 @@ interface Txn {
   readonly startTs: Ts;
   readonly kind: 'two-phase' | 'async' | 'one-phase' | 'pessimistic' | 'pipelined';
   readonly mutations: Mutation[];
-  /** Of a pipelined transaction; the place of each is its generation, less one. */
+  /** The flushes of a pipelined transaction. Each one's index is its generation minus one. */
   readonly flushes: Mutation[];
   readonly primary: Key;
   forUpdateTs: Ts;
@@ -214,7 +219,7 @@ export class History {
     txn.next = 0;
   }
 
-  /** A flush that arrives once more, whatever became of its transaction. */
+  /** Delivers a duplicate flush, regardless of the transaction's state. */
   #flushAgain(txn: Txn | undefined): void {
     if (txn === undefined || txn.startTs <= this.#safePoint) return;
     const at = this.#random.below(txn.flushes.length);
@@ -275,7 +280,7 @@ export class History {
     if (txn !== undefined) txn.state = 'ended';
   }
 
-  /** What the lock resolver does with the lock on a key; answers whether it is gone. */
+  /** Resolves the lock on a key as the lock resolver does. Returns whether the lock is gone. */
   #settle(key: Key, isExpired: boolean): boolean {
     const lock = this.#space.locks.get(key);
     if (lock === undefined) return true;

@@ -26,7 +26,7 @@ test('a replica that knows nothing keeps its vote where an older one of its regi
   const [first, second] = now.peers;
   cluster.isolate(3);
 
-  /** What the replica on store 3 answers a candidate of term 50. */
+  /** Returns the vote response of the replica on store 3 to a candidate of term 50. */
   const voteFor = async (candidate: PeerDescriptor | undefined): Promise<Message> => {
     const from = defined(candidate, 'a voter');
     const vote = { ...blankMessage('MsgVote', blank.peerId, from.peerId, TERM), index: 1000, logTerm: TERM - 1 };

@@ -1,6 +1,6 @@
 /**
- * Several stores in a simulated world, with a transport in memory between them. For tests of what stores do together:
- * they crash and come back, messages are cut off and lost, and every test waits on conditions in virtual time.
+ * A harness of several stores in a simulated world, with an in-memory transport. Stores can crash and restart, messages
+ * can be cut off or lost, and tests wait on conditions in virtual time.
  */
 
 import assert from 'node:assert/strict';
@@ -54,7 +54,7 @@ export class StoreNode {
     return defined(this.#store, `store ${this.storeId} runs`);
   }
 
-  /** Of the last start. */
+  /** The Raft log that was opened at the last start. */
   get log(): RaftLog {
     return defined(this.#log, `store ${this.storeId} was started`);
   }
@@ -104,7 +104,7 @@ export class StoreNode {
   }
 }
 
-/** In which all members have answered a new leader. */
+/** The time in which all peers respond to a new leader. */
 const FIRST_ANSWERS_MS = 20;
 
 export class Cluster {
@@ -117,7 +117,7 @@ export class Cluster {
   onSend: ((message: RegionMessage) => void) | undefined;
   /** Messages for which it holds are lost. */
   loses: ((message: RegionMessage) => boolean) | undefined;
-  /** So many of the next snapshots: their senders fall silent, and nobody ends the connection. */
+  /** The number of upcoming snapshots whose sender goes silent without closing the connection. */
   silentSnapshots = 0;
   snapshotsSent = 0;
   snapshotBytes = 0;
@@ -287,7 +287,7 @@ export class Cluster {
     return defined(this.leaderOf(regionId), 'a leader');
   }
 
-  /** Writes one pair under an engine key through whoever leads the region, until it is acknowledged. */
+  /** Writes one pair under an engine key through the region's leader, retrying until it is acknowledged. */
   async put(regionId: RegionId, key: string, value: string): Promise<void> {
     for (let attempt = 0; ; attempt++) {
       const leader = await this.untilLed(regionId);
@@ -300,7 +300,7 @@ export class Cluster {
     }
   }
 
-  /** Calls an admin method of whoever leads, once that has heard of the members that answer. */
+  /** Calls an admin method on the leader, once that has heard from the reachable peers. */
   async admin<T>(regionId: RegionId, call: (leader: RegionAdmin) => Promise<T>): Promise<T> {
     const leader = await this.untilLed(regionId);
     await this.world.run(FIRST_ANSWERS_MS);

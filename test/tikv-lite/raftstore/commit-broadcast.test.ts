@@ -1,4 +1,4 @@
-/** A commit index gets a message of its own only when no entries come that would take it along. */
+/** Tests that a commit index is broadcast separately only when no entries follow that could carry it. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -10,7 +10,7 @@ const DIRECTORY = '/data';
 const PROPOSERS = 3;
 
 interface Life {
-  /** Values that proposer n was told are durable: 0 … acknowledged[n] − 1. */
+  /** The values acknowledged to proposer n are 0 … acknowledged[n] − 1. */
   readonly acknowledged: number[];
   readonly attempted: number[];
 }

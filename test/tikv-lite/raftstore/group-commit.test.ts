@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { afterBusyTurns } from '../../../tikv-lite/raftstore/group-commit.ts';
 
-/** After how many of these turns the group begins. */
+/** Returns the number of event-loop iterations, with the given durations, after which the group commit starts. */
 function turnsWaited(turnsMs: readonly number[]): number {
   let nowMs = 0;
   let hasBegun = false;

@@ -1,4 +1,7 @@
-/** Child of kill-nine.test.ts: writes as fast as it can and tells each acknowledged number on standard output. */
+/**
+ * The child process of kill-nine.test.ts. It writes as fast as it can and prints each acknowledged number to standard
+ * output.
+ */
 
 import { keyOf, realEnv } from '../../../base/index.ts';
 import { openStore } from '../../../tikv-lite/index.ts';

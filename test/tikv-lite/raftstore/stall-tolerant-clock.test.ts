@@ -1,4 +1,4 @@
-/** A store that stood still does not take that time for the silence of others. */
+/** Tests that a store does not count its own stall as silence of its peers. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

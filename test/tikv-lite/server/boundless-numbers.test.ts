@@ -1,4 +1,7 @@
-/** Clients write 2^64 - 1 where they mean "no bound": the client in Rust as the size of every pessimistic transaction. */
+/**
+ * Tests that 2^64 - 1 is accepted as "unbounded". TiKV's Rust client sends it as the size of every pessimistic
+ * transaction.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf } from '../../../base/index.ts';

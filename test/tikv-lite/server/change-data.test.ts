@@ -1,4 +1,4 @@
-/** The change feed over sockets, to our own follower and to one that speaks cdcpb by itself. */
+/** Tests the CDC service over sockets, with Shoal's subscriber and with a raw cdcpb client. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** Questions about deadlocks between stores over a real connection. */
+/** Tests deadlock detection requests between stores over a real connection. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { keyOf, realEnv, type StoreId, type Ts } from '../../../base/index.ts';

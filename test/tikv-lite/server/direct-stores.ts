@@ -1,4 +1,4 @@
-/** Calls go straight to the stores of this process. */
+/** A StoreClient that calls the stores of this process directly. */
 
 import type { StoreId } from '../../../base/index.ts';
 import {

@@ -1,4 +1,4 @@
-/** What goes wrong reaches a client as it was: region errors, key errors, locks, the fate of transactions. */
+/** Tests that region errors, key errors, locks and transaction statuses reach the client unchanged. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, type PeerId, type RegionId, type StoreId, type Ts } from '../../../base/index.ts';

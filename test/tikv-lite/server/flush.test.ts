@@ -1,4 +1,4 @@
-/** Pipelined transactions over real sockets: by the methods themselves and as cases of BatchCommands. */
+/** Tests pipelined transactions over real sockets, both as direct RPCs and inside BatchCommands. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, keyToBytes, MAX_TS, type Ts } from '../../../base/index.ts';

@@ -34,7 +34,7 @@ test('of three stores that start together one makes the cluster, and all ids dif
   for (const { clusterId } of identities) assert.equal(BigInt(clusterId), driver.clusterId);
 });
 
-/** Answers of another machine do not reach a process that is gone. */
+/** Drops PD's responses once the process has died. */
 function answersWhile(isAlive: () => boolean, pd: PdClient): PdClient {
   const reach = <T>(answer: Promise<T>): Promise<T> =>
     new Promise((resolve, reject) => {

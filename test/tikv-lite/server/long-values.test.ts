@@ -1,4 +1,7 @@
-/** Values that fill a message alone: our client reads them one by one, clients of TiKV get what they asked for at once. */
+/**
+ * Tests values that each fill a message. Shoal's client reads them one at a time, while TiKV clients get everything
+ * they requested at once.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, keyOf } from '../../../base/index.ts';

@@ -18,7 +18,7 @@ const FIGURES = {
 };
 const SCHEDULE = { splitMergeIntervalMs: 1e9 };
 
-/** Stores with their workers, and a placement driver on a machine of its own, which can be exchanged. */
+/** Stores with their PD workers, and a replaceable PD on its own machine. */
 class Machines {
   readonly cluster: Cluster;
   readonly #workers = new Map<number, PdWorker>();
@@ -72,7 +72,7 @@ class Machines {
     return this.driver.getRegionById(regionId as typeof FIRST_REGION)?.region;
   }
 
-  /** What would be lost, once the stores have told what they hold. */
+  /** Returns the data that would be lost, once the stores have reported their replicas. */
   async losses(storeIds: readonly number[]): Promise<LossAnswer> {
     const ask = (): LossAnswer => this.driver.recovery.losses(storeIds as readonly StoreId[]);
     await this.cluster.until('the stores tell what they hold', () => ask().waitingFor.length === 0);

@@ -1,4 +1,4 @@
-/** A cluster of this process whose parts talk over real loopback sockets. */
+/** An in-process cluster whose components communicate over real loopback sockets. */
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -36,7 +36,7 @@ function heartbeat(index: number): RegionMessage {
   };
 }
 
-/** A receiver that hands on what comes. */
+/** A receiver that collects the incoming messages. */
 class Inbox implements RaftReceiver {
   readonly storeId = THEM;
   readonly messages: RegionMessage[] = [];

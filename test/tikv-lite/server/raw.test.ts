@@ -1,4 +1,4 @@
-/** The raw commands as a client of TiKV sends them. */
+/** Tests the RawKV commands as a TiKV client sends them. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { keyOf } from '../../../base/index.ts';
@@ -21,7 +21,7 @@ function contextOf(region: RegionAdmin): kvrpcpb.Context {
   });
 }
 
-/** Asks again while nobody leads the region: one that was just split off elects its leader first. */
+/** Retries while the region has no leader, as is the case right after a split. */
 async function untilLed<R extends { readonly regionError?: errorpb.Error | undefined }>(
   call: () => Promise<R>,
 ): Promise<R> {

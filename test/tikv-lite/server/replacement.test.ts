@@ -1,4 +1,7 @@
-/** A store takes the place of another one: wherever the process ends, there is the old one, the new one, or none that opens. */
+/**
+ * Tests that replacing a store's data directory is crash-safe: after a crash at any point, either the old store opens,
+ * or the new one, or none.
+ */
 
 import { deepEqual, equal } from 'node:assert/strict';
 import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -17,7 +20,7 @@ async function fill(directory: string, contents: string): Promise<void> {
   }
 }
 
-/** Changes nothing any more after so many changes. */
+/** Returns a disk that fails all changes after the given number. */
 function failingDisk(changes: number): Disk {
   let left = changes;
   const limited = <A extends unknown[], R>(action: (...args: A) => Promise<R>) => {

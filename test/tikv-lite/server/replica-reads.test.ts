@@ -1,4 +1,4 @@
-/** What a store tells about how far its replicas may be read, as any client of TiKV asks for it. */
+/** Tests the RPCs through which TiKV clients learn up to which point a replica may be read. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, keyToBytes, type Ts } from '../../../base/index.ts';

@@ -1,4 +1,4 @@
-/** A store that is cut off silently, as when a cable is pulled: connections stand and nothing comes through. */
+/** Tests a store that is partitioned silently, as by a pulled cable: connections stay open but carry no data. */
 import assert from 'node:assert/strict';
 import { EventEmitter, once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
@@ -28,7 +28,7 @@ const CONTEXT: RequestContext = {
   peer: { peerId: 3 as PeerId, storeId: STORE, role: 'voter' },
 };
 
-/** Forwards to a port until it is cut; then it takes connections and bytes and says nothing. */
+/** A TCP proxy. Once cut, it still accepts connections and bytes but forwards nothing. */
 class Cable {
   readonly #target: number;
   readonly #sockets = new Set<Socket>();
@@ -75,8 +75,8 @@ class Cable {
 }
 
 /**
- * A store that answers reads, behind a cable; a read of 'slow' is answered only when `release` is called. `asked` resolves
- * when it was asked for signs of life `count` times.
+ * Opens a store behind the proxy. A read of 'slow' completes only when `release` is called. `asked` resolves after
+ * `count` liveness probes.
  */
 async function openStore(context: TestContext, timers: Timers) {
   const server = new GrpcServer();
@@ -143,7 +143,7 @@ test('a store that takes its time for one answer gives signs of life', async (co
     () => undefined,
     (error: unknown) => error,
   );
-  // If its answers did not count, it would be asked once and then given up.
+  // If its responses were ignored, it would be probed once and then considered unreachable.
   assert.equal(await Promise.race([failure, asked(3)]), undefined);
   release();
   assert.equal(await failure, undefined);

@@ -1,4 +1,4 @@
-/** A store whose disk has become slow tells the placement driver, which has its regions led elsewhere. */
+/** Tests that a store reports its slow disk to PD, which then moves its leaders elsewhere. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -39,7 +39,7 @@ function storeMachine(world: SimulatedWorld, host: string): (driver: PlacementDr
   };
 }
 
-/** Answers everything but what stores ask when they start. */
+/** A PD client on which store registration fails. */
 class DeafPd extends LocalPdClient {
   override putStore(): Promise<void> {
     return Promise.reject(new PdError('unavailable', 'nobody listens'));

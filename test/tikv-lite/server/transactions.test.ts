@@ -1,4 +1,4 @@
-/** Transactions of our own client over real sockets. */
+/** Tests transactions of Shoal's client over real sockets. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, keyOf } from '../../../base/index.ts';

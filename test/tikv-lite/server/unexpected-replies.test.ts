@@ -1,4 +1,4 @@
-/** What other stores than ours may answer instead of data is never taken for data. */
+/** Tests that errors which other TiKV implementations may return in place of data are never mistaken for data. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, type RegionId, type Ts } from '../../../base/index.ts';

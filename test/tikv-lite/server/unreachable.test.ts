@@ -1,4 +1,4 @@
-/** Stores that cannot be reached, or go away: calls fail soon, and say whether they may have run. */
+/** Tests unreachable and failing stores: calls fail quickly and report whether they may have been executed. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { keyOf, type PeerId, type RegionId, realEnv, type StoreId } from '../../../base/index.ts';

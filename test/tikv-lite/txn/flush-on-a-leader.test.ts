@@ -55,7 +55,7 @@ class Flushing {
     return pairs.map(({ key, value }) => `${key}=${text(value)}`);
   }
 
-  /** Commits everything and answers what is there then. */
+  /** Commits the keys and returns their values. */
   async commit(...names: readonly string[]): Promise<(string | undefined)[]> {
     const keys: Key[] = names.map(keyOf);
     assert.deepEqual(await this.region.commit({ keys, startTs: START, commitTs: 200n as Ts }), { kind: 'ok' });

@@ -1,4 +1,4 @@
-/** Guards that stand together answer as those that stand one by one. */
+/** Tests that one-phase commit locks held as a batch behave like the same locks held individually. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

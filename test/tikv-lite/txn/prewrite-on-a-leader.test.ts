@@ -7,7 +7,7 @@ import { ConcurrencyManager } from '../../../tikv-lite/txn/concurrency-manager.t
 import { TransactionRegion } from '../../../tikv-lite/txn/transaction-region.ts';
 import { bytes, type Cluster, openCluster } from '../client/cluster.ts';
 
-/** A region whose placement driver answers when it is told to. */
+/** Opens a region whose timestamp oracle responds only when the test calls `answer`. */
 async function lead(): Promise<{ cluster: Cluster; region: TransactionRegion; answer: (ts: Ts) => void }> {
   const cluster = await openCluster();
   let answer: (ts: Ts) => void = () => undefined;

@@ -18,7 +18,7 @@ const lock: Lock = {
   generation: 0,
 };
 
-/** The region was split between locks, whose transaction ends in the other parts without a word to this one. */
+/** The region was split between the locks. The transaction finishes in the other regions without notifying this one. */
 test('a part of a region without locks of a transaction forgets it', async () => {
   const engine = new CrashableEngine().open();
   const locks = new StoredLocks(10);

@@ -6,7 +6,7 @@ import { IdleCheckpoint } from '../../../../tikv-lite/raftstore/idle-checkpoint.
 
 const MIB = 1 << 20;
 
-/** A log that grows by so many MiB before each look at it. */
+/** Simulates a Raft log that grows by the given number of MiB before each check. */
 function checkpointsAfter(growth: readonly number[]): readonly number[] {
   const due: (() => void)[] = [];
   const timers: Timers = {

@@ -13,7 +13,7 @@ import { Cluster, FIRST_REGION } from '../cluster.ts';
 const TRANSFER = new TextEncoder().encode('CampaignTransfer');
 const LEADER_TERM = 7;
 
-/** Store 1 alone, with a transport through which the test speaks for the members on stores 2 and 3. */
+/** Starts only store 1. The test sends the messages of the peers on stores 2 and 3. */
 async function voterAlone(seed: number): Promise<{
   readonly cluster: Cluster;
   readonly say: (from: number, type: Message['type'], fields: Partial<Message>) => void;
@@ -44,7 +44,7 @@ async function voterAlone(seed: number): Promise<{
   return { cluster, say, answers };
 }
 
-/** A vote goes into the log in the very group in which a checkpoint writes older hard states once more. */
+/** The vote is written in the same group commit in which a checkpoint rewrites older hard states. */
 test('a vote that shares its group with a checkpoint is remembered after a crash', async () => {
   const { cluster, say, answers } = await voterAlone(5);
   const { world } = cluster;

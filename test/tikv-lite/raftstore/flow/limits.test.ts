@@ -1,4 +1,4 @@
-/** What flow control takes and refuses, as numbers. */
+/** Tests the thresholds at which flow control admits and rejects proposals. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -21,7 +21,7 @@ class Host {
     return new ProposalSum(this.flow.underWay);
   }
 
-  /** Proposes `bytes` again and again until that is refused; answers how often it was not. */
+  /** Proposes `bytes` repeatedly until it is rejected, and returns the number of accepted proposals. */
   fill(region: ProposalSum, bytes: number): number {
     let taken = 0;
     for (; this.flow.refusal(bytes, region) === undefined; taken++) region.add(bytes);

@@ -1,4 +1,7 @@
-/** Three stores whose leader has a very slow disk for a while: it refuses what is too much, loses nothing, and recovers. */
+/**
+ * Tests three stores whose leader temporarily has a very slow disk. It must reject excess writes, lose nothing, and
+ * recover.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** The score by which the placement driver knows a store with a slow disk. */
+/** Tests the slow score, by which PD detects a store with a slow disk. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -7,7 +7,7 @@ import { SimulatedWorld } from '../../../simulation/env/index.ts';
 import { bytes, openCluster, read, write } from '../../client/cluster.ts';
 import { put } from '../../kv/engine-conformance.ts';
 
-/** A store whose engine is as far behind as `behind.bytes` says. */
+/** Opens a store whose engine has `behind.bytes` of pending writes. */
 async function openBehind() {
   const world = new SimulatedWorld(1);
   const behind = { bytes: 0 };

@@ -1,4 +1,4 @@
-/** Stores that were away while their regions were merged, split and moved, and hold replicas that nobody misses. */
+/** Tests stale replicas on stores that were unreachable while their regions were merged, split and moved. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -61,7 +61,7 @@ async function merge(cluster: Cluster, source: RegionId, target: RegionId): Prom
   );
 }
 
-/** Writes until the log cannot bring the store that is away up any more. */
+/** Writes until the isolated store can no longer catch up from the Raft log. */
 async function outgrowLog(cluster: Cluster, regionId: RegionId): Promise<void> {
   for (let n = 0; n < 40; n++) await cluster.put(regionId, `dk${n % 4}`, LARGE);
 }

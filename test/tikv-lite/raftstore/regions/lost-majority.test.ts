@@ -41,7 +41,7 @@ test('the only replica that is left leads, drops the lost ones, and serves what 
   assert.equal(valueAt(cluster, FIRST_REGION, 'd1'), 'kept');
   await cluster.put(FIRST_REGION, 'd2', 'new');
 
-  // Whoever comes back with the old data changes nothing, and a restart finds the region as it was left.
+  // Stores that return with old data have no effect, and the recovered region survives a restart.
   for (const storeId of [2, 3]) await cluster.node(storeId).start();
   await pastLeases(cluster);
   assert.equal(cluster.leaderOf(FIRST_REGION)?.peer.peerId, 101);

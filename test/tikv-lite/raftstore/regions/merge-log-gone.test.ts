@@ -1,4 +1,7 @@
-/** A merge of a source of which some member lacked entries when it was stopped, and whose logs are short. */
+/**
+ * Tests a merge in which a peer of the source region lacks entries when the source is frozen, and the Raft logs are
+ * compacted.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

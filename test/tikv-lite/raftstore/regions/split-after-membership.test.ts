@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
 import { Cluster, FIRST_REGION } from '../cluster.ts';
 
-/** The ids of a split were asked for when the region had fewer members. */
+/** The ids for the split were allocated when the region had fewer peers. */
 test('a split that a change of members overtook is refused where it is applied', async () => {
   const cluster = await Cluster.start({ seed: 5, stores: 3, voters: [1, 2] });
   const leader = await cluster.untilLed(FIRST_REGION);

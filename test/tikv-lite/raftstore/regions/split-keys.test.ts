@@ -1,4 +1,4 @@
-/** Where regions are divided that hold much else beside one large table. */
+/** Tests the choice of split keys in a region that holds one large table and much other data. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

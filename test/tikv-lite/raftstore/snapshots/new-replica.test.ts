@@ -45,7 +45,7 @@ test('a new replica gets the data by snapshot, and the entries after it', async 
   await cluster.admin(FIRST_REGION, (one) =>
     one.changePeers([{ kind: 'add-voter', peer: { peerId, storeId, role: 'voter' } }]),
   );
-  // A store votes for nobody in the first second of its life.
+  // A store grants no votes in its first second after starting.
   await cluster.world.run(1000);
   await cluster.admin(FIRST_REGION, (one) => one.transferLeader(peerId));
   await cluster.until('the new replica leads', () => cluster.leaderOf(FIRST_REGION)?.peer.peerId === peerId);

@@ -12,7 +12,7 @@ async function write(cluster: Cluster, from: number, count: number, size: number
   for (let n = from; n < from + count; n++) await cluster.put(FIRST_REGION, `dz${n % 50}`, `${n}`.padEnd(size, '.'));
 }
 
-/** Holds back every flush of a store's engine; answers what lets them go. */
+/** Blocks every flush of a store's engine until `release` is called. */
 function holdFlushes({ engine }: StoreNode): { readonly waiting: readonly unknown[]; release(): void } {
   const flush = engine.flush.bind(engine);
   const waiting: (() => void)[] = [];
