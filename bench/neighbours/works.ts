@@ -73,7 +73,7 @@ async function dump(connection: Connection): Promise<void> {
   await connection.query('COMMIT');
 }
 
-/** Several copies, so that it takes a while. */
+/** Runs several backups, so that the workload lasts long enough. */
 async function backUp(connection: Connection): Promise<void> {
   for (let copy = 0; copy < COPIES; copy++) await connection.query(`BACKUP DATABASE * TO 'local://${BACKUP_TARGET}'`);
 }

@@ -20,7 +20,7 @@ export interface Server {
 
 const ADDRESSES = { address: '127.0.0.1:0', statusAddress: '127.0.0.1:0' };
 
-/** In a temporary directory that goes with it. */
+/** Opens the server in a temporary directory that is removed on close. */
 export async function openServer({ cacheBytes, hasBinlog }: ServerOptions): Promise<Server> {
   const opened = new Opened();
   const directory = opened.add(await mkdtemp(join(tmpdir(), 'shoal-bench-')), (it) => rm(it, { recursive: true }));

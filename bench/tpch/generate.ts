@@ -217,7 +217,7 @@ export const tables: Readonly<Record<string, (sizes: Sizes) => Iterable<Line>>> 
 
 const LINES_PER_PIECE = 1000;
 
-/** The file that LOAD DATA reads, in pieces. */
+/** Yields the file for LOAD DATA in chunks. */
 export function* fileOf(lines: Iterable<Line>): Generator<Buffer> {
   let piece: string[] = [];
   for (const line of lines) {

@@ -31,7 +31,7 @@ export async function load(target: Target, scale: number): Promise<void> {
   await connection.end();
 }
 
-/** Every table gets a columnar copy. */
+/** Creates a columnar replica of every table and waits until all are available. */
 export async function copyAsColumns(connection: Connection): Promise<void> {
   for (const name of Object.keys(tables)) await connection.query(`ALTER TABLE ${name} SET TIFLASH REPLICA 1`);
   const missing = 'SELECT TABLE_NAME FROM information_schema.tiflash_replica WHERE AVAILABLE = 0';

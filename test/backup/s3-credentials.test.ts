@@ -1,4 +1,7 @@
-/** Where credentials come from, and how they are renewed. Every endpoint is a server of the test, and no variable of the process is used. */
+/**
+ * Tests the sources and the renewal of S3 credentials. Every endpoint is a test server, and no process environment
+ * variable is used.
+ */
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';

@@ -30,7 +30,7 @@ async function installPackages(programs: readonly Needs[], cache: string): Promi
   return shell(`apt-get update -qq && apt-get install -qq --yes --no-install-recommends ${lacks.join(' ')}`, cache);
 }
 
-/** What is missing for a program, or undefined when it is ready. */
+/** Prepares a program. Returns what is missing, or undefined if it is ready. */
 async function prepare(program: Needs, packages: string | undefined, cache: string): Promise<string | undefined> {
   const tool = program.tools.find((name) => spawnSync('which', [name]).status !== 0);
   if (tool !== undefined) return `${tool} is not installed${packages === undefined ? '' : `: ${packages}`}`;

@@ -93,7 +93,7 @@ test('a new directory begins with a snapshot, a used one goes on', async () => {
 test("a server's binary log goes on while a program has its data", async () => {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-durable-'));
   const dataDir = join(directory, 'data');
-  /** What the log of a server holds, once the server has run a statement. */
+  /** Starts a server, runs a statement and returns the contents of its binlog. */
   const logAfter = async (statement: string) => {
     const server = await startServer({ dataDirectory: dataDir });
     const connection = await createConnection(server.url);

@@ -44,8 +44,8 @@ function isServerError(error: unknown): error is { readonly errno: number; reado
 }
 
 /**
- * What a client makes of a column. Integers and texts of different sizes are one family: how wide the results of expressions
- * are announced differs between the versions of MySQL, too.
+ * Returns the type family of a column. Integers and strings of different sizes share a family, because the reported
+ * width of expressions also differs between MySQL versions.
  */
 function familyOf(columnType: number): string {
   if ([1, 2, 3, 8, 9, 13].includes(columnType)) return 'integer';

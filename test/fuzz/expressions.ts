@@ -69,7 +69,7 @@ const ODD_CONSTANTS: Readonly<Record<ValueKind, readonly string[]>> = {
 export class Expressions {
   readonly #choices: Choices;
 
-  /** One constant or place in so many is an odd one. */
+  /** One in this many constants or operands is an unusual one. */
   readonly #oddness: number;
 
   constructor(choices: Choices, oddness: number) {

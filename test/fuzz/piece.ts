@@ -1,6 +1,6 @@
 /** Represents SQL as a tree, so that a failing statement can be shrunk to a minimal one. */
 
-/** What a piece may be replaced by: another one of its kind. */
+/** The kind of a node. Shrinking may replace a node with another of the same kind. */
 export type Kind = 'number' | 'text' | 'moment' | 'time' | 'json' | 'condition' | 'clause' | 'list' | 'other';
 
 export interface Piece {

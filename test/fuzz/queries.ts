@@ -77,7 +77,7 @@ export class Queries {
     };
   }
 
-  /** Keys are numbers: of texts that are equal any one may stand for the group. */
+  /** Grouping keys are numbers, because any of several equal strings could represent a group. */
   #grouped(): Query {
     const choices = this.#choices;
     const source = this.#source();

@@ -44,7 +44,7 @@ const TYPES: readonly (readonly [ValueKind, string])[] = [
   ['json', 'JSON'],
 ];
 
-/** Which rarely stand beside the others in one expression. */
+/** Types that are rarely mixed with the others in one expression. */
 const ODD_TYPES: readonly (readonly [ValueKind, string])[] = [
   ['number', 'BIT(8)'],
   ['text', 'VARCHAR(10) COLLATE utf8mb4_bin'],

@@ -48,7 +48,7 @@ function procedure(name: string, statements: number, last = ''): string {
   return `CREATE PROCEDURE ${name}() BEGIN DECLARE a INT; ${'SET a = a + 1;'.repeat(statements)} ${last} END`;
 }
 
-/** Of a thousand short rows, each of which makes a long value. */
+/** Expressions that produce a long value for each of a thousand short rows. */
 const LONG = "REPEAT(CONCAT('é中', id), 3e4)";
 const LONGER = "CONCAT(REPEAT('x', 5e5), id)";
 const ROWS = 'FROM t WHERE id < 1000';
@@ -112,7 +112,7 @@ export const fullHeap: readonly Hostile[] = [
     }
     await client.query(`CALL p${i}_14()`);
   }),
-  // The heap does not hold them all: only the first client, who makes one, is sure to end well.
+  // The heap cannot hold all the tables. Only the first client, which creates one, is sure to succeed.
   crowd('hundreds of tables of 500 columns', async (client, i) => {
     for (let table = 0; table < (i === 0 ? 1 : 44); table++) {
       await client.query(`CREATE TABLE w${i}_${table} (${listOf(500, (column) => `c${column} INT`)})`);

@@ -22,7 +22,7 @@ const { values: flags } = parseArgs({
 
 const LIMIT_MS = 240_000;
 
-/** Connections that nobody waits for any more end with their server. */
+/** Abandoned connections fail when their server stops. */
 process.on('uncaughtException', (error) => console.log(`     ${error.message}`));
 process.on('unhandledRejection', () => undefined);
 

@@ -18,7 +18,10 @@ export interface Work {
   readonly isEndless?: boolean;
 }
 
-/** `big`; `copies`, with which it is read several times; `huge`, whose change takes seconds on any machine. */
+/**
+ * Creates `big`, `copies` (joined to read `big` several times), and `huge`, which takes seconds to update on any
+ * machine.
+ */
 export async function makeTables(connection: Connection): Promise<void> {
   await connection.query(`SET GLOBAL local_infile = 1; CREATE DATABASE neighbour; USE neighbour;
     CREATE TABLE point (id INT PRIMARY KEY, v INT); INSERT INTO point VALUES (7, 1);
@@ -37,7 +40,7 @@ export async function makeTables(connection: Connection): Promise<void> {
     INSERT INTO huge SELECT b.id + ${ROWS} * (copies.id - 1), b.k, b.c FROM big b JOIN copies ON copies.id <= ${HUGE_ROWS / ROWS}`);
 }
 
-/** So many times the rows of `big`. */
+/** Returns a join that has `size` times the rows of `big`. */
 function times(size: number): string {
   return `big b JOIN copies ON copies.id <= ${size}`;
 }

@@ -98,7 +98,7 @@ async function answersSql(port: number): Promise<void> {
   if (JSON.stringify(rows) !== '[{"n":1}]') throw new Error(`unexpected answer ${JSON.stringify(rows)}`);
 }
 
-/** A server that a command of npm runs answers, and does not outlive that command. */
+/** Checks that a server started through npm responds and exits with that command. */
 async function servesWhileNpmRuns(directory: string, command: string, args: readonly string[]): Promise<void> {
   const { child, pid, sqlPort } = await serve(directory, command, [
     ...args,
@@ -124,7 +124,7 @@ async function project(directory: string): Promise<string> {
   return directory;
 }
 
-/** A placement driver, a store and a gateway, each from the installed package. */
+/** Starts PD, a store and a gateway from the installed package. */
 async function rolesStart(directory: string): Promise<void> {
   const shoal = join(directory, 'node_modules', '.bin', 'shoal');
   const [pd = 0, store = 0] = await freePorts(2);

@@ -10,7 +10,7 @@ import { freePorts, type RoleProcess, startRole } from './role-process.ts';
 
 export type MemberKind = 'pd' | 'store' | 'sql' | 'binlog' | 'columnar';
 
-/** Where a member lives; without networks of their own all live on the loopback interface. */
+/** The network location of a member. Without network namespaces, all use the loopback interface. */
 export interface Site {
   /** How others reach it. */
   readonly host: string;
@@ -92,7 +92,7 @@ export class Member {
 
 export interface ClusterProcesses {
   readonly directory: string;
-  /** The first placement driver. */
+  /** The first PD member. */
   readonly pd: Member;
   readonly drivers: readonly Member[];
   readonly stores: readonly Member[];

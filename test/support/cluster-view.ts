@@ -3,7 +3,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ClusterProcesses, Member } from './cluster-process.ts';
 
-/** As `/status` of the placement driver that leads shows it. */
+/** The response of the PD leader's `/status` route. */
 export interface ClusterStatus {
   /** Absent where there is only one. */
   readonly isLeader?: boolean;

@@ -106,7 +106,7 @@ async function isFree(port: number): Promise<boolean> {
   return isOpen;
 }
 
-/** Ports of this machine that nobody listens on just now; no two processes look in the same place. */
+/** Returns currently free local ports. Each process searches a range derived from its process id. */
 export async function freePorts(count: number): Promise<number[]> {
   const first = FIRST_PORT + (process.pid % 50) * PORTS_PER_PROCESS;
   const ports: number[] = [];

@@ -32,7 +32,7 @@ export async function isBalanced(url: string): Promise<boolean> {
 export interface ClientOptions {
   readonly urls: readonly string[];
   readonly clients: number;
-  /** Transfers after which a client connects anew; by default it keeps its connection. */
+  /** The number of transfers after which a client reconnects. By default it keeps its connection. */
   readonly perConnection?: number;
 }
 
@@ -41,7 +41,7 @@ export class TransferClients {
   readonly #running: Promise<void>;
   #isStopped = false;
   #avoided: string | undefined;
-  /** By client: where it is at work, and when it has left. */
+  /** For each client, its current gateway and a promise that resolves when it leaves. */
   readonly #visits = new Map<number, { readonly url: string; readonly left: Promise<void> }>();
   transfers = 0;
   /** Unexpected errors: those inside a transaction that are not retryable. */
@@ -59,7 +59,10 @@ export class TransferClients {
     await this.#running;
   }
 
-  /** As a load balancer does it: clients leave the gateway behind their transactions, and stay away during `work`. */
+  /**
+   * Drains a gateway as a load balancer does: clients leave after their current transaction and stay away during
+   * `work`.
+   */
   async avoiding(url: string, work: () => Promise<void>): Promise<void> {
     this.#avoided = url;
     await Promise.all([...this.#visits.values()].flatMap((visit) => (visit.url === url ? [visit.left] : [])));

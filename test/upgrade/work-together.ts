@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
 
-/** What the first gateway does, then the second, and so on. */
+/** The statements that the two gateways run alternately. */
 const STEPS: readonly string[] = [
   'CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, v INT, w VARCHAR(20))',
   "INSERT INTO t (v, w) VALUES (1, 'one'), (2, 'two'), (3, 'three')",
@@ -52,7 +52,7 @@ export async function workTogether(urls: readonly string[], name: string): Promi
   try {
     for (const uri of urls) connections.push(await createConnection({ uri, rowsAsArray: true }));
     await connections[0]?.query(`CREATE DATABASE together_${name}`);
-    // A gateway that was cut off from the placement driver learns at its next read what it missed.
+    // A gateway that was cut off from PD catches up on its next read.
     for (const connection of connections) await connection.query('SELECT COUNT(*) FROM d.account');
     for (const connection of connections) await connection.query(`USE together_${name}`);
     for (const [i, sql] of STEPS.entries()) {

@@ -34,7 +34,7 @@ async function printed(lines: AsyncIterable<LogEventLine>): Promise<readonly str
 test('SHOW BINLOG EVENTS names and describes events as MySQL does', async () => {
   const { world, log } = await open();
   assert.deepEqual(await world.settle(printed(log.events({}))), expected);
-  // From inside an event it goes on with the next one.
+  // A position inside an event starts at the next event.
   for (const position of [198, 197, 130]) {
     assert.deepEqual(await world.settle(printed(log.events({ position }))), expected.slice(2));
   }

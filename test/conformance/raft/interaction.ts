@@ -110,7 +110,7 @@ function deliver(cluster: Cluster, args: readonly Argument[]): void {
   if (count === 0) cluster.output.write('no messages\n');
 }
 
-/** One node's output stands alone, that of several under a heading each. */
+/** With several nodes, each one's output gets a heading. */
 function forEachNode(cluster: Cluster, args: readonly Argument[], what: string, run: (id: number) => void): void {
   const ids = idsOf(args);
   for (const id of ids) {

@@ -23,7 +23,7 @@ function runnerOf(kind: Kind): (one: Case) => string {
   return kind === 'confchange' ? confChangeRunner() : interactionRunner();
 }
 
-/** What is compared: without spaces at line ends and empty lines, in structural mode without log lines. */
+/** Normalizes output by removing trailing spaces and empty lines, and in structural mode log lines. */
 function comparable(text: string, mode: Mode): string {
   const lines = text
     .split('\n')

@@ -1,8 +1,8 @@
 /**
  * `npm run conformance:reports -- chinook.sql [--peer mysql://root@host:port] [--rewrite]`
  *
- * Loads the Chinook dump unmodified, counts the rows of every table and runs the twenty reports beside this file. Their
- * results must equal the golden file, which `--rewrite` takes from the peer; with `--peer` both servers run side by side.
+ * Loads the Chinook dump unmodified, counts the rows of every table and runs the twenty reports in this directory. The
+ * results must equal the golden file, which `--rewrite` records from the peer. With `--peer`, both servers are run.
  */
 
 import { readFileSync, writeFileSync } from 'node:fs';

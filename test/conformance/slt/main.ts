@@ -1,11 +1,14 @@
 /**
  * `npm run conformance:slt -- DIR|FILE… [--url mysql://user:password@host:port] [--show N] [--min-percent P] [--columns]`
  *
- * Runs every `.test` file below the directories against Shoal (started for the run in a temporary directory) or the
- * server of `--url`, and prints a line per file, the kinds of failure with counts, and `N passed, N failed` records.
- * `--columns` (instead of `--url`) gives every table its columnar copy and lets queries read nothing else; with
- * `--small-batches` the copies have blocks and batches of two rows, with `--spilling` sorts, joins and groups go through files.
- * Exit code 1 when a record failed, or with `--min-percent` when fewer than P per cent of the records passed.
+ * Runs every sqllogictest `.test` file under the directories against a temporary Shoal server or the server at `--url`.
+ * Prints a line per file, the failures counted by kind, and `N passed, N failed` records.
+ *
+ * With `--columns` (instead of `--url`), every table gets a columnar replica and queries read only those.
+ * `--small-batches` then uses blocks and batches of two rows, and `--spilling` makes sorts, joins and grouping spill to
+ * disk.
+ *
+ * Exits with 1 if a record failed or, with `--min-percent`, if fewer than P per cent passed.
  */
 
 import { readdirSync, readFileSync, statSync } from 'node:fs';

@@ -49,7 +49,7 @@ async function runRecord(
   }
 }
 
-/** After definitions all tables have to get their copy. */
+/** Marks the connections on which DDL has run, so that new tables get a columnar replica. */
 const changed = new WeakMap<Connection, boolean>();
 
 async function copyTables(other: Connection): Promise<void> {

@@ -63,7 +63,7 @@ export interface ConsumerKind {
   readonly needs: Needs;
   /** A global variable that it needs; sources that do not know it are not for this consumer. */
   readonly setting?: string;
-  /** Copies the tables as they are and goes on from there; the others begin before the first table. */
+  /** Starts from a snapshot of the tables. Other consumers start before the first table is created. */
   readonly takesSnapshot?: boolean;
   /** It reads table definitions from the source when rows arrive, so it must catch up before any DDL. */
   readonly readsDefinitionsLate?: boolean;

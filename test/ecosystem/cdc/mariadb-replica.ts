@@ -14,7 +14,7 @@ import { connectTo } from './mysql-replica.ts';
 
 const START_ATTEMPTS = 300;
 const RETRY_MS = 200;
-/** Where Debian's client library keeps how to sign in to a MySQL; the server looks elsewhere. */
+/** The location of Debian's client authentication plugins, which the server would not find by default. */
 const CLIENT_PLUGINS = '/usr/lib/x86_64-linux-gnu/libmariadb3/plugin';
 
 async function connectSoon(port: number): Promise<Connection> {

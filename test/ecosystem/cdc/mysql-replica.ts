@@ -48,7 +48,7 @@ async function startReplica(
       await connection.query('STOP REPLICA');
     },
     resume: async () => {
-      // without what it had fetched but not applied, it can only ask for it by the place where it was
+      // Discards the relay log, so that the replica must request the unapplied events again.
       if (place === AUTO_POSITION) await connection.query('RESET REPLICA');
       await connection.query('START REPLICA');
     },

@@ -83,7 +83,7 @@ class Run {
     );
   }
 
-  /** Statements of a file, one after the other, while traffic runs where all consumers can stand that. */
+  /** Runs the statements of a file in order, with concurrent traffic if all consumers can handle that. */
   async work(file: string, options: { readonly traffic: boolean } = { traffic: true }): Promise<void> {
     const late = this.followers.filter(({ kind }) => kind.readsDefinitionsLate === true);
     const traffic = async (): Promise<void> => {

@@ -52,7 +52,7 @@ async function openCluster(): Promise<RunningSource> {
   };
 }
 
-/** Waits until the gateway knows who writes the log. */
+/** Waits until the gateway has found a binlog node. */
 async function untilLogged(url: string): Promise<void> {
   const connection = await mysql.createConnection(url);
   for (let attempt = 1; ; attempt++) {

@@ -14,7 +14,7 @@ import { FOR_MYSQL, install, run, type Server } from './programs.ts';
 const SOURCE = 'sakila';
 const COPY = 'sakila_copy';
 
-/** What Sakila lacks: an event, and triggers whose order is not that of their names. */
+/** Adds what Sakila lacks: an event, and triggers whose order differs from that of their names. */
 const ADDITIONS = `USE ${SOURCE};
 CREATE TRIGGER trimmed BEFORE INSERT ON category FOR EACH ROW SET NEW.name = TRIM(NEW.name);
 CREATE TRIGGER shortened BEFORE INSERT ON category FOR EACH ROW SET NEW.name = LEFT(NEW.name, 20);
@@ -53,9 +53,9 @@ function inOneFile(program: string, options: readonly string[], client: string, 
 }
 
 /**
- * mydumper 0.10 takes a column with DEFAULT CURRENT_TIMESTAMP for a generated one, as MySQL 8 says DEFAULT_GENERATED, and
- * leaves it out: whoever loads the dump gets the time of loading, which the report shows, too. Of programs it writes neither
- * the sql_mode nor the time zone, and puts spaces behind their lines.
+ * mydumper 0.10 mistakes a column with DEFAULT CURRENT_TIMESTAMP for a generated one, because MySQL 8 reports
+ * DEFAULT_GENERATED, and omits it. The loaded rows get the load time, which also affects the report. For stored
+ * programs it omits sql_mode and the time zone, and adds trailing spaces to their lines.
  */
 function withoutLosses(portrait: Portrait): Portrait {
   const kept = [...portrait].filter(([name]) => !/^times of|rewards_report\(/.test(name));

@@ -42,7 +42,7 @@ export class Pod {
   readonly name: string;
   readonly graceSeconds: number;
   readonly #container: Container;
-  /** By the names that the container gives them. */
+  /** The ports, keyed by their names in the container. */
   readonly ports: ReadonlyMap<string, number>;
   #args: readonly string[] = [];
   #child: ChildProcess | undefined;
@@ -86,7 +86,7 @@ export class Pod {
     });
   }
 
-  /** As the kubelet asks. */
+  /** Runs a probe as the kubelet does. */
   async passes(kind: ProbeKind): Promise<boolean> {
     const { httpGet, timeoutSeconds } = this.#container[kind];
     const url = `http://127.0.0.1:${this.ports.get(httpGet.port)}${httpGet.path}`;

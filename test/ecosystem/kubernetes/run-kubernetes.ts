@@ -34,7 +34,7 @@ async function areAlive(pods: readonly Pod[]): Promise<void> {
 async function probesTellTheTruth(pods: readonly Pod[]): Promise<void> {
   const of = (role: string): readonly Pod[] => pods.filter(({ name }) => name.startsWith(`shoal-${role}-`));
   const [drivers, stores, gateways] = [of('pd'), of('store'), of('sql')];
-  // In any order they would get there, too; this one wastes no start.
+  // Any order would work, but this one avoids restarts.
   for (const role of ['pd', 'store', 'binlog', 'sql']) {
     for (const pod of of(role)) pod.start();
     await until(of(role), 'startupProbe', true);

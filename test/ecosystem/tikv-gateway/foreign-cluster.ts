@@ -16,7 +16,7 @@ const STORES = 3;
 const BUILD_TIMEOUT_MS = 20 * 60 * 1000;
 
 export interface ForeignCluster {
-  /** host:port of its placement driver. */
+  /** The host:port of its PD. */
   readonly pd: string;
   stop(): Promise<void>;
 }

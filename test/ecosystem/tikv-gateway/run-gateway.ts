@@ -78,7 +78,7 @@ export async function runTikvGateway(words: readonly string[]): Promise<number> 
   };
   try {
     await Promise.all(gateways.map((gateway) => gateway.start()));
-    // As long as the cluster has no tables.
+    // This runs first, because it needs a cluster without tables.
     await attempt('a backup of our own stores moves there', () => moveBackup(gateways[0]));
     for (const file of FILES) await attempt(`cases of ${file}`, () => answersOf(file, gateways[0]));
     for (const [i, [name, scenario]] of Object.entries(scenarios).entries()) {

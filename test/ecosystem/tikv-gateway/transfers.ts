@@ -36,7 +36,7 @@ export interface Errand {
   readonly count: number;
   /** The account that pays first. */
   readonly first: number;
-  /** How often a transfer is tried before the next one is; once without it. */
+  /** The maximum number of attempts per transfer; one by default. */
   readonly tries?: number;
 }
 
@@ -63,7 +63,7 @@ async function rollBack(connection: Connection): Promise<boolean> {
 /** Returns the transfers that were committed. Stops early if the gateway dies. */
 export async function transfer({ gateway, database, count, first, tries = 1 }: Errand): Promise<Transfer[]> {
   const connection = await gateway.connect(database);
-  // A gateway that dies ends the connection, which the next statement tells.
+  // A dead gateway closes the connection, which the next statement reports.
   connection.on('error', () => undefined);
   await run(connection, `SET innodb_lock_wait_timeout = ${PATIENCE_SECONDS}`);
   const done: Transfer[] = [];

@@ -60,7 +60,7 @@ async function checkShares(playground: PlaygroundProcess): Promise<void> {
   if (sizes.some((size) => size > all * 0.6)) throw new Error(`the nodes hold ${sizes.join(' and ')} bytes`);
 }
 
-/** Until the gateway has noticed that a node is gone. */
+/** Waits until the gateway has noticed that a node is gone. */
 async function untilMissed(connection: Connection): Promise<void> {
   const there = 'SELECT TABLE_NAME FROM information_schema.tiflash_replica WHERE AVAILABLE = 1';
   while (((await connection.query(there))[0] as unknown[]).length > 0) await pause(realEnv.timers, 100);

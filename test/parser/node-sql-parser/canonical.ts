@@ -122,7 +122,7 @@ export class CanonicalText extends LiteralParser {
 
   /* ------------------------------------------------------------------ looking up again */
 
-  /** The value behind a placeholder number; each can be taken once. */
+  /** Returns the value for a placeholder number. Each can be taken only once. */
   takeValue(placeholder: number): Expression {
     const token = placeholder - VALUE_BASE;
     const value = this.#values.get(token);

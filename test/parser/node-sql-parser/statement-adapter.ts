@@ -107,7 +107,7 @@ export class StatementAdapter extends ExpressionAdapter {
     return columns.map((value, i) => this.#item(nodeOf(value), ranges[i]!));
   }
 
-  /** Token ranges of the select list that begins behind token `select`. */
+  /** Returns the token ranges of the select list that follows token `select`. */
   #itemRanges(select: number): { readonly first: number; readonly last: number }[] {
     const { symbols, types } = this.canonical.tokenList;
     const ranges: { readonly first: number; readonly last: number }[] = [];

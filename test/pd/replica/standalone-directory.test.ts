@@ -53,7 +53,7 @@ test('what an earlier version kept is there, and no timestamp or id is repeated'
     assert.ok((await world.settle(driver.allocateIds(1))) >= before.idBound);
     machine.crash();
   }
-  // Versions that know only the file must not go on with it.
+  // Older versions that know only the standalone file must refuse the directory.
   await assert.rejects(
     world.settle(PlacementDriver.open({ env: machine, directory: '/pd' })),
     /now belongs to a PD group; start it with `shoal pd`/,

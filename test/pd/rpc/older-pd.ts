@@ -12,7 +12,7 @@ export interface OlderDriver {
   /** By service, with TiDB's own `gc_worker`. */
   readonly services: Map<string, bigint>;
   gcSafePoint: bigint;
-  /** Of the keys in etcd; each write has a revision of its own. */
+  /** The keys in etcd. Each write has its own revision. */
   readonly pairs: Map<string, { readonly value: string; readonly revision: bigint }>;
   /** Called before a write that depends on a revision is looked at. */
   beforeWrite: () => void;

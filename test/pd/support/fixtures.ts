@@ -1,4 +1,4 @@
-/** Stores, regions and heartbeats for the tests of the placement driver. */
+/** Fixtures for PD tests: stores, regions and heartbeats. */
 
 import { type Key, MIN_KEY, type PeerId, type RegionId, type StoreId } from '../../../base/index.ts';
 import type { PeerDescriptor, PeerRole, Region, RegionHeartbeat, StoreDescriptor } from '../../../pd/index.ts';

@@ -81,7 +81,7 @@ export class SyntheticCluster {
     this.joined(id);
   }
 
-  /** The placement driver knows the store: it sends heartbeats. */
+  /** Starts the heartbeats of a store that PD already knows. */
   joined(id: number): void {
     if (!this.#storeIds.includes(id)) this.#storeIds.push(id);
   }
@@ -209,7 +209,7 @@ export class SyntheticCluster {
     this.#tell(one);
   }
 
-  /** As a store does it: only with the neighbour as the driver knows it, and with replicas on the same stores. */
+  /** Merges as a store does: only if the neighbour matches PD's view and has its replicas on the same stores. */
   #merge(source: SyntheticRegion, into: Region): void {
     const target = this.#regions.get(into.regionId);
     const { range, epoch, peers } = source.region;

@@ -49,10 +49,10 @@ export interface WorldOptions {
 
 export class World {
   /**
-   * Some schedules are safe but may end in a group that elects nobody, for reasons that lie in the protocol: without
-   * pre-vote and check-quorum a learner whose term ran ahead never gets to hear its leader; and when a group shrinks
-   * fast, the ones removed may have the longest logs while the last voter does not know that they are gone. The other
-   * half of the seeds avoids both and must make progress.
+   * Some schedules are safe but can leave the group unable to elect a leader, for reasons inherent in the protocol.
+   * Without pre-vote and check-quorum, a learner whose term has run ahead never hears its leader. When a group shrinks
+   * quickly, the removed nodes may have the longest logs while the last voter does not know that they were removed. The
+   * other half of the seeds avoids both and must make progress.
    */
   readonly expectsProgress: boolean;
   readonly checker = new Checker(START.index, START.confState);

@@ -59,7 +59,7 @@ const OWN_FAULTS = [
   'fill-node-disk',
   'crash-gateway',
 ] as const;
-/** What a node may still write then, and for how long. */
+/** The free space left on a full disk, and the longest time that it stays full. */
 const LAST_BYTES = 1 << 12;
 const LONGEST_FULL_MS = 1500;
 const LONGEST_ABSENCE_MS = 1500;
@@ -121,7 +121,7 @@ class BinlogClusterRun {
     const { cluster } = this;
     this.#random = cluster.world.random.fork();
     const first = new NodeProcess(cluster, 'binlog-a', (feed) => followed(feed, 'binlog-a'));
-    // In some seeds the cluster forgets the second one when it is away for a while.
+    // In some seeds the cluster discards the history for the second node while it is down.
     const other = plan.seed % 3 === 1 ? first : undefined;
     this.#nodes = [first, new NodeProcess(cluster, 'binlog-b', (feed) => followed(feed, 'binlog-b'), other)];
     const gateways = ['gateway-1', 'gateway-2'].slice(0, plan.seed % 3 === 0 ? 2 : 1);
@@ -277,7 +277,7 @@ class BinlogClusterRun {
       for (const table of CLUSTER_TABLES) tables.push(await query(session, `SELECT * FROM d.${table} ORDER BY id`));
       return { place, tables };
     } finally {
-      // Changes of definitions wait for whoever has read the tables.
+      // DDL waits for transactions that have read the tables.
       await query(session, 'ROLLBACK');
     }
   }
@@ -321,7 +321,7 @@ class BinlogClusterRun {
     }
   }
 
-  /** For the message of a failure. */
+  /** Describes what each node is waiting for, for a failure message. */
   #holdUps(): string {
     const held = this.#nodes.map(({ host, node }) => {
       const { regionId, transaction } = node?.holdUp ?? {};
@@ -335,7 +335,7 @@ class BinlogClusterRun {
   }
 }
 
-/** For the message of a failure. */
+/** Describes the first differing event, for a failure message. */
 function difference(ours: Buffer, theirs: Buffer | undefined): string {
   const [left, right] = [ours, theirs].map((bytes) => (bytes === undefined ? [] : [...readEvents(bytes)]));
   const at = (left ?? []).findIndex(({ body }, i) => right?.[i]?.body.equals(body) !== true);

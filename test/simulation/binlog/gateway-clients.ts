@@ -29,7 +29,7 @@ const LOOK_MS = 50;
 export class GatewayClients {
   readonly #cluster: ClusterWorld;
   readonly #options: GatewayClientsOptions;
-  /** The gateways of clients that have not ended, each with its life. */
+  /** The gateway of each running client, with its incarnation. */
   readonly #clients = new Set<{ readonly host: Host; readonly life: number }>();
   #sessions = 0;
   #steps = 0;
@@ -45,7 +45,7 @@ export class GatewayClients {
     return this.#steps;
   }
 
-  /** No client has work under way at a gateway that lives. */
+  /** True if no client is still working on a live gateway. */
   get areDone(): boolean {
     return ![...this.#clients].some(({ host, life }) => host.life === life);
   }

@@ -12,7 +12,7 @@ const NAME_AT = 8;
 
 export class LogCopy {
   readonly replica = new Replica();
-  /** Behind the last event that was read. */
+  /** The position after the last event that was read. */
   #read: LogPosition = { file: 'binlog.000001', position: MAGIC.length };
   /** Read, and not applied. */
   #held: readonly HeldEvent[] = [];
@@ -44,7 +44,7 @@ export class LogCopy {
     return true;
   }
 
-  /** What was read, up to a place; everything without one. Throws CheckFailed for what does not fit. */
+  /** Applies the events read so far up to `place`, or all of them. Throws CheckFailed on an inconsistency. */
   applyUpTo(place?: LogPosition): void {
     const end = this.#held.findIndex((event) => place !== undefined && isBehind(event, place));
     const due = end < 0 ? this.#held : this.#held.slice(0, end);

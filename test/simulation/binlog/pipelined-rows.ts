@@ -35,7 +35,7 @@ export async function writePipelined(storage: ClusterStorage, random: Random, ta
     const reply = await called(storage, key, (region) => region.flush(request));
     if (reply.kind !== 'ok') throw new TransactionError('write-conflict', 'somebody else was there');
   };
-  // Locks of a transaction that is given up stay: whoever meets them finds out.
+  // The locks of an abandoned transaction are left for others to resolve.
   for (const key of keys) await flush(key, 1, patterns[0] as Uint8Array);
   for (const key of keys) if (random.below(2) === 0) await flush(key, 2, patterns[1] as Uint8Array);
   const commitTs = await storage.currentTs();

@@ -128,7 +128,7 @@ class BinlogRun {
       this.#life = undefined;
       const era = this.#era;
       this.#settle(life.close(), () => {
-        // In an event of its own: promise reactions of a life that is over must not run.
+        // Uses a separate event, so that promise reactions of the stopped process do not run.
         this.#world.queue.schedule(0, () => era === this.#era && this.#powerCycle());
       });
     } else if (kind === 'node') {

@@ -31,7 +31,7 @@ const SMALL_REGIONS = { splitBytes: 1 << 13, splitKeys: 60 };
 export interface ServerOptions {
   readonly machine: SimulatedMachine;
   readonly memory: CrashableEngine;
-  /** What a log follows; a planted fault gives it a worse one. */
+  /** Wraps the change feed of a binlog node, to plant faults. */
   readonly followed: (feed: ChangeFeed) => ChangeFeed;
 }
 
@@ -48,7 +48,7 @@ export async function bootServer({ machine, memory, followed }: ServerOptions): 
     logger,
   });
   const nodes = new Map<string, BinlogNode>();
-  /** Of nodes that are down, what they needed last. */
+  /** The timestamp that each stopped node last needed. */
   const needs = new Map<string, Ts>();
   const neededAfter = (): Ts | undefined => {
     for (const [name, node] of nodes) needs.set(name, node.neededAfter);

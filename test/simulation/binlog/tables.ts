@@ -79,7 +79,7 @@ function definitionOf(random: Random, number: number): readonly string[] {
   }
 }
 
-/** One transaction, or one change of a definition. What the server refuses is part of life. */
+/** Runs one transaction or one DDL statement. Errors from the server are expected. */
 export async function step(session: ClientSession, random: Random, number: number): Promise<void> {
   if (random.below(25) === 0) {
     for (const text of definitionOf(random, number)) await refusable(session, text);

@@ -14,7 +14,7 @@ export interface ListTransaction {
   readonly id: number;
   readonly startTs: Ts;
   commitTs: Ts | undefined;
-  /** 'unknown': nobody heard whether it committed. */
+  /** 'unknown' means that the client never learned whether it committed. */
   outcome: 'committed' | 'aborted' | 'unknown';
   /** Places in the order of all calls and returns. */
   readonly beganAt: number;

@@ -32,9 +32,8 @@ const IDLE: Schedule = { leaderScheduleLimit: 0, regionScheduleLimit: 0, replica
 const BUSY: Schedule = { mergeScheduleLimit: 4, splitMergeIntervalMs: 5000, storeLimitPerMinute: 200 };
 
 /**
- * What a seed's cluster is like. A quarter of them merge regions on three stores; in a quarter replicas move among three to
- * five, and nobody but the churn moves them; in half of them everything happens at once, and the placement driver has
- * plans of its own.
+ * Returns the cluster configuration for a seed. A quarter of the seeds merge regions on three stores. Another quarter
+ * move replicas among three to five stores, with PD's scheduling off. The other half do both, with PD's scheduling on.
  */
 export function shapeOf(seed: number): ClusterShape {
   const stores = 3 + (Math.floor(seed / 4) % 3);
@@ -89,7 +88,9 @@ export class Churn {
     if (leader !== undefined) this.#watch(deed, leader, this.#perform(deed, leader));
   }
 
-  /** Merges a region, or any, with a neighbour, if merging is among the deeds at all; answers which one with which. */
+  /**
+   * Merges the given region, or a random one, with a neighbour if merging is enabled. Returns the source and target.
+   */
   mergeOne(random: SeededRandom, regionId?: RegionId): MergeAttempt | undefined {
     const leader = this.#leaders().find((one) => one.regionId === regionId) ?? this.#anyLeader(random);
     const target = leader && this.#neighbour(leader, random);
@@ -233,7 +234,7 @@ async function merged(leader: Peer, target: Peer | undefined): Promise<boolean> 
   return true;
 }
 
-/** Who leads a region now, as far as the stores know. */
+/** Returns the current leader of a region, as far as the stores know. */
 export function leaderOf(cluster: ClusterWorld, regionId: RegionId): RegionAdmin | undefined {
   for (const store of cluster.stores) {
     const peer = store.peer(regionId);

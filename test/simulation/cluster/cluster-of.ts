@@ -16,7 +16,7 @@ const SMALL_REGIONS: Partial<SplitLimits> = {
   busySeconds: 3,
 };
 
-/** The placement driver merges what is much smaller than that. */
+/** PD merges regions that are much smaller than that. */
 const EAGER_MERGING: Schedule = { splitMergeIntervalMs: 3000, maxMergeRegionBytes: 1 << 12, maxMergeRegionKeys: 6 };
 
 export function clusterOf({ seed }: RunPlan, components: Partial<StoreComponents> | undefined): ClusterWorld {

@@ -19,7 +19,7 @@ export class CallLost extends Error {
 }
 
 const CALM_LATENCY_MS = 1;
-/** How often what was sent together travels together, as on a stream; otherwise one by one. */
+/** The probability that messages sent together arrive together, as on a stream. */
 const TOGETHER = 0.75;
 
 export class Fabric {
@@ -64,7 +64,7 @@ export class Fabric {
     this.maxLatencyMs = CALM_LATENCY_MS;
   }
 
-  /** A message that nobody answers. `arrive` runs in whatever process is up there then. */
+  /** Sends a one-way message. `arrive` runs in the process that is up on arrival. */
   send(from: Host, to: Host, arrive: () => void): void {
     this.#dispatch(from, to, arrive, this.loss);
     if (this.#isRepeated()) this.#dispatch(from, to, arrive, this.loss);

@@ -63,11 +63,11 @@ const AMBUSH_LONGEST_CALM_MS = 12_000;
 const AMBUSH_LIMIT_MS = 5000;
 const AMBUSH_LOOK_MS = 8;
 const CHAIN_LOOK_MS = 0.5;
-/** What is merged while a store is away, in so many attempts. */
+/** The number of merge attempts while a store is down. */
 const MERGE_ATTEMPTS = 12;
 const MERGE_EVERY_MS = 150;
 
-/** What happens to the cluster of a seed. */
+/** Returns the fault plan for a seed. */
 export function planCluster(seed: number, seconds: number, kinds?: readonly ClusterFaultKind[]): RunPlan {
   const faults = planFaults(seed, seconds, kinds ?? FAULTS, LONGEST_CALM_MS);
   if (kinds !== undefined) return { seed, seconds, faults };
@@ -284,7 +284,7 @@ export class ClusterFaults {
     });
   }
 
-  /** From all others, in one direction or both. */
+  /** Isolates a host from all others, in one direction or both. */
   #isolate(host: Host, random: SeededRandom): void {
     const direction = random.below(3);
     this.#note(`${host.name} is isolated${['', ', hears nothing', ', is not heard'][direction]}`);

@@ -12,7 +12,7 @@ export class Host {
   readonly random: SeededRandom;
   #life = 0;
   #isUp = false;
-  /** Calls of others that this process has not answered. */
+  /** The incoming calls to which this process has not responded. */
   readonly unanswered = new Set<() => void>();
 
   constructor(world: SimulatedWorld, name: string) {

@@ -11,7 +11,7 @@ import type { Host } from './host.ts';
 import type { PdMachine } from './pd-processes.ts';
 
 const TIMEOUT_MS = 2000;
-/** A call without an answer for so long makes its leader suspect. */
+/** The leader is suspected when a call has had no response for this long. */
 const SILENCE_MS = 300;
 const ASK_TIMEOUT_MS = 1000;
 const ASK_EVERY_MS = 100;

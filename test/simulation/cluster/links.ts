@@ -10,7 +10,7 @@ export interface Links {
   readonly stores: RemoteStores;
 }
 
-/** For one life of the process. */
+/** Returns connections that last until the process restarts. */
 export function linksOf(cluster: ClusterWorld, host: Host): Links {
   const { fabric, pd, marks, trace } = cluster;
   return {

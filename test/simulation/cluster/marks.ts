@@ -100,7 +100,7 @@ export class ClusterMarks {
     if (kind === 'data-is-not-ready') this.#note('stale read too early');
   }
 
-  /** For one life of a store. */
+  /** Returns the hooks for one incarnation of a store. */
   life(): { readonly observer: RegionObserver; log(log: RaftLog): RaftLog } {
     const observer: RegionObserver = {
       split: () => this.#note('split'),

@@ -65,10 +65,10 @@ class LoneDriver implements PdMachine {
 export interface PdProcessesOptions {
   readonly world: SimulatedWorld;
   readonly fabric: Fabric;
-  /** Of all timestamps that anybody got, over all lives. */
+  /** Checks the order of all timestamps, across restarts. */
   readonly order: TimestampOrder;
   readonly count: number;
-  /** Of several. */
+  /** Applies only to a replicated PD group. */
   readonly components?: Partial<DriverComponents> | undefined;
   traced(text: string): void;
 }
@@ -76,7 +76,7 @@ export interface PdProcessesOptions {
 export class PdProcesses {
   readonly machines: readonly PdMachine[];
   readonly order: TimestampOrder;
-  /** What holds from the next start on; at first, the defaults. */
+  /** The scheduling configuration for the next start; initially the defaults. */
   schedule: Schedule = {};
   #clusterId: bigint | undefined;
   readonly #connections = new WeakMap<PlacementDriver, Map<RemotePd, LocalPdClient>>();
@@ -121,7 +121,7 @@ export class PdProcesses {
     return this.leading?.driver;
   }
 
-  /** What one process talks to; absent while that machine does not lead. */
+  /** Returns a process's connection to that PD member, or undefined if the member is not the leader. */
   connection({ host, driver }: PdMachine, remote: RemotePd): PdClient | undefined {
     if (driver === undefined) return undefined;
     let connections = this.#connections.get(driver);

@@ -16,8 +16,8 @@ const LOOK_EVERY_MS = 500;
 const EVERYTHING = { start: MIN_KEY };
 
 /**
- * Waits until every region is as the placement driver wants it: with `expected` replicas, by default the same number everywhere.
- * Throws CheckFailed.
+ * Waits until every region is fully placed with `expected` replicas, by default the same number everywhere. Throws
+ * CheckFailed.
  */
 export async function requirePlacement(cluster: ClusterWorld, expected?: (region: Region) => number): Promise<void> {
   let reason: string | undefined;
@@ -29,7 +29,7 @@ export async function requirePlacement(cluster: ClusterWorld, expected?: (region
   check(false, () => `not placed within ${PLACEMENT_LIMIT_MS} ms after everything healed: ${reason}`);
 }
 
-/** A region that the placement driver knows and nobody leads. */
+/** Describes a region that PD knows and that has no leader, if there is one. */
 export function leaderless(cluster: ClusterWorld): string | undefined {
   for (const { region } of cluster.pd.driver?.scanRegions(EVERYTHING, 0) ?? []) {
     if (leaderOf(cluster, region.regionId) === undefined) return withoutLeader(cluster, region);

@@ -33,7 +33,7 @@ export class RegionChecks {
   readonly #stores: readonly StoreProcess[];
   readonly #marks: ClusterMarks;
   readonly #failed: (error: unknown) => void;
-  /** Of every region, by term. */
+  /** The leader of every region, by term. */
   readonly #leaders = new Map<RegionId, Map<number, PeerId>>();
   readonly #applied = new AppliedEntries();
   /** Leaders of stores that were not up yet. */
@@ -67,7 +67,7 @@ export class RegionChecks {
     }
   }
 
-  /** Throws CheckFailed. Call it often: it looks at what is there now. */
+  /** Checks the current state, so it should be called often. Throws CheckFailed. */
   look(options: { readonly compareContents: boolean }): void {
     const serving: Peer[] = [];
     this.#checkUnseen();
@@ -117,7 +117,7 @@ export class RegionChecks {
     return leaders;
   }
 
-  /** Within one life: after a crash a replica may know less for a while. */
+  /** Checks within one incarnation only, because a replica may be at an older epoch for a while after a crash. */
   #checkEpoch(storeId: StoreId, peer: Peer): void {
     const known = this.#epochs.get(peer);
     if (known === peer.region) return;

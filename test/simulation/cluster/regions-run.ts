@@ -25,7 +25,7 @@ export interface RegionsOptions {
 
 const CLIENTS = 4;
 const LOOK_EVERY_MS = 100;
-/** Every so many looks the contents of replicas are compared as well. */
+/** Every n-th check also compares the contents of the replicas. */
 const LOOKS_PER_COMPARISON = 5;
 const PROGRESS_LIMIT_MS = 60_000;
 /** On each key: a region that does not work shows. */
@@ -105,7 +105,7 @@ class RegionsRun {
     );
   }
 
-  /** Nobody writes any more: all replicas of all regions come to the same point. */
+  /** Stops the writes and checks that all replicas converge. */
   async #requireConvergence(): Promise<void> {
     const { cluster } = this;
     this.#clients.stop();

@@ -95,7 +95,7 @@ export class RemotePd implements PdClient {
     return this.#call((pd) => pd.getStoreReport(storeId));
   }
 
-  /** In order, as a stream is: what was overtaken by a younger one of the same region does not arrive. */
+  /** Preserves stream order by dropping a heartbeat that a newer one of the same region has overtaken. */
   regionHeartbeat(heartbeat: RegionHeartbeat): void {
     const { regionId } = heartbeat.region;
     const number = ++this.#heartbeats;
@@ -167,7 +167,7 @@ export class RemotePd implements PdClient {
     return Promise.resolve();
   }
 
-  /** An instruction is on its way back from a placement driver. */
+  /** Delivers an instruction from PD. */
   instruct(from: Host, instruction: RegionInstruction): void {
     this.#fabric.send(from, this.host, () => {
       if (this.host.life !== this.#life) return;
@@ -193,7 +193,7 @@ export class RemotePd implements PdClient {
     return `${host.name} ${reign}`;
   }
 
-  /** A stream to a placement driver breaks with its process or its leadership, and is opened again at whoever leads. */
+  /** The stream to PD breaks when that member dies or loses leadership, and is reopened to the new leader. */
   #watch(): void {
     this.host.machine.timers.after(RECONNECT_MS, () => {
       const { current } = this.#leader;

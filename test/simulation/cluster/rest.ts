@@ -25,7 +25,7 @@ export async function requireRest(cluster: ClusterWorld): Promise<void> {
   checkCoverage(leading.map(({ region }) => region));
 }
 
-/** For the message of a failure. */
+/** Describes the cluster's state, for a failure message. */
 export function state(cluster: ClusterWorld): string {
   return unrest(cluster) ?? 'all regions are at rest';
 }

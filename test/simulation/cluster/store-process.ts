@@ -62,7 +62,7 @@ export interface StoreComponents {
   service(service: KvService, store: Store): KvService;
   /** Filters or alters incoming Raft messages. */
   arriving(message: RegionMessage): RegionMessage | undefined;
-  /** How it reaches the placement drivers. */
+  /** Wraps the store's PD client. */
   pd(pd: PdClient): PdClient;
   /** Filters or alters the events sent to CDC subscribers. */
   told(events: readonly FeedEvent[]): readonly FeedEvent[];
@@ -113,11 +113,14 @@ export class StoreProcess {
   readonly #memory = new CrashableEngine();
   #storeId = NO_STORE;
   #life: StoreLife | undefined;
-  /** Of this life, also while it ends. */
+  /** The current incarnation's store, also while it is stopping. */
   #opened: Store | undefined;
   /** The engine may hold the effects of entries up to here, although a start applies them again one after the other. */
   readonly #highestApplied = new Map<PeerId, number>();
-  /** Replicas that applied something in this life, those that went since among them: a power cut can bring them back. */
+  /**
+   * The replicas that applied entries in this incarnation. Removed ones are included, because a power loss can bring
+   * them back.
+   */
   readonly #appliers = new Set<Peer>();
 
   constructor(options: StoreProcessOptions) {
@@ -141,7 +144,7 @@ export class StoreProcess {
     return this.#life;
   }
 
-  /** Resolves when the placement driver knows of it. Rejects with DiskError when the disk is what fails. */
+  /** Resolves once the store has registered with PD. Rejects with DiskError if the disk fails. */
   async boot(): Promise<void> {
     const { host, address, fabric, pd, cacheBytes, splitLimits, regionHeartbeatSeconds, transport } = this.#options;
     const { deadlocks, leaderChecks, keepsLogs, components } = this.#options;
@@ -279,7 +282,7 @@ export class StoreProcess {
     return pairs;
   }
 
-  /** The life that `boot` began. */
+  /** The components that `boot` opened. */
   get running(): StoreLife {
     return defined(this.#life, `store ${this.storeId} runs`);
   }

@@ -49,7 +49,7 @@ export class SimulatedStoreTransport implements StoreTransport {
     }
   }
 
-  /** Chunk by chunk; whatever goes wrong on the way ends it, and the receiver is told that no more will come. */
+  /** Sends the snapshot chunk by chunk. Any failure aborts it and notifies the receiver. */
   async sendSnapshot({ header, chunks }: OutgoingSnapshot): Promise<void> {
     const { fabric, from, hostOf, sinkOf } = this.#options;
     const { storeId } = header.to;
@@ -86,13 +86,13 @@ function asReceived(region: RegionMessage): RegionMessage {
 }
 
 /**
- * What arrived of a snapshot and was not read yet. It belongs to the process that began to read it: whatever the sender does
- * later, a process that has ended goes on with nothing, and a frozen one not before it thaws.
+ * The snapshot chunks that have arrived but were not read yet. They belong to the process that began reading: a dead
+ * process never continues, and a frozen one only after it thaws.
  */
 class ChunkInbox implements AsyncIterable<Uint8Array> {
   readonly #host: Host;
   readonly #chunks: Uint8Array[] = [];
-  /** Of the reading process. */
+  /** The incarnation of the reading process. */
   #life: number | undefined;
   #isEnded = false;
   #failure: unknown;

@@ -112,7 +112,7 @@ class TransactionsRun {
     );
   }
 
-  /** Without the time that passed idly. */
+  /** Returns the virtual time, excluding idle periods. */
   nowMs(): number {
     return this.cluster.nowMs - this.#idleMs;
   }

@@ -21,7 +21,7 @@ import { SimulatedStoreTransport } from './store-transport.ts';
 export interface ClusterOptions {
   readonly seed: number;
   readonly stores: number;
-  /** Placement drivers; by default one that is alone. */
+  /** The number of PD members; by default one standalone PD. */
   readonly drivers?: number | undefined;
   readonly driverComponents?: Partial<DriverComponents> | undefined;
   readonly cacheBytes: number;
@@ -30,7 +30,7 @@ export interface ClusterOptions {
   readonly regionHeartbeatSeconds: number;
   /** False: checkpoints cut off whatever is applied, so that members that lag behind get snapshots. */
   readonly keepsLogs: boolean;
-  /** What the placement driver does by itself once the cluster is made; several do it from the start. */
+  /** PD's scheduling once the cluster is set up. A replicated PD uses it from the start. */
   readonly schedule: Schedule;
 }
 
@@ -169,7 +169,7 @@ export class ClusterWorld {
     return this.stores.find((store) => store.storeId === storeId);
   }
 
-  /** Stores join new placement drivers, which make replicas of the first region. */
+  /** Starts PD and the stores, and waits until the first region is replicated. */
   async start(): Promise<void> {
     const { machines } = this.pd;
     await this.world.settle(Promise.all(machines.map((machine) => machine.boot())));
@@ -256,7 +256,7 @@ export class ClusterWorld {
     return this.#failure !== undefined;
   }
 
-  /** Everything once more from its disks, and the placement driver with all that it can do. */
+  /** Restarts everything from disk, with PD's default scheduling. */
   restartAll(): void {
     this.pd.schedule = {};
     for (const process of [...this.pd.machines, ...this.stores]) this.powerCycle(process, 0);

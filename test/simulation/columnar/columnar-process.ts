@@ -23,7 +23,7 @@ const LIMIT_BYTES = 1 << 28;
 const BLOCK_ROWS = 16;
 const AGAIN_MS = 300;
 
-/** An order on its way to the copy; undefined when it is lost. */
+/** Carries a message to the columnar replica. Returns undefined if it is lost. */
 export type Carrier = (order: Buffer) => Buffer | undefined;
 
 export class ColumnarProcess {
@@ -33,7 +33,7 @@ export class ColumnarProcess {
   readonly #carry: Carrier;
   #copies: ColumnCopies | undefined;
   #copy: TableCopy | undefined;
-  /** Those who wait for an answer, and get none when it dies. */
+  /** The pending queries, which get no result if the process dies. */
   readonly #asked = new Set<() => void>();
 
   constructor(cluster: ClusterWorld, table: TableInfo, carry: Carrier) {
@@ -51,7 +51,7 @@ export class ColumnarProcess {
     this.#follow(true);
   }
 
-  /** Whatever ends a copy, another one is made. */
+  /** A replica that fails for any reason is recreated. */
   #follow(mayResume: boolean): void {
     const { host } = this;
     const { machine, life } = host;
@@ -101,12 +101,12 @@ export class ColumnarProcess {
     this.#asked.clear();
   }
 
-  /** What has to be kept for it. */
+  /** The timestamp after which history must be kept for the replica. */
   get reachedTs(): Ts | undefined {
     return this.#copy?.reachedTs;
   }
 
-  /** As of `ts`, once it has been told all of that; undefined where it cannot answer. */
+  /** Returns a view as of `ts` once the replica has caught up to it, or undefined if it is unavailable. */
   view(ts: Ts): Promise<TableView | undefined> {
     return new Promise((resolve, reject) => {
       const dies = (): void => resolve(undefined);
@@ -126,7 +126,7 @@ export class ColumnarProcess {
     } catch {
       return undefined;
     }
-    // A query comes over the same connection as the changes, behind them.
+    // A query arrives on the same connection as the changes, after them.
     await new Promise<void>((resolve) => this.host.machine.events.schedule(0, resolve));
     return copies?.view(this.#table.id, ts);
   }

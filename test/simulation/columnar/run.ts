@@ -32,7 +32,7 @@ const COMPARE_EVERY_MS = 400;
 const PAGE = 32;
 const LONGEST_LIFE_MS = 6000;
 const LONGEST_DEATH_MS = 1500;
-/** In which the copy answers after everything healed: also one that has to be made anew. */
+/** The time within which the replica must be available after healing, even if it has to be rebuilt. */
 const ANSWER_LIMIT_MS = 120_000;
 
 export const COLUMNAR_MARKS = ['columns compared with rows', RESUMED] as const;
@@ -155,7 +155,7 @@ class ColumnarRun {
     this.cluster.trace.mark('columns compared with rows');
   }
 
-  /** Through a copy that is made of nothing but them, so that values are of the same kind. */
+  /** Loads the row store's rows into a new columnar table, so that the values have the same representation. */
   async #rowsAt(ts: Ts): Promise<Datum[][]> {
     const scanner = this.#storage.snapshot(ts).scan(recordRange(TABLE.id), {});
     const pairs: KvPair[] = [];

@@ -110,7 +110,7 @@ export class DriverClient {
         const driver = target.member?.driver;
         if (driver === undefined) throw new PdError('unavailable', 'not leader');
         const answer = await request(driver);
-        // As over a network: the answer leaves in a later turn.
+        // As over a network, the response is sent in a later event-loop iteration.
         await yieldNow(target.host.machine.timers);
         return answer;
       });

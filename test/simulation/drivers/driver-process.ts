@@ -7,11 +7,11 @@ import type { Message } from '../../../raft/index.ts';
 import type { Fabric } from '../cluster/fabric.ts';
 import type { Host } from '../cluster/host.ts';
 
-/** What may be replaced by something faulty. */
+/** The components that a run may replace with faulty ones. */
 export interface DriverComponents {
   disk(disk: Disk, random: SeededRandom): Disk;
   clock(clock: Clock, name: string): Clock;
-  /** What becomes of a message that leaves. */
+  /** Alters an outgoing message. */
   sent(message: Message): Message;
 }
 
@@ -27,7 +27,7 @@ export interface DriverProcessOptions {
   readonly components: DriverComponents;
   /** `--initial-cluster`; a member that is not in it joins. */
   readonly group: string;
-  /** What holds from the next start on. */
+  /** The scheduling configuration for the next start. */
   readonly schedule?: () => ReplicatedPdOptions['schedule'];
   /** Where a machine is, by its address. */
   processAt(address: string): DriverProcess | undefined;

@@ -13,7 +13,7 @@ export class Promises {
   #safePoint: Ts = NO_TS;
   readonly #stores = new Set<number>();
 
-  /** A timestamp is asked for; give the answer to what is returned. Throws CheckFailed then. */
+  /** Records a timestamp request. Pass the response to the returned function, which may throw CheckFailed. */
   asksTimestamps(): (last: Ts, count: number) => void {
     const before = this.#greatestTs;
     return (last, count) => {

@@ -66,7 +66,7 @@ const HOUR_MS = 3_600_000;
 const BOOT_RETRY_MS = 100;
 const PROGRESS_LIMIT_MS = 20_000;
 const PROGRESS_OPERATIONS = 30;
-/** After the last fault, with all clocks and disks in order: an election, and who lost one waits for the next. */
+/** The time to recover after the last fault. It allows for a failed election and another one. */
 const SERVICE_LIMIT_MS = 10_000;
 
 export function planDrivers(seed: number, seconds: number, kinds?: readonly FaultKind[]): RunPlan {
@@ -153,7 +153,7 @@ class DriversRun {
     return this.#drivers.filter(({ member }) => member?.driver !== undefined);
   }
 
-  /** Of all that are members still. */
+  /** Returns true if all current members have the same state. */
   #areEqual(): boolean {
     const [leader] = this.#leading;
     if (leader?.member === undefined) return false;
@@ -213,7 +213,7 @@ class DriversRun {
     return driver;
   }
 
-  /** The new member asks whoever leads. */
+  /** The new member sends its request to the leader. */
   async #joinGroup({ host, address }: DriverProcess): Promise<Member> {
     const [leader] = this.#leading;
     if (leader === undefined) throw new PdError('unavailable', 'nobody leads');
@@ -337,7 +337,7 @@ class DriversRun {
     this.#boot(this.#newDriver(`pd${this.#drivers.length + 1}`));
   }
 
-  /** Its process goes on for a while, as somebody forgot to end it. */
+  /** Removes a member. Its process keeps running for a while, as if the operator had forgotten to stop it. */
   #leave(random: SeededRandom): void {
     const member = this.#leading[0]?.member;
     if (member === undefined || member.members.length <= FIRST_MEMBERS) return;

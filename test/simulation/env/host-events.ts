@@ -39,13 +39,13 @@ export class HostEvents {
     this.#isFrozen = true;
   }
 
-  /** The process goes on: what was held back reaches it now. */
+  /** Resumes the process and delivers the held events. */
   thaw(): void {
     this.#isFrozen = false;
     for (const event of this.#held.splice(0)) this.#queue.schedule(0, () => this.#arrive(event));
   }
 
-  /** The process is gone; what was held back is nobody's any more. */
+  /** Discards the held events of a dead process. */
   reset(): void {
     this.#isFrozen = false;
     this.#held.length = 0;

@@ -84,7 +84,7 @@ export interface SimulatedDiskOptions {
 export class SimulatedDisk implements Disk {
   /** Writes that would exceed it fail with ENOSPC. */
   capacityBytes = Number.MAX_SAFE_INTEGER;
-  /** Every operation takes so many times its ordinary time. */
+  /** The factor by which every operation is slowed down. */
   slowdown = 1;
   readonly #files = new Map<string, FileContents>();
   /** What a crash would restore of the directory tree. */
@@ -92,7 +92,7 @@ export class SimulatedDisk implements Disk {
   readonly #directories = new Set<string>();
   readonly #locks = new Set<string>();
   readonly #options: SimulatedDiskOptions;
-  /** Raised by a crash: operations of the life before never complete. */
+  /** Incremented by a crash, so that earlier operations never complete. */
   #epoch = 0;
   #failure: { readonly operation: Operation; readonly code: DiskErrorCode } | undefined;
 
@@ -110,7 +110,7 @@ export class SimulatedDisk implements Disk {
     this.#failure = undefined;
   }
 
-  /** Power cut: see the header. Operations under way never settle; the next life opens files anew. */
+  /** Simulates a power loss (see the file header). Pending operations never settle, and files must be opened again. */
   crash(): void {
     this.#epoch++;
     this.#locks.clear();

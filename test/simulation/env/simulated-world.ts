@@ -15,7 +15,7 @@ import { SimulatedNetwork } from './simulated-network.ts';
 /** 2024-01-01T00:00:00Z: where virtual wall clocks begin. */
 const EPOCH_MS = 1_704_067_200_000;
 
-/** Room enough, and never in use. */
+/** A host with ample memory, none of which is ever in use. */
 const SIMULATED_HOST: Host = {
   heapLimitBytes: 4 * 1024 ** 3,
   heapUsedBytes: () => 0,
@@ -39,7 +39,7 @@ export class SimulatedWorld {
   readonly queue = new EventQueue();
   readonly random: SeededRandom;
   readonly network: SimulatedNetwork;
-  /** Runs under way: one may begin inside another, and takes turns with it. */
+  /** The number of active runs. One may start inside another and is interleaved with it. */
   #runs = 0;
 
   constructor(seed: number) {
@@ -137,7 +137,7 @@ export class SimulatedWorld {
   }
 }
 
-/** The real event loop gets its turn now and then: signals and test runners live there. */
+/** The simulation yields to the real event loop occasionally, for signals and the test runner. */
 const STEPS_PER_REAL_TURN = 4096;
 
 function nextRealTurn(): Promise<void> {

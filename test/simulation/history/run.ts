@@ -30,17 +30,17 @@ import {
 } from './workload.ts';
 
 export interface HistoryOptions {
-  /** What the gateways work on in the place of the sound storage and PD client. */
+  /** Replacements for the gateways' storage and PD client, to plant faults. */
   readonly storage?: ((storage: ClusterStorage) => ClusterStorage) | undefined;
   readonly pd?: GatewayOptions['pd'];
 }
 
-/** What needs the history in a run, by the seed. */
+/** The consumers of old versions. The seed selects one. */
 export const NEEDS = ['reader', 'backup', 'binlog'] as const;
 
 /** None cuts a gateway off from PD for longer than its barrier lives. */
 const FAULTS: readonly ClusterFaultKind[] = ['crash-store', 'restart-store', 'slow-network', 'disturb-messages'];
-/** Only every so many of the planned faults strike, so that the clients get their work done. */
+/** Only every n-th planned fault is injected, so that the clients can finish their work. */
 const FAULT_STRIDE = 8;
 const GARBAGE = {
   gc: { intervalMs: 2000, lifeMs: 1500 },

@@ -1,6 +1,6 @@
 /**
- * What the clients of the scenario `history` do: transfers that read FOR UPDATE and write the result back, schema changes that
- * discard key ranges, and readers and backups that need those ranges much later.
+ * The workload of the `history` scenario: transfers that read FOR UPDATE and write the result back, DDL that discards
+ * key ranges, and readers and backups that need those ranges much later.
  */
 
 import { pairsOf } from '../../../backup/block-file.ts';

@@ -61,7 +61,7 @@ export class StoreProcess {
     return this.#life;
   }
 
-  /** The engine as the next life will find it; for checks. */
+  /** The engine as it will be found after a restart, for checks. */
   get memory(): CrashableEngine {
     return this.#memory;
   }

@@ -76,7 +76,7 @@ class OneStoreRun {
     this.#process = new StoreProcess(machine, components, this.#world.random.fork(), order);
   }
 
-  /** Without the time that passed idly. */
+  /** Returns the virtual time, excluding idle periods. */
   nowMs(): number {
     return this.#world.queue.nowMs - this.#idleMs;
   }
@@ -167,7 +167,7 @@ class OneStoreRun {
     );
   }
 
-  /** Ends the life in an event of its own: in the middle of promise reactions some of them would outlive it. */
+  /** Stops the process in a separate event. Otherwise some pending promise reactions would outlive it. */
   #rebootLater(era: number, delayMs: number): void {
     this.#world.queue.schedule(delayMs, () => {
       if (era === this.#era) this.#powerCycle(0);

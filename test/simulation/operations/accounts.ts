@@ -18,7 +18,7 @@ const TABLES = ['accounts', 'entries', 'scratch'] as const;
 
 export class Accounts {
   readonly #count: number;
-  /** Entries by their text: the number that the client was told. */
+  /** The AUTO_INCREMENT id that the client received, by entry text. */
   readonly #entries = new Map<string, bigint>();
   #written = 0;
 
@@ -69,7 +69,7 @@ export class Accounts {
     this.#entries.set(text, BigInt(okResult?.lastInsertId ?? 0));
   }
 
-  /** The sum that nobody changes, as this session sees it. */
+  /** Checks that this session sees the constant sum. */
   async look(session: ClientSession, hint = ''): Promise<void> {
     const sum = `SELECT COUNT(*), CAST(SUM(balance) AS SIGNED) FROM accounts ${hint} WHERE balance > -100000`;
     const [row] = (await query(session, sum)).resultRows;
@@ -80,7 +80,7 @@ export class Accounts {
     );
   }
 
-  /** Once nothing changes any more. Throws CheckFailed. */
+  /** Checks the final state after all writes have stopped. Throws CheckFailed. */
   async verify(session: ClientSession): Promise<void> {
     await query(session, 'USE d');
     await this.look(session);

@@ -41,17 +41,17 @@ const GROUP = 'administrator-';
 export class Administrator {
   readonly #cluster: ClusterWorld;
   readonly #pd: RemotePd;
-  /** Of a table, in region keys. */
+  /** The range of one table, in region keys. */
   readonly #range: { readonly start: Key; readonly end: Key };
   #machines = 0;
   #barriers = 0;
-  /** Held back until the end: reads at these timestamps must go on. */
+  /** The GC barriers that are held until the end. Reads at these timestamps must keep working. */
   readonly #held = new Map<string, Ts>();
   /** Groups of placement rules that were acknowledged, and not asked to go since. */
   readonly #rules = new Set<string>();
   #groups = 0;
   readonly #drained = new Set<StoreId>();
-  /** They are gone with their replicas, also where an order to empty them is answered later. */
+  /** Replaced stores are gone with their replicas, even if a request to drain them completes later. */
   readonly #replaced = new Set<StoreId>();
   #safePoint = NO_TS;
 
@@ -68,12 +68,12 @@ export class Administrator {
     return [...this.#held.values()];
   }
 
-  /** Stores that were told to go, and not to stay after all. */
+  /** The stores that are being drained, unless that was cancelled. */
   get drained(): ReadonlySet<StoreId> {
     return this.#drained;
   }
 
-  /** As a fault of its own event. */
+  /** Performs one action in its own event, like a fault. */
   act(deed: Deed, random: { below(bound: number): number }): void {
     this.#act(deed, random).then(
       (isDone) => {
@@ -162,7 +162,7 @@ export class Administrator {
     return fit[random.below(Math.max(1, fit.length))]?.region;
   }
 
-  /** So many replicas of a table, whatever was said before. */
+  /** Sets the replica count of the table, overriding earlier rules. */
   async #changeRule(count: number): Promise<boolean> {
     const index = ++this.#groups;
     const id = `${GROUP}${index}`;
@@ -196,7 +196,7 @@ export class Administrator {
     return true;
   }
 
-  /** A machine breaks for good, and one with an empty disk gets its address; only where the others have all of the data. */
+  /** Replaces a machine with an empty one at the same address, but only if the other stores have all of its data. */
   #replace(store: StoreProcess): boolean {
     const cluster = this.#cluster;
     if (store.life === undefined || !isDispensable(cluster, store)) return false;
@@ -250,7 +250,7 @@ export class Administrator {
   }
 }
 
-/** Nothing is lost with it, and what was lost before is made anew: all other replicas are there. */
+/** Returns true if the store can be lost safely, because all other replicas are present. */
 function isDispensable({ stores }: ClusterWorld, victim: StoreProcess): boolean {
   const others = new Set<StoreId>(stores.filter((store) => store !== victim).map(({ storeId }) => storeId));
   const members = stores.flatMap((store) => store.peers.map(({ region }) => region.peers));

@@ -15,7 +15,7 @@ import { check } from '../support/outcome.ts';
 
 type Told = 'done' | 'refused' | 'unknown';
 
-/** What is there after a job, or is not there any more. */
+/** The object that a job creates or removes. */
 interface Effect {
   readonly kind: 'column' | 'index' | 'table';
   readonly table: string;
@@ -27,7 +27,7 @@ interface Definition {
   readonly text: string;
   readonly effect: Effect | undefined;
   told: Told;
-  /** What the client was told. */
+  /** The error that the client received. */
   error?: SqlError;
 }
 
@@ -42,7 +42,7 @@ const NUMBER = /\/\* (\d+) \*\//;
 export class Definitions {
   readonly #all: Definition[] = [];
 
-  /** One change, or a few that belong together. What the server refuses is part of life. */
+  /** Runs one DDL statement or a few related ones. Errors from the server are expected. */
   async change(session: ClientSession, random: Random): Promise<void> {
     const number = this.#all.length;
     const name = `x${number}`;
@@ -119,7 +119,7 @@ export class Definitions {
     }
     for (const [what, { kind, table, name, isThere }] of last) {
       const info = tables?.get(table);
-      // What a gateway left in the middle goes later, and nobody uses it.
+      // An index that a gateway left half-built is unused and is removed later.
       const indexes = info?.indexes.filter(({ state }) => state === 'public');
       const names = kind === 'column' ? info?.columns : kind === 'index' ? indexes : info && [info];
       const found = names?.some((one) => one.name === name) === true;

@@ -33,7 +33,7 @@ import { Definitions } from './definitions.ts';
 export interface OperationsOptions {
   readonly components?: Partial<StoreComponents>;
   readonly driverComponents?: Partial<DriverComponents>;
-  /** What a gateway works on. */
+  /** Wraps a gateway's storage, to plant faults. */
   readonly storage?: (storage: ClusterStorage) => ClusterStorage;
 }
 
@@ -250,7 +250,7 @@ class OperationsRun {
     }
   }
 
-  /** Whoever was emptied is switched off; nobody may need it any more. */
+  /** Shuts down drained stores and checks that no region still needs them. */
   #lookAtStores(): void {
     const { cluster } = this;
     const { driver } = cluster.pd;
@@ -337,7 +337,7 @@ class OperationsRun {
     await checkPercolator(clusterRecords(cluster));
   }
 
-  /** Until `work` answers true; refusals are for trying again. */
+  /** Retries `work` until it returns true. Errors caused by faults are retried too. */
   async #attempt(failure: string, work: () => Promise<boolean>, why: () => string = () => ''): Promise<void> {
     const { cluster } = this;
     const endMs = this.nowMs() + LIMIT_MS;

@@ -32,7 +32,7 @@ export const tellsTwice: Tampering = (change) => (isStruckRow(change) ? [change,
 /** A transaction has changed places with those that followed it. */
 export const swapsCommits: Tampering = (change) => [isStruck(change) ? later(change, LATE_MS) : change];
 
-/** So little that the order is the same. */
+/** Shifts the commit timestamp too little to change the order. */
 export const datesWrongly: Tampering = (change) => [isStruck(change) ? later(change, 1n) : change];
 
 export function tampered(feed: ChangeFeed, tamper: Tampering): ChangeFeed {

@@ -130,7 +130,7 @@ function snapshotWithoutData(engine: KvEngine): KvEngine {
   return engine;
 }
 
-/** Once a store has found the region of a key it goes on with it, whatever became of it since. */
+/** A store keeps using the first region that it found for a key, even after splits and merges. */
 function staleAccess(): Partial<RawAccess> {
   const known = new Map<string, Peer>();
   return {
@@ -163,7 +163,7 @@ function withoutChecks<M extends RegionMethod>(method: M, args: RegionArguments<
 
 interface RegionsBug extends RegionsOptions {
   readonly firstSeed?: number;
-  /** What goes wrong beside the bug; by default everything. */
+  /** The faults that accompany the bug; all of them by default. */
   readonly kinds?: readonly ClusterFaultKind[];
 }
 

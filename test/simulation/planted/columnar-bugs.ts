@@ -1,4 +1,4 @@
-/** Bugs planted between a cluster and the columnar copies of its tables. */
+/** Planted bugs in the replication from a cluster to its columnar replicas. */
 
 import type { Ts } from '../../../base/index.ts';
 import { readOrder, tsBytes } from '../../../sql/columnar/copy-frames.ts';

@@ -14,7 +14,7 @@ export function skippingDisk(disk: Disk, random: Random, oneIn = 10): Disk {
   );
 }
 
-/** What comes in a snapshot is said to be on the disk before it is. */
+/** Acknowledges syncs of snapshot files without performing them. */
 export function diskWithoutSnapshotSyncs(disk: Disk): Disk {
   return diskOver(disk, (file) =>
     file.path.includes('/snapshot/') ? fileOver(file, { sync: () => Promise.resolve() }) : file,

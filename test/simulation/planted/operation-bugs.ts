@@ -8,7 +8,7 @@ import { type OperationsOptions, planOperations, runOperations } from '../operat
 import { forgetting } from './driver-bugs.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
-/** Replicas that voted once and are to be removed are not told of: their stores seem to be empty too early. */
+/** Omits demoted voters from heartbeats, so that their stores appear empty too early. */
 function silentOfDemoted(pd: PdClient): PdClient {
   const voted = new Set<PeerId>();
   const tell = pd.regionHeartbeat.bind(pd);

@@ -105,7 +105,7 @@ export class Node {
     return this.#life?.peer.isLeader === true;
   }
 
-  /** What is applied, once the start has caught up with the engine. */
+  /** The applied index, once replay after a restart has caught up with the engine. */
   get settledIndex(): number | undefined {
     const index = this.#life?.peer.isInstalling === true ? undefined : this.#life?.peer.appliedIndex;
     return index === undefined || index < this.#highestApplied ? undefined : index;

@@ -36,7 +36,7 @@ export class RaftChecks {
     }
   }
 
-  /** Throws CheckFailed. Call it often: it looks at what is there now. */
+  /** Checks the current state, so it should be called often. Throws CheckFailed. */
   look(): void {
     const contents = new Map<number, { readonly node: Node; readonly text: string }>();
     for (const node of this.#nodes) {

@@ -43,13 +43,13 @@ export class RegionCells {
   readonly #stores: Uint16Array;
   readonly #peerIds: Int32Array;
   readonly #roles: Uint8Array;
-  /** By slot: the peer waits for its copy. */
+  /** For each slot, whether the peer is waiting for its snapshot. */
   readonly #pending: Uint8Array;
   readonly #leaderSlots: Uint8Array;
   readonly #terms: Uint16Array;
   readonly #confVers: Uint16Array;
   readonly #sizesMib: Uint16Array;
-  /** Of the regions that are not idle. */
+  /** The load of the regions that are not idle. */
   readonly busy = new Map<number, Busyness>();
 
   constructor(count: number) {
@@ -73,7 +73,7 @@ export class RegionCells {
     this.#sizesMib[at] = sizeMib;
   }
 
-  /** All ids lie below. */
+  /** An upper bound on all ids. */
   get idBound(): number {
     return FIRST_REGION_ID + this.count * (1 + SLOTS);
   }
@@ -166,7 +166,7 @@ export class RegionCells {
    */
   changePeers(at: number, changes: readonly PeerChange[]): readonly number[] {
     const newcomers: number[] = [];
-    // An instruction that is repeated while the newcomer copies.
+    // Ignores an instruction that is repeated while the new peer receives its snapshot.
     if (changes.some((change) => this.#isDone(at, change))) return newcomers;
     if (changes.length === 0) this.#leaveJoint(at);
     for (const { kind, peer } of changes) {
@@ -221,7 +221,7 @@ export class RegionCells {
   }
 }
 
-/** As long as the region key of a row. */
+/** Returns a key of the same length as a real row's region key. */
 function keyOf(at: number): Key {
   return `t_______rows_____________${String(at).padStart(12, '0')}` as Key;
 }

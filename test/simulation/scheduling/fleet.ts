@@ -26,7 +26,7 @@ export interface Load {
   leaders: number;
   peers: number;
   sizeMib: number;
-  /** Requests per second: reads and writes that it answers, and writes of which it keeps a copy. */
+  /** Requests per second: the reads and writes that the store serves, plus the writes that it replicates. */
   requests: number;
 }
 
@@ -35,7 +35,7 @@ const STORE_HEARTBEAT_MS = 10_000;
 const CAPACITY_BYTES = 2 ** 40;
 const MIN_SIZE_MIB = 64;
 const MAX_SIZE_MIB = 128;
-/** A copy of a region takes a while, and a little more by its size. */
+/** Copying a region takes a fixed time plus a time per MiB. */
 const COPY_MS = 1000;
 const COPY_MS_PER_MIB = 20;
 const HEADER: pdpb.RequestHeader = { clusterId: 1n, senderId: 0n, callerId: '', callerComponent: '' };
@@ -47,13 +47,13 @@ export class Fleet {
   readonly heartbeats = new Meter();
   /** PD's background work: region patrols, schedulers and file writes. */
   readonly ticks: Meter;
-  /** Copies of regions, and changes of leaders, that the driver asked for. */
+  /** The numbers of replica moves and leader transfers that PD requested. */
   moves = 0;
   transfers = 0;
   readonly #options: FleetOptions;
   readonly #deadSinceMs = new Map<number, number>();
   readonly #stores = new Set<number>();
-  /** Regions that changed are told of with the next slice. */
+  /** Changed regions are reported in the next time slice. */
   readonly #changed = new Set<number>();
   #next = 0;
 
@@ -65,7 +65,7 @@ export class Fleet {
     this.#options = options;
   }
 
-  /** `placeOf` names the stores of each region, the leader's first. The driver has heard of all of them then. */
+  /** `placeOf` returns the stores of each region, the leader's first. Resolves when PD has heard from all regions. */
   static async make(options: FleetOptions, placeOf: (world: SimulatedWorld) => readonly number[]): Promise<Fleet> {
     const world = new SimulatedWorld(options.seed);
     const ticks = new Meter();
@@ -117,7 +117,7 @@ export class Fleet {
     );
   }
 
-  /** What lies where, by store. */
+  /** Returns the load of each store. */
   loads(): ReadonlyMap<number, Load> {
     const loads = new Map<number, Load>();
     for (const id of this.#stores) loads.set(id, { leaders: 0, peers: 0, sizeMib: 0, requests: 0 });
@@ -143,7 +143,7 @@ export class Fleet {
     return loads;
   }
 
-  /** What each store tells of the regions it leads. */
+  /** Returns the flow that each store reports for the regions it leads. */
   #flows(): ReadonlyMap<number, RegionFlow[]> {
     const flows = new Map<number, RegionFlow[]>();
     for (const [at, busyness] of this.cells.busy) {

@@ -32,7 +32,7 @@ const [stores, regions, seed, heartbeatSeconds, storeLimitPerMinute, leaderLimit
 
 const MEGABYTE = 1e6;
 const startedMs = performance.now();
-/** Without the regions. */
+/** The memory used before any regions exist. */
 const emptyBytes = memoryUsed();
 
 function memoryUsed(): number {

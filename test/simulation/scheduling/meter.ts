@@ -8,7 +8,7 @@ export class Meter {
   #micros = 0;
   #count = 0;
 
-  /** `count` pieces of work at once: asking the system for the time takes a microsecond itself. */
+  /** Measures `count` operations together, because reading the CPU time itself takes a microsecond. */
   run(count: number, work: () => void): void {
     const before = process.cpuUsage();
     work();

@@ -10,13 +10,13 @@ export interface PhaseReport {
   readonly name: string;
   /** Virtual seconds until all serving stores were within a tenth of the average; undefined when that never came. */
   readonly evenAfterSeconds: number | undefined;
-  /** Until nothing was moved any more. */
+  /** The virtual seconds until the last move. */
   readonly restAfterSeconds: number;
-  /** Copies of regions, and the least that would have made all stores equal. */
+  /** The number of replica moves, and the minimum that would have balanced the stores. */
   readonly moves: number;
   readonly leastMoves: number;
   readonly transfers: number;
-  /** CPU of the placement driver besides heartbeats, as a share of a core in virtual time. */
+  /** PD's CPU time excluding heartbeats, as a share of one core in virtual time. */
   readonly share: number;
 }
 
@@ -108,7 +108,7 @@ function isEven(fleet: Fleet): boolean {
   );
 }
 
-/** So many regions have to come to stores that have less than their share. */
+/** Returns the minimum number of regions that must move to underfilled stores. */
 function leastMoves(fleet: Fleet): number {
   const all = [...fleet.loads().values()].reduce((sum, { sizeMib }) => sum + sizeMib, 0);
   const loads = servingLoads(fleet);

@@ -9,9 +9,9 @@ export interface Outcome {
   readonly fingerprint: string;
   readonly tail: readonly string[];
   readonly virtualMs: number;
-  /** Operations that clients were told had succeeded. */
+  /** The number of operations that were acknowledged to clients. */
   readonly acknowledged: number;
-  /** How often what a scenario watches out for happened. */
+  /** How often each coverage mark was reached. */
   readonly marks: ReadonlyMap<string, number>;
 }
 
@@ -29,10 +29,7 @@ export function describeFailure(error: unknown): string {
   return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
-/**
- * Runs `run` and turns what it throws into a failed outcome. A rejection that nobody handles is a bug of whoever made the
- * promise, and fails the run as well.
- */
+/** Runs `run` and converts an exception into a failed outcome. An unhandled rejection also fails the run. */
 export async function outcomeOf(
   seed: number,
   trace: Trace,

@@ -14,7 +14,7 @@ export interface PlannedFault {
   readonly dice: number;
 }
 
-/** Everything a run depends on, beside the code. */
+/** All inputs of a run, apart from the code. */
 export interface RunPlan {
   readonly seed: number;
   /** Virtual seconds under faults. */
@@ -22,7 +22,7 @@ export interface RunPlan {
   readonly faults: readonly PlannedFault[];
 }
 
-/** Kinds that stand in the list more than once come more often. */
+/** Kinds that are listed more than once are chosen more often. */
 export function planFaults(
   seed: number,
   seconds: number,

@@ -7,7 +7,7 @@ import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RunPlan } from './plan.ts';
 
-/** Of the sources, from the compiled file. */
+/** The folder in the source tree, resolved from the compiled file. */
 export const REGRESSIONS_FOLDER = join(import.meta.dirname, '../../../../test/simulation/regressions');
 
 export interface Regression extends RunPlan {

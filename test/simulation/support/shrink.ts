@@ -18,7 +18,7 @@ export interface Shrunk {
   readonly runs: number;
 }
 
-/** What a failure says without the numbers in it: two runs with the same words are taken to have the same cause. */
+/** Returns the failure message without its numbers. Failures with the same text are assumed to have the same cause. */
 export function symptomOf(failure: string): string {
   return (failure.split('\n')[0] ?? '').replace(/[\d.]+/g, '#').slice(0, 80);
 }

@@ -5,7 +5,7 @@ import { DiskError } from '../../../base/index.ts';
 import { type ReadOptions, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import type { SimulatedMachine } from '../env/index.ts';
 
-/** One life of the store, as the clients inside the process see it. */
+/** One incarnation of the store, as seen by the clients in its process. */
 export interface Session {
   readonly storage: Storage;
   readonly machine: SimulatedMachine;
@@ -63,7 +63,7 @@ export function pause(session: Session, longestMs: number): Promise<void> {
   });
 }
 
-/** Where the reads of a snapshot go: every reader sees the same, whoever answers. */
+/** Chooses random read options. A snapshot must give the same data on every replica. */
 export function readsOf(random: Random): ReadOptions | undefined {
   const dice = random.below(8);
   if (dice === 0) return { replicaRead: 'follower' };

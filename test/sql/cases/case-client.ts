@@ -39,7 +39,7 @@ export async function askForCase(connection: Connection, record: CaseRecord): Pr
   }
 }
 
-/** Without results the answer is the last header alone. */
+/** A call without result sets returns only the final OK header. */
 function callLines(result: unknown): readonly string[] {
   const results = Array.isArray(result) ? result : [result];
   return results.flatMap((each: unknown) => {

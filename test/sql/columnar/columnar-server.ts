@@ -13,11 +13,11 @@ type Store = Awaited<ReturnType<typeof openMemoryStore>>;
 
 export interface ColumnarServer extends SqlServer {
   readonly store: Store;
-  /** Why copies failed. */
+  /** The reasons for which columnar replicas failed. */
   readonly failures: string[];
   /** Another server on the same store, as after a restart. */
   again(): Promise<ColumnarServer>;
-  /** Where its copies are kept. */
+  /** The directory of its columnar replicas. */
   readonly directory: string;
 }
 
@@ -64,7 +64,7 @@ export async function startColumnarServer(
 
 const PATIENCE_MS = 60_000;
 
-/** Waits until all tables that are to have a copy have it. */
+/** Waits until all requested columnar replicas are available. */
 export async function untilAvailable(client: Connection): Promise<void> {
   const endMs = realEnv.clock.monotonicMs() + PATIENCE_MS;
   for (;;) {

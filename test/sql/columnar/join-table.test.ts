@@ -37,7 +37,7 @@ test('rows are found by their key, however keys are spread', () => {
   };
   for (const [name, [expected, key]] of Object.entries(spreads)) {
     const keys = Array.from({ length: ROWS }, (_, i) => key(i));
-    // NULL has no place of its own, and is nobody's key.
+    // NULL has no bucket and matches no key.
     keys[77] = Number.NaN;
     const table = tableOf(keys);
     const index = table.finish();

@@ -76,7 +76,7 @@ export interface SeveralNodes extends Omit<ColumnarServer, 'again' | 'directory'
   join(address: string): Promise<void>;
 }
 
-/** A server whose tables have their copies on several nodes. */
+/** Starts a server whose columnar replicas are spread over several nodes. */
 export async function startSeveralNodes(count: number, areBatchesSmall = false): Promise<SeveralNodes> {
   const store = await openMemoryStore();
   const failures: string[] = [];

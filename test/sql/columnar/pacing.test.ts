@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { RowsSource } from '../../../sql/columnar/compute/source.ts';
 import { drive } from '../../../sql/columnar/compute/stream.ts';
 
-/** Of the source: so many calls of the loop it takes at least. */
+/** The number of chunks in the source, and thus the minimum number of loop calls. */
 const CHUNKS = 40;
 const ROWS = CHUNKS * 65_536;
 

@@ -16,7 +16,7 @@ import { changeOf, rowsOf, tableOf, ts } from '../../tikv-lite/columnar/small-ta
 
 const table = tableOf([fieldTypes.int()]);
 
-/** Copies over files that have a row for each handle. `order` notes the answers as they come. */
+/** Opens replicas over files with one row per handle. `order` records the responses as they arrive. */
 async function overFiles(t: TestContext, handles: readonly number[]) {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-resuming-'));
   t.after(() => rm(directory, { recursive: true }));

@@ -15,7 +15,7 @@ test('texts are found in their own rows only', () => {
     const ends = new Uint32Array(texts.length + 1);
     for (const [i, text] of texts.entries()) ends[i + 1] = ends[i]! + (text?.length ?? 0);
     const nulls = Uint8Array.from(texts, (text) => (text === null ? 1 : 0));
-    // What stands behind the texts is no part of them.
+    // The bytes after the last string must not match.
     const bytes = Buffer.from(`${texts.join('')}abab`);
     const pieces = Array.from({ length: 1 + random.below(3) }, () => ['a', 'b', 'ab', 'ba', 'aa'][random.below(5)]!);
     const [start, end] = [0, 0].map(() => (random.below(2) === 0 ? '' : ['a', 'ab', 'b'][random.below(3)]!));

@@ -93,7 +93,7 @@ test('the rows of a copy whose process died are given back', async (t) => {
   assert.deepEqual((await sql.query('SELECT COUNT(*), SUM(v) FROM d.t')).rows, [['600', '1795']]);
 });
 
-/** Keys of tables that no table has and nobody destroys. */
+/** Returns the table keys that belong to no table and are not scheduled for deletion. */
 async function leaked(storage: MortalStorage): Promise<readonly string[]> {
   const catalog = await Catalog.open(storage, realEnv);
   const tables = [...(catalog.snapshot().database('d')?.tables.values() ?? [])];

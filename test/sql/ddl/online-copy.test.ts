@@ -28,7 +28,7 @@ async function makeTable(name: string): Promise<void> {
   await changer.query(`INSERT INTO ${name} VALUES ${rows.join(', ')}`);
 }
 
-/** Changes rows, and keeps a second table in the same transactions, until it is told to stop. */
+/** Changes rows and mirrors the changes to a second table in the same transactions, until `isOver`. */
 async function write(table: string, seed: number, isOver: () => boolean): Promise<number> {
   const random = new SeededRandom(seed);
   const writer = await server.connect({ database: 'd' });

@@ -41,7 +41,7 @@ async function assertIndexAgrees(table: string, index: string): Promise<void> {
   assert.deepEqual(fromIndex, fromRows);
 }
 
-/** Changes rows in transactions of some statements until it is told to stop. */
+/** Changes rows in multi-statement transactions until `isOver`. */
 async function write(table: string, seed: number, isOver: (transactions: number) => boolean): Promise<void> {
   const random = new SeededRandom(seed);
   const writer = await server.connect({ database: 'd' });

@@ -35,7 +35,7 @@ async function readAll(result: QueryResult): Promise<unknown[]> {
   return values;
 }
 
-/** What the session does: it waits where it is told to. */
+/** Produces rows as a session does, honouring backpressure. */
 async function make(result: QueryResult, count: number): Promise<void> {
   for (let n = 0; n < count; n++) await result.rows(batchOf(n));
   result.settle();

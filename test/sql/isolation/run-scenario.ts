@@ -31,7 +31,7 @@ function check(step: Step, outcome: Outcome, where: string, text: (pattern: stri
   else assert.ok(!('errno' in outcome), `${where}: ${JSON.stringify(outcome)}`);
 }
 
-/** `connect` answers a new session whose default database exists. */
+/** `connect` returns a new session whose default database exists. */
 export async function runScenario({ name, steps }: Scenario, connect: () => Promise<Connection>): Promise<void> {
   const observer = await connect();
   await observer.query('DROP TABLE IF EXISTS t');

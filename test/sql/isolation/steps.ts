@@ -4,7 +4,7 @@ export interface Step {
   readonly session: string;
   /** `$ID(b)` stands for the connection id of session b. */
   readonly sql: string;
-  /** Rows as arrays of text, for statements that answer rows. */
+  /** The expected rows as text, for statements that return rows. */
   readonly rows?: readonly (readonly (string | null)[])[];
   readonly affected?: number;
   /** `$DATABASE` stands for the name of the database. */

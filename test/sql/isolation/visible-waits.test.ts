@@ -12,7 +12,7 @@ const IN_MYSQL_S_WORDS = `SELECT w.blocking_thread_id AS holder, w.requesting_th
   JOIN performance_schema.data_locks l ON l.engine_lock_id = w.requesting_engine_lock_id
   JOIN performance_schema.data_locks b ON b.engine_lock_id = w.blocking_engine_lock_id ORDER BY idx`;
 
-/** Asks again until there are so many rows. */
+/** Polls until the query returns `count` rows. */
 async function untilRows(connection: Connection, sql: string, count: number): Promise<Record<string, unknown>[]> {
   for (;;) {
     const rows = await rowsOf(connection, sql);

@@ -29,7 +29,7 @@ test('stored columns keep their order, and get that of their language when they 
   await assert.rejects(db.query("INSERT INTO words.swedish VALUES (7, 'al')"), /Duplicate entry/);
   assert.deepEqual(await words('SELECT w FROM words.czech ORDER BY w'), ['cena', 'chleba', 'dům', 'hora']);
 
-  // A column beside it is of today, and both meet.
+  // A new column has the current order, and the two can be compared.
   await db.query('CREATE TABLE words.today (w VARCHAR(20) COLLATE utf8mb4_swedish_ci PRIMARY KEY)');
   await db.query('INSERT INTO words.today SELECT w FROM words.swedish');
   await db.query("INSERT INTO words.today VALUES ('al')");

@@ -9,7 +9,7 @@ function prepared(plan: object): PreparedPlan {
   return { plan, initial: [], slotCount: 0 } as unknown as PreparedPlan;
 }
 
-/** Of the whole table, or of a part that the planner expects to have 100 rows. */
+/** Returns a scan of the whole table, or of a range that is estimated at 100 rows. */
 function scan(isWhole: boolean): object {
   const low = isWhole ? undefined : { expression: FIRST, open: false };
   const ranges = { points: [], low, high: undefined, condition: undefined };

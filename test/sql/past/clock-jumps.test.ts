@@ -1,4 +1,7 @@
-/** After the wall clock was ahead and has been corrected, timestamps go on, and times are translated or refused. */
+/**
+ * Tests that after the wall clock jumps ahead and is corrected, timestamps keep advancing and datetimes are either
+ * translated or rejected.
+ */
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';

@@ -44,7 +44,7 @@ test('filters, aggregates and limits run on the stores', async (context) => {
     assert.deepEqual([pushed.columns, pushed.rows], [plain.columns, plain.rows], text);
   }
 
-  // Queries under way while regions split find the parts.
+  // Queries that run during the splits find the new regions.
   const counts: Promise<unknown>[] = [];
   const split = async (): Promise<void> => {
     for (const at of [20, 80, 130, 220]) {

@@ -71,7 +71,7 @@ export class QueryMaker {
         await sql.query(`insert into ${table} values ${list.slice(at, at + 100).join(', ')}`);
       }
     }
-    // Where rows are equal under an order, the plan decides which comes first: both ways have to know the same.
+    // The plan decides the order of ties, so both sides need the same statistics.
     await sql.query(`analyze table ${Object.keys(values).join(', ')}`);
   }
 

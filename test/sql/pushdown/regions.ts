@@ -35,7 +35,7 @@ const oracle = {
 export interface Cut {
   /** A region ends every `stride` keys. */
   readonly stride: number;
-  /** Regions answer later, as over an engine on disk. */
+  /** Makes scans asynchronous, as on a disk engine. */
   readonly asyncScans: boolean;
   /** Coprocessor calls pass through the bytes of the protocol. */
   readonly overWire: boolean;
@@ -140,7 +140,7 @@ async function outcome(sql: SqlHarness, text: string): Promise<unknown> {
     // The expression that an error quotes has its literals as values or as parameters.
     return { error: String(error).replace(/ in '.*'$/, '') };
   }
-  // Which troubles are met depends on the order of conditions, and on what a LIMIT leaves unread.
+  // The warnings depend on the order of conditions and on the rows that a LIMIT leaves unread.
   if (/ (limit|and) /.test(text)) return { columns: result.columns, rows: result.rows };
   const { rows: warnings } = await sql.query('show warnings');
   const kinds = new Set(warnings.map(([level, code]) => `${level} ${code}`));

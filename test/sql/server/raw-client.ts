@@ -18,7 +18,7 @@ export class RawClient {
   #received = 0;
   #wake: () => void = () => undefined;
   #closed = false;
-  /** Of the last packet received. */
+  /** The sequence id of the last packet received. */
   sequence = -1;
 
   constructor(port: number) {
@@ -54,7 +54,7 @@ export class RawClient {
     return payload.length < length ? undefined : payload;
   }
 
-  /** So many bytes, whatever packets they are of; fewer when the server closed. */
+  /** Reads `count` bytes regardless of packet boundaries, or fewer if the server closes. */
   async receiveBytes(count: number): Promise<Buffer> {
     while (this.#received < count && !this.#closed) await this.#more();
     const input = this.#pieces.length === 1 ? (this.#pieces[0] as Buffer) : Buffer.concat(this.#pieces);

@@ -101,7 +101,7 @@ test('sets of GTIDs hold everything committed before the statement', async () =>
   assert.deepEqual(await rowsOf(admin, `SELECT WAIT_FOR_EXECUTED_GTID_SET('${unknown}', 0.05) AS late`), [{ late: 1 }]);
 });
 
-/** Of a set with one source and one run. */
+/** Counts the GTIDs in a set with one source and one interval. */
 function countOf(gtids: string): number {
   const [first = 0, last = first] = (gtids.split(':')[1] ?? '').split('-').map(Number);
   return last - first + 1;

@@ -3,7 +3,7 @@
  * stands for server-specific values.
  */
 
-/** Columns and rows; undefined for statements that answer OK. */
+/** Columns and rows, or undefined for statements that return OK. */
 export type CdcAnswer = readonly [columns: string, ...rows: readonly (readonly (string | null)[])[]] | undefined;
 
 export const CDC_SETUP = [

@@ -30,7 +30,7 @@ async function makeTable(name: string): Promise<void> {
   await root.query(`INSERT INTO ${name} VALUES (1, 1), (2, NULL), (3, 1)`);
 }
 
-/** The answer, and how many rows were read for it. */
+/** Returns the result and the number of rows examined. */
 async function counted(query: string, parameters: (number | null)[] = []): Promise<readonly unknown[]> {
   await root.query('TRUNCATE TABLE mysql.slow_log');
   const [rows] = await client.execute({ sql: `SELECT ${query}`, rowsAsArray: true }, parameters);

@@ -22,7 +22,7 @@ interface Case {
   readonly fieldCount?: number;
   readonly ignored?: number;
   readonly text: string;
-  /** A row that went on behind its last field ends with '…'. */
+  /** A row with extra data after its last field ends with '…'. */
   readonly rows: readonly (readonly (string | null)[])[];
 }
 

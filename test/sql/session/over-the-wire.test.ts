@@ -218,7 +218,7 @@ test('KILL QUERY ends the statement, KILL the connection', async () => {
   const filtered = assert.rejects(victim.query('SELECT 1 FROM (SELECT 1) one WHERE SLEEP(100) = 0'), { errno: 1317 });
   await killQuery();
   await filtered;
-  // What only sleeps is woken up, and says so.
+  // KILL QUERY interrupts SLEEP, which then returns 1.
   const sleeping = rowsOf(victim, 'SELECT SLEEP(100) AS a, SLEEP(100) AS b');
   await killQuery();
   assert.deepEqual(await sleeping, [{ a: 1, b: 1 }]);

@@ -28,7 +28,7 @@ async function until(isDone: () => boolean): Promise<void> {
   while (!isDone()) await new Promise((resolve) => setImmediate(resolve));
 }
 
-/** Runs `talk` on a connection of its own and gives back the lines it was answered, without their sequence ids. */
+/** Runs `talk` on a new connection and returns the response lines without their sequence ids. */
 async function linesOf(collationId: number, talk: (to: Conversation) => Promise<void>): Promise<readonly string[]> {
   const lines: string[] = [];
   const signIn = { port: server.port, database: 'db', capabilities: BASIC_CAPABILITIES, collationId };

@@ -30,7 +30,7 @@ after(async () => {
   await rm(datadir, { recursive: true });
 });
 
-/** Once the log holds what was appended. */
+/** Flushes the logs and returns the file's contents. */
 async function fileOf(name: string): Promise<string> {
   await server.sql.context.logs.reopen();
   return readFile(`${datadir}log/${name}`, 'utf8');

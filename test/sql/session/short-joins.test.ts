@@ -7,7 +7,7 @@ import { startSqlServer } from './sql-server.ts';
 
 const ROWS = 3000;
 
-/** `@` stands behind each table, for a hint. */
+/** `@` follows each table and marks the position for a hint. */
 const QUERIES = [
   'SELECT * FROM post p @ JOIN author a @ ON a.id = p.author ORDER BY p.id DESC LIMIT 5',
   'SELECT * FROM author a @ JOIN post p @ ON a.id = p.author WHERE a.kind <> 1 ORDER BY p.day, p.id LIMIT 3, 5',

@@ -130,7 +130,7 @@ test('a table that changes while it is read is read by nobody else meanwhile', a
   let changes = 0;
   const slow: Env = {
     ...hurried,
-    // Each look at the clock is a slice of work, each rest is longer than the time until the next round.
+    // Each clock read counts as a time slice of work, and each pause lasts beyond the next round.
     clock: { ...realEnv.clock, monotonicMs: () => (passedMs += 50) },
     timers: {
       ...hurried.timers,

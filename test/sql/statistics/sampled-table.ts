@@ -102,7 +102,7 @@ function indexOver(offsets: readonly number[], i: number): IndexInfo {
   };
 }
 
-/** Answers scans out of pairs in key order. */
+/** Returns a reader that serves scans from pairs in key order. */
 function readerOver(pairs: readonly KvPair[], read: (rows: number) => void): Reader {
   const firstFrom = (key: Key): number => {
     let low = 0;

@@ -54,7 +54,7 @@ const QUERIES: readonly (readonly [sql: string, answer: string])[] = [
   ['SELECT SUM((SELECT COUNT(*) FROM d.b WHERE b.k = a.id)) FROM d.a', '3'],
 ];
 
-/** `tag` makes the text new, so that no cached plan answers. */
+/** `tag` makes the SQL text unique, so that no cached plan is used. */
 async function assertAnswers(sql: SqlHarness, tag: number): Promise<void> {
   for (const [query, answer] of QUERIES) {
     const { rows } = await sql.query(query.replace(' FROM', ` AS c${tag} FROM`));

@@ -45,7 +45,7 @@ const PROGRAMS = {
 
 export type ColumnsMode = keyof typeof PROGRAMS;
 
-/** What runs beside the server. To spill, the server needs `SPILLING_VARIABLES`, too. */
+/** Returns the settings for the columnar worker. To spill, the server also needs `SPILLING_VARIABLES`. */
 export function columnarProgram(mode: ColumnsMode): Pick<ColumnarSettings, 'processes' | 'script'> {
   return { processes: realThreads, script: join(import.meta.dirname, PROGRAMS[mode]) };
 }
@@ -53,7 +53,7 @@ export function columnarProgram(mode: ColumnsMode): Pick<ColumnarSettings, 'proc
 export type Ask = (sql: string) => Promise<readonly (readonly (string | null)[])[]>;
 
 const SYSTEM = "('mysql', 'sys', 'performance_schema', 'information_schema')";
-/** Of information_schema.schemata. */
+/** A filter for information_schema.schemata. */
 export const OWN_DATABASES = `where schema_name not in ${SYSTEM}`;
 const NAKED = `select table_schema, table_name from information_schema.tables
   where table_type = 'BASE TABLE' and table_schema not in ${SYSTEM}
@@ -61,7 +61,7 @@ const NAKED = `select table_schema, table_name from information_schema.tables
 const MISSING = 'select count(*) from information_schema.tiflash_replica where available = 0';
 const PATIENCE_MS = 60_000;
 
-/** Gives every table its copy and waits until all can be read. `ask`: of a session that nobody else uses. */
+/** Creates a columnar replica of every table and waits until all are available. `ask` needs its own session. */
 export async function copyAllTables(ask: Ask): Promise<void> {
   for (const [schema, table] of await ask(NAKED)) {
     await ask(`alter table \`${schema}\`.\`${table}\` set tiflash replica 1`);

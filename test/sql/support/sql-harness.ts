@@ -34,7 +34,7 @@ export class SqlHarness {
     this.#layer = layer;
   }
 
-  /** `variables`: of this server, such as `log_bin` where somebody follows the storage. */
+  /** `variables` sets server variables, such as `log_bin` for tests that read the change feed. */
   static async open(
     storage?: Storage,
     env: Env = realEnv,

@@ -21,7 +21,7 @@ engineConformance('CachedEngine', () => {
   });
 });
 
-/** An engine whose scans see the state of their call and answer when told to; counts the reads that reach it. */
+/** An engine whose scans read the state at call time and complete when the test releases them. It counts its reads. */
 class SlowScans extends MemoryEngine {
   readonly waiting: (() => void)[] = [];
   reads = 0;

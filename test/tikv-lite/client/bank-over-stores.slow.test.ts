@@ -8,7 +8,7 @@ import { vandal } from './vandal.ts';
 
 const WORKERS = 6;
 const TRANSFERS = 150;
-/** Answers what the pipelined transfers among them read back. */
+/** Returns the number of values that the pipelined transfers read back. */
 async function underChaos(seed: number, isPipelined: (worker: number) => boolean): Promise<number> {
   const stores = await Stores.open({ seed, stores: 3 });
   const { world } = stores;

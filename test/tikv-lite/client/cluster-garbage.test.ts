@@ -52,7 +52,7 @@ test('a gateway settles the locks of a dead client, moves the safe points, and t
   void never;
 });
 
-/** Tells of the safe point only once. */
+/** Returns the safe point once and fails afterwards. */
 function deafFrom(pd: PdClient): PdClient {
   const { getGcState } = pd;
   let asked = 0;

@@ -38,11 +38,11 @@ export class MemoryRegion implements RegionKv {
   readonly failures: (RegionErrorKind | undefined)[] = [];
   /** Whether a proposal that fails with an unknown outcome is applied all the same. */
   appliesFailed = false;
-  /** Scans answer with promises, as an engine on disk does. */
+  /** Makes scans return promises, as a disk engine does. */
   asyncScans = false;
-  /** So do single keys beside them, as on a disk that is slow. */
+  /** Also makes point reads asynchronous, as on a slow disk. */
   isSlow = false;
-  /** Of those that were not answered at once. */
+  /** The number of asynchronous scans. */
   scans = 0;
   proposals = 0;
 

@@ -4,7 +4,7 @@ import { physicalMsOf, type Ts } from '../../../base/index.ts';
 import { openStorage } from '../../../tikv-lite/index.ts';
 import { bytes, type Cluster, key, openCluster, read, text, write } from './cluster.ts';
 
-/** Collects by itself, and in short rounds. Also a next life of the same storage. */
+/** Reopens the storage with automatic GC at short intervals. */
 async function collecting(cluster: Cluster): Promise<void> {
   const { clock, timers } = cluster.machine;
   const { regions, oracle } = cluster;

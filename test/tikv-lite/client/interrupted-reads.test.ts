@@ -36,7 +36,7 @@ async function endsEarly(stores: Stores, { wire }: Client, read: (statement: Sta
   const killedAtMs = stores.world.queue.nowMs;
   assert.equal(await stores.world.settle(outcome), KILLED);
   assert.ok(stores.world.queue.nowMs - killedAtMs <= 200, 'the read ends within a moment');
-  // As with a session's, the kill is over with the statement.
+  // As in a session, the kill flag is cleared when the statement ends.
   statement.isKilled = false;
   await stores.world.run(6000);
   const asked = [...wire.calls.values()].reduce((sum, count) => sum + count, 0);

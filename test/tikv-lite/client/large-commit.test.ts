@@ -5,7 +5,7 @@ import { familyRange, STATUS_FAMILY } from '../../../tikv-lite/mvcc/keys.ts';
 import { bytes, type Cluster, openCluster, read, text, write } from './cluster.ts';
 
 const KEYS = 10_000;
-/** Of half of them, in the first region: pieces of 512 keys, the last with fewer. */
+/** The number of prewrite batches for the half of the keys in the first region, at up to 512 keys each. */
 const PREWRITES = 10;
 /** Not in the order of the keys. */
 const names = Array.from({ length: KEYS }, (_, i) => `${i % 2 === 0 ? 'a' : 'n'}${(i * 7919) % KEYS}`);

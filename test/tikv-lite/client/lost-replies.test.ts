@@ -19,7 +19,7 @@ async function open(seed: number): Promise<{ stores: Stores; client: Client }> {
   return { stores, client };
 }
 
-/** Answers of these calls get lost, `count` times in all. */
+/** Drops the responses to these methods, `count` times in total. */
 function loseReplies(client: Client, methods: readonly RegionMethod[], count: number): void {
   let left = count;
   client.wire.beforeReply = (method, storeId) => {

@@ -286,7 +286,7 @@ test('who asks while a commit is on its way stands behind those who wait already
   assert.deepEqual(order, ['old', 'young']);
 });
 
-/** A proposal with an open outcome makes the region forget what lives in its memory only, as a new leader does. */
+/** A proposal with an unknown outcome makes the region drop its in-memory locks, as a leader change does. */
 async function loseLocks(cluster: Cluster): Promise<void> {
   cluster.regions[0]!.failures.push('stale-command');
   await write(cluster, { other: '1' });

@@ -63,7 +63,7 @@ export class PipelinedTransfers {
     }
   }
 
-  /** Answers the keys, the primary first. */
+  /** Flushes the transfer and returns its keys, the primary first. */
   async #flushAll(startTs: Ts, receipt: Key): Promise<readonly Key[]> {
     const from = ACCOUNTS[this.#random.below(ACCOUNTS.length)]!;
     const to = ACCOUNTS.filter((account) => account !== from)[this.#random.below(ACCOUNTS.length - 1)]!;

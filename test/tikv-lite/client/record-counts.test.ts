@@ -28,7 +28,7 @@ async function snapshot(cluster: Cluster): Promise<Reader> {
   return cluster.storage.snapshot(await cluster.now());
 }
 
-/** Answers what tells the store, once the records are counted. */
+/** Returns a function that counts the records and reports the count to the store. */
 async function beginCounting(cluster: Cluster): Promise<() => Promise<void>> {
   const reader = await snapshot(cluster);
   const count = reader.countRecords?.(TABLE);
@@ -42,7 +42,7 @@ async function countedCluster(splitKeys: readonly Key[] = []): Promise<Cluster> 
   return cluster;
 }
 
-/** Negative ids are deleted. Each has an entry beside it, and a record in another table. */
+/** Negative ids are deleted. Each record comes with an index entry and a record in another table. */
 async function change(cluster: Cluster, ids: readonly number[]): Promise<void> {
   const transaction = await cluster.begin('optimistic');
   for (const id of ids) {

@@ -27,7 +27,7 @@ function regionAt(i: number): RegionWithLeader {
   };
 }
 
-/** A placement driver that knows a thousand regions, one a row, and counts what it is asked. */
+/** A fake PD with a thousand regions of one row each, which counts its requests. */
 function start() {
   const world = new SimulatedWorld(1);
   const env = world.machine('client');

@@ -7,7 +7,7 @@ import { type Client, Stores } from './stores.ts';
 
 const KEYS = Array.from({ length: 26 }, (_, i) => String.fromCharCode(97 + i));
 
-/** Everything a snapshot tells, by each of its ways. */
+/** Reads all keys of a snapshot through each of its read methods. */
 async function everything(stores: Stores, snapshot: Snapshot): Promise<Record<string, string>> {
   const { world } = stores;
   const byGet: Record<string, string> = {};
@@ -29,7 +29,7 @@ async function everything(stores: Stores, snapshot: Snapshot): Promise<Record<st
   return byGet;
 }
 
-/** The stores that a piece of work asks. */
+/** Returns the stores that `work` calls. */
 async function storesAsked({ wire }: Client, work: () => Promise<unknown>): Promise<ReadonlySet<StoreId>> {
   const asked = new Set<StoreId>();
   wire.beforeCall = (_method, storeId) => asked.add(storeId);

@@ -41,7 +41,7 @@ import { bytes, text } from './cluster.ts';
 const TIMEOUT_MS = 5000;
 const ONLY_WHEN_ASKED_MS = 1e9;
 
-/** What the next calls suffer; looked at once per call. */
+/** The fault probabilities, which are sampled once per call. */
 export interface Trouble {
   /** Probability that a request does not arrive. */
   requestLoss: number;
@@ -129,7 +129,7 @@ export interface Client {
 }
 
 export type StoresOptions = Pick<ClusterOptions, 'seed' | 'stores' | 'maxProposalBytes' | 'segmentBytes'> & {
-  /** Of the change feeds. */
+  /** The memory limits of the change feeds. */
   readonly feeds?: Pick<RegionFeedsOptions, 'recentBytes' | 'waitingBytes'>;
 };
 
@@ -212,7 +212,7 @@ export class Stores {
     return defined(this.#sides.get(storeId), 'a running store').feeds;
   }
 
-  /** From now on leaders tell the other replicas up to where they may be read, until a store restarts. */
+  /** Makes leaders propagate the safe timestamp to their followers, until a store restarts. */
   followTimestamps(): void {
     for (const { storeId } of this.cluster.nodes) this.#timestampsOf(storeId);
   }
@@ -266,7 +266,7 @@ export class Stores {
     return { wire, storage: openClusterStorage({ pd, stores: wire, clock, timers, random, isTikv }) };
   }
 
-  /** Lets every store follow the safe point of the cluster; the answer counts the records they removed. */
+  /** Starts GC on every store. The returned function counts the removed records. */
   collect(): () => number {
     const { pd } = this;
     const workers = this.cluster.nodes.map(({ storeId, machine }) => {
@@ -288,7 +288,7 @@ export class Stores {
     return this.cluster.nodes.find(({ isUp }) => isUp)?.store.regionOf(keyOf(key))?.regionId;
   }
 
-  /** Tries once; answers whether the region was split. */
+  /** Tries once, and returns whether the region was split. */
   async splitOnce(regionId: RegionId, key: string): Promise<boolean> {
     const leader = this.cluster.leaderOf(regionId);
     if (leader === undefined) return false;

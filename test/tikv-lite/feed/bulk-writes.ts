@@ -8,7 +8,7 @@ const NAMES = ['A', 'z', '~'].flatMap((letter) => Array.from({ length: 1400 }, (
 
 export class BulkWrites {
   #rounds = 0;
-  /** Of them so many were committed for certain. */
+  /** The number of rounds that are known to have committed. */
   committed = 0;
 
   async write(storage: Storage): Promise<void> {

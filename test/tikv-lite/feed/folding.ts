@@ -10,7 +10,7 @@ export class Folding {
   readonly subscription: FeedSubscription;
   resolvedTs = NO_TS;
   failure: Error | undefined;
-  /** What `changes` answers. */
+  /** Produces the return value of `changes`. */
   answer: () => void | Promise<void> = () => {};
 
   constructor(feed: ChangeFeed, after = NO_TS, prefix = 'row', temporaryFiles?: TemporaryFiles) {

@@ -10,7 +10,7 @@ async function hostWith(seed: number): Promise<LoneHost> {
   return host;
 }
 
-/** Resolves when everything committed so far was told. */
+/** Resolves when everything committed so far has been delivered. */
 async function reachNow(host: LoneHost, { subscription }: Folding): Promise<Ts> {
   const now = await host.storage.currentTs();
   await host.settle(subscription.reach(now));
@@ -215,7 +215,7 @@ test('a transaction that takes long to commit holds nobody else up, and one that
   const dead = await host.storage.currentTs();
   await prewrite('row6', 'row6', dead, 1);
   await reachNow(host, folding);
-  // It holds the region up as well where it lies beside the keys that are followed.
+  // A lock holds back the region's resolved ts even if it is outside the subscribed keys.
   await prewrite('index1', 'index1', await host.storage.currentTs(), 1);
   const later = await host.storage.currentTs();
   await host.settle(Promise.race([folding.subscription.reach(later), pause(host.machine.timers, 5000)]));

@@ -24,7 +24,7 @@ export class FaultEngine implements KvEngine {
     this.#inner = inner;
   }
 
-  /** From the next write, flush or destroyRange on the disk answers `code`. */
+  /** Makes the next write, flush or destroyRange, and all later ones, fail with `code`. */
   fail(code: 'ENOSPC' | 'EIO'): void {
     this.#injected = code;
   }

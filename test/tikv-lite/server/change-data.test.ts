@@ -49,7 +49,7 @@ test('a cluster is followed over the network', { timeout: 60_000 }, async (conte
     ],
   );
 
-  // Its connections end, and it goes on.
+  // The subscriber's connections end, and it must resume.
   const led = nodes.filter(({ node }) => node.store.regions.some(({ isLeader }) => isLeader));
   for (const { node } of led) for (const { regionId } of node.store.regions) node.feeds.lostLeadership(regionId);
   await write(cluster, { row4: 'd' });

@@ -33,7 +33,7 @@ export interface NetworkedCluster {
   readonly storage: ClusterStorage;
 }
 
-/** One placement driver in the process and `count` stores behind sockets; all gone with the test. */
+/** Opens an in-process PD and `count` stores behind sockets. All are closed when the test ends. */
 export async function openNetworkedCluster(context: TestContext, count: number): Promise<NetworkedCluster> {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-network-'));
   const { clock, timers, random } = realEnv;

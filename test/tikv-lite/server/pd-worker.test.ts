@@ -7,7 +7,7 @@ import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { aStore } from '../../pd/support/fixtures.ts';
 import { Cluster, FIRST_REGION } from '../raftstore/cluster.ts';
 
-/** Stores with their workers, and a placement driver on a machine of its own. */
+/** Starts stores with their PD workers, and a PD on its own machine. */
 async function start(seed: number) {
   const workers = new Map<StoreId, PdWorker>();
   let driver: PlacementDriver | undefined;

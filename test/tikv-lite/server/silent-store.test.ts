@@ -121,7 +121,7 @@ test('a store that falls silent is given up long before a call is overdue, and u
   assert.equal(client.isReachable(STORE), true);
   cable.cut();
   const lost = assert.rejects(get('a'), { name: 'StoreUnreachableError', mayHaveRun: true, message: SILENT });
-  // The call leaves at the end of the turn.
+  // The call is sent at the end of the event-loop iteration.
   await yieldNow(timers);
   for (let check = 0; check < QUIET_CHECKS_BEFORE_GIVING_UP; check++) {
     assert.equal(client.isReachable(STORE), true);

@@ -29,7 +29,7 @@ function machineOf(world: SimulatedWorld, host: string): (pd: PdClient) => Promi
     );
 }
 
-/** The same, with a placement driver that answers. */
+/** The same, with a responsive PD. */
 function storeMachine(world: SimulatedWorld, host: string): (driver: PlacementDriver) => Promise<StoreNode> {
   const open = machineOf(world, host);
   return async (driver) => {

@@ -29,7 +29,7 @@ function openClient(context: TestContext, address: () => string | undefined): Gr
   return client;
 }
 
-/** A store that answers with nothing but what `get` says. */
+/** Opens a store that serves only `get`. */
 async function openStore(get: () => Promise<Uint8Array>): Promise<{ address: string; server: GrpcServer }> {
   const server = new GrpcServer();
   const command = async () => ({ value: await get(), notFound: false, commitTs: 0n });

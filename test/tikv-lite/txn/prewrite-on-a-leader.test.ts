@@ -85,7 +85,7 @@ test('a one-phase commit of many keys lets others in between, and knows what it 
   await Promise.resolve();
   const commitAll = (startTs: bigint, value: string): ReturnType<TransactionRegion['prewrite']> => {
     const keys = Array.from({ length: 1000 }, (_, i) => keyOf(`k${String(i).padStart(4, '0')}`));
-    // In no order, so that one look at their range tells nothing.
+    // The keys are not in ascending order, so that a single range check cannot cover them.
     const mutations = keys.map((key) => ({ op: 'put' as const, key, value: bytes(value) })).reverse();
     return region.prewrite(request('k0000', startTs, { mutations, tryOnePc: true, txnSize: keys.length }));
   };
