@@ -10,7 +10,10 @@ import { DEFAULT_PARSER_MODE, type ParserMode } from '../../parser/sql-mode.ts';
 
 const POSITIONAL = new Set(['start', 'end', 'quoted', 'slot']);
 
-/** A copy of a tree without positions, quoting and slots; with `names` false also without aliases made explicit by printing. */
+/**
+ * Returns a copy of an AST without positions, quoting and slots. With `keepAliases` false, it also omits the aliases
+ * that printing makes explicit.
+ */
 export function bare(node: unknown, keepAliases = true): unknown {
   if (node === null || typeof node !== 'object' || node instanceof Uint8Array) return node;
   if (Array.isArray(node)) return node.map((item) => bare(item, keepAliases));
