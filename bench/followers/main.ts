@@ -9,7 +9,7 @@
 import { parseArgs } from 'node:util';
 import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
 import { startServer } from '../../test/support/server-process.ts';
-import { closePeer, openPeer } from '../oltp/peer.ts';
+import { openPeer } from '../oltp/peer.ts';
 import type { Target } from '../oltp/sysbench.ts';
 import { LogClient } from './log-client.ts';
 
@@ -166,7 +166,7 @@ export async function runFollowers(argv: readonly string[]): Promise<number> {
     else console.log(`Shoal: ${describe(shoal)}\n${peer.name}: ${describe(other)}`);
   } finally {
     await server.stop();
-    closePeer(peer);
+    await peer.close();
   }
   return 0;
 }

@@ -14,7 +14,7 @@ import { parseArgs } from 'node:util';
 import { type Connection, createConnection } from 'mysql2/promise';
 import { type ServerProcess, startServer } from '../../test/support/server-process.ts';
 import { cpuMicros, peakMb, resetPeak } from '../oltp/cpu-time.ts';
-import { closePeer, openPeer, type Peer } from '../oltp/peer.ts';
+import { openPeer, type Peer } from '../oltp/peer.ts';
 import { untilAtRest } from '../oltp/rest.ts';
 import type { Target } from '../oltp/sysbench.ts';
 import { STEPS, type Step } from './steps.ts';
@@ -154,7 +154,7 @@ class Growth {
   async close(): Promise<void> {
     await this.#server.stop();
     await rm(this.#dataDirectory, { recursive: true, force: true });
-    closePeer(this.#peer);
+    await this.#peer.close();
   }
 }
 

@@ -10,7 +10,7 @@ import { parseArgs } from 'node:util';
 import { type Connection, createConnection } from 'mysql2/promise';
 import { startServer } from '../../test/support/server-process.ts';
 import { cpuMicros, residentMb } from '../oltp/cpu-time.ts';
-import { closePeer, openPeer } from '../oltp/peer.ts';
+import { openPeer } from '../oltp/peer.ts';
 import type { Target } from '../oltp/sysbench.ts';
 
 const TABLE = `
@@ -120,7 +120,7 @@ export async function runLoad(argv: readonly string[]): Promise<number> {
     }
   } finally {
     await server.stop();
-    closePeer(peer);
+    await peer.close();
   }
   return 0;
 }

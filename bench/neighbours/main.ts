@@ -9,7 +9,7 @@
 import { parseArgs } from 'node:util';
 import { type Connection, createConnection } from 'mysql2/promise';
 import { startServer } from '../../test/support/server-process.ts';
-import { closePeer, openPeer } from '../oltp/peer.ts';
+import { openPeer } from '../oltp/peer.ts';
 import type { Target } from '../oltp/sysbench.ts';
 import { type Latencies, Probe, summarize } from './probe.ts';
 import { takeTurns, watchTurns } from './turns.ts';
@@ -134,7 +134,7 @@ export async function runNeighbours(argv: readonly string[]): Promise<number> {
     const other = peer === undefined ? [] : await measureAll(peer, options, report('MySQL'));
     if (flags.json) console.log(JSON.stringify({ rows: options.rows, shoal: own, peer: other }));
   } finally {
-    if (peer !== undefined) closePeer(peer);
+    await peer?.close();
   }
   return 0;
 }

@@ -11,7 +11,7 @@
 import { parseArgs } from 'node:util';
 import { startServer } from '../../test/support/server-process.ts';
 import { cpuMicros, residentMb } from './cpu-time.ts';
-import { closePeer, openPeer } from './peer.ts';
+import { openPeer } from './peer.ts';
 import { untilAtRest } from './rest.ts';
 import { type Load, prepare, reset, run, type Target } from './sysbench.ts';
 
@@ -171,7 +171,7 @@ export async function runOltp(argv: readonly string[]): Promise<number> {
     for (const script of scripts) add(await measureScript(script, shoal, peer, options, rounds));
   } finally {
     await server.stop();
-    closePeer(peer);
+    await peer.close();
   }
   if (flags.json) console.log(JSON.stringify({ load: options, readyMs, idleMb, lines }));
   return 0;

@@ -9,7 +9,7 @@ import { parseArgs } from 'node:util';
 import { type Connection, createConnection } from 'mysql2/promise';
 import { startServer } from '../../test/support/server-process.ts';
 import { cpuMicros } from '../oltp/cpu-time.ts';
-import { closePeer, openPeer } from '../oltp/peer.ts';
+import { openPeer } from '../oltp/peer.ts';
 import type { Target } from '../oltp/sysbench.ts';
 
 const BATCH = 5000;
@@ -135,6 +135,6 @@ export async function runSchemaChanges(argv: readonly string[]): Promise<number>
     const limitMs = Number(flags['limit-ms']);
     return shoal.some(({ longestMs }, i) => longestMs > Math.max(limitMs, mysql[i]?.longestMs ?? 0)) ? 1 : 0;
   } finally {
-    if (peer !== undefined) closePeer(peer);
+    await peer?.close();
   }
 }

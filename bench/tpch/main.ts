@@ -13,7 +13,7 @@ import { parseArgs } from 'node:util';
 import type { Connection } from 'mysql2/promise';
 import { startServer } from '../../test/support/server-process.ts';
 import { listenerOn } from '../oltp/cpu-time.ts';
-import { closePeer, openPeer } from '../oltp/peer.ts';
+import { openPeer } from '../oltp/peer.ts';
 import type { Target } from '../oltp/sysbench.ts';
 import { comparable, isSame } from './answers.ts';
 import { sizesOf } from './generate.ts';
@@ -126,7 +126,7 @@ export async function runTpch(argv: readonly string[]): Promise<number> {
     await Promise.all([own.close(), other.close()]);
   } finally {
     await server?.stop();
-    if (peer !== undefined) closePeer(peer);
+    await peer?.close();
   }
   const ratio = geometricMean(lines.map((line) => line.ratio));
   const cpuRatio = geometricMean(lines.flatMap((line) => line.cpuRatio ?? []));

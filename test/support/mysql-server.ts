@@ -33,6 +33,8 @@ export interface MySqlServer {
   readonly url: string;
   /** Stops the server and deletes its data. */
   stop(): Promise<void>;
+  /** Kills the server and starts it again on the same data. */
+  restart(): Promise<void>;
 }
 
 export interface MySqlSettings {
@@ -99,12 +101,10 @@ export async function startMySql(options: readonly string[] = [], settings: MySq
     '--skip-log-bin',
     '--innodb-flush-log-at-trx-commit=0',
   ];
-  const child = spawn(
-    mySqlProgram('mysqld', version),
-    ['--no-defaults', ...SERVER_OPTIONS, ...files, ...network, ...forTests, ...options],
-    { stdio: 'ignore' },
-  );
-  const exited = once(child, 'exit');
+  const args = ['--no-defaults', ...SERVER_OPTIONS, ...files, ...network, ...forTests, ...options];
+  const launch = () => spawn(mySqlProgram('mysqld', version), args, { stdio: 'ignore' });
+  let child = launch();
+  let exited = once(child, 'exit');
   // The data is thrown away, so a clean shutdown would only take time.
   const discard = (): void => {
     child.kill('SIGKILL');
@@ -116,14 +116,24 @@ export async function startMySql(options: readonly string[] = [], settings: MySq
     discard();
     await exited;
   };
-  const deadlineMs = performance.now() + START_TIMEOUT_MS;
-  while (!(await acceptsConnections(url))) {
-    if (child.exitCode !== null || child.signalCode !== null || performance.now() > deadlineMs) {
-      const lastLines = existsSync(log) ? readFileSync(log, 'utf8').slice(-2000) : '';
-      await stop();
-      throw new Error(`MySQL ${version} did not start on port ${port}:\n${lastLines}`);
+  const untilReady = async (): Promise<void> => {
+    const deadlineMs = performance.now() + START_TIMEOUT_MS;
+    while (!(await acceptsConnections(url))) {
+      if (child.exitCode !== null || child.signalCode !== null || performance.now() > deadlineMs) {
+        const lastLines = existsSync(log) ? readFileSync(log, 'utf8').slice(-2000) : '';
+        await stop();
+        throw new Error(`MySQL ${version} did not start on port ${port}:\n${lastLines}`);
+      }
+      await delay(POLL_INTERVAL_MS);
     }
-    await delay(POLL_INTERVAL_MS);
-  }
-  return { port, url, stop };
+  };
+  const restart = async (): Promise<void> => {
+    child.kill('SIGKILL');
+    await exited;
+    child = launch();
+    exited = once(child, 'exit');
+    await untilReady();
+  };
+  await untilReady();
+  return { port, url, stop, restart };
 }
