@@ -1,4 +1,4 @@
-/** The SQL layer over a storage, put together: catalogue, system tables, planner, accounts, sessions. */
+/** Assembles the SQL layer on top of a storage: catalog, system tables, planner, accounts and sessions. */
 
 import { type Env, PeriodicTask, type ValueOrPromise } from '../base/index.ts';
 import type { TableInfo } from '../engine/index.ts';
@@ -24,16 +24,19 @@ import { StatisticsManager } from './statistics/statistics-manager.ts';
 import { resumeIds } from './table/resume-ids.ts';
 import { loadGcSettings } from './variables/gc-settings.ts';
 
-/** How often a gateway looks for accounts, grants and settings of the binary log that others changed. */
+/**
+ * How often a gateway polls for changes that other gateways made to accounts, grants, binlog settings and resource
+ * groups.
+ */
 const ACCOUNTS_LOOK_MS = 1000;
 
 export interface SqlOptions extends SessionLayerOptions {
   readonly onEventFailure?: EventFailureListener | undefined;
-  /** Heavy queries run in a helper process; without it everything runs in this one. */
+  /** Enables helper processes for expensive queries. Without it, all queries run in this process. */
   readonly helpers?: HelperSettings | undefined;
-  /** Keeps columnar copies of tables that are to have some; without it there are none. */
+  /** Enables columnar replicas. */
   readonly columnar?: ColumnarSettings | undefined;
-  /** How the columnar nodes of the cluster are reached, which keep the copies if there are any. */
+  /** The transport to the cluster's columnar nodes, which hold the replicas if there are any. */
   readonly columnarNodes?: Omit<ColumnarNodesOptions, 'env' | 'helpers'> | undefined;
 }
 
@@ -43,11 +46,11 @@ export interface SqlLayer {
   readonly sessions: SqlSessionFactory;
   readonly offload: Offload | undefined;
   readonly columnar: { readonly replicas: ColumnarReplicas; readonly queries: ColumnarQueries } | undefined;
-  /** Of the binary log, if there is one. */
+  /** The binlog's replication slots, if there is a binlog. */
   readonly slots: SlotTracker | undefined;
-  /** Takes over what somebody has put into the storage past this layer: tables, accounts, variables, counts. */
+  /** Reloads tables, accounts, variables and counters after they were written directly to the storage. */
   reload(): Promise<void>;
-  /** Gives reserved ids back; the storage stays open. */
+  /** Closes the layer and returns reserved ids. The storage stays open. */
   close(): Promise<void>;
 }
 
@@ -60,7 +63,7 @@ function openColumnarNodes(
   return new ColumnarNodes({ env, ...links, helpers });
 }
 
-/** Reads catalogue, accounts and persisted variables; a new store gets the account root@localhost. */
+/** Loads the catalog, accounts and persisted variables. A new store gets the account root@localhost. */
 export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   const { env, storage } = options;
   const sync = options.isShared === true ? new SchemaSync(env, storage, addressOf(options)) : undefined;

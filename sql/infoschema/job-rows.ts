@@ -1,4 +1,4 @@
-/** information_schema about schema changes, in TiDB's shape. */
+/** The rows of information_schema.DDL_JOBS, with TiDB's columns. */
 
 import { DateTime } from '../../engine/index.ts';
 import type { DdlJob } from '../catalog/ddl-job.ts';

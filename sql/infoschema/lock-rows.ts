@@ -1,6 +1,6 @@
 /**
- * Open transactions, the rows they have locked, and who waits for whom: `innodb_trx`, `data_locks`, `data_lock_waits`. They
- * tell of the connections of this server. A transaction's id is its start timestamp.
+ * The rows of `innodb_trx`, `data_locks` and `data_lock_waits`: open transactions, their row locks and their lock
+ * waits. They cover only this server's connections. A transaction's id is its start timestamp.
  */
 
 import { type Key, physicalMsOf, type Ts } from '../../base/index.ts';
@@ -21,9 +21,9 @@ import { hex } from '../cluster/region-keys.ts';
 import type { Process } from '../monitoring/process-list.ts';
 import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
-/** Locks of one transaction that are listed; INNODB_TRX counts all of them. */
+/** The maximum number of locks listed per transaction. INNODB_TRX counts all of them. */
 const MAX_LISTED_LOCKS = 100_000;
-/** As long as the column that shows it. */
+/** The length of the LOCK_DATA column. */
 const MAX_LOCK_DATA = 8192;
 const MAX_KEY_IN_ID = 80;
 const INDEX_PREFIX_BYTES = 19;
@@ -41,7 +41,7 @@ function* holders(context: VirtualContext): Generator<Holder> {
   }
 }
 
-/** In the session's time zone. */
+/** Converts a time to the session's time zone. */
 export function timeOf(epochMs: number, { statement }: VirtualContext): DateTime | null {
   const seconds = Math.floor(epochMs / 1000) + statement.evaluation.timeZone.offsetSecondsAt(epochMs * 1000);
   return DateTime.fromEpochMicros(seconds * 1_000_000) ?? null;
@@ -90,7 +90,7 @@ function tablesById({ catalog }: VirtualContext): ReadonlyMap<number, NamedTable
   return tables;
 }
 
-/** What MySQL calls the index, and the values of the key. */
+/** Returns MySQL's name for the key's index, and the key's values as text. */
 function describeKey(key: Key, { info }: NamedTable): readonly [string, string] {
   if (!isRecordKey(key)) {
     const index = info.indexes.find(({ id }) => id === indexIdOfKey(key));
@@ -102,7 +102,7 @@ function describeKey(key: Key, { info }: NamedTable): readonly [string, string] 
   return [info.pkIsHandle ? 'PRIMARY' : 'GEN_CLUST_INDEX', String(decodeIntHandle(handle))];
 }
 
-/** Texts whose collation leaves only weights in the key are shown as those. */
+/** Formats a key's values. A string whose key holds only collation weights is shown as those weights. */
 function partsText(parts: string, info: TableInfo, index: IndexInfo): string {
   const texts: string[] = [];
   let at = 0;

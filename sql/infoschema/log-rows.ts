@@ -64,7 +64,7 @@ function slowQueryRow(entry: SlowStatement, context: VirtualContext): VirtualRow
   };
 }
 
-/** Everybody sees his own statements, and all of them with PROCESS. */
+/** Users see their own statements, or all statements with the PROCESS privilege. */
 async function slowQueries(context: VirtualContext): Promise<VirtualRow[]> {
   const statements = await context.server.logs.slow.statements();
   return statements.filter(mayKnow(context)).map((entry) => slowQueryRow(entry, context));

@@ -1,4 +1,4 @@
-/** information_schema about the processes of the cluster, in TiDB's shape. */
+/** The information_schema tables about the cluster's processes, with TiDB's columns. */
 
 import { sqlErrors } from '../../engine/index.ts';
 import { PdError } from '../../pd/index.ts';
@@ -48,7 +48,7 @@ async function clusterConfig(context: VirtualContext): Promise<VirtualRow[]> {
   );
 }
 
-/** How regions are scheduled now, which all placement drivers share; nothing when none of them answers. */
+/** Returns the current scheduling settings, which all PD instances share, or none if PD is unreachable. */
 async function schedulingOf({ server }: VirtualContext): Promise<Readonly<Record<string, string>>> {
   try {
     const settings = (await server.cluster?.ask({ kind: 'settings' })) ?? {};

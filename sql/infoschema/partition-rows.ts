@@ -1,4 +1,7 @@
-/** information_schema.PARTITIONS: a row for each partition or subpartition; one without a name for any other table. */
+/**
+ * The rows of information_schema.PARTITIONS: one per partition or subpartition, and an unnamed one for each
+ * unpartitioned table.
+ */
 
 import {
   type PartitionPart,
@@ -13,10 +16,10 @@ import { PAGE_BYTES } from '../statistics/table-summary.ts';
 import { eachPage } from '../table/table-scan.ts';
 import type { VirtualContext, VirtualRow } from './virtual-rows.ts';
 
-/** Up to here the rows of each partition are counted; those of larger tables are taken to be spread evenly. */
+/** Up to this table size, each partition's rows are counted. Larger tables are assumed to be spread evenly. */
 const COUNTED_ROWS = 20_000;
 
-/** `whole`: the row of the table itself, with sizes. */
+/** `whole` is the row for the table as a whole, with its sizes. */
 export async function partitionRows(
   context: VirtualContext,
   table: TableInfo,

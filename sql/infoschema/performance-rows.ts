@@ -1,4 +1,4 @@
-/** performance_schema about the server: variables, status, what is counted. */
+/** The performance_schema tables about the server as a whole: variables, status and instrumentation setup. */
 
 import { Json, type JsonNode, sqlErrors } from '../../engine/index.ts';
 import { variableDefinitions, variableText } from '../variables/variable-definition.ts';
@@ -21,7 +21,7 @@ async function status(context: VirtualContext, session: boolean): Promise<Virtua
   return all.map(([name, value]) => ({ VARIABLE_NAME: name, VARIABLE_VALUE: value }));
 }
 
-/** Where backup tools look for the place that their copy has in the binary log. */
+/** Backup tools read this table to find the binlog position of their backup. */
 async function logStatus({ server, statement }: VirtualContext): Promise<VirtualRow[]> {
   if (!statement.access.holdsGlobally('BACKUP_ADMIN')) throw sqlErrors.specificAccessDenied('BACKUP_ADMIN');
   const status = await server.binlog?.status();
@@ -43,7 +43,7 @@ async function logStatus({ server, statement }: VirtualContext): Promise<Virtual
   ];
 }
 
-/** What is known of statements; there are neither waits nor stages. */
+/** The enabled consumers. Waits and stages are not instrumented. */
 const CONSUMERS: Readonly<Record<string, boolean>> = {
   events_stages_current: false,
   events_stages_history: false,

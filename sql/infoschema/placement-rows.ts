@@ -1,4 +1,4 @@
-/** information_schema.placement_policies, in TiDB's shape. */
+/** The rows of information_schema.placement_policies, with TiDB's columns. */
 
 import { newestPolicies } from '../catalog/policy-store.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';

@@ -25,14 +25,14 @@ function expanded(grant: Grant): readonly string[] {
 
 type Level = 'global' | 'schema' | 'table' | 'routine';
 
-/** Grants by level: *.*, db.*, db.table, and procedures and functions. */
+/** Returns a grant's level: *.*, db.*, db.table, or a stored routine. */
 function levelOf({ schema, object }: Grant): Level {
   if (schema === '*') return 'global';
   if (routineOf(object) !== undefined) return 'routine';
   return object === '*' ? 'schema' : 'table';
 }
 
-/** All accounts for those who may read the system tables, else the asking one. */
+/** Returns all accounts if the user may read mysql.user, and otherwise only the user's own. */
 function knownAccounts({ server, statement: { access } }: VirtualContext): readonly Account[] {
   const accounts = server.accounts.all();
   if (access.tablePrivileges('mysql', 'user').has('SELECT')) return accounts;

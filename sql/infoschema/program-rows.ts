@@ -1,4 +1,4 @@
-/** information_schema about stored programs: ROUTINES, PARAMETERS, TRIGGERS and EVENTS. */
+/** The information_schema tables about stored programs: ROUTINES, PARAMETERS, TRIGGERS and EVENTS. */
 
 import { DateTime, type FieldType, findTimeZone, identityOf, type TimeZone } from '../../engine/index.ts';
 import { declaredType } from '../binder/bind-stored-call.ts';
@@ -19,7 +19,7 @@ function localTime(seconds: number | undefined, zone: TimeZone): DateTime | null
   return DateTime.fromEpochMicros(micros + zone.offsetSecondsAt(micros) * MICROS) ?? null;
 }
 
-/** Those that the asking account may know of, by database and name. */
+/** Returns the programs that the current account may see, ordered by database and name. */
 function* programs(context: VirtualContext, ...kinds: readonly ProgramKind[]): Generator<ProgramInfo> {
   const { catalog, statement } = context;
   const { access } = statement;
@@ -33,7 +33,7 @@ function* programs(context: VirtualContext, ...kinds: readonly ProgramKind[]): G
   }
 }
 
-/** A trigger also takes the TRIGGER privilege on its table, which `triggers` checks. */
+/** A trigger also requires the TRIGGER privilege on its table, which `triggers` checks. */
 function mayKnow(access: StatementAccess, program: ProgramInfo): boolean {
   if (program.kind === 'trigger') return access.seesDatabase(program.database);
   return program.kind === 'event' ? access.holdsInDatabase(program.database, 'EVENT') : seesRoutine(access, program);
@@ -43,7 +43,7 @@ function compare(left: string, right: string): number {
   return left < right ? -1 : left > right ? 1 : 0;
 }
 
-/** What ROUTINES and PARAMETERS say of a type. */
+/** Returns the columns that describe a type in ROUTINES and PARAMETERS. */
 function typeColumns(type: FieldType | undefined): VirtualRow {
   if (type === undefined) return { DATA_TYPE: '' };
   const [characters, octets] = characterLengths(type);
@@ -146,8 +146,8 @@ interface TableTrigger {
 }
 
 /**
- * Table by table in the order in which they run, which is MySQL's order for SHOW TRIGGERS: dumps make them again in the order
- * in which they read them, and those of one time and event run in the order in which they were made.
+ * Returns the triggers by table and in execution order, as MySQL's SHOW TRIGGERS does. The order matters because dumps
+ * recreate triggers in listed order, and triggers with the same timing and event run in creation order.
  */
 function triggersInOrder(context: VirtualContext): readonly TableTrigger[] {
   const found: TableTrigger[] = [];

@@ -1,4 +1,7 @@
-/** information_schema about the regions and stores below, in TiDB's shape; empty on a storage that has none. */
+/**
+ * The information_schema tables about regions and stores, with TiDB's columns. They are empty if the storage has no
+ * regions.
+ */
 
 import { type Key, type KeyRange, MIN_KEY } from '../../base/index.ts';
 import {
@@ -18,7 +21,7 @@ import type { RowProvider, RowProviders, VirtualContext, VirtualRow } from './vi
 
 const MEGABYTE = 1 << 20;
 const GIB = 2 ** 30;
-/** What was decided about a store has a number, how it is doing a name. */
+/** A store's administrative state is shown as a number, and its health as a name. */
 const STATES = { up: 0, offline: 1, tombstone: 2 } as const;
 const CONDITIONS = {
   up: 'Up',
@@ -28,7 +31,7 @@ const CONDITIONS = {
   tombstone: 'Tombstone',
 } as const;
 
-/** A table or one of its indexes, and the keys it takes. */
+/** A table or one of its indexes, with its key range. */
 interface Part {
   readonly range: KeyRange;
   readonly row: VirtualRow;
@@ -109,7 +112,7 @@ async function hotRegions(cluster: ClusterView, context: VirtualContext): Promis
   );
 }
 
-/** None from a placement driver of an earlier version, which does not know the question. */
+/** Returns no regions if PD is of an earlier version that does not support the request. */
 async function hotOf(cluster: ClusterView, flow: (typeof FLOW_KINDS)[number]): Promise<readonly HotRegionAnswer[]> {
   try {
     return await cluster.ask({ kind: 'hot-regions', flow });
@@ -202,7 +205,7 @@ export function localTime(ms: number, zone: TimeZone): DateTime | null {
   return DateTime.fromEpochMicros(micros + zone.offsetSecondsAt(micros) * 1_000_000) ?? null;
 }
 
-/** As Go writes durations: 1h2m3s. */
+/** Formats a duration as Go does, such as 1h2m3s. */
 export function uptime(ms: number): string {
   const seconds = Math.max(0, Math.floor(ms / 1000));
   const [hours, minutes] = [Math.floor(seconds / 3600), Math.floor((seconds % 3600) / 60)];

@@ -1,4 +1,7 @@
-/** Resource groups with MySQL's columns and TiDB's, the watch list, and statements that took too long. */
+/**
+ * The system tables for resource groups (with both MySQL's and TiDB's columns), the runaway watch list and runaway
+ * queries.
+ */
 
 import { actionText, queryLimitText } from '../resource-groups/resource-group.ts';
 import { timeOf } from './lock-rows.ts';
@@ -24,7 +27,7 @@ function* resourceGroups({ server }: VirtualContext): Generator<VirtualRow> {
   }
 }
 
-/** They have the texts of other accounts' statements. */
+/** The watch list requires privileges, because it contains other accounts' statements. */
 function* watches(context: VirtualContext): Generator<VirtualRow> {
   if (!context.statement.access.holdsGlobally('PROCESS', 'RESOURCE_GROUP_ADMIN')) return;
   const { groups } = context.server.resources;
@@ -59,7 +62,7 @@ function runaways(context: VirtualContext): VirtualRow[] {
   }));
 }
 
-/** What this server's groups have taken since its start. */
+/** Returns each group's resource usage on this server since it started. */
 function* use({ server }: VirtualContext): Generator<VirtualRow> {
   for (const { name, units, cpuMs, waiting } of server.resources.shares()) {
     yield { RESOURCE_GROUP_NAME: name, REQUEST_UNITS: units, CPU_SECONDS: cpuMs / 1000, WAITING: waiting.length };

@@ -1,4 +1,4 @@
-/** information_schema about databases, tables, columns and their constraints. */
+/** The information_schema tables about databases, tables, columns and constraints. */
 
 import { DateTime, type IndexInfo, sqlErrors, type TableInfo, type TimeZone } from '../../engine/index.ts';
 import { isUpdatable } from '../binder/updatable-view.ts';
@@ -20,7 +20,7 @@ interface Located {
   readonly isVirtual: boolean;
 }
 
-/** Where TABLE_SCHEMA or CONSTRAINT_SCHEMA, and TABLE_NAME, tell what a row is about. */
+/** Returns the tables that pass the pushed-down filters on TABLE_SCHEMA, CONSTRAINT_SCHEMA and TABLE_NAME. */
 function wantedTables(context: VirtualContext): Generator<Located> {
   const { mayWant } = context;
   return allTables(
@@ -30,7 +30,7 @@ function wantedTables(context: VirtualContext): Generator<Located> {
   );
 }
 
-/** All tables that the asking account may know of, virtual ones included, by schema and name. */
+/** Returns all tables that the current account may see, including virtual ones, ordered by schema and name. */
 function* allTables(
   { catalog, statement: { access } }: VirtualContext,
   isWanted: (schema: string) => boolean = () => true,
@@ -57,7 +57,7 @@ function* allTables(
   }
 }
 
-/** Those of `wantedTables` that have data. */
+/** Like `wantedTables`, without virtual tables. */
 export function* storedTables(context: VirtualContext): Generator<Located> {
   for (const located of wantedTables(context)) if (!located.isVirtual) yield located;
 }
@@ -100,7 +100,10 @@ function findTable({ catalog }: VirtualContext, database: string, name: string):
   );
 }
 
-/** A broken view says so here, and warns whoever looks at the current database. */
+/**
+ * Returns a view's TABLE_COMMENT. For an invalid view it is the error message, which is also a warning if the view is
+ * in the current database.
+ */
 function viewComment(schema: string, view: TableInfo, context: VirtualContext): string {
   if (isViewValid(view, schema, (database, name) => findTable(context, database, name))) return 'VIEW';
   const { errno, message } = sqlErrors.viewInvalid(schema, view.name);
@@ -110,7 +113,7 @@ function viewComment(schema: string, view: TableInfo, context: VirtualContext): 
 
 const NO_DATA = { rows: 0, dataBytes: 0, indexBytes: () => 0 };
 
-/** `nextId` of the tables with an AUTO_INCREMENT column. */
+/** `nextId` is given for a table with an AUTO_INCREMENT column. */
 function tableRow(
   { schema, table, isVirtual }: Located,
   context: VirtualContext,
@@ -132,7 +135,7 @@ function tableRow(
     return { ...base, TABLE_TYPE: 'SYSTEM VIEW', VERSION: 10, TABLE_ROWS: 0, CREATE_TIME: null, TABLE_COMMENT: '' };
   }
   const { rows, dataBytes, indexBytes } = isVirtual ? NO_DATA : context.statistics.summary(table);
-  // A spread in front of so many properties takes ten times as long as all the rest.
+  // `base` is not spread here, because a spread before so many properties is much slower than the rest of the function.
   return {
     TABLE_CATALOG: CATALOG,
     TABLE_SCHEMA: schema,
@@ -208,7 +211,7 @@ function indexesOf(table: TableInfo): readonly IndexInfo[] {
   return [...visible.filter(({ primary }) => primary), ...visible.filter(({ primary }) => !primary)];
 }
 
-/** A rectangle of four numbers, which is what such an index has of a value. */
+/** A spatial index key is a bounding rectangle of four doubles. */
 const SPATIAL_KEY_BYTES = 32;
 
 const INDEX_TYPES = {
@@ -369,7 +372,10 @@ function* checkConstraints(context: VirtualContext): Generator<VirtualRow> {
   }
 }
 
-/** VIEW_DEFINITION is in one character set: its texts need no introducers, as SHOW CREATE VIEW has them. */
+/**
+ * Removes the character set introducers that SHOW CREATE VIEW has, because VIEW_DEFINITION is in a single character
+ * set.
+ */
 function plainText(select: string): string {
   const parts = /'(?:[^'\\]|\\[\s\S]|'')*'|`(?:[^`]|``)*`|_[a-z0-9]+(?=')/g;
   return select.replace(parts, (part) => (part.startsWith('_') ? '' : part));

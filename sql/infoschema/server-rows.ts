@@ -1,4 +1,4 @@
-/** information_schema about the server: character sets, engines, plugins, sessions, key words. */
+/** The information_schema tables about the server: character sets, engines, plugins, sessions and keywords. */
 
 import { allCharsets, allCollations } from '../../engine/index.ts';
 import { NONRESERVED_WORDS, RESERVED_WORDS } from '../../parser/index.ts';
@@ -36,7 +36,7 @@ function* collationApplicability(): Generator<VirtualRow> {
   for (const { name, charset } of allCollations()) yield { COLLATION_NAME: name, CHARACTER_SET_NAME: charset };
 }
 
-/** Tables may be declared with any engine; all of them are the same transactional store, which answers to InnoDB's name. */
+/** Tables may be declared with any engine, but all use the same transactional store, which is reported as InnoDB. */
 const ENGINES: readonly VirtualRow[] = [
   {
     ENGINE: 'InnoDB',
@@ -87,7 +87,7 @@ async function processlist(context: VirtualContext): Promise<VirtualRow[]> {
   return entries.filter(mayKnow(context)).map((entry) => processRow(entry, states));
 }
 
-/** How far statements are that change the schema, by connection; nobody looks where none runs. */
+/** Returns the progress of running DDL statements by connection. Jobs are read only if such a statement is running. */
 async function alteringStates(
   { server }: VirtualContext,
   entries: readonly ProcessEntry[],
@@ -102,7 +102,7 @@ async function alteringStates(
   );
 }
 
-/** A change that waits for writers has not got anywhere meanwhile. */
+/** A DDL statement that is waiting for a lock shows that wait instead of its progress. */
 function alteringState(altering: string | undefined, state = 'executing'): string {
   return altering === undefined || state.startsWith('Waiting') ? state : altering;
 }
@@ -128,7 +128,7 @@ async function clusterProcesslist(context: VirtualContext): Promise<VirtualRow[]
   return (await processlist(context)).map((row) => ({ INSTANCE: address, ...row }));
 }
 
-/** Who reads the binary log through this server, and how much of it is still to come. */
+/** Lists the clients that read the binlog through this server, and how far each lags. */
 async function binlogReaders(context: VirtualContext): Promise<VirtualRow[]> {
   const { binlog, replicas, processes, env } = context.server;
   if (binlog === undefined || replicas.reading.size === 0) return [];
@@ -159,7 +159,7 @@ async function binlogReaders(context: VirtualContext): Promise<VirtualRow[]> {
   });
 }
 
-/** The logs beside the cluster's: behind what the session's transaction sees, or at their ends. */
+/** Lists the additional binlog streams, at the position of the transaction's snapshot or else at their end. */
 async function binlogStreams({ server, statement }: VirtualContext): Promise<VirtualRow[]> {
   const { binlog, logSettings, processes } = server;
   const viewTs = processes.find(statement.evaluation.session.connectionId())?.transaction.viewTs;
@@ -173,7 +173,7 @@ async function binlogStreams({ server, statement }: VirtualContext): Promise<Vir
   return rows;
 }
 
-/** For whom files of the binary log are kept, and how far they are. */
+/** Lists the replication slots, which retain binlog files, and their progress. */
 async function binlogSlots(context: VirtualContext): Promise<VirtualRow[]> {
   const { binlog, storage, env } = context.server;
   if (binlog === undefined) return [];

@@ -1,4 +1,4 @@
-/** information_schema about spatial columns and the reference systems that they may be in. */
+/** The information_schema tables about spatial columns and spatial reference systems. */
 
 import { LENGTH_UNITS, REFERENCE_SYSTEMS } from '../../engine/index.ts';
 import { storedTables } from './schema-rows.ts';

@@ -1,6 +1,6 @@
 /**
- * Statements without their values, as this server ran them since its start: performance_schema's summary by digest, and which
- * of them failed and why.
+ * The statement digest tables: performance_schema's summary by digest, and the errors of each digest. They cover this
+ * server since it started.
  */
 
 import { createHash } from 'node:crypto';
@@ -79,7 +79,7 @@ function* failures(context: VirtualContext): Generator<VirtualRow> {
   }
 }
 
-/** Other accounts' statements are for those who may see their connections. */
+/** Requires the PROCESS privilege, because the rows include other accounts' statements. */
 function forProcess(rows: (context: VirtualContext) => Iterable<VirtualRow>): RowProviders[string] {
   return (context) => (context.statement.access.holdsGlobally('PROCESS') ? rows(context) : []);
 }

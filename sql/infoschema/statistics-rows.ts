@@ -1,4 +1,4 @@
-/** What is known of the tables' data, as MySQL shows it: histograms, and InnoDB's statistics in pages. */
+/** Table statistics as MySQL shows them: histograms, and InnoDB's statistics in pages. */
 
 import { DateTime, type IndexInfo, isOrderedIndex, type TableInfo } from '../../engine/index.ts';
 import { histogramJson } from '../statistics/histogram.ts';
@@ -19,7 +19,7 @@ function* storedTables({ catalog }: VirtualContext): Generator<StoredTable> {
   }
 }
 
-/** Only of columns that the asking account may read. */
+/** Lists histograms only for columns that the current account may read. */
 async function columnStatistics(context: VirtualContext): Promise<VirtualRow[]> {
   const { access } = context.statement;
   const rows: VirtualRow[] = [];
@@ -39,7 +39,7 @@ async function columnStatistics(context: VirtualContext): Promise<VirtualRow[]> 
   return rows;
 }
 
-/** Tables that were never looked at have no statistics. */
+/** Skips tables that have never been analyzed. */
 function* collectedTables(context: VirtualContext): Generator<StoredTable & { readonly summary: TableSummary }> {
   for (const { schema, table } of storedTables(context)) {
     const summary = context.statistics.summary(table);

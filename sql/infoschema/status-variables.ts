@@ -1,4 +1,6 @@
-/** Status variables: names with counters of this server, and those that tools expect and that count nothing here. */
+/**
+ * Status variables. Some are counters of this server. Others exist only because tools expect them, and count nothing.
+ */
 
 import type { VirtualContext } from './virtual-rows.ts';
 
@@ -76,8 +78,8 @@ const TEXTS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Where the binary log stands, in the words of Percona's server: behind the last change that the session's transaction sees,
- * so that a dump needs no lock to match it; without such a transaction, at its end.
+ * Returns the binlog position in Percona Server's status variables. Inside a transaction, it is the position of the
+ * snapshot, so a dump needs no lock. Otherwise, it is the end of the binlog.
  */
 async function logPlace({ server, statement }: VirtualContext): Promise<Readonly<Record<string, string | number>>> {
   const { binlog, processes } = server;

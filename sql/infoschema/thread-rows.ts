@@ -1,6 +1,6 @@
 /**
- * performance_schema about each connection: who it is, what it runs, its transaction. A connection is a thread whose id is
- * its own; of its events only the current ones are known, and there is one of each kind.
+ * The performance_schema tables about connections and their current statement and transaction. Each connection is a
+ * thread with the same id. Only current events are tracked, one of each kind.
  */
 
 import { physicalMsOf } from '../../base/index.ts';
@@ -31,7 +31,7 @@ function* threads({ server }: VirtualContext): Generator<VirtualRow> {
   }
 }
 
-/** Those that run. */
+/** Lists the running statements. */
 function* currentStatements({ server }: VirtualContext): Generator<VirtualRow> {
   const nowMs = server.env.clock.monotonicMs();
   for (const process of server.processes.all()) {
@@ -49,7 +49,7 @@ function* currentStatements({ server }: VirtualContext): Generator<VirtualRow> {
   }
 }
 
-/** Those that are open. */
+/** Lists the open transactions. */
 function* currentTransactions({ server }: VirtualContext): Generator<VirtualRow> {
   const nowMs = server.env.clock.nowMs();
   for (const { connectionId, transaction } of server.processes.all()) {

@@ -1,4 +1,4 @@
-/** Rows of virtual tables: providers answer records by column name, in the order a scan shall see them. */
+/** Row providers for virtual tables. A provider returns records keyed by column name, in scan order. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { Datum, TableInfo } from '../../engine/index.ts';
@@ -8,7 +8,7 @@ import type { StatementContext } from '../statement/statement-context.ts';
 import type { StatisticsManager } from '../statistics/statistics-manager.ts';
 import type { CatalogView } from './catalog-view.ts';
 
-/** What a provider may read. */
+/** The state that a provider can read. */
 export interface VirtualContext {
   readonly server: ServerContext;
   readonly catalog: CatalogView;
@@ -16,11 +16,11 @@ export interface VirtualContext {
   readonly mayWant: RowPrefilter;
   /** The next AUTO_INCREMENT value of a stored table. */
   nextId(table: TableInfo): ValueOrPromise<bigint>;
-  /** What is known of the tables' data. */
+  /** Table statistics. */
   readonly statistics: Pick<StatisticsManager, 'summary' | 'histograms'>;
 }
 
-/** Others' connections are for those with PROCESS. */
+/** Returns a filter for the connections that the user may see. Those of other users require PROCESS. */
 export function mayKnow({ statement: { access } }: VirtualContext): (process: { readonly user: string }) => boolean {
   if (access.holdsGlobally('PROCESS')) return () => true;
   const own = access.account?.slice(0, access.account.lastIndexOf('@'));
@@ -34,7 +34,7 @@ export type RowProvider = (context: VirtualContext) => ValueOrPromise<Iterable<V
 /** Providers by lower-case table name; tables without one are empty. */
 export type RowProviders = Readonly<Record<string, RowProvider>>;
 
-/** The value of a NOT NULL column that a provider says nothing about. */
+/** Returns the value for a NOT NULL column that a provider omits. */
 function emptyValue(typeClass: TableInfo['columns'][number]['type']['class']): Datum {
   switch (typeClass) {
     case 'string':
@@ -53,8 +53,8 @@ function emptyValue(typeClass: TableInfo['columns'][number]['type']['class']): D
 }
 
 /**
- * Records as rows in the order of the table's columns. Enum and set columns take their members' texts. Of a record only the
- * properties of the columns at `offsets` are read, so that one that costs something may be a getter.
+ * Converts records to rows in column order. ENUM and SET values are given as text. Only the properties for the columns
+ * at `offsets` are read, so an expensive one can be a getter.
  */
 export function* orderedRows(
   info: TableInfo,

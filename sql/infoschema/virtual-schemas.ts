@@ -1,4 +1,7 @@
-/** information_schema, performance_schema, mysql and sys, put together: tables in MySQL's shape, rows from the providers. */
+/**
+ * Assembles the system schemas (information_schema, performance_schema, mysql and sys) from their table definitions and
+ * row providers.
+ */
 
 import { chain, defined, type ValueOrPromise } from '../../base/index.ts';
 import { type Datum, STOPWORDS, type TableInfo } from '../../engine/index.ts';
@@ -51,7 +54,7 @@ export interface ComputedSchema {
   readonly programs?: ReadonlyMap<string, ProgramInfo>;
 }
 
-/** A statement may describe other tables than the cluster's: SHOW COLUMNS of a temporary one. */
+/** A statement may describe a different catalog than the cluster's, as SHOW COLUMNS does for a temporary table. */
 type Describing = StatementContext & { readonly described?: CatalogView | undefined };
 
 const NO_ROWS: RowProvider = () => [];
@@ -90,7 +93,7 @@ export const SCHEMAS: readonly (readonly [name: string, lines: string, providers
 
 const sysDefinitions = new SysDefinitions(SCHEMAS.length - 1);
 
-/** The same for all servers of a process, and read at the first. */
+/** The definitions are parsed on first use, and shared by all servers in a process. */
 const tablesOf = SCHEMAS.map(([, lines], i) => {
   let tables: readonly DefinedTable[] | undefined;
   return () => {
@@ -99,7 +102,7 @@ const tablesOf = SCHEMAS.map(([, lines], i) => {
   };
 });
 
-/** `catalog` answers the newest schema each time it is asked, the others speak of stored tables. */
+/** `catalog` returns the latest schema on each call. `tables` supplies the ids and statistics of stored tables. */
 export function createVirtualSchemas(
   server: ServerContext,
   catalog: () => CatalogView,

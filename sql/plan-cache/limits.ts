@@ -1,8 +1,8 @@
 /** Limits of prepared statements and shared plans. */
 
-/** Prepared statements of one session, 1461 beyond. */
+/** The maximum number of prepared statements in a session. Exceeding it gives error 1461. */
 export const MAX_PREPARED_STATEMENTS = 16_382;
 
-/** Texts of prepared statements whose plans sessions share, and bytes of one. */
+/** The maximum number and length of prepared statement texts whose plans are shared between sessions. */
 export const MAX_SHARED_TEXTS = 4_096;
 export const MAX_SHARED_TEXT_BYTES = 4_096;

@@ -1,10 +1,10 @@
 /**
- * Plans by normalised text: the hot path of COM_QUERY never parses. A key is the skeleton of the text (literals taken
- * out), the session's `PlanSettings`, the schema version and the types of the literals; where literals shaped a plan
- * (`fixedSlots`), their values too.
+ * The plan cache for text queries. Plans are found by normalized text, so a cache hit in COM_QUERY needs no parsing.
+ * The key consists of the text without its literals, the session's `PlanSettings`, the schema version and the literals'
+ * types. It includes the values of literals that shaped the plan (`fixedSlots`).
  *
- * A plan is kept when its text comes the second time, so that texts that come once cost no memory. Two generations bound
- * the size, in plans and in bytes: what was not used while the younger one filled up is dropped.
+ * A plan is cached the second time its text is seen, so one-off texts cost no memory. Two generations approximate LRU
+ * eviction and bound the count and bytes: a plan that is unused while the young generation fills up is dropped.
  */
 
 import { registerHeapCache } from '../../base/index.ts';
@@ -14,17 +14,17 @@ import type { ExecutablePlan, StatementKind } from '../statement/statement-conte
 import { type PlanSettings, PlanSettingsPool } from './plan-settings.ts';
 import { SharedPlansPool } from './shared-plans.ts';
 
-/** Hashes in one generation, and variants (types, settings, fixed values) of one hash. */
+/** The maximum number of hashes in a generation, and of variants (types, settings, fixed values) per hash. */
 const GENERATION_SIZE = 4096;
 const MAX_VARIANTS = 16;
-/** Plans of one text that differ in the values they are good for; then the newest one serves all others, too. */
+/** The maximum number of value-specific plans for one text. Beyond it, the newest plan serves all other values. */
 const MAX_FOR_VALUES = 8;
 
 export interface CachedStatement {
   readonly plan: ExecutablePlan;
   readonly kind: StatementKind;
   readonly ignore: boolean;
-  /** What the plan takes, roughly. */
+  /** The plan's approximate size. */
   readonly memoryBytes: number;
 }
 
@@ -33,7 +33,7 @@ interface Entry extends CachedStatement {
   readonly settings: PlanSettings;
   readonly schemaVersion: number;
   readonly types: readonly FieldType[];
-  /** Of the plan: here it is found without a look at which kind of plan it is. */
+  /** A copy of the plan's `fits`, so that a lookup need not access plans of different classes. */
   readonly fits: ExecutablePlan['fits'];
   /** Values of the literals at the plan's fixed slots. */
   readonly fixed: readonly Datum[];
@@ -50,7 +50,7 @@ export class PlanCache {
   readonly prepared = new SharedPlansPool();
   #young = new Map<number, Entry[]>();
   #old = new Map<number, Entry[]>();
-  /** Hashes of texts without a plan that came once. */
+  /** The hashes of uncached texts that have been seen once. */
   readonly #seenOnce = new Set<number>();
   readonly #generationBytes: number;
   #youngBytes = 0;
@@ -62,7 +62,10 @@ export class PlanCache {
     registerHeapCache(this);
   }
 
-  /** Plans remember patterns and values of their last execution, which no estimate knows of. */
+  /**
+   * Empties the cache under memory pressure. Plans retain patterns and values from their last execution, which the size
+   * estimates miss.
+   */
   giveUp(): boolean {
     const hadAny = this.#young.size + this.#old.size > 0;
     this.#young = new Map();
@@ -126,7 +129,7 @@ export class PlanCache {
     this.#young.set(hash, entries);
   }
 
-  /** Whether the text of that hash is worth keeping a plan for: it came before. */
+  /** Returns whether a plan for this hash should be cached, which is the case if the text has been seen before. */
   isWorthKeeping(hash: number): boolean {
     if (this.#entries(hash) !== undefined || this.#seenOnce.delete(hash)) return true;
     if (this.#seenOnce.size >= GENERATION_SIZE) this.#seenOnce.clear();
@@ -134,7 +137,7 @@ export class PlanCache {
     return false;
   }
 
-  /** `normalized` must still be the one of the statement. */
+  /** Caches a plan. `key` must come from the normalization of this statement. */
   keep(
     key: { readonly hash: number; readonly skeleton: Uint8Array },
     { types, values }: LiteralValues,
@@ -202,7 +205,7 @@ function decimalType(value: Decimal): FieldType {
   return type;
 }
 
-/** Undefined when a literal cannot be decoded: the statement then goes the uncached way. */
+/** Returns undefined if a literal cannot be decoded. The statement then bypasses the cache. */
 export function literalValues(normalizer: Normalizer): LiteralValues | undefined {
   const { count, kinds } = normalizer;
   const types = new Array<FieldType>(count);

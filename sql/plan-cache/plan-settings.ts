@@ -1,9 +1,9 @@
 /**
- * Everything outside a statement and the schema that may shape its plan, in one object: the key that both plan caches
- * compare by identity. Sessions with equal settings share the object, a changed setting gives the session another one.
+ * The session settings that can affect a plan, interned in one object that both plan caches compare by identity.
+ * Sessions with equal settings share the object, and changing a setting gives the session a different one.
  *
- * Whoever makes a plan sees the session through a `PlanRequest` only. It answers from the key; what it has to look up
- * elsewhere makes the plan one that nobody keeps. So nothing can shape a cached plan without being part of its key.
+ * The planner sees the session only through a `PlanRequest`, which serves values from these settings. Reading anything
+ * else makes the plan uncacheable, so nothing can affect a cached plan without being part of its key.
  */
 
 import type { Collation, Datum, FieldType, SessionFunctions, SqlMode, TypedValue } from '../../engine/index.ts';
@@ -11,8 +11,8 @@ import type { Need } from '../statement/required-privileges.ts';
 import type { TemporaryTables } from '../temporary/temporary-tables.ts';
 
 /**
- * The variables that types, constants, names and access paths may depend on. One that is missing here costs the
- * statements that read it their place in the cache; one too many costs nothing.
+ * The variables that types, constants, names and access paths may depend on. If one is missing here, statements that
+ * read it are not cached. An unnecessary entry is harmless.
  */
 const PLAN_VARIABLES = [
   'sql_mode',
@@ -44,15 +44,18 @@ export interface PlanSettings {
   readonly variables: ReadonlyMap<string, TypedValue>;
 }
 
-/** More than this many kinds of sessions at once share no plans with those that come later. */
+/**
+ * The maximum number of distinct settings. Beyond it the pool is cleared, and later sessions share no plans with
+ * earlier ones.
+ */
 const MAX_SETTINGS = 4096;
 
-/** What a session's settings are made from. */
+/** The inputs from which a session's settings are built. */
 export type SettingsSource = Omit<PlanSettings, 'variables'> & {
   variable(name: string): TypedValue;
 };
 
-/** One object for equal settings, for all sessions of a server. */
+/** Interns equal settings across all sessions of a server. */
 export class PlanSettingsPool {
   readonly #known = new Map<string, PlanSettings>();
 
@@ -78,23 +81,23 @@ export interface PlanRequest {
   readonly collationConnection: Collation;
   variable(scope: 'session' | 'global' | undefined, name: string): TypedValue;
   userVariable(name: string): TypedValue;
-  /** Types of `?` markers or of literal slots; undefined where unknown (PREPARE). */
+  /** The types of `?` placeholders or extracted literals. A type is undefined if it is unknown, as during PREPARE. */
   readonly parameterTypes: readonly (FieldType | undefined)[];
-  /** What the parameters are in the first execution, where that is known. */
+  /** The parameter values of the first execution, if known. */
   readonly parameterValues?: readonly Datum[] | undefined;
-  /** Told the types that markers should have, as far as their uses say it; more than once for some. */
+  /** Receives the type inferred for a placeholder from its use. It may be called several times for one placeholder. */
   describeMarker?(index: number, type: FieldType): void;
   /** The client counts found rows instead of changed ones (CLIENT_FOUND_ROWS). */
   readonly countFoundRows: boolean;
-  /** What the statement needs to be allowed to do: the planner fills it, and plans carry it on. */
+  /** The privileges that the statement requires. The planner fills this list, and the plan keeps it. */
   readonly needs: Need[];
-  /** False once something was asked that is not part of the key of cached plans. */
+  /** Returns false once the planner has read something that is not part of the plan cache key. */
   fitsKey(): boolean;
-  /** The session's own tables; the first call makes room for them. */
+  /** Returns the session's temporary tables. The first call creates their storage. */
   temporaryTables(): Promise<TemporaryTables>;
 }
 
-/** The session as planner and binder see it while they make one plan. */
+/** Returns the view of the session that the planner and binder use for one plan. */
 export function requestPlan(
   settings: PlanSettings,
   functions: Pick<SessionFunctions, 'systemVariable' | 'userVariable'>,

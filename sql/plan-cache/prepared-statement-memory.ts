@@ -1,6 +1,7 @@
 /**
- * Trees and plans of prepared statements, within one limit for the server. Drivers prepare a text for each length of a list and keep
- * thousands: of those that were not used for longest only the text stays, and is parsed again when it is.
+ * Bounds the server-wide memory of prepared statements' ASTs and plans, with second-chance (approximate LRU) eviction.
+ * Client libraries may prepare thousands of statements, such as one per length of an IN list. An evicted statement
+ * keeps only its text, and is parsed again on its next use.
  */
 
 import { registerHeapCache } from '../../base/index.ts';
@@ -8,12 +9,12 @@ import type { MeasuredStatement, Statement } from '../../parser/index.ts';
 import { countParameters, type PlanFor, type PreparedStatement } from './prepared-statements.ts';
 import type { SharedPlans } from './shared-plans.ts';
 
-/** Of a statement's memory, where its plan is another's. */
+/** The share of a statement's memory that is charged if its plan is shared with another session. */
 const TREE_SHARE = 1 / 4;
 
 export class KeptTrees {
   readonly #limitBytes: number;
-  /** With what they are charged, the oldest first. */
+  /** The cached statements with their charged sizes, oldest first. */
   readonly #kept = new Map<KeptStatement, number>();
   #sizeBytes = 0;
 
@@ -28,7 +29,7 @@ export class KeptTrees {
     return hadAny;
   }
 
-  /** The newest one stays, however large. */
+  /** Adds a statement, and evicts others as needed. The new statement is kept regardless of its size. */
   add(statement: KeptStatement, sizeBytes: number): void {
     this.remove(statement);
     for (const [oldest, bytes] of this.#kept) {
@@ -57,13 +58,13 @@ export class KeptStatement implements PreparedStatement {
   plan: PlanFor | undefined = undefined;
   shared: SharedPlans | undefined = undefined;
   isRunning = false;
-  /** Since it was last spared. */
+  /** The statement has been used since it last got a second chance. */
   wasUsed = false;
   readonly #trees: KeptTrees;
   readonly #parse: () => MeasuredStatement;
   #statement: Statement | undefined;
 
-  /** `parse` makes the same of `source` each time; what it throws the first time is thrown here. */
+  /** `parse` must give the same result on every call. An error from the first call is thrown here. */
   constructor(source: Buffer, parse: () => MeasuredStatement, trees: KeptTrees) {
     const { statement, memoryBytes } = parse();
     this.source = source;
@@ -83,14 +84,14 @@ export class KeptStatement implements PreparedStatement {
     return this.#statement;
   }
 
-  /** Its session holds it from now on. `shared`: what other sessions know of the same text. */
+  /** Registers the statement with its session. `shared` holds the plans that other sessions have for the same text. */
   keep(shared: SharedPlans | undefined): void {
     const hasOthers = shared?.join() === false;
     this.shared = shared;
     this.#trees.add(this, hasOthers ? this.memoryBytes * TREE_SHARE : this.memoryBytes);
   }
 
-  /** Nothing but the text stays. */
+  /** Drops the AST and plans, and keeps only the text. */
   release(): void {
     this.#trees.remove(this);
     this.shared?.leave();

@@ -1,4 +1,4 @@
-/** Prepared statements of a session: those of the protocol by number, those of PREPARE by name. */
+/** A session's prepared statements: by id for the binary protocol, and by name for PREPARE. */
 
 import { type Datum, type FieldType, sqlErrors } from '../../engine/index.ts';
 import type { ParserMode, Statement } from '../../parser/index.ts';
@@ -12,19 +12,19 @@ import type { SharedPlans } from './shared-plans.ts';
 
 export interface PreparedStatement {
   readonly statement: Statement;
-  /** UTF-8, its own copy. */
+  /** A private copy of the text, in UTF-8. */
   readonly source: Buffer;
   readonly parameterCount: number;
-  /** The last plan and what it was made for. */
+  /** The last plan and the conditions for which it is valid. */
   plan: PlanFor | undefined;
-  /** Of all sessions whose clients have prepared this text. */
+  /** The plans shared by all sessions that have prepared this text. */
   shared?: SharedPlans | undefined;
-  /** By EXECUTE: a procedure that it calls must not do so again. */
+  /** EXECUTE is running the statement, so a procedure that it calls must not execute it again. */
   isRunning?: boolean;
-  /** Of a query whose value a variable of a program takes: data errors are those of a column. */
+  /** The query's result is assigned to a stored program's variable, so invalid data is handled as for a column. */
   readonly isStrict?: boolean | undefined;
   summary?: StatementSummary;
-  /** The database for which that was looked up. */
+  /** The database for which `summary` was looked up. */
   summarizedIn?: string | null;
 }
 
@@ -45,20 +45,20 @@ export interface PlanFor {
   readonly schemaVersion: number;
   readonly settings: PlanSettings;
   readonly types: readonly FieldType[];
-  /** Made before, for other values of the same types. */
+  /** Earlier plans for other values of the same types. */
   readonly others: readonly ExecutablePlan[];
 }
 
-/** Of one statement; then the newest plan serves all values. */
+/** The maximum number of additional plans per statement. Beyond it, the newest plan serves all values. */
 const MAX_OTHERS = 7;
 
-/** What a plan has to be good for. */
+/** The execution for which a plan must be valid. */
 interface Execution extends Pick<PlanFor, 'schemaVersion' | 'settings'> {
   readonly parameters: readonly BoundParameter[];
   readonly values: readonly Datum[];
 }
 
-/** The session's own plan, else one that another session has made since. */
+/** Returns the session's own plan if it is valid, or else one that another session has made since. */
 export function knownPlan(
   prepared: PreparedStatement,
   shared: SharedPlans | undefined,
@@ -95,7 +95,7 @@ export function keepPlan(
   if (shared !== undefined) shared.plans = prepared.plan;
 }
 
-/** What of the plans that there were stays beside a new one. */
+/** Returns the earlier plans that are kept alongside a new one. */
 function otherPlans(
   before: PlanFor | undefined,
   { schemaVersion, settings, types }: Omit<PlanFor, 'others'>,
@@ -116,7 +116,7 @@ export class PreparedStatements {
     }
   }
 
-  /** `shared`: what other sessions know of the same text. */
+  /** `shared` holds the plans that other sessions have for the same text. */
   add(prepared: KeptStatement, shared?: SharedPlans): number {
     this.#checkCount();
     const id = this.#nextId++;
@@ -137,7 +137,7 @@ export class PreparedStatements {
     this.#byId.delete(id);
   }
 
-  /** PREPARE, which has forgotten the former statement of that name. */
+  /** Adds a statement for PREPARE. The caller has already deallocated any previous statement of that name. */
   addNamed(name: string, prepared: KeptStatement): void {
     this.#checkCount();
     this.#byName.set(name.toLowerCase(), prepared);
@@ -157,7 +157,10 @@ export class PreparedStatements {
     this.forgetNamed(name);
   }
 
-  /** Whether there is one or not. Throws 1444 for a statement that has called the procedure which asks. */
+  /**
+   * Deallocates the statement if it exists. Throws error 1444 if it is running, that is, if it called the current
+   * procedure.
+   */
   forgetNamed(name: string): void {
     const prepared = this.#byName.get(name.toLowerCase());
     if (prepared?.isRunning === true) throw sqlErrors.psNoRecursion();

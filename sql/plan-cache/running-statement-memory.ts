@@ -1,17 +1,17 @@
-/** Trees and plans of the long statements that are running, within one limit for the server. */
+/** Bounds the server-wide memory of the ASTs and plans of long running statements. */
 
 import { type Host, type ValueOrPromise, withFinally } from '../../base/index.ts';
 import type { TypedValue } from '../../engine/index.ts';
 import { requireHeap } from '../statement/heap-headroom.ts';
 import { MemoryAccount } from '../statement/memory-account.ts';
 
-/** Smaller ones do not count: all connections together have little of them. */
+/** Smaller statements are not counted, because they use little memory even across all connections. */
 const COUNTED_BYTES = 1 << 20;
 
-/** A text is there as it came, as its literals of two bytes a character, and as the names of its columns. */
+/** A text is held as received, as literals with two bytes per character, and as column names. */
 const TEXT_COPIES = 5;
 
-/** Of a statement's memory, what is still to come when it is parsed. */
+/** The share of a statement's memory that is allocated after parsing. */
 const PLAN_SHARE = 1 / 2;
 
 export class RunningTrees {
@@ -23,24 +23,24 @@ export class RunningTrees {
     this.#account = new MemoryAccount(limitBytes);
   }
 
-  /** Also of one statement by itself. */
+  /** The limit for all statements together, and therefore for a single one. */
   get limitBytes(): number {
     return this.#account.limitBytes;
   }
 
-  /** Before a text of so many bytes is looked at. Throws 1037. */
+  /** Checks the free heap before a text of this size is parsed. Throws error 1037. */
   admit(textBytes: number): void {
     if (textBytes * TEXT_COPIES >= COUNTED_BYTES) requireHeap(this.#host, textBytes * TEXT_COPIES);
   }
 
-  /** The same for the parameters of an execution, of which one copy is there. */
+  /** Like `admit`, for the parameters of an execution, of which one copy already exists. */
   admitValues(parameters: readonly TypedValue[]): void {
     let characters = 0;
     for (const { value } of parameters) if (typeof value === 'string') characters += value.length;
     if (characters >= COUNTED_BYTES) requireHeap(this.#host, 2 * characters);
   }
 
-  /** Throws 1037 where those that are running leave no room. */
+  /** Charges the memory while `run` executes. Throws error 1037 if the running statements leave too little. */
   hold<T>(memoryBytes: number, run: () => ValueOrPromise<T>): ValueOrPromise<T> {
     if (memoryBytes < COUNTED_BYTES) return run();
     requireHeap(this.#host, memoryBytes * PLAN_SHARE);

@@ -1,6 +1,6 @@
 /**
- * Where sessions find the plans of each other's prepared statements: the connections of a pool prepare the same texts, and one
- * of them plans for all. What is kept of a text goes with the last session that has it, so texts that come once cost no memory.
+ * Shares prepared statements' plans between sessions. The connections of a pool prepare the same texts, so only one of
+ * them needs to plan. An entry is dropped with the last session that uses it, so one-off texts cost no memory.
  */
 
 import type { FieldType } from '../../engine/index.ts';
@@ -10,7 +10,7 @@ import { MAX_SHARED_TEXT_BYTES, MAX_SHARED_TEXTS } from './limits.ts';
 import type { PlanSettings } from './plan-settings.ts';
 import type { PlanFor } from './prepared-statements.ts';
 
-/** What preparing the statement found out. */
+/** The metadata that preparing the statement produced. */
 export interface Description {
   readonly schemaVersion: number;
   readonly parameterTypes: readonly (FieldType | undefined)[];
@@ -18,10 +18,13 @@ export interface Description {
   readonly needs: ExecutablePlan['needs'];
 }
 
-/** Of one text, as sessions with equal settings have parsed it. Others find it while a session has joined. */
+/**
+ * The shared state for one text and one set of settings. Other sessions can find it while at least one session has
+ * joined.
+ */
 export class SharedPlans {
   description: Description | undefined;
-  /** Those that were made last. */
+  /** The most recently made plans. */
   plans: PlanFor | undefined;
   readonly #known: Map<string, SharedPlans>;
   readonly #key: string;
@@ -32,7 +35,7 @@ export class SharedPlans {
     this.#key = key;
   }
 
-  /** Whether the session is the first. */
+  /** Adds a session, and returns whether it is the first. */
   join(): boolean {
     if (this.#sessions++ === 0 && this.#known.size < MAX_SHARED_TEXTS) this.#known.set(this.#key, this);
     return this.#sessions === 1;
@@ -48,7 +51,7 @@ export class SharedPlansPool {
   readonly #numbers = new WeakMap<PlanSettings, number>();
   #lastNumber = 0;
 
-  /** Undefined for long texts. */
+  /** Returns undefined for long texts, which are not shared. */
   get(text: Buffer, settings: PlanSettings): SharedPlans | undefined {
     if (text.length > MAX_SHARED_TEXT_BYTES) return undefined;
     const key = `${this.#numberOf(settings)} ${text.toString('latin1')}`;

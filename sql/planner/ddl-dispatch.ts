@@ -1,6 +1,6 @@
 /**
- * Runs a definition statement where its tables are: in the cluster's catalog, or for temporary ones in the catalog that the
- * session has to itself. The code is the same for both.
+ * Routes a DDL statement to the catalog that holds its tables: the cluster's, or the session's private catalog for
+ * temporary tables. The same DDL code runs on both.
  */
 
 import { sqlErrors } from '../../engine/index.ts';
@@ -34,10 +34,10 @@ import { RoutedStorage } from '../temporary/routed-storage.ts';
 import type { TemporaryTables } from '../temporary/temporary-tables.ts';
 
 export interface DefinitionRun {
-  /** The cluster's. */
+  /** The cluster's catalog. */
   readonly catalog: Catalog;
   readonly temporary: TemporaryTables | undefined;
-  /** Makes room for the first temporary table. */
+  /** Creates the storage for the session's first temporary table. */
   openTemporary(): Promise<TemporaryTables>;
   readonly definition: Omit<DdlContext, 'catalog'>;
 }
@@ -64,14 +64,18 @@ export async function runDefinition(statement: SchemaChange, run: DefinitionRun)
       ),
     );
   });
-  // IF EXISTS and its like: what is as it was here may be otherwise elsewhere.
+  // A statement that changed nothing because of IF [NOT] EXISTS is still logged, because it may have an effect on a
+  // replica.
   const text = job.job === undefined ? job.text : undefined;
   const tell = text && statementLogger(context.changeNotes, text);
   if (tell !== undefined) await changeKeys(run.catalog.storage, [], tell);
   return outcome;
 }
 
-/** The record of a statement does without the session's own tables, which nobody else knows: neither is one dropped there, nor is a table like one. */
+/**
+ * Returns the statement as it is recorded in the DDL job and the binlog. Temporary tables are unknown to other
+ * sessions, so they are removed from DROP TABLE and expanded in CREATE TABLE … LIKE.
+ */
 function recorded(
   rest: SchemaChange,
   statement: SchemaChange,
@@ -121,7 +125,7 @@ function recorded(
   ];
 }
 
-/** Whether a new table is made of one that the session has to itself. */
+/** Returns whether a new table is created from one of the session's temporary tables. */
 function usesOwnTables(node: unknown, { temporary, definition }: DefinitionRun): boolean {
   if (temporary === undefined) return false;
   const isOwn = ({ schema, name }: TableName): boolean =>
@@ -152,14 +156,14 @@ function viewFor(
   return { storage, targetName: alias, over: (schema) => temporary.overWithAlias(schema, { database, name, alias }) };
 }
 
-/** With the schema as it is by now, and as the session sees it. */
+/** Returns the DDL context with the latest schema, as the session sees it. */
 function clusterContext({ catalog, temporary, definition }: DefinitionRun): DdlContext {
   const stored = catalog.snapshot();
   const environment = { ...definition.environment, catalog: temporary?.over(stored) ?? stored };
   return { ...definition, catalog, environment };
 }
 
-/** The table that a statement changes, where it changes one that is there. */
+/** Returns the existing table that the statement changes, if any. */
 function changedTable(statement: SchemaChange): TableName | undefined {
   switch (statement.kind) {
     case 'alter-table':
@@ -211,7 +215,7 @@ async function defineTemporary(
   }
 }
 
-/** MySQL copies a temporary table whatever is altered, and counts its rows in the answer. */
+/** MySQL copies a temporary table for any ALTER TABLE, and reports its rows as affected. */
 function countCopied(statement: SchemaChange, tables: TemporaryTables, context: DdlContext): number {
   const altered = statement.kind === 'truncate-table' ? undefined : changedTable(statement);
   if (altered === undefined) return 0;
@@ -220,8 +224,8 @@ function countCopied(statement: SchemaChange, tables: TemporaryTables, context: 
 }
 
 /**
- * DROP TABLE ends the session's own tables first, and those of the cluster where there is no own one of the name; with
- * TEMPORARY only the former. Answers what is left for the cluster's catalog.
+ * Drops the named temporary tables, which take precedence over permanent ones. Returns the statement for the remaining
+ * tables, or undefined if there are none or it is DROP TEMPORARY TABLE.
  */
 async function dropTemporary(statement: DropTable, run: DefinitionRun): Promise<DropTable | undefined> {
   const { temporary } = run;

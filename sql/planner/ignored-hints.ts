@@ -1,4 +1,4 @@
-/** The optimizer hints that change more than a plan in MySQL, and have no effect in Shoal. */
+/** Reports optimizer hints that Shoal ignores although they affect more than the plan in MySQL. */
 
 import type { Hint, Statement } from '../../parser/index.ts';
 import { leadingSelect } from '../binder/prepare-query.ts';

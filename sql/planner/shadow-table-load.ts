@@ -1,8 +1,8 @@
 /**
- * Large files into empty tables. A transaction holds all it writes in memory and writes it twice; rows that nobody can see
- * need neither. So the file goes under a table id that only this statement knows, in many small transactions, and one schema
- * change puts the full table in the place of the empty one: to everybody else the load is still one step. Writers of the
- * table wait meanwhile, readers see it empty. What a failed load has written is destroyed.
+ * Bulk load of a large file into an empty table, through a shadow table. One transaction would buffer all rows in
+ * memory and write them twice, which invisible rows do not need. So the rows are written under a private table id in
+ * many small transactions, and one schema change then swaps the full table for the empty one. The load is therefore
+ * still atomic. Meanwhile, writers wait and readers see an empty table. A failed load's data is destroyed.
  */
 
 import type { TableId } from '../../base/index.ts';
@@ -44,15 +44,15 @@ export interface AsideLoad {
   readonly options: LoadOptions;
 }
 
-/** Puts a batch into the table; it is durable then. */
+/** Inserts a batch into the shadow table. Its commit may still be in progress when the promise resolves. */
 export type InsertBatch = (batch: LoadBatch) => Promise<void>;
 
-/** Answers false, with nothing done, where the rows have to go the ordinary way. Throws what `fill` throws. */
+/** Returns false, without doing anything, if the rows must be loaded the ordinary way. Rethrows errors from `fill`. */
 export async function loadAside(load: AsideLoad, fill: (insert: InsertBatch) => Promise<void>): Promise<boolean> {
   const { catalog, context, statement, environment, options } = load;
   const { database, table, initial, sets } = bindLoad(statement, environment, options);
   if (!mayGoAside(environment.catalog, database, table) || initial.initial.length > 0) return false;
-  // Nobody here would run a suspended batch again.
+  // This path cannot resume a suspended batch.
   if (sets.some(({ value }) => value !== undefined && callsFunction(value, ({ waits }) => waits))) return false;
   context.access.check([...environment.needs]);
   context.transaction.refuseWhenReadOnly();
@@ -70,7 +70,7 @@ export async function loadAside(load: AsideLoad, fill: (insert: InsertBatch) => 
     };
     try {
       await takeOverCounter(catalog, table, full);
-      // A look at the new range tells the store that nothing is there.
+      // Scanning the new range lets the store learn that it is empty.
       await isEmpty(catalog, full);
       const later = full.indexes.filter(mayComeLater);
       const indexes = full.indexes.filter((index) => !later.includes(index));
@@ -88,8 +88,8 @@ export async function loadAside(load: AsideLoad, fill: (insert: InsertBatch) => 
 }
 
 /**
- * Entries in the order of the file would fall all over an index, and the store would write what it has again and again to
- * keep it in order. Unique indexes are needed from the first row on: they decide which rows there are.
+ * Returns whether the index can be built after the load. Inserting its entries in file order would cause random writes
+ * and repeated compaction. Unique indexes are needed from the start, because they decide which rows are accepted.
  */
 function mayComeLater(index: IndexInfo): boolean {
   return !index.unique && isOrderedIndex(index);
@@ -103,7 +103,10 @@ async function fillAndSettle(table: NewTable, fill: (insert: InsertBatch) => Pro
   }
 }
 
-/** Foreign keys look at other tables, and others at this one, by its name; triggers do what they like. */
+/**
+ * Returns whether a shadow table can be used. Foreign keys refer to tables by name, and triggers can access anything,
+ * so both rule it out.
+ */
 function mayGoAside(schema: CatalogSnapshot, database: string, table: TableInfo): boolean {
   if (
     isTemporaryTable(table) ||
@@ -145,7 +148,7 @@ async function replace(
     schema.transaction.delete(autoIncrementKey(empty.databaseId, empty.id));
     schema.transaction.delete(rowIdKey(empty.databaseId, empty.id));
     schema.discard(tableRange(empty.id));
-    // Here the rows become rows to others, the binlog among them.
+    // This transaction makes the rows visible to others, including the binlog.
     const notes = context.changeNotes;
     const { transaction } = schema;
     if (notes?.transaction !== undefined) writeBinlogNote(transaction, 0, notes.transaction);
@@ -157,8 +160,8 @@ async function replace(
 }
 
 /**
- * Puts batches into the new table, each in a transaction of its own. The next is made while others commit; a batch sees
- * their rows as if it had written them. Where rows take the place of others they go one after the other.
+ * Inserts batches into the shadow table, each in its own transaction. Commits are pipelined: the next batch is built
+ * while earlier ones commit, and sees their rows as its own. With REPLACE, batches run one at a time.
  */
 class NewTable {
   readonly #load: AsideLoad;
@@ -181,7 +184,7 @@ class NewTable {
     context.evaluation.checkInterrupted();
     const { replace } = this.#bound;
     await this.#leaveAtMost(replace ? 0 : MAX_COMMITTING);
-    // Before the timestamp: what commits in between is not there as of it.
+    // Collect the committing transactions before taking the timestamp, so that none is missed by both.
     const behind = [...this.#committing.keys()];
     const ts = await catalog.storage.currentTs();
     const transaction = catalog.storage.begin(ts, {
@@ -212,13 +215,13 @@ class NewTable {
     );
   }
 
-  /** Waits for commits, the oldest first. Throws what one of them failed with. */
+  /** Waits until at most `count` commits are in flight, oldest first. Throws if one has failed. */
   async #leaveAtMost(count: number): Promise<void> {
     while (this.#committing.size > count) await this.#committing.values().next().value;
     if (this.#failure !== undefined) throw this.#failure.error;
   }
 
-  /** All that was inserted is durable, or on no way any more. */
+  /** Waits until every batch has committed or failed. */
   async settle(): Promise<void> {
     await this.#leaveAtMost(0);
   }

@@ -1,6 +1,6 @@
 /**
- * The entrance of planner, executor and DDL for the session: from a parsed statement to an executable plan. Statements that
- * are the session's own business (SET, SHOW, transactions, accounts) answer undefined.
+ * The session's entry point to the planner, the executor and DDL. It turns a parsed statement into an executable plan.
+ * Commands such as SET, SHOW, transaction control and account statements have no plan.
  */
 
 import { runToCompletion, type Steps, type TableId, type Ts } from '../../base/index.ts';
@@ -53,14 +53,14 @@ import { runDefinition } from './ddl-dispatch.ts';
 import { reportIgnoredHints } from './ignored-hints.ts';
 import { type InsertBatch, loadAside } from './shadow-table-load.ts';
 
-/** Another plan is made where this one no longer suits. */
+/** Makes the plan report when parameter values or new statistics call for replanning. */
 function renewed(plan: ExecutablePlan, values: StatementValues): ExecutablePlan {
   plan.fits = (parameters) => values.fits(parameters);
   plan.isOutdated = () => values.isOutdated();
   return plan;
 }
 
-/** The query by which a statement finds the rows that it changes, for EXPLAIN. */
+/** Returns the query by which UPDATE or DELETE finds its rows, for EXPLAIN. */
 function sourceOfWrite(statement: Statement, environment: PlanEnvironment): PreparedPlan | undefined {
   if (statement.kind === 'update') return runToCompletion(bindUpdate(statement, environment)).plan;
   return statement.kind === 'delete' ? runToCompletion(bindDelete(statement, environment)).plan : undefined;
@@ -69,9 +69,9 @@ function sourceOfWrite(statement: Statement, environment: PlanEnvironment): Prep
 export class SqlPlanner implements StatementPlanner {
   readonly catalog: Catalog;
   readonly statistics: StatisticsManager;
-  /** Undefined where none are kept. */
+  /** Undefined if columnar replicas are disabled. */
   readonly #columnar: Columns | undefined;
-  /** Of the one session that uses this planner. */
+  /** The temporary tables of the one session that uses this planner. */
   readonly #temporary: TemporaryTables | undefined;
 
   constructor(catalog: Catalog, statistics: StatisticsManager, columnar?: Columns, temporary?: TemporaryTables) {
@@ -100,7 +100,7 @@ export class SqlPlanner implements StatementPlanner {
     return catalog.reload().then((newest) => (newest.since <= ts ? newest : catalog.snapshotAt(ts)));
   }
 
-  /** Where ids and statistics of a table are. */
+  /** Returns the catalog that holds a table's ids and statistics. */
   #catalogOf(table: TableInfo): Catalog {
     return this.#temporary !== undefined && isTemporaryTable(table) ? this.#temporary.catalog : this.catalog;
   }
@@ -131,7 +131,7 @@ export class SqlPlanner implements StatementPlanner {
     catalog: CatalogSnapshot,
     values = this.statistics.valuesOf(request),
   ): PlanEnvironment {
-    // The plan is kept, what it runs with first is not.
+    // The plan may be cached, so it must not retain the first execution's parameter values.
     const { parameterValues: _, ...kept } = request;
     return {
       ...kept,
@@ -168,7 +168,7 @@ export class SqlPlanner implements StatementPlanner {
     return requiredPrivileges(statement, database, catalog);
   }
 
-  /** Throws 1235 for statements that are the session's own. `source` is the UTF-8 text that spans refer to. */
+  /** Throws error 1235 for a command, which has no plan. `source` is the UTF-8 text that spans refer to. */
   *planInSteps(
     statement: Statement,
     source: Uint8Array,
@@ -261,7 +261,7 @@ export class SqlPlanner implements StatementPlanner {
     }
   }
 
-  /** Over rows or over columnar copies. Throws 1815. */
+  /** Plans a query on the row store or on columnar replicas. Throws error 1815. */
   *#prepare(query: QueryExpression, environment: PlanEnvironment, request: PlanRequest): Steps<PreparedQuery> {
     const engines = readEngines(request.variable('session', 'tidb_isolation_read_engines').value);
     const copies = this.#columnar;
@@ -285,14 +285,14 @@ export class SqlPlanner implements StatementPlanner {
     });
   }
 
-  /** Whether the choice may be another one once copies come or go. */
+  /** Returns whether the choice of engine could change when replicas are added or dropped. */
   #mayReadColumns(prepared: PreparedQuery): boolean {
     if (wantsColumns(prepared)) return true;
     const rows = (tableId: number): number => this.catalog.statistics.rows(tableId) ?? 0;
     return this.#columnar?.isWatching === true && rowsOf(prepared, rows) >= MANY_ROWS;
   }
 
-  /** `epoch`: of the copies when planning began. */
+  /** Makes the plan outdated when the set of replicas changes. `epoch` is its version at the start of planning. */
   #renewedWithCopies(plan: ExecutablePlan, epoch: number | undefined): ExecutablePlan {
     const copies = this.#columnar;
     const { isOutdated } = plan;
@@ -345,18 +345,18 @@ export class SqlPlanner implements StatementPlanner {
     });
   }
 
-  /** By default where the data lies behind a network, and can be computed there. */
+  /** By default, computation is pushed down if the storage is remote and supports it. */
   #wantsPushDown(request: PlanRequest): boolean {
     const wanted = request.variable('session', 'shoal_coprocessor').value;
     return wanted === 'ON' || (wanted !== 'OFF' && this.catalog.storage.pushesDown === true);
   }
 
-  /** Throws 1235 for statements that are the session's own. */
+  /** Throws error 1235 for a command, which has no plan. */
   plan(statement: Statement, source: Uint8Array, request: PlanRequest): ExecutablePlan {
     return runToCompletion(this.planInSteps(statement, source, request));
   }
 
-  /** For a read as of a timestamp: bound to the schema of that time. Throws 1235. */
+  /** Plans a stale read against the schema at `ts`. Throws error 1235. */
   async planAt(statement: Statement, source: Uint8Array, request: PlanRequest, ts: Ts): Promise<ExecutablePlan> {
     return runToCompletion(this.planInSteps(statement, source, request, await this.catalog.snapshotAt(ts)));
   }
@@ -391,7 +391,8 @@ export class SqlPlanner implements StatementPlanner {
   ): Promise<CreateText> {
     const table = this.schema().table(database, name);
     if (table === undefined) {
-      // None of `mysql`: whoever loads a dump with its tables would lose the accounts of his own server.
+      // Tables of the `mysql` schema are not shown, because loading a dump with them would destroy the target server's
+      // accounts.
       const isShown = database.toLowerCase() === 'performance_schema';
       const kept = isShown ? this.schema().virtualTable(database, name) : undefined;
       if (kept !== undefined)

@@ -1,4 +1,4 @@
-/** Resource groups and the watch list of runaway queries, as all gateways know them: JSON under `mshoal:resource:`. */
+/** Stores resource groups and the watch list of runaway queries for all gateways, as JSON under `mshoal:resource:`. */
 
 import { type Key, keyOf, prefixRange } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
@@ -17,17 +17,17 @@ import {
 
 export interface RunawayWatch {
   readonly id: number;
-  /** Key of its group. */
+  /** The key of the watch's resource group. */
   readonly group: string;
   readonly startedMs: number;
-  /** Undefined: until it is removed. */
+  /** Undefined if the watch lasts until it is removed. */
   readonly endsMs: number | undefined;
   readonly watch: WatchKind;
-  /** The statement, or the digest of those like it. */
+  /** The statement's text, or its digest if similar statements match too. */
   readonly text: string;
   readonly action: RunawayAction;
   readonly switchTo?: string | undefined;
-  /** `manual`, or the server that found it. */
+  /** `manual`, or the address of the server that detected the runaway query. */
   readonly source: string;
 }
 
@@ -37,7 +37,7 @@ interface Records {
 }
 
 const RECORDS_KEY: Key = keyOf('mshoal:resource:records');
-/** What gateways want of limited groups, see `quota-shares.ts`. */
+/** The key prefix for each gateway's demand for request units. See `quota-shares.ts`. */
 const DEMAND_PREFIX = 'mshoal:resource:demand:';
 
 const NOTHING: Records = { groups: [], watches: [] };
@@ -58,7 +58,7 @@ export class GroupStore {
     return store;
   }
 
-  /** False where nothing has changed. */
+  /** Reloads the records. Returns false if nothing has changed. */
   async refresh(): Promise<boolean> {
     const record = await this.#storage.getLatest(RECORDS_KEY);
     const text = record === undefined ? '' : Buffer.from(record).toString('utf8');
@@ -74,7 +74,7 @@ export class GroupStore {
     for (const group of this.#records.groups) this.#groups.set(groupKey(group.name), group);
   }
 
-  /** Nobody has made a group. */
+  /** Whether no group or watch has been created. */
   get isEmpty(): boolean {
     return this.#groups.size === 0 && this.#records.watches.length === 0;
   }
@@ -83,7 +83,7 @@ export class GroupStore {
     return this.#records.watches;
   }
 
-  /** Those that are always there first. */
+  /** Returns all groups, with the built-in ones first. */
   all(): readonly ResourceGroup[] {
     const own = [DEFAULT_GROUP, SYSTEM_GROUP].map((name) => this.find(name) as ResourceGroup);
     return [...own, ...[...this.#groups.values()].filter((group) => !own.includes(group))];
@@ -97,7 +97,7 @@ export class GroupStore {
     return key === SYSTEM_GROUP ? { ...newGroup('SYS_default'), type: 'SYSTEM' } : undefined;
   }
 
-  /** `edit` gets the group as it is and answers what it is to be; undefined deletes. */
+  /** Changes a group. `edit` receives the current group and returns the new one, or undefined to delete it. */
   async change(name: string, edit: (group: ResourceGroup | undefined) => ResourceGroup | undefined): Promise<void> {
     await this.#edit((records) => {
       const key = groupKey(name);
@@ -112,7 +112,7 @@ export class GroupStore {
     return key === DEFAULT_GROUP || key === SYSTEM_GROUP ? this.find(key) : undefined;
   }
 
-  /** Adds to the watch list; whose time is over goes. */
+  /** Adds an entry to the watch list, and removes expired ones. */
   async watch(watch: Omit<RunawayWatch, 'id'>): Promise<number> {
     let id = 0;
     await this.#edit((records) => {
@@ -125,7 +125,7 @@ export class GroupStore {
     return id;
   }
 
-  /** False where there is none of that id. */
+  /** Returns false if there is no watch with that id. */
   async unwatch(id: number): Promise<boolean> {
     let isKnown = false;
     await this.#edit((records) => {
@@ -148,7 +148,7 @@ export class GroupStore {
 
   // ---- quotas ---------------------------------------------------------------------------------------------------------
 
-  /** Writes down what one gateway wants, and answers what all of them do, by gateway. */
+  /** Publishes one gateway's demand, and returns the demands of all gateways. */
   async exchange<T>(gateway: string, demand: T): Promise<ReadonlyMap<string, T>> {
     const all = new Map<string, T>();
     await inTransaction(this.#storage, async (transaction) => {

@@ -1,22 +1,22 @@
 /**
- * How the gateways of a cluster share the units of a limited group. Each says every second what its statements took or waited
- * for, and takes the part of the whole that this is of what all want: nine tenths go by demand, one tenth is dealt out evenly, so
- * that whoever begins has something. All reckon with the same records, so the parts add up to the whole without a judge, and a
- * gateway that is gone counts for no more than its last seconds.
+ * Divides a resource group's request unit quota among the gateways. Every second, each gateway publishes its demand and
+ * computes its own share. 90 % of the quota is divided in proportion to demand, and 10 % evenly, so that an idle
+ * gateway can start work. All gateways use the same records, so the shares add up without a coordinator. A dead
+ * gateway's demand expires after a few seconds.
  */
 
-/** Units a second, by group. */
+/** A gateway's demand in request units per second, by group. */
 export interface Demand {
-  /** Seconds since 1970 by the writer's clock. */
+  /** Unix time in seconds, by the writer's clock. */
   readonly atSeconds: number;
   readonly units: Readonly<Record<string, number>>;
 }
 
 const EVEN_PART = 0.1;
-/** Clocks of gateways may differ by some seconds. */
+/** A demand expires after this time, which allows for a few seconds of clock skew. */
 export const STALE_SECONDS = 15;
 
-/** The part of this gateway, which is among `demands`. */
+/** Returns this gateway's fraction of the group's quota. `demands` includes `own`. */
 export function partOf(group: string, own: Demand, demands: readonly Demand[]): number {
   const current = demands.filter(({ atSeconds }) => Math.abs(own.atSeconds - atSeconds) < STALE_SECONDS);
   const wanted = (demand: Demand): number => Math.max(0, demand.units[group] ?? 0);

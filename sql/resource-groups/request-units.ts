@@ -1,6 +1,6 @@
 /**
- * What statements take, in TiDB's request units: 3 ms of CPU are one, as are 64 KB that were read and 1 KB that was written; each
- * statement that reads takes an eighth of one beside, and each commit one.
+ * The cost of statements in TiDB's request units (RU). One RU is 3 ms of CPU, 64 KB read or 1 KB written. In addition,
+ * each reading statement costs 1/8 RU and each commit 1 RU.
  */
 
 const MS_PER_UNIT = 3;
@@ -21,13 +21,16 @@ export function unitsOfCommit(bytes: number): number {
   return bytes === 0 ? 0 : UNITS_PER_COMMIT + bytes / WRITTEN_BYTES_PER_UNIT;
 }
 
-/** Fills with a group's units, a second's worth at most. What was taken may be more than there was: then others wait for it. */
+/**
+ * A token bucket that holds up to one second of a group's quota. It can be overdrawn, and later statements then wait
+ * until it refills.
+ */
 export class TokenBucket {
   #rate = Number.POSITIVE_INFINITY;
   #tokens = 0;
   #filledMs = 0;
 
-  /** Units a second. */
+  /** Sets the rate in request units per second. */
   setRate(rate: number, nowMs: number): void {
     if (rate === this.#rate) return;
     this.#fill(nowMs);
@@ -47,7 +50,7 @@ export class TokenBucket {
     if (this.#rate !== Number.POSITIVE_INFINITY) this.#tokens -= units;
   }
 
-  /** Until there is something in it again; 0 when there is. */
+  /** Returns the time until the bucket has tokens again, or 0 if it has some. */
   emptyForMs(nowMs: number): number {
     if (this.#rate === Number.POSITIVE_INFINITY) return 0;
     this.#fill(nowMs);

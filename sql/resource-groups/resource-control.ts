@@ -1,6 +1,6 @@
 /**
- * Resource groups at work: which share of the event loop a session's statements count for, and what becomes of those that take too
- * long. While nobody has made a group, `isOn` is false and statements go on as if there were no such thing.
+ * Enforces resource groups. It maps statements to their group's share of the event loop, and handles runaway queries.
+ * While no group or concurrency limit exists, `isOn` is false and statements bypass it.
  */
 
 import { type Env, PeriodicTask } from '../../base/index.ts';
@@ -21,16 +21,16 @@ import { StatementGate } from './statement-gate.ts';
 
 const QUOTA_MS = 1000;
 const RUNAWAY_LOOK_MS = 50;
-/** Whose statement was slowed down: so much less than others of its group. */
+/** The weight of a statement in COOLDOWN, relative to its group's. */
 const COOLED_WEIGHT = 1 / 16;
 
-/** A running statement, as limits see it. */
+/** The view of a running statement that query limits need. */
 export interface LimitedProcess {
   readonly runningMs: number;
-  /** Without secrets. */
+  /** Returns the text with secrets removed. */
   statementText(): string;
   statementDigest(): string;
-  /** Counts for another share from now on. */
+  /** Charges the statement to another share from now on. */
   moveTo(share: Share): void;
   stopRunaway(): void;
 }
@@ -47,9 +47,9 @@ export interface RunawayQuery {
 export interface ResourceControlOptions {
   readonly env: Env;
   readonly groups: GroupStore;
-  /** Names this server in lists. */
+  /** This server's address, which identifies it in shared records. */
   readonly address: string;
-  /** Other gateways have the same groups. */
+  /** Other gateways share the same groups. */
   readonly isShared: boolean;
 }
 
@@ -57,11 +57,11 @@ export class ResourceControl {
   readonly groups: GroupStore;
   readonly gate = new StatementGate();
   isOn = false;
-  /** Newest last. */
+  /** The recent runaway queries, newest last. */
   readonly runaways: RunawayQuery[] = [];
   readonly #options: ResourceControlOptions;
   readonly #shares = new Map<string, Share>();
-  /** Statements of groups with limits. */
+  /** The running statements whose group has a QUERY_LIMIT. */
   readonly #limited = new Map<LimitedProcess, QueryLimit & { readonly of: ResourceGroup }>();
   readonly #quotas: PeriodicTask;
   #looks: PeriodicTask | undefined;
@@ -75,7 +75,7 @@ export class ResourceControl {
     this.groupsChanged();
   }
 
-  /** innodb_thread_concurrency. */
+  /** Applies innodb_thread_concurrency. */
   limitStatements(limit: number): void {
     this.gate.limit = limit;
     this.gate.admit();
@@ -102,7 +102,9 @@ export class ResourceControl {
     share.bucket.setRate(rate, this.#options.env.clock.monotonicMs());
   }
 
-  /** What statements of the group count for; a group that is gone is the default one. */
+  /**
+   * Returns the share that a group's statements are charged to. A dropped or disabled group maps to the default group.
+   */
   shareOf(name: string): Share {
     const group = this.groups.find(name);
     const key = group === undefined || !group.isEnabled ? DEFAULT_GROUP : groupKey(name);
@@ -121,7 +123,7 @@ export class ResourceControl {
 
   // ---- runaway statements ---------------------------------------------------------------------------------------------
 
-  /** A statement begins. Throws 8254 where it is on the watch list. */
+  /** Registers a starting statement. Throws error 8254 if the watch list rejects it. */
   begin(groupName: string, process: LimitedProcess): void {
     const group = this.groups.find(groupName) ?? this.groups.find(DEFAULT_GROUP)!;
     if (this.groups.watches.length > 0) this.#checkWatched(group, process);
@@ -212,7 +214,7 @@ export class ResourceControl {
     for (const { name } of limited) {
       const share = this.#shares.get(groupKey(name));
       if (share === undefined) continue;
-      // Who waits would take as much again.
+      // If statements are waiting, assume that the demand is twice the usage.
       const taken = share.units - (this.#unitsBefore.get(share.name) ?? 0);
       units[share.name] = share.waiting.length > 0 ? taken * 2 + 1 : taken;
       this.#unitsBefore.set(share.name, share.units);

@@ -1,4 +1,4 @@
-/** Resource groups as they are kept, read from statements and written out: MySQL's settings and TiDB's in one record. */
+/** The resource group record, with the parsing and printing of its options. It combines MySQL's settings and TiDB's. */
 
 import { parseDuration } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
@@ -7,32 +7,32 @@ import { quoteIdentifier } from '../plan/quoting.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 
 export const DEFAULT_GROUP = 'default';
-/** MySQL's names for the groups that are always there. */
+/** The names of the built-in default group. */
 const DEFAULT_NAMES: ReadonlySet<string> = new Set([DEFAULT_GROUP, 'usr_default']);
 export const SYSTEM_GROUP = 'sys_default';
 
 export type RunawayAction = 'DRYRUN' | 'COOLDOWN' | 'KILL' | 'SWITCH_GROUP';
 export type WatchKind = 'EXACT' | 'SIMILAR' | 'PLAN';
 
-/** QUERY_LIMIT: what becomes of a statement that takes too long, and of others like it. */
+/** QUERY_LIMIT, which specifies the action for a statement that runs too long and for similar statements. */
 export interface QueryLimit {
   readonly elapsedMs: number;
   readonly action: RunawayAction;
-  /** Of SWITCH_GROUP. */
+  /** The target group of SWITCH_GROUP. */
   readonly group?: string | undefined;
   readonly watch?: WatchKind;
-  /** Absent: until it is removed. */
+  /** If absent, the watch lasts until it is removed. */
   readonly watchMs?: number;
 }
 
 export interface ResourceGroup {
-  /** As it was written. */
+  /** The name as the user spelled it. */
   readonly name: string;
   readonly type: 'USER' | 'SYSTEM';
   readonly isEnabled: boolean;
   readonly vcpus: string | undefined;
   readonly threadPriority: number;
-  /** Undefined: as many as there are. */
+  /** Undefined for an unlimited quota. */
   readonly ruPerSecond: number | undefined;
   readonly priority: 'LOW' | 'MEDIUM' | 'HIGH';
   readonly isBurstable: boolean;
@@ -53,24 +53,24 @@ export function newGroup(name: string): ResourceGroup {
   };
 }
 
-/** Names are told apart without regard to case. */
+/** Returns the lookup key for a name. Names are case-insensitive. */
 export function groupKey(name: string): string {
   const key = name.toLowerCase();
   return DEFAULT_NAMES.has(key) ? DEFAULT_GROUP : key;
 }
 
 const PRIORITIES = { LOW: 1, MEDIUM: 8, HIGH: 16 } as const;
-/** Twice the time for so many steps of THREAD_PRIORITY. */
+/** This many steps of THREAD_PRIORITY change the weight by a factor of two. */
 const STEPS_PER_DOUBLING = 5;
 
-/** Of the event loop's time, beside those of the others that want some. */
+/** Returns the group's weight in the weighted fair sharing of event loop time. */
 export function weightOf({ priority, threadPriority }: Pick<ResourceGroup, 'priority' | 'threadPriority'>): number {
   return PRIORITIES[priority] * 2 ** (-threadPriority / STEPS_PER_DOUBLING);
 }
 
 type Value = ResourceGroupOption['value'];
 
-/** `processors`: of the machine. Throws 1064, 3652, 3654. */
+/** Applies options to a group. `processors` is the machine's CPU count. Throws errors 1064, 3652 and 3654. */
 export function withOptions(
   group: ResourceGroup,
   options: readonly ResourceGroupOption[],
@@ -190,7 +190,7 @@ export function queryLimitText(limit: QueryLimit): string {
   ].join(', ');
 }
 
-/** Of what MySQL has beside TiDB, only what was set. */
+/** Returns the CREATE RESOURCE GROUP text. MySQL-only options appear only if they were set. */
 export function createGroupText(group: ResourceGroup): string {
   const { name, type, isEnabled, vcpus, threadPriority, ruPerSecond, priority, isBurstable, queryLimit } = group;
   const settings = [

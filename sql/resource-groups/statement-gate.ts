@@ -1,7 +1,7 @@
 /**
- * innodb_thread_concurrency: how many statements run at a time. The others wait in the order in which they came; when too many do,
- * the next one hears at once that the server is overloaded. A session with an open transaction passes, since it may hold what those
- * inside wait for, and so does an administrator.
+ * Admission control for innodb_thread_concurrency, which limits how many statements run at once. Others wait in FIFO
+ * order, and are rejected immediately if the queue is full. Administrators bypass the limit, and so do sessions with an
+ * open transaction, which may hold locks that running statements need.
  */
 
 import { isPromise, type ValueOrPromise } from '../../base/index.ts';
@@ -9,7 +9,7 @@ import { sqlErrors } from '../../engine/index.ts';
 import { MAX_GATED_STATEMENTS } from './limits.ts';
 
 export class StatementGate {
-  /** 0: as many as there are. */
+  /** 0 means unlimited. */
   limit = 0;
   #running = 0;
   readonly #waiting = new Set<() => void>();
@@ -18,7 +18,10 @@ export class StatementGate {
     return this.#waiting.size;
   }
 
-  /** `work` is over when it settles. `leaveEarly` is handed a function that ends the wait at once. Throws 1637. */
+  /**
+   * Runs `work` once admitted, and holds the slot until it settles. `leaveEarly` receives a function that ends the
+   * wait. Throws error 1637.
+   */
   enter<T>(passes: boolean, work: () => ValueOrPromise<T>, leaveEarly: (begin: () => void) => void): ValueOrPromise<T> {
     if (passes || this.limit === 0 || this.#running < this.limit) return this.#run(work);
     if (this.#waiting.size >= MAX_GATED_STATEMENTS) throw sqlErrors.tooManyConcurrentTrxs();
@@ -55,7 +58,7 @@ export class StatementGate {
     this.admit();
   }
 
-  /** To be called when the limit was raised. */
+  /** Starts waiting statements while slots are free. Call it after raising the limit. */
   admit(): void {
     for (const begin of this.#waiting) {
       if (this.limit !== 0 && this.#running >= this.limit) return;

@@ -1,4 +1,4 @@
-/** What holds a session back beside its rights: a password that has expired, and the limits of its account as they were at login. */
+/** Enforces password expiry and an account's resource limits, as they were when the session logged in. */
 
 import { sqlErrors } from '../../engine/index.ts';
 import type { Statement } from '../../parser/index.ts';
@@ -13,7 +13,7 @@ export function isExpired({ globals, env }: ServerContext, account: Account): bo
   return account.expired || (days > 0 && env.clock.nowMs() > passwordChangedMs + days * DAY_MS);
 }
 
-/** Counts one more. Throws 1203 and 1226. */
+/** Checks the connection limits and counts a new connection. Throws errors 1203 and 1226. */
 export function checkConnections({ globals, processes, usage }: ServerContext, account: Account): void {
   const own = account.limits?.max_user_connections ?? 0;
   const limit = own || globals.number('max_user_connections');
@@ -30,7 +30,7 @@ export class AccountLimits {
   readonly #account: Account;
   readonly #usage: AccountUsage;
   readonly #isCounted: boolean;
-  /** Until the session has set another one. */
+  /** The password is expired. This stays true until the session sets a new one. */
   isExpired: boolean;
 
   constructor(server: ServerContext, account: Account) {
@@ -46,12 +46,12 @@ export class AccountLimits {
     return this.isExpired || this.#isCounted;
   }
 
-  /** Undefined where the account has no limit of its own. */
+  /** Undefined if the account has no limit of its own. */
   get maxConnections(): number | undefined {
     return this.#account.limits?.max_user_connections || undefined;
   }
 
-  /** Throws 1820, unless a statement is named that may set a password. */
+  /** Throws error 1820 if the password is expired, unless `statement` can set a new one. */
   checkPassword(statement?: Statement): void {
     if (this.isExpired && statement?.kind !== 'alter-user' && statement?.kind !== 'set-password')
       throw sqlErrors.mustChangePassword();

@@ -1,4 +1,7 @@
-/** What a session tells the binlog of its changes beside the rows: the settings that shape events, and the statement's text. */
+/**
+ * Collects the metadata that a session attaches to its changes for the binlog: the settings that affect events, and the
+ * statement's text.
+ */
 
 import { findCharset, findCollation, textFunction } from '../../engine/index.ts';
 import type { Expression, ParameterMarker, Statement } from '../../parser/index.ts';
@@ -8,7 +11,7 @@ import type { BoundParameter } from '../server/session-port.ts';
 import type { ChangeNotes, LoggedSession, NotedSession } from '../statement/binlog-metadata.ts';
 import type { SessionVariables } from '../variables/variable-store.ts';
 
-/** What the binlog tells of a session with each of its transactions, and what it is at first. */
+/** The session variables that the binlog records with each transaction, and their defaults. */
 const SESSION_VARIABLES: Readonly<Record<string, string | number>> = {
   sql_mode:
     'ONLY_FULL_GROUP_BY,STRICT_TRANS_TABLES,NO_ZERO_IN_DATE,NO_ZERO_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_ENGINE_SUBSTITUTION',
@@ -24,7 +27,7 @@ const SESSION_VARIABLES: Readonly<Record<string, string | number>> = {
 const HIDDEN: ChangeNotes = { transaction: { kind: 'transaction', isHidden: true } };
 const GTID = /^[0-9a-f-]{36}:\d+$/i;
 
-/** What is set, as long as nothing else is. */
+/** A snapshot of the session's logged settings. It is replaced when a variable changes. */
 class OwnSession implements LoggedSession {
   readonly #kinds: SessionKinds;
   readonly #settings: SessionSettings;
@@ -67,7 +70,7 @@ class OwnSession implements LoggedSession {
   }
 }
 
-/** That of the client, where the connection's does not tell it. */
+/** Returns the client's collation as a setting, if it cannot be derived from the connection's. */
 function ownCollation(variables: SessionVariables, named: string | undefined): SessionSettings {
   const charset = String(variables.getByName('character_set_client'));
   const usual = findCharset(charset)?.defaultCollation;
@@ -77,7 +80,7 @@ function ownCollation(variables: SessionVariables, named: string | undefined): S
   return isTold ? {} : { [CLIENT_COLLATION]: client };
 }
 
-/** Undefined where there is no binlog. */
+/** Returns undefined if the binlog is disabled. */
 export function changeNotesOf(
   variables: SessionVariables,
   kinds: SessionKinds | undefined,
@@ -106,12 +109,12 @@ export function changeNotesOf(
   };
 }
 
-/** binlog_rows_query_log_events: the same with the text of the statement. */
+/** Adds the statement's text, for binlog_rows_query_log_events. */
 export function withText(notes: ChangeNotes, text: string): ChangeNotes {
   return { ...notes, statement: { kind: 'statement', ...notes.statement, text } };
 }
 
-/** A statement as MySQL remembers it: without what surrounds it. */
+/** Returns a statement's text without surrounding whitespace and trailing semicolons, as MySQL records it. */
 export function trimmedText(text: Buffer): string {
   return text.toString('utf8').replace(/^\s+|[\s;]+$/g, '');
 }
@@ -139,7 +142,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '\\': '\\\\',
 };
 
-/** As MySQL quotes values and passwords in statements that it writes itself. */
+/** Quotes a string as MySQL does in the statements that it generates. */
 export function escapedText(text: string): string {
   return `'${text.replace(/[\0\n\r\x1a'"\\]/g, (char) => ESCAPES[char] ?? char)}'`;
 }
@@ -151,7 +154,7 @@ function literalText({ value, type }: BoundParameter): string {
   return type.class === 'int' || type.class === 'decimal' || type.class === 'real' ? text : escapedText(text);
 }
 
-/** In the order in which they are written. */
+/** Returns the placeholders in source order. */
 export function markersOf(statement: Statement | Expression): readonly ParameterMarker[] {
   const markers: ParameterMarker[] = [];
   const pending: unknown[] = [statement];

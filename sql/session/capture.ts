@@ -1,4 +1,4 @@
-/** A ResultWriter that keeps a result in memory: for expressions of SET, for statements the session runs for itself. */
+/** A ResultWriter that buffers a result in memory, for the expressions of SET and for internal statements. */
 
 import type { Batch, Datum } from '../../engine/index.ts';
 import type { ResultWriter } from '../server/session-port.ts';

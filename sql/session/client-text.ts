@@ -1,7 +1,7 @@
 /**
- * Statements as clients send them, for a parser that reads UTF-8. Of other character sets everything is converted but
- * the literals whose bytes mean something as they are: those behind an introducer (`_binary'…'`, `N'…'`), and those
- * that are no text of the client's character set, as old applications send their BLOBs.
+ * Converts statements from the client's character set to UTF-8 for the parser. Two kinds of literals keep their bytes:
+ * those with an introducer (`_binary'…'`, `N'…'`), and those that are invalid in the client's character set, which is
+ * how old applications send BLOBs.
  */
 
 import { isAscii } from 'node:buffer';
@@ -14,11 +14,14 @@ const QUOTE = 0x27;
 const DOUBLE_QUOTE = 0x22;
 const BACK_QUOTE = 0x60;
 
-/** What a session's character sets ask of its statements. */
+/** The conversion that a session's character sets require. */
 export interface ClientCharsets {
-  /** Of the statements; undefined where they are read as UTF-8. */
+  /** The character set of statements, or undefined if they are read as UTF-8. */
   readonly client: Charset | undefined;
-  /** Statements with a byte from here on may hold literals that are no text of the connection's character set. */
+  /**
+   * A statement with a byte of at least this value may have literals that are invalid in the connection's character
+   * set.
+   */
   readonly firstDoubtfulByte: number;
 }
 
@@ -42,10 +45,10 @@ export function hasByteFrom(text: Uint8Array, first: number): boolean {
   return false;
 }
 
-/** Introduced literals, perhaps: then the text has to be looked at closely. */
+/** Matches a possible introducer, in which case the text must be scanned literal by literal. */
 const MAYBE_INTRODUCED = /_[a-z0-9]+\s*['"]|n'/i;
 
-/** `sql` is in `charset`; the same buffer where there is nothing to convert. */
+/** Converts `sql` from `charset`. Returns the same buffer if nothing needs converting. */
 export function toUtf8(sql: Buffer, charset: Charset, mode: SqlMode): Buffer {
   if (isAscii(sql)) return sql;
   if (!MAYBE_INTRODUCED.test(sql.toString('latin1'))) {
@@ -61,7 +64,7 @@ class Converter {
   readonly #mode: SqlMode;
   readonly #isWide: IsWide | undefined;
   readonly #out: Uint8Array[] = [];
-  /** Everything before is in `#out`. */
+  /** The input before this offset has been written to `#out`. */
   #done = 0;
 
   constructor(sql: Buffer, charset: Charset, mode: SqlMode) {
@@ -83,12 +86,12 @@ class Converter {
     return Buffer.concat(this.#out);
   }
 
-  /** Bytes of the character at `at`, as far as it matters to find the end of a quoted text. */
+  /** Returns the width of the character at `at`, as far as it matters for finding a closing quote. */
   #width(at: number): 1 | 2 {
     return this.#isWide?.(this.#sql[at] as number, this.#sql[at + 1] ?? 0) === true ? 2 : 1;
   }
 
-  /** Takes the quoted text at `open` over and answers its end. */
+  /** Processes the quoted token at `open`, and returns its end. */
   #quoted(open: number, quote: number): number {
     const isName = quote === BACK_QUOTE || (quote === DOUBLE_QUOTE && this.#mode.ansiQuotes);
     const end = this.#quotedEnd(open, quote, !isName && !this.#mode.noBackslashEscapes);
@@ -104,7 +107,7 @@ class Converter {
     return end;
   }
 
-  /** Behind the closing quote; beyond the text where there is none. */
+  /** Returns the offset after the closing quote, or an offset past the end if there is none. */
   #quotedEnd(open: number, quote: number, escapes: boolean): number {
     const sql = this.#sql;
     let at = open + 1;
@@ -119,7 +122,7 @@ class Converter {
     return sql.length + 1;
   }
 
-  /** Whether `_charset` or N stands before the quote at `open`. */
+  /** Returns whether `_charset` or N precedes the quote at `open`. */
   #isIntroduced(open: number): boolean {
     const before = this.#sql.toString('latin1', Math.max(0, open - 64), open);
     const [, word, blanks] = /([\w$\x80-\xff]*)(\s*)$/.exec(before) as RegExpExecArray;
@@ -127,7 +130,10 @@ class Converter {
     return word?.startsWith('_') === true && findCharset(word.slice(1)) !== undefined;
   }
 
-  /** The bytes as sent, for a parser that sees a backslash in every 5C. */
+  /**
+   * Returns a literal's original bytes. A 0x5C inside a multibyte character is escaped, because the parser treats it as
+   * a backslash.
+   */
   #kept(content: Buffer): Uint8Array {
     if (this.#isWide === undefined || this.#mode.noBackslashEscapes) return content;
     const sql = content.toString('latin1');
@@ -145,7 +151,7 @@ class Converter {
     return Buffer.from(text + sql.slice(from), 'latin1');
   }
 
-  /** The end of a comment at `at`; undefined where there is none. What servers run of comments is no comment. */
+  /** Returns the end of the comment at `at`, or undefined if there is none. Executable comments do not count. */
   #commentEnd(at: number, byte: number): number | undefined {
     const sql = this.#sql;
     const next = sql[at + 1];
@@ -167,7 +173,7 @@ class Converter {
   }
 }
 
-/** For statements that are run as they are written. */
+/** Returns the parse options for statements that are not prepared. */
 export function textOptions({ sqlMode, maxMemoryBytes }: ParseOptions): ParseOptions {
   return { sqlMode, maxMemoryBytes, acceptsParameters: false, passesPlainRows: true };
 }

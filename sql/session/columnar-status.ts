@@ -1,14 +1,14 @@
-/** What sessions know of columnar copies; `sql/columnar` keeps them. */
+/** The status of columnar replicas as sessions see it. `sql/columnar` implements it. */
 
 import type { TableInfo } from '../../engine/index.ts';
 
 export interface CopyStatus {
   readonly isAvailable: boolean;
-  /** 0 to 1. */
+  /** The load progress, from 0 to 1. */
   readonly progress: number;
-  /** It got its copy without ALTER TABLE. */
+  /** The replica was created automatically, without ALTER TABLE. */
   readonly isAutomatic: boolean;
-  /** Why it has a copy that nobody asked for, or none; undefined where that was no question. */
+  /** The reason why the table has an automatic replica or not, or undefined if it was never considered. */
   readonly reason: string | undefined;
   readonly memoryBytes: number;
   readonly diskBytes: number;

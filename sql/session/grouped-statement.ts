@@ -1,4 +1,7 @@
-/** A running statement where there are resource groups: which group it counts for, and what it takes of it. */
+/**
+ * A running statement under resource control. It determines the statement's resource group, waits for admission, and
+ * charges the group for its usage.
+ */
 
 import { createHash } from 'node:crypto';
 import { isKilled, type TaskEnv, type ValueOrPromise } from '../../base/index.ts';
@@ -13,7 +16,7 @@ import type { Share } from '../resource-groups/share.ts';
 import { trimmedText } from './binlog-metadata.ts';
 import type { SessionState } from './session-state.ts';
 
-/** Where the hint stands, if there is one. */
+/** The RESOURCE_GROUP hint is searched for only in this many leading bytes. */
 const HINTED_BYTES = 1024;
 const HINT = /\/\*\+[^*]*\bRESOURCE_GROUP\s*\(\s*`?([^\s`)]+)`?\s*\)/i;
 
@@ -32,7 +35,7 @@ export class GroupedStatement implements LimitedProcess {
   readonly #text: Buffer;
   readonly groupName: string;
   share: Share;
-  /** It was ended for taking too long. */
+  /** The statement was killed as a runaway query. */
   isRunaway = false;
   isWaiting = false;
   #startedMs = 0;
@@ -69,7 +72,7 @@ export class GroupedStatement implements LimitedProcess {
     });
   }
 
-  /** KILL, while it waits. */
+  /** Ends the wait for admission after KILL. */
   interrupt(): void {
     if (this.isWaiting) this.#leaveGate?.();
   }
@@ -93,7 +96,7 @@ export class GroupedStatement implements LimitedProcess {
 
   // ---- LimitedProcess -------------------------------------------------------------------------------------------------
 
-  /** Without its wait for its turn. */
+  /** The running time, excluding the wait for admission. */
   get runningMs(): number {
     return this.isWaiting ? 0 : this.#session.env.clock.monotonicMs() - this.#startedMs;
   }

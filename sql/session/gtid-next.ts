@@ -1,6 +1,6 @@
 /**
- * GTID_NEXT: a transaction of another server comes under the name that it has there. One that the log has already is passed
- * over; after each the client says what the next one is.
+ * The state of GTID_NEXT, with which a transaction from another server keeps its original GTID. A transaction whose
+ * GTID is already in the binlog is skipped. The client must set the variable again after each transaction.
  */
 
 import { GtidSet, sqlErrors } from '../../engine/index.ts';
@@ -9,7 +9,7 @@ import type { ServerContext } from './server-context.ts';
 
 const GTID_MODE = requireVariable('gtid_mode');
 
-/** `spent`: its transaction is over. */
+/** `known` means that the GTID was already executed, and `spent` that its transaction has ended. */
 type State = 'automatic' | 'owned' | 'known' | 'spent';
 
 interface GtidSession {
@@ -22,23 +22,23 @@ export class GtidNext {
   #state: State = 'automatic';
   #gtid = '';
 
-  /** Statements do not go their usual way. */
+  /** Whether GTID_NEXT names a GTID, so that statements need special handling. */
   get isGiven(): boolean {
     return this.#state !== 'automatic';
   }
 
-  /** The GTID that the next commit has. */
+  /** The GTID that the next commit gets. */
   get owned(): string | undefined {
     return this.#state === 'owned' ? this.#gtid : undefined;
   }
 
-  /** Whether statements that change something run. Throws 1837. */
+  /** Whether statements that make changes should run, instead of being skipped. Throws error 1837. */
   get admitsChanges(): boolean {
     if (this.#state === 'spent') throw sqlErrors.gtidNextIsUndefined(this.#gtid);
     return this.#state !== 'known';
   }
 
-  /** Answers what the variable says from now on. Throws 1766, 1774, 1782 and 1790. */
+  /** Sets the variable and returns its normalized value. Throws errors 1766, 1774, 1782 and 1790. */
   set(text: string, session: GtidSession): string {
     if (session.transaction.inTransaction && !session.xa.isPrepared)
       throw sqlErrors.notSettableInTransaction('gtid_next');
@@ -64,7 +64,7 @@ export class GtidNext {
     return gtid;
   }
 
-  /** The transaction is over, committed or not. */
+  /** Marks the transaction as ended, whether or not it committed. */
   end(): void {
     if (this.isGiven) this.#state = 'spent';
   }

@@ -1,6 +1,7 @@
 /**
- * What a session keeps locked: tables (LOCK TABLES, FLUSH TABLES … WITH READ LOCK), the whole server against changes (FLUSH
- * TABLES WITH READ LOCK) or against those of the schema (LOCK INSTANCE FOR BACKUP). All of it ends with the session.
+ * The explicit locks that a session holds: table locks (LOCK TABLES, FLUSH TABLES … WITH READ LOCK), the global read
+ * lock (FLUSH TABLES WITH READ LOCK) and the backup lock (LOCK INSTANCE FOR BACKUP). All are released when the session
+ * ends.
  */
 
 import { sqlErrors } from '../../engine/index.ts';
@@ -23,16 +24,19 @@ export interface LockingSession {
   lockWaitTimeoutMs(): number;
   checkInterrupted(): void;
   warn(message: string): void;
-  /** Ends the session: what it had locked is free although it did not give it back. */
+  /** Kills the session, because its locks were lost without being released. */
   cut(): void;
 }
 
 type ServerLock = 'read' | 'backup';
 
 export class HeldLocks implements OwnLocks {
-  /** What the session waits for, in the words of MySQL's process list. */
+  /** The wait state for the process list, in MySQL's wording. */
   stage: string | undefined;
-  /** Triggers and functions that are at work: what they use is locked with the tables that they belong to. */
+  /**
+   * The number of running triggers and functions. The tables that they use are locked implicitly, so they skip the
+   * checks.
+   */
   innerDepth = 0;
   readonly #session: LockingSession;
   readonly #server: { read: SessionLock | undefined; backup: SessionLock | undefined } = {
@@ -63,17 +67,17 @@ export class HeldLocks implements OwnLocks {
 
   // ---- state ----------------------------------------------------------------------------------------------------------
 
-  /** LOCK TABLES is in force, perhaps with temporary tables only. */
+  /** Whether LOCK TABLES is in effect, even if only on temporary tables. */
   get hasTables(): boolean {
     return this.#tableLock !== undefined;
   }
 
-  /** FLUSH TABLES WITH READ LOCK is. */
+  /** Whether FLUSH TABLES WITH READ LOCK is in effect. */
   get keepsOthersFromWriting(): boolean {
     return this.#server.read !== undefined;
   }
 
-  /** Throws 1223, 1100, 1099 and 1192 for what the session may not do under its own locks. */
+  /** Throws error 1223, 1100, 1099 or 1192 if the session's own locks forbid the statement. */
   check(statement: Statement, traits: StatementTraits): void {
     const writes = traits.commitsImplicitly && traits.refusedInReadOnlyTransaction && traits.refusedOnReadOnlyServer;
     if (this.keepsOthersFromWriting && writes) throw sqlErrors.cantUpdateWithReadLock();
@@ -84,7 +88,7 @@ export class HeldLocks implements OwnLocks {
     });
   }
 
-  /** For a wait under lock_wait_timeout. */
+  /** The options for a wait under lock_wait_timeout. */
   get patience(): LockWaitOptions {
     return {
       timeoutMs: this.#session.lockWaitTimeoutMs(),
@@ -96,7 +100,7 @@ export class HeldLocks implements OwnLocks {
     };
   }
 
-  /** Waits where LOCK TABLES … WRITE of somebody else is in the way of a query; undefined where nothing is. */
+  /** Waits while another session's LOCK TABLES … WRITE blocks the query. Returns undefined if there is no wait. */
   untilReadable(tableIds: readonly number[] | undefined): Promise<void> | undefined {
     const { metadataLocks } = this.#session.locks;
     if (!metadataLocks.keepsReadersAway || tableIds === undefined) return undefined;
@@ -106,7 +110,7 @@ export class HeldLocks implements OwnLocks {
 
   // ---- locking --------------------------------------------------------------------------------------------------------
 
-  /** In the place of those the session had. Throws 1205, and what is wrong with the names. */
+  /** Replaces the session's table locks. Throws error 1205, and errors for invalid names. */
   async lockTables(named: LockTables['tables']): Promise<void> {
     await this.unlockTables();
     const { schema, currentDatabase } = this.#session;
@@ -114,13 +118,13 @@ export class HeldLocks implements OwnLocks {
     await this.#keep(tables, () => tablesToLock(named, schema(), currentDatabase()));
   }
 
-  /** FLUSH TABLES wants to close tables, which only those may who have them to themselves. Throws 1099. */
+  /** FLUSH TABLES under LOCK TABLES requires write locks on all locked tables. Throws error 1099. */
   checkFlushed(): void {
     const read = this.#tables.find(({ mode }) => mode === 'read');
     if (read !== undefined) throw sqlErrors.tableNotLockedForWrite(read.alias);
   }
 
-  /** After a change of the schema by the session itself: tables have got other names, or others have come in their place. */
+  /** Updates the locks after the session's own DDL has renamed or replaced locked tables. */
   async follow(): Promise<void> {
     if (!this.hasTables) return;
     const before = this.#tableLock;
@@ -133,7 +137,7 @@ export class HeldLocks implements OwnLocks {
     await before?.release();
   }
 
-  /** The schema may change while a lock is waited for. */
+  /** Acquires the table locks, and retries if the schema changed during the wait. */
   async #keep(tables: readonly LockedTable[], again: () => readonly LockedTable[]): Promise<void> {
     const { schema } = this.#session;
     for (let wanted = tables; ; ) {
@@ -164,7 +168,7 @@ export class HeldLocks implements OwnLocks {
         throw sqlErrors.queryInterrupted();
       }
       for (const address of lock.heedless)
-        this.#session.warn(`Gateway ${address} has an earlier version and heeds no locks`);
+        this.#session.warn(`Gateway ${address} runs an earlier version and ignores this lock`);
       return lock;
     } finally {
       this.stage = undefined;
@@ -188,7 +192,7 @@ export class HeldLocks implements OwnLocks {
     return !this.hasTables && this.#server.read === undefined && this.#server.backup === undefined;
   }
 
-  /** The session is over; what it still waits for it does not get. */
+  /** Marks the session as closed, so that a lock granted later is released immediately. */
   close(): void {
     this.#isClosed = true;
   }

@@ -1,15 +1,15 @@
-/** What SQL functions take from Node's crypto and zlib. */
+/** Implements the encryption, compression and id primitives of SQL functions with Node's crypto and zlib. */
 
 import { createCipheriv, createDecipheriv, hkdfSync, pbkdf2Sync } from 'node:crypto';
 import { deflateSync, inflateSync } from 'node:zlib';
 import type { CipherRequest, HostCodecs, KeyDerivation } from '../../engine/index.ts';
 
-/** OpenSSL's name of a mode: it has no number for feedback by whole blocks. */
+/** Returns OpenSSL's name for the mode. Full-block CFB has no bit count in its name. */
 function algorithmOf({ mode }: CipherRequest): string {
   return mode.replace('cfb128', 'cfb');
 }
 
-/** Ids per microsecond: a host that started later starts above all that an earlier one gives out. */
+/** The ids reserved per microsecond, so that a process started later begins above all ids of an earlier one. */
 const SHORT_IDS_PER_MICRO = 4096n;
 
 class NodeCodecs implements HostCodecs {
@@ -54,5 +54,5 @@ class NodeCodecs implements HostCodecs {
   }
 }
 
-/** One for the process, so that no short id comes twice. */
+/** A single instance per process, so that short ids are unique. */
 export const nodeCodecs: HostCodecs = new NodeCodecs();

@@ -1,29 +1,36 @@
-/** Limits of a session: what it may hold and how often it tries again. */
+/** Limits on a session's resources and retries. */
 
-/** Buffered writes of one transaction; 'too-large' beyond. A server with a small heap has less. */
+/**
+ * The limit on a transaction's buffered writes. Exceeding it fails with 'too-large'. A server with a small heap uses a
+ * lower limit.
+ */
 export const MAX_TRANSACTION_BYTES = 1024 * 1024 * 1024;
 
-/** Of the machine's memory for the keys of one transaction, outside of the heap; 8004 beyond. */
+/** The share of machine memory that a transaction's keys may use outside the heap. Exceeding it gives error 8004. */
 export const TRANSACTION_MEMORY_SHARE = 1 / 4;
 
-/** The connection id of statements that the server runs for itself: no client has it. */
+/** The connection id of internal sessions. No client has it. */
 export const OWN_CONNECTION = 0;
 
-/** From here on parsing and planning take tens of milliseconds each, and others get a turn between them. */
+/** From this size on, parsing and planning each take tens of milliseconds, so the statement yields between them. */
 export const LONG_STATEMENT_BYTES = 64 * 1024;
 
 export const MAX_SAVEPOINTS = 10_000;
 
-/** Attempts of one statement that meets write conflicts; then the deadlock error. */
+/**
+ * The maximum number of attempts for a statement with write conflicts. After that, it fails with the deadlock error.
+ */
 export const MAX_STATEMENT_ATTEMPTS = 256;
 
-/** How often one command is planned again because schema changes overtake it; 8028 beyond. */
+/**
+ * The maximum number of times that a command is replanned after schema changes. After that, it fails with error 8028.
+ */
 export const MAX_REPLANS = 64;
 
-/** Plans that a session with temporary tables keeps for itself. */
+/** The size of the private plan cache of a session with temporary tables. */
 export const OWN_PLANS_BYTES = 4 * 1024 * 1024;
 
-/** Branches of distributed transactions behind XA PREPARE, 1401 beyond. */
+/** The maximum number of prepared XA transactions. Exceeding it gives error 1401. */
 export const MAX_PREPARED_BRANCHES = 4_096;
 
 export const MAX_USER_VARIABLES = 100_000;

@@ -1,4 +1,7 @@
-/** LOCK TABLES as its session sees it: only the tables it named may be used, under the names it gave them. */
+/**
+ * Enforces LOCK TABLES within its own session, which may use only the locked tables, under the aliases that it gave
+ * them.
+ */
 
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type { LockTables, Statement, TableReference } from '../../parser/index.ts';
@@ -12,7 +15,7 @@ import { tableAt, tablesNamed } from '../privilege/read-tables.ts';
 import type { Need } from '../statement/required-privileges.ts';
 import { traitsOf } from '../statement/traits.ts';
 
-/** Views in views. */
+/** The maximum nesting depth of views. */
 const MAX_DEPTH = 64;
 const OPEN_SCHEMAS: ReadonlySet<string> = new Set(['information_schema', 'performance_schema']);
 const READING: ReadonlySet<string> = new Set(['SELECT', 'SHOW VIEW']);
@@ -25,7 +28,7 @@ export interface LockedTable {
   readonly mode: 'read' | 'write';
 }
 
-/** Throws 1146, 1049 and 1046. A view brings the tables that it reads. */
+/** Resolves the tables to lock, including those that views read. Throws errors 1146, 1049 and 1046. */
 export function tablesToLock(
   named: LockTables['tables'],
   schema: CatalogSnapshot,
@@ -56,7 +59,7 @@ export function tablesToLock(
   return found;
 }
 
-/** Throws 1428: whoever writes to tables of the server locks nothing else. */
+/** Throws error 1428 if write locks on system tables are combined with any other locks. */
 function refuseMixture(named: LockTables['tables'], currentDatabase: string | null): void {
   const writesSystem = named.map(
     ({ table, mode }) => mode === 'write' && (table.schema?.name ?? currentDatabase)?.toLowerCase() === 'mysql',
@@ -64,7 +67,7 @@ function refuseMixture(named: LockTables['tables'], currentDatabase: string | nu
   if (writesSystem.includes(true) && writesSystem.includes(false)) throw sqlErrors.wrongLockOfSystemTable();
 }
 
-/** With the tables that foreign keys of the written ones lead to. */
+/** Returns the lock request, which includes the tables related to write-locked ones by foreign keys. */
 export function wishFor(tables: readonly LockedTable[], schema: CatalogSnapshot): LockRequest {
   const stored = tables.filter(({ table }) => table.view === undefined && !isTemporaryTable(table));
   const written = stored.filter(({ mode }) => mode === 'write');
@@ -75,7 +78,7 @@ export function wishFor(tables: readonly LockedTable[], schema: CatalogSnapshot)
   return { read: [...read], write: [...write] };
 }
 
-/** The tables as they are called and numbered now; those that were dropped are gone. */
+/** Returns the locked tables with their current names and ids, without those that were dropped. */
 export function asOfNow(tables: readonly LockedTable[], schema: CatalogSnapshot): readonly LockedTable[] {
   return tables.flatMap((locked): readonly LockedTable[] => {
     const same = schema.tableById(locked.table.id);
@@ -115,7 +118,7 @@ export function checkLocked(
     requireLock(locked, { database: home, table, alias }, written(alias));
   }
   if (statement.kind === 'query' || statement.kind === 'update' || statement.kind === 'delete') return;
-  // The new names are nobody's yet.
+  // The target names of a rename do not exist yet, so they need no lock.
   const given = newNames(statement);
   for (const need of needs) {
     if (need.kind !== 'table' || given.includes(need.table) || OPEN_SCHEMAS.has(need.database.toLowerCase())) continue;
@@ -143,7 +146,7 @@ function requireLock(
   if (writes && fitting.every(({ mode }) => mode === 'read')) throw sqlErrors.tableNotLockedForWrite(alias);
 }
 
-/** Which of the names in FROM a statement changes. */
+/** Returns a test for the aliases that the statement modifies. */
 function writtenNames(statement: Statement): (alias: string) => boolean {
   if (statement.kind === 'delete') {
     const { targets, from } = statement;

@@ -12,19 +12,19 @@ export interface OrderColumn {
   readonly descending: boolean;
 }
 
-/** The values of the last row, or before the first and behind the last one. */
+/** The key values of the last row read, or a position before the first row or after the last. */
 export type Position = readonly BoundParameter[] | 'start' | 'end';
 
 export interface OpenTable {
   readonly database: string;
   table: TableInfo;
-  /** Which index the position belongs to; undefined for none yet. */
+  /** The order of the index that the position refers to, or undefined before the first read. */
   order: readonly OrderColumn[] | undefined;
   indexId: number | undefined;
   position: Position;
 }
 
-/** Of one session, by their names in lower case. */
+/** One session's open handlers, by lower-case name. */
 export class OpenHandlers {
   readonly #tables = new Map<string, OpenTable>();
 
@@ -35,7 +35,7 @@ export class OpenHandlers {
     this.#tables.set(key, { database, table, order: undefined, indexId: undefined, position: 'start' });
   }
 
-  /** Throws 1109, for tables that were changed or dropped since, too. */
+  /** Throws error 1109 if the handler is not open, or its table has since been altered or dropped. */
   get(name: string, planner: StatementPlanner): OpenTable {
     const open = this.#tables.get(name.toLowerCase());
     const now = open && tableNow(planner, open);
@@ -47,7 +47,7 @@ export class OpenHandlers {
     throw sqlErrors.unknownTable(name, 'HANDLER');
   }
 
-  /** FLUSH TABLES: the next step begins anew. */
+  /** Resets all read positions, for FLUSH TABLES. */
   rewind(): void {
     for (const open of this.#tables.values()) open.order = undefined;
   }

@@ -1,4 +1,7 @@
-/** Where heavy queries go: `sql/offload` runs their plans in a helper process. */
+/**
+ * The interface for running expensive queries outside the server's process. `sql/offload` implements it with helper
+ * processes.
+ */
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { ResultWriter } from '../server/session-port.ts';
@@ -7,8 +10,8 @@ import type { RunningSession, StatementRun } from './statement-run.ts';
 
 export interface PlanOffload {
   /**
-   * The outcome of `plan`, computed elsewhere, or undefined where it should run here. What it reads it reads through
-   * the transaction of `run`; rows may come encoded, as `writer` takes them.
+   * Runs `plan` in another process, or returns undefined if it should run here. It reads through the transaction of
+   * `run`. Rows may arrive already encoded in the format of `writer`.
    */
   execute(
     plan: ExecutablePlan,

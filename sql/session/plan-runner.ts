@@ -1,6 +1,6 @@
 /**
- * Runs the plan of a statement: its attempts, what the client is sent, and what becomes of failures. Stays synchronous
- * while the store answers at once and the client keeps reading.
+ * Runs a statement's plan. It retries after write conflicts and waits, sends the result to the client, and rolls back
+ * on errors. It stays synchronous as long as the store does and the client keeps reading.
  */
 
 import { isPromise, type ValueOrPromise, withFinally } from '../../base/index.ts';
@@ -29,7 +29,7 @@ import type { StatementWaits } from './statement-waits.ts';
 import type { TransactionControl } from './transaction-control.ts';
 import { transactionFailure } from './transaction-errors.ts';
 
-/** sql_select_limit beyond this is none: the default, 2^64 − 1, is rounded. */
+/** A sql_select_limit of at least this means no limit. The default, 2^64 − 1, is not exact as a double. */
 const MAX_SELECT_LIMIT = 2 ** 63;
 
 const STAGES: Readonly<Partial<Record<StatementKind, string>>> = {
@@ -46,16 +46,16 @@ interface PlanningSession extends RunningSession {
 
 export class PlanRunner {
   readonly #session: PlanningSession;
-  /** Of the statement under way. */
+  /** The waits of the current statement. */
   waits: StatementWaits;
   #keepsWaits = false;
   #isUntimed = false;
-  /** Whether the last query did so without an index. */
+  /** Whether the last query did a full table scan. */
   readsWholeTable = false;
-  /** By all plans of the command. */
+  /** The totals over all plans of the current command. */
   rowsExamined = 0;
   bytesExamined = 0;
-  /** The execution under way. */
+  /** The current execution. */
   #running: StatementRun | undefined;
 
   constructor(session: PlanningSession, waits: StatementWaits) {
@@ -63,13 +63,13 @@ export class PlanRunner {
     this.waits = waits;
   }
 
-  /** What the innermost statement does, in the words of MySQL's process list. */
+  /** The innermost statement's state for the process list, in MySQL's wording. */
   get stage(): string | undefined {
     if (this.#running === undefined) return undefined;
     return this.#running.stage ?? this.waits.stage ?? STAGES[this.#running.statementKind];
   }
 
-  /** Another command of the client. */
+  /** Starts a new client command. */
   begin(): void {
     this.readsWholeTable = false;
     this.rowsExamined = 0;
@@ -77,23 +77,28 @@ export class PlanRunner {
     this.#keepsWaits = false;
   }
 
-  /** The next plan is for the same statement again: what that waited for (SLEEP, GET_LOCK) it has waited for. */
+  /**
+   * Declares the next plan a retry of the same statement, so that completed waits (SLEEP, GET_LOCK) are not repeated.
+   */
   keepWaits(): void {
     this.#keepsWaits = true;
   }
 
-  /** The next plan belongs to a statement that max_execution_time does not speak of. */
+  /** Exempts the next plan from max_execution_time. */
   ignoreTimeLimit(): void {
     this.#isUntimed = true;
   }
 
-  /** Throws 1317 when the statement or its connection was killed, 3024 when the time of the running plan is over. */
+  /** Throws error 1317 if the statement or its connection was killed, and 3024 if the running plan has timed out. */
   checkInterrupted(): void {
     if (this.#running === undefined) this.#session.checkKilled();
     else this.#running.checkInterrupted();
   }
 
-  /** Checks first who runs it. Throws SqlError, and SchemaMoved for a plan that has to be made anew; then nothing of it was kept or sent. */
+  /**
+   * Checks privileges and runs the plan. Throws SqlError, or SchemaMoved if the statement must be replanned, in which
+   * case nothing was changed or sent.
+   */
   run(
     plan: ExecutablePlan,
     parameters: readonly Datum[],
@@ -129,7 +134,7 @@ export class PlanRunner {
     return tracer.span('execute', {}, () => this.#runToEnd(plan, run, answer));
   }
 
-  /** The plan holds as long as the schema does. */
+  /** Runs the plan after a wait, unless the schema has changed meanwhile. */
   async #runAfter(wait: Promise<void>, run: () => ValueOrPromise<void>): Promise<void> {
     const { planner } = this.#session;
     const { version } = planner.schema();
@@ -138,7 +143,7 @@ export class PlanRunner {
     await run();
   }
 
-  /** A statement inside the running one: what it waits for is its own, and so is what it may undo. */
+  /** Runs a nested statement, with its own waits and its own rollback point. */
   #runInner(plan: ExecutablePlan, run: StatementRun, answer: Answer): ValueOrPromise<void> {
     const { transaction, state } = this.#session;
     const { waits } = this;
@@ -254,7 +259,7 @@ export class PlanRunner {
     answer.writer.end(this.#session.state.warningCount, answer.more);
   }
 
-  /** A locking read may have to run again, so its rows are sent only when all locks are there. */
+  /** A locking read may be retried, so its rows are sent only after all locks have been acquired. */
   async #deliverLockedRows(
     run: StatementRun,
     outcome: StatementOutcome & { readonly kind: 'rows' },
@@ -272,7 +277,9 @@ export class PlanRunner {
     }
   }
 
-  /** Runs the statement again after a write conflict, else undoes it and rethrows what MySQL would say. */
+  /**
+   * Retries the statement after a write conflict. Otherwise, rolls it back and throws the corresponding MySQL error.
+   */
   #recover(
     error: unknown,
     plan: ExecutablePlan,
@@ -288,7 +295,7 @@ export class PlanRunner {
       return this.#attempt(plan, run, answer, attempt + 1);
     }
     const failure = isTransactionError ? transactionFailure(error, false) : undefined;
-    // What ends the transaction ends the outer statement, too: no handler takes it.
+    // An error that ends the transaction also ends the outer statement. No condition handler can catch it.
     if (run.parent !== undefined && failure?.endsTransaction === true) throw error;
     const undone =
       failure?.endsTransaction === true
@@ -301,7 +308,9 @@ export class PlanRunner {
     });
   }
 
-  /** The statement runs from its start again: what it did to variables, and what it said, it will do and say once more. */
+  /**
+   * Undoes the statement's changes to user variables and its warnings before a retry, which will produce them again.
+   */
   #forgetEffects(run: StatementRun): void {
     const { state } = this.#session;
     run.redo();
@@ -309,7 +318,7 @@ export class PlanRunner {
     state.diagnostics.returnTo(run.diagnosticsBefore);
   }
 
-  /** The statement waits, then runs from its start. Where rows of it have been sent it goes on in the same snapshot. */
+  /** Waits, and then restarts a suspended statement. If rows have already been sent, it keeps the same snapshot. */
   async #resume(
     suspended: StatementSuspended,
     plan: ExecutablePlan,
@@ -322,7 +331,7 @@ export class PlanRunner {
     } catch (error) {
       return this.#recover(error, plan, run, answer, attempt);
     }
-    // What only slept goes on to its end, as in MySQL: its SLEEP says that it was woken up.
+    // As in MySQL, a killed statement that was only sleeping completes, and its SLEEP returns 1.
     if (plan.isOneRow === true && this.waits.wasWokenUp) this.#session.outliveKill();
     if (run.sentRows === 0) this.#session.transaction.prepareRedo();
     this.#forgetEffects(run);

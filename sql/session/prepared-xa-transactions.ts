@@ -1,6 +1,6 @@
 /**
- * Branches of distributed transactions behind XA PREPARE. They are the server's, not their session's: any session may end one,
- * also after the one that prepared it has left. They end with the process.
+ * The registry of prepared XA transactions. They belong to the server, so any session can commit or roll back one, even
+ * after the preparing session has disconnected. They do not survive the process.
  */
 
 import { sqlErrors } from '../../engine/index.ts';
@@ -10,7 +10,7 @@ import { MAX_PREPARED_BRANCHES } from './limits.ts';
 
 export type Xid = NonNullable<XaStatement['xid']>;
 
-/** One that its session is still busy with. */
+/** An XA transaction that is still attached to its session. */
 export interface Branch {
   readonly xid: Xid;
   phase: 'active' | 'idle' | 'prepared';
@@ -18,7 +18,7 @@ export interface Branch {
 
 export interface PreparedBranch {
   readonly xid: Xid;
-  /** Undefined where nothing was read or written. */
+  /** Undefined if nothing was read or written. */
   readonly transaction: Transaction | undefined;
 }
 
@@ -26,14 +26,14 @@ export function nameOf({ formatId, gtrid, bqual }: Xid): string {
   return `${formatId}:${gtrid.length}:${gtrid}${bqual}`;
 }
 
-/** What no two branches may share, whatever their formats. */
+/** Returns the part of an XID that must be unique, which excludes the format id. */
 function claimOf(xid: Xid): string {
   return nameOf({ ...xid, formatId: 0 });
 }
 
 export class PreparedBranches {
   readonly #branches = new Map<string, PreparedBranch>();
-  /** Of all that are known, prepared or not: no two may have the same. */
+  /** The XIDs of all XA transactions, prepared or not, for the uniqueness check. */
   readonly #names = new Set<string>();
 
   get all(): Iterable<PreparedBranch> {
@@ -47,7 +47,7 @@ export class PreparedBranches {
     this.#names.add(name);
   }
 
-  /** It is over. */
+  /** Releases the XID of a finished transaction. */
   forget(xid: Xid): void {
     this.#names.delete(claimOf(xid));
   }
@@ -56,7 +56,7 @@ export class PreparedBranches {
     return this.#branches.has(nameOf(xid));
   }
 
-  /** Throws 1401 where there are too many. */
+  /** Throws error 1401 if there are too many prepared transactions. */
   checkRoom(): void {
     if (this.#branches.size >= MAX_PREPARED_BRANCHES) throw sqlErrors.xaerRmerr();
   }
@@ -65,7 +65,7 @@ export class PreparedBranches {
     this.#branches.set(nameOf(branch.xid), branch);
   }
 
-  /** For the session that ends it. Throws 1397. */
+  /** Removes a prepared transaction so that a session can finish it. Throws error 1397. */
   take(xid: Xid): PreparedBranch {
     const name = nameOf(xid);
     const branch = this.#branches.get(name);

@@ -1,6 +1,6 @@
 /**
- * From an operator to the client: opens, drains and closes it. Stays synchronous while the operator answers at once, the
- * client keeps reading and nobody else has waited long; the first promise hands over to the asynchronous loop.
+ * Drives an operator and delivers its rows: it opens, drains and closes it. The loop stays synchronous until the
+ * operator waits, the client applies backpressure or the statement must yield, and then continues asynchronously.
  */
 
 import { isPromise, type ValueOrPromise } from '../../base/index.ts';
@@ -8,13 +8,13 @@ import type { Batch, Operator } from '../../engine/index.ts';
 
 export type BatchSink = (batch: Batch) => ValueOrPromise<void>;
 
-/** Says when others are to have a turn: see `EvaluationContext.yieldIfDue`. */
+/** Returns a promise if the statement should yield. See `EvaluationContext.yieldIfDue`. */
 export type Pause = () => Promise<void> | undefined;
 
-/** Batches of so few rows come first, and alone for most statements: not worth a look at the clock. */
+/** Smaller batches skip the check for yielding, which reads the clock. Most statements return only one such batch. */
 const MIN_ROWS_FOR_PAUSE = 64;
 
-/** Answers the number of rows. The operator is closed in any case. */
+/** Returns the number of rows. The operator is always closed. */
 export function drain(source: Operator, sink: BatchSink, pause: Pause): ValueOrPromise<number> {
   let rows = 0;
   let waiting: Promise<unknown> | undefined;
@@ -78,7 +78,7 @@ function closeAndThrow(source: Operator, error: unknown): Promise<never> {
   });
 }
 
-/** The first error is the one to report. */
+/** Ignores errors from closing, so that the original error is reported. */
 function closeQuietly(source: Operator): ValueOrPromise<void> {
   try {
     const closed = source.close();

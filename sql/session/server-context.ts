@@ -1,4 +1,4 @@
-/** What all sessions of a server share. */
+/** The state that all sessions of a server share. */
 
 import type { Env } from '../../base/index.ts';
 import type { TimeZone } from '../../engine/index.ts';
@@ -46,56 +46,56 @@ export interface ServerContext {
   readonly processes: ProcessList;
   readonly status: ServerStatus;
   readonly summaries: StatementSummaries;
-  /** Who gets the event loop, and how much of it. */
+  /** Resource groups, which divide the event loop's time. */
   readonly resources: ResourceControl;
   /** The general, slow and audit log. */
   readonly logs: ServerLogs;
   readonly activities: AccountActivities;
   readonly usage: AccountUsage;
-  /** Those of this server's connections. */
+  /** The user-level locks of this server's connections. */
   readonly userLocks: UserLocks;
   readonly branches: PreparedBranches;
-  /** GET_LOCK among several gateways. */
+  /** Implements GET_LOCK across gateways. */
   readonly clusterLocks: ClusterLocks | undefined;
-  /** Where clients connect, host:port. */
+  /** The host:port on which clients connect. */
   readonly address: string;
   /** The other gateways on the same storage; undefined when there are none. */
   readonly gateways: GatewayGroup | undefined;
   readonly sharedPlans: PlanCache;
-  /** Shared: it is used within one turn of the event loop only. */
+  /** It can be shared, because each use completes without yielding. */
   readonly normalizer: Normalizer;
   readonly systemTimeZone: TimeZone;
-  /** What the temporary tables of all sessions take. */
+  /** The memory of all sessions' temporary tables. */
   readonly temporaryMemory: MemoryQuota;
-  /** What all running statements hold together. */
+  /** The memory of all running statements. */
   readonly memory: MemoryAccount;
   readonly runningTrees: RunningTrees;
   readonly keptTrees: KeptTrees;
-  /** Keys and values that one transaction may write. */
+  /** The limit on the keys and values that one transaction writes. */
   readonly transactionBytes: number;
-  /** What one of them may hold; 1037 beyond. */
+  /** The memory limit of one statement. Exceeding it gives error 1037. */
   readonly statementMemoryBytes: number;
-  /** The regions and stores below; undefined for a storage that has none. */
+  /** The regions and stores, or undefined if the storage has none. */
   readonly cluster: ClusterView | undefined;
-  /** The processes of the cluster; undefined where nobody can be asked. */
+  /** The cluster's processes, or undefined if they cannot be queried. */
   readonly members: ClusterMembers | undefined;
-  /** Undefined where everything runs in this process. */
+  /** Undefined if all queries run in this process. */
   readonly offload?: PlanOffload | undefined;
-  /** Undefined where there are no columnar copies. */
+  /** Undefined if columnar replicas are disabled. */
   readonly columnar: ColumnarStatus | undefined;
-  /** Undefined where none is written: log_bin is OFF. */
+  /** Undefined if log_bin is OFF. */
   readonly binlog: BinaryLog | undefined;
   readonly logSettings: LogSettings | undefined;
   readonly clockHistory: ClockHistory;
-  /** Undefined where the process makes none. */
+  /** Undefined if this process does not support backups. */
   readonly backups: Backups | undefined;
-  /** Committed here under GTID_NEXT, perhaps not in the log yet. */
+  /** The GTIDs committed here under GTID_NEXT, which may not be in the binlog yet. */
   readonly recentGtids: Set<string>;
-  /** Makes what a session reads BINLOG statements with. */
+  /** Creates a session's decoder for BINLOG statements. */
   readonly openDecoder: (() => EventDecoder) | undefined;
-  /** Those that statements name; absent where secure_file_priv is NULL. */
+  /** Access to the server files that statements name. Absent if secure_file_priv is NULL. */
   readonly files?: ServerFiles | undefined;
-  /** Who reads it through this server. */
+  /** The replicas that read the binlog through this server. */
   readonly replicas: ReplicaList;
   /** VERSION(). */
   readonly version: string;

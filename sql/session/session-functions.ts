@@ -1,4 +1,7 @@
-/** The information functions of SQL (USER(), LAST_INSERT_ID() …), user and system variables, for one session. */
+/**
+ * Implements one session's information functions (USER(), LAST_INSERT_ID(), …), user-level locks, and access to user
+ * and system variables.
+ */
 
 import {
   type FileContents,
@@ -19,7 +22,10 @@ import type { ServerContext } from './server-context.ts';
 import type { SessionState } from './session-state.ts';
 import type { StatementWaits } from './statement-waits.ts';
 
-/** It reads logs of MySQL up to 5.7, and then takes what 8.0 writes; it asks for nothing but the version. */
+/**
+ * Detects MariaDB's mysqlbinlog. It accepts only servers up to MySQL 5.7, but checks nothing except the version and can
+ * read the 8.0 format.
+ */
 function isMariaDbBinlog({ attributes }: ConnectionIdentity): boolean {
   return attributes.get('program_name') === 'mysqlbinlog' && attributes.get('_client_name') === 'libmariadb';
 }
@@ -29,9 +35,9 @@ export class SessionFunctionsView implements SessionFunctions {
   readonly #server: ServerContext;
   readonly #state: SessionState;
   readonly #identity: ConnectionIdentity;
-  /** Whose rights it has may change with the program that runs. */
+  /** The privileges are read through the session, because they change while a stored program runs. */
   readonly #session: { readonly access: SessionAccess };
-  /** Of the statement under way. */
+  /** Returns the waits of the current statement. */
   readonly #waits: () => StatementWaits;
 
   constructor(
@@ -112,7 +118,7 @@ export class SessionFunctionsView implements SessionFunctions {
     return this.#state.typed(definition, value);
   }
 
-  /** Throws LogBehind the first time a statement asks what the log holds. */
+  /** Throws LogBehind the first time that a statement reads a GTID set, so that it waits for the binlog to catch up. */
   #requireLog(name: string): void {
     const { binlog } = this.#server;
     if (binlog !== undefined && LOG_SETS.has(name) && !this.#state.hasReadLog) throw new LogBehind(binlog.status());

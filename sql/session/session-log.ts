@@ -1,4 +1,4 @@
-/** What one session tells the server's logs. */
+/** Reports one session's statements to the general, slow and audit logs. */
 
 import type { SqlError } from '../../engine/index.ts';
 import type { GeneralCommand } from '../monitoring/logs/general-log.ts';
@@ -22,7 +22,7 @@ export class SessionLog {
   readonly #process: LoggedProcess;
   readonly #state: SessionState;
   readonly #logs: ServerLogs;
-  /** The running one of several statements. */
+  /** The current statement of a multi-statement text. */
   piece: Buffer | undefined;
   #pieceSinceMs = 0;
 
@@ -54,7 +54,7 @@ export class SessionLog {
     const course = { tookMs, readsWholeTable, rowsExamined, errno: error?.errno ?? 0 };
     const end = new StatementEnd({ ...sent, sentText: () => trimmedText(piece ?? text) }, course, state);
     this.#logs.ended(this.names, state, end);
-    // Others may follow it.
+    // The next statement of a multi-statement text is timed from here.
     this.#pieceSinceMs = endedMs;
   }
 }

@@ -15,10 +15,10 @@ import type { Session } from './session.ts';
 import { locksRows } from './statement-kinds.ts';
 import type { OlderTransaction, StatementPlanner } from './statement-planner.ts';
 
-/** Of one statement in a stored program, roughly. */
+/** The approximate size of the plan for one statement in a stored program. */
 const PROGRAM_PLAN_BYTES = 8192;
 
-/** What the schema leaves of the heap, for statements that use it and for those that make it smaller. */
+/** The heap that must remain free for the schema to grow, so that statements can still use or shrink it. */
 const SCHEMA_RESERVE_BYTES = 16 * 1024 * 1024;
 
 export class SessionPlans {
@@ -64,7 +64,10 @@ export class SessionPlans {
     return tables.close();
   }
 
-  /** Consistent reads need a plan for their snapshot; what reads the newest data does not. */
+  /**
+   * Plans a statement in a transaction whose snapshot predates the latest schema. Snapshot reads use the old schema,
+   * and current reads the latest.
+   */
   planBehind(
     statement: Statement,
     source: Buffer,
@@ -85,12 +88,15 @@ export class SessionPlans {
     return this.made(request, () => this.planner.plan(statement, source, request));
   }
 
-  /** Other sessions are served between the steps. */
+  /** Runs the planning steps, and yields between them. */
   runSteps(steps: Steps<ExecutablePlan>): ValueOrPromise<ExecutablePlan> {
     return runSteps(steps, this.#session.server.env);
   }
 
-  /** Why a plan cannot be made is told only to those who may do what the statement does. */
+  /**
+   * Runs `plan`. If planning fails, privileges are checked first, so that the error reveals nothing to an unauthorized
+   * user.
+   */
   made(request: PlanRequest, plan: () => ValueOrPromise<ExecutablePlan>): ValueOrPromise<ExecutablePlan> {
     const refused = (error: unknown): never => {
       this.#session.access.check([...request.needs]);
@@ -108,7 +114,7 @@ export class SessionPlans {
     }
   }
 
-  /** Whoever asks in `read` what the binary log holds asks again once it is known. */
+  /** Runs `read`. If it needs the binlog's state, waits for the binlog to catch up and runs it again. */
   withLog<T>(read: () => ValueOrPromise<T>): ValueOrPromise<T> {
     const wait = async (error: unknown): Promise<T> => {
       if (!(error instanceof LogBehind)) throw error;

@@ -1,9 +1,9 @@
 /**
- * What a session remembers between statements: its variables, the settings derived from them, current database, the
- * results LAST_INSERT_ID(), ROW_COUNT() and FOUND_ROWS() speak of, and the warnings of the last statement.
+ * The state that a session keeps between statements: its variables and the settings derived from them, the current
+ * database, the values of LAST_INSERT_ID(), ROW_COUNT() and FOUND_ROWS(), and the last statement's warnings.
  *
  * Invariant: the derived settings (`sqlMode`, `timeZone`, `collationConnection`, `autocommit`) always match the
- * variables; `refresh` is called after every change.
+ * variables, because `refresh` is called after every change.
  */
 
 import type { Ts } from '../../base/index.ts';
@@ -42,14 +42,14 @@ import { type ClientCharsets, clientCharsets } from './client-text.ts';
 import { MAX_USER_VARIABLES } from './limits.ts';
 import { LongVariables } from './user-variable-memory.ts';
 
-/** With whom the session shares its plans. */
+/** The server-wide objects that a session's state uses. */
 export interface PlanSharing {
   readonly settings: PlanSettingsPool;
   /** CLIENT_FOUND_ROWS. */
   readonly countFoundRows: boolean;
-  /** What long user variables are charged to. */
+  /** The tracker that large user variables are charged to. */
   readonly memory?: MemoryTracker | undefined;
-  /** Those that the binlog knows. */
+  /** The interned session settings of the binlog. */
   readonly kinds?: SessionKinds | undefined;
 }
 
@@ -64,37 +64,37 @@ export class SessionState {
   lastInsertId: number | bigint = 0;
   rowCount = 0;
   foundRows = 0;
-  /** The result on its way to the client has the OUT parameters of a prepared CALL. */
+  /** The result being sent holds the OUT parameters of a prepared CALL. */
   answersParameters = false;
-  /** Of the running or the last statement. */
+  /** The diagnostics area of the current or last statement. */
   diagnostics = new Diagnostics();
-  /** As they were when the running statement began: @@warning_count and @@error_count. */
+  /** The values of @@warning_count and @@error_count, taken when the current statement began. */
   previousWarningCount = 0;
   previousErrorCount = 0;
   sqlMode: SqlMode;
   timeZone: TimeZone;
   collationConnection: Collation;
-  /** What SET NAMES or the login named; `SET collation_connection` leaves it as it is. */
+  /** The collation from SET NAMES or the handshake. `SET collation_connection` does not change it. */
   clientCollation: string | undefined;
   charsets: ClientCharsets = clientCharsets('utf8mb4', 'utf8mb4');
   autocommit = true;
   /** The running statement has waited until the binary log holds everything committed before. */
   hasReadLog = false;
-  /** As in the handshake, until character_set_results is set. */
+  /** The collation id from the handshake, until character_set_results is set. */
   resultCollationId: number | undefined;
   /** `tidb_snapshot`: queries read as of this timestamp, and nothing is written. */
   snapshotTs: Ts | undefined;
-  /** `tidb_read_staleness`: queries of their own read as of so many seconds ago; 0 or negative. */
+  /** `tidb_read_staleness`: queries outside a transaction read this many seconds in the past. It is 0 or negative. */
   readStalenessSeconds = 0;
-  /** `sql_select_limit`: rows of a query that has no LIMIT. */
+  /** `sql_select_limit`: the maximum number of rows for a query without LIMIT. */
   selectLimit = Number.POSITIVE_INFINITY;
   /** `long_query_time`. */
   longQueryMs = Number.POSITIVE_INFINITY;
-  /** `tidb_replica_read`; undefined for the leaders. */
+  /** `tidb_replica_read`, or undefined to read from leaders. */
   reads: ReadOptions | undefined;
-  /** What the binlog is told with each change; undefined where none is written. */
+  /** The binlog metadata that is attached to each change, or undefined if the binlog is disabled. */
   changeNotes: ChangeNotes | undefined;
-  /** `binlog_rows_query_log_events`: the statement's text, too. */
+  /** `binlog_rows_query_log_events`: the statement's text is logged too. */
   logsTexts = false;
   readonly #systemZone: TimeZone;
   readonly #plans: PlanSharing;
@@ -115,7 +115,7 @@ export class SessionState {
     this.refresh();
   }
 
-  /** Character sets as the handshake asks for them. */
+  /** Sets the character sets from the handshake's collation. */
   takeCollation(collation: Collation = this.collationConnection): void {
     for (const name of ['character_set_client', 'character_set_connection', 'character_set_results']) {
       this.variables.setByName(name, collation.charset);
@@ -157,7 +157,7 @@ export class SessionState {
     return this.#database;
   }
 
-  /** What shapes the plans of this session's statements: the key of those that are kept. */
+  /** The settings that affect this session's plans. They are part of the plan cache key. */
   get planSettings(): PlanSettings {
     this.#planSettings ??= this.#plans.settings.get({
       database: this.#database,
@@ -195,12 +195,12 @@ export class SessionState {
     );
   }
 
-  /** A statement begins: what it changes can be taken back from here on. */
+  /** Starts a statement. Changes to user variables can be undone back to this point. */
   keepUserVariables(): void {
     if (this.#replacedVariables.size > 0) this.#replacedVariables.clear();
   }
 
-  /** The statement runs again from its start. */
+  /** Undoes the statement's changes to user variables before a retry. */
   restoreUserVariables(): void {
     for (const [key, value] of this.#replacedVariables) {
       this.#longVariables.set(key, value);
@@ -210,22 +210,22 @@ export class SessionState {
     this.#replacedVariables.clear();
   }
 
-  /** A statement begins inside the running one; answers what `leaveInner` wants when it is over. */
+  /** Starts a nested statement. Pass the result to `leaveInner` when it ends. */
   enterInner(): ReplacedVariables {
     const outer = this.#replacedVariables;
     this.#replacedVariables = new Map();
     return outer;
   }
 
-  /** What the inner statement did to variables the outer one has done. */
+  /** Ends a nested statement, whose changes to variables become part of the outer statement's. */
   leaveInner(outer: ReplacedVariables): void {
     for (const [key, value] of this.#replacedVariables) if (!outer.has(key)) outer.set(key, value);
     this.#replacedVariables = outer;
   }
 
   /**
-   * From here on effects are written down; the function that is answered ends that, and answers one that has them again when
-   * the statement runs from its start.
+   * Starts recording changes to user variables and warnings. The returned function stops the recording, and returns a
+   * function that replays the effects when the statement restarts.
    */
   record(): () => () => void {
     const outer = this.enterInner();
@@ -245,7 +245,7 @@ export class SessionState {
 
   // ---- diagnostics ----------------------------------------------------------------------------------------------------
 
-  /** A new statement: the diagnostics of the one before are gone, except for their counts. */
+  /** Clears the previous statement's diagnostics, and keeps only their counts. */
   startDiagnostics(): void {
     this.hasReadLog = false;
     this.previousWarningCount = this.warningCount;
@@ -282,7 +282,7 @@ export class SessionState {
 
   // ---- CLIENT_SESSION_TRACK -------------------------------------------------------------------------------------------
 
-  /** For as long as a program of that database runs: no client hears of it. */
+  /** Switches the database for a stored program, without notifying the client. */
   enterDatabase(name: string | null): void {
     this.#database = name;
     this.#planSettings = undefined;
@@ -295,14 +295,14 @@ export class SessionState {
     this.noteState();
   }
 
-  /** Something is no longer as it was when the session began: what a pool of connections has to know. */
+  /** Reports that the session's state has changed, which connection pools need to know. */
   noteState(): void {
     if (this.variables.getByName('session_track_state_change') !== 1) return;
     if (this.#changes?.some(({ kind }) => kind === 'state') !== true) this.#note({ kind: 'state' });
   }
 
   noteVariable(name: string): void {
-    // Its own switch does not count.
+    // Setting the tracking variable itself does not count as a change.
     if (name !== 'session_track_state_change') this.noteState();
     const tracked = this.variables.getByName('session_track_system_variables') as string;
     const definition = findVariable(name);
@@ -343,7 +343,7 @@ export class SessionState {
   }
 }
 
-/** Which replica is near does not depend on how busy it is: closest-adaptive is closest-replicas. */
+/** closest-adaptive is treated as closest-replicas, because the choice of replica ignores load. */
 function readOptions(name: string): ReadOptions | undefined {
   if (name === 'leader') return undefined;
   return { replicaRead: name === 'closest-adaptive' ? 'closest-replicas' : (name as ReplicaRead) };

@@ -1,6 +1,7 @@
 /**
- * Reads of the past, in TiDB's words: SELECT … AS OF TIMESTAMP, START and SET TRANSACTION READ ONLY AS OF TIMESTAMP,
- * `tidb_snapshot` and `tidb_read_staleness`. All of them choose one timestamp per statement; data and schema are read there.
+ * Stale reads, with TiDB's syntax: SELECT … AS OF TIMESTAMP, START and SET TRANSACTION READ ONLY AS OF TIMESTAMP,
+ * `tidb_snapshot` and `tidb_read_staleness`. Each chooses one timestamp per statement, at which both data and schema
+ * are read.
  */
 
 import { composeTs, MAX_TS, type Ts } from '../../base/index.ts';
@@ -8,20 +9,20 @@ import { type Datum, sqlErrors } from '../../engine/index.ts';
 import type { Expression, Statement } from '../../parser/index.ts';
 import type { Session } from './session.ts';
 
-/** Cheaper than looking through every tree. */
+/** Matching the text is cheaper than searching every AST. */
 const WORDS = /\bas\s+of\s+timestamp\b/i;
 const BOUNDED = /^tidb_bounded_staleness$/i;
 const MICROS_PER_MS = 1000;
 
-/** Whether the statement itself names a time. */
+/** Returns whether the statement has an AS OF TIMESTAMP clause. */
 export function namesTime(statement: Statement, source: Buffer): boolean {
   const isQuery = statement.kind === 'query' || statement.kind === 'explain';
   return isQuery && WORDS.test(source.toString('latin1', statement.start, statement.end));
 }
 
 /**
- * At which timestamp the statement reads; undefined for the present. Throws 8135 where no time may be named or several
- * are, 9006 for the future, 1105 for a write while `tidb_snapshot` is set.
+ * Returns the timestamp at which the statement reads, or undefined for current data. Throws error 8135 if AS OF is not
+ * allowed or has conflicting times, 9006 for a future time, and 1105 for a write while `tidb_snapshot` is set.
  */
 export async function pastTimestamp(session: Session, statement: Statement, source: Buffer): Promise<Ts | undefined> {
   const { transaction, state } = session;
@@ -66,7 +67,7 @@ export async function timestampOf(session: Session, time: Expression, source: Bu
   return ts;
 }
 
-/** TIDB_BOUNDED_STALENESS(from, to): the newest time between that is over. */
+/** TIDB_BOUNDED_STALENESS(from, to), which is the latest time in the range that is not in the future. */
 async function boundedTimestamp(session: Session, bounds: readonly Expression[], source: Buffer): Promise<Ts> {
   const [from, to] = bounds;
   if (from === undefined || to === undefined || bounds.length !== 2) {
@@ -81,7 +82,7 @@ async function boundedTimestamp(session: Session, bounds: readonly Expression[],
   return high < now ? high : now;
 }
 
-/** SET tidb_snapshot: a time, or a timestamp as a number. */
+/** Parses a value of tidb_snapshot, which is a time or a TSO. */
 export async function snapshotTimestamp(session: Session, value: Datum): Promise<Ts | undefined> {
   const text = value === null ? '' : String(value).trim();
   if (text === '') return undefined;
@@ -91,7 +92,7 @@ export async function snapshotTimestamp(session: Session, value: Datum): Promise
   return ts;
 }
 
-/** Wall clock time in the session's time zone. */
+/** Evaluates a wall clock time in the session's time zone, and converts it to a timestamp. */
 async function timeOf(session: Session, text: string): Promise<Ts> {
   const { value } = await session.statements.evaluate(
     `CAST(UNIX_TIMESTAMP(CAST((${text}) AS DATETIME(6))) * 1000000 AS SIGNED)`,

@@ -1,4 +1,4 @@
-/** What the session needs to know of a statement before anybody runs it. */
+/** Classifies a statement from its AST, before it is planned or run. */
 
 import type { Statement } from '../../parser/index.ts';
 import type { StatementKind } from '../statement/statement-context.ts';
@@ -11,12 +11,15 @@ export function statementKindOf(statement: Statement): StatementKind {
   return kind === 'create-table' && statement.as !== undefined ? 'insert' : 'other';
 }
 
-/** INSERT IGNORE and its like. */
+/** Returns whether the statement has the IGNORE modifier. */
 export function isIgnore(statement: Statement): boolean {
   return 'ignore' in statement && statement.ignore === true;
 }
 
-/** Whether a query, or a subquery of it, locks rows (FOR UPDATE, FOR SHARE): then all of it reads the newest data. */
+/**
+ * Returns whether the query or a subquery locks rows (FOR UPDATE, FOR SHARE). If so, the whole query reads the latest
+ * data.
+ */
 export function locksRows(node: unknown): boolean {
   if (Array.isArray(node)) return node.some(locksRows);
   if (node === null || typeof node !== 'object' || node instanceof Uint8Array) return false;
@@ -24,7 +27,7 @@ export function locksRows(node: unknown): boolean {
   return Object.values(node).some(locksRows);
 }
 
-/** Others get their turns while it is parsed and planned. */
+/** Returns whether the statement is long enough to yield during parsing and planning. */
 export function isLong({ start, end }: Statement): boolean {
   return end - start >= LONG_STATEMENT_BYTES;
 }

@@ -1,4 +1,4 @@
-/** What the session asks of planner and catalog; `sql/executor` stands behind it. */
+/** The session's interface to the planner and the catalog. `sql/planner` implements it. */
 
 import type { Steps, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { TableInfo, TimeZone } from '../../engine/index.ts';
@@ -31,26 +31,29 @@ export interface OlderTransaction {
   /** The newest schema when its snapshot was taken. */
   readonly pinned: CatalogSnapshot;
   hasRead(tableId: number): boolean;
-  /** Identifies it to `transactionEnded` and to its metadata locks. */
+  /** Identifies the transaction to `transactionEnded` and to its metadata locks. */
   readonly owner: object;
 }
 
 export interface StatementPlanner {
-  /** That of the tables that everybody sees. */
+  /** The shared catalog, without temporary tables. */
   readonly catalog: Catalog;
-  /** What is known of the data of stored tables. */
+  /** The statistics of stored tables. */
   readonly statistics: StatisticsManager;
-  /** Locks that sessions keep and heed. */
+  /** The table, metadata and server locks that sessions take and respect. */
   readonly locks: Pick<Catalog, 'lockKeeper' | 'metadataLocks' | 'serverLocks'>;
-  /** The newest schema known here. Its version changes whenever plans made before may no longer hold. */
+  /** Returns the latest schema known to this server. Its version changes whenever earlier plans may be invalid. */
   schema(): CatalogSnapshot;
-  /** What other servers have changed is known from now on. Answers the schema at `ts`; undefined where there are no others. */
+  /**
+   * Loads other servers' schema changes, and returns the schema at `ts`. Returns undefined if there are no other
+   * servers.
+   */
   followSchema(ts: Ts): Promise<CatalogSnapshot> | undefined;
   /** `source` is the UTF-8 text that the statement's spans refer to. Throws SqlError. */
   plan(statement: Statement, source: Uint8Array, request: PlanRequest): ValueOrPromise<ExecutablePlan>;
-  /** The same, for the schema that there is at this call. */
+  /** Like `plan`, in steps between which the caller can yield. It uses the schema at the time of this call. */
   planInSteps(statement: Statement, source: Uint8Array, request: PlanRequest): Steps<ExecutablePlan>;
-  /** Like `plan`, with the schema as it was at `ts`; its executions must read there. */
+  /** Like `plan`, with the schema as it was at `ts`. The plan must be executed at that timestamp. */
   planAt(statement: Statement, source: Uint8Array, request: PlanRequest, ts: Ts): Promise<ExecutablePlan>;
   /** Like `plan`, for a query at the snapshot of a transaction that is older than the newest schema. Throws 1412. */
   planBehind(
@@ -59,17 +62,17 @@ export interface StatementPlanner {
     request: PlanRequest,
     transaction: OlderTransaction,
   ): ExecutablePlan;
-  /** A batch of LOAD DATA. `ignore`: what the statement says, or LOCAL implies. Throws SqlError. */
+  /** Plans one batch of LOAD DATA. `ignore` is set by IGNORE or implied by LOCAL. Throws SqlError. */
   planLoad(statement: LoadData, request: PlanRequest, ignore: boolean, batch: LoadBatch): ExecutablePlan;
-  /** Rows out of a binlog, as one statement. Throws 1146 and 1347. */
+  /** Plans binlog row events as one statement. Throws errors 1146 and 1347. */
   planReplay(request: PlanRequest, events: readonly ReplayedRows[], settings: ReplaySettings): ExecutablePlan;
-  /** For expressions that belong to no statement: those of stored programs. */
+  /** Returns the environment for expressions outside any statement, such as those of stored programs. */
   environmentOf(request: PlanRequest): PlanEnvironment;
   /** See `requiredPrivileges`. Throws 1046. */
   needsOf(statement: Statement, database: string | null): readonly Need[];
   /**
-   * All batches of a large file, which `fill` hands over, where the table is empty; answers false without calling it where
-   * it is not, or has to do with others. Throws SqlError.
+   * Loads a large file through a shadow table, with the batches that `fill` supplies. Returns false without calling
+   * `fill` if the table is not empty or not eligible. Throws SqlError.
    */
   loadAside(
     statement: LoadData,
@@ -81,13 +84,13 @@ export interface StatementPlanner {
   hasDatabase(name: string): boolean;
   /** A stored table. Throws 1049, 1146, and 1347 for a view. */
   storedTable(database: string, name: string): TableInfo;
-  /** The same for a session with temporary tables. */
+  /** Returns a planner that also sees a session's temporary tables. */
   withTemporary(tables: TemporaryTables): StatementPlanner;
-  /** `joined` stands for a transaction that was begun before. */
+  /** Transfers the metadata locks of `transaction` to `joined`, which replaces it. */
   transactionJoined(transaction: object, joined: object): void;
-  /** A transaction that statements wrote in is over: it keeps no table from changing its schema any more. */
+  /** Releases the metadata locks of a finished transaction. */
   transactionEnded(transaction: object): void;
-  /** A view tells the database of its names where that is not the current one. Throws 1146. */
+  /** A view's names are qualified with their database unless that is the current one. Throws error 1146. */
   showCreateTable(
     database: string,
     table: string,

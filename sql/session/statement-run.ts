@@ -1,6 +1,6 @@
 /**
- * One execution of one statement, as evaluation and operators see it: its frame, and what it asks of the session. One object
- * serves as StatementContext and as EvaluationContext, because a point select makes one per execution.
+ * One execution of a statement, as expressions and operators see it. A single object implements both StatementContext
+ * and EvaluationContext, because every point select allocates one.
  */
 
 import { createHash } from 'node:crypto';
@@ -47,11 +47,14 @@ import type { ServerContext } from './server-context.ts';
 import type { SessionState } from './session-state.ts';
 import { StatementSpill } from './statement-spill.ts';
 
-/** Starting a helper is a long call itself: who has waited for the last one is answered first, also after a commit. */
+/**
+ * The delay before moving to a helper process. Starting one blocks the event loop too, so clients that were held up get
+ * their responses first, even after a commit.
+ */
 const BEFORE_HELPER_MS = 10;
 
 export interface InnerPrograms {
-  /** The innermost last. */
+  /** The running programs, innermost last. */
   readonly running: readonly ProgramInfo[];
   inside<T>(memory: MemoryTracker, body: (statements: InnerStatements) => ValueOrPromise<T>): ValueOrPromise<T>;
   callFunction(run: StatementRun, program: ProgramInfo, args: readonly TypedValue[]): ValueOrPromise<Datum>;
@@ -63,7 +66,7 @@ export interface InnerPrograms {
   ): ValueOrPromise<void>;
 }
 
-/** The part of the session that a running statement asks. */
+/** The part of the session that a running statement uses. */
 export interface RunningSession extends FrameHost {
   readonly env: Env;
   readonly state: SessionState;
@@ -71,15 +74,15 @@ export interface RunningSession extends FrameHost {
   readonly access: StatementAccess;
   readonly functions: SessionFunctions;
   readonly described: CatalogSnapshot | undefined;
-  /** Undefined where it has locked nothing. */
+  /** Undefined if the session holds no explicit locks. */
   readonly ownLocks?: OwnLocks | undefined;
-  /** For `StatementContext.changeNotes`; absent where statements only read. */
+  /** See `StatementContext.changeNotes`. It is absent in read-only sessions. */
   readonly changeNotes?: ChangeNotes | undefined;
   /** Throws 1317 when the statement or its connection was killed. */
   checkKilled(): void;
-  /** KILL QUERY has done what it does to the running statement. */
+  /** Clears a pending KILL QUERY that has already had its effect. */
   outliveKill(): void;
-  /** What StatementContext has of statements inside this one; undefined where statements only read. */
+  /** Runs nested statements and stored programs. It is undefined in read-only sessions. */
   readonly programs?: InnerPrograms | undefined;
   readonly server: Pick<ServerContext, 'memory' | 'statementMemoryBytes' | 'globals' | 'offload' | 'files'>;
 }
@@ -96,24 +99,27 @@ export class StatementRun extends Frame implements StatementContext, EvaluationC
   firstWrites: object | undefined;
   /** See `ExecutablePlan`. */
   lockedTables: readonly number[] | undefined;
-  /** The columns went to the client. */
+  /** The column definitions have been sent to the client. */
   hasSentColumns = false;
-  /** Rows that went to the client; a statement that runs again leaves them out. */
+  /** The number of rows sent to the client. A restarted statement skips them. */
   sentRows = 0;
-  /** Whether a long call sends it to a helper, or has done so. */
+  /**
+   * How a long call is handled: it runs here ('stay'), would move the query to a helper ('move'), or has done so
+   * ('met').
+   */
   longCalls: 'stay' | 'move' | 'met' = 'stay';
-  /** Rows that are answered at most. */
+  /** The maximum number of rows to return. */
   selectLimit: number | undefined;
-  /** For FOUND_ROWS(); undefined: the number of rows answered. */
+  /** The value for FOUND_ROWS(), or undefined to use the number of rows returned. */
   foundRows: number | undefined;
   /** See `ExecutablePlan`. */
   namedTables: ReadonlySet<number> | undefined;
-  /** What had been said before it began. */
+  /** The state of the diagnostics area before the statement began. */
   readonly diagnosticsBefore: DiagnosticsMark;
   readonly #session: RunningSession;
   #statementMicros = -1;
   #spill: StatementSpill | undefined;
-  /** Kept for a statement that has to run again. */
+  /** Saved so that a retry uses the same settings. */
   #idSettings: IdSettings | undefined;
   #undo: (() => void) | undefined;
 
@@ -184,7 +190,7 @@ export class StatementRun extends Frame implements StatementContext, EvaluationC
     throw new StatementSuspended(this.#beforeHelper(step));
   }
 
-  /** A call that ends in an error needs none. */
+  /** Finishes the call in time slices first, because a call that fails needs no helper. */
   async #beforeHelper(step: LongCallStep | undefined): Promise<void> {
     const { timers } = this.#session.env;
     do {
@@ -194,7 +200,7 @@ export class StatementRun extends Frame implements StatementContext, EvaluationC
     await pause(timers, BEFORE_HELPER_MS);
   }
 
-  /** It runs from its start again. */
+  /** Prepares the statement for a retry. */
   redo(): void {
     const undo = this.#undo;
     this.#undo = undefined;
@@ -238,7 +244,7 @@ export class StatementRun extends Frame implements StatementContext, EvaluationC
 
   #programs(): InnerPrograms {
     const { programs } = this.#session;
-    if (programs === undefined) throw new Error('a session that only reads runs no other statements');
+    if (programs === undefined) throw new Error('a read-only session cannot run nested statements');
     return programs;
   }
 
@@ -258,7 +264,7 @@ export class StatementRun extends Frame implements StatementContext, EvaluationC
 
   get statementMicros(): number {
     if (this.#statementMicros < 0 && this.parent instanceof StatementRun) {
-      // Inside a statement it is the time at which that began.
+      // A nested statement uses the start time of the outer statement.
       this.#statementMicros = this.parent.statementMicros;
     }
     if (this.#statementMicros < 0) {
@@ -268,7 +274,7 @@ export class StatementRun extends Frame implements StatementContext, EvaluationC
     return this.#statementMicros;
   }
 
-  /** For the next statement of a procedure. */
+  /** Resets NOW() for the next statement of a procedure. */
   restartClock(): void {
     this.#statementMicros = -1;
   }

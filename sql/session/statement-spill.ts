@@ -1,7 +1,8 @@
 /**
- * When the operators of one statement go to disk. They may hold what the server has to give, unless the session sets MySQL's
- * own limits: sort_buffer_size for sorts, join_buffer_size for joins, tmp_table_size and max_heap_table_size for all else. At
- * their defaults, which suit a server that reads its tables from memory, these say nothing.
+ * Decides when a statement's operators spill to disk. By default, they may use the memory that the server has
+ * available. A session can set lower limits with MySQL's variables: sort_buffer_size for sorts, join_buffer_size for
+ * joins, and tmp_table_size and max_heap_table_size for the rest. These are ignored while they have their default
+ * values.
  */
 
 import { defined, type TemporaryFile, type TemporaryFiles } from '../../base/index.ts';
@@ -10,10 +11,10 @@ import type { MemoryAccount } from '../statement/memory-account.ts';
 import { findVariable } from '../variables/variable-definition.ts';
 import type { SessionVariables } from '../variables/variable-store.ts';
 
-/** The share of its quota that a statement uses before it goes to disk; the rest is for operators that cannot. */
+/** The share of its quota that a statement uses before spilling. The rest is for operators that cannot spill. */
 const SOFT_SHARE = 0.5;
 
-/** What an operator holds in any case, as a share of the statement's quota: smaller pieces are not worth a file. */
+/** The share of the quota that an operator may always hold, because less is not worth a file. */
 const MIN_SHARE = 1 / 32;
 const MAX_MIN_BYTES = 4 * 1024 * 1024;
 
@@ -28,7 +29,7 @@ export class StatementSpill implements SpillSpace {
   readonly #account: MemoryAccount;
   readonly #quotaBytes: number;
   readonly #variables: SessionVariables;
-  /** What the statement holds now. */
+  /** Returns the statement's current memory use. */
   readonly #heldBytes: () => number;
   readonly #limits = new Map<SpillUse, number>();
 

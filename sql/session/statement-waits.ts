@@ -1,8 +1,8 @@
 /**
- * The waits of one statement. A call that must wait (SLEEP, GET_LOCK, the locks of a cluster) or takes long (BENCHMARK)
- * suspends the statement; when the time has come the statement runs again from its start, and each call finds the answer of
- * its number. Expressions are evaluated without promises, so there is no place inside one to go on from; what the first part
- * of the statement did to the session is undone before it does it again.
+ * Implements waits inside expressions by suspending and restarting the statement. Expressions are evaluated
+ * synchronously, so they cannot resume in the middle. A call that waits (SLEEP, GET_LOCK, cluster locks) or takes long
+ * (BENCHMARK) therefore suspends the statement. When the wait ends, the statement's effects on the session are undone
+ * and it runs again from the start. Each call then finds its recorded result by its sequence number.
  */
 
 import { type Env, Task, type TaskOwner } from '../../base/index.ts';
@@ -12,32 +12,34 @@ import { statementDeadline } from '../statement/frame.ts';
 import { MAX_WAIT_MS } from '../statement/limits.ts';
 import { RepeatedCalls } from './repeated-calls.ts';
 
-/** Of the session whose statement waits. */
+/** The session of the waiting statement. */
 export interface WaitingSession extends TaskOwner {
   /** Throws 1317 when the statement was killed. */
   checkKilled(): void;
-  /** Writes down what happens to the session until the answer is called; what that answers does it again. */
+  /**
+   * Records effects on the session until the returned function is called. That returns a function that replays them.
+   */
   record(): () => () => void;
 }
 
-/** What a call may wait for. */
+/** The result of a wait. */
 type Answer = number | string | Uint8Array | null;
 
 export class StatementWaits {
   readonly #env: Env;
   readonly #session: WaitingSession;
   readonly #answers: Answer[] = [];
-  /** What calls did that were made while the statement was suspended, by their numbers. */
+  /** The effects of calls that ran while the statement was suspended, by sequence number. */
   #effects: Map<number, () => void> | undefined;
   #cursor = 0;
-  /** Monotonic milliseconds at which the statement's time is up; 0 for never. */
+  /** The statement's deadline in monotonic milliseconds, or 0 if it has none. */
   #deadlineMs = 0;
-  /** The statement's time was up while it waited. */
+  /** The statement timed out while it waited. */
   isOverdue = false;
-  /** Ends the present wait early: the statement was killed. */
+  /** Ends the current wait early, when the statement is killed. */
   #wake: (() => void) | undefined;
   #isSleeping = false;
-  /** KILL woke the statement up out of SLEEP, which answers 1 from then on. */
+  /** KILL interrupted a SLEEP. All later SLEEP calls return 1 immediately. */
   wasWokenUp = false;
 
   constructor(env: Env, session: WaitingSession) {
@@ -45,12 +47,12 @@ export class StatementWaits {
     this.#session = session;
   }
 
-  /** For a statement inside this one. */
+  /** Returns the waits for a nested statement. */
   inner(): StatementWaits {
     return new StatementWaits(this.#env, this.#session);
   }
 
-  /** A new statement. */
+  /** Resets the state for a new statement. */
   clear(deadlineMs: number): void {
     this.#deadlineMs = deadlineMs;
     this.isOverdue = false;
@@ -60,12 +62,12 @@ export class StatementWaits {
     this.#cursor = 0;
   }
 
-  /** The same statement, from its start. */
+  /** Rewinds to the first call, for a restart of the same statement. */
   restart(): void {
     this.#cursor = 0;
   }
 
-  /** As the process list says it. */
+  /** The wait state for the process list. */
   get stage(): string | undefined {
     if (this.#isSleeping) return 'User sleep';
     return this.#wake === undefined ? undefined : 'User lock';
@@ -99,13 +101,13 @@ export class StatementWaits {
     return this.#suspend(timeoutMs, 0, (granted) => locks.wait(name, connectionId, () => granted(1)));
   }
 
-  /** What `act` answers, which it does once however often the statement runs. */
+  /** Returns the result of `act`, which runs only once, however often the statement restarts. */
   once(act: () => number | null): number | null {
     const known = this.#known();
     return known === undefined ? this.#answer(act()) : (known as number | null);
   }
 
-  /** Calls `action` so many times; where that takes long most of the calls are made while the statement is suspended. */
+  /** Calls `action` `times` times. If that takes long, most calls are made while the statement is suspended. */
   repeat(times: number, action: () => void): void {
     const own = this.#cursor;
     if (this.#known() !== undefined) {
@@ -114,7 +116,7 @@ export class StatementWaits {
     }
     this.#answer(0);
     const task = new Task(this.#env, this.#session, statementDeadline(this.#deadlineMs));
-    // What is waited for inside a call has the numbers behind, and is of no use to the next call.
+    // Waits inside one call use the following sequence numbers, and their results are discarded before the next call.
     const calls = new RepeatedCalls(
       times,
       () => {
@@ -150,7 +152,9 @@ export class StatementWaits {
     }
   }
 
-  /** What a request to others will answer; its signal is given when the statement is killed. */
+  /**
+   * Suspends the statement until `request` resolves, and returns its result after the restart. KILL aborts the signal.
+   */
   ask<Value extends Answer>(request: (signal: AbortSignal) => Promise<Value>): Value {
     const known = this.#known();
     if (known !== undefined) return known as Value;
@@ -176,8 +180,8 @@ export class StatementWaits {
   }
 
   /**
-   * Answers 0 after the time, `interrupted` when the statement is killed or its time is up before, or what `start` is given;
-   * `start` answers how to give up.
+   * Suspends the statement. The result is 0 after `wantedMs`, `interrupted` after KILL or the deadline, or the value
+   * passed to `granted`. `start` returns a function that cancels the wait.
    */
   #suspend(wantedMs: number, interrupted: number, start: (granted: (value: number) => void) => () => void): never {
     const leftMs = this.#deadlineMs === 0 ? MAX_WAIT_MS : Math.max(0, this.#deadlineMs - this.#env.clock.monotonicMs());

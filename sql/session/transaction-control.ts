@@ -1,10 +1,10 @@
 /**
- * The session's transaction: begun lazily, one storage transaction at a time, with savepoints, statement rollback and
- * statement redo.
+ * Controls a session's transaction: lazy start, savepoints, statement rollback and statement retry. A session has one
+ * storage transaction at a time.
  *
- * Isolation: REPEATABLE READ reads at the time of the transaction's first consistent read (SERIALIZABLE likewise), which may
- * come after its first lock; READ COMMITTED (and READ UNCOMMITTED) at a fresh timestamp per statement, always with the
- * transaction's own writes on top. Writes are pessimistic: locks as of `forUpdateTs`, which is fresh for each attempt of a
+ * REPEATABLE READ and SERIALIZABLE read at the time of the transaction's first consistent read, which may come after
+ * its first lock. READ COMMITTED and READ UNCOMMITTED take a new timestamp for each statement. Reads always include the
+ * transaction's own writes. Writes use pessimistic locks at `forUpdateTs`, which is new for each attempt of a
  * statement.
  */
 
@@ -45,49 +45,49 @@ export interface TransactionCharacteristics {
   readonly readOnly: boolean;
 }
 
-/** What the transaction takes from the session's variables. */
+/** The settings and services that the transaction gets from its session. */
 export interface TransactionSettings {
   readonly tracer?: Tracer | undefined;
   readonly timers: Timers;
   autocommit(): boolean;
   /** transaction_isolation and transaction_read_only. */
   defaults(): TransactionCharacteristics;
-  /** Of a server that is read-only, for those who may not write all the same. */
+  /** Returns the error for writes if the server is read-only and the account is not exempt. */
   serverError(): SqlError | undefined;
   lockWaitTimeoutMs(): number;
-  /** Those of FLUSH TABLES WITH READ LOCK, and what the session itself has locked. */
+  /** The server-wide locks of FLUSH TABLES WITH READ LOCK, and the session's own explicit locks. */
   readonly serverLocks: ServerLocks;
   readonly heldLocks: Pick<HeldLocks, 'keepsOthersFromWriting' | 'patience'>;
-  /** Keys and values that a transaction may write. */
+  /** The limit on the keys and values that a transaction writes. */
   readonly maxBytes: number;
-  /** Where large transactions go on. */
+  /** Where large transactions spill their writes. */
   readonly spill?: Spill | undefined;
-  /** Throws what ends the running statement early: 1317 when it was killed, 3024 when its time is over. */
+  /** Throws error 1317 if the statement was killed, and 3024 if it has timed out. */
   checkInterrupted(): void;
-  /** Those of the session's statements. */
+  /** Makes the statements' waits interruptible. */
   readonly waits: InterruptibleWaits;
-  /** The newest schema known here. */
+  /** Returns the latest schema known to this server. */
   schema(): CatalogSnapshot;
   /** See `StatementPlanner`. */
   followSchema(ts: Ts): Promise<CatalogSnapshot> | undefined;
-  /** Which replicas answer reads that lock nothing; undefined for the leaders. */
+  /** Returns which replicas serve non-locking reads, or undefined for the leaders. */
   reads(): ReadOptions | undefined;
-  /** `joined` stands for `transaction` from now on. */
+  /** Called when `joined` replaces `transaction`. */
   joined(transaction: Transaction, joined: Transaction): void;
-  /** A transaction is over, committed or not. */
+  /** Called when a transaction has ended, whether or not it committed. */
   ended(transaction: Transaction): void;
 }
 
 interface Savepoint {
   readonly name: string;
-  /** Undefined when nothing had been begun yet: back to the very start. */
+  /** Undefined if the storage transaction had not begun yet, which means rolling back to its start. */
   readonly checkpoint: Checkpoint | undefined;
 }
 
 export class TransactionControl implements StatementTransaction {
-  /** Of changes, so far. */
+  /** The number of commits with changes so far. */
   commits = 0;
-  /** By all its commits. */
+  /** The bytes written by all commits. */
   writtenBytes = 0;
   #storage: Storage;
   readonly #settings: TransactionSettings;
@@ -96,29 +96,29 @@ export class TransactionControl implements StatementTransaction {
   #characteristics: TransactionCharacteristics | undefined;
   #next: Partial<TransactionCharacteristics> | undefined;
   #transaction: Transaction | undefined;
-  /** Forgotten already, but not durable yet. */
+  /** The transaction whose commit is in progress. It is no longer the open one. */
   #committing: Transaction | undefined;
   #beginCheckpoint: Checkpoint | undefined;
   #savepoints: Savepoint[] = [];
-  /** InnoDB's read view: what every consistent read of the transaction sees, from the first one on. */
+  /** The equivalent of InnoDB's read view, which all consistent reads of the transaction use. */
   #view: Reader | undefined;
-  /** Stands for the view once the transaction has written rows with indexes after opening it. */
+  /** Replaces the view once the transaction has written indexed rows after opening it. */
   #repairedView: RepairedView | undefined;
-  /** Where the view is not the transaction's own. */
+  /** The view's timestamp, if it is not the transaction's start timestamp. */
   #viewTs: Ts | undefined;
-  /** The schema of the view, or of the transaction's start while it has none. */
+  /** The schema at the view's timestamp, or at the transaction's start if there is no view yet. */
   #pinned: CatalogSnapshot | undefined;
   /** Ids of the tables that were read in the view. */
   #readTables: Set<number> | undefined;
   /** Reads happened without a storage transaction (READ COMMITTED): the transaction counts as started. */
   #touched = false;
-  /** Of the running statement. */
+  /** The state of the current statement. */
   #statement = new StatementScope();
-  /** The next statement does. */
+  /** The timestamp at which the next statement reads. */
   #nextStatementTs: Ts | undefined;
-  /** START TRANSACTION READ ONLY AS OF: every statement does. */
+  /** The timestamp of START TRANSACTION READ ONLY AS OF, at which every statement reads. */
   #asOf: Ts | undefined;
-  /** SET TRANSACTION READ ONLY AS OF: the next transaction will. */
+  /** The timestamp of SET TRANSACTION READ ONLY AS OF, for the next transaction. */
   #nextAsOf: Ts | undefined;
 
   constructor(storage: Storage, settings: TransactionSettings) {
@@ -127,7 +127,9 @@ export class TransactionControl implements StatementTransaction {
     this.#checkInterrupted = () => settings.checkInterrupted();
   }
 
-  /** The session has temporary tables from now on: what is open goes on with them. */
+  /**
+   * Switches to a storage that includes the session's temporary tables. An open transaction is extended to cover them.
+   */
   joinTemporary(storage: RoutedStorage): void {
     this.#storage = storage;
     const transaction = this.#transaction;
@@ -139,7 +141,7 @@ export class TransactionControl implements StatementTransaction {
     this.#settings.joined(transaction, joined);
   }
 
-  /** The opposite; nothing is open. */
+  /** Switches back to the plain storage. No transaction may be open. */
   leaveTemporary(storage: Storage): void {
     this.#storage = storage;
   }
@@ -158,14 +160,12 @@ export class TransactionControl implements StatementTransaction {
     return this.#statement.ts === undefined && this.isAutocommit && this.#settings.reads() === undefined;
   }
 
-  /** The timestamp at which the open transaction, or the one to come, reads by its own wish. */
+  /** The explicit AS OF timestamp of the open or next transaction. */
   get asOf(): Ts | undefined {
     return this.#asOf ?? this.#nextAsOf;
   }
 
-  /**
-   * The open transaction, when its view is older than the newest schema: then its consistent reads need plans of their own.
-   */
+  /** The open transaction, if its view predates the latest schema. Its consistent reads then need their own plans. */
   get behindSchema(): OlderTransaction | undefined {
     const pinned = this.#pinned;
     if (pinned === undefined || pinned.version === this.#settings.schema().version) return undefined;
@@ -174,7 +174,7 @@ export class TransactionControl implements StatementTransaction {
     return { pinned, owner, hasRead: (tableId) => this.#readTables?.has(tableId) === true };
   }
 
-  /** What is open; undefined before the first statement that needs it. */
+  /** The open storage transaction, or undefined until a statement needs one. */
   get open(): Pick<Transaction, 'startTs' | 'activity'> | undefined {
     return this.#transaction ?? this.#committing;
   }
@@ -226,18 +226,18 @@ export class TransactionControl implements StatementTransaction {
 
   // ---- statements -----------------------------------------------------------------------------------------------------
 
-  /** The next statement runs inside the running one: it is part of it, but may fail alone. */
+  /** Starts a nested statement. It is part of the current one, but can be rolled back on its own. */
   enterStatement(): void {
     this.#statement = new StatementScope(this.#statement);
   }
 
-  /** It is over, and the outer one goes on. */
+  /** Ends a nested statement and returns to the outer one. */
   leaveStatement(): void {
     this.#statement.leaveReader();
-    this.#statement = defined(this.#statement.outer, 'an outer statement');
+    this.#statement = defined(this.#statement.outer, 'a nested statement has an outer statement');
   }
 
-  /** For a plan that was made just now. */
+  /** Starts a statement whose plan matches the current schema. */
   startStatement({ readTables, writesOwnOnly }: Pick<ExecutablePlan, 'readTables' | 'writesOwnOnly'> = {}): void {
     this.#statement.writesOwnOnly = writesOwnOnly === true;
     this.#statement.leaveReader();
@@ -258,7 +258,7 @@ export class TransactionControl implements StatementTransaction {
     for (const table of tables) this.#readTables.add(table);
   }
 
-  /** What was waited for is of use to the running statement only while the schema is the one it was planned for. */
+  /** Returns `value` after a wait. Throws SchemaMoved if the schema has changed since the statement was planned. */
   #planned<T>(value: T): T {
     if (this.#settings.schema().version !== this.#statement.schemaVersion) throw new SchemaMoved();
     return value;
@@ -268,7 +268,7 @@ export class TransactionControl implements StatementTransaction {
     this.#statement.schemaVersion = this.#settings.schema().version;
   }
 
-  /** The next statement reads as of `ts`; undefined takes it back. */
+  /** Makes the next statement read at `ts`. Passing undefined cancels that. */
   readNextAt(ts: Ts | undefined): void {
     this.#nextStatementTs = ts;
   }
@@ -303,11 +303,11 @@ export class TransactionControl implements StatementTransaction {
 
   noteWrite(table: IndexedTable, recordKey: Key): void {
     const { viewTs } = this;
-    // A view that is opened later has the rows as they were when they were locked.
+    // A view that is opened later sees the same row versions that were locked, so it needs no repair.
     if (viewTs === undefined) return;
     this.#repairedView ??= new RepairedView({
       transaction: () => defined(this.#transaction, 'a transaction has written'),
-      view: () => defined(this.#view, 'a view'),
+      view: () => defined(this.#view, 'the read view is open'),
       snapshot: this.#snapshot(viewTs, this.#settings.reads()),
       yieldPoint: async () => {
         await yieldNow(this.#settings.timers);
@@ -357,7 +357,7 @@ export class TransactionControl implements StatementTransaction {
     });
   }
 
-  /** However long the statement takes, what its snapshot shows stays. */
+  /** Protects the snapshot from garbage collection until the statement ends. */
   #held(snapshot: Snapshot, statement: number): Snapshot {
     if (statement === this.#statement.readersLeft) this.#statement.release = snapshot.hold();
     return snapshot;
@@ -367,7 +367,7 @@ export class TransactionControl implements StatementTransaction {
     return this.#storage.snapshot(ts, { ...reads, checkInterrupted: this.#checkInterrupted });
   }
 
-  /** For the running statement, which does not wait for it beyond its end. */
+  /** Gets a new timestamp. The wait ends if the statement is killed or times out. */
   #freshTs(): ValueOrPromise<Ts> {
     return this.#settings.waits.until(this.#storage.currentTs(), this.#checkInterrupted);
   }
@@ -410,7 +410,8 @@ export class TransactionControl implements StatementTransaction {
     return chain(this.#freshTs(), (ts) => {
       if (this.#transaction !== undefined) return this.#transaction;
       const schema = this.#settings.schema();
-      // A schema that came while the timestamp was on its way: neither it nor the one before is known to hold there.
+      // The schema changed while the timestamp was being fetched, so the schema at that timestamp is unknown. Get a new
+      // one.
       if (ts < schema.since) return this.#begin();
       const transaction = this.#storage.begin(ts, {
         mode: 'pessimistic',
@@ -426,7 +427,7 @@ export class TransactionControl implements StatementTransaction {
     });
   }
 
-  /** The statement succeeded: outside a transaction its changes become durable now. Throws TransactionError. */
+  /** Ends a successful statement, and commits it in autocommit mode. Throws TransactionError. */
   finishStatement(): ValueOrPromise<void> {
     this.#statement.leaveReader();
     if (!this.isAutocommit) return undefined;
@@ -435,7 +436,7 @@ export class TransactionControl implements StatementTransaction {
     return this.#transaction === undefined ? this.#forget() : this.commit();
   }
 
-  /** The statement failed: its changes are undone, the transaction stays. */
+  /** Undoes a failed statement's changes. An explicit transaction stays open. */
   rollbackStatement(): ValueOrPromise<void> {
     this.#statement.leaveReader();
     if (this.isAutocommit) return this.rollback();
@@ -456,7 +457,10 @@ export class TransactionControl implements StatementTransaction {
 
   // ---- transactions ---------------------------------------------------------------------------------------------------
 
-  /** BEGIN; the caller has committed what was open. `snapshot`: taken now, in REPEATABLE READ; else without effect. */
+  /**
+   * BEGIN. The caller has committed any open transaction. `snapshot` opens the read view now, and applies only in
+   * REPEATABLE READ.
+   */
   start(options: {
     readonly readOnly?: boolean | undefined;
     readonly snapshot: boolean;
@@ -476,15 +480,15 @@ export class TransactionControl implements StatementTransaction {
       return chain(this.#openView(), () => this.#pinExactly());
   }
 
-  /** The view is read by the schema of its time, whatever another server has changed a moment before. */
+  /** Pins the exact schema at the view's timestamp, including recent changes by other servers. */
   #pinExactly(): Promise<void> | undefined {
     const view = this.#view;
-    return this.#settings.followSchema(defined(this.viewTs, 'a view'))?.then((schema) => {
+    return this.#settings.followSchema(defined(this.viewTs, 'the read view is open'))?.then((schema) => {
       if (this.#view === view) this.#pinned = schema;
     });
   }
 
-  /** SET TRANSACTION without a scope: for the next transaction. Throws 1568 inside one. */
+  /** SET TRANSACTION without a scope, which applies to the next transaction. Throws error 1568 inside a transaction. */
   setNext(next: Partial<TransactionCharacteristics>, asOf?: Ts): void {
     if (this.inTransaction) throw sqlErrors.cantChangeTxCharacteristics();
     this.#nextAsOf = asOf;
@@ -531,7 +535,9 @@ export class TransactionControl implements StatementTransaction {
     });
   }
 
-  /** Who does not wait until the end of the lock is rolled back. */
+  /**
+   * Waits for the global read lock to be released, and then commits. If the wait fails, the transaction is rolled back.
+   */
   async #commitWhenOpen(transaction: Transaction): Promise<void> {
     const { serverLocks, heldLocks } = this.#settings;
     this.#committing = transaction;
@@ -552,7 +558,7 @@ export class TransactionControl implements StatementTransaction {
     return transaction === undefined ? undefined : this.#end(transaction, () => transaction.rollback());
   }
 
-  /** Runs the last call of a transaction and tells that it is over, whatever came of it. */
+  /** Runs the commit or rollback, and then reports the end of the transaction, whatever the outcome. */
   #end(transaction: Transaction, last: () => ValueOrPromise<unknown>): ValueOrPromise<void> {
     const ended = (): void => this.#settings.ended(transaction);
     let outcome: ValueOrPromise<unknown>;
@@ -567,7 +573,7 @@ export class TransactionControl implements StatementTransaction {
     return undefined;
   }
 
-  /** What SET TRANSACTION said of the next transaction is forgotten: COMMIT and ROLLBACK end one that was never begun, too. */
+  /** Discards the settings of SET TRANSACTION. COMMIT and ROLLBACK do this even if no transaction was started. */
   forgetNext(): void {
     this.#next = undefined;
     this.#nextAsOf = undefined;
@@ -612,7 +618,7 @@ export class TransactionControl implements StatementTransaction {
     this.#savepoints.push({ name: name.toLowerCase(), checkpoint: this.#transaction?.checkpoint() });
   }
 
-  /** A statement that the binlog has as text between the rows; without any rows before it, it says nothing. */
+  /** Logs a statement as text between the row events. It is omitted if no rows precede it. */
   noteStatement(note: TextNote): void {
     const transaction = this.#transaction;
     if (transaction === undefined || (transaction.activity?.writeCount ?? 0) === 0) return;
@@ -620,26 +626,26 @@ export class TransactionControl implements StatementTransaction {
     writeBinlogNote(transaction, transaction.nextOrder(), note);
   }
 
-  /** XA PREPARE: what is open is nobody's until a session takes it over. */
+  /** Detaches the open transaction from the session, for XA PREPARE. */
   handOver(): Transaction | undefined {
     const transaction = this.#transaction;
     this.#forget();
     return transaction;
   }
 
-  /** Nothing else is open; what follows is its end. */
+  /** Attaches a detached transaction in order to commit or roll it back. No other may be open. */
   takeOver(transaction: Transaction | undefined): void {
     this.#explicit = true;
     this.#transaction = transaction;
   }
 
-  /** For what is about to be committed. */
+  /** Adds the XA metadata record for the binlog, just before the commit. */
   noteBranch(note: XaNote): void {
     const transaction = this.#transaction;
     if ((transaction?.activity?.writeCount ?? 0) > 0) writeBinlogNote(transaction as Transaction, 0, note);
   }
 
-  /** A function or trigger begins, which has savepoints of its own; answers how to end that. */
+  /** Gives a function or trigger its own savepoint scope. Returns the function that ends the scope. */
   enterProgram(): () => void {
     const outer = this.#savepoints;
     this.#savepoints = [];

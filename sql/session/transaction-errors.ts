@@ -1,4 +1,6 @@
-/** What a TransactionError means to a MySQL client, and how much of the transaction it ends. */
+/**
+ * Maps a TransactionError to a MySQL error, and decides whether it rolls back the statement or the whole transaction.
+ */
 
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';

@@ -1,4 +1,7 @@
-/** What long values of user variables take: they live as long as their session, and count with what statements hold. */
+/**
+ * Accounts for the memory of large user variable values. They live as long as their session, and count against the same
+ * limit as running statements.
+ */
 
 import { datumBytes, type MemoryTracker, type TypedValue } from '../../engine/index.ts';
 
@@ -13,7 +16,10 @@ export class LongVariables {
     this.#memory = memory;
   }
 
-  /** A variable gets a value; undefined: it is gone. Throws 1037, and changes nothing, when there is no room for it. */
+  /**
+   * Accounts for a variable's new value, or its removal if `value` is undefined. Throws error 1037, and changes
+   * nothing, if memory is exhausted.
+   */
   set(name: string, value: TypedValue | undefined): void {
     const bytes = value === undefined ? 0 : datumBytes(value.value);
     const before = this.#bytes.get(name) ?? 0;

@@ -1,6 +1,7 @@
 /**
- * A branch that is rolled back behind XA PREPARE is in MySQL's log with all its rows. Here the store forgets what is rolled back, so
- * another transaction tells of it: it has the notes of the branch and, for each row, what the branch had written and what was there before.
+ * Logs an XA transaction that is rolled back after XA PREPARE. MySQL's binlog contains all its rows, but the store
+ * discards rolled-back writes. So a separate transaction commits the binlog metadata records of the XA transaction,
+ * with the before and after image of each row.
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';
@@ -20,12 +21,15 @@ import type { ServerContext } from './server-context.ts';
 const TABLES: KeyRange = { start: 't' as Key, end: 'u' as Key };
 const ROWS_PER_READ = 256;
 
-/** Whether all who write the log know such branches. */
+/** Returns whether the binlog format supports rolled-back XA transactions. */
 export function isTold({ logSettings }: Pick<ServerContext, 'logSettings'>): boolean {
   return (logSettings?.kinds.eventFormat ?? 1) >= WRITES_FORMAT;
 }
 
-/** To be committed before the branch lets go of its locks; undefined where that changed nothing. */
+/**
+ * Returns the transaction with the binlog records, or undefined if no rows were changed. Commit it before the XA
+ * transaction releases its locks.
+ */
 export async function toldBranch(
   { env, storage, memory, transactionBytes }: ServerContext,
   branch: Transaction,

@@ -1,23 +1,26 @@
-/** Backups as statements see them. They are made above this layer; without it the statements are refused. */
+/**
+ * The interface through which BACKUP and RESTORE statements reach the backup code in a higher layer. Without an
+ * implementation, the statements fail.
+ */
 
 export interface BackupOptions {
-  /** Where it goes: local:///DIRECTORY or s3://BUCKET/FOLDER?…, perhaps with credentials. */
+  /** The destination: local:///DIRECTORY or s3://BUCKET/FOLDER?…, possibly with credentials. */
   readonly target: string;
-  /** Bytes a second; undefined: as fast as the others on this server allow. */
+  /** The rate limit. If undefined, the backup runs as fast as the server's other work allows. */
   readonly maxBytesPerSecond?: number | undefined;
-  /** Files written at a time. */
+  /** The number of files written concurrently. */
   readonly concurrency?: number | undefined;
-  /** Only what the newest copy up to then does not have is written; undefined: everything. */
+  /** Makes the backup incremental, based on the latest backup up to this time. If undefined, it is a full backup. */
   readonly sinceMs?: number | undefined;
-  /** Of whoever asked for it. */
+  /** The connection that requested the operation. */
   readonly connectionId: number;
-  /** Called every now and then; what it throws ends the work. */
+  /** Called periodically. Throwing aborts the operation. */
   checkInterrupted(): void;
 }
 
 export interface RestoreOptions
   extends Pick<BackupOptions, 'target' | 'concurrency' | 'connectionId' | 'checkInterrupted'> {
-  /** How far the log is replayed behind the copy; undefined: not at all. Up to a GTID: with that transaction. */
+  /** How far the binlog is replayed after the snapshot, or undefined for no replay. A GTID is inclusive. */
   readonly until?:
     | { readonly timeMs: number; readonly isTso?: boolean }
     | { readonly gtid: string }
@@ -25,16 +28,16 @@ export interface RestoreOptions
     | undefined;
 }
 
-/** A backup or a restore that runs, or has ended since the server started. */
+/** A backup or restore that is running, or has finished since the server started. */
 export interface BackupRecord {
   readonly kind: 'backup' | 'restore';
-  /** Without credentials. */
+  /** The target, without credentials. */
   readonly target: string;
   readonly state: 'Running' | 'Completed' | 'Failed';
   /** Between 0 and 1. */
   readonly progress: number;
   readonly bytes: number;
-  /** The timestamp that the copy is of; 0 as long as nobody knows. */
+  /** The timestamp of the backup's snapshot, or 0 while it is unknown. */
   readonly ts: bigint;
   readonly startedMs: number;
   readonly finishedMs: number | undefined;
@@ -42,33 +45,42 @@ export interface BackupRecord {
   readonly message: string;
 }
 
-/** How the binary log gets to its target. */
+/** The status of binlog backup. */
 export interface LogBackupStatus {
   readonly target: string;
   readonly state: 'shipping' | 'failing';
-  /** Everything in front of it is there. */
+  /** All events before this file and position have been uploaded. */
   readonly file: string;
   readonly position: number;
-  /** Everything committed until then is there. */
+  /** All commits up to this time have been uploaded. */
   readonly reachedMs: number;
   readonly lagSeconds: number;
   readonly behindBytes: number;
   readonly message: string;
 }
 
-/** Calls reject with ExpectedError, whose message says what to do, with SqlError, and with what `checkInterrupted` throws. */
+/**
+ * Calls reject with an ExpectedError whose message says what to do, with a SqlError, or with the error from
+ * `checkInterrupted`.
+ */
 export interface Backups {
   backUp(options: BackupOptions): Promise<BackupRecord>;
-  /** Throws if the server would send its own credentials to an endpoint that the target names. `isStored`: for BACKUP LOGS. */
+  /**
+   * Throws if the server would send its own credentials to an endpoint that the target names. `isStored` is set for
+   * BACKUP LOGS.
+   */
   refuseForeignEndpoint(target: string, isStored: boolean): void;
   restore(options: RestoreOptions): Promise<BackupRecord>;
-  /** The newest first. */
+  /** The operations, newest first. */
   readonly records: readonly BackupRecord[];
-  /** From now on the binary log goes there, on whichever server of the cluster reaches it, also after restarts. */
+  /**
+   * Starts continuous binlog backup to `target`, on whichever server of the cluster can reach it. The setting survives
+   * restarts.
+   */
   shipLog(target: string): Promise<void>;
   stopLog(): Promise<void>;
-  /** Undefined where the log is not shipped. */
+  /** Returns undefined if binlog backup is not enabled. */
   logStatus(): Promise<LogBackupStatus | undefined>;
-  /** The same where it is this server that ships it. */
+  /** The status of binlog backup, if this server is the one that performs it. */
   readonly shipped: LogBackupStatus | undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * The binary log as statements and clients see it. It is made above this layer, perhaps in another process; without one,
- * `log_bin` is OFF.
+ * The interface through which statements and clients access the binlog. It is implemented in a higher layer, possibly
+ * in another process. Without an implementation, `log_bin` is OFF.
  */
 
 import type { Ts } from '../../base/index.ts';
@@ -12,9 +12,9 @@ export interface LogPosition {
 }
 
 export interface LogStatus extends LogPosition {
-  /** Every transaction that was ever in the log, or stands for what is older than it. */
+  /** All GTIDs that were ever logged, including those that stand for data older than the binlog. */
   readonly executed: GtidSet;
-  /** Those of them that no file holds any more. */
+  /** The executed GTIDs that are no longer in any file. */
   readonly purged: GtidSet;
 }
 
@@ -33,50 +33,52 @@ export interface LogEventLine {
   readonly info: string;
 }
 
-/** What a client asks for with COM_BINLOG_DUMP, COM_BINLOG_DUMP_GTID and the variables that it has set before. */
+/** A client's request, from COM_BINLOG_DUMP or COM_BINLOG_DUMP_GTID and the user variables that it set before. */
 export interface DumpRequest {
-  /** Empty: from the first file on, or wherever `gtids` leads. */
+  /** If empty, the dump starts at the first file, or at the position that `gtids` implies. */
   readonly file: string;
   readonly position: number;
-  /** What the client has already; undefined where it goes by position. */
+  /** The GTIDs that the client already has, or undefined for a dump by position. */
   readonly gtids: GtidSet | undefined;
-  /** At the end of the log it waits for more; otherwise the dump ends there. */
+  /** Whether the dump waits for new events at the end of the binlog, instead of ending. */
   readonly waits: boolean;
-  /** @source_binlog_checksum; undefined where the client does not know of checksums. */
+  /** @source_binlog_checksum, or undefined if the client does not support checksums. */
   readonly checksum: 'NONE' | 'CRC32' | undefined;
-  /** Events are to be such as MariaDB reads. */
+  /** The client needs events in MariaDB's format. */
   readonly isMariaDb?: boolean | undefined;
-  /** Milliseconds of silence after which a heartbeat is sent; 0: none. */
+  /** The idle time after which a heartbeat is sent, or 0 for no heartbeats. */
   readonly heartbeatMs: number;
 }
 
 export interface DumpClient {
   /**
-   * One event, to be sent as it is; its bytes are the caller's again when the call returns. The answer is a promise while the
-   * client is behind, and the next event waits for it.
+   * Sends one event unchanged. The caller may reuse its bytes after the call returns. Returns a promise for
+   * backpressure while the client is lagging.
    */
   send(event: Uint8Array): Promise<void> | undefined;
-  /** The client is gone, or was killed. */
+  /** The client has disconnected or was killed. */
   readonly isGone: boolean;
-  /** Calls `wake` once when it goes. */
+  /** Calls `wake` once when the client disconnects. */
   onGone(wake: () => void): void;
 }
 
 export interface BinaryLog {
   readonly serverUuid: string;
-  /** What the log holds at this moment: nobody waits for it. No file: it has not begun yet. */
+  /**
+   * The binlog's current state, without waiting for it to catch up. The file name is empty if it has not started yet.
+   */
   readonly written: LogStatus;
   /**
-   * Once the log holds everything that was committed before the call. With a timestamp: its state behind what was committed up to
-   * then, and in front of everything later, which is where a snapshot of that time ends. `log`: the name of one beside it.
+   * Returns the status once the binlog contains everything committed before the call. With `at`, returns the position
+   * that matches a snapshot at that timestamp. `log` names an additional binlog stream.
    */
   status(at?: Ts, log?: string): Promise<LogStatus>;
   files(): Promise<readonly LogFile[]>;
-  /** Throws SqlError 1220 for a file or a position that is none. */
+  /** Throws error 1220 for an invalid file or position. */
   events(from: { readonly file?: string; readonly position?: number }): AsyncIterable<LogEventLine>;
-  /** Up to a file (1373 where there is none of that name), or to those last written before a time. */
+  /** Purges the files before a given file (error 1373 if it does not exist), or those last written before a time. */
   purge(until: { readonly file: string } | { readonly beforeMs: number }): Promise<void>;
-  /** Ends when a dump that does not wait has sent all there is, or the client is gone. Throws SqlError 1236. */
+  /** Resolves when a non-blocking dump has sent everything, or the client has disconnected. Throws error 1236. */
   dump(request: DumpRequest, client: DumpClient): Promise<void>;
 }
 

@@ -1,4 +1,7 @@
-/** What a session tells the binlog of each of its changes, as far as it is not what others expect. */
+/**
+ * The metadata records that a session attaches to its changes for the binlog. Only values that differ from the defaults
+ * are recorded.
+ */
 
 export interface StatementNote {
   readonly kind: 'statement';
@@ -7,13 +10,16 @@ export interface StatementNote {
   /** foreign_key_checks or unique_checks are off. */
   readonly skipsForeignKeys?: boolean | undefined;
   readonly skipsUniqueKeys?: boolean | undefined;
-  /** Ids of the columns that it gives values to, by table, 'all' where it names none; only where images are not full. */
+  /**
+   * The ids of the columns that the statement assigns, by table, or 'all' if it has no column list. Set only if row
+   * images are not full.
+   */
   readonly given?: Readonly<Record<number, readonly number[] | 'all'>> | undefined;
-  /** The statement makes rows: one that takes the place of another counts as written in all columns. */
+  /** The statement inserts rows, so a row that replaces another counts as written in all columns. */
   readonly inserts?: boolean | undefined;
-  /** REPLACE: rows may go with those that a foreign key leads to. */
+  /** The statement is a REPLACE whose deletions may cascade through foreign keys. */
   readonly replaces?: boolean | undefined;
-  /** Numbers of the tables that it may write with all its programs, where it has any. */
+  /** The ids of the tables that the statement and its triggers and functions may write, if it has any of those. */
   readonly locked?: readonly number[] | undefined;
   /** binlog_rows_query_log_events: the text as it was sent. */
   readonly text?: string | undefined;
@@ -21,30 +27,33 @@ export interface StatementNote {
 
 export interface TransactionNote {
   readonly kind: 'transaction';
-  /** sql_log_bin is off: nothing of it is in the log. */
+  /** sql_log_bin is off, so the transaction is not logged. */
   readonly isHidden?: boolean | undefined;
   /** GTID_NEXT, as `uuid:number`. */
   readonly gtid?: string | undefined;
-  /** Where another server has written it first. */
+  /** The originating server, if the transaction was replicated from another one. */
   readonly serverId?: number | undefined;
 }
 
-/** What the session has set, where it is not what all have at first. */
+/** The session settings that differ from the defaults. */
 export interface NotedSession {
-  /** The kind that stands for the settings (`catalog/session-kinds.ts`); 0 where none does. */
+  /** The id of the interned settings (`catalog/interned-settings.ts`), or 0 if they are not interned. */
   readonly number: number;
   readonly settings: Readonly<Record<string, string | number | null>>;
 }
 
-/** How a session tells of itself. */
+/** The session information that writes record for the binlog. */
 export interface LoggedSession {
-  /** For a transaction whose first change may have depended on the time zone. Undefined: all is as at first. */
+  /**
+   * Returns the settings, including the time zone if the first change may have depended on it. Returns undefined if all
+   * are defaults.
+   */
   noted(usesTimeZone: boolean): NotedSession | undefined;
-  /** Whether the binlog wants to know `StatementNote.locked`. */
+  /** Whether the binlog format uses `StatementNote.locked`. */
   readonly tellsLocked: boolean;
-  /** The same for `given` and `replaces`. */
+  /** Whether the binlog format uses `given` and `replaces`. */
   readonly tellsWrites: boolean;
-  /** A row that a foreign key takes along is told in front of those that follow from it. */
+  /** Whether a row changed by a cascade is logged before the rows that it cascades to in turn. */
   readonly putsParentsFirst: boolean;
 }
 

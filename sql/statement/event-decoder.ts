@@ -1,20 +1,20 @@
 /**
- * What BINLOG '…' says, the way in which mysqlbinlog hands changed rows to a server. The format is known above this layer;
- * without a decoder the statement is refused.
+ * The interface for decoding the row events in a BINLOG '…' statement, which mysqlbinlog generates. It is implemented
+ * in a higher layer. Without a decoder, the statement fails.
  */
 
 import type { ColumnInfo, Datum, FieldType } from '../../engine/index.ts';
 
-/** Before and after; null where there is no row. Columns that an image lacks are undefined. */
+/** A row's before and after image, each null if there is none. Columns missing from an image are undefined. */
 export interface ReplayedRow {
   readonly before: readonly (Datum | undefined)[] | null;
   readonly after: readonly (Datum | undefined)[] | null;
 }
 
-/** How the values of one column reach the table. */
+/** How an event's column type maps to the table's. */
 export type ColumnMatch =
   | { readonly kind: 'same' }
-  /** Values are of `type`, and the table's column takes them by assignment; `isLossy`: perhaps not whole. */
+  /** The values have `type` and are converted by assignment. `isLossy` means that this may lose data. */
   | {
       readonly kind: 'converted';
       readonly type: FieldType;
@@ -28,15 +28,15 @@ export interface ReplayedRows {
   readonly database: string;
   readonly table: string;
   readonly kind: 'insert' | 'update' | 'delete';
-  /** False for rows that the action of a foreign key changed, and where the checks were off. */
+  /** False for rows changed by a foreign key action, and if the checks were off on the source. */
   readonly checksForeignKeys: boolean;
-  /** Of the columns that both sides have, in their order. */
+  /** Returns the match for each column that both the event and the table have, in order. */
   match(columns: readonly ColumnInfo[]): readonly ColumnMatch[];
-  /** Rows as values of `columns`, or of the types that `match` told; a TIMESTAMP in UTC. */
+  /** Decodes the rows to the types of `columns`, or to those that `match` returned. TIMESTAMP values are in UTC. */
   rows(columns: readonly ColumnInfo[]): readonly ReplayedRow[];
 }
 
-/** One per session: later statements rest on the format and the tables that earlier ones described. */
+/** Each session has its own decoder, because later statements depend on the format and table maps from earlier ones. */
 export interface EventDecoder {
   /** Throws SqlError 1149, 1609 and 1730. */
   decode(events: Buffer): readonly ReplayedRows[];

@@ -1,17 +1,19 @@
 /**
- * The frame of a running statement: its parameters, its time, its memory, its turns of the event loop. A statement that runs
- * inside another one has that one's frame for a parent: what it takes counts for both, and what ends the outer one ends it.
+ * The frame of a running statement: its parameters, deadline, memory and scheduling. A nested statement's frame has the
+ * outer frame as its parent. Its memory counts for both, and it is interrupted when the outer statement is.
  */
 
 import { type Deadline, type Env, Task, type TaskOwner } from '../../base/index.ts';
 import { type Datum, type MemoryTracker, sqlErrors } from '../../engine/index.ts';
 import { requireHeap } from './heap-headroom.ts';
 
-/** The heap is asked for room each time a statement has taken so much more, or has run for so long: not all that it holds is charged. */
+/**
+ * The free heap is checked after this many bytes or time slices, because not all of a statement's memory is tracked.
+ */
 const HEAP_LOOK_BYTES = 1024 * 1024;
 const HEAP_LOOK_SLICES = 2;
 
-/** Statements inside statements; 1436 beyond. */
+/** The maximum nesting depth of statements. Exceeding it gives error 1436. */
 const MAX_DEPTH = 128;
 const DEPTH_BYTES = 8192;
 
@@ -31,12 +33,12 @@ export function statementDeadline(atMs: number): Deadline | undefined {
 export class Frame implements MemoryTracker {
   readonly parameters: readonly Datum[];
   readonly parent: Frame | undefined;
-  /** 0 for a statement of the client's. */
+  /** 0 for a statement that the client sent. */
   readonly depth: number;
   stage: string | undefined;
-  /** Rows that were read for it, whether they passed its conditions or not. */
+  /** The number of rows read, whether or not they passed the conditions. */
   rowsExamined = 0;
-  /** What these take, as they are stored. */
+  /** The stored size of those rows. */
   bytesExamined = 0;
   readonly #host: FrameHost;
   /** Has this frame's deadline. Only the outermost frame's task yields. */
@@ -74,7 +76,7 @@ export class Frame implements MemoryTracker {
     requireHeap(this.#host.env.host, HEAP_LOOK_BYTES);
   }
 
-  /** The time is up, whatever the clock says: timers may be early. */
+  /** Marks the deadline as passed regardless of the clock, because timers may fire early. */
   expire(): void {
     this.#task.expire();
   }
@@ -89,7 +91,7 @@ export class Frame implements MemoryTracker {
     return this.#memoryBytes;
   }
 
-  /** Of what runs inside the statement, too. Throws 1037. */
+  /** Charges memory to this statement and to those that enclose it. Throws error 1037. */
   consume(bytes: number): void {
     if (this.parent === undefined) {
       const { memory, statementMemoryBytes } = this.#host.server;
@@ -106,7 +108,7 @@ export class Frame implements MemoryTracker {
     else this.parent.release(bytes);
   }
 
-  /** Gives back what operators of a statement that is over still held. */
+  /** Releases the memory that the operators of a finished statement still held. */
   releaseMemory(): void {
     if (this.#memoryBytes !== 0) this.release(this.#memoryBytes);
   }

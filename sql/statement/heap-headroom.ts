@@ -1,4 +1,4 @@
-/** Statements that are about to take much of the heap fail where it has no room, and the process goes on. */
+/** Fails a statement that is about to allocate more heap than is free, so that the process does not crash. */
 
 import { type Host, hasHeapHeadroom } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';

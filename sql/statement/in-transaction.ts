@@ -1,10 +1,10 @@
-/** A part of a statement that has a transaction of its own, which somebody else commits. */
+/** Runs a part of a statement in a separate transaction, which the caller commits. */
 
 import type { Ts } from '../../base/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';
 import type { StatementContext } from './statement-context.ts';
 
-/** `changeNotes`: those of the context, where what it changes are rows to others, too. */
+/** Pass the context's `changeNotes` if the changes are visible row changes that the binlog must log. */
 export function inTransaction(
   context: StatementContext,
   transaction: Transaction,
@@ -47,10 +47,10 @@ export function inTransaction(
     callFunction: (program, args) => context.callFunction(program, args),
     loadFile: (name) => context.loadFile(name),
     fireTriggers: () => {
-      throw new Error('tables with triggers are written in the transaction of the session only');
+      throw new Error('triggers can run only in the session transaction');
     },
     inside: () => {
-      throw new Error('statements run inside those of the session only');
+      throw new Error('nested statements can run only in the session transaction');
     },
     transaction: {
       consistentReader: () => transaction,

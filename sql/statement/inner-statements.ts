@@ -1,7 +1,7 @@
 /**
- * Statements inside a running one: what the bodies of triggers and functions are made of. Each has a frame of its own below
- * the running statement's, and is part of its transaction: it sees what was written before it, commits nothing, and when it
- * fails only its own changes are undone. Together they have diagnostics of their own, which the outer statement never sees.
+ * Nested statements, which make up the bodies of triggers and functions. Each has its own frame below the outer
+ * statement's and is part of its transaction. It sees earlier writes, commits nothing, and on failure undoes only its
+ * own changes. Nested statements share a diagnostics area that the outer statement never sees.
  */
 
 import type { Datum, TypedValue } from '../../engine/index.ts';
@@ -9,12 +9,12 @@ import type { Statement } from '../../parser/index.ts';
 import type { Diagnostics } from './diagnostics.ts';
 import type { ResultColumn } from './result.ts';
 
-/** A syntax tree that is run again and again; whoever keeps it keeps its plan. */
+/** An AST for repeated execution. Its plan is cached with it. */
 export interface InnerStatement {
   readonly statement: Statement;
-  /** UTF-8; what the spans of the tree refer to. */
+  /** The UTF-8 text that the AST's spans refer to. */
   readonly source: Buffer;
-  /** Of its `?` markers: a body's local variables and the columns of NEW and OLD come in through them. */
+  /** The number of `?` placeholders, which carry local variables and the columns of NEW and OLD. */
   readonly parameterCount: number;
 }
 
@@ -28,10 +28,11 @@ export interface InnerResult {
 export interface InnerStatements {
   prepare(statement: Statement, source: Buffer): InnerStatement;
   /**
-   * Throws SqlError, which a handler may take: the statements before it stay. 1422 for one that would commit, 1436 where too
-   * many run inside each other. Any other error ends the running statement, too.
+   * Throws SqlError, which a condition handler may catch. Earlier statements keep their effects. The error is 1422 for
+   * a statement that would commit, and 1436 for too deep nesting. Any other kind of error also ends the outer
+   * statement.
    */
   run(statement: InnerStatement, parameters: readonly TypedValue[]): Promise<InnerResult>;
-  /** What the last one said. */
+  /** The diagnostics of the last statement. */
   readonly diagnostics: Diagnostics;
 }

@@ -1,4 +1,4 @@
 /** Limits that apply to any statement. */
 
-/** MySQL takes longer timeouts for none at all. */
+/** MySQL treats longer timeouts as infinite. */
 export const MAX_WAIT_MS = 2 ** 31 - 1;

@@ -1,11 +1,11 @@
-/** The collation of literals, from the name in collation_connection. */
+/** Resolves collation_connection to the collation of literals. */
 
 import { defined } from '../../base/index.ts';
 import { type Collation, defaultCollation, findCollation } from '../../engine/index.ts';
 
 /**
- * Under SET NAMES binary: functions answer text of this collation, and the binder makes the bytes of it that MySQL answers.
- * No column has it.
+ * The collation under SET NAMES binary. Functions return strings with it, which the binder converts to the bytes that
+ * MySQL would return. No column has this collation.
  */
 export const textForBytes: Collation = {
   ...defined(findCollation('utf8mb4_bin'), 'utf8mb4_bin exists'),

@@ -1,22 +1,25 @@
-/** Bytes that all statements of a server hold together: one that would exceed the limit fails, the others go on. */
+/**
+ * Tracks the memory of all statements of a server. A statement that would exceed the limit fails, and the others
+ * continue.
+ */
 
 import type { Host, TemporaryFiles } from '../../base/index.ts';
 import { type HoldingContext, type MemoryTracker, type SpillUse, sqlErrors } from '../../engine/index.ts';
 
-/** From this share of the limit on, what can go on on disk does. */
+/** Above this share of the limit, operators that can spill to disk do so. */
 const TIGHT_SHARE = 0.6;
 
-/** A heap that is so full is about to end the process, whatever is charged here. */
+/** Above this heap usage, the process is at risk regardless of the tracked memory. */
 const FULL_HEAP_SHARE = 0.8;
 
-/** The heap is looked at again when so many bytes were taken. */
+/** The heap usage is checked again after this many bytes were charged. */
 const LOOK_BYTES = 4 * 1024 * 1024;
 
-/** Rows of one cursor in memory. */
+/** The bytes of a cursor's rows that are kept in memory. */
 const LASTING_BYTES = 256 * 1024;
 
 export interface MemoryAccountOptions {
-  /** Where statements go on when memory gets short; without it they fail. */
+  /** Spill files. Without them, statements fail when memory runs out. */
   readonly files?: TemporaryFiles | undefined;
   readonly host?: Host | undefined;
 }
@@ -35,7 +38,7 @@ export class MemoryAccount implements MemoryTracker {
     this.#host = host;
   }
 
-  /** For rows that outlive their statement: what is more than a few stays on disk. */
+  /** The context for rows that outlive their statement. All but a small amount is spilled to disk. */
   get lasting(): HoldingContext {
     const { files } = this;
     const isDue = (_use: SpillUse, heldBytes: number, moreBytes: number): boolean =>
@@ -58,7 +61,7 @@ export class MemoryAccount implements MemoryTracker {
     this.#usedBytes -= bytes;
   }
 
-  /** Whether somebody who could do with less should not take so many bytes more. */
+  /** Returns whether an operator that can spill should do so instead of allocating `bytes` more. */
   isTight(bytes: number): boolean {
     if (this.#usedBytes + bytes > this.limitBytes * TIGHT_SHARE) return true;
     if (this.#host !== undefined && this.#sinceLook + bytes > LOOK_BYTES) {

@@ -1,6 +1,7 @@
 /**
- * Definitions of stored programs, as they stand in the KV below their database. What a program means depends on the settings
- * of its creation, which are kept with it. Gateways that know of no programs pass these records over.
+ * The definitions of stored programs, as stored in the KV store under their database. A program's meaning depends on
+ * the session settings at its creation, which are stored with it. Gateways without support for stored programs skip
+ * these records.
  */
 
 export type ProgramKind = 'procedure' | 'function' | 'trigger' | 'event';
@@ -8,7 +9,7 @@ export type ProgramKind = 'procedure' | 'function' | 'trigger' | 'event';
 export interface ProgramInfo {
   readonly id: number;
   readonly databaseId: number;
-  /** Its name, which never changes. */
+  /** The database's name, which never changes. */
   readonly database: string;
   readonly kind: ProgramKind;
   readonly name: string;
@@ -23,7 +24,7 @@ export interface ProgramInfo {
   readonly characterSetClient: string;
   readonly collationConnection: string;
   readonly databaseCollation: string;
-  /** Seconds since 1970; of triggers with hundredths. */
+  /** Unix time in seconds. For triggers, it includes hundredths. */
   readonly createdAt: number;
   readonly alteredAt: number;
   readonly routine?: RoutineInfo | undefined;
@@ -32,9 +33,9 @@ export interface ProgramInfo {
 }
 
 export interface RoutineInfo {
-  /** Between the parentheses, as written. */
+  /** The parameter list between the parentheses, as written. */
   readonly parameters: string;
-  /** Of a function: as SHOW CREATE has it. */
+  /** A function's return type, as SHOW CREATE prints it. */
   readonly returns: string;
   readonly isDeterministic: boolean;
   readonly dataAccess: 'CONTAINS SQL' | 'NO SQL' | 'READS SQL DATA' | 'MODIFIES SQL DATA';
@@ -42,16 +43,16 @@ export interface RoutineInfo {
 }
 
 export interface TriggerInfo {
-  /** See `identityOf`: a table may be renamed or copied. */
+  /** The table's identity (see `identityOf`), which survives renames and copying ALTERs. */
   readonly table: number;
   readonly time: 'BEFORE' | 'AFTER';
   readonly event: 'INSERT' | 'UPDATE' | 'DELETE';
-  /** Among those of the same time and event, from 1. */
+  /** The position among triggers with the same timing and event, starting at 1. */
   readonly order: number;
 }
 
 export interface EventInfo {
-  /** Seconds since 1970: of an event that happens once. */
+  /** The time of a one-time event, as Unix time in seconds. */
   readonly at?: number | undefined;
   readonly every?: { readonly amount: string; readonly unit: string } | undefined;
   readonly starts?: number | undefined;
@@ -63,7 +64,7 @@ export interface EventInfo {
   readonly lastExecuted?: number | undefined;
 }
 
-/** Names of triggers are told apart by case, those of others are not. */
+/** Trigger names are case-sensitive, and other program names are not. */
 export function programKey(kind: ProgramKind, name: string): string {
   return `${kind}:${kind === 'trigger' ? name : name.toLowerCase()}`;
 }

@@ -1,31 +1,31 @@
 /**
- * What a statement needs to be allowed to do, in MySQL's words. Plans carry their needs, since they are shared between
- * accounts; `sql/privilege` checks them at each execution. The first need that is not met decides the error, so their
- * order is the order in which MySQL looks.
+ * The privileges that a statement requires ("needs"), each with the MySQL error for its absence. Plans carry their
+ * needs, because plans are shared between accounts, and `sql/privilege` checks them at each execution. The first unmet
+ * need decides the error, so they are listed in the order in which MySQL checks them.
  */
 
-/** One of these on *.*: 1227. */
+/** Requires one of these privileges on *.* (error 1227). */
 export interface GlobalNeed {
   readonly kind: 'global';
   readonly anyOf: readonly string[];
-  /** This privilege on the database of the system tables does, too. */
+  /** This privilege on the `mysql` database also suffices. */
   readonly orOnSystem?: string | undefined;
-  /** All of them: 3630. */
+  /** All the privileges are required (error 3630). */
   readonly isAllOf?: true;
-  /** The privileges as the error names them, where that is not a list. */
+  /** The text for the privileges in the error message, if it is not a plain list. */
   readonly named?: string;
-  /** The error of XA statements: 1401. */
+  /** Fails with the XA error 1401 instead. */
   readonly isForXa?: true;
 }
 
-/** All of these on *.*, to give them to others: 1045, and 1227 for dynamic privileges. */
+/** Requires all these privileges on *.*, as for granting them (error 1045, or 1227 for dynamic privileges). */
 export interface EverywhereNeed {
   readonly kind: 'everywhere';
   readonly privileges: readonly string[];
   readonly isDynamic?: true;
 }
 
-/** All of these on the database: 1044. */
+/** Requires all these privileges on the database (error 1044). */
 export interface DatabaseNeed {
   readonly kind: 'database';
   readonly database: string;
@@ -36,29 +36,29 @@ export interface DatabaseNeed {
   readonly waivedByTemporary?: string;
 }
 
-/** Any privilege on the database or on something in it, as USE asks: 1044. */
+/** Requires any privilege on the database or on an object in it, as USE does (error 1044). */
 export interface PresenceNeed {
   readonly kind: 'presence';
   readonly database: string;
-  /** Asked only when the database exists: the error for one that does not comes first. */
+  /** The error for a missing database takes precedence over the privilege check. */
   readonly isLookedUp?: boolean | undefined;
 }
 
-/** All of these on the table, or each of them on some column of it: 1142. */
+/** Requires each of these privileges on the table or on one of its columns (error 1142). */
 export interface TableNeed {
   readonly kind: 'table';
   readonly database: string;
   readonly table: string;
   readonly privileges: readonly string[];
-  /** One of the privileges does, and the error speaks of this command. */
+  /** Any one of the privileges suffices, and the error names this command. */
   readonly anyOfFor?: string | undefined;
-  /** Anything that was granted on the table itself does, too. */
+  /** Any privilege granted on the table itself also suffices. */
   readonly orAnythingOnTable?: true;
-  /** A privilege on columns does not do. */
+  /** Column privileges do not suffice. */
   readonly isOnWhole?: true;
-  /** Asked only when the table exists: the error for one that does not comes first. */
+  /** The error for a missing table takes precedence over the privilege check. */
   readonly isLookedUp?: true;
-  /** This privilege on the database does, too. */
+  /** This privilege on the database also suffices. */
   readonly orInDatabase?: string | undefined;
   /** The error names the table with its database. */
   readonly isNamedInFull?: true;
@@ -71,7 +71,7 @@ export interface TableNeed {
   readonly waivedByTemporary?: string;
 }
 
-/** The privilege on each of the columns: 1143. Where the statement does not name them (`*`) 1142 behind the first that is granted. */
+/** Requires the privilege on each column (error 1143). For `*`, the error is 1142 once some column has been granted. */
 export interface ColumnNeed {
   readonly kind: 'columns';
   readonly database: string;
@@ -87,7 +87,7 @@ export interface RoutineName {
   readonly name: string;
 }
 
-/** The privilege on a procedure or function, or on its database: 1370. */
+/** Requires the privilege on a procedure or function, or on its database (error 1370). */
 export interface RoutineNeed extends RoutineName {
   readonly kind: 'routine';
   readonly privilege: string;
@@ -95,7 +95,7 @@ export interface RoutineNeed extends RoutineName {
   readonly exempt?: string | undefined;
 }
 
-/** To be the account, or else to meet another need. */
+/** Requires the user to be this account, or else to meet another need. */
 export interface SelfNeed {
   readonly kind: 'self';
   /** user@host. */
@@ -103,43 +103,46 @@ export interface SelfNeed {
   readonly otherwise: Need;
 }
 
-/** To change an account: one of these on *.*, and SYSTEM_USER where the account holds that: 1227. */
+/** Changing an account requires one of these privileges on *.*, and SYSTEM_USER if the account has it (error 1227). */
 export interface AccountNeed {
   readonly kind: 'account';
-  /** user@host; undefined for one's own. */
+  /** user@host, or undefined for the user's own account. */
   readonly account: string | undefined;
   readonly anyOf: readonly string[];
   readonly orOnSystem?: string | undefined;
-  /** One's own needs nothing. */
+  /** Changing the user's own account requires nothing. */
   readonly mayBeOwn: boolean;
-  /** This privilege is needed as well if the account is not locked, and so is no role. */
+  /** This privilege is also required if the account is not locked, and therefore not a role. */
   readonly ifUnlocked?: string;
 }
 
-/** SYSTEM_USER, if the account (user@host) holds it: 1227. */
+/** Requires SYSTEM_USER if the account (user@host) has it (error 1227). */
 export interface SystemUserNeed {
   readonly kind: 'system-user';
   readonly account: string;
 }
 
-/** To let something run with the rights of an account: to be it, or SET_USER_ID: 1227. */
+/** Naming an account as a definer requires being that account or having SET_USER_ID (error 1227). */
 export interface DefinerNeed {
   readonly kind: 'definer';
   readonly account: string;
 }
 
-/** To grant and revoke roles: each of them WITH ADMIN OPTION, or ROLE_ADMIN; and SYSTEM_USER where a role has it: 1227. */
+/**
+ * Granting and revoking roles requires ROLE_ADMIN or each role WITH ADMIN OPTION, and SYSTEM_USER if a role has it
+ * (error 1227).
+ */
 export interface RoleAdminNeed {
   readonly kind: 'role-admin';
   readonly roles: readonly (string | undefined)[];
 }
 
-/** To let accounts act as others: 1698. */
+/** The requirement for granting PROXY (error 1698). */
 export interface ProxyNeed {
   readonly kind: 'proxy';
 }
 
-/** What the text of a view does, with the rights of its definer, or of whoever asks: 1356. */
+/** The needs of a view's query, checked against its definer or invoker (error 1356). */
 export interface ViewNeed {
   readonly kind: 'view';
   readonly database: string;
@@ -147,7 +150,7 @@ export interface ViewNeed {
   /** user@host; undefined for SQL SECURITY INVOKER. */
   readonly definer: string | undefined;
   readonly needs: readonly Need[];
-  /** Its plan is shown: that needs the rights of whoever asks on everything below, and SHOW VIEW: 1345. */
+  /** For EXPLAIN, the invoker needs SHOW VIEW and the privileges on all underlying objects (error 1345). */
   readonly isExplained?: true;
 }
 
@@ -167,16 +170,16 @@ export type Need =
   | ProxyNeed
   | ViewNeed;
 
-/** A statement that anybody may run. */
+/** The needs of a statement that any account may run. */
 export const NO_NEEDS: readonly Need[] = [];
 
-/** A table or view whose columns privileges are about. */
+/** A table or view that column privileges refer to. */
 export interface GuardedTable {
   readonly database: string;
   readonly table: string;
 }
 
-/** Adds a column to what is needed; the columns of one table are one need. */
+/** Adds a column to the required privileges. The columns of one table are combined into one need. */
 export function needColumn(
   needs: Need[],
   privilege: string,

@@ -1,11 +1,11 @@
-/** What a statement answers: the columns of its rows, or the counts of an OK packet. */
+/** The result metadata of a statement: the columns of its result set, or the counts of its OK packet. */
 
 import type { FieldType } from '../../engine/index.ts';
 
 /** One result column as the protocol describes it (Protocol::ColumnDefinition41). */
 export interface ResultColumn {
   readonly database: string;
-  /** Alias in the query, and the table's own name. */
+  /** The table's alias in the query, and its real name. */
   readonly table: string;
   readonly originalTable: string;
   readonly name: string;

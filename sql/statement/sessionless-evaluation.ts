@@ -1,4 +1,7 @@
-/** Evaluation that no session has a say in: what depends on chance, on a session or on its host has no value. */
+/**
+ * An evaluation context without a session. Expressions that depend on randomness, a session or the host throw instead
+ * of returning a value.
+ */
 
 import { defined } from '../../base/index.ts';
 import {
@@ -21,7 +24,7 @@ const noMemory: MemoryTracker = { consume: () => undefined, release: () => undef
 export class QuietEvaluation implements EvaluationContext {
   parameters: readonly Datum[];
   readonly sqlMode: SqlMode;
-  /** That of stored TIMESTAMP values. */
+  /** The zone in which TIMESTAMP values are stored. */
   readonly timeZone = UTC;
   readonly statementMicros: number;
   readonly statementKind = 'select';
@@ -90,9 +93,9 @@ const PLAIN_MODE: SqlMode = {
   timeTruncateFractional: false,
 };
 
-/** The same answer for everybody, at any time. */
+/** A context that gives the same results for every session and at any time. */
 export const PLAIN_EVALUATION: EvaluationContext = new QuietEvaluation([], { sqlMode: PLAIN_MODE, nowMicros: 0 });
 
 function unknown(): never {
-  throw new Error('known only when the statement runs');
+  throw new Error('the expression cannot be evaluated without a session');
 }

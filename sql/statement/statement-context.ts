@@ -1,6 +1,6 @@
 /**
- * What a statement sees of its session, and what the session needs of a compiled statement: the seam between
- * `sql/session` (variables, transactions, prepared statements) and `sql/planner`, `sql/executor`, `sql/ddl`.
+ * The interfaces between the session (variables, transactions, prepared statements) and the code that plans and
+ * executes statements: what a statement sees of its session, and what the session needs from a compiled statement.
  */
 
 import type { Key, Ts, ValueOrPromise } from '../../base/index.ts';
@@ -31,17 +31,19 @@ export interface StatementTransaction {
   /** For consistent (non-locking) reads at the session's isolation level, with the transaction's own writes on top. */
   consistentReader(): ValueOrPromise<Reader>;
   /**
-   * The timestamp at which that reader reads, once it is there; undefined where it also shows what the transaction has
-   * written. Who has the committed data of that time can answer instead of it.
+   * The timestamp of that reader once it is open, or undefined if it also includes uncommitted writes. Any source of
+   * the committed data at this timestamp can replace the reader.
    */
   readonly committedReadTs?: Ts | undefined;
-  /** The transaction, begun if need be; statement rollback and autocommit are the session's business. */
+  /** Returns the transaction, and begins it if necessary. The session handles statement rollback and autocommit. */
   lockable(): ValueOrPromise<Transaction>;
-  /** The same for writes and locks of FOR UPDATE. Throws 1792 in a read-only transaction. */
+  /** Like `lockable`, for writes and FOR UPDATE. Throws error 1792 in a read-only transaction. */
   writable(): ValueOrPromise<Transaction>;
-  /** The same errors for what is written past the transaction. */
+  /** Throws the same errors as `writable`, for writes that bypass the transaction. */
   refuseWhenReadOnly(): void;
-  /** The statement changed the schema itself: what it goes on to do was planned for the newest one. */
+  /**
+   * Declares that the statement changed the schema itself, and that its remaining work was planned for the latest one.
+   */
   acceptSchema(): void;
   /** The timestamp that locking reads and writes of this attempt of the statement use; fresh per attempt. */
   forUpdateTs(): ValueOrPromise<Ts>;
@@ -49,83 +51,86 @@ export interface StatementTransaction {
   noteWait?(): void;
   /** The statement has written or deleted a row of a table with indexes. */
   noteWrite?(table: IndexedTable, recordKey: Key): void;
-  /** The newest committed value of a key; only where `readsNewest`. */
+  /** Returns the latest committed value of a key. Use it only if `readsNewest` is true. */
   getLatest(key: Key): ValueOrPromise<Uint8Array | undefined>;
   /** True outside BEGIN … COMMIT with autocommit on: the statement is its own transaction (1PC, point get at latest). */
   readonly isAutocommit: boolean;
   /**
-   * The statement is its own transaction and runs for the first time, so its commit may find out whether the keys that it
-   * takes are free: should one not be, the statement runs again and locks them first.
+   * The statement is an autocommit statement on its first attempt, so uniqueness checks may be deferred to the commit.
+   * If the commit finds a duplicate, the statement is retried and locks its keys first.
    */
   readonly claimsAtCommit?: boolean | undefined;
-  /** The statement is its own transaction and reads the newest data, not those of a chosen time. */
+  /** The statement is an autocommit statement that reads the latest data, not a stale snapshot. */
   readonly readsNewest: boolean;
   readonly lockWaitTimeoutMs: number;
-  /** A locking read of a key that does not exist keeps others from inserting it: from REPEATABLE READ on. */
+  /** Whether a locking read of a missing key blocks inserts of it, as in REPEATABLE READ and above. */
   readonly locksMissingKeys: boolean;
 }
 
 export interface IdSettings {
-  /** insert_id; 0 for none. */
+  /** The value of insert_id, or 0 if it is not set. */
   readonly next: number | bigint;
   /** auto_increment_increment and auto_increment_offset. */
   readonly increment: number;
   readonly offset: number;
 }
 
-/** What a session keeps others away from. */
+/** The explicit locks that a session holds. */
 export interface OwnLocks {
-  /** Names the lock on its tables, and the one on the whole schema: what the session does itself passes them. */
+  /** The names of the session's table lock and backup lock, which let its own statements bypass them. */
   readonly name: string | undefined;
   readonly backupName: string | undefined;
   covers(tableId: number): boolean;
 }
 
-/** A row as triggers see it: OLD and NEW, where there are such. */
+/** The OLD and NEW rows of a trigger, where they exist. */
 export interface TriggeredRow {
   readonly before: readonly Datum[] | undefined;
   readonly after: Datum[] | undefined;
 }
 
 export interface StatementContext {
-  /** What it waits for, in the words of MySQL's process list; undefined while it works. */
+  /** The wait state for the process list, in MySQL's wording, or undefined while the statement is working. */
   stage: string | undefined;
-  /** Whoever reads rows of tables for it counts them here. */
+  /** Operators that read table rows count them here. */
   rowsExamined: number;
   bytesExamined: number;
   readonly evaluation: EvaluationContext;
   readonly transaction: StatementTransaction;
   readonly collationConnection: Collation;
-  /** What its session has locked with LOCK TABLES and its like. */
+  /** The session's explicit locks, such as those of LOCK TABLES. */
   readonly ownLocks?: OwnLocks | undefined;
-  /** What whoever runs it may do and see. */
+  /** The privileges with which the statement runs. */
   readonly access: StatementAccess;
   currentDatabase(): string | null;
   variable(name: string): TypedValue;
-  /** What the binlog is told with its changes of rows; undefined where it hears of none. */
+  /** The binlog metadata for the statement's row changes, or undefined if the binlog is disabled. */
   readonly changeNotes: ChangeNotes | undefined;
-  /** The statement that it runs inside of, if any, else itself: to the binlog their rows are those of one. */
+  /** The outermost enclosing statement, or this one. The binlog treats all their rows as one statement. */
   readonly outermost?:
     | { firstWrites?: object | undefined; readonly lockedTables?: readonly number[] | undefined }
     | undefined;
   warn(warning: SqlWarning): void;
-  /** Given so far. */
+  /** The number of warnings so far. */
   readonly warningCount: number;
-  /** What the session says about the next AUTO_INCREMENT values. Asking uses up what SET insert_id said. */
+  /** Returns the session's settings for AUTO_INCREMENT values. The call consumes the value of SET insert_id. */
   takeIdSettings(): IdSettings;
-  /** What FOUND_ROWS() is to answer after the statement, where that is not the number of its rows. */
+  /** Sets the value of FOUND_ROWS(), if it differs from the number of rows returned. */
   noteFoundRows(rows: number): void;
-  /** Called once should the statement have to run again after it has answered: takes back what it did beside its rows. */
+  /**
+   * Registers a function that undoes side effects other than row changes, if the statement is retried after it has
+   * finished executing.
+   */
   whenRedone(undo: () => void): void;
-  /** The statement is about to change the table. Throws 1442 where a statement around this one names it. */
+  /** Call it before changing a table. Throws error 1442 if an enclosing statement uses the table. */
   refuseNamedOutside(table: TableInfo): void;
-  /** Throws what the function throws. */
+  /** Calls a stored function, and rethrows its errors. */
   callFunction(program: ProgramInfo, args: readonly TypedValue[]): ValueOrPromise<Datum>;
-  /** LOAD_FILE(): null for a file that cannot be had. */
+  /** LOAD_FILE(). Returns null if the file cannot be read. */
   loadFile(name: Datum): ValueOrPromise<Uint8Array | null>;
-  /** One after the other. BEFORE triggers may change `row.after`. */
+  /** Runs the triggers in order. BEFORE triggers may change `row.after`. */
   fireTriggers(triggers: readonly ProgramInfo[], table: TableInfo, row: TriggeredRow): ValueOrPromise<void>;
-  /** Runs statements inside this one until `body` is over. */
+  /** Runs `body`, which can execute nested statements. */
   inside<T>(body: (statements: InnerStatements) => ValueOrPromise<T>): ValueOrPromise<T>;
 }
 
@@ -144,7 +149,7 @@ export type StatementOutcome =
 
 /** A statement bound to a schema version; reusable for other parameter values of the same types. */
 export interface ExecutablePlan {
-  /** Empty when it answers no rows. The same array for each execution. */
+  /** The result columns, or none if the statement returns no rows. It is the same array for each execution. */
   readonly columns: readonly ResultColumn[];
   /** False where the plan depends on something outside the cache key. */
   readonly cacheable: boolean;
@@ -154,25 +159,30 @@ export interface ExecutablePlan {
   readonly isWrite: boolean;
   /** It writes temporary tables only, which a READ ONLY transaction allows. */
   readonly writesOwnOnly?: boolean | undefined;
-  /** What somebody who executes it must be allowed to do; checked at each execution, since plans are shared. */
+  /** The required privileges. They are checked at each execution, because plans are shared. */
   readonly needs: readonly Need[];
-  /** As the query's own hint has it; undefined: as the session has it. */
+  /** The value of the MAX_EXECUTION_TIME hint, or undefined to use the session's limit. */
   readonly maxExecutionTimeMs?: number | undefined;
   /** A query with a LIMIT of its own. */
   readonly hasLimit?: boolean | undefined;
   /** A query that reads all rows of a table without an index. */
   readonly readsWholeTable?: boolean | undefined;
-  /** One row without a table: answered also where its time was up while it slept. */
+  /** The query returns one row without a table. It does so even if it timed out while sleeping. */
   readonly isOneRow?: boolean | undefined;
-  /** Ids of the stored tables that the statement names: programs that it calls change none of them. */
+  /** The ids of the stored tables that the statement names. Programs that it calls must not change them. */
   readonly namedTables?: ReadonlySet<number> | undefined;
-  /** What the statement and its triggers and functions may write (`planner/locked-tables.ts`); absent where it has none of these. */
+  /**
+   * The tables that the statement and its triggers and functions may write. Absent if it has no triggers or functions.
+   */
   lockedTables?: readonly number[] | undefined;
   /** Ids of the stored tables that a query reads at the transaction's snapshot. */
   readonly readTables?: readonly number[] | undefined;
-  /** False where another plan may be better for these parameters, or in the tables as they have become. Absent: it never is. */
+  /**
+   * Returns false if another plan may be better for these parameters or the current statistics. If absent, the plan
+   * always fits.
+   */
   fits?: ((parameters: readonly Datum[]) => boolean) | undefined;
-  /** The tables have become others: it does not fit any values. */
+  /** Returns true if the tables have changed so much that the plan fits no values. */
   isOutdated?: (() => boolean) | undefined;
   execute(context: StatementContext): ValueOrPromise<StatementOutcome>;
 }

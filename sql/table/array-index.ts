@@ -1,6 +1,7 @@
 /**
- * Multi-valued indexes. The hidden column of such an index holds a JSON array: the elements of its expression, converted to the
- * declared type, sorted, each once. A row has one entry for each, that of an ordinary index with the element in the array's place.
+ * Multi-valued indexes. The index's hidden column holds a JSON array with the elements of its expression, converted to
+ * the declared type, sorted and deduplicated. A row has one entry per element, encoded as in an ordinary index with the
+ * element in place of the array.
  */
 
 import {
@@ -30,7 +31,7 @@ import {
 import { PLAIN_EVALUATION } from '../statement/sessionless-evaluation.ts';
 import type { RowValue } from './table-rules.ts';
 
-/** Elements mean the same to every session. */
+/** Elements are converted independently of any session's settings. */
 const STRICTLY = strictly(PLAIN_EVALUATION);
 const OUT_OF_RANGE = 1264;
 const TOO_LONG = 1406;
@@ -39,7 +40,7 @@ export interface ArrayEntry extends IndexEntry {
   readonly index: IndexCodec;
 }
 
-/** The text of the expression in `CAST(… AS … ARRAY)`. */
+/** Returns the text of the expression in `CAST(… AS … ARRAY)`. */
 export function arrayText({ generated }: ColumnInfo): string {
   return /^cast\((.*) as [a-z]+(\([\d, ]+\))? array\)$/s.exec(generated?.text ?? '')?.[1] ?? '';
 }
@@ -52,7 +53,7 @@ function isNumeric({ class: kind }: FieldType): boolean {
   return kind === 'int' || kind === 'decimal';
 }
 
-/** By way of its text, so that 2, 2.0 and "2" are one number. Throws SqlError. */
+/** Converts an element through its text, so that 2, 2.0 and "2" are the same number. Throws SqlError. */
 function converter(column: ColumnInfo, type: FieldType): (node: JsonNode) => Datum {
   const assign = columnAssigner(fieldTypes.longtext(), { ...column, type });
   return (node) => {
@@ -73,7 +74,9 @@ function fromNode(node: JsonNode, type: FieldType): Datum {
   return type.class === 'bytes' ? Buffer.from(node as string) : (node as Datum);
 }
 
-/** What the hidden column gets of `document`. An element that does not fit is an error in every sql_mode, as in MySQL. */
+/**
+ * Computes the hidden column from `document`. As in MySQL, an element that does not fit is an error in every sql_mode.
+ */
 export function arrayValue(table: TableInfo, column: ColumnInfo, type: FieldType, document: RowValue): RowValue {
   const name = table.indexes.find(({ columns }) => columns.some((part) => part.columnOffset === column.offset))?.name;
   const convert = converter(column, type);
@@ -102,14 +105,14 @@ function refusal(errno: number, type: FieldType, index: string, row: number): Sq
   return isNumeric(type) ? sqlErrors.functionalIndexInvalidJson(index) : sqlErrors.functionalIndexTruncated(index, row);
 }
 
-/** The place of the array among the parts of a multi-valued index. */
+/** Returns the position of the array among the key parts of a multi-valued index. */
 export function arrayPosition(table: TableInfo, index: IndexInfo): number {
   return index.columns.findIndex(({ columnOffset }) => table.columns[columnOffset]?.elementType !== undefined);
 }
 
 export class ArrayIndex {
   readonly index: IndexInfo;
-  /** Of single entries. */
+  /** The codec for a single entry. */
   readonly codec: IndexCodec;
   readonly #position: number;
   readonly #offset: number;
@@ -127,7 +130,7 @@ export class ArrayIndex {
     this.codec = codecOf({ ...table, columns: table.columns.with(column.offset, { ...column, type }) }, index);
   }
 
-  /** None for NULL and for an empty array. */
+  /** Returns a row's entries. NULL and an empty array have none. */
   entries(values: readonly Datum[], handle: Handle, zone: TimeZone): ArrayEntry[] {
     const array = (values[this.#offset] ?? null) as Json | null;
     const row = values.slice();
@@ -138,8 +141,8 @@ export class ArrayIndex {
   }
 
   /**
-   * The key bytes under which all rows stand that have an element equal to `node`. Null: no row can have one. Undefined: equal
-   * values may lie under several keys, as 1 and 1.0 do among texts.
+   * Returns the key bytes of the entries for elements equal to `node`. Returns null if no row can have such an element,
+   * and undefined if equal values may have different keys, as 1 and 1.0 do in a string index.
    */
   keyOf(node: JsonNode, zone: TimeZone): string | null | undefined {
     if (node === null) return null;

@@ -1,6 +1,6 @@
 /**
- * The record keys of a table that one statement alone writes, and knows from its first row on. Files mostly come in the order
- * of the primary key: a row above all others has nobody in its way, and needs no look to find that out.
+ * Tracks the largest record key of a table that was empty and has only one writing statement. Loaded files are usually
+ * in primary key order, and a key above all earlier ones needs no duplicate check.
  */
 
 import type { Key } from '../../base/index.ts';
@@ -8,7 +8,7 @@ import type { Key } from '../../base/index.ts';
 export class AscendingKeys {
   #greatest = '' as Key;
 
-  /** Whether `key` is above all that were asked about. */
+  /** Returns whether `key` is greater than all keys passed so far. */
   isAbove(key: Key): boolean {
     if (key <= this.#greatest) return false;
     this.#greatest = key;

@@ -1,7 +1,7 @@
 /**
- * Whether the indexes of a table hold exactly the entries that its rows ask for. Rows and entries are read once, at one
- * timestamp; what they come to is added up in buckets, one side positive, the other negative, so that memory does not grow with
- * the table. Only where a bucket is not zero in the end, both sides are read again for the entries in it.
+ * Checks that a table's indexes are consistent with its rows. Rows and index entries are read once, at one timestamp.
+ * Expected entries are added to hash buckets and actual ones subtracted, so memory use is constant. If a bucket is not
+ * zero in the end, both sides are read again to find the faulty entries in it.
  */
 
 import { type Key, type KeyRange, nextKey, type YieldPoint } from '../../base/index.ts';
@@ -19,23 +19,23 @@ import type { Reader } from '../../tikv-lite/index.ts';
 import { tableCodec } from './table-codec.ts';
 
 export interface CheckHost {
-  /** At one timestamp. */
+  /** Reads at a single timestamp. */
   readonly reader: Reader;
   readonly zone: TimeZone;
-  /** Between pages: gives way, throws when the statement was killed. */
+  /** Called between pages. It yields, and throws if the statement was killed. */
   readonly yieldPoint: YieldPoint;
 }
 
 export interface IndexCheck {
   readonly index: string;
   readonly entries: number;
-  /** Some of the entries that are missing, or there without a row. */
+  /** A sample of the entries that are missing or have no row. */
   readonly faults: readonly EntryFault[];
 }
 
 export interface EntryFault {
   readonly kind: 'missing' | 'extra';
-  /** Of the row, as people write it. */
+  /** The row's handle in readable form. */
   readonly handle: string;
   readonly values: readonly Datum[];
 }
@@ -47,7 +47,7 @@ export interface TableCheck {
 
 interface Checked {
   readonly codec: IndexCodec;
-  /** Those that a row asks for. */
+  /** Returns the index keys that a row should have. */
   keys(values: readonly Datum[], handle: Handle): readonly Key[];
 }
 
@@ -55,7 +55,7 @@ const BUCKETS = 4096;
 const PAGE_ROWS = 1024;
 const MAX_FAULTS = 10;
 
-/** The sums of what was added and taken away, in buckets by a hash. */
+/** Signed counts and hash sums of entries, by hash bucket. */
 class Tally {
   readonly #sums = new Int32Array(2 * BUCKETS);
   entries = 0;
@@ -67,7 +67,7 @@ class Tally {
     this.#sums[at + 1] = (this.#sums[at + 1] as number) + sign * hash;
   }
 
-  /** The first that is not balanced. */
+  /** The first bucket that is not zero. */
   get unbalanced(): number | undefined {
     const at = this.#sums.findIndex((sum) => sum !== 0);
     return at < 0 ? undefined : at >> 1;
@@ -85,7 +85,7 @@ function bucketOf(hash: number): number {
   return hash & (BUCKETS - 1);
 }
 
-/** Throws what a record throws that cannot be read. */
+/** Rethrows the decoding error of an unreadable record. */
 export async function checkIndexes(host: CheckHost, table: TableInfo): Promise<TableCheck> {
   const { indexes: ordered, arrays } = tableCodec(table);
   const checked = [

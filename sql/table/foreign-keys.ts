@@ -1,7 +1,7 @@
 /**
- * What the foreign keys of one table ask: a child row needs its parent, and a parent row that goes or changes its key has
- * children, whose `RowChanger` decides what becomes of them. Nothing is asked while foreign_key_checks is off. Rows that are
- * looked at are locked.
+ * Foreign key checks for one table. It verifies that a child row has a parent, and finds the children of a parent row
+ * that is deleted or changes its key. The children's `RowChanger` applies the referential action. Nothing is checked
+ * while foreign_key_checks is off. The rows that are read are locked.
  */
 
 import { type Key, prefixRange, type Ts, type ValueOrPromise } from '../../base/index.ts';
@@ -27,7 +27,7 @@ const SCAN_PAGE = 256;
 interface ParentKey {
   readonly foreignKey: ForeignKeyInfo;
   readonly own: readonly number[];
-  /** Undefined where the parent's table is missing. */
+  /** Undefined if the parent table does not exist. */
   readonly parent: TableInfo | undefined;
   readonly referenced: readonly number[];
 }
@@ -37,7 +37,7 @@ export interface ChildKey {
   readonly database: string;
   readonly table: TableInfo;
   readonly foreignKey: ForeignKeyInfo;
-  /** Offsets of the columns that refer, and of those that they refer to. */
+  /** The offsets of the referencing columns and of the referenced columns. */
   readonly own: readonly number[];
   readonly referenced: readonly number[];
 }
@@ -46,7 +46,7 @@ export class ForeignKeys {
   readonly #database: string;
   readonly #table: TableInfo;
   readonly #parents: readonly ParentKey[];
-  /** In the order in which MySQL looks at them: by their names. */
+  /** Sorted by name, which is the order in which MySQL checks them. */
   readonly children: readonly ChildKey[];
   readonly #currentTs: () => ValueOrPromise<Ts>;
 
@@ -74,8 +74,8 @@ export class ForeignKeys {
   }
 
   /**
-   * Throws 1452 when a parent row is missing. NULL in any column needs none, nor do columns that are as they were. `except`:
-   * the foreign key whose parent is on the way to the new values.
+   * Throws error 1452 if a parent row is missing. Keys that contain NULL or are unchanged are not checked. `except` is
+   * the foreign key whose cascade is causing this change.
    */
   async checkParents(
     session: WriteSession,
@@ -110,18 +110,18 @@ export class ForeignKeys {
   ): Promise<boolean> {
     const found = await findRows(session, parent, referenced, wanted, 1, session.forUpdateTs);
     if (found.length > 0) return true;
-    // It may have come since the statement began.
+    // The parent may have been inserted since the statement began.
     return (await findRows(session, parent, referenced, wanted, 1, await this.#currentTs())).length > 0;
   }
 
-  /** The key that children of `key` refer to is another one. */
+  /** Returns whether the update changes the columns that the foreign key references. */
   changes({ referenced }: ChildKey, before: readonly Datum[], after: readonly Datum[]): boolean {
     return referenced.some((offset) => !isSameValue(before[offset] ?? null, after[offset] ?? null));
   }
 
   /**
-   * Rows that refer to the key that `values` has; at most `limit`. `ts`: a time at which the row with that key was locked, so
-   * that no child has come since.
+   * Returns up to `limit` rows that reference the key in `values`. The parent row must have been locked by `ts`, so
+   * that no child can have been added since.
    */
   async childrenOf(
     session: WriteSession,
@@ -144,13 +144,16 @@ function nameOf({ database, foreignKey }: ChildKey): string {
   return `${database}/${foreignKey.name}`;
 }
 
-/** 1451 for a parent row that `key` holds in its place. An account without a privilege on the child gets 1217, which does not name it. */
+/**
+ * Returns error 1451 for a parent row that is still referenced. An account without a privilege on the child table gets
+ * 1217, which does not name it.
+ */
 export function rowIsReferenced({ statement }: WriteSession, { database, table, foreignKey }: ChildKey): SqlError {
   if (!statement.access.seesTable(database, table.name)) return sqlErrors.rowIsReferenced();
   return sqlErrors.rowIsReferenced2(describeKey(database, table, foreignKey));
 }
 
-/** MySQL's description in 1451 and 1452. */
+/** Returns MySQL's description of the constraint in errors 1451 and 1452. */
 function describeKey(database: string, table: TableInfo, key: ForeignKeyInfo): string {
   const list = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
   const qualifier = key.referencedDatabase === database ? '' : `\`${key.referencedDatabase}\`.`;
@@ -163,7 +166,10 @@ function offsetsOf(table: TableInfo, names: readonly string[]): number[] {
   return names.map((name) => table.columns.findIndex((column) => column.name.toLowerCase() === name.toLowerCase()));
 }
 
-/** Rows of `table` whose columns at `offsets` have the wanted values, locked; through an index that starts with them. */
+/**
+ * Finds and locks the rows of `table` whose columns at `offsets` have the wanted values, using an index that starts
+ * with those columns.
+ */
 async function findRows(
   session: WriteSession,
   table: TableInfo,
@@ -202,7 +208,7 @@ async function findRows(
       for (const { key, value } of page) {
         const handle = isHandle ? codec.handleOf(key) : codec.indexCodec(index).decodeHandle(key, value);
         const row = await writer.read(session, handle);
-        // The lock may have waited for somebody who gave the row another key.
+        // Another transaction may have changed the row's key while this one waited for the lock.
         if (row !== undefined && prefixOf(row.values) === prefix) rows.push(row);
         await session.pause();
       }

@@ -1,4 +1,7 @@
-/** Values of expressions that indexes are over: what does not fit is told of the index, as its column has no name. */
+/**
+ * Evaluates the expressions of functional indexes. Conversion errors name the index, because the hidden column has no
+ * name.
+ */
 
 import {
   type ColumnInfo,

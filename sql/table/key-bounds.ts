@@ -1,6 +1,6 @@
 /**
- * Values of other types in a column's key order. `floor` is the largest value of the column's type that is not greater
- * than the given one; `exact` says that they are equal. Outside the type's range there is no floor.
+ * Maps a value of another type into a key column's order. `floor` is the largest value of the column's type that is not
+ * greater than the given one, and `exact` says whether they are equal. A value outside the type's range has no floor.
  */
 
 import { type DateTime, type Datum, Decimal, type FieldType } from '../../engine/index.ts';
@@ -20,7 +20,8 @@ export function keyBound(value: Datum, from: FieldType, column: FieldType): KeyB
   if (column.class === 'decimal') return decimalBound(value, from, column);
   if (column.class === 'datetime' && (value as DateTime).date < 0) return { kind: 'below' };
   if (column.class === 'real') return exact(from.class === 'decimal' ? (value as Decimal).toNumber() : Number(value));
-  // Of these two only equality is asked. A text that is no member may be the empty one of a wrong value, which is 0.
+  // The next two cases are used only for equality. A string that is not a member maps to 0, the index of ENUM's empty
+  // error value.
   if (column.class === 'enum' && typeof value === 'string')
     return exact(column.elements.findIndex((member) => from.collation.compare(member, value) === 0) + 1);
   if (column.class === 'string' && value instanceof Uint8Array) {

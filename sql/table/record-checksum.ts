@@ -1,6 +1,6 @@
 /**
- * CHECKSUM TABLE as MySQL computes it: the sum of the CRC-32 of every row in the form that its server keeps in memory. So tables
- * with equal rows have equal checksums here and there, in whatever order the rows are.
+ * CHECKSUM TABLE as MySQL computes it: the sum of the CRC-32 of every row in MySQL's in-memory record format. Tables
+ * with equal rows therefore have equal checksums in Shoal and MySQL, regardless of row order.
  */
 
 import { crc32 } from 'node:zlib';
@@ -19,12 +19,12 @@ type Image = (value: NonNullable<Datum>) => Uint8Array;
 
 const MICROS_PER_SECOND = 1_000_000;
 const TWO_24 = 2 ** 24;
-/** Added to a TIME and a DATETIME, so that their bytes order like they do. */
+/** Added to TIME and DATETIME values, so that their bytes sort in value order. */
 const TIME_OFFSET = 0x80_0000;
 const DATETIME_OFFSET = 0x80_0000_0000;
 const INTEGER_BYTES: Readonly<Record<string, number>> = { tinyint: 1, smallint: 2, mediumint: 3, int: 4, bigint: 8 };
 const NO_BYTES = new Uint8Array(0);
-/** MySQL keeps rows of fixed length apart: their first bit says that they are there. */
+/** The variable-length types. In a row without them, MySQL reserves the first NULL bit as a "row exists" flag. */
 const VARIABLE = new Set(['varchar', 'varbinary', 'json']);
 
 export class RecordChecksum {
@@ -60,7 +60,7 @@ export class RecordChecksum {
     return this.#sum;
   }
 
-  /** Bits without a column are set. */
+  /** Returns the NULL bitmap. Unused bits are set. */
   #nullBits(row: readonly Datum[]): Uint8Array {
     const bits = new Uint8Array(this.#nullBytes);
     let at = 0;
@@ -79,7 +79,7 @@ function isFixed({ name }: FieldType): boolean {
   return !VARIABLE.has(name) && !/text$|blob$/.test(name);
 }
 
-/** What stands in the place of a NULL: the default of the column, else a zero in the form of the type. */
+/** Returns the bytes that represent NULL: the column's default, or else the type's zero value. */
 function absentImage({ type, default: usual }: ColumnInfo, image: Image): Uint8Array {
   if (type.name === 'json') return Buffer.from('null');
   if (!isFixed(type)) return NO_BYTES;
@@ -145,7 +145,7 @@ function setBytes({ elements }: FieldType): number {
   return bytes > 4 ? 8 : bytes;
 }
 
-/** `declared` names types that are kept as bytes only. */
+/** `declared` is set for types that are stored as plain bytes. */
 function imageOf(type: FieldType, declared: string | undefined): Image {
   if (declared !== undefined) return (value) => value as Uint8Array;
   const integer = INTEGER_BYTES[type.name];
@@ -206,7 +206,7 @@ function padded(bytes: Uint8Array, length: number, filler: number): Uint8Array {
   return whole;
 }
 
-/** Negative values as their two's complement. */
+/** Negative values are encoded in two's complement. */
 function littleEndian(value: number | bigint, size: number): Uint8Array {
   const bytes = Buffer.alloc(8);
   bytes.writeBigUInt64LE(BigInt.asUintN(64, BigInt(value)));
@@ -234,7 +234,7 @@ function packClock(micros: number): number {
   return (Math.floor(minutes / 60) << 12) | ((minutes % 60) << 6) | (seconds % 60);
 }
 
-/** Two digits a byte. Of a negative time the fraction is negative, too. */
+/** Encodes fractional seconds with two digits per byte. The fraction of a negative time is negative too. */
 function fraction(micros: number, scale: number): Uint8Array {
   if (scale === 0) return NO_BYTES;
   if (scale <= 2) return bigEndian(Math.trunc(micros / 10_000), 1);

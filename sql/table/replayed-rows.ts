@@ -1,6 +1,6 @@
 /**
- * Where the rows are that changes from a binlog speak of: by the primary key where there is one, else by a unique key without
- * NULL, else by all their columns.
+ * Finds the rows that binlog row events refer to: by primary key if there is one, else by a NOT NULL unique key, else
+ * by comparing all columns.
  */
 
 import { chain, defined, type ValueOrPromise } from '../../base/index.ts';
@@ -21,17 +21,20 @@ import type { WriteSession } from './write-session.ts';
 
 const SCAN_PAGE = 1024;
 
-/** A row as an event has it; columns that it lacks are undefined. */
+/** A row image from an event. Missing columns are undefined. */
 export type RowImage = readonly (Datum | undefined)[];
 
 export interface RowFinder {
-  /** Undefined where there is no such row. */
+  /** Returns undefined if there is no such row. */
   find(image: RowImage): ValueOrPromise<StoredRow | undefined>;
-  /** The row that was found last has become another one. */
+  /** Records the new values of the row that was found last. */
   changed(handle: Handle, values: readonly Datum[]): void;
 }
 
-/** For rows whose images have the same columns; `images` are all that will be looked for. */
+/**
+ * Returns a finder for images that all have the same columns. `images` must contain every image that will be searched
+ * for.
+ */
 export async function findRows(
   session: WriteSession,
   writer: TableWriter,
@@ -93,13 +96,13 @@ class UniqueFinder implements RowFinder {
   changed(): void {}
 }
 
-/** Without a key the table is read once for all rows of an event; equal rows stand for each other. */
+/** Without a key, the table is scanned once for all rows of an event. Identical rows are interchangeable. */
 class ImageFinder implements RowFinder {
   readonly #session: WriteSession;
   readonly #writer: TableWriter;
   readonly #columns: readonly ColumnInfo[];
   readonly #encoder: RowEncoder;
-  /** Handles of rows that look like this. */
+  /** The handles of matching rows, by encoded image. */
   readonly #found = new Map<string, Handle[]>();
 
   private constructor(session: WriteSession, writer: TableWriter, columns: readonly ColumnInfo[]) {
@@ -121,7 +124,7 @@ class ImageFinder implements RowFinder {
     return finder;
   }
 
-  /** As many rows of a kind as the event may want are enough. */
+  /** Collects at most `wanted` rows for each image, which is all that the event can need. */
   async #scan(wanted: number): Promise<void> {
     const { transaction, forUpdateTs, zone, evaluation } = this.#session;
     const { codec, table } = this.#writer;
@@ -159,12 +162,12 @@ class ImageFinder implements RowFinder {
   }
 }
 
-/** The columns that events speak of, in their order: not those that only an index has. */
+/** Returns the columns that row events contain, in order. The hidden columns of functional indexes are excluded. */
 export function replicatedColumns({ columns }: TableInfo): readonly ColumnInfo[] {
   return columns.filter((column) => column.state === 'public' && column.isIndexExpression !== true);
 }
 
-/** By the offsets of the table's columns instead of the event's. */
+/** Rearranges an image from the event's column order to the table's column offsets. */
 export function placeImage(image: RowImage, columns: readonly ColumnInfo[], table: TableInfo): RowImage {
   const placed = new Array<Datum | undefined>(table.columns.length).fill(undefined);
   for (let i = 0; i < columns.length; i++) placed[defined(columns[i], 'a column').offset] = image[i];

@@ -1,6 +1,6 @@
 /**
- * AUTO_INCREMENT counters after a crash: ids that were reserved and not used are given back, so that the next row has the
- * next id, as in MySQL 8. See `sql/catalog/id-allocator.ts` for what makes that safe.
+ * Recovers AUTO_INCREMENT counters after a crash. Ids that were reserved but not used are returned, so that the
+ * sequence has no gap, as in MySQL 8. `sql/catalog/id-allocator.ts` explains why that is safe.
  */
 
 import type { Clock, Key } from '../../base/index.ts';
@@ -21,7 +21,7 @@ import { tableCodec } from './table-codec.ts';
 
 const PAGE = 1_024;
 const TRANSACTION_BYTES = 16 << 20;
-/** Rows may be locked by transactions that the crash cut off. A start does not wait for them longer than this in all. */
+/** The total time that startup waits for rows still locked by transactions that the crash interrupted. */
 const PATIENCE_MS = 1_000;
 
 interface CountedTable {
@@ -30,7 +30,7 @@ interface CountedTable {
   readonly counter: Key;
 }
 
-/** Before the first statement, where no other node uses the storage. */
+/** Call it before the first statement, and only if no other node uses the storage. */
 export async function resumeIds(catalog: Catalog, clock: Clock): Promise<void> {
   const { storage } = catalog;
   const deadlineMs = clock.monotonicMs() + PATIENCE_MS;
@@ -57,7 +57,7 @@ export async function resumeIds(catalog: Catalog, clock: Clock): Promise<void> {
   }
 }
 
-/** By the keys of their marks. */
+/** Returns the tables with an AUTO_INCREMENT column, by the key of their reservation record. */
 function countedTables(schema: CatalogSnapshot): Map<Key, CountedTable> {
   const counted = new Map<Key, CountedTable>();
   for (const { info, tables } of schema.databases.values()) {
@@ -76,14 +76,14 @@ async function resume(
   value: Uint8Array,
 ): Promise<void> {
   const { openFrom, last } = parseMark(value);
-  // Somebody else has set the counter since: ALTER TABLE … AUTO_INCREMENT.
+  // The counter has been set since, by ALTER TABLE … AUTO_INCREMENT.
   if (parseCounter(await transaction.get(counter)) !== last) return;
   const largest = wholeId((await largestId(transaction, table, column)) ?? 0);
   const used = largest >= openFrom ? largest : openFrom - 1n;
   if (used < last) transaction.put(counter, encodeCounter(used));
 }
 
-/** The largest value of an AUTO_INCREMENT column, which is the first one of a key. */
+/** Returns the largest value of an AUTO_INCREMENT column, using an index that starts with it. */
 async function largestId(reader: Reader, table: TableInfo, { offset }: ColumnInfo): Promise<Datum | undefined> {
   const codec = tableCodec(table);
   const zone = findTimeZone('UTC');

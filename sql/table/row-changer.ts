@@ -1,7 +1,7 @@
 /**
- * The life of a changed row. Whoever changes rows of a table (INSERT, REPLACE, UPDATE, DELETE, LOAD DATA, a foreign key's
- * cascade) does it through the table's RowChanger, which takes each row through the same steps, in the order that
- * sql/README.md gives under “table: the life of a changed row”.
+ * Applies row changes with their triggers, constraints and cascades. Every change (INSERT, REPLACE, UPDATE, DELETE,
+ * LOAD DATA or a foreign key cascade) goes through the table's RowChanger, which takes each row through the same steps
+ * in the order that this folder's README.md describes.
  */
 
 import { chain, isPromise, type Key, type Ts, type ValueOrPromise } from '../../base/index.ts';
@@ -26,38 +26,40 @@ const MAX_CASCADE_DEPTH = 15;
 export interface WrittenTable {
   readonly database: string;
   readonly table: TableInfo;
-  /** What the views that it is written through want of its rows. */
+  /** The WITH CHECK OPTION conditions of the views through which the table is written. */
   readonly viewChecks?: readonly ViewCondition[] | undefined;
-  /** Positions of the partitions that rows may go to, where the statement names some. */
+  /** The positions of the allowed partitions, if the statement has a PARTITION clause. */
   readonly partitions?: readonly number[] | undefined;
 }
 
 type TableHome = Pick<Catalog, 'ids' | 'storage' | 'statistics'>;
 
-/** The change of a row that is under way, and the one that it follows from. */
+/** A row change in progress, linked to the change that caused it. */
 interface Step {
   readonly table: TableInfo;
   readonly row: StoredRow;
-  /** Undefined: the row goes. */
+  /** Undefined if the row is deleted. */
   readonly after: readonly Datum[] | undefined;
-  /** What carried the change on to this row. */
+  /** The foreign key that cascaded the change to this row. */
   readonly foreignKey: ForeignKeyInfo | undefined;
   readonly cause: Step | undefined;
   readonly depth: number;
-  /** Its place among the changes, where that is in front of what follows from it. */
+  /** The change's position in the binlog, if it was reserved ahead of its cascades. */
   readonly order?: StatementOrder | undefined;
 }
 
-/** The tables that one plan may change, and those that foreign keys lead to. Holds for one schema version. */
+/**
+ * The changers for the tables that one plan may change, directly or by cascades. They are valid for one schema version.
+ */
 export class RowChangers {
   readonly schema: CatalogSnapshot;
-  /** Where a table's ids and rows are. */
+  /** Returns the catalog that holds a table's ids and rows. */
   readonly homeOf: (table: TableInfo) => TableHome;
   readonly firesTriggers: boolean;
   readonly #bind: RowBinder;
   readonly #byTable = new Map<TableInfo, RowChanger>();
 
-  /** `firesTriggers`: not for rows that come from where triggers have fired, as what these wrote does. */
+  /** `firesTriggers` is false for replicated rows, because the triggers' effects are replicated too. */
   constructor(schema: CatalogSnapshot, homeOf: (table: TableInfo) => TableHome, bind: RowBinder, firesTriggers = true) {
     this.firesTriggers = firesTriggers;
     this.schema = schema;
@@ -85,7 +87,7 @@ export class RowChanger {
   readonly #foreignKeys: ForeignKeys;
   readonly #others: RowChangers;
   readonly #partitions: readonly number[] | undefined;
-  /** That of its AUTO_INCREMENT column. */
+  /** The key of the table's AUTO_INCREMENT counter. */
   readonly #counter: Key;
 
   constructor(written: WrittenTable, others: RowChangers, bind: RowBinder) {
@@ -101,7 +103,9 @@ export class RowChanger {
     this.#counter = autoIncrementKey(table.databaseId, table.id);
   }
 
-  /** The handle of a new row; `rowId` is for tables without a key of their own. Throws 1526 and 1748. */
+  /**
+   * Returns the handle of a new row. `rowId` is used if the table has no clustered key. Throws errors 1526 and 1748.
+   */
   handleOf(session: WriteSession, values: readonly Datum[], rowId: bigint): Handle {
     const handle = this.writer.codec.handle(values, rowId, session.zone);
     this.#checkPartition(session, values);
@@ -115,25 +119,28 @@ export class RowChanger {
   }
 
   /**
-   * What follows from the values that a statement gave: generated columns and checks. `rowNumber` counts the statement's
-   * rows from 1. Throws 3819, and RowSkipped where IGNORE leaves the row out.
+   * Computes generated columns and evaluates checks. `rowNumber` counts the statement's rows from 1. Throws error 3819,
+   * or RowSkipped under IGNORE.
    */
   complete(session: Pick<WriteSession, 'evaluation'>, values: Datum[], rowNumber: number): void {
     finishRow(this.rules, values, session.evaluation, rowNumber);
   }
 
-  /** Nothing but a taken key keeps rows out, so they may claim their keys together (`TableWriter.claimAhead`). */
+  /**
+   * Returns whether only a duplicate key can reject a row, so that keys can be locked in batches
+   * (`TableWriter.claimAhead`).
+   */
   needsOnlyKeys(session: WriteSession): boolean {
     return !this.#foreignKeys.isParentNeeded(session) && !this.triggers.has('INSERT');
   }
 
-  /** `row` is complete. Throws 1062 and 1452. */
+  /** Inserts a complete row. Throws errors 1062 and 1452. */
   insert(session: WriteSession, row: NewRow): ValueOrPromise<void> {
     const claimed = this.writer.claim(session, row);
     return isPromise(claimed) ? claimed.then(() => this.insertClaimed(session, row)) : this.insertClaimed(session, row);
   }
 
-  /** The same for a row whose keys are known to be free, and are locked. */
+  /** Like `insert`, for a row whose unique keys are already locked and known to be free. */
   insertClaimed(session: WriteSession, row: NewRow): ValueOrPromise<void> {
     const written = this.#write(session, row);
     if (!this.triggers.has('INSERT')) return written;
@@ -146,8 +153,8 @@ export class RowChanger {
   }
 
   /**
-   * `row` is locked; `values` is its new form as far as the statement assigned it, in the columns `assigned`, and is
-   * completed here. Answers false where nothing changes. Throws 1062, 1451, 1452, 3008, 3819 and RowSkipped.
+   * Updates a locked row. `values` has the new values of the `assigned` columns, and is completed here. Returns false
+   * if nothing changes. Throws errors 1062, 1451, 1452, 3008 and 3819, and RowSkipped.
    */
   update(
     session: WriteSession,
@@ -184,7 +191,7 @@ export class RowChanger {
     return chain(replaced, () => chain(this.#followId(row.values, values), () => true));
   }
 
-  /** Later ids are larger than one that an UPDATE gave. */
+  /** Advances AUTO_INCREMENT past an id that an UPDATE assigned. */
   #followId(before: readonly Datum[], after: readonly Datum[]): ValueOrPromise<void> {
     const { autoIncrement } = this.rules;
     if (autoIncrement === undefined) return;
@@ -196,7 +203,7 @@ export class RowChanger {
     );
   }
 
-  /** The counter hears of ids that go before they do. */
+  /** Deletes the rows, after reporting their largest id to the allocator. */
   #removeRows(session: WriteSession, rows: readonly StoredRow[]): ValueOrPromise<void> {
     const { autoIncrement } = this.rules;
     if (autoIncrement === undefined || rows.length === 0) return this.writer.remove(session, rows);
@@ -226,14 +233,17 @@ export class RowChanger {
     const { row, foreignKey } = step;
     await this.#changeChildren(session, step);
     const change = await this.writer.claimChange(session, row, after);
-    // A row that moves is a new one to all of its indexes, and MySQL looks for its parents again.
+    // A row whose handle changes is new to all its indexes, so MySQL checks all its parents again.
     const known = after.handle === row.handle ? row.values : undefined;
     await this.#foreignKeys.checkParents(session, after.values, known, foreignKey);
     session.takeOrder(step.order);
     this.writer.replace(session, change);
   }
 
-  /** The statement has read, and so locked, all rows that it changes: their children are looked for as of now. */
+  /**
+   * Call it once the statement has read and locked all rows that it changes. Their children are then searched as of
+   * now.
+   */
   rowsAreLocked(session: WriteSession): ValueOrPromise<void> {
     if (this.isWithoutChildren(session) || session.lockedSince !== undefined) return;
     return chain(this.#currentTs(), (ts) => {
@@ -241,23 +251,26 @@ export class RowChanger {
     });
   }
 
-  /** No row of the table has children: rows that go take nothing with them. */
+  /** Returns whether no enforced foreign key references the table, so that deletions cannot cascade. */
   isWithoutChildren(session: WriteSession): boolean {
     return !this.#foreignKeys.isReferenced(session);
   }
 
-  /** Nothing else changes with a row. */
+  /** Returns whether a row change has no cascades or triggers. */
   changesAlone(session: WriteSession): boolean {
     return this.isWithoutChildren(session) && !this.hasTriggers;
   }
 
-  /** Rows change one by one, each with all that follows from it: what a trigger does may show in what is still to be read. */
+  /**
+   * With triggers, rows must change one by one, and a trigger's effects may be visible in rows that are still to be
+   * read.
+   */
   get hasTriggers(): boolean {
     const { triggers } = this;
     return triggers.has('INSERT') || triggers.has('UPDATE') || triggers.has('DELETE');
   }
 
-  /** The rows are locked. Throws 1451 and 3008. */
+  /** Deletes rows that are already locked. Throws errors 1451 and 3008. */
   remove(session: WriteSession, rows: readonly StoredRow[]): ValueOrPromise<void> {
     if (this.triggers.has('DELETE')) return this.#removeTriggered(session, rows);
     if (this.isWithoutChildren(session)) return this.#removeRows(session, rows);
@@ -291,7 +304,7 @@ export class RowChanger {
     return this.#others.homeOf(this.table).storage.currentTs();
   }
 
-  /** Children change before their parent, and that is their order in the transaction. */
+  /** Applies the referential actions. Children are written before their parent in the transaction. */
   async #changeChildren(session: WriteSession, step: Step): Promise<void> {
     if (!this.#foreignKeys.isReferenced(session)) return;
     const { row, after } = step;
@@ -299,7 +312,7 @@ export class RowChanger {
     for (const key of this.#foreignKeys.children) {
       if (after !== undefined && !this.#foreignKeys.changes(key, row.values, after)) continue;
       const action = after === undefined ? key.foreignKey.onDelete : key.foreignKey.onUpdate;
-      // Rows that are going themselves are not in the way: one more than those has to be looked for.
+      // Rows that this cascade is already deleting do not count, so search for one more than there can be of those.
       const limit = isCascading(action) ? Number.POSITIVE_INFINITY : step.depth + 2;
       const found = await this.#foreignKeys.childrenOf(session, key, row.values, limit, ts);
       const children = found.filter((child) => !isGoing(step, key.table, child));
@@ -313,9 +326,9 @@ export class RowChanger {
     }
   }
 
-  /** The change of a parent (`cause`) reaches a row of this table. */
+  /** Applies a parent's change (`cause`) to a row of this table. */
   async #follow(session: WriteSession, key: ChildKey, found: StoredRow, cause: Step): Promise<void> {
-    // What the changes of its siblings led to may have reached the row already.
+    // The cascades of a sibling row may already have changed or deleted this row.
     const row = this.writer.current(session, found);
     if (row === undefined) return;
     const { foreignKey } = key;
@@ -360,7 +373,10 @@ function isGoing(step: Step | undefined, table: TableInfo, { handle }: StoredRow
   return false;
 }
 
-/** An update that comes back to a table of which it changes a row could go round for ever: MySQL refuses it. */
+/**
+ * Detects an update cascade that returns to a table that it is already updating. It could loop forever, so MySQL
+ * rejects it.
+ */
 function isBeingUpdated(step: Step | undefined, table: TableInfo): boolean {
   for (let at = step; at !== undefined; at = at.cause) {
     if (at.after !== undefined && at.table.id === table.id) return true;
@@ -368,7 +384,7 @@ function isBeingUpdated(step: Step | undefined, table: TableInfo): boolean {
   return false;
 }
 
-/** A parent's column may be longer, and a child's column may refuse NULL. */
+/** Returns whether a cascaded value fits. The parent's column may be longer, and the child's may be NOT NULL. */
 function fits(table: TableInfo, offset: number, value: Datum): boolean {
   const type = table.columns[offset]?.type;
   if (type === undefined) return false;

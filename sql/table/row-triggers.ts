@@ -1,11 +1,11 @@
-/** The triggers of one table, at their places in the life of a row. */
+/** Runs the BEFORE and AFTER triggers of one table. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import { type Datum, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type { ProgramInfo, TriggerInfo } from '../statement/program-info.ts';
 import type { WriteSession } from './write-session.ts';
 
-/** A trigger may leave NULL where a column takes none. Throws 1048. */
+/** Checks NOT NULL columns after the BEFORE triggers, which may have left NULL in them. Throws error 1048. */
 export function checkNulls(table: TableInfo, values: readonly Datum[]): void {
   for (const { offset, type, name, autoIncrement, generated } of table.columns) {
     if (values[offset] === null && !type.nullable && !autoIncrement && generated === undefined) {
@@ -44,7 +44,7 @@ export class RowTriggers {
     return (this.#byEvent[event]?.before.length ?? 0) > 0;
   }
 
-  /** The row as it is, and as it is to become: `after` takes what the triggers make of it. */
+  /** Runs the BEFORE triggers with the old and the new row. They may modify `after`. */
   before(
     session: WriteSession,
     event: Event,
@@ -60,7 +60,7 @@ export class RowTriggers {
     before: readonly Datum[] | undefined,
     after: readonly Datum[] | undefined,
   ): ValueOrPromise<void> {
-    // They see the row as it was written, and change nothing of it.
+    // AFTER triggers get a copy, so they cannot change the row that was written.
     return this.#fire(session, this.#byEvent[event]?.after, before, after?.slice());
   }
 

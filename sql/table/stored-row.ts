@@ -1,4 +1,4 @@
-/** Rows as the store has them, and what counts as a change of one. */
+/** The type of a stored row, and the comparison that decides whether a row has changed. */
 
 import { DateTime, type Datum, type Handle } from '../../engine/index.ts';
 
@@ -13,7 +13,7 @@ export function isSameRow(left: readonly Datum[], right: readonly Datum[]): bool
   return true;
 }
 
-/** Alike to the byte: 'a' and 'A' are two values in any collation. */
+/** Compares values exactly. 'a' and 'A' differ, whatever the collation. */
 export function isSameValue(left: Datum, right: Datum): boolean {
   if (left === right) return true;
   if (left === null || right === null || typeof left !== 'object' || typeof right !== 'object') return false;

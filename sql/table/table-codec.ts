@@ -27,20 +27,23 @@ import { WordIndex } from './word-index.ts';
 
 export class TableCodec {
   readonly table: TableInfo;
-  /** Start of all record keys; a record key is this and the handle. */
+  /** The prefix of all record keys. A record key is this prefix followed by the handle. */
   readonly recordPrefix: Key;
-  /** Indexes that rows get entries in. */
+  /** The indexes in which entries are written and deleted. */
   readonly indexes: readonly IndexCodec[];
-  /** Indexes that rows only lose entries in: others may write them already, or still ('delete-only'). */
+  /**
+   * The indexes in the 'delete-only' state, whose entries are only deleted. Other servers may already, or still, be
+   * writing them.
+   */
   readonly fading: readonly IndexCodec[];
   /** FULLTEXT indexes that rows have entries in, one for each word. */
   readonly texts: readonly WordIndex[];
   /** Multi-valued indexes: rows have one entry for each element. */
   readonly arrays: readonly ArrayIndex[];
   readonly hasUniqueIndex: boolean;
-  /** Somebody may be writing entries for the rows that are older than one of its indexes. */
+  /** A backfill may be writing index entries for existing rows. */
   readonly isBeingIndexed: boolean;
-  /** Rows have no key of their own: their handles are hidden ids. */
+  /** The table has no clustered key, so its handles are hidden row ids. */
   readonly hasRowId: boolean;
   /** Column that is the integer handle; −1 for hidden row ids and common handles. */
   readonly handleOffset: number;
@@ -72,7 +75,10 @@ export class TableCodec {
     return (this.recordPrefix + handle) as Key;
   }
 
-  /** Where a transaction notes that it has changed the row; undefined where nobody wants to know. */
+  /**
+   * Returns the key at which a transaction records that it changed the row, or undefined if no online DDL is tracking
+   * changes.
+   */
   noteKey(handle: Handle, startTs: Ts): Key | undefined {
     const { notesId } = this.table;
     return notesId === undefined ? undefined : ((recordPrefix(notesId) + handle + encodeUint64(startTs)) as Key);
@@ -82,13 +88,13 @@ export class TableCodec {
     return key.slice(this.recordPrefix.length);
   }
 
-  /** The handle that the values of a whole row give; `rowId` for tables without a clustered key. */
+  /** Returns the handle of a complete row. `rowId` is used if the table has no clustered key. */
   handle(row: readonly Datum[], rowId: number | bigint, zone: TimeZone): Handle {
     if (this.handleOffset >= 0) return encodeIntHandle(row[this.handleOffset] as number | bigint);
     return this.table.isCommonHandle ? encodeCommonHandle(this.table, row, zone) : encodeIntHandle(rowId);
   }
 
-  /** That of a row which was at `before` and has these values now. */
+  /** Returns the handle of an updated row, whose handle was `before`. */
   handleAfter(before: Handle, row: readonly Datum[], zone: TimeZone): Handle {
     return this.hasRowId ? before : this.handle(row, 0n, zone);
   }
@@ -128,12 +134,12 @@ function newIndexCodec(table: TableInfo, index: IndexInfo): IndexCodec {
 }
 
 /**
- * Rows with partitions: a handle ends in the id of the partition that the row is in, so that whoever has it finds the row. What
- * reads a handle from its start needs to know nothing of that.
+ * The codec of a partitioned table. A handle ends with the id of the row's partition, so the handle alone locates the
+ * row. Code that decodes a handle from its start can ignore that suffix.
  */
 class PartitionedTableCodec extends TableCodec {
   readonly #function: PartitionFunction;
-  /** By position among the leaves. */
+  /** The encoded partition ids, by position among the leaf partitions. */
   readonly #ids: readonly string[];
 
   constructor(table: TableInfo) {
@@ -180,7 +186,7 @@ export function tableCodec(table: TableInfo): TableCodec {
 
 const TS_LENGTH = 8;
 
-/** The row that a note is of. */
+/** Returns the handle of the row that a change record refers to. */
 export function notedHandle(notesId: TableId, key: Key): Handle {
   return key.slice(recordPrefix(notesId).length, -TS_LENGTH);
 }

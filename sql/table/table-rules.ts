@@ -1,4 +1,7 @@
-/** What a table's definition says about the values of a row: defaults, generated columns, checks. Compiled once per schema version. */
+/**
+ * A table's rules for row values: defaults, generated columns and CHECK constraints. They are compiled once per schema
+ * version.
+ */
 
 import { SoftMap } from '../../base/index.ts';
 import {
@@ -22,7 +25,7 @@ import { arrayText, arrayValue } from './array-index.ts';
 import { indexExpression } from './index-expression.ts';
 import { hasZonedDefault } from './zoned-default.ts';
 
-/** Binds the text of an expression over one row of a table, as the schema keeps it; the planner's, which stands above. */
+/** Binds an expression's stored text over one row of a table. The binder, in a higher layer, supplies this function. */
 export type RowBinder = (table: TableInfo, text: string) => Expression;
 
 /** `row[i]` is the value of table column i so far. */
@@ -37,20 +40,25 @@ export interface RowCheck {
   readonly name: string;
   /** False only when the check is false; NULL passes. */
   readonly holds: (row: readonly Datum[], context: EvaluationContext) => boolean;
-  /** Absent: 3819. */
+  /** The error to throw. The default is 3819. */
   readonly violation?: SqlError | undefined;
 }
 
 export interface TableRules {
-  /** By column offset: the value of a column that a statement does not give. Throws 1364 where it must. */
+  /**
+   * Computes the value of an omitted column, by column offset. Throws error 1364 in strict mode if there is no default.
+   */
   readonly defaults: readonly RowValue[];
-  /** A row of constant defaults, and of zeros and empty texts where there is none. */
+  /** A row of the constant defaults, with zeros and empty strings for NOT NULL columns without one. */
   readonly initial: readonly Datum[];
   /** Columns whose defaults are expressions, or depend on the time zone. */
   readonly computedDefaults: readonly number[];
-  /** Columns that a statement has to give: their default is an error in strict mode, else a warning. */
+  /** The columns without a default. Omitting one is an error in strict mode, and a warning otherwise. */
   readonly required: readonly number[];
-  /** By column offset: the value of a column whose field is missing in a file. Zero, '' or the current time, not the default. */
+  /**
+   * Computes the value of a column whose field is missing from a file, by column offset. It is zero, '' or the current
+   * time, not the default.
+   */
   readonly missing: readonly RowValue[];
   readonly generated: readonly GeneratedColumn[];
   readonly checks: readonly RowCheck[];
@@ -128,7 +136,9 @@ function compileRules(table: TableInfo, bind: RowBinder): TableRules {
   };
 }
 
-/** Of a check that is JSON_SCHEMA_VALID and nothing else, a warning says what is wrong with the document. */
+/**
+ * For a check that consists only of JSON_SCHEMA_VALID, returns a function that adds a warning explaining the violation.
+ */
 function schemaExplainer(
   condition: Expression,
 ): ((row: readonly Datum[], context: EvaluationContext) => void) | undefined {
@@ -141,7 +151,7 @@ function schemaExplainer(
   };
 }
 
-/** A TIMESTAMP of now is the same in all time zones. */
+/** The current time as a TIMESTAMP is the same in all zones, so it does not count as using the time zone. */
 function inAnyZone(value: RowValue): RowValue {
   return (row, context, rowNumber) => {
     const { usesTimeZone = false } = context;
@@ -191,7 +201,7 @@ function isRequired(column: ColumnInfo): boolean {
   return given.kind === 'none' && (!type.nullable || given.dropped === true) && !hasImplicitDefault(column);
 }
 
-/** Left out without a complaint. */
+/** Returns whether the column can be omitted without an error or warning. */
 function hasImplicitDefault(column: ColumnInfo): boolean {
   return column.autoIncrement || column.type.class === 'enum' || column.generated !== undefined;
 }
@@ -208,7 +218,7 @@ export function finishRow(rules: TableRules, values: Datum[], context: Evaluatio
   }
 }
 
-/** Under IGNORE: this row is left out, the statement goes on. */
+/** Thrown under IGNORE to skip the current row. The statement continues. */
 export class RowSkipped extends Error {
   override readonly name = 'RowSkipped';
 }

@@ -1,4 +1,4 @@
-/** All records of a table, those of its partitions one after the other. */
+/** Scans all records of a table, partition by partition. */
 
 import { isPromise, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
 import { type EvaluationContext, recordRange, recordRanges, type TableInfo } from '../../engine/index.ts';
@@ -13,10 +13,10 @@ export function scanRecords(reader: Pick<Reader, 'scan'>, table: TableInfo, opti
     : new RangesScanner(reader, recordRanges(table), options);
 }
 
-/** Too many for the store's cache of hot ranges, which a whole table would only empty. */
+/** This page size bypasses the store's cache of hot ranges, which a full scan would only evict. */
 const PAGE_PAIRS = 1024;
 
-/** Hands out pages until there are no more, with turns for others between them, and closes the scanner. */
+/** Visits all pages, yields between them, and closes the scanner. */
 export async function eachPage(
   scanner: Scanner,
   evaluation: Pick<EvaluationContext, 'checkInterrupted' | 'yieldIfDue'>,
@@ -34,8 +34,8 @@ export async function eachPage(
 }
 
 /**
- * The partitions of a table as one range, in the order of their keys: what lies between them is not there. For whoever goes on
- * behind a key that it has read.
+ * Presents a table's partitions as one range in key order, skipping the keys between them. This lets a caller resume a
+ * scan after a given key.
  */
 export function recordsInKeyOrder(
   reader: Reader,
@@ -108,7 +108,7 @@ export async function isEmptyRange(reader: Reader, range: KeyRange): Promise<boo
   }
 }
 
-/** Has the store count the records of a table from its beginning, so that not even the first COUNT(*) reads them. */
+/** Initializes the store's row count for an empty table, so that even the first COUNT(*) needs no scan. */
 export async function countFromEmpty(storage: Storage, table: TableInfo): Promise<void> {
   try {
     const snapshot = storage.snapshot(await storage.currentTs());

@@ -1,8 +1,9 @@
 /**
- * Row changes as key-value changes: the record, the entries of all indexes, and the duplicate checks that unique keys
- * demand. Every unique key that a row takes is locked before it is written, on its newest version, so that a duplicate
- * is found by the lock and never at commit. So is every unique key that a row gives up: who wants it waits until that is
- * decided, and the commit never meets somebody's lock on a key that it writes.
+ * Translates row changes to key-value writes: the record, all index entries, and the duplicate checks for unique keys.
+ * Every unique key that a row takes is locked ("claimed") on its latest version before it is written, so a duplicate is
+ * found by the lock, unless the check is deferred with `putUnclaimed`. Every unique key that a row gives up is locked
+ * too. Other transactions that want the key then wait for the outcome, and the commit never meets another transaction's
+ * lock.
  */
 
 import { chain, isPromise, type Key, type ValueOrPromise } from '../../base/index.ts';
@@ -34,39 +35,41 @@ import { type TableCodec, tableCodec } from './table-codec.ts';
 import { WORD_VALUE } from './word-index.ts';
 import { KEYS_PER_LOCK, type WriteSession } from './write-session.ts';
 
-/** A row on its way into the table: its entries, one per index of the codec and then its `ArrayEntry`s, are encoded once. */
+/**
+ * A row to be inserted, with its index entries encoded once: one per index of the codec, followed by its `ArrayEntry`s.
+ */
 export interface NewRow extends StoredRow {
   readonly entries: readonly IndexEntry[];
 }
 
-/** A row on its way to its new form. */
+/** A pending update of a row. */
 export interface RowChange {
   readonly before: StoredRow;
   readonly after: StoredRow;
-  /** Entries that are written: those whose columns changed, all of them where the row moves. */
+  /** The entries to rewrite: those whose columns changed, or all of them if the handle changes. */
   readonly entries: readonly EntryChange[];
 }
 
 interface EntryChange {
-  /** Undefined: an element that the array did not have. */
+  /** Undefined for a new array element. */
   readonly before: Key | undefined;
-  /** Undefined: the index takes no new entries, or the element is gone. */
+  /** Undefined if the index is delete-only, or the array element was removed. */
   readonly after: IndexEntry | undefined;
 }
 
 /** A unique key that a row takes. */
 interface UniqueKey {
   readonly key: Key;
-  /** Undefined: the record key. */
+  /** Undefined for the record key. */
   readonly index: IndexCodec | undefined;
 }
 
 /** Another row that has a unique key of a row to be written. */
 export interface Conflict {
   readonly handle: Handle;
-  /** The table has no unique key behind this one. */
+  /** This is the table's last unique key. */
   readonly isLast: boolean;
-  /** 1062 for that key. */
+  /** Returns error 1062 for this key. */
   error(): SqlError;
 }
 
@@ -75,10 +78,10 @@ const NOTE = new Uint8Array([1]);
 /** Rows that are decoded only to be encoded again must not pass through a zone with ambiguous hours. */
 const UTC = findTimeZone('+00:00') as TimeZone;
 
-/** Another transaction's lock, or a row. */
+/** The errors that mean that a key is taken by a row or locked by another transaction. */
 const IN_THE_WAY: ReadonlySet<TransactionErrorKind> = new Set(['key-exists', 'lock-not-available']);
 
-/** What is there for the transaction, and for those that it goes behind. */
+/** Returns the value that the transaction sees, including writes of the pipelined transactions before it. */
 async function valueAt(transaction: Transaction, key: Key): Promise<Uint8Array | undefined> {
   const buffered = transaction.buffered(key);
   return buffered === undefined ? await transaction.get(key) : (buffered ?? undefined);
@@ -88,9 +91,9 @@ export class TableWriter {
   readonly table: TableInfo;
   readonly codec: TableCodec;
   readonly #hasRowId: boolean;
-  /** Nobody else hears of the changes of temporary tables. */
+  /** The table is temporary, so its changes are private and not logged. */
   readonly #isOwn: boolean;
-  /** It has indexes, and other sessions write them, too. */
+  /** The table has indexes that other sessions write too. */
   readonly #hasSharedIndexes: boolean;
 
   constructor(table: TableInfo) {
@@ -120,10 +123,9 @@ export class TableWriter {
   }
 
   /**
-   * Tries to claim the keys of the first rows together, index by index, without waiting: as many rows as have keys that no
-   * other of them and no row of this transaction has. Answers how many have their keys now, so that `put` may write them.
-   * When somebody is in the way that is none, and inserting them one by one finds out who; keys of later rows that were
-   * free stay locked then.
+   * Locks the unique keys of the leading rows in one request per index, without waiting. It stops at the first row
+   * whose key an earlier row or this transaction already has. Returns the number of rows that `put` may now write. On
+   * any conflict it returns 0, and the caller inserts row by row to find the cause. Keys that were locked stay locked.
    */
   async claimAhead(session: WriteSession, rows: readonly NewRow[]): Promise<number> {
     const { transaction, forUpdateTs } = session;
@@ -151,7 +153,7 @@ export class TableWriter {
     }
   }
 
-  /** Writes a row whose keys are claimed. */
+  /** Writes a row whose unique keys are locked. */
   put(session: WriteSession, row: NewRow): void {
     const { transaction, zone } = session;
     const order = this.#isOwn ? 0 : session.nextOrder();
@@ -185,8 +187,8 @@ export class TableWriter {
   }
 
   /**
-   * Writes a row whose keys nobody has claimed: whether they are free is found out by the commit, which ends in a conflict
-   * where they are not. Throws one where an earlier row of the statement has such a key.
+   * Writes a row without locking its unique keys. The commit checks them, and fails with a write conflict on a
+   * duplicate. Throws that conflict now if an earlier row of the statement has the key.
    */
   putUnclaimed(session: WriteSession, row: NewRow): void {
     const { transaction, zone } = session;
@@ -214,7 +216,7 @@ export class TableWriter {
     for (const index of this.codec.texts) for (const key of index.keys(values, handle, zone)) transaction.delete(key);
   }
 
-  /** The words that only one of the two forms of a row has, or has as often. */
+  /** Updates only the FULLTEXT entries whose word or count has changed. */
   #replaceWords(transaction: Transaction, before: StoredRow, after: StoredRow, zone: TimeZone): void {
     for (const index of this.codec.texts) {
       if (before.handle === after.handle && !index.touches(before.values, after.values)) continue;
@@ -225,20 +227,20 @@ export class TableWriter {
     }
   }
 
-  /** The entries of a row that is older than the index. */
+  /** Backfills the FULLTEXT entries of an existing row. */
   addWords(transaction: Transaction, index: IndexInfo, row: StoredRow, zone: TimeZone): void {
     const words = this.codec.texts.find((text) => text.index.id === index.id);
     for (const key of words?.keys(row.values, row.handle, zone) ?? []) transaction.put(key, WORD_VALUE);
   }
 
-  /** Tells whoever copies the table that the row has changed, and gets the change above what is put into a new index. */
+  /** Records the row change for an online table copy, and orders it after the entries that an index backfill writes. */
   note(transaction: Transaction, handle: Handle): void {
     if (this.codec.isBeingIndexed) transaction.shareKeys?.();
     const key = this.codec.noteKey(handle, transaction.startTs);
     if (key !== undefined) transaction.put(key, NOTE);
   }
 
-  /** Takes a row out of a copy that no statement knows yet. */
+  /** Deletes a row from a shadow table that no statement can see yet. */
   erase(transaction: Transaction, row: StoredRow, zone: TimeZone): void {
     transaction.delete(this.codec.recordKey(row.handle));
     for (const index of this.codec.indexes) transaction.delete(index.encodeKey(row.values, row.handle, zone));
@@ -247,8 +249,8 @@ export class TableWriter {
   }
 
   /**
-   * Writes a row of a copy that no statement knows yet: its keys are looked at, not locked. It is no change of a row, so it
-   * has no number either. Throws 1062.
+   * Writes a row to a shadow table that no statement can see yet. Unique keys are checked but not locked. It is not a
+   * logged row change, so it has no order number. Throws error 1062.
    */
   async copy(transaction: Transaction, row: StoredRow, zone: TimeZone): Promise<void> {
     const record = this.codec.recordKey(row.handle);
@@ -259,7 +261,7 @@ export class TableWriter {
     this.#putWords(transaction, row, zone);
   }
 
-  /** The entry in an index that is younger than the row. Throws 1062. */
+  /** Backfills an existing row's entry in a new index. Throws error 1062. */
   addEntry(transaction: Transaction, index: IndexCodec, row: StoredRow, zone: TimeZone): Promise<void> {
     return this.#addEncoded(transaction, index, row, index.encode(row.values, row.handle, zone));
   }
@@ -271,7 +273,10 @@ export class TableWriter {
     transaction.put(key, value);
   }
 
-  /** `before` is locked. Locks the unique keys that it takes and gives up. Throws 1062 when one is taken. */
+  /**
+   * Locks the unique keys that the update takes and gives up. `before` is already locked. Throws error 1062 on a
+   * duplicate.
+   */
   claimChange(session: WriteSession, before: StoredRow, after: StoredRow): ValueOrPromise<RowChange> {
     const { zone } = session;
     const moves = before.handle !== after.handle;
@@ -302,7 +307,7 @@ export class TableWriter {
     return chain(locked, () => chain(this.#claim(session, after, taken), () => change));
   }
 
-  /** Adds the entries of elements that come, go, or lead elsewhere. */
+  /** Adds the entry changes for array elements that are added, removed or point to a new handle. */
   #changeElements(
     { zone, transaction }: WriteSession,
     { before, after }: RowChange,
@@ -324,7 +329,10 @@ export class TableWriter {
     for (const entry of old.values()) leave(entry, undefined);
   }
 
-  /** Writes a change whose keys are claimed. Where the row moves, both records have one number: it is one change. */
+  /**
+   * Writes an update whose keys are locked. If the handle changes, both records get the same order number, because they
+   * are one change.
+   */
   replace(session: WriteSession, { before, after, entries }: RowChange): void {
     const { transaction, zone } = session;
     const order = this.#isOwn ? 0 : session.nextOrder();
@@ -339,7 +347,7 @@ export class TableWriter {
     if (this.codec.texts.length > 0) this.#replaceWords(transaction, before, after, zone);
   }
 
-  /** The rows are locked. Goes through them a few at a time. */
+  /** Deletes rows that are already locked, in batches. */
   remove(session: WriteSession, rows: readonly StoredRow[]): ValueOrPromise<void> {
     return this.#removeFrom(session, rows, 0);
   }
@@ -380,8 +388,8 @@ export class TableWriter {
   }
 
   /**
-   * The row as the statement has left it so far, where it may have been changed since it was read: by a cascade, or as the row
-   * of another table of the statement. Undefined when it is gone.
+   * Returns the row's current values, which a cascade or another target of the statement may have changed since it was
+   * read. Returns undefined if it was deleted.
    */
   current(session: WriteSession, row: StoredRow): StoredRow | undefined {
     const value = session.transaction.buffered(this.codec.recordKey(row.handle));
@@ -390,14 +398,14 @@ export class TableWriter {
   }
 
   /**
-   * The rows that stand in the way of `row`, one per unique key, or only the first. For IGNORE, REPLACE and ON
-   * DUPLICATE KEY UPDATE. In the order of the indexes, primary key first; what was looked at is locked.
+   * Returns the rows that conflict with `row`, one per unique key or only the first, for IGNORE, REPLACE and ON
+   * DUPLICATE KEY UPDATE. Keys are checked in index order, primary key first, and stay locked.
    */
   async conflicts(session: WriteSession, row: NewRow, { all }: { readonly all: boolean }): Promise<Conflict[]> {
     const { transaction, forUpdateTs, waitTimeoutMs, readsMore } = session;
     const locking = { forUpdateTs, waitTimeoutMs, returnValues: true, failsIfChanged: readsMore };
     const conflicts: Conflict[] = [];
-    // A row may meet another one with each element of an array.
+    // Each element of an array may conflict with another row.
     const hasUniqueArray = this.codec.arrays.some(({ index }) => index.unique);
     const lastUnique = hasUniqueArray ? null : this.codec.indexes.findLast(({ index }) => index.unique);
     for (const { key, index } of this.#uniqueKeys(row)) {
@@ -405,7 +413,8 @@ export class TableWriter {
       const value = buffered === undefined ? (await transaction.lockKeys([key], locking)).values.get(key) : buffered;
       if (value === undefined || value === null) continue;
       const handle = index === undefined ? this.codec.handleOf(key) : index.decodeHandle(key, value);
-      // An index that is still being made may be given up again: no row goes or changes on its account.
+      // An index that is still being built may yet be rolled back, so it must not cause a row to be replaced or
+      // updated.
       const isUnfinished = index !== undefined && index.index.state !== 'public';
       if (isUnfinished && conflicts.some((conflict) => conflict.handle === handle)) continue;
       if (isUnfinished) throw this.dupEntry(row, index);
@@ -415,7 +424,7 @@ export class TableWriter {
     return conflicts;
   }
 
-  /** The row at `handle`, read after locking it; undefined when it is gone. */
+  /** Locks and reads the row at `handle`. Returns undefined if it does not exist. */
   read(session: WriteSession, handle: Handle, failsIfChanged = false): ValueOrPromise<StoredRow | undefined> {
     const key = this.codec.recordKey(handle);
     const buffered = session.transaction.buffered(key);
@@ -437,7 +446,7 @@ export class TableWriter {
     return { handle, values: this.codec.rowDecoder().decode(handle, value, session.zone) };
   }
 
-  /** In the order of the indexes, the record key first. */
+  /** Returns the row's unique keys in index order, with the record key first. */
   #uniqueKeys(row: NewRow): UniqueKey[] {
     const keys: UniqueKey[] = [];
     if (!this.#hasRowId) keys.push({ key: this.codec.recordKey(row.handle), index: undefined });
@@ -449,7 +458,9 @@ export class TableWriter {
     return keys;
   }
 
-  /** The keys of unique indexes that the end of `row` writes, and that are not written yet. */
+  /**
+   * Returns the unique index keys that deleting `row` removes, except those that the transaction has already written.
+   */
   #heldKeys(session: WriteSession, row: StoredRow): Key[] {
     const keys: Key[] = [];
     for (const index of this.codec.indexes) {
@@ -474,7 +485,7 @@ export class TableWriter {
       const buffered = session.transaction.buffered(key);
       if (buffered === undefined) open.push(key);
       else if (buffered !== null) {
-        // A row of this transaction has the key; one that has an earlier key goes first.
+        // A row of this transaction has the key, but a duplicate on an earlier key is reported first.
         const earlier = open.length === 0 ? undefined : this.#claim(session, row, keys.slice(0, i));
         return chain(earlier, () => {
           throw this.dupEntry(row, index);
@@ -500,7 +511,7 @@ export class TableWriter {
     }
   }
 
-  /** 1062 for a key of `row`; undefined: its record key. */
+  /** Returns error 1062 for a key of `row`. An undefined `index` means the record key. */
   dupEntry(row: StoredRow, index: IndexCodec | undefined): SqlError {
     const { table } = this;
     const key = index?.index ?? table.indexes.find(({ primary }) => primary);
@@ -520,7 +531,7 @@ export class TableWriter {
 }
 
 function isTaken(key: Key): TransactionError {
-  return new TransactionError('write-conflict', 'an earlier row has the key', key);
+  return new TransactionError('write-conflict', 'an earlier row of the statement has the same unique key', key);
 }
 
 function touchesIndex(index: IndexCodec, before: readonly Datum[], after: readonly Datum[]): boolean {

@@ -6,7 +6,7 @@ import { isTruthy, type RowCheck, type TableRules } from './table-rules.ts';
 export interface ViewCondition {
   readonly database: string;
   readonly view: string;
-  /** Over the table's columns by offset. */
+  /** The condition refers to the table's columns by offset. */
   readonly condition: Expression;
 }
 
@@ -16,7 +16,7 @@ export function withViewChecks(rules: TableRules, conditions: readonly ViewCondi
     const { evaluateRow } = compileExpression(condition);
     return {
       name: view,
-      // Where a check lets NULL pass, WHERE does not.
+      // Unlike a CHECK constraint, WHERE rejects NULL.
       holds: (row, context) => {
         const value = evaluateRow(row, context);
         return value !== null && isTruthy(value);

@@ -1,6 +1,6 @@
 /**
- * The entries that a row has in a FULLTEXT index: one for each word, with how often the row has it. They are those of an ordinary index over two
- * columns, the word's key and the count, that the row does not have.
+ * Encodes a row's entries in a FULLTEXT index: one per word, with its number of occurrences. They are encoded as an
+ * ordinary index over two synthetic columns, the word's key and the count.
  */
 
 import { type Key, type KeyRange, prefixNextKey } from '../../base/index.ts';
@@ -18,7 +18,7 @@ import {
   wordsOf,
 } from '../../engine/index.ts';
 
-/** An entry says all in its key. */
+/** A placeholder value, because the entry's key holds all its information. */
 export const WORD_VALUE = Buffer.of(0x30);
 const MAX_COUNT = 0xffff;
 const KEY_BYTES = 3072;
@@ -57,7 +57,7 @@ export class WordIndex {
     return this.#offsets.some((offset) => (before[offset] ?? null) !== (after[offset] ?? null));
   }
 
-  /** The entries of a word, or of all that begin with it. */
+  /** Returns the key range for a word, or for all words with that prefix. */
   range(word: string, isPrefix: boolean, zone: TimeZone): KeyRange {
     const start = this.#codec.encodePrefix([Buffer.from(word, 'latin1')], zone);
     if (!isPrefix) return { start, end: prefixNextKey(start) };
@@ -71,7 +71,7 @@ export class WordIndex {
   }
 }
 
-/** How the texts of an index are cut: under the collation of its first column. */
+/** Returns the index's tokenizer, which uses the collation of its first column. */
 export function searchedWords(table: TableInfo, index: IndexInfo): Words {
   const { type } = table.columns[index.columns[0]?.columnOffset ?? 0] as ColumnInfo;
   return wordsOf(type.collation, index.parser);

@@ -1,4 +1,7 @@
-/** What the writes of one statement share: the transaction, its locks' timestamp and the order of its changes. */
+/**
+ * The state that one statement's writes share: the transaction, the lock timestamp, and the order of changes for the
+ * binlog.
+ */
 
 import type { Key, Ts } from '../../base/index.ts';
 import type { EvaluationContext, TableInfo, TimeZone } from '../../engine/index.ts';
@@ -18,14 +21,17 @@ export interface LockContext {
    * from before it, so the statement has to run again.
    */
   readonly readsMore: boolean;
-  /** Of the statement that locks. */
+  /** The evaluation context of the locking statement. */
   readonly evaluation: EvaluationContext;
 }
 
-/** Keys that one request locks: what a turn of the event loop has time for. */
+/** The number of keys per lock request, small enough not to block the event loop. */
 export const KEYS_PER_LOCK = 256;
 
-/** Rows between two looks at the clock: few at first, since checks or generated columns may make each take long. */
+/**
+ * The maximum number of rows between yield checks. It starts lower, because checks or generated columns can make rows
+ * slow.
+ */
 const MAX_ROWS_PER_LOOK = 16;
 
 export class WriteSession {
@@ -37,7 +43,7 @@ export class WriteSession {
   readonly zone: TimeZone;
   /** See `LockContext`. */
   readonly readsMore: boolean;
-  /** Since when all rows that the statement changes are locked, where they were all read first. */
+  /** The timestamp by which all target rows were locked, if they were all read first. */
   lockedSince: Ts | undefined;
   #hasChanged: boolean;
   #firstOrder: StatementOrder = 0;
@@ -47,12 +53,12 @@ export class WriteSession {
   #keptOrder: StatementOrder | undefined;
   #session: NotedSession | undefined;
   #checksForeignKeys: boolean | undefined;
-  /** What the binlog is told of the statement in the place of what its session says. */
+  /** The statement's binlog metadata, if it overrides the session's. */
   #about: ChangeNotes['statement'];
   #steps = 0;
   #rowsPerLook = 2;
 
-  /** `goesOn`: rows of the same statement were changed in an earlier session. */
+  /** `goesOn` means that an earlier WriteSession has changed rows for the same statement. */
   constructor(statement: StatementContext, evaluation: EvaluationContext, locks: LockContext, goesOn = false) {
     this.#hasChanged = goesOn;
     if (goesOn) {
@@ -76,13 +82,19 @@ export class WriteSession {
     return this.#checksForeignKeys;
   }
 
-  /** Whatever the session says: the rows come from where keys were looked at, and the binlog tells others so. */
+  /**
+   * Disables foreign key checks regardless of the session, and records that in the binlog. The source has already
+   * checked the rows.
+   */
   skipForeignKeys(): void {
     this.#checksForeignKeys = false;
     this.#about = { kind: 'statement', ...this.statement.changeNotes?.statement, skipsForeignKeys: true };
   }
 
-  /** Before the first change: what the statement gives rows of `table`, by offsets, as far as the binlog asks; undefined: no columns by name. */
+  /**
+   * Records which columns of `table` the statement assigns, if the binlog needs that. Call it before the first change.
+   * Undefined `offsets` means that there is no column list.
+   */
   gives(table: TableInfo, offsets: Iterable<number> | undefined, inserts = false): void {
     const note = this.statement.changeNotes;
     if (note?.statement?.rowImage === undefined || note.session?.tellsWrites !== true) return;
@@ -91,7 +103,7 @@ export class WriteSession {
     this.#about = { ...about, ...(inserts ? { inserts } : {}), given: { ...about.given, [table.id]: ids } };
   }
 
-  /** Rows of a table with children may give way to those that it writes. */
+  /** Records that the statement may replace rows of a table that foreign keys reference. */
   replaces(): void {
     const note = this.statement.changeNotes;
     if (note?.session?.tellsWrites !== true) return;
@@ -99,8 +111,8 @@ export class WriteSession {
   }
 
   /**
-   * After each row: a promise when others are to have their turn. A statement that was killed ends here, as does one whose
-   * time is up. `isSlow`: one row may take long.
+   * Call it after each row. Returns a promise if the statement should yield, and throws if it was killed or timed out.
+   * `isSlow` means that a single row may take long.
    */
   pause(isSlow = false): Promise<void> | undefined {
     if (++this.#steps < this.#rowsPerLook && !isSlow) return undefined;
@@ -111,7 +123,7 @@ export class WriteSession {
     return turn;
   }
 
-  /** For the change of a row. */
+  /** Returns the order number for the next row change. */
   nextOrder(): StatementOrder {
     if (!this.#hasChanged) {
       this.#hasChanged = true;
@@ -124,12 +136,12 @@ export class WriteSession {
     }
     if (!this.#repeatsOrder) this.#lastOrder = this.transaction.nextOrder();
     this.#repeatsOrder = false;
-    // Once more where IGNORE has undone the first change, and the notes with it.
+    // Write the metadata with the first change, and again if IGNORE has rolled both back.
     if (this.#notes !== undefined && this.#lastOrder === this.#firstOrder + 1) this.#writeNotes(this.#notes);
     return this.#lastOrder;
   }
 
-  /** Triggers and functions write rows of the statement that they belong to. */
+  /** The writes of triggers and functions belong to the statement that invoked them. */
   #begin(): void {
     const { outermost } = this.statement;
     const first = outermost?.firstWrites;
@@ -146,15 +158,15 @@ export class WriteSession {
   }
 
   /**
-   * For a row that changes after those which follow from it: its place in front of them. Undefined where the binlog is told of
-   * changes as they are written.
+   * Reserves an order number for a row that is written after its cascades but logged before them. Returns undefined if
+   * the binlog format logs changes in write order.
    */
   orderAhead(): StatementOrder | undefined {
     const notes = this.#hasChanged ? this.#notes : this.statement.changeNotes;
     return notes?.session?.putsParentsFirst === true ? this.nextOrder() : undefined;
   }
 
-  /** The next change has a place that `orderAhead` answered. */
+  /** Gives the next change the order number that `orderAhead` reserved. */
   takeOrder(order: StatementOrder | undefined): void {
     this.#keptOrder = order;
   }
@@ -175,17 +187,17 @@ export class WriteSession {
     return this.#notes !== undefined && this.#notes.transaction?.isHidden !== true;
   }
 
-  /** The next change is a part of the last one: a row takes the place of the one that went. */
+  /** Gives the next change the same order number as the last one, because the new row replaces the deleted one. */
   repeatOrder(): void {
     this.#repeatsOrder = true;
   }
 
-  /** Writes the record of a row; without a value the row goes. */
+  /** Writes a row's record, or deletes it if `value` is undefined. */
   change(key: Key, value: Uint8Array | undefined, order: StatementOrder): void {
     const { transaction } = this;
     const earlier = value === undefined ? transaction.delete(key, order) : transaction.put(key, value, order);
     if (earlier?.order === undefined || earlier.order === order || !this.#keepsImages()) return;
-    // Of a key only the last change is committed.
+    // Only the last write of a key is committed, so the earlier version is saved for the binlog.
     writeBinlogNote(transaction, earlier.order, { kind: 'image', key, value: earlier.value ?? undefined });
   }
 }

@@ -1,4 +1,4 @@
-/** The tables of performance_schema about events and what is counted of them; the format is that of `parse-tables.ts`. */
+/** Definitions of the event tables and their summaries in performance_schema. See `parse-tables.ts` for the format. */
 export const EVENT_TABLES = `
 events_errors_summary_by_account_by_error
   USER char(32) COLLATE utf8mb4_bin

@@ -1,8 +1,8 @@
-/** The tables of information_schema in MySQL's shape; the format is that of `parse-tables.ts`. */
+/** Definitions of the information_schema tables, with MySQL's columns. See `parse-tables.ts` for the format. */
 
 import { LOG_TABLES } from './log-tables.ts';
 
-/** What is told of a connection, of this server or of any. */
+/** The columns that describe a connection, shared by the local and the cluster-wide process list. */
 const CONNECTIONS = `  ID bigint unsigned NOT NULL
   USER varchar(32) NOT NULL
   HOST varchar(261) NOT NULL

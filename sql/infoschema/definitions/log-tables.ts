@@ -1,6 +1,6 @@
-/** Logs and resource groups as tables of information_schema, in the format of `parse-tables.ts`. */
+/** Definitions of the information_schema tables for logs and resource groups. See `parse-tables.ts` for the format. */
 
-/** Those of TiDB. What is not measured here is NULL. */
+/** The columns of TiDB's slow query table. Those that Shoal does not measure are NULL. */
 const SLOW_QUERY_COLUMNS = `  Time timestamp(6) NOT NULL
   Txn_start_ts bigint unsigned
   User varchar(64) COLLATE utf8mb4_bin

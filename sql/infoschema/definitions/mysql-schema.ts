@@ -1,4 +1,4 @@
-/** The tables of the mysql schema in MySQL's shape; the format is that of `parse-tables.ts`. */
+/** Definitions of the tables in the mysql schema, with MySQL's columns. See `parse-tables.ts` for the format. */
 export const MYSQL_SCHEMA_TABLES = `
 columns_priv
   Host char(255) COLLATE ascii_general_ci NOT NULL

@@ -19,10 +19,10 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 
-/** Ids of virtual tables lie above all that the store hands out. */
+/** The ids of virtual tables are above all ids that the store allocates. */
 const FIRST_VIRTUAL_ID = 2 ** 48;
 
-/** `schemaNumber` keeps the ids of schemas apart. */
+/** `schemaNumber` gives each schema its own range of ids. */
 export function virtualDatabaseId(schemaNumber: number): DatabaseId {
   return (FIRST_VIRTUAL_ID + schemaNumber * 1000) as DatabaseId;
 }
@@ -34,7 +34,7 @@ function parseElements(list: string): readonly string[] {
   return [...list.matchAll(/'((?:[^']|'')*)'/g)].map((match) => (match[1] ?? '').replaceAll("''", "'"));
 }
 
-/** A type as `information_schema.COLUMNS.COLUMN_TYPE` writes it. */
+/** Parses a type in the notation of `information_schema.COLUMNS.COLUMN_TYPE`. */
 function parseType(text: string, collation: Collation): FieldType {
   const [, name = '', list = '', unsigned] = defined(TYPE.exec(text), `type ${text}`);
   const options = unsigned === undefined ? {} : { unsigned: true };
@@ -91,11 +91,11 @@ export function parseColumn(line: string, offset: number): ColumnInfo {
 
 export interface DefinedTable {
   readonly name: string;
-  /** Its columns are read when somebody first asks for them: there are some two hundred tables, most never looked at. */
+  /** The columns are parsed on first use, because most of the roughly two hundred tables are never queried. */
   readonly info: TableInfo;
 }
 
-/** The tables of one virtual schema, in the order of the lines. */
+/** Returns the tables of one virtual schema, in definition order. */
 export function parseTables(lines: string, schemaNumber: number): readonly DefinedTable[] {
   const databaseId = virtualDatabaseId(schemaNumber);
   const tables: ReadTable[] = [];

@@ -1,4 +1,7 @@
-/** The other tables of performance_schema in MySQL's shape; the format is that of `parse-tables.ts`. */
+/**
+ * Definitions of the performance_schema tables other than the event tables, with MySQL's columns. See `parse-tables.ts`
+ * for the format.
+ */
 export const PERFORMANCE_SCHEMA_TABLES = `
 accounts
   USER char(32) COLLATE utf8mb4_bin

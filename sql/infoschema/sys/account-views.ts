@@ -1,11 +1,14 @@
-/** What users and hosts have done: the same views for both. The format is that of `parse-views.ts`. */
+/**
+ * The sys views that summarize activity by user and by host, generated from one template. See `parse-views.ts` for the
+ * format.
+ */
 
 interface Owner {
   readonly name: 'user' | 'host';
   readonly type: string;
-  /** What its connections are counted by. */
+  /** The other dimension, whose distinct values are counted. */
   readonly other: 'user' | 'host';
-  /** MySQL calls it differently for the two. */
+  /** The name of the file latency column, which differs between the two in MySQL. */
   readonly fileLatency: string;
 }
 

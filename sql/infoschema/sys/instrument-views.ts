@@ -1,6 +1,8 @@
-/** Files, waits and memory of the whole server, its counters, and its version. The format is that of `parse-views.ts`. */
+/**
+ * The sys views about server-wide file I/O, waits, memory, metrics and version. See `parse-views.ts` for the format.
+ */
 
-/** What the file tables know of each event. */
+/** The source of the per-event file statistics. */
 const FILE_EVENTS = 'FROM performance_schema.file_summary_by_event_name';
 
 function waitClasses(order: string): string {

@@ -1,14 +1,15 @@
 /**
- * The views of `sys` as text, a blank line between them: a line with the name, an indented line for each column,
+ * Parses the text definitions of the `sys` views, which are separated by blank lines. A definition has a line with the
+ * name, an indented line for each column,
  *
  *     name type = expression
  *
- * and the query from FROM on. Types are written as in `parse-tables.ts`; lines that are indented further go on with the
- * expression above them.
+ * and the rest of the query, starting at FROM. Types are written as in `parse-tables.ts`. A line that is indented
+ * further continues the expression above it.
  *
- * Most views come in pairs: one for people, and one named `x$…` with the same figures for programs. Behind the name of a
- * view, `x$` asks for the second one. Behind a type, `as` says how people want to see the column, and `in x$` that they do
- * not get it.
+ * Most views come in pairs: a formatted one, and one named `x$…` with the raw values. `x$` after a view's name requests
+ * the raw view too. After a type, `as` selects the column's format, and `in x$` includes the column only in the raw
+ * view.
  */
 
 import { type DatabaseId, defined, type TableId } from '../../../base/index.ts';
@@ -16,7 +17,7 @@ import { plainTable, type TableInfo } from '../../../engine/index.ts';
 import { quoteIdentifier } from '../../plan/quoting.ts';
 import { parseColumn } from '../definitions/parse-tables.ts';
 
-/** Whom MySQL names as the definer. The views run with the rights of whoever asks, so that there need not be such an account. */
+/** The definer that MySQL shows. The views run with the invoker's privileges, so the account need not exist. */
 export const SYS_DEFINER = 'mysql.sys@localhost';
 
 const COLUMN = /^ {2}(\S+) (.+?)(?: (?:as (time|bytes|text|path)|(in x\$)))? = (.*)$/s;
@@ -34,7 +35,7 @@ interface ViewColumn {
   readonly expression: string;
 }
 
-/** One of a pair; undefined for a column that it does not have. */
+/** Parses a column for the formatted or the raw view of a pair. Returns undefined if that view lacks the column. */
 function readColumn(line: string, isForPeople: boolean): ViewColumn | undefined {
   const [, name = '', type = '', kind, onlyRaw, expression = ''] = defined(COLUMN.exec(line), `column line ${line}`);
   if (!isForPeople) return { name, type, expression };
@@ -74,7 +75,7 @@ function makeView(
   };
 }
 
-/** `firstId` and those after it are the views'. */
+/** The views get consecutive ids, starting at `firstId`. */
 export function parseViewLines(lines: string, databaseId: DatabaseId, firstId: number): readonly TableInfo[] {
   const views: TableInfo[] = [];
   for (const text of lines.split('\n\n')) {

@@ -1,4 +1,4 @@
-/** Functions and procedures of `sys`, which are stored programs like those of users. */
+/** The functions and procedures of the `sys` schema, implemented as ordinary stored programs. */
 
 import type { DatabaseId } from '../../../base/index.ts';
 import { type ProgramInfo, programKey, type RoutineInfo } from '../../statement/program-info.ts';
@@ -7,10 +7,10 @@ import { SYS_DEFINER } from './parse-views.ts';
 interface Routine {
   readonly name: string;
   readonly parameters: string;
-  /** Of a function. */
+  /** The return type of a function. */
   readonly returns?: string;
   readonly dataAccess: RoutineInfo['dataAccess'];
-  /** A function whose answer hangs on more than its arguments. */
+  /** The function's result depends on more than its arguments. */
   readonly isVolatile?: true;
   readonly body: string;
 }
@@ -96,7 +96,7 @@ END`,
 END`,
   },
   {
-    // With each comma twice, every item has a pair of its own that goes with it.
+    // Doubling each comma gives every item its own pair of delimiters, which is removed with it.
     name: 'list_drop',
     parameters: 'in_list TEXT, in_drop_value TEXT',
     returns: 'text CHARSET utf8mb4',
@@ -333,7 +333,7 @@ function programInfo(
   };
 }
 
-/** By `programKey`. */
+/** Returns the routines by `programKey`. */
 export function sysRoutines(databaseId: DatabaseId): ReadonlyMap<string, ProgramInfo> {
   const all = [
     ...FUNCTIONS.map((routine) => ['function', routine] as const),

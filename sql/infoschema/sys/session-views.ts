@@ -1,6 +1,6 @@
-/** Connections, what they do, and what they wait for. The format is that of `parse-views.ts`. */
+/** The sys views about connections, their statements and their lock waits. See `parse-views.ts` for the format. */
 
-/** Columns and source of `processlist`, of which `session` is a part. */
+/** The columns and source of `processlist`. The `session` view is a subset of it. */
 const PROCESSLIST = `
   thd_id bigint unsigned NOT NULL = t.thread_id
   conn_id bigint unsigned = t.processlist_id

@@ -1,4 +1,4 @@
-/** Statements without their values, by what is remarkable about them. The format is that of `parse-views.ts`. */
+/** The sys views that analyze statement digests. See `parse-views.ts` for the format. */
 export const STATEMENT_VIEWS = `
 statement_analysis x$
   query longtext COLLATE utf8mb4_0900_ai_ci as text = digest_text

@@ -1,6 +1,6 @@
 /**
- * The database `sys`: views, functions and procedures over performance_schema and information_schema. They are ordinary ones
- * that nobody has stored, read when somebody first asks for one.
+ * The `sys` schema, which has views, functions and procedures over performance_schema and information_schema. They are
+ * ordinary objects, but built in instead of stored, and parsed on first use.
  */
 
 import type { DatabaseId } from '../../../base/index.ts';
@@ -16,7 +16,7 @@ import { SESSION_VIEWS } from './session-views.ts';
 import { STATEMENT_VIEWS } from './statement-views.ts';
 import { TABLE_VIEWS } from './table-views.ts';
 
-/** Its only table. */
+/** The schema's only table. */
 export const SYS_TABLES = `
 sys_config
   variable varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
@@ -25,7 +25,7 @@ sys_config
   set_by varchar(128) COLLATE utf8mb4_0900_ai_ci
 `;
 
-/** Options that the functions ask for. */
+/** The options that the sys functions read. */
 export const sysRows: RowProviders = {
   *sys_config() {
     yield { variable: 'statement_truncate_len', value: '64' };
@@ -33,10 +33,10 @@ export const sysRows: RowProviders = {
 };
 
 const VIEWS = [STATEMENT_VIEWS, SESSION_VIEWS, TABLE_VIEWS, ACCOUNT_VIEWS, INSTRUMENT_VIEWS];
-/** Below the ids of temporary tables, which other rules hold for. */
+/** View ids are below those of temporary tables, which are treated specially. */
 const FIRST_VIEW_ID = 2 ** 48 - 1000;
 
-/** The same for all servers of a process. */
+/** The definitions, shared by all servers in a process. */
 export class SysDefinitions {
   readonly #databaseId: DatabaseId;
   #views: ReadonlyMap<string, TableInfo> | undefined;

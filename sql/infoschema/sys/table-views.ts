@@ -1,4 +1,4 @@
-/** Tables, their indexes and their ids. The format is that of `parse-views.ts`. */
+/** The sys views about tables, indexes and AUTO_INCREMENT usage. See `parse-views.ts` for the format. */
 export const TABLE_VIEWS = `
 schema_object_overview
   db varchar(64) COLLATE utf8mb3_bin NOT NULL = db
