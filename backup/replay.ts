@@ -7,7 +7,7 @@ import { gtidText, LogStatements, MAGIC, type ReadGtid } from '../binlog/index.t
 import { GtidSet, SqlError } from '../engine/index.ts';
 import {
   type ClientSession,
-  openOwnSession,
+  openInternalSession,
   type RestoreOptions,
   type ResultRow,
   restoreSettings,
@@ -54,7 +54,7 @@ function isBefore({ timeMs, log }: Manifest, until: Moment | undefined): boolean
 
 /** Adds the GTIDs of the backup to gtid_purged, so that this server and its replicas treat them as executed. */
 export async function adoptGtids({ sessions }: SqlLayer, gtids: string): Promise<void> {
-  const session = openOwnSession(sessions);
+  const session = openInternalSession(sessions);
   try {
     await resultOf(session, `SET GLOBAL gtid_purged = '+${gtids}'`);
   } finally {
@@ -113,7 +113,7 @@ export interface LogToReplay {
 
 /** Throws BackupError on failure. The transactions before the failure remain applied. */
 export async function replayLog(sql: SqlLayer, log: LogToReplay, checkInterrupted: () => void): Promise<void> {
-  const session = openOwnSession(sql.sessions);
+  const session = openInternalSession(sql.sessions);
   const run = (statement: string): Promise<readonly ResultRow[]> => resultOf(session, statement);
   const resting = await suspendEvents(sql.catalog);
   const [before] = await run('SELECT @@GLOBAL.event_scheduler AS scheduler');

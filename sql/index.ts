@@ -65,7 +65,7 @@ export type { NodeStatus } from './columnar/nodes/node-status.ts';
 export { showCreateTable } from './ddl/show-create.ts';
 export { OWN_TABLES } from './ddl/statement-job.ts';
 export type { ClientSession } from './dispatch/client-session.ts';
-export { NO_CLIENT, openOwnSession, type ResultRow, resultOf } from './dispatch/internal-session.ts';
+export { NO_CLIENT, openInternalSession, type ResultRow, resultOf } from './dispatch/internal-session.ts';
 export type { SessionLayerOptions } from './dispatch/open-server-context.ts';
 export { SqlSessionFactory } from './dispatch/session-factory.ts';
 export { ColumnsUnavailable, packFailure, unpackFailure } from './offload/failure.ts';

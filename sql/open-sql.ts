@@ -2,14 +2,14 @@
 
 import { type Env, PeriodicTask, type ValueOrPromise } from '../base/index.ts';
 import type { TableInfo } from '../engine/index.ts';
-import { JobRunner } from './background/ddl-job-runner.ts';
+import { DdlJobRunner } from './background/ddl-job-runner.ts';
 import { type EventFailureListener, EventScheduler } from './background/event-scheduler.ts';
 import { Catalog } from './catalog/catalog.ts';
 import { autoIncrementKey, rowIdKey } from './catalog/meta-keys.ts';
 import { SchemaSync } from './catalog/schema-sync.ts';
 import { ColumnarQueries } from './columnar/columnar-queries.ts';
 import { ColumnarReplicas, type ColumnarSettings } from './columnar/columnar-replicas.ts';
-import { Columns } from './columnar/columns.ts';
+import { ColumnarRouter } from './columnar/columnar-router.ts';
 import { ColumnarNodes, type ColumnarNodesOptions } from './columnar/nodes/columnar-nodes.ts';
 import { addressOf, openServerContext, type SessionLayerOptions } from './dispatch/open-server-context.ts';
 import { SqlSessionFactory } from './dispatch/session-factory.ts';
@@ -88,7 +88,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
     });
   const nodes =
     options.columnar && options.columnarNodes && openColumnarNodes(env, options.columnar, options.columnarNodes);
-  const columns = replicas && new Columns(replicas, nodes, tableRows);
+  const columns = replicas && new ColumnarRouter(replicas, nodes, tableRows);
   const queries = columns && new ColumnarQueries(columns, offload, tableRows);
   const context = await openServerContext(
     { ...shared, columnarStatus: columns },
@@ -115,7 +115,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   const slots = context.binlog && new SlotTracker(context, storage, context.binlog);
   slots?.start();
   const sessions = new SqlSessionFactory(context);
-  const jobs = new JobRunner(env, catalog, sessions);
+  const jobs = new DdlJobRunner(env, catalog, sessions);
   jobs.start();
   const events = new EventScheduler(env, catalog, context, sessions, options.onEventFailure);
   events.start();

@@ -14,15 +14,15 @@ import { JobLost, JobRecorder } from '../catalog/job-recorder.ts';
 import { runningJobKey } from '../catalog/meta-keys.ts';
 import { takeBack } from '../ddl/online-job.ts';
 import type { ClientSession } from '../dispatch/client-session.ts';
-import { openOwnSession, resultOf } from '../dispatch/internal-session.ts';
+import { openInternalSession, resultOf } from '../dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../dispatch/session-factory.ts';
 import { OWN_CONNECTION } from '../session/limits.ts';
 import { STRICT_COMPATIBILITY } from '../statement/compatibility.ts';
 
-const LOOK_MS = 2_000;
+const POLL_MS = 2_000;
 const RECORD_BYTES = 16 << 20;
 
-export class JobRunner {
+export class DdlJobRunner {
   readonly #catalog: Catalog;
   readonly #sessions: SqlSessionFactory;
   readonly #rounds: PeriodicTask;
@@ -31,7 +31,7 @@ export class JobRunner {
   constructor(env: Env, catalog: Catalog, sessions: SqlSessionFactory) {
     this.#catalog = catalog;
     this.#sessions = sessions;
-    this.#rounds = new PeriodicTask({ timers: env.timers, intervalMs: LOOK_MS, round: () => this.#look() });
+    this.#rounds = new PeriodicTask({ timers: env.timers, intervalMs: POLL_MS, round: () => this.#look() });
   }
 
   start(): void {
@@ -99,7 +99,7 @@ export class JobRunner {
   }
 
   async #runAgain({ session: variables, query }: DdlJob): Promise<void> {
-    const session = openOwnSession(this.#sessions);
+    const session = openInternalSession(this.#sessions);
     this.#session = session;
     const run = (sql: string): Promise<unknown> => resultOf(session, sql);
     try {

@@ -12,7 +12,7 @@ import { encodeCounter, parseCounter } from '../catalog/id-allocator.ts';
 import { eventTimeKey } from '../catalog/meta-keys.ts';
 import { runEvent } from '../commands/programs/run-event.ts';
 import type { ClientSession } from '../dispatch/client-session.ts';
-import { openOwnSession } from '../dispatch/internal-session.ts';
+import { openInternalSession } from '../dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../dispatch/session-factory.ts';
 import { quoteIdentifier } from '../plan/quoting.ts';
 import { dueAt, isOver } from '../program/event-times.ts';
@@ -21,7 +21,7 @@ import type { ProgramInfo } from '../statement/program-info.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 
 const SCHEDULER = requireVariable('event_scheduler');
-const LOOK_MS = 1000;
+const POLL_MS = 1000;
 const RECORD_BYTES = 1 << 20;
 /** The maximum number of events that run at once. Others wait for the next poll. */
 const MAX_RUNNING = 16;
@@ -53,7 +53,7 @@ export class EventScheduler {
     this.#server = server;
     this.#sessions = sessions;
     this.#openedSeconds = Math.floor(env.clock.nowMs() / 1000);
-    this.#rounds = new PeriodicTask({ timers: env.timers, intervalMs: LOOK_MS, round: () => this.#look() });
+    this.#rounds = new PeriodicTask({ timers: env.timers, intervalMs: POLL_MS, round: () => this.#look() });
   }
 
   start(): void {
@@ -89,7 +89,7 @@ export class EventScheduler {
       const due = dueAt(event, undefined, now, zone);
       if (due !== undefined && (await this.#claim(id, due))) {
         // After downtime, missed one-time events still run, but missed occurrences of recurring events are skipped.
-        if (event.every === undefined || due >= this.#openedSeconds - LOOK_MS / 1000) this.#begin(info);
+        if (event.every === undefined || due >= this.#openedSeconds - POLL_MS / 1000) this.#begin(info);
       }
       if (isOver(event, now)) await this.#retire(info);
     }
@@ -116,7 +116,7 @@ export class EventScheduler {
   }
 
   #begin(info: ProgramInfo): void {
-    const session = openOwnSession(this.#sessions);
+    const session = openInternalSession(this.#sessions);
     const end = async (): Promise<void> => {
       this.#running.delete(info.id);
       await session.close();

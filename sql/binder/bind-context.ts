@@ -46,7 +46,7 @@ export interface PlanEnvironment {
    * Receives the type that a placeholder should have, as inferred from its use. It may be called repeatedly for one
    * placeholder.
    */
-  describeMarker?(index: number, type: FieldType): void;
+  describePlaceholder?(index: number, type: FieldType): void;
   /** The client counts found rows instead of changed ones (CLIENT_FOUND_ROWS). */
   readonly countFoundRows: boolean;
   /**

@@ -130,7 +130,7 @@ export class ExpressionBinder implements EnclosingClause {
   }
 
   call(name: string, args: readonly Expression[]): Expression {
-    if (this.context.environment.describeMarker !== undefined) describeOperands(this.context, name, args);
+    if (this.context.environment.describePlaceholder !== undefined) describeOperands(this.context, name, args);
     return resolveFunction(name, temporalOperands(name, args), this.context.resolveOptions);
   }
 

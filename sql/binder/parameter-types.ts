@@ -52,7 +52,7 @@ function isMarker(expression: Expression): boolean {
 
 function describe(context: BindContext, expression: Expression, type: FieldType | undefined): void {
   if (expression.kind !== 'parameter' || !isMarker(expression) || type === undefined) return;
-  context.environment.describeMarker?.(expression.index, asNullable(type));
+  context.environment.describePlaceholder?.(expression.index, asNullable(type));
 }
 
 /** Infers the types of placeholders among the arguments of a comparison or arithmetic operator. */
@@ -98,7 +98,7 @@ export function temporalOperands(name: string, args: readonly Expression[]): rea
 
 /** Returns `value`. If it is a placeholder, infers its type from the target column's `type`. */
 export function valueFor(context: BindContext, type: FieldType | undefined, value: Expression): Expression {
-  if (value.kind === 'parameter' && context.environment.describeMarker !== undefined)
+  if (value.kind === 'parameter' && context.environment.describePlaceholder !== undefined)
     describe(context, value, type && widest(type));
   return value;
 }

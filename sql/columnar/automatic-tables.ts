@@ -4,7 +4,6 @@
  * `ColumnarReplicas` creates and drops the replicas.
  */
 
-import type { CopySize } from './copy-frames.ts';
 import {
   HALF_LIFE_MS,
   IDLE_MS,
@@ -14,6 +13,7 @@ import {
   REFUSED_MS,
   WORTH_READS,
 } from './limits.ts';
+import type { ReplicaSize } from './replica-frames.ts';
 
 export interface Budget {
   readonly memoryBytes: number;
@@ -124,7 +124,7 @@ export class AutomaticTables {
   }
 
   /** Drops idle replicas, and then the least read ones until the total size is within the budget. */
-  trim(sizes: ReadonlyMap<number, CopySize>, nowMs: number): void {
+  trim(sizes: ReadonlyMap<number, ReplicaSize>, nowMs: number): void {
     for (const [table, { hasCopy, atMs }] of this.#watched) {
       if (hasCopy && nowMs - atMs > IDLE_MS) this.end(table, 'has not been read for long', nowMs);
     }
@@ -143,7 +143,7 @@ export class AutomaticTables {
     if (least !== undefined) this.end(least, 'gave way to a copy that was asked for', nowMs);
   }
 
-  #fullOf(sizes: readonly (CopySize | undefined)[]): string | undefined {
+  #fullOf(sizes: readonly (ReplicaSize | undefined)[]): string | undefined {
     const { memoryBytes, diskBytes } = this.#budget;
     const memory = sizes.reduce((sum, size) => sum + (size?.memoryBytes ?? 0), 0);
     if (memory > memoryBytes) return `${megabytes(memoryBytes)} MB of memory`;

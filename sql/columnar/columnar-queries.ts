@@ -15,14 +15,14 @@ import type { ResultWriter } from '../server/session-port.ts';
 import type { PlanOffload } from '../session/plan-offload.ts';
 import type { RunningSession, StatementRun } from '../session/statement-run.ts';
 import type { ExecutablePlan, StatementOutcome } from '../statement/statement-context.ts';
-import type { Columns } from './columns.ts';
+import type { ColumnarRouter } from './columnar-router.ts';
 import { repeatsParts, rowsOf } from './engine-choice.ts';
-import { MANY_ROWS, MAX_BEHIND_MS } from './limits.ts';
+import { MANY_ROWS, MAX_LAG_WAIT_MS } from './limits.ts';
 
 type Outcome = ValueOrPromise<StatementOutcome> | undefined;
 
 export class ColumnarQueries implements PlanOffload {
-  readonly #columns: Columns;
+  readonly #columns: ColumnarRouter;
   /** Handles the plans that do not use columnar replicas. */
   readonly #others: PlanOffload | undefined;
   readonly #tableRows: TableRows;
@@ -31,7 +31,7 @@ export class ColumnarQueries implements PlanOffload {
   /** The number of queries that columnar replicas have served. */
   queries = 0;
 
-  constructor(columns: Columns, others: PlanOffload | undefined, tableRows: TableRows) {
+  constructor(columns: ColumnarRouter, others: PlanOffload | undefined, tableRows: TableRows) {
     this.#columns = columns;
     this.#others = others;
     this.#tableRows = tableRows;
@@ -57,7 +57,7 @@ export class ColumnarQueries implements PlanOffload {
       }
       const query = new ColumnarQuery(plan, {
         start: async () => {
-          const limitMs = readsRows(run) ? MAX_BEHIND_MS : Number.POSITIVE_INFINITY;
+          const limitMs = readsRows(run) ? MAX_LAG_WAIT_MS : Number.POSITIVE_INFINITY;
           const patience = { limitMs, checkInterrupted: () => run.checkInterrupted() };
           const { host, nodes } = await way.reach(plan.columnarTables, ts, patience);
           return relay(host, reader, nodes);

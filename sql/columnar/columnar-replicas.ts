@@ -20,19 +20,19 @@ import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { ColumnsUnavailable } from '../offload/failure.ts';
 import { HelperHost } from '../offload/helper-host.ts';
-import { ReadDesk } from '../offload/read-proxy.ts';
-import type { ColumnarStatus, CopyStatus } from '../session/columnar-status.ts';
+import { ReadProxy } from '../offload/read-proxy.ts';
+import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/columnar-status.ts';
 import { AutomaticTables, type Budget } from './automatic-tables.ts';
-import { decodeCopied, tableOfFiles } from './copy-frames.ts';
-import { FIRST_RETRY_MS, LINGER_MS, LOOK_MS, MAX_RETRY_MS, STEADY_MS, STOPPING_MS, TRIM_MS } from './limits.ts';
+import { FIRST_RETRY_MS, LINGER_MS, MAX_RETRY_MS, POLL_MS, STEADY_MS, STOPPING_MS, TRIM_MS } from './limits.ts';
 import type { NodeTable } from './nodes/node-status.ts';
-import { type Share, shareText } from './share.ts';
-import { TableCopy } from './table-copy.ts';
+import { ReplicaFeeder } from './replica-feeder.ts';
+import { decodeReplicaAck, tableOfFiles } from './replica-frames.ts';
+import { type Shard, shardText } from './shard.ts';
 
 export interface ColumnarSettings {
   readonly feed: ChangeFeed;
   readonly processes: Processes;
-  /** The script that the process runs. It creates a `Helper` with `ColumnCopies`. */
+  /** The script that the process runs. It creates a `Helper` with `ReplicaStore`. */
   readonly script: string;
   readonly heapMegabytes: number;
   /**
@@ -46,7 +46,7 @@ export interface ColumnarSettings {
    */
   readonly directory?: string | undefined;
   /** The shard of each table that is stored here. If absent, all rows are. */
-  readonly share?: Share | undefined;
+  readonly shard?: Shard | undefined;
   /**
    * Spill files for large transactions that are not yet committed or rolled back. Without them, replicas lag while such
    * a transaction commits.
@@ -69,7 +69,7 @@ export interface Patience {
 
 interface Kept {
   readonly number: number;
-  readonly copy: TableCopy;
+  readonly copy: ReplicaFeeder;
 }
 
 export class ColumnarReplicas implements ColumnarStatus {
@@ -79,7 +79,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   readonly #settings: ColumnarSettings;
   /** By table id. */
   readonly #copies = new Map<number, Kept>();
-  readonly #byNumber = new Map<number, TableCopy>();
+  readonly #byNumber = new Map<number, ReplicaFeeder>();
   /** The tables whose replica has failed and is waiting to be rebuilt. */
   readonly #failures = new Map<number, { readonly count: number; readonly timer: TimerHandle }>();
   /** The policy for automatic replicas, or undefined if they are disabled. */
@@ -175,13 +175,13 @@ export class ColumnarReplicas implements ColumnarStatus {
   #make(table: TableInfo, failures: number): void {
     const number = ++this.#lastNumber;
     const host = this.#running();
-    const copy = new TableCopy(table, {
+    const copy = new ReplicaFeeder(table, {
       env: this.#env,
       storage: this.#storage,
       feed: this.#settings.feed,
       temporaryFiles: this.#settings.temporaryFiles,
       mayResume: failures === 0 && this.#settings.directory !== undefined,
-      send: (...parts) => host.tellCopy(number, ...parts),
+      send: (...parts) => host.sendToReplica(number, ...parts),
       failed: (reason, readyMs) => this.#failed(copy.table, reason, readyMs > STEADY_MS ? 0 : failures),
     });
     this.#copies.set(table.id, { number, copy });
@@ -282,7 +282,7 @@ export class ColumnarReplicas implements ColumnarStatus {
       copiesMegabytes,
       temporaryDirectory,
       directory: kept,
-      share,
+      shard,
     } = this.#settings;
     const directory = `${temporaryDirectory}/columnar-${++this.#processes}`;
     const process = processes.start(
@@ -291,13 +291,13 @@ export class ColumnarReplicas implements ColumnarStatus {
       directory,
       String(copiesMegabytes),
       kept ?? '',
-      share === undefined ? '' : shareText(share),
+      shard === undefined ? '' : shardText(shard),
     );
     void process.ending.then(() => {
       this.#env.disk.remove(directory).catch(() => undefined);
       void this.#removeOldFiles();
     });
-    const host = new HelperHost(this.#env, process, new ReadDesk(this.#env), (_, queries, error) => {
+    const host = new HelperHost(this.#env, process, new ReadProxy(this.#env), (_, queries, error) => {
       for (const query of queries) query.end(new ColumnsUnavailable(error.message));
       // A process that was stopped on purpose may exit after its successor has taken over the replicas.
       if (this.#host !== host) return;
@@ -307,7 +307,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     host.stoppingMs = STOPPING_MS;
     host.onCopied = (number, body) => {
       const copy = this.#byNumber.get(number);
-      copy?.copied(decodeCopied(body));
+      copy?.copied(decodeReplicaAck(body));
       if (copy !== undefined && this.isAutomatic(copy.table.id)) this.#trim();
     };
     this.#host = host;
@@ -367,7 +367,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     return this.#copies.get(tableId)?.copy.isReady === true;
   }
 
-  statusOf(table: TableInfo): CopyStatus {
+  statusOf(table: TableInfo): ColumnarReplicaStatus {
     const copy = this.#copies.get(table.id)?.copy;
     const { memoryBytes = 0, diskBytes = 0 } = copy?.size ?? {};
     const reason = columnarReplicasOf(table) > 0 ? undefined : this.#automatic?.reasonOf(table.id);
@@ -381,7 +381,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     };
   }
 
-  #progressOf({ isReady, loadedRows, table }: TableCopy): number {
+  #progressOf({ isReady, loadedRows, table }: ReplicaFeeder): number {
     const rows = this.#catalog.statistics.rows(table.id) ?? 0;
     return isReady ? 1 : Math.min(0.99, loadedRows / Math.max(1, rows));
   }
@@ -403,7 +403,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     const { clock, timers } = this.#env;
     const endMs = clock.monotonicMs() + limitMs;
     for (;;) {
-      const isThere = await within(timers, LOOK_MS, reached);
+      const isThere = await within(timers, POLL_MS, reached);
       if (isThere === true) return host;
       checkInterrupted();
       const isLate = isThere === undefined && clock.monotonicMs() > endMs;

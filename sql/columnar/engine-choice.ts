@@ -11,7 +11,7 @@ import { findsRecords, type PhysicalPlan, physicalChildren } from '../plan/physi
 import type { ReadEngines } from '../plan/read-engines.ts';
 import { MANY_ROWS } from './limits.ts';
 
-export interface KnownCopies {
+export interface AvailableReplicas {
   isReady(tableId: number): boolean;
 }
 
@@ -19,7 +19,7 @@ export interface Choice<Plan extends PreparedPlan> {
   /** The plan for the row store. */
   readonly plan: Plan;
   readonly engines: ReadEngines;
-  readonly copies: KnownCopies;
+  readonly copies: AvailableReplicas;
   tableRows(tableId: number): number;
   /** Plans the same query on columnar replicas. */
   overColumns(): Plan;

@@ -4,13 +4,13 @@
 export const MANY_ROWS = 50_000;
 
 /** The maximum bytes in flight to the replica process. Above it, backpressure pauses the load or the feed. */
-export const MAX_UNDER_WAY_BYTES = 8 * 1024 * 1024;
+export const MAX_IN_FLIGHT_BYTES = 8 * 1024 * 1024;
 
 /** How long a query waits for its replicas to catch up, if it can fall back to the row store. */
-export const MAX_BEHIND_MS = 1000;
+export const MAX_LAG_WAIT_MS = 1000;
 
 /** How often a waiting query checks whether it was killed. */
-export const LOOK_MS = 50;
+export const POLL_MS = 50;
 
 /** The initial and maximum backoff before a failed replica is rebuilt. */
 export const FIRST_RETRY_MS = 200;
@@ -34,7 +34,7 @@ export const LINGER_MS = 5000;
 export const LOAD_PAIRS = 1024;
 
 /** How often gateways and columnar nodes poll PD for the node list, and gateways poll the nodes for their status. */
-export const NODES_LOOK_MS = 1000;
+export const NODE_POLL_MS = 1000;
 
 // ---- automatic replicas ----------------------------------------------------------------------------------------
 

@@ -5,7 +5,7 @@
 
 import { type CreateTable, type Statement, statementSource } from '../../parser/index.ts';
 import type { Answer, Session } from '../session/session.ts';
-import { tellStatement } from './logged-statements.ts';
+import { statementTextLogger } from './logged-statements.ts';
 import { hasExactLog } from './xa.ts';
 
 /** Matches the clause between the column list and the other table options. */
@@ -38,7 +38,7 @@ export async function createInTransaction(
     state.refresh();
   };
   const text = statementSource(source, { start, end }, state.sqlMode);
-  const tell = hasExactLog(session) ? tellStatement(session, text, { opensTransaction: true }) : undefined;
+  const tell = hasExactLog(session) ? statementTextLogger(session, text, { opensTransaction: true }) : undefined;
   const isLogged = state.variables.getByName('sql_log_bin');
   if (tell !== undefined) state.variables.setByName('sql_log_bin', 0);
   setGtid('AUTOMATIC');

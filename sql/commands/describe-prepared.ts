@@ -6,7 +6,7 @@ import type { PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import type { Description, SharedPlans } from '../plan-cache/shared-plans.ts';
 import type { Session } from '../session/session.ts';
 import { isLong } from '../session/statement-kinds.ts';
-import { lookedUpEarly } from './prepare-validation.ts';
+import { validationTarget } from './prepare-validation.ts';
 import { findProcedure } from './programs/program-settings.ts';
 import { hasInto } from './select-into.ts';
 
@@ -17,7 +17,7 @@ export function describePrepared(
   shared?: SharedPlans,
 ): ValueOrPromise<Pick<Description, 'parameterTypes' | 'columns'>> {
   const types = new Array<FieldType | undefined>(parameterCount).fill(undefined);
-  const lookedUp = lookedUpEarly(statement);
+  const lookedUp = validationTarget(statement);
   if (statement.kind === 'call') findProcedure(session, statement.procedure);
   if (lookedUp === undefined) return { parameterTypes: types, columns: [] };
   const { version } = session.planner.schema();
@@ -27,9 +27,9 @@ export function describePrepared(
   }
   const unknown = new Array<undefined>(parameterCount).fill(undefined);
   const request = session.plans.request(unknown);
-  const describeMarker = (index: number, type: FieldType): void => void (types[index] ??= type);
+  const describePlaceholder = (index: number, type: FieldType): void => void (types[index] ??= type);
   const { planner } = session;
-  const describing = { ...request, describeMarker };
+  const describing = { ...request, describePlaceholder };
   const plan = session.plans.withLog(() =>
     isLong(statement)
       ? session.plans.runSteps(planner.planInSteps(lookedUp, source, describing))

@@ -55,7 +55,7 @@ function runExecute(session: Session, statement: ExecuteStatement, answer: Answe
   prepared.isRunning = true;
   return withFinally(
     () =>
-      session.server.runningTrees.hold(prepared.memoryBytes, () =>
+      session.server.runningStatementMemory.hold(prepared.memoryBytes, () =>
         session.statements.runPrepared(prepared, parameters, answer),
       ),
     () => {

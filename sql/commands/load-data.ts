@@ -230,7 +230,7 @@ class Loader {
     const fill = (insert: InsertBatch): Promise<void> => this.#takeAll(file, insert);
     if (isLarge) {
       const run = new StatementRun(this.#session, [], 'insert', this.#ignore, 0);
-      if (await planner.loadAside(this.#statement, plans.request([]), run, options, fill)) return;
+      if (await planner.loadThroughShadowTable(this.#statement, plans.request([]), run, options, fill)) return;
     }
     await transaction.start({ snapshot: false });
     try {

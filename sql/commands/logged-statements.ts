@@ -13,7 +13,7 @@ import type { Handler } from './command.ts';
  * Returns a function that logs the text in the transaction that carries out the statement, or undefined if the session
  * is not logged.
  */
-export function tellStatement(
+export function statementTextLogger(
   session: Session,
   text: string,
   more: Pick<TextNote, 'opensTransaction'> = {},
@@ -47,6 +47,6 @@ async function logStatement(session: Session, statement: Statement, source: Buff
   const { sqlMode } = session.state;
   const text = statementSource(source, statement, sqlMode);
   const editor = new DefinitionEditor(text, sqlMode);
-  const tell = tellStatement(session, editor.isEdited ? editor.toString() : text);
+  const tell = statementTextLogger(session, editor.isEdited ? editor.toString() : text);
   if (tell !== undefined) await changeKeys(session.server.storage, [], tell);
 }

@@ -12,7 +12,7 @@ const REASON_COLUMNS = [textColumn('ABOUT', 64), textColumn('VERDICT', 64), text
  * Sends a request to PD. Throws error 1235 if the storage has no regions, 9001 if PD is unreachable, and 1105 if PD
  * rejects the request.
  */
-export async function askDriver<Question extends AdminQuestion>(
+export async function requestFromPd<Question extends AdminQuestion>(
   { server }: Session,
   question: Question,
 ): Promise<AdminAnswer<Question['kind']>> {
@@ -20,12 +20,12 @@ export async function askDriver<Question extends AdminQuestion>(
   try {
     return await server.cluster.ask(question);
   } catch (error) {
-    throw refusalOfDriver(error);
+    throw sqlErrorOfPd(error);
   }
 }
 
 /** Converts a PD error to the SQL error for the client. */
-export function refusalOfDriver(error: unknown): unknown {
+export function sqlErrorOfPd(error: unknown): unknown {
   if (!(error instanceof PdError)) return error;
   return error.kind === 'unavailable' ? sqlErrors.pdServerTimeout() : sqlErrors.unknownError(error.message);
 }
@@ -37,8 +37,8 @@ export async function explainSchedule(
 ): Promise<void> {
   const reasons =
     subject === 'region'
-      ? await askDriver(session, { kind: 'why-region', regionId: id })
-      : await askDriver(session, { kind: 'why-store', storeId: id });
+      ? await requestFromPd(session, { kind: 'why-region', regionId: id })
+      : await requestFromPd(session, { kind: 'why-store', storeId: id });
   const rows = reasons.map(({ about, verdict, text }) => [about, verdict, text]);
   answerRows(session, REASON_COLUMNS, rows, answer);
 }

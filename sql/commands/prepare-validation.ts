@@ -3,7 +3,7 @@
 import { type Expression, queryOf, type SetStatement, type Statement } from '../../parser/index.ts';
 
 /** Returns whether the statement keeps the column and parameter metadata of the plan made at PREPARE. */
-export function isPlannedEarly({ kind }: Statement): boolean {
+export function isPlannedAtPrepare({ kind }: Statement): boolean {
   return kind === 'query' || kind === 'insert' || kind === 'update' || kind === 'delete';
 }
 
@@ -11,11 +11,11 @@ export function isPlannedEarly({ kind }: Statement): boolean {
  * Returns a statement whose planning resolves the tables, columns and functions of `statement`, or undefined if nothing
  * needs validation.
  */
-export function lookedUpEarly(statement: Statement): Statement | undefined {
-  if (isPlannedEarly(statement)) return statement;
+export function validationTarget(statement: Statement): Statement | undefined {
+  if (isPlannedAtPrepare(statement)) return statement;
   switch (statement.kind) {
     case 'explain':
-      return statement.target.kind === 'statement' ? lookedUpEarly(statement.target.statement) : undefined;
+      return statement.target.kind === 'statement' ? validationTarget(statement.target.statement) : undefined;
     case 'create-table':
       return statement.as?.query;
     case 'create-view':

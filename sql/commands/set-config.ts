@@ -4,7 +4,7 @@ import { sqlErrors } from '../../engine/index.ts';
 import type { SetConfig } from '../../parser/index.ts';
 import { settingNamed } from '../cluster/scheduling-names.ts';
 import type { Answer, Session } from '../session/session.ts';
-import { askDriver } from './placement.ts';
+import { requestFromPd } from './placement.ts';
 
 /** Throws error 1105 for a setting that cannot be changed at run time, or one that PD rejects. */
 export async function runSetConfig(
@@ -22,6 +22,6 @@ export async function runSetConfig(
   const value = isWord
     ? given.name.name
     : (await session.statements.evaluate(source.subarray(given.start, given.end))).value;
-  await askDriver(session, { kind: 'set', name: settingNamed(name), value: String(value ?? '') });
+  await requestFromPd(session, { kind: 'set', name: settingNamed(name), value: String(value ?? '') });
   session.ok(answer);
 }

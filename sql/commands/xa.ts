@@ -9,7 +9,7 @@ import type { XaStatement } from '../../parser/index.ts';
 import { EXACT_FORMAT, type XaNote } from '../catalog/binlog-records.ts';
 import { type Branch, nameOf, type Xid } from '../session/prepared-xa-transactions.ts';
 import type { Answer, Session } from '../session/session.ts';
-import { isTold, toldBranch } from '../session/xa-rollback.ts';
+import { logRolledBackXa, logsRolledBackXa } from '../session/xa-rollback.ts';
 import { answerRows, resultColumn, textColumn } from './rows.ts';
 
 /** Returns whether the statement commits or rolls back a prepared XA transaction. */
@@ -108,10 +108,10 @@ async function finish(
 async function rollback(session: Session, xid: Xid, wasPrepared: boolean): Promise<void> {
   const { transaction, server } = session;
   const note = wasPrepared ? noteOf(session, xid, { isOnePhase: false, isRolledBack: true }) : undefined;
-  if (note === undefined || !isTold(server)) return transaction.rollback();
+  if (note === undefined || !logsRolledBackXa(server)) return transaction.rollback();
   const branch = transaction.handOver();
   try {
-    const told = branch && (await toldBranch(server, branch, note));
+    const told = branch && (await logRolledBackXa(server, branch, note));
     if (told !== undefined) {
       transaction.takeOver(told);
       await transaction.commit();

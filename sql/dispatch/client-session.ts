@@ -58,7 +58,7 @@ export class ClientSession implements SqlSession {
     const { process, server } = this.session;
     const text = this.#toUtf8(sql);
     return this.#command('Query', text, () => {
-      server.runningTrees.admit(text.length);
+      server.runningStatementMemory.admit(text.length);
       return process.run(text, () => this.#dispatcher.runQuery(text, writer));
     });
   }
@@ -72,8 +72,8 @@ export class ClientSession implements SqlSession {
     const { process, server, state } = this.session;
     const prepared = this.session.prepared.get(id);
     const run = (): ValueOrPromise<void> => {
-      server.runningTrees.admitValues(parameters);
-      return server.runningTrees.hold(prepared.memoryBytes, () =>
+      server.runningStatementMemory.admitValues(parameters);
+      return server.runningStatementMemory.hold(prepared.memoryBytes, () =>
         this.#dispatcher.runPrepared(prepared, parameters, { writer, more: false }),
       );
     };

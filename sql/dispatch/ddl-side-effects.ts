@@ -7,7 +7,7 @@ import type { Session } from '../session/session.ts';
 import { revokeRoutineGrants, withCreatorGrants } from './routine-grants.ts';
 
 /** `run` executes the statement's plan. */
-export function aroundDefinition(
+export function withDdlSideEffects(
   session: Session,
   statement: Statement,
   run: () => ValueOrPromise<void>,

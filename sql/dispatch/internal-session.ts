@@ -15,7 +15,7 @@ export const NO_CLIENT: ConnectionControl = {
   tlsDetails: () => undefined,
 };
 
-export function openOwnSession(sessions: SqlSessionFactory): ClientSession {
+export function openInternalSession(sessions: SqlSessionFactory): ClientSession {
   return sessions.openInternal(OWN_CONNECTION, NO_CLIENT);
 }
 

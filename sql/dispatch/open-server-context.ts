@@ -17,8 +17,8 @@ import { ProcessList } from '../monitoring/process-list.ts';
 import { ServerStatus } from '../monitoring/server-status.ts';
 import { StatementSummaries } from '../monitoring/statement-summaries.ts';
 import { PlanCache } from '../plan-cache/plan-cache.ts';
-import { KeptTrees } from '../plan-cache/prepared-statement-memory.ts';
-import { RunningTrees } from '../plan-cache/running-statement-memory.ts';
+import { PreparedAstCache } from '../plan-cache/prepared-statement-memory.ts';
+import { RunningStatementMemory } from '../plan-cache/running-statement-memory.ts';
 import { AccountStore } from '../privilege/account-store.ts';
 import { AccountUsage } from '../privilege/account-usage.ts';
 import { computedLogVariables, fixedLogVariables, LogSettings } from '../replication/binlog-variables.ts';
@@ -30,7 +30,7 @@ import { serverVersion } from '../server/server-options.ts';
 import type { ColumnarStatus } from '../session/columnar-status.ts';
 import { MAX_TRANSACTION_BYTES } from '../session/limits.ts';
 import type { PlanOffload } from '../session/plan-offload.ts';
-import { PreparedBranches } from '../session/prepared-xa-transactions.ts';
+import { PreparedXaTransactions } from '../session/prepared-xa-transactions.ts';
 import type { ServerContext } from '../session/server-context.ts';
 import type { StatementPlanner } from '../session/statement-planner.ts';
 import type { Backups } from '../statement/backups.ts';
@@ -149,7 +149,7 @@ export async function openServerContext(
     activities: new AccountActivities(),
     usage: new AccountUsage(env.clock),
     userLocks,
-    branches: new PreparedBranches(),
+    branches: new PreparedXaTransactions(),
     clusterLocks: sync && new ClusterLocks({ env, storage, gateways: sync, local: userLocks, cut }),
     address: addressOf(options),
     gateways:
@@ -171,8 +171,8 @@ export async function openServerContext(
         },
       }),
     sharedPlans: new PlanCache(shares.keptPlansBytes),
-    runningTrees: new RunningTrees(shares.planBytes, env.host),
-    keptTrees: new KeptTrees(shares.keptPlansBytes),
+    runningStatementMemory: new RunningStatementMemory(shares.planBytes, env.host),
+    preparedAsts: new PreparedAstCache(shares.keptPlansBytes),
     normalizer: new Normalizer(),
     systemTimeZone: findTimeZone(options.systemTimeZone) ?? findTimeZone('+00:00') ?? FALLBACK_ZONE,
     temporaryMemory: {

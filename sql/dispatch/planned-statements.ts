@@ -25,7 +25,7 @@ import type { ReplayedRows } from '../statement/event-decoder.ts';
 import { type ExecutablePlan, SchemaMoved } from '../statement/statement-context.ts';
 import { isSchemaChange, traitsOf } from '../statement/traits.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
-import { aroundDefinition } from './ddl-side-effects.ts';
+import { withDdlSideEffects } from './ddl-side-effects.ts';
 
 const TYPE_CONVERSIONS = requireVariable('replica_type_conversions');
 
@@ -122,7 +122,7 @@ export class PlannedStatements {
         this.#session.plans.made(request, () => planner.plan(statement, text, request)),
         run,
       );
-    return this.#session.server.runningTrees.hold(memoryBytes, planAndRun);
+    return this.#session.server.runningStatementMemory.hold(memoryBytes, planAndRun);
   }
 
   runStatement(statement: Statement, source: Buffer, answer: Answer): ValueOrPromise<void> {
@@ -272,7 +272,7 @@ export class PlannedStatements {
     const kind = isStrict ? 'update' : statementKindOf(statement);
     if (!isSchemaChange(statement)) return this.#runner.run(plan, parameters, kind, isIgnore(statement), answer);
     const run = (): ValueOrPromise<void> => this.#runner.run(plan, parameters, kind, isIgnore(statement), answer);
-    const done = aroundDefinition(this.#session, statement, run);
+    const done = withDdlSideEffects(this.#session, statement, run);
     return this.#session.locks.hasTables && traitsOf(statement).commitsImplicitly
       ? chain(done, () => this.#session.locks.follow())
       : done;

@@ -18,10 +18,10 @@ import {
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { createInTransaction, startsTransaction } from '../commands/create-in-transaction.ts';
 import { describePrepared } from '../commands/describe-prepared.ts';
-import { isPlannedEarly } from '../commands/prepare-validation.ts';
+import { isPlannedAtPrepare } from '../commands/prepare-validation.ts';
 import { truncatesSummary } from '../commands/truncate-summary.ts';
 import type { LoadBatch } from '../dml/load-rows.ts';
-import { KeptStatement } from '../plan-cache/prepared-statement-memory.ts';
+import { CachedPreparedStatement } from '../plan-cache/prepared-statement-memory.ts';
 import type { PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import type { BoundParameter, PreparedStatementInfo, ResultWriter } from '../server/session-port.ts';
 import { textWithValues, trimmedText } from '../session/binlog-metadata.ts';
@@ -111,7 +111,9 @@ export class StatementDispatcher implements StatementRunner {
 
   #runParsed({ statement, memoryBytes }: MeasuredStatement, text: Buffer, answer: Answer): ValueOrPromise<void> {
     const run = (): ValueOrPromise<void> => this.#run(statement, text, answer);
-    return this.#session.server.runningTrees.hold(memoryBytes, () => chain(this.#yieldAfterParsing(statement), run));
+    return this.#session.server.runningStatementMemory.hold(memoryBytes, () =>
+      chain(this.#yieldAfterParsing(statement), run),
+    );
   }
 
   #yieldAfterParsing(statement: Statement): Promise<void> | undefined {
@@ -183,9 +185,9 @@ export class StatementDispatcher implements StatementRunner {
     const { server, state } = session;
     state.startDiagnostics();
     const prepared = this.parsePrepared(text);
-    const isShared = session.plans.temporary === undefined && isPlannedEarly(prepared.statement);
+    const isShared = session.plans.temporary === undefined && isPlannedAtPrepare(prepared.statement);
     const shared = isShared ? server.sharedPlans.prepared.get(text, state.planSettings) : undefined;
-    const described = server.runningTrees.hold(prepared.memoryBytes, () =>
+    const described = server.runningStatementMemory.hold(prepared.memoryBytes, () =>
       chain(this.#yieldAfterParsing(prepared.statement), () => describePrepared(session, prepared, shared)),
     );
     return chain(described, ({ parameterTypes, columns }) => ({
@@ -196,11 +198,11 @@ export class StatementDispatcher implements StatementRunner {
     }));
   }
 
-  parsePrepared(text: Buffer): KeptStatement {
+  parsePrepared(text: Buffer): CachedPreparedStatement {
     const { login, plans, server } = this.#session;
     const { parsing } = plans;
-    server.runningTrees.admit(text.length);
-    const prepared = new KeptStatement(text, () => parseMeasured(text, parsing), server.keptTrees);
+    server.runningStatementMemory.admit(text.length);
+    const prepared = new CachedPreparedStatement(text, () => parseMeasured(text, parsing), server.preparedAsts);
     const { statement } = prepared;
     login.limits?.checkPassword(statement);
     if (traitsOf(statement).runsAs !== 'command') this.authorize(statement);

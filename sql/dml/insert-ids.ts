@@ -124,7 +124,7 @@ export class InsertIds {
    * Records that the row updated an existing row instead. This statement may reuse its id, but later statements may
    * not.
    */
-  gaveWay(): void {
+  updatedInstead(): void {
     if (this.#isGenerated) {
       this.#spent++;
       this.#unused = BigInt(this.#last as number | bigint);

@@ -19,7 +19,7 @@ import type { StatementContext, StatementOutcome } from '../statement/statement-
 import { WriteSession } from '../table/write-session.ts';
 import type { AssignedValue } from './assigned-value.ts';
 import { type InsertRun, type RowFeed, RowInserter } from './row-inserter.ts';
-import { afterReading, eachBatch, GatheredRows, type Row, readsTable, rowsOf } from './source-rows.ts';
+import { afterReading, eachBatch, type Row, RowCoalescer, readsTable, rowsOf } from './source-rows.ts';
 import { okOutcome } from './write-outcome.ts';
 
 export class InsertPlan {
@@ -72,7 +72,7 @@ export class InsertPlan {
     const { evaluation, count } = this.#isBulk ? countWarnings(base) : { evaluation: base, count: noWarnings };
     const run = this.#inserter.begin(new WriteSession(statement, evaluation, locksOf(context)));
     if (this.#rowSubqueries.length > 0) run.evaluateSubquery = this.#subqueriesIn(withEvaluation(context, evaluation));
-    if (this.#bound.rowCount > 0) this.#inserter.leaveClaimsToCommit(run, this.#bound.rowCount);
+    if (this.#bound.rowCount > 0) this.#inserter.deferUniquenessCheck(run, this.#bound.rowCount);
     for (const warning of this.#bound.context.warnings) evaluation.warn(warning);
     if (this.#source === undefined)
       return this.#insert(run, count, () => this.#inserter.insert(run, this.#ownRows(run)));
@@ -112,10 +112,10 @@ export class InsertPlan {
     const insert = (rows: readonly Row[]): ValueOrPromise<void> => this.#inserter.insert(run, this.#feed(rows));
     // A stored function may read the rows that the statement has inserted so far.
     if (this.#callsPrograms) return eachBatch(source, evaluation, (batch) => insert(rowsOf(batch)));
-    return this.#insertGathered(source, run, new GatheredRows(insert));
+    return this.#insertGathered(source, run, new RowCoalescer(insert));
   }
 
-  async #insertGathered(source: Operator, { session }: InsertRun, gathered: GatheredRows): Promise<void> {
+  async #insertGathered(source: Operator, { session }: InsertRun, gathered: RowCoalescer): Promise<void> {
     try {
       await eachBatch(source, session.evaluation, (batch) => gathered.add(batch));
     } catch (error) {

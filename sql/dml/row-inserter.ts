@@ -218,7 +218,7 @@ export class RowInserter {
    * Defers the uniqueness check to the commit if possible, because duplicates are rare. If the commit finds one, the
    * statement is retried with ordinary checks.
    */
-  leaveClaimsToCommit(run: InsertRun, rows: number): void {
+  deferUniquenessCheck(run: InsertRun, rows: number): void {
     const { session } = run;
     const { writer } = this.#changer;
     const isOnePhase = rows * (1 + writer.codec.indexes.length) <= MAX_UNCLAIMED_KEYS;
@@ -578,7 +578,7 @@ export class RowInserter {
     }
     run.touched++;
     const isChanged = await this.#changer.update(session, before, values, this.#updatedOffsets, number);
-    run.ids.gaveWay();
+    run.ids.updatedInstead();
     if (!isChanged) return;
     run.copied++;
     run.updated++;

@@ -117,7 +117,7 @@ export function allRows(operator: Operator, evaluation: EvaluationContext): Valu
 /**
  * Coalesces small batches for a consumer whose calls each cost a network round trip. Call `end` after the last batch.
  */
-export class GatheredRows {
+export class RowCoalescer {
   readonly #take: (rows: readonly Row[]) => ValueOrPromise<void>;
   #rows: Row[] = [];
   #bytes = 0;

@@ -38,7 +38,7 @@ interface Sought {
 /** Returns undefined if no index can narrow down the records. */
 type Seeker = (context: ExecutionContext) => readonly Sought[] | undefined;
 
-export function compileFoundRecords(
+export function compileIndexMerge(
   plan: PhysicalScan,
   compile: (records: PhysicalScan) => OperatorFactory,
 ): OperatorFactory {
@@ -48,7 +48,7 @@ export function compileFoundRecords(
   const allRecords = compileRanges(records);
   const seek = plan.array === undefined ? mergeSeeker(plan, plan.merged ?? []) : arraySeeker(plan, plan.array);
   return (context) =>
-    new FoundRecordsOperator(scan(context), context, async () => {
+    new IndexMergeOperator(scan(context), context, async () => {
       const sought = seek(context);
       return (sought && (await recordsOf(plan, sought, context))) ?? allRecords(context.evaluation);
     });
@@ -120,7 +120,7 @@ function joined(ranges: KeyRange[]): readonly KeyRange[] {
   return apart;
 }
 
-class FoundRecordsOperator implements Operator {
+class IndexMergeOperator implements Operator {
   readonly output: readonly FieldType[];
   readonly #records: Operator;
   readonly #context: ExecutionContext;

@@ -7,7 +7,7 @@ import type { Batch, Operator } from '../../engine/index.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 
 /** Statistics over all executions of one plan node. */
-export interface OperatorFigures {
+export interface OperatorStatistics {
   loops: number;
   rows: number;
   /** The time until the first rows were returned. */
@@ -21,14 +21,14 @@ export interface OperatorFigures {
 
 export class OperatorWatch {
   readonly #clock: () => number;
-  readonly #figures = new Map<PhysicalPlan, OperatorFigures>();
+  readonly #figures = new Map<PhysicalPlan, OperatorStatistics>();
 
   /** `clock` returns fractional milliseconds. */
   constructor(clock: () => number) {
     this.#clock = clock;
   }
 
-  figuresOf(plan: PhysicalPlan): OperatorFigures | undefined {
+  figuresOf(plan: PhysicalPlan): OperatorStatistics | undefined {
     return this.#figures.get(plan);
   }
 
@@ -41,7 +41,7 @@ export class OperatorWatch {
   }
 
   /** Returns a node's statistics, which alternative executors update directly. */
-  countFor(plan: PhysicalPlan): OperatorFigures {
+  countFor(plan: PhysicalPlan): OperatorStatistics {
     let figures = this.#figures.get(plan);
     if (figures === undefined) {
       figures = { loops: 0, rows: 0, firstMs: 0, totalMs: 0 };
@@ -54,12 +54,12 @@ export class OperatorWatch {
 class WatchedOperator implements Operator {
   readonly output: Operator['output'];
   readonly #operator: Operator;
-  readonly #figures: OperatorFigures;
+  readonly #figures: OperatorStatistics;
   readonly #clock: () => number;
   #spentMs = 0;
   #hasRows = false;
 
-  constructor(operator: Operator, figures: OperatorFigures, clock: () => number) {
+  constructor(operator: Operator, figures: OperatorStatistics, clock: () => number) {
     this.output = operator.output;
     this.#operator = operator;
     this.#figures = figures;

@@ -36,7 +36,7 @@ import { findsRecords, type PhysicalScan } from '../plan/physical-plan.ts';
 import { type TableCodec, tableCodec } from '../table/table-codec.ts';
 import { countPacked, countPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
-import { compileFoundRecords } from './index-merge-operator.ts';
+import { compileIndexMerge } from './index-merge-operator.ts';
 import { compileScanRanges } from './key-ranges.ts';
 import { type PackedReader, packedReader } from './packed-reader.ts';
 import { hasManyRanges, RangesOperator } from './ranges-operator.ts';
@@ -74,7 +74,7 @@ export function compileScan(
   goal: RowGoal | undefined,
   boundedColumn?: number,
 ): (context: ExecutionContext, bound?: RowBound) => Operator {
-  if (findsRecords(plan)) return compileFoundRecords(plan, (records) => compileScan(records, goal));
+  if (findsRecords(plan)) return compileIndexMerge(plan, (records) => compileScan(records, goal));
   const lookup = plan.index !== undefined && !plan.covering;
   const firstSlow = plan.conditions.findIndex(mayTakeLong);
   const quick = firstSlow < 0 ? plan.conditions : plan.conditions.slice(0, firstSlow);

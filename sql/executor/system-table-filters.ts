@@ -7,7 +7,7 @@ import { compilePredicate, type EvaluationContext, type Expression } from '../..
 import type { RowPrefilter } from '../catalog/virtual-schema.ts';
 import type { PhysicalVirtualScan } from '../plan/physical-plan.ts';
 
-interface EarlyTest {
+interface SystemTableFilter {
   /** The column name in upper case. */
   readonly name: string;
   passes(value: string, context: EvaluationContext): boolean;
@@ -15,10 +15,10 @@ interface EarlyTest {
 
 const COMPARISONS: ReadonlySet<string> = new Set(['=', 'in', 'like']);
 
-export type EarlyTests = readonly EarlyTest[];
+export type SystemTableFilters = readonly SystemTableFilter[];
 
-export function compileEarlyTests({ columns, conditions = [] }: PhysicalVirtualScan): EarlyTests {
-  return conditions.flatMap(operandsOf).flatMap((condition): EarlyTest[] => {
+export function compileSystemTableFilters({ columns, conditions = [] }: PhysicalVirtualScan): SystemTableFilters {
+  return conditions.flatMap(operandsOf).flatMap((condition): SystemTableFilter[] => {
     const index = columnOfTexts(condition);
     const name = index === undefined ? undefined : columns[index]?.name.toUpperCase();
     if (index === undefined || name === undefined) return [];
@@ -32,7 +32,7 @@ export function compileEarlyTests({ columns, conditions = [] }: PhysicalVirtualS
   });
 }
 
-export function mayWant(tests: EarlyTests, context: EvaluationContext): RowPrefilter {
+export function mayWant(tests: SystemTableFilters, context: EvaluationContext): RowPrefilter {
   return (name, value) => tests.every((test) => test.name !== name || test.passes(value, context));
 }
 

@@ -4,25 +4,30 @@ import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type Datum, emptyVectors, type FieldType, type Operator } from '../../engine/index.ts';
 import type { PhysicalVirtualScan } from '../plan/physical-plan.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
-import { compileEarlyTests, type EarlyTests, mayWant } from './system-table-filters.ts';
+import { compileSystemTableFilters, mayWant, type SystemTableFilters } from './system-table-filters.ts';
 import { batchOf } from './table-access.ts';
 
 const BATCH_ROWS = 1024;
 
 export function compileVirtualScan(plan: PhysicalVirtualScan): OperatorFactory {
   const output = plan.columns.map((column) => column.type);
-  const tests = compileEarlyTests(plan);
+  const tests = compileSystemTableFilters(plan);
   return (context) => new VirtualScan(plan, output, tests, context);
 }
 
 class VirtualScan implements Operator {
   readonly output: readonly FieldType[];
   readonly #plan: PhysicalVirtualScan;
-  readonly #tests: EarlyTests;
+  readonly #tests: SystemTableFilters;
   readonly #context: ExecutionContext;
   #rows: Iterator<readonly Datum[]> | undefined;
 
-  constructor(plan: PhysicalVirtualScan, output: readonly FieldType[], tests: EarlyTests, context: ExecutionContext) {
+  constructor(
+    plan: PhysicalVirtualScan,
+    output: readonly FieldType[],
+    tests: SystemTableFilters,
+    context: ExecutionContext,
+  ) {
     this.#plan = plan;
     this.#tests = tests;
     this.output = output;

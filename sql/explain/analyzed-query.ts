@@ -7,7 +7,7 @@ import type { CompiledQuery } from '../executor/compiled-query.ts';
 import { OperatorWatch } from '../executor/instrumented-operator.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import { explainTree } from './explain-tree.ts';
-import { apartFilters } from './separate-filters.ts';
+import { separateFilters } from './separate-filters.ts';
 
 export const TREE_TYPE: FieldType = fieldTypes.longtext();
 
@@ -19,8 +19,8 @@ export async function analyzeQuery(
 ): Promise<string> {
   const { evaluation } = statement;
   const apart: PreparedPlan = {
-    plan: apartFilters(plan),
-    initial: initial.map((subquery) => ({ ...subquery, plan: apartFilters(subquery.plan) })),
+    plan: separateFilters(plan),
+    initial: initial.map((subquery) => ({ ...subquery, plan: separateFilters(subquery.plan) })),
     slotCount,
   };
   const watch = new OperatorWatch(() => evaluation.currentMicros() / 1000);

@@ -21,7 +21,7 @@ import { type ReaderStep, readerLines } from './explain-reader.ts';
 import { explainTable, TABLE_COLUMNS } from './explain-table.ts';
 import { explainTree } from './explain-tree.ts';
 import { mergedKeys } from './index-merge-text.ts';
-import { apartFilters } from './separate-filters.ts';
+import { separateFilters } from './separate-filters.ts';
 
 const SUMMARY_COLUMNS = ['id', 'estRows', 'task', 'access object', 'operator info'];
 const TEXT_COLUMN = ['EXPLAIN'];
@@ -40,7 +40,7 @@ export function explainPlan(
   if (into !== undefined) return storing(target, into, () => explainJson(plans[0], plans.slice(1)));
   switch (node.format) {
     case 'tree':
-      return answering(target, TEXT_COLUMN, () => [[explainTree(plans.map(apartFilters), undefined)]]);
+      return answering(target, TEXT_COLUMN, () => [[explainTree(plans.map(separateFilters), undefined)]]);
     case 'json':
       return answering(target, TEXT_COLUMN, () => [[explainJson(plans[0], plans.slice(1))]]);
     case 'traditional':

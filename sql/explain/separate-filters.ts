@@ -2,7 +2,7 @@
 
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 
-export function apartFilters(plan: PhysicalPlan): PhysicalPlan {
+export function separateFilters(plan: PhysicalPlan): PhysicalPlan {
   switch (plan.kind) {
     case 'scan':
     case 'point-get': {
@@ -20,17 +20,17 @@ export function apartFilters(plan: PhysicalPlan): PhysicalPlan {
     case 'values':
       return plan;
     case 'cte-scan':
-      return plan.plan === undefined ? plan : { ...plan, plan: apartFilters(plan.plan) };
+      return plan.plan === undefined ? plan : { ...plan, plan: separateFilters(plan.plan) };
     case 'hash-join':
     case 'loop-join':
     case 'index-join':
     case 'apply':
-      return { ...plan, left: apartFilters(plan.left), right: apartFilters(plan.right) };
+      return { ...plan, left: separateFilters(plan.left), right: separateFilters(plan.right) };
     case 'set-operation':
-      return { ...plan, children: plan.children.map(apartFilters) };
+      return { ...plan, children: plan.children.map(separateFilters) };
     case 'recursive-cte':
-      return { ...plan, seed: apartFilters(plan.seed), step: apartFilters(plan.step) };
+      return { ...plan, seed: separateFilters(plan.seed), step: separateFilters(plan.step) };
     default:
-      return { ...plan, child: apartFilters(plan.child) };
+      return { ...plan, child: separateFilters(plan.child) };
   }
 }

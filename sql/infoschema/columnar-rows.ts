@@ -5,10 +5,10 @@
 
 import type { TableInfo } from '../../engine/index.ts';
 import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
-import type { CopyStatus } from '../session/columnar-status.ts';
+import type { ColumnarReplicaStatus } from '../session/columnar-status.ts';
 import type { RowProvider, RowProviders, VirtualContext } from './virtual-rows.ts';
 
-const NO_COPY: CopyStatus = {
+const NO_COPY: ColumnarReplicaStatus = {
   isAvailable: false,
   progress: 0,
   isAutomatic: false,
@@ -22,7 +22,7 @@ interface SeenTable {
   readonly table: TableInfo;
   /** The replica count requested with ALTER TABLE. */
   readonly wanted: number;
-  readonly status: CopyStatus;
+  readonly status: ColumnarReplicaStatus;
 }
 
 function seenTables({ catalog, server, statement: { access } }: VirtualContext): SeenTable[] {

@@ -14,9 +14,9 @@ import {
 import { type SqlError, sqlErrors } from '../../engine/index.ts';
 import { packFailure } from './failure.ts';
 import type { HostedQuery, QueryHost } from './hosted-query.ts';
-import { LOOK_MS, MAX_UNANSWERED_PROBES, PROBE_MS, STOPPING_MS } from './limits.ts';
+import { MAX_UNANSWERED_PROBES, POLL_MS, PROBE_MS, STOPPING_MS } from './limits.ts';
 import { type Frame, Link } from './link.ts';
-import type { ReadDesk } from './read-proxy.ts';
+import type { ReadProxy } from './read-proxy.ts';
 
 const MAX_NUMBER = 2 ** 32 - 1;
 
@@ -26,7 +26,7 @@ export type HostEnding = (host: HelperHost, queries: readonly HostedQuery[], err
 export class HelperHost implements QueryHost {
   readonly #env: Env;
   readonly #process: ChildProcess;
-  readonly #desk: ReadDesk;
+  readonly #desk: ReadProxy;
   readonly #link: Link;
   readonly #queries = new Map<number, HostedQuery>();
   readonly #numbers = new Map<HostedQuery, number>();
@@ -53,7 +53,7 @@ export class HelperHost implements QueryHost {
   /** Receives the responses to `copy` frames. */
   onCopied: ((copy: number, body: Buffer) => void) | undefined;
 
-  constructor(env: Env, process: ChildProcess, desk: ReadDesk, onEnd: HostEnding) {
+  constructor(env: Env, process: ChildProcess, desk: ReadProxy, onEnd: HostEnding) {
     this.#env = env;
     this.#process = process;
     this.#desk = desk;
@@ -79,7 +79,7 @@ export class HelperHost implements QueryHost {
   }
 
   /** Sends a command to the columnar replica with this number. */
-  tellCopy(copy: number, ...parts: readonly Uint8Array[]): void {
+  sendToReplica(copy: number, ...parts: readonly Uint8Array[]): void {
     if (!this.isGone) this.#link.send('copy', copy, ...parts);
   }
 
@@ -95,7 +95,7 @@ export class HelperHost implements QueryHost {
     this.#queries.set(number, query);
     this.#numbers.set(query, number);
     this.#link.send('run', number, ...query.body);
-    this.#look ??= this.#env.timers.after(LOOK_MS, () => this.#lookAround());
+    this.#look ??= this.#env.timers.after(POLL_MS, () => this.#lookAround());
   }
 
   passed(query: HostedQuery, bytes: number): void {
@@ -185,7 +185,7 @@ export class HelperHost implements QueryHost {
       }
     }
     if (this.isReady) this.#lookAfterProcess(nowMs);
-    if (this.load > 0) this.#look = this.#env.timers.after(LOOK_MS, () => this.#lookAround());
+    if (this.load > 0) this.#look = this.#env.timers.after(POLL_MS, () => this.#lookAround());
     else this.#rest(nowMs);
   }
 

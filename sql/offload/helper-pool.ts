@@ -5,7 +5,7 @@ import type { SqlError } from '../../engine/index.ts';
 import { HelperHost } from './helper-host.ts';
 import type { HostedQuery } from './hosted-query.ts';
 import { IDLE_MS, MAX_FAILED_STARTS, MAX_HELPERS } from './limits.ts';
-import type { ReadDesk } from './read-proxy.ts';
+import type { ReadProxy } from './read-proxy.ts';
 
 export interface HelperSettings {
   readonly processes: Processes;
@@ -23,7 +23,7 @@ export interface HelperSettings {
 export class HelperPool {
   readonly #env: Env;
   readonly #settings: HelperSettings;
-  readonly #desk: ReadDesk;
+  readonly #desk: ReadProxy;
   readonly #hosts = new Set<HelperHost>();
   /** Stops idle helpers. It runs only while there are helpers. */
   #idle: PeriodicTask | undefined;
@@ -33,7 +33,7 @@ export class HelperPool {
   /** The number of helpers that exited unexpectedly. */
   deaths = 0;
 
-  constructor(env: Env, settings: HelperSettings, desk: ReadDesk) {
+  constructor(env: Env, settings: HelperSettings, desk: ReadProxy) {
     this.#env = env;
     this.#settings = settings;
     this.#desk = desk;

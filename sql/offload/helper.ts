@@ -33,7 +33,7 @@ import { globalsFrom, ImageFunctions, keepWarnings, stateFrom } from './session-
 import type { PortableQuery, QueryPart, ReadCall, Task, TaskResult } from './task.ts';
 
 /** The columnar replicas in this process. */
-export interface ColumnarCopies {
+export interface HostedReplicas {
   /** Applies a command to one replica, and returns the response for the server. */
   receive(copy: number, body: Buffer): ValueOrPromise<Buffer>;
   /**
@@ -65,7 +65,7 @@ export interface HelperOptions {
   readonly memoryBytes: number;
   /** This helper's own spill directory. The server removes it when the helper exits. */
   readonly temporaryDirectory: string;
-  readonly copies?: ColumnarCopies | undefined;
+  readonly copies?: HostedReplicas | undefined;
 }
 
 interface Waiting {
@@ -187,7 +187,7 @@ class HelperStatement {
 function compiled(
   { plan, readsTables }: PortableQuery,
   { columnsAt }: Task,
-  copies: ColumnarCopies | undefined,
+  copies: HostedReplicas | undefined,
   nodes: NodeCalls | undefined,
 ): CompiledQuery {
   const compile = (): CompiledQuery => new CompiledQuery(plan, 'read', readsTables);

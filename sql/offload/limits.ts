@@ -20,7 +20,7 @@ export const ROWS_FRAME_BYTES = 60 * 1024;
 export const ANSWERING_MS = 1;
 
 /** How often offloaded queries are checked for KILL and timeouts. */
-export const LOOK_MS = 50;
+export const POLL_MS = 50;
 
 /** A helper is killed if a cancelled query keeps running this long. The client has already received its error. */
 export const STOPPING_MS = 3000;

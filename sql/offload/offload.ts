@@ -10,7 +10,7 @@ import type { ExecutablePlan, StatementOutcome } from '../statement/statement-co
 import { HelperPool, type HelperSettings } from './helper-pool.ts';
 import { HEAVY_MICROS, MAX_PATTERN_TICKS_IN_SERVER, WORTH_WAITING_MICROS } from './limits.ts';
 import { type TableRows, weightOf } from './plan-weight.ts';
-import { ReadDesk } from './read-proxy.ts';
+import { ReadProxy } from './read-proxy.ts';
 import { relayOf } from './relay.ts';
 import { unslicedCalls } from './unsliced-calls.ts';
 
@@ -24,7 +24,7 @@ export class Offload implements PlanOffload {
   constructor(env: Env, settings: HelperSettings, tableRows: TableRows) {
     this.#isForced = settings.isForced;
     this.#tableRows = tableRows;
-    this.helpers = new HelperPool(env, settings, new ReadDesk(env));
+    this.helpers = new HelperPool(env, settings, new ReadProxy(env));
   }
 
   execute(

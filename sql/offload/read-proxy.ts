@@ -24,7 +24,7 @@ import { encodePairs, encodeRows } from './pairs.ts';
 import { OpenParts, type PartSource } from './parts.ts';
 import type { ReadCall } from './task.ts';
 
-export class ReadDesk {
+export class ReadProxy {
   readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #queue: (() => void)[] = [];

@@ -28,11 +28,11 @@ export interface Task {
   readonly session: SessionImage;
   /** The timestamp at which columnar scans read their replicas. If absent, they read the row store. */
   readonly columnsAt?: Ts | undefined;
-  readonly spread?: SpreadCopies | undefined;
+  readonly spread?: ShardedReplicas | undefined;
 }
 
 /** Present if the columnar replicas are sharded across several nodes. */
-export interface SpreadCopies {
+export interface ShardedReplicas {
   readonly nodes: number;
   /** Set if the task is a fragment that each node runs on its own shard. If absent, the task is the whole query. */
   readonly part?: QueryPart | undefined;

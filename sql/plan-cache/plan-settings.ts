@@ -86,7 +86,7 @@ export interface PlanRequest {
   /** The parameter values of the first execution, if known. */
   readonly parameterValues?: readonly Datum[] | undefined;
   /** Receives the type inferred for a placeholder from its use. It may be called several times for one placeholder. */
-  describeMarker?(index: number, type: FieldType): void;
+  describePlaceholder?(index: number, type: FieldType): void;
   /** The client counts found rows instead of changed ones (CLIENT_FOUND_ROWS). */
   readonly countFoundRows: boolean;
   /** The privileges that the statement requires. The planner fills this list, and the plan keeps it. */

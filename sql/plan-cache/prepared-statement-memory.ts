@@ -12,10 +12,10 @@ import type { SharedPlans } from './shared-plans.ts';
 /** The share of a statement's memory that is charged if its plan is shared with another session. */
 const TREE_SHARE = 1 / 4;
 
-export class KeptTrees {
+export class PreparedAstCache {
   readonly #limitBytes: number;
   /** The cached statements with their charged sizes, oldest first. */
-  readonly #kept = new Map<KeptStatement, number>();
+  readonly #kept = new Map<CachedPreparedStatement, number>();
   #sizeBytes = 0;
 
   constructor(limitBytes: number) {
@@ -30,7 +30,7 @@ export class KeptTrees {
   }
 
   /** Adds a statement, and evicts others as needed. The new statement is kept regardless of its size. */
-  add(statement: KeptStatement, sizeBytes: number): void {
+  add(statement: CachedPreparedStatement, sizeBytes: number): void {
     this.remove(statement);
     for (const [oldest, bytes] of this.#kept) {
       if (this.#sizeBytes + sizeBytes <= this.#limitBytes) break;
@@ -45,13 +45,13 @@ export class KeptTrees {
     this.#sizeBytes += sizeBytes;
   }
 
-  remove(statement: KeptStatement): void {
+  remove(statement: CachedPreparedStatement): void {
     this.#sizeBytes -= this.#kept.get(statement) ?? 0;
     this.#kept.delete(statement);
   }
 }
 
-export class KeptStatement implements PreparedStatement {
+export class CachedPreparedStatement implements PreparedStatement {
   readonly source: Buffer;
   readonly parameterCount: number;
   readonly memoryBytes: number;
@@ -60,12 +60,12 @@ export class KeptStatement implements PreparedStatement {
   isRunning = false;
   /** The statement has been used since it last got a second chance. */
   wasUsed = false;
-  readonly #trees: KeptTrees;
+  readonly #trees: PreparedAstCache;
   readonly #parse: () => MeasuredStatement;
   #statement: Statement | undefined;
 
   /** `parse` must give the same result on every call. An error from the first call is thrown here. */
-  constructor(source: Buffer, parse: () => MeasuredStatement, trees: KeptTrees) {
+  constructor(source: Buffer, parse: () => MeasuredStatement, trees: PreparedAstCache) {
     const { statement, memoryBytes } = parse();
     this.source = source;
     this.parameterCount = countParameters(statement);

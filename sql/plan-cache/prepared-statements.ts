@@ -7,7 +7,7 @@ import type { BoundParameter } from '../server/session-port.ts';
 import type { ExecutablePlan } from '../statement/statement-context.ts';
 import { MAX_PREPARED_STATEMENTS } from './limits.ts';
 import type { PlanSettings } from './plan-settings.ts';
-import type { KeptStatement } from './prepared-statement-memory.ts';
+import type { CachedPreparedStatement } from './prepared-statement-memory.ts';
 import type { SharedPlans } from './shared-plans.ts';
 
 export interface PreparedStatement {
@@ -106,8 +106,8 @@ function otherPlans(
 }
 
 export class PreparedStatements {
-  readonly #byId = new Map<number, KeptStatement>();
-  readonly #byName = new Map<string, KeptStatement>();
+  readonly #byId = new Map<number, CachedPreparedStatement>();
+  readonly #byName = new Map<string, CachedPreparedStatement>();
   #nextId = 1;
 
   #checkCount(): void {
@@ -117,7 +117,7 @@ export class PreparedStatements {
   }
 
   /** `shared` holds the plans that other sessions have for the same text. */
-  add(prepared: KeptStatement, shared?: SharedPlans): number {
+  add(prepared: CachedPreparedStatement, shared?: SharedPlans): number {
     this.#checkCount();
     const id = this.#nextId++;
     this.#byId.set(id, prepared);
@@ -126,7 +126,7 @@ export class PreparedStatements {
   }
 
   /** Throws 1243. */
-  get(id: number): KeptStatement {
+  get(id: number): CachedPreparedStatement {
     const prepared = this.#byId.get(id);
     if (prepared === undefined) throw sqlErrors.unknownStatementHandler(String(id), 'mysqld_stmt_execute');
     return prepared;
@@ -138,14 +138,14 @@ export class PreparedStatements {
   }
 
   /** Adds a statement for PREPARE. The caller has already deallocated any previous statement of that name. */
-  addNamed(name: string, prepared: KeptStatement): void {
+  addNamed(name: string, prepared: CachedPreparedStatement): void {
     this.#checkCount();
     this.#byName.set(name.toLowerCase(), prepared);
     prepared.keep(undefined);
   }
 
   /** Throws 1243. */
-  named(name: string, command: 'EXECUTE' | 'DEALLOCATE PREPARE'): KeptStatement {
+  named(name: string, command: 'EXECUTE' | 'DEALLOCATE PREPARE'): CachedPreparedStatement {
     const prepared = this.#byName.get(name.toLowerCase());
     if (prepared === undefined) throw sqlErrors.unknownStatementHandler(name, command);
     return prepared;

@@ -14,7 +14,7 @@ const TEXT_COPIES = 5;
 /** The share of a statement's memory that is allocated after parsing. */
 const PLAN_SHARE = 1 / 2;
 
-export class RunningTrees {
+export class RunningStatementMemory {
   readonly #account: MemoryAccount;
   readonly #host: Host;
 

@@ -33,7 +33,7 @@ import { tableInZone } from '../table/zoned-default.ts';
 import { RoutedStorage } from '../temporary/routed-storage.ts';
 import type { TemporaryTables } from '../temporary/temporary-tables.ts';
 
-export interface DefinitionRun {
+export interface DdlDispatchOptions {
   /** The cluster's catalog. */
   readonly catalog: Catalog;
   readonly temporary: TemporaryTables | undefined;
@@ -42,7 +42,7 @@ export interface DefinitionRun {
   readonly definition: Omit<DdlContext, 'catalog'>;
 }
 
-export async function runDefinition(statement: SchemaChange, run: DefinitionRun): Promise<StatementOutcome> {
+export async function dispatchDdl(statement: SchemaChange, run: DdlDispatchOptions): Promise<StatementOutcome> {
   const { temporary } = run;
   reportIgnoredClauses(run.definition.statement, statement);
   const isOwn = createsTemporaryTable(statement) || changesTemporaryTable(statement, run);
@@ -79,7 +79,7 @@ export async function runDefinition(statement: SchemaChange, run: DefinitionRun)
 function recorded(
   rest: SchemaChange,
   statement: SchemaChange,
-  { definition: { source, statement: context, environment }, temporary, catalog }: DefinitionRun,
+  { definition: { source, statement: context, environment }, temporary, catalog }: DdlDispatchOptions,
 ): [SchemaChange, Pick<DdlContext, 'source' | 'statement'>] {
   if (rest.kind === 'create-table-like') {
     const [from, to] = [rest.like, rest.table].map(({ schema }) => schema?.name ?? context.currentDatabase() ?? '');
@@ -126,7 +126,7 @@ function recorded(
 }
 
 /** Returns whether a new table is created from one of the session's temporary tables. */
-function usesOwnTables(node: unknown, { temporary, definition }: DefinitionRun): boolean {
+function usesOwnTables(node: unknown, { temporary, definition }: DdlDispatchOptions): boolean {
   if (temporary === undefined) return false;
   const isOwn = ({ schema, name }: TableName): boolean =>
     temporary.has(schema?.name ?? definition.statement.currentDatabase() ?? '', name.name);
@@ -147,7 +147,7 @@ function usesOwnTables(node: unknown, { temporary, definition }: DefinitionRun):
  */
 function viewFor(
   { database, info: { name } }: FilledTable,
-  { catalog, temporary }: DefinitionRun,
+  { catalog, temporary }: DdlDispatchOptions,
 ): SessionView | undefined {
   if (temporary === undefined) return undefined;
   const storage = new RoutedStorage(catalog.storage, temporary.storage);
@@ -157,7 +157,7 @@ function viewFor(
 }
 
 /** Returns the DDL context with the latest schema, as the session sees it. */
-function clusterContext({ catalog, temporary, definition }: DefinitionRun): DdlContext {
+function clusterContext({ catalog, temporary, definition }: DdlDispatchOptions): DdlContext {
   const stored = catalog.snapshot();
   const environment = { ...definition.environment, catalog: temporary?.over(stored) ?? stored };
   return { ...definition, catalog, environment };
@@ -180,7 +180,7 @@ function createsTemporaryTable(statement: SchemaChange): boolean {
   return (statement.kind === 'create-table' || statement.kind === 'create-table-like') && statement.temporary;
 }
 
-function changesTemporaryTable(statement: SchemaChange, { temporary, definition }: DefinitionRun): boolean {
+function changesTemporaryTable(statement: SchemaChange, { temporary, definition }: DdlDispatchOptions): boolean {
   const name = changedTable(statement);
   if (name === undefined || temporary === undefined) return false;
   const database = name.schema?.name ?? definition.statement.currentDatabase();
@@ -190,7 +190,7 @@ function changesTemporaryTable(statement: SchemaChange, { temporary, definition 
 async function defineTemporary(
   statement: SchemaChange,
   tables: TemporaryTables,
-  { catalog, definition }: DefinitionRun,
+  { catalog, definition }: DdlDispatchOptions,
 ): Promise<StatementOutcome> {
   const stored = catalog.snapshot();
   const context = (): DdlContext => ({
@@ -227,7 +227,7 @@ function countCopied(statement: SchemaChange, tables: TemporaryTables, context: 
  * Drops the named temporary tables, which take precedence over permanent ones. Returns the statement for the remaining
  * tables, or undefined if there are none or it is DROP TEMPORARY TABLE.
  */
-async function dropTemporary(statement: DropTable, run: DefinitionRun): Promise<DropTable | undefined> {
+async function dropTemporary(statement: DropTable, run: DdlDispatchOptions): Promise<DropTable | undefined> {
   const { temporary } = run;
   if (temporary === undefined && !statement.temporary) return statement;
   const context = clusterContext(run);

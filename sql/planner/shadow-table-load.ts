@@ -36,7 +36,7 @@ import { isEmptyRange } from '../table/table-scan.ts';
 const TRANSACTION_BYTES = 1 << 28;
 const MAX_COMMITTING = 8;
 
-export interface AsideLoad {
+export interface ShadowTableLoad {
   readonly catalog: Catalog;
   readonly environment: PlanEnvironment;
   readonly context: StatementContext;
@@ -48,10 +48,13 @@ export interface AsideLoad {
 export type InsertBatch = (batch: LoadBatch) => Promise<void>;
 
 /** Returns false, without doing anything, if the rows must be loaded the ordinary way. Rethrows errors from `fill`. */
-export async function loadAside(load: AsideLoad, fill: (insert: InsertBatch) => Promise<void>): Promise<boolean> {
+export async function loadThroughShadowTable(
+  load: ShadowTableLoad,
+  fill: (insert: InsertBatch) => Promise<void>,
+): Promise<boolean> {
   const { catalog, context, statement, environment, options } = load;
   const { database, table, initial, sets } = bindLoad(statement, environment, options);
-  if (!mayGoAside(environment.catalog, database, table) || initial.initial.length > 0) return false;
+  if (!canUseShadowTable(environment.catalog, database, table) || initial.initial.length > 0) return false;
   // This path cannot resume a suspended batch.
   if (sets.some(({ value }) => value !== undefined && callsFunction(value, ({ waits }) => waits))) return false;
   context.access.check([...environment.needs]);
@@ -107,7 +110,7 @@ async function fillAndSettle(table: NewTable, fill: (insert: InsertBatch) => Pro
  * Returns whether a shadow table can be used. Foreign keys refer to tables by name, and triggers can access anything,
  * so both rule it out.
  */
-function mayGoAside(schema: CatalogSnapshot, database: string, table: TableInfo): boolean {
+function canUseShadowTable(schema: CatalogSnapshot, database: string, table: TableInfo): boolean {
   if (
     isTemporaryTable(table) ||
     table.partitioning !== undefined ||
@@ -133,7 +136,7 @@ function forgetIds({ ids }: Catalog, table: TableInfo): void {
 }
 
 async function replace(
-  { catalog, context }: AsideLoad,
+  { catalog, context }: ShadowTableLoad,
   database: string,
   empty: TableInfo,
   full: TableInfo,
@@ -164,13 +167,13 @@ async function replace(
  * while earlier ones commit, and sees their rows as its own. With REPLACE, batches run one at a time.
  */
 class NewTable {
-  readonly #load: AsideLoad;
+  readonly #load: ShadowTableLoad;
   readonly #bound: BoundInsert;
   readonly #plan: LoadPlan;
   readonly #committing = new Map<Transaction, Promise<void>>();
   #failure: { readonly error: unknown } | undefined;
 
-  constructor(load: AsideLoad, database: string, table: TableInfo) {
+  constructor(load: ShadowTableLoad, database: string, table: TableInfo) {
     const { catalog, environment, statement, options } = load;
     const schema = environment.catalog.withTable(database, table);
     this.#load = load;

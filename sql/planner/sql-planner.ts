@@ -19,7 +19,7 @@ import { autoIncrementKey } from '../catalog/meta-keys.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { TransactionSchema } from '../catalog/transaction-schema.ts';
 import { virtualSchemaInfo } from '../catalog/virtual-schema.ts';
-import type { Columns } from '../columnar/columns.ts';
+import type { ColumnarRouter } from '../columnar/columnar-router.ts';
 import { chooseEngine, rowsOf, wantsColumns } from '../columnar/engine-choice.ts';
 import { MANY_ROWS } from '../columnar/limits.ts';
 import { showCreateView, showPlacedDatabase, showPlacedTable } from '../ddl/show-create.ts';
@@ -49,9 +49,9 @@ import type { TableEstimates } from '../statistics/table-estimates.ts';
 import { RowChangers, type WrittenTable } from '../table/row-changer.ts';
 import { tableInZone } from '../table/zoned-default.ts';
 import type { TemporaryTables } from '../temporary/temporary-tables.ts';
-import { runDefinition } from './ddl-dispatch.ts';
+import { dispatchDdl } from './ddl-dispatch.ts';
 import { reportIgnoredHints } from './ignored-hints.ts';
-import { type InsertBatch, loadAside } from './shadow-table-load.ts';
+import { type InsertBatch, loadThroughShadowTable } from './shadow-table-load.ts';
 
 /** Makes the plan report when parameter values or new statistics call for replanning. */
 function renewed(plan: ExecutablePlan, values: StatementValues): ExecutablePlan {
@@ -70,11 +70,11 @@ export class SqlPlanner implements StatementPlanner {
   readonly catalog: Catalog;
   readonly statistics: StatisticsManager;
   /** Undefined if columnar replicas are disabled. */
-  readonly #columnar: Columns | undefined;
+  readonly #columnar: ColumnarRouter | undefined;
   /** The temporary tables of the one session that uses this planner. */
   readonly #temporary: TemporaryTables | undefined;
 
-  constructor(catalog: Catalog, statistics: StatisticsManager, columnar?: Columns, temporary?: TemporaryTables) {
+  constructor(catalog: Catalog, statistics: StatisticsManager, columnar?: ColumnarRouter, temporary?: TemporaryTables) {
     this.catalog = catalog;
     this.statistics = statistics;
     this.#columnar = columnar;
@@ -251,7 +251,7 @@ export class SqlPlanner implements StatementPlanner {
           writesOwnOnly: !traitsOf(statement).commitsImplicitly,
           needs: request.needs,
           execute: (context: StatementContext): Promise<StatementOutcome> =>
-            runDefinition(statement, {
+            dispatchDdl(statement, {
               catalog: this.catalog,
               temporary: this.#temporary,
               openTemporary: () => request.temporaryTables(),
@@ -308,7 +308,7 @@ export class SqlPlanner implements StatementPlanner {
     return this.#guard(bound.context, { execute: (context) => plan.execute(context, batch) }, [bound]);
   }
 
-  loadAside(
+  loadThroughShadowTable(
     statement: LoadData,
     request: PlanRequest,
     context: StatementContext,
@@ -317,7 +317,7 @@ export class SqlPlanner implements StatementPlanner {
   ): Promise<boolean> {
     const { catalog } = this;
     const environment = this.#environment(request, this.schema());
-    return loadAside({ catalog, environment, context, statement, options }, fill);
+    return loadThroughShadowTable({ catalog, environment, context, statement, options }, fill);
   }
 
   /** Throws 1146 and 1347. */

@@ -123,7 +123,7 @@ export function trimmedText(text: Buffer): string {
 export function textWithValues(source: Buffer, statement: Statement, parameters: readonly BoundParameter[]): string {
   const pieces: string[] = [];
   let at = 0;
-  for (const marker of markersOf(statement)) {
+  for (const marker of placeholdersOf(statement)) {
     const parameter = parameters[marker.index];
     if (parameter === undefined) continue;
     pieces.push(source.toString('utf8', at, marker.start), literalText(parameter));
@@ -155,7 +155,7 @@ function literalText({ value, type }: BoundParameter): string {
 }
 
 /** Returns the placeholders in source order. */
-export function markersOf(statement: Statement | Expression): readonly ParameterMarker[] {
+export function placeholdersOf(statement: Statement | Expression): readonly ParameterMarker[] {
   const markers: ParameterMarker[] = [];
   const pending: unknown[] = [statement];
   while (pending.length > 0) {

@@ -2,7 +2,7 @@
 
 import type { TableInfo } from '../../engine/index.ts';
 
-export interface CopyStatus {
+export interface ColumnarReplicaStatus {
   readonly isAvailable: boolean;
   /** The load progress, from 0 to 1. */
   readonly progress: number;
@@ -15,5 +15,5 @@ export interface CopyStatus {
 }
 
 export interface ColumnarStatus {
-  statusOf(table: TableInfo): CopyStatus;
+  statusOf(table: TableInfo): ColumnarReplicaStatus;
 }

@@ -13,7 +13,7 @@ import type { LockWaitOptions } from '../catalog/server-locks.ts';
 import type { Need } from '../statement/required-privileges.ts';
 import type { OwnLocks } from '../statement/statement-context.ts';
 import type { StatementTraits } from '../statement/traits.ts';
-import { asOfNow, checkLocked, type LockedTable, tablesToLock, wishFor } from './locked-tables.ts';
+import { asOfNow, checkLocked, type LockedTable, lockRequestFor, tablesToLock } from './locked-tables.ts';
 
 export interface LockingSession {
   readonly locks: Pick<Catalog, 'lockKeeper' | 'metadataLocks' | 'serverLocks'>;
@@ -142,7 +142,7 @@ export class HeldLocks implements OwnLocks {
     const { schema } = this.#session;
     for (let wanted = tables; ; ) {
       const { version } = schema();
-      const lock = await this.#take(wishFor(wanted, schema()), 'Waiting for table metadata lock');
+      const lock = await this.#take(lockRequestFor(wanted, schema()), 'Waiting for table metadata lock');
       if (schema().version === version) {
         this.#tables = wanted;
         this.#tableLock = lock;

@@ -31,7 +31,7 @@ export const MAX_REPLANS = 64;
 export const OWN_PLANS_BYTES = 4 * 1024 * 1024;
 
 /** The maximum number of prepared XA transactions. Exceeding it gives error 1401. */
-export const MAX_PREPARED_BRANCHES = 4_096;
+export const MAX_PREPARED_XA_TRANSACTIONS = 4_096;
 
 export const MAX_USER_VARIABLES = 100_000;
 

@@ -68,7 +68,7 @@ function refuseMixture(named: LockTables['tables'], currentDatabase: string | nu
 }
 
 /** Returns the lock request, which includes the tables related to write-locked ones by foreign keys. */
-export function wishFor(tables: readonly LockedTable[], schema: CatalogSnapshot): LockRequest {
+export function lockRequestFor(tables: readonly LockedTable[], schema: CatalogSnapshot): LockRequest {
   const stored = tables.filter(({ table }) => table.view === undefined && !isTemporaryTable(table));
   const written = stored.filter(({ mode }) => mode === 'write');
   const write = new Set(written.map(({ table }) => table.id));

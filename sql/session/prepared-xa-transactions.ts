@@ -6,7 +6,7 @@
 import { sqlErrors } from '../../engine/index.ts';
 import type { XaStatement } from '../../parser/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';
-import { MAX_PREPARED_BRANCHES } from './limits.ts';
+import { MAX_PREPARED_XA_TRANSACTIONS } from './limits.ts';
 
 export type Xid = NonNullable<XaStatement['xid']>;
 
@@ -16,7 +16,7 @@ export interface Branch {
   phase: 'active' | 'idle' | 'prepared';
 }
 
-export interface PreparedBranch {
+export interface PreparedXaTransaction {
   readonly xid: Xid;
   /** Undefined if nothing was read or written. */
   readonly transaction: Transaction | undefined;
@@ -31,12 +31,12 @@ function claimOf(xid: Xid): string {
   return nameOf({ ...xid, formatId: 0 });
 }
 
-export class PreparedBranches {
-  readonly #branches = new Map<string, PreparedBranch>();
+export class PreparedXaTransactions {
+  readonly #branches = new Map<string, PreparedXaTransaction>();
   /** The XIDs of all XA transactions, prepared or not, for the uniqueness check. */
   readonly #names = new Set<string>();
 
-  get all(): Iterable<PreparedBranch> {
+  get all(): Iterable<PreparedXaTransaction> {
     return this.#branches.values();
   }
 
@@ -58,15 +58,15 @@ export class PreparedBranches {
 
   /** Throws error 1401 if there are too many prepared transactions. */
   checkRoom(): void {
-    if (this.#branches.size >= MAX_PREPARED_BRANCHES) throw sqlErrors.xaerRmerr();
+    if (this.#branches.size >= MAX_PREPARED_XA_TRANSACTIONS) throw sqlErrors.xaerRmerr();
   }
 
-  add(branch: PreparedBranch): void {
+  add(branch: PreparedXaTransaction): void {
     this.#branches.set(nameOf(branch.xid), branch);
   }
 
   /** Removes a prepared transaction so that a session can finish it. Throws error 1397. */
-  take(xid: Xid): PreparedBranch {
+  take(xid: Xid): PreparedXaTransaction {
     const name = nameOf(xid);
     const branch = this.#branches.get(name);
     if (branch === undefined) throw sqlErrors.xaerNota();

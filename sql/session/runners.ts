@@ -5,7 +5,7 @@ import type { TypedValue } from '../../engine/index.ts';
 import type { LoadData, Statement } from '../../parser/index.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import type { LoadBatch } from '../dml/load-rows.ts';
-import type { KeptStatement } from '../plan-cache/prepared-statement-memory.ts';
+import type { CachedPreparedStatement } from '../plan-cache/prepared-statement-memory.ts';
 import type { PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import type { SessionAccess } from '../privilege/account-access.ts';
 import type { BoundParameter } from '../server/session-port.ts';
@@ -25,7 +25,7 @@ export interface StatementRunner {
   /** Resets the counters of one statement. Call it before each statement of a procedure. */
   begin(): void;
   /** Parses a text for PREPARE. The result keeps a reference to `text`. Throws 1037, 1064, 1065 and 3170. */
-  parsePrepared(text: Buffer): KeptStatement;
+  parsePrepared(text: Buffer): CachedPreparedStatement;
   /** Throws 1210 if the number of parameters is wrong. */
   runPrepared(prepared: PreparedStatement, parameters: readonly BoundParameter[], answer: Answer): ValueOrPromise<void>;
   /** Runs a query or DDL statement that the server has composed, as part of the current statement. */

@@ -16,8 +16,8 @@ import type { ProcessList } from '../monitoring/process-list.ts';
 import type { ServerStatus } from '../monitoring/server-status.ts';
 import type { StatementSummaries } from '../monitoring/statement-summaries.ts';
 import type { PlanCache } from '../plan-cache/plan-cache.ts';
-import type { KeptTrees } from '../plan-cache/prepared-statement-memory.ts';
-import type { RunningTrees } from '../plan-cache/running-statement-memory.ts';
+import type { PreparedAstCache } from '../plan-cache/prepared-statement-memory.ts';
+import type { RunningStatementMemory } from '../plan-cache/running-statement-memory.ts';
 import type { AccountStore } from '../privilege/account-store.ts';
 import type { AccountUsage } from '../privilege/account-usage.ts';
 import type { LogSettings } from '../replication/binlog-variables.ts';
@@ -32,7 +32,7 @@ import type { PersistedVariables } from '../variables/persisted-variables.ts';
 import type { GlobalVariables } from '../variables/variable-store.ts';
 import type { ColumnarStatus } from './columnar-status.ts';
 import type { PlanOffload } from './plan-offload.ts';
-import type { PreparedBranches } from './prepared-xa-transactions.ts';
+import type { PreparedXaTransactions } from './prepared-xa-transactions.ts';
 import type { StatementPlanner } from './statement-planner.ts';
 
 export interface ServerContext {
@@ -54,7 +54,7 @@ export interface ServerContext {
   readonly usage: AccountUsage;
   /** The user-level locks of this server's connections. */
   readonly userLocks: UserLocks;
-  readonly branches: PreparedBranches;
+  readonly branches: PreparedXaTransactions;
   /** Implements GET_LOCK across gateways. */
   readonly clusterLocks: ClusterLocks | undefined;
   /** The host:port on which clients connect. */
@@ -69,8 +69,8 @@ export interface ServerContext {
   readonly temporaryMemory: MemoryQuota;
   /** The memory of all running statements. */
   readonly memory: MemoryAccount;
-  readonly runningTrees: RunningTrees;
-  readonly keptTrees: KeptTrees;
+  readonly runningStatementMemory: RunningStatementMemory;
+  readonly preparedAsts: PreparedAstCache;
   /** The limit on the keys and values that one transaction writes. */
   readonly transactionBytes: number;
   /** The memory limit of one statement. Exceeding it gives error 1037. */

@@ -37,7 +37,7 @@ export class SessionPlans {
 
   get parsing(): ParseOptions {
     const { server, state } = this.#session;
-    const maxMemoryBytes = Math.min(server.runningTrees.limitBytes, state.number('parser_max_mem_size'));
+    const maxMemoryBytes = Math.min(server.runningStatementMemory.limitBytes, state.number('parser_max_mem_size'));
     return { sqlMode: state.sqlMode, maxMemoryBytes };
   }
 

@@ -74,7 +74,7 @@ export interface StatementPlanner {
    * Loads a large file through a shadow table, with the batches that `fill` supplies. Returns false without calling
    * `fill` if the table is not empty or not eligible. Throws SqlError.
    */
-  loadAside(
+  loadThroughShadowTable(
     statement: LoadData,
     request: PlanRequest,
     context: StatementContext,

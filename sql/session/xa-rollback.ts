@@ -22,7 +22,7 @@ const TABLES: KeyRange = { start: 't' as Key, end: 'u' as Key };
 const ROWS_PER_READ = 256;
 
 /** Returns whether the binlog format supports rolled-back XA transactions. */
-export function isTold({ logSettings }: Pick<ServerContext, 'logSettings'>): boolean {
+export function logsRolledBackXa({ logSettings }: Pick<ServerContext, 'logSettings'>): boolean {
   return (logSettings?.kinds.eventFormat ?? 1) >= WRITES_FORMAT;
 }
 
@@ -30,7 +30,7 @@ export function isTold({ logSettings }: Pick<ServerContext, 'logSettings'>): boo
  * Returns the transaction with the binlog records, or undefined if no rows were changed. Commit it before the XA
  * transaction releases its locks.
  */
-export async function toldBranch(
+export async function logRolledBackXa(
   { env, storage, memory, transactionBytes }: ServerContext,
   branch: Transaction,
   note: XaNote,

@@ -3,16 +3,16 @@
 import { type SqlError, sqlErrors } from '../../engine/index.ts';
 import type { Statement } from '../../parser/index.ts';
 import type { StatementTraits } from '../statement/traits.ts';
-import type { Branch, PreparedBranches } from './prepared-xa-transactions.ts';
+import type { Branch, PreparedXaTransactions } from './prepared-xa-transactions.ts';
 import type { TransactionControl } from './transaction-control.ts';
 
 export class XaState {
   /** Undefined outside an XA transaction, and after XA PREPARE has detached it. */
   branch: Branch | undefined;
-  readonly #branches: PreparedBranches;
+  readonly #branches: PreparedXaTransactions;
   readonly #transaction: TransactionControl;
 
-  constructor(branches: PreparedBranches, transaction: TransactionControl) {
+  constructor(branches: PreparedXaTransactions, transaction: TransactionControl) {
     this.#branches = branches;
     this.#transaction = transaction;
   }

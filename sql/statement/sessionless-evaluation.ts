@@ -14,14 +14,14 @@ import {
 
 const UTC = defined(findTimeZone('UTC'), 'UTC is a time zone');
 
-export interface QuietSettings {
+export interface SessionlessSettings {
   readonly sqlMode: SqlMode;
   readonly nowMicros: number;
 }
 
 const noMemory: MemoryTracker = { consume: () => undefined, release: () => undefined };
 
-export class QuietEvaluation implements EvaluationContext {
+export class SessionlessEvaluation implements EvaluationContext {
   parameters: readonly Datum[];
   readonly sqlMode: SqlMode;
   /** The zone in which TIMESTAMP values are stored. */
@@ -32,7 +32,7 @@ export class QuietEvaluation implements EvaluationContext {
   readonly maxAllowedPacket = 1 << 20;
   readonly memory = noMemory;
 
-  constructor(parameters: readonly Datum[], { sqlMode, nowMicros }: QuietSettings) {
+  constructor(parameters: readonly Datum[], { sqlMode, nowMicros }: SessionlessSettings) {
     this.parameters = parameters;
     this.sqlMode = sqlMode;
     this.statementMicros = nowMicros;
@@ -94,7 +94,7 @@ const PLAIN_MODE: SqlMode = {
 };
 
 /** A context that gives the same results for every session and at any time. */
-export const PLAIN_EVALUATION: EvaluationContext = new QuietEvaluation([], { sqlMode: PLAIN_MODE, nowMicros: 0 });
+export const PLAIN_EVALUATION: EvaluationContext = new SessionlessEvaluation([], { sqlMode: PLAIN_MODE, nowMicros: 0 });
 
 function unknown(): never {
   throw new Error('the expression cannot be evaluated without a session');

@@ -11,7 +11,7 @@ import {
   type SqlMode,
   type TableInfo,
 } from '../../engine/index.ts';
-import { QuietEvaluation } from '../statement/sessionless-evaluation.ts';
+import { SessionlessEvaluation } from '../statement/sessionless-evaluation.ts';
 import type { PlanValues } from './table-estimates.ts';
 
 /** The state of a table that a plan depends on. */
@@ -47,7 +47,7 @@ const MAX_SWITCHES = 32;
 
 export class StatementValues implements PlanValues {
   readonly #source: PlanSource;
-  readonly #evaluation: QuietEvaluation;
+  readonly #evaluation: SessionlessEvaluation;
   readonly #hasParameters: boolean;
   readonly #tables = new Map<TableInfo, TableState>();
   /** The estimates to recheck, by the expression with the parameter that they depend on. */
@@ -60,7 +60,7 @@ export class StatementValues implements PlanValues {
     this.#source = source;
     this.#epoch = source.epoch;
     this.#hasParameters = parameters !== undefined;
-    this.#evaluation = new QuietEvaluation(parameters ?? [], settings);
+    this.#evaluation = new SessionlessEvaluation(parameters ?? [], settings);
   }
 
   uses(table: TableInfo): void {

@@ -11,7 +11,7 @@ import { FORMAT as EMBEDDED_SNAPSHOT } from '../../embedded/snapshot.ts';
 import { FORMAT as PD_MEMBERS } from '../../pd/replica/open-member.ts';
 import { MEMBER_FORMAT as PD_DIRECTORY, FORMAT as PD_STATE } from '../../pd/state/durable-state.ts';
 import { EVENT_FORMAT as BINLOG_EVENTS } from '../../sql/catalog/binlog-records.ts';
-import { FORMAT as COLUMNAR_REPLICA_FILES } from '../../sql/columnar/worker/copy-files.ts';
+import { FORMAT as COLUMNAR_REPLICA_FILES } from '../../sql/columnar/worker/replica-files.ts';
 import { FORMAT as TABLE_STATISTICS } from '../../sql/statistics/collected-table.ts';
 import { FORMAT as CHANGE_FEED_CHECKPOINT } from '../../tikv-lite/feed/persisted-writes.ts';
 import { FORMAT_VERSION as RAFT_COMMANDS } from '../../tikv-lite/raftstore/command-codec.ts';

@@ -2,7 +2,7 @@
  * The SQL queries behind the status page. They read only system tables, so users can run the same queries themselves.
  */
 
-import { openOwnSession, type ResultRow, resultOf, type SqlLayer } from '../../../sql/index.ts';
+import { openInternalSession, type ResultRow, resultOf, type SqlLayer } from '../../../sql/index.ts';
 
 /** The query for each section of the page. */
 const QUERIES = {
@@ -38,7 +38,7 @@ export type ServerView = Readonly<Record<Part, Answer>>;
 
 /** Runs the queries in sequence on an internal session. A query that fails yields its error message. */
 export async function viewServer({ sessions }: Pick<SqlLayer, 'sessions'>): Promise<ServerView> {
-  const session = openOwnSession(sessions);
+  const session = openInternalSession(sessions);
   try {
     const view: Partial<Record<Part, Answer>> = {};
     for (const [part, question] of Object.entries(QUERIES) as [Part, string][]) {

@@ -110,7 +110,7 @@ export class ValueList implements Places {
  * Encodes a constant for comparison with numbers of `form`. If it has no exact encoding, returns a number between its
  * two neighbours.
  */
-export function besideNumbers(form: NumberForm, value: Datum): number {
+export function comparableNumber(form: NumberForm, value: Datum): number {
   if (value === null) return Number.NaN;
   switch (form.kind) {
     case 'int':

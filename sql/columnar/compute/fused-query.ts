@@ -28,22 +28,22 @@ import {
   physicalChildren,
 } from '../../plan/physical-plan.ts';
 import { isKnownAggregate } from './aggregate-states.ts';
-import { columnAt, demandsOf } from './demands.ts';
+import { columnAt, columnPredicatesOf } from './column-predicates.ts';
 import { boxOf, formOf, Unfit, unboxTo, ValueList } from './form.ts';
 import { Groups } from './group-step.ts';
-import { JoinBuild, withoutTwins } from './join-step.ts';
+import { JoinBuild, withoutDuplicateKeys } from './join-step.ts';
 import { KernelState } from './kernel.ts';
 import { keysBelow } from './keys-below.ts';
-import { watchedLoop, watchedStream } from './loop-figures.ts';
+import { watchedLoop, watchedStream } from './loop-statistics.ts';
 import { isMarkedJoin, MarkedJoin } from './marked-join.ts';
 import { type ColumnShape, NumberRows } from './number-rows.ts';
-import { PackFilter } from './pack-filter.ts';
 import { numberRows, RowsSink } from './row-writer.ts';
+import { RuntimeFilter } from './runtime-filter.ts';
 import { behind, keepPartners, projected } from './scanned-columns.ts';
-import { Sieve } from './sieve.ts';
 import { ColumnSource, RowsSource, typesOf } from './source.ts';
 import { drive, filterStep, type Pacing, projectStep, type Stream, withStep } from './stream.ts';
 import { columnsIn, type WantedColumns, wantedOfJoin, withColumnsIn } from './wanted-columns.ts';
+import { ZoneMapFilter } from './zone-map-filter.ts';
 
 type FusedPlan =
   | PhysicalScan
@@ -253,12 +253,12 @@ class FusedQuery implements Operator {
     if (!isFused(plan)) return { source: new RowsSource(await this.#rowsOf(plan)), steps: [] };
     const watch = this.#watch;
     if (watch === undefined) return this.#steps(plan, wanted, above);
-    const figures = watch.countFor(plan);
-    figures.isColumnar = true;
+    const statistics = watch.countFor(plan);
+    statistics.isColumnar = true;
     // The top operator is counted by the wrapper around the whole fused part.
     if (plan === this.#plan) return this.#steps(plan, wanted, above);
-    const loop = watchedLoop(figures, watch);
-    return watchedStream(await this.#steps(plan, wanted, above), figures, loop);
+    const loop = watchedLoop(statistics, watch);
+    return watchedStream(await this.#steps(plan, wanted, above), statistics, loop);
   }
 
   async #steps(plan: FusedPlan, wanted: WantedColumns, above: readonly Expression[]): Promise<Stream> {
@@ -266,14 +266,14 @@ class FusedQuery implements Operator {
     switch (plan.kind) {
       case 'scan': {
         const { conditions } = plan;
-        const demands = demandsOf(plan, [...conditions, ...above], evaluation);
-        const filter = new PackFilter(demands);
+        const predicates = columnPredicatesOf(plan, [...conditions, ...above], evaluation);
+        const filter = new ZoneMapFilter(predicates);
         if (this.#watch !== undefined) this.#watch.countFor(plan).packs = filter;
         const view = this.#parts.viewOf(plan);
-        const sieve = new Sieve(view.blocks, demands);
-        const source = new ColumnSource(plan, view, filter, sieve, evaluation.timeZone);
+        const runtimeFilter = new RuntimeFilter(view.blocks, predicates);
+        const source = new ColumnSource(plan, view, filter, runtimeFilter, evaluation.timeZone);
         const scanned = behind(
-          { sieve, evaluation, columns: plan.offsets.map((_, c) => columnAt(plan, c)) },
+          { runtimeFilter, evaluation, columns: plan.offsets.map((_, c) => columnAt(plan, c)) },
           conditions,
         );
         return { source, steps: conditions.length === 0 ? [] : [filterStep(conditions, evaluation)], scanned };
@@ -289,7 +289,7 @@ class FusedQuery implements Operator {
         return withStep(stream, projectStep(expressions, evaluation), projected(stream.scanned, expressions));
       }
       case 'hash-join':
-        return this.#join(withoutTwins(plan), wanted);
+        return this.#join(withoutDuplicateKeys(plan), wanted);
       case 'aggregate': {
         const groups = new Groups(plan, evaluation, this.#memory);
         const args = plan.aggregates.flatMap(({ descriptor }) => descriptor.args);

@@ -24,7 +24,7 @@ import { atTheirPlaces, keptColumns } from './wanted-columns.ts';
  * Removes duplicate join keys, such as a condition repeated in each branch of an OR. A single key may then allow direct
  * indexing.
  */
-export function withoutTwins(plan: PhysicalHashJoin): PhysicalHashJoin {
+export function withoutDuplicateKeys(plan: PhysicalHashJoin): PhysicalHashJoin {
   const { leftKeys, rightKeys, nullSafe } = plan;
   const isTwin = (one: number, other: number): boolean =>
     sameExpression(leftKeys[one]!, leftKeys[other]!) && sameExpression(rightKeys[one]!, rightKeys[other]!);

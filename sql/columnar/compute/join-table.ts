@@ -12,7 +12,7 @@ const LONGEST_RANGE = 2 ** 31 - 1;
 /**
  * The share of rows that may collide with another key. With more collisions than this, a hash spreads the keys better.
  */
-const MAX_STRANGERS = 0.5;
+const MAX_COLLISION_SHARE = 0.5;
 /** Small tables get extra buckets, so that most probes without a match hit an empty bucket. */
 const FEWEST_PLACES = 16_384;
 
@@ -83,11 +83,12 @@ export class JoinTable extends NumberRows {
     const heads = new Int32Array(Math.floor(range / 2 ** shift) + 1);
     const chains = this.#chain(heads, (row) => (keys[row]! - first) >> shift);
     const { next } = chains;
-    let strangers = 0;
+    let collisions = 0;
     if (next !== undefined) {
-      for (let row = 0; row < this.count; row++) if (next[row] !== 0 && keys[next[row]! - 1] !== keys[row]) strangers++;
+      for (let row = 0; row < this.count; row++)
+        if (next[row] !== 0 && keys[next[row]! - 1] !== keys[row]) collisions++;
     }
-    return strangers > this.count * MAX_STRANGERS ? undefined : { ...chains, first, shift, isExact: false };
+    return collisions > this.count * MAX_COLLISION_SHARE ? undefined : { ...chains, first, shift, isExact: false };
   }
 
   #byHash(): JoinIndex {

@@ -4,12 +4,12 @@
  */
 
 import type { ColumnInfo, EvaluationContext, Expression } from '../../../engine/index.ts';
-import { isQuiet } from './demands.ts';
+import { isQuiet } from './column-predicates.ts';
 import type { JoinTable } from './join-table.ts';
-import type { Sieve } from './sieve.ts';
+import type { RuntimeFilter } from './runtime-filter.ts';
 
 export interface ScannedColumns {
-  readonly sieve: Sieve;
+  readonly runtimeFilter: RuntimeFilter;
   readonly evaluation: EvaluationContext;
   /** The table columns by position in the pipeline. Computed and joined columns are undefined. */
   readonly columns: readonly (ColumnInfo | undefined)[];
@@ -38,7 +38,7 @@ export function keepPartners(scanned: ScannedColumns | undefined, keys: readonly
   for (const [k, key] of keys.entries()) {
     const column = columnOf(before, key);
     if (column?.type.class !== 'int' || table.shapes[k]!.form.kind !== 'int') continue;
-    before.sieve.keepOnly(column, table.columns[k]!, table.count);
+    before.runtimeFilter.keepOnly(column, table.columns[k]!, table.count);
   }
 }
 

@@ -14,10 +14,10 @@ import type { PhysicalScan } from '../../plan/physical-plan.ts';
 import { type Form, formOf, NO_PLACE, type Places, Unfit, unboxTo } from './form.ts';
 import type { KernelColumns, KernelWriter } from './kernel.ts';
 import type { ColumnShape, NumberColumn } from './number-rows.ts';
-import type { PackFilter } from './pack-filter.ts';
-import type { Sieve } from './sieve.ts';
+import type { RuntimeFilter } from './runtime-filter.ts';
 import type { Columns, Term } from './term.ts';
 import { searchTexts } from './text-search.ts';
+import type { ZoneMapFilter } from './zone-map-filter.ts';
 
 /** The rows that one call of a loop processes. */
 export interface Chunk {
@@ -106,13 +106,19 @@ const BLOCK_PLACES = 65_536;
 export class ColumnSource implements Source {
   readonly #blocks: readonly BlockView[];
   readonly #columns: readonly ScannedColumn[];
-  readonly #filter: PackFilter;
-  readonly #sieve: Sieve;
+  readonly #filter: ZoneMapFilter;
+  readonly #runtimeFilter: RuntimeFilter;
 
-  constructor(plan: PhysicalScan, view: TableView, filter: PackFilter, sieve: Sieve, zone: TimeZone) {
+  constructor(
+    plan: PhysicalScan,
+    view: TableView,
+    filter: ZoneMapFilter,
+    runtimeFilter: RuntimeFilter,
+    zone: TimeZone,
+  ) {
     this.#blocks = view.blocks;
     this.#filter = filter;
-    this.#sieve = sieve;
+    this.#runtimeFilter = runtimeFilter;
     this.#columns = plan.offsets.map((offset) => {
       const column = plan.table.columns[offset];
       return column === undefined ? handleColumn(view) : scannedColumn(column, view, zone);
@@ -132,7 +138,7 @@ export class ColumnSource implements Source {
       const shared = { columns, base: number * BLOCK_PLACES, layout: layout.join(' ') };
       for (const { from, to } of ranges) {
         const present = block.rows?.subarray(lowerBound(block.rows, from), lowerBound(block.rows, to));
-        const rows = this.#sieve.sift(block, from, to, present);
+        const rows = this.#runtimeFilter.select(block, from, to, present);
         yield rows === undefined ? { from, to, rows, ...shared } : { from: 0, to: rows.length, rows, ...shared };
       }
     }

@@ -19,7 +19,7 @@ import {
 } from '../../../engine/index.ts';
 import type { NumberForm } from '../../../tikv-lite/index.ts';
 import { isFixed } from './fixed.ts';
-import { besideNumbers, boxOf, type Form, formOf, NO_PLACE, Unfit, unboxTo, ValueList } from './form.ts';
+import { boxOf, comparableNumber, type Form, formOf, NO_PLACE, Unfit, unboxTo, ValueList } from './form.ts';
 import { throughInnerFunction } from './inner-function.ts';
 import type { KernelWriter } from './kernel.ts';
 
@@ -177,7 +177,7 @@ export class TermWriter {
   /** Encodes a constant expression for comparison with numbers of `form`. */
   #beside(expression: Expression, form: NumberForm): Term {
     const name = this.#constant(expression, `beside ${JSON.stringify(form)}`, () =>
-      besideNumbers(form, this.#fixedValue(expression)),
+      comparableNumber(form, this.#fixedValue(expression)),
     );
     return { code: name, form, nullable: true, least: Number.NEGATIVE_INFINITY, greatest: Number.POSITIVE_INFINITY };
   }

@@ -11,7 +11,7 @@ import { Catalog } from '../../catalog/catalog.ts';
 import { SchemaSync } from '../../catalog/schema-sync.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import { ColumnarReplicas, type ColumnarSettings } from '../columnar-replicas.ts';
-import { NODES_LOOK_MS } from '../limits.ts';
+import { NODE_POLL_MS } from '../limits.ts';
 import { type NodeLinks, type PartRequest, partSource } from './node-links.ts';
 import type { NodeStatus } from './node-status.ts';
 import { type PartTaker, ServedPart } from './served-part.ts';
@@ -27,7 +27,7 @@ export interface ColumnarNodeOptions {
   readonly build: string;
   /** A directory, used for nothing else, in which replicas are persisted. */
   readonly directory: string;
-  readonly columnar: Omit<ColumnarSettings, 'share' | 'directory'>;
+  readonly columnar: Omit<ColumnarSettings, 'shard' | 'directory'>;
   readonly temporaryFiles?: TemporaryFiles | undefined;
   /** Called when the node has been removed from the cluster. */
   onRemoved(): void;
@@ -44,7 +44,7 @@ export class ColumnarNode {
     this.#options = options;
     this.#catalog = catalog;
     const { timers } = options.env;
-    this.#looks = new PeriodicTask({ timers, intervalMs: NODES_LOOK_MS, round: () => this.#look() });
+    this.#looks = new PeriodicTask({ timers, intervalMs: NODE_POLL_MS, round: () => this.#look() });
   }
 
   /** Rejects with PdError if PD does not support columnar nodes. */
@@ -66,15 +66,15 @@ export class ColumnarNode {
     this.#nodes = nodes;
     this.#replicas?.close();
     this.#replicas = undefined;
-    const share = { index: nodes.indexOf(address), of: nodes.length };
-    if (share.index < 0) {
+    const shard = { index: nodes.indexOf(address), of: nodes.length };
+    if (shard.index < 0) {
       this.#options.onRemoved();
       return;
     }
-    const place = `${share.index + 1}-of-${share.of}`;
+    const place = `${shard.index + 1}-of-${shard.of}`;
     void this.#keepOnly(place);
     const directory = join(this.#options.directory, place);
-    this.#replicas = new ColumnarReplicas(env, storage, this.#catalog, { ...columnar, share, directory });
+    this.#replicas = new ColumnarReplicas(env, storage, this.#catalog, { ...columnar, shard, directory });
   }
 
   /** Removes the files of other shards. */

@@ -7,9 +7,9 @@ import { type Env, PeriodicTask } from '../../../base/index.ts';
 import type { PdAdmin } from '../../../pd/index.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import { HelperPool, type HelperSettings } from '../../offload/helper-pool.ts';
-import { ReadDesk } from '../../offload/read-proxy.ts';
-import type { ColumnarWay } from '../columns.ts';
-import { NODES_LOOK_MS } from '../limits.ts';
+import { ReadProxy } from '../../offload/read-proxy.ts';
+import type { ColumnarRoute } from '../columnar-router.ts';
+import { NODE_POLL_MS } from '../limits.ts';
 import { type NodeLinks, partSource } from './node-links.ts';
 import type { NodeStatus, NodeTable } from './node-status.ts';
 
@@ -40,8 +40,8 @@ export class ColumnarNodes {
   constructor(options: ColumnarNodesOptions) {
     this.#options = options;
     const { env, helpers } = options;
-    this.#helpers = new HelperPool(env, helpers, new ReadDesk(env));
-    this.#looks = new PeriodicTask({ timers: env.timers, intervalMs: NODES_LOOK_MS, round: () => this.#look() });
+    this.#helpers = new HelperPool(env, helpers, new ReadProxy(env));
+    this.#looks = new PeriodicTask({ timers: env.timers, intervalMs: NODE_POLL_MS, round: () => this.#look() });
     this.#looks.startNow();
   }
 
@@ -92,7 +92,7 @@ export class ColumnarNodes {
     return this.#statuses.map((status) => status?.tables.find(({ id }) => id === tableId));
   }
 
-  way(): ColumnarWay {
+  way(): ColumnarRoute {
     const nodes = this.#nodes;
     return {
       spread: { nodes: nodes.length },

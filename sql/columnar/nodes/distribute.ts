@@ -21,7 +21,7 @@ import {
   type PhysicalScan,
   physicalChildren,
 } from '../../plan/physical-plan.ts';
-import { shareColumnOf } from '../share.ts';
+import { shardColumnOf } from '../shard.ts';
 
 interface Spread {
   readonly isSpread: true;
@@ -228,7 +228,7 @@ interface Way {
 
 /** Distributes a scan. Volatile conditions are evaluated after the rows have been gathered. */
 function spreadScan(plan: PhysicalScan): Placed {
-  const column = shareColumnOf(plan.table);
+  const column = shardColumnOf(plan.table);
   const at = column === undefined ? -1 : plan.offsets.indexOf(column);
   const conditions = plan.conditions.filter(isSteady);
   const scan: Spread = { isSpread: true, plan: { ...plan, conditions }, by: at < 0 ? [] : [at] };

@@ -13,7 +13,7 @@ import {
 import { PART_ROWS } from '../../offload/parts.ts';
 import type { RowsSink, RowsWindow } from '../../offload/rows-window.ts';
 import type { QueryPart } from '../../offload/task.ts';
-import { shareOfValue } from '../share.ts';
+import { shardOfValue } from '../shard.ts';
 import { type Arrow, encodeBatch } from './arrow-batch.ts';
 
 /** A message is sent once it has this many rows or this many values. */
@@ -60,7 +60,7 @@ export class PartRows implements RowsSink<Batch> {
     const keys = this.#key.evaluate(batch, this.#evaluation).values;
     const places: number[] = [];
     for (let row = 0; row < batch.length; row++) {
-      if (shareOfValue(keys[row]!, this.#nodes) === this.#asker) places.push(row);
+      if (shardOfValue(keys[row]!, this.#nodes) === this.#asker) places.push(row);
     }
     if (places.length === batch.length) return batch;
     const columns = batch.columns.map((column) => ({ ...column, values: places.map((row) => column.values[row]!) }));

@@ -6,8 +6,8 @@
 import { tmpdir } from 'node:os';
 import { connectToParent, memoryShares, realEnv } from '../../../base/index.ts';
 import { Helper } from '../../offload/helper.ts';
-import { shareIn } from '../share.ts';
-import { type BatchSizes, ColumnCopies } from './column-copies.ts';
+import { parseShard } from '../shard.ts';
+import { type BatchSizes, ReplicaStore } from './replica-store.ts';
 
 const MEGABYTE = 1 << 20;
 
@@ -19,18 +19,18 @@ export function runHelper(sizes: BatchSizes = {}): void {
   const { connection, isInterrupted } = connectToParent();
   /** A helper has no caches, so queries get that memory too. */
   const { statementsBytes, cacheBytes } = memoryShares(realEnv.host);
-  const [, , temporaryDirectory = tmpdir(), copiesMegabytes, copiesDirectory = '', share = ''] = process.argv;
+  const [, , temporaryDirectory = tmpdir(), copiesMegabytes, copiesDirectory = '', shard = ''] = process.argv;
   new Helper({
     env: realEnv,
     connection,
     isInterrupted,
     memoryBytes: statementsBytes + cacheBytes,
     temporaryDirectory,
-    copies: new ColumnCopies({
+    copies: new ReplicaStore({
       env: realEnv,
       limitBytes: copiesMegabytes === undefined ? Number.POSITIVE_INFINITY : Number(copiesMegabytes) * MEGABYTE,
       directory: copiesDirectory === '' ? undefined : copiesDirectory,
-      share: shareIn(share),
+      shard: parseShard(shard),
       ...sizes,
     }),
   });

@@ -27,7 +27,7 @@ import { grantedRoles, roleListText, withInherited } from '../../privilege/roles
 import type { Answer, Session } from '../../session/session.ts';
 import { roleSettings } from '../../variables/role-settings.ts';
 import type { Commands } from '../command.ts';
-import { tellStatement } from '../logged-statements.ts';
+import { statementTextLogger } from '../logged-statements.ts';
 import { requireGroup } from '../resource-groups.ts';
 import { accountText } from './account-binlog-text.ts';
 import { reportIgnoredAccountClauses } from './account-compatibility.ts';
@@ -121,7 +121,7 @@ async function changeAccounts(
       changeGrants(session, statement, changes);
   }
   const hashOf = (given: UserSpecification): string => authenticationOf(session, given, changes);
-  const tell = tellStatement(session, accountText(session, statement, source, hashOf));
+  const tell = statementTextLogger(session, accountText(session, statement, source, hashOf));
   if (changes.size > 0) await session.server.accounts.change([...changes], tell);
   else if (tell !== undefined) await changeKeys(session.server.storage, [], tell);
   const own = changes.get(session.login.account);

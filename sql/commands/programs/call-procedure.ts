@@ -5,7 +5,7 @@ import type { CallStatement, Expression } from '../../../parser/index.ts';
 import type { CallArgument } from '../../program/program-host.ts';
 import type { BoundParameter } from '../../server/session-port.ts';
 import { Capability } from '../../server/wire/constants.ts';
-import { markersOf } from '../../session/binlog-metadata.ts';
+import { placeholdersOf } from '../../session/binlog-metadata.ts';
 import type { Answer, Session } from '../../session/session.ts';
 import { userVariableOf } from '../../variables/typed-variable.ts';
 import { answerRows, resultColumn } from '../rows.ts';
@@ -60,7 +60,7 @@ interface CallText {
 
 function argumentOf(session: Session, node: Expression, { source, bound, returned }: CallText): CallArgument {
   const value = (): Promise<TypedValue> => {
-    session.statements.unbound = markersOf(node).flatMap(({ index }) => bound[index] ?? []);
+    session.statements.unbound = placeholdersOf(node).flatMap(({ index }) => bound[index] ?? []);
     return session.statements.evaluate(source.subarray(node.start, node.end));
   };
   if (node.kind === 'parameter') {

@@ -12,7 +12,7 @@ import { settingsText } from '../../catalog/placement-policy.ts';
 import { newestPolicies, type Policies } from '../../catalog/policy-store.ts';
 import { hex, policyOf } from '../../placement/placed-table.ts';
 import type { Answer, Session } from '../../session/session.ts';
-import { askDriver, refusalOfDriver } from '../placement.ts';
+import { requestFromPd, sqlErrorOfPd } from '../placement.ts';
 import { quoteName, quoteText } from '../quoted.ts';
 
 type PlacementTarget =
@@ -66,10 +66,10 @@ async function clusterRows(session: Session): Promise<(readonly string[])[]> {
   const settings = await session.server.cluster?.ask({ kind: 'settings' }).catch((error: unknown) => {
     // An in-memory database has no PD.
     if (error instanceof PdError && error.kind === 'invalid-value') return undefined;
-    throw refusalOfDriver(error);
+    throw sqlErrorOfPd(error);
   });
   if (settings === undefined) return [];
-  const faulty = await askDriver(session, { kind: 'regions', limit: 1, fault: 'miss-peer' });
+  const faulty = await requestFromPd(session, { kind: 'regions', limit: 1, fault: 'miss-peer' });
   return [['CLUSTER', `VOTERS=${settings['max-replicas']}`, faulty.length === 0 ? 'SCHEDULED' : 'INPROGRESS']];
 }
 
@@ -187,7 +187,7 @@ class Places {
     if (places.length === 0) return [];
     // With a single store, nothing is scheduled.
     if (this.#session.planner.catalog.placement?.isEffective !== true) return places.map(() => 'PENDING');
-    const states = await askDriver(this.#session, { kind: 'placement-states', ranges: places.flat() });
+    const states = await requestFromPd(this.#session, { kind: 'placement-states', ranges: places.flat() });
     let at = 0;
     return places.map((ranges) => {
       const own = new Set(states.slice(at, (at += ranges.length)));

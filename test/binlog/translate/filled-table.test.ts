@@ -27,7 +27,7 @@ test('all rows of a loaded file, and nothing twice', async () => {
       const options = { fieldType: fieldTypes.varchar(20), ignore: true };
       const { session } = server.sql.session;
       const run = new StatementRun(session, [], 'insert', true, 0);
-      const isLoaded = await session.planner.loadAside(
+      const isLoaded = await session.planner.loadThroughShadowTable(
         statement,
         session.plans.request([]),
         run,

@@ -6,9 +6,9 @@
 import 'apache-arrow';
 import type { Ts } from '../../../base/index.ts';
 import type { TableInfo } from '../../../engine/index.ts';
-import { decodeCopied } from '../../../sql/columnar/copy-frames.ts';
-import { TableCopy } from '../../../sql/columnar/table-copy.ts';
-import { ColumnCopies } from '../../../sql/columnar/worker/column-copies.ts';
+import { ReplicaFeeder } from '../../../sql/columnar/replica-feeder.ts';
+import { decodeReplicaAck } from '../../../sql/columnar/replica-frames.ts';
+import { ReplicaStore } from '../../../sql/columnar/worker/replica-store.ts';
 import { openClusterStorage, type TableView } from '../../../tikv-lite/index.ts';
 import { feedFor } from '../cluster/feed-link.ts';
 import { Host } from '../cluster/host.ts';
@@ -31,8 +31,8 @@ export class ColumnarProcess {
   readonly #cluster: ClusterWorld;
   readonly #table: TableInfo;
   readonly #carry: Carrier;
-  #copies: ColumnCopies | undefined;
-  #copy: TableCopy | undefined;
+  #copies: ReplicaStore | undefined;
+  #copy: ReplicaFeeder | undefined;
   /** The pending queries, which get no result if the process dies. */
   readonly #asked = new Set<() => void>();
 
@@ -47,7 +47,7 @@ export class ColumnarProcess {
     const { clock, disk } = this.host.machine;
     this.host.started();
     const env = { clock, disk };
-    this.#copies = new ColumnCopies({ env, limitBytes: LIMIT_BYTES, blockRows: BLOCK_ROWS, directory: 'columnar' });
+    this.#copies = new ReplicaStore({ env, limitBytes: LIMIT_BYTES, blockRows: BLOCK_ROWS, directory: 'columnar' });
     this.#follow(true);
   }
 
@@ -55,10 +55,10 @@ export class ColumnarProcess {
   #follow(mayResume: boolean): void {
     const { host } = this;
     const { machine, life } = host;
-    const copies = this.#copies as ColumnCopies;
+    const copies = this.#copies as ReplicaStore;
     const links = linksOf(this.#cluster, host);
     const storage = openClusterStorage({ ...links, ...machine });
-    const copy = new TableCopy(this.#table, {
+    const copy = new ReplicaFeeder(this.#table, {
       env: machine,
       storage,
       feed: feedFor(this.#cluster, host, { pd: links.pd, storage }),
@@ -71,7 +71,7 @@ export class ColumnarProcess {
           const order = this.#carry(sent);
           if (order === undefined) return copy.copied({ bytes: sent.length, failure: undefined });
           Promise.resolve(copies.receive(COPY, order)).then(
-            (answer) => copy.copied(decodeCopied(answer)),
+            (answer) => copy.copied(decodeReplicaAck(answer)),
             (error: unknown) => this.#cluster.fail(error),
           );
         });

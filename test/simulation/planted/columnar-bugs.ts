@@ -1,7 +1,7 @@
 /** Planted bugs in the replication from a cluster to its columnar replicas. */
 
 import type { Ts } from '../../../base/index.ts';
-import { readOrder, tsBytes } from '../../../sql/columnar/copy-frames.ts';
+import { readOrder, tsBytes } from '../../../sql/columnar/replica-frames.ts';
 import { planCluster } from '../cluster/faults.ts';
 import type { Carrier } from '../columnar/columnar-process.ts';
 import { runColumnar } from '../columnar/run.ts';

@@ -7,9 +7,9 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
 import { fieldTypes } from '../../../engine/index.ts';
-import { type CopyOrder, decodeCopied, orderBytes } from '../../../sql/columnar/copy-frames.ts';
-import { ColumnCopies } from '../../../sql/columnar/worker/column-copies.ts';
-import { CopyFiles } from '../../../sql/columnar/worker/copy-files.ts';
+import { decodeReplicaAck, orderBytes, type ReplicaCommand } from '../../../sql/columnar/replica-frames.ts';
+import { ReplicaFiles } from '../../../sql/columnar/worker/replica-files.ts';
+import { ReplicaStore } from '../../../sql/columnar/worker/replica-store.ts';
 import { pack } from '../../../sql/offload/packing.ts';
 import { ColumnTable, decodeChanges, encodeChanges } from '../../../tikv-lite/index.ts';
 import { changeOf, rowsOf, tableOf, ts } from '../../tikv-lite/columnar/small-tables.ts';
@@ -22,12 +22,12 @@ async function overFiles(t: TestContext, handles: readonly number[]) {
   t.after(() => rm(directory, { recursive: true }));
   const saved = new ColumnTable(table, ts(1));
   saved.load(decodeChanges(Buffer.from(encodeChanges(handles.map((id) => changeOf(table, id, [id], ts(1)))))).rows);
-  await new CopyFiles(realEnv.disk, directory, table.id).write(saved.save());
-  const copies = new ColumnCopies({ env: realEnv, limitBytes: 1 << 30, directory });
+  await new ReplicaFiles(realEnv.disk, directory, table.id).write(saved.save());
+  const copies = new ReplicaStore({ env: realEnv, limitBytes: 1 << 30, directory });
   const answers: unknown[] = [];
-  const order = async (copy: number, kind: CopyOrder, body: unknown = table): Promise<void> => {
+  const order = async (copy: number, kind: ReplicaCommand, body: unknown = table): Promise<void> => {
     const answer = await copies.receive(copy, Buffer.concat([orderBytes(kind), pack(body)]));
-    answers.push([kind, decodeCopied(answer).resumedTs]);
+    answers.push([kind, decodeReplicaAck(answer).resumedTs]);
   };
   return { copies, answers, order };
 }

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { defined } from '../../../base/index.ts';
 import { runEvent } from '../../../sql/commands/programs/run-event.ts';
-import { openOwnSession } from '../../../sql/dispatch/internal-session.ts';
+import { openInternalSession } from '../../../sql/dispatch/internal-session.ts';
 import { STATEMENT_KINDS } from '../../../sql/privilege/statement-privileges.ts';
 import { type SqlServer, startSqlServer } from '../session/sql-server.ts';
 import { CaseFixture } from './case-fixture.ts';
@@ -21,7 +21,7 @@ describe('privileges of statements in every context', () => {
 
   /** Runs the event as the scheduler does, without waiting for its next round. */
   const contexts = allContexts(async (_, database) => {
-    const session = openOwnSession(server.sql.sessions);
+    const session = openInternalSession(server.sql.sessions);
     try {
       await runEvent(
         session.session,

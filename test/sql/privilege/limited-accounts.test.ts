@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
 import { defined, MIN_KEY } from '../../../base/index.ts';
 import { runEvent } from '../../../sql/commands/programs/run-event.ts';
-import { openOwnSession } from '../../../sql/dispatch/internal-session.ts';
+import { openInternalSession } from '../../../sql/dispatch/internal-session.ts';
 import { rowsOf, type SqlServer, startSqlServer } from '../session/sql-server.ts';
 import { openMemoryStore } from '../support/memory-store.ts';
 
@@ -28,7 +28,7 @@ async function account(...grants: readonly string[]): Promise<{ name: string; co
 
 /** Runs an event as the scheduler does. */
 async function fire(name: string): Promise<void> {
-  const session = openOwnSession(server.sql.sessions);
+  const session = openInternalSession(server.sql.sessions);
   try {
     await runEvent(
       session.session,

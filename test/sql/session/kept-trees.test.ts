@@ -3,20 +3,20 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseMeasured } from '../../../parser/index.ts';
-import { KeptStatement, KeptTrees } from '../../../sql/plan-cache/prepared-statement-memory.ts';
+import { CachedPreparedStatement, PreparedAstCache } from '../../../sql/plan-cache/prepared-statement-memory.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
 test('trees that were not used go first, and are made again', () => {
   const text = Buffer.from('SELECT ? + 1');
   const { memoryBytes, statement } = parseMeasured(text, {});
-  const trees = new KeptTrees(3 * memoryBytes);
+  const trees = new PreparedAstCache(3 * memoryBytes);
   const parsed: string[] = [];
-  const keep = (name: string): KeptStatement => {
+  const keep = (name: string): CachedPreparedStatement => {
     const parse = () => {
       parsed.push(name);
       return parseMeasured(text, {});
     };
-    const kept = new KeptStatement(text, parse, trees);
+    const kept = new CachedPreparedStatement(text, parse, trees);
     kept.keep(undefined);
     return kept;
   };

@@ -8,18 +8,18 @@ import { type Datum, HANDLE_START, type PackedRows, type TableInfo } from '../..
 import type { ChangeBatch } from '../../tikv-lite/index.ts';
 
 /** Shard number `index` out of `of` shards, counted from 0. */
-export interface Share {
+export interface Shard {
   readonly index: number;
   readonly of: number;
 }
 
 /** Formats a shard as a command-line argument, such as `0/2`. */
-export function shareText({ index, of }: Share): string {
+export function shardText({ index, of }: Shard): string {
   return `${index}/${of}`;
 }
 
-/** Parses the output of `shareText`. Returns undefined for an empty string. */
-export function shareIn(text: string): Share | undefined {
+/** Parses the output of `shardText`. Returns undefined for an empty string. */
+export function parseShard(text: string): Shard | undefined {
   const [index = '', of = ''] = text.split('/');
   return text === '' ? undefined : { index: Number(index), of: Number(of) };
 }
@@ -36,53 +36,53 @@ const WORD = 2 ** 32;
  * Returns the shard of a 64-bit integer, given as two halves. The hash differs from the one in a replica's key index,
  * so that the keys of one shard still spread evenly there.
  */
-function shareOfHalves(high: number, low: number, of: number): number {
+function shardOfHalves(high: number, low: number, of: number): number {
   let hash = Math.imul(high ^ 0x165667b1, FACTOR) ^ low;
   hash = Math.imul(hash ^ (hash >>> 15), FACTOR);
   hash = Math.imul(hash ^ (hash >>> 13), 0x9e37_79b1);
   return ((hash ^ (hash >>> 16)) >>> 0) % of;
 }
 
-function shareOfKey(bytes: Buffer, start: number, end: number, isInteger: boolean, of: number): number {
-  if (isInteger) return shareOfHalves(bytes.readInt32BE(start) ^ SIGN_BIT, bytes.readInt32BE(start + 4), of);
+function shardOfKey(bytes: Buffer, start: number, end: number, isInteger: boolean, of: number): number {
+  if (isInteger) return shardOfHalves(bytes.readInt32BE(start) ^ SIGN_BIT, bytes.readInt32BE(start + 4), of);
   const flag = bytes[start];
-  if (flag === INT_FLAG) return shareOfKey(bytes, start + 1, end, true, of);
-  if (flag === UINT_FLAG) return shareOfHalves(bytes.readInt32BE(start + 1), bytes.readInt32BE(start + 5), of);
+  if (flag === INT_FLAG) return shardOfKey(bytes, start + 1, end, true, of);
+  if (flag === UINT_FLAG) return shardOfHalves(bytes.readInt32BE(start + 1), bytes.readInt32BE(start + 5), of);
   let hash = 0;
   for (let at = start; at < end; at++) hash = Math.imul(hash ^ bytes[at]!, FACTOR) + (hash >>> 13);
-  return shareOfHalves(0, hash, of);
+  return shardOfHalves(0, hash, of);
 }
 
 /** Returns the shard of a value of an integer column. NULL is treated as 0. */
-export function shareOfValue(value: Datum, of: number): number {
+export function shardOfValue(value: Datum, of: number): number {
   if (typeof value === 'bigint') {
-    return shareOfHalves(Number(BigInt.asIntN(32, value >> 32n)), Number(BigInt.asIntN(32, value)), of);
+    return shardOfHalves(Number(BigInt.asIntN(32, value >> 32n)), Number(BigInt.asIntN(32, value)), of);
   }
   const number = Number(value ?? 0);
-  return shareOfHalves(Math.floor(number / WORD) | 0, number | 0, of);
+  return shardOfHalves(Math.floor(number / WORD) | 0, number | 0, of);
 }
 
 /** Returns the offset of the sharding column, or undefined if the whole key is hashed. */
-export function shareColumnOf(table: TableInfo): number | undefined {
+export function shardColumnOf(table: TableInfo): number | undefined {
   const first = table.indexes.find(({ primary }) => primary)?.columns[0];
   const column = table.columns[first?.columnOffset ?? -1];
   const isKey = table.isCommonHandle || table.pkIsHandle;
   return isKey && column?.type.class === 'int' && column.type.name !== 'bit' ? column.offset : undefined;
 }
 
-function placesIn({ bytes, places, count }: PackedRows, isInteger: boolean, { index, of }: Share): Int32Array {
+function placesIn({ bytes, places, count }: PackedRows, isInteger: boolean, { index, of }: Shard): Int32Array {
   const found = new Int32Array(count);
   let length = 0;
   for (let i = 0; i < count; i++) {
     const start = places[4 * i]! + HANDLE_START;
-    if (shareOfKey(bytes, start, places[4 * i + 1]!, isInteger, of) === index) found[length++] = i;
+    if (shardOfKey(bytes, start, places[4 * i + 1]!, isInteger, of) === index) found[length++] = i;
   }
   return found.subarray(0, length);
 }
 
 /** Returns the rows that belong to the shard. `isInteger` says whether their handles are integers. */
-export function rowsIn(share: Share, rows: PackedRows, isInteger: boolean): PackedRows {
-  return rowsAt(rows, placesIn(rows, isInteger, share));
+export function rowsIn(shard: Shard, rows: PackedRows, isInteger: boolean): PackedRows {
+  return rowsAt(rows, placesIn(rows, isInteger, shard));
 }
 
 function rowsAt({ bytes, places }: PackedRows, found: Int32Array): PackedRows {
@@ -91,7 +91,7 @@ function rowsAt({ bytes, places }: PackedRows, found: Int32Array): PackedRows {
   return { bytes, places: kept, count: found.length };
 }
 
-export function changesIn(share: Share, batch: ChangeBatch, isInteger: boolean): ChangeBatch {
-  const found = placesIn(batch.rows, isInteger, share);
+export function changesIn(shard: Shard, batch: ChangeBatch, isInteger: boolean): ChangeBatch {
+  const found = placesIn(batch.rows, isInteger, shard);
   return { rows: rowsAt(batch.rows, found), commitTs: (at) => batch.commitTs(found[at]!) };
 }

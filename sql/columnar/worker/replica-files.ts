@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import type { Disk, TableId } from '../../../base/index.ts';
 import { ColumnTable, crc32c, Dictionary, type SavedBlock, type SavedTable } from '../../../tikv-lite/index.ts';
 import { pack, unpack } from '../../offload/packing.ts';
-import { filesOf } from '../copy-frames.ts';
+import { filesOf } from '../replica-frames.ts';
 import { decodeBlock, encodeBlock } from './arrow-block.ts';
 
 /** The format version of the manifest and its files. Other versions are ignored. */
@@ -38,7 +38,7 @@ function bytesOf(array: Int32Array | Float64Array): Uint8Array {
   return new Uint8Array(array.buffer, array.byteOffset, array.byteLength);
 }
 
-export class CopyFiles {
+export class ReplicaFiles {
   readonly #disk: Disk;
   readonly #directory: string;
   /** The file entry of each block that has been written. */

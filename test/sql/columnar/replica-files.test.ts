@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../../base/index.ts';
 import { type Datum, fieldTypes } from '../../../engine/index.ts';
-import { CopyFiles } from '../../../sql/columnar/worker/copy-files.ts';
+import { ReplicaFiles } from '../../../sql/columnar/worker/replica-files.ts';
 import { ColumnTable } from '../../../tikv-lite/index.ts';
 import { SimulatedDisk } from '../../simulation/env/index.ts';
 import { changeOf, follow, rowsOf, tableOf, ts } from '../../tikv-lite/columnar/small-tables.ts';
@@ -42,7 +42,7 @@ test('copies on disk outlive power cuts, and restarts leave no small files behin
   let at = 1;
   const model = new Map<number, Datum[]>();
   const states = new Map([[ts(0), [] as Datum[][]]]);
-  let files = new CopyFiles(disk, directory, table.id);
+  let files = new ReplicaFiles(disk, directory, table.id);
   let copy = new ColumnTable(table, ts(0));
   await files.write(copy.save());
   let oldest = ts(0);
@@ -70,7 +70,7 @@ test('copies on disk outlive power cuts, and restarts leave no small files behin
     await Promise.race([power, work()]);
     disk.crash();
     void cutAfter(Number.POSITIVE_INFINITY);
-    files = new CopyFiles(disk, directory, table.id);
+    files = new ReplicaFiles(disk, directory, table.id);
     const restored = await files.read();
     assert.ok(restored !== undefined, `life ${life}: a copy is there`);
     copy = restored;

@@ -16,10 +16,10 @@ import {
 } from '../../tikv-lite/index.ts';
 import { pack } from '../offload/packing.ts';
 import { countOf, encodePairs, encodeRows } from '../offload/pairs.ts';
-import { type Copied, type CopyOrder, type CopySize, orderBytes, tsBytes } from './copy-frames.ts';
-import { LOAD_PAIRS, MAX_UNDER_WAY_BYTES } from './limits.ts';
+import { LOAD_PAIRS, MAX_IN_FLIGHT_BYTES } from './limits.ts';
+import { orderBytes, type ReplicaAck, type ReplicaCommand, type ReplicaSize, tsBytes } from './replica-frames.ts';
 
-export interface CopyOptions {
+export interface ReplicaFeederOptions {
   readonly env: Pick<Env, 'clock' | 'timers'>;
   readonly storage: Storage;
   readonly feed: ChangeFeed;
@@ -32,9 +32,9 @@ export interface CopyOptions {
   failed(reason: string, readyMs: number): void;
 }
 
-export class TableCopy {
+export class ReplicaFeeder {
   #table: TableInfo;
-  readonly #options: CopyOptions;
+  readonly #options: ReplicaFeederOptions;
   #subscription: FeedSubscription | undefined;
   #underWay = 0;
   #taken: (() => void)[] = [];
@@ -48,9 +48,9 @@ export class TableCopy {
   /** The replica has caught up and is following new commits. */
   isReady = false;
   /** The size that the replica process last reported. */
-  size: CopySize | undefined;
+  size: ReplicaSize | undefined;
 
-  constructor(table: TableInfo, options: CopyOptions) {
+  constructor(table: TableInfo, options: ReplicaFeederOptions) {
     this.#table = table;
     this.#options = options;
   }
@@ -128,10 +128,10 @@ export class TableCopy {
 
   #change(changes: readonly CommittedChange[]): Promise<void> | undefined {
     this.#send('change', encodeChanges(changes));
-    return this.#underWay > MAX_UNDER_WAY_BYTES ? this.#untilTaken() : undefined;
+    return this.#underWay > MAX_IN_FLIGHT_BYTES ? this.#untilTaken() : undefined;
   }
 
-  #send(order: CopyOrder, ...parts: readonly Uint8Array[]): void {
+  #send(order: ReplicaCommand, ...parts: readonly Uint8Array[]): void {
     if (this.#isEnded) return;
     const kind = orderBytes(order);
     this.#underWay += parts.reduce((sum, part) => sum + part.length, kind.length);
@@ -139,12 +139,12 @@ export class TableCopy {
   }
 
   async #untilTaken(): Promise<void> {
-    while (this.#underWay > MAX_UNDER_WAY_BYTES && !this.#isEnded) {
+    while (this.#underWay > MAX_IN_FLIGHT_BYTES && !this.#isEnded) {
       await new Promise<void>((resolve) => this.#taken.push(resolve));
     }
   }
 
-  copied({ bytes, resumedTs, size, failure }: Copied): void {
+  copied({ bytes, resumedTs, size, failure }: ReplicaAck): void {
     this.size = size;
     this.#resumed?.(resumedTs);
     this.#resumed = undefined;

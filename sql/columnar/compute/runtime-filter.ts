@@ -6,18 +6,18 @@
 
 import type { ColumnInfo } from '../../../engine/index.ts';
 import { type BlockView, type ColumnPart, NO_TEXT } from '../../../tikv-lite/index.ts';
-import type { Demand } from './demands.ts';
+import type { ColumnPredicate } from './column-predicates.ts';
 import { chooseBetween, chooseFlagged, keepBetween, keepFlagged } from './selection.ts';
 
 /** A filter on one column. */
-type Mesh = { readonly column: ColumnInfo } & (
+type ColumnFilter = { readonly column: ColumnInfo } & (
   | { readonly kind: 'between'; least: number; greatest: number }
   | { readonly kind: 'flags'; readonly first: number; readonly flags: Uint8Array; readonly of: ColumnPart['kind'] }
 );
 
 const [MIN_INT32, MAX_INT32] = [-(2 ** 31), 2 ** 31 - 1];
 /** A filter that passes a larger share of rows costs more than it saves. */
-const COARSEST = 0.6;
+const MAX_PASSING_SHARE = 0.6;
 const SAMPLED_ROWS = 1024;
 /** The maximum size of a flag array, in total and per scanned row. */
 const MAX_FLAGS = 1 << 24;
@@ -26,21 +26,21 @@ const FLAGS_PER_ROW = 8;
 const ROWS_PER_TEXT = 16;
 const FEW_TEXTS = 16;
 
-export class Sieve {
+export class RuntimeFilter {
   readonly #blocks: readonly BlockView[];
   readonly #rows: number;
-  readonly #meshes: Mesh[] = [];
+  readonly #filters: ColumnFilter[] = [];
   /** The filters in use. They are chosen when the first block is read. */
-  #fine: readonly Mesh[] | undefined;
+  #active: readonly ColumnFilter[] | undefined;
   #chosen = new Int32Array(0);
 
-  constructor(blocks: readonly BlockView[], demands: readonly Demand[]) {
+  constructor(blocks: readonly BlockView[], predicates: readonly ColumnPredicate[]) {
     this.#blocks = blocks;
     this.#rows = blocks.reduce((sum, { length }) => sum + length, 0);
-    for (const demand of demands) {
-      if (demand.kind === 'range') this.#addRange(demand);
-      else if (demand.kind === 'text') this.#addTexts(demand);
-      else this.keepOnly(demand.column, demand.members, demand.members.length);
+    for (const predicate of predicates) {
+      if (predicate.kind === 'range') this.#addRange(predicate);
+      else if (predicate.kind === 'text') this.#addTexts(predicate);
+      else this.keepOnly(predicate.column, predicate.members, predicate.members.length);
     }
   }
 
@@ -65,15 +65,15 @@ export class Sieve {
       const at = numbers[i]! - first;
       if (at >= 0 && at < size && at === (at | 0)) flags[at | 0] = 1;
     }
-    this.#meshes.push({ column, kind: 'flags', first: first | 0, flags, of: 'numbers' });
+    this.#filters.push({ column, kind: 'flags', first: first | 0, flags, of: 'numbers' });
   }
 
-  #addRange({ column, low, high }: Extract<Demand, { kind: 'range' }>): void {
+  #addRange({ column, low, high }: Extract<ColumnPredicate, { kind: 'range' }>): void {
     const least = Math.max(MIN_INT32, low.isIncluded ? Math.ceil(low.number) : Math.floor(low.number) + 1);
     const greatest = Math.min(MAX_INT32, high.isIncluded ? Math.floor(high.number) : Math.ceil(high.number) - 1);
     const bounds = least <= greatest ? { least: least | 0, greatest: greatest | 0 } : { least: 1, greatest: 0 };
-    const known = this.#meshes.find((mesh) => mesh.kind === 'between' && mesh.column === column);
-    if (known?.kind !== 'between') this.#meshes.push({ column, kind: 'between', ...bounds });
+    const known = this.#filters.find((filter) => filter.kind === 'between' && filter.column === column);
+    if (known?.kind !== 'between') this.#filters.push({ column, kind: 'between', ...bounds });
     else {
       known.least = Math.max(known.least, bounds.least);
       known.greatest = Math.min(known.greatest, bounds.greatest);
@@ -81,11 +81,11 @@ export class Sieve {
   }
 
   /** All dictionary-encoded blocks of a column share one dictionary. */
-  #addTexts({ column, passes }: Extract<Demand, { kind: 'text' }>): void {
+  #addTexts({ column, passes }: Extract<ColumnPredicate, { kind: 'text' }>): void {
     const part = this.#blocks.map((block) => block.part(column.id)).find((one) => one?.kind === 'codes');
     if (part === undefined || part.dictionary.texts.length > Math.max(FEW_TEXTS, this.#rows / ROWS_PER_TEXT)) return;
     const flags = Uint8Array.from([null, ...part.dictionary.texts], (text) => (passes(text) ? 1 : 0));
-    this.#meshes.push({ column, kind: 'flags', first: NO_TEXT, flags, of: 'codes' });
+    this.#filters.push({ column, kind: 'flags', first: NO_TEXT, flags, of: 'codes' });
   }
 
   /**
@@ -93,58 +93,58 @@ export class Sieve {
    * `places` if the block has invisible rows, and otherwise `from` to `to` − 1. The result is valid until the next
    * call.
    */
-  sift(block: BlockView, from: number, to: number, places: Int32Array | undefined): Int32Array | undefined {
-    this.#fine ??= this.#fineMeshes();
+  select(block: BlockView, from: number, to: number, places: Int32Array | undefined): Int32Array | undefined {
+    this.#active ??= this.#selectiveFilters();
     let left = places;
-    for (const mesh of this.#fine) {
-      const values = valuesOf(mesh, block);
+    for (const filter of this.#active) {
+      const values = valuesOf(filter, block);
       if (values === undefined) continue;
       if (this.#chosen.length < block.length) this.#chosen = new Int32Array(block.length);
       const chosen = this.#chosen;
-      const count = left === undefined ? choose(mesh, values, from, to, chosen) : keep(mesh, values, left, chosen);
+      const count = left === undefined ? choose(filter, values, from, to, chosen) : keep(filter, values, left, chosen);
       left = chosen.subarray(0, count);
     }
     return left;
   }
 
-  #fineMeshes(): readonly Mesh[] {
-    return this.#meshes
-      .map((mesh) => ({ mesh, share: this.#shareOf(mesh) }))
-      .filter(({ share }) => share <= COARSEST)
+  #selectiveFilters(): readonly ColumnFilter[] {
+    return this.#filters
+      .map((filter) => ({ filter, share: this.#shareOf(filter) }))
+      .filter(({ share }) => share <= MAX_PASSING_SHARE)
       .sort((one, other) => one.share - other.share)
-      .map(({ mesh }) => mesh);
+      .map(({ filter }) => filter);
   }
 
   /** Estimates the share of rows that pass, from an evenly spaced sample. */
-  #shareOf(mesh: Mesh): number {
+  #shareOf(filter: ColumnFilter): number {
     const step = Math.ceil(this.#rows / SAMPLED_ROWS);
     let [all, passing] = [0, 0];
     for (const block of this.#blocks) {
       const places = new Int32Array(Math.ceil(block.length / step)).map((_, i) => i * step);
-      const values = valuesOf(mesh, block);
+      const values = valuesOf(filter, block);
       all += places.length;
-      passing += values === undefined ? places.length : keep(mesh, values, places, places);
+      passing += values === undefined ? places.length : keep(filter, values, places, places);
     }
     return passing / all;
   }
 }
 
 /** Returns undefined if the block lacks the column or stores it in another encoding. */
-function valuesOf(mesh: Mesh, block: BlockView): Int32Array | undefined {
-  const part = block.part(mesh.column.id);
-  if (part?.kind !== (mesh.kind === 'flags' ? mesh.of : 'numbers')) return undefined;
+function valuesOf(filter: ColumnFilter, block: BlockView): Int32Array | undefined {
+  const part = block.part(filter.column.id);
+  if (part?.kind !== (filter.kind === 'flags' ? filter.of : 'numbers')) return undefined;
   if (part.kind === 'codes') return part.codes;
   return part.kind === 'numbers' && part.values instanceof Int32Array ? part.values : undefined;
 }
 
-function choose(mesh: Mesh, values: Int32Array, from: number, to: number, chosen: Int32Array): number {
-  return mesh.kind === 'between'
-    ? chooseBetween(values, from, to, mesh.least, mesh.greatest, chosen)
-    : chooseFlagged(values, from, to, mesh.first, mesh.flags, chosen);
+function choose(filter: ColumnFilter, values: Int32Array, from: number, to: number, chosen: Int32Array): number {
+  return filter.kind === 'between'
+    ? chooseBetween(values, from, to, filter.least, filter.greatest, chosen)
+    : chooseFlagged(values, from, to, filter.first, filter.flags, chosen);
 }
 
-function keep(mesh: Mesh, values: Int32Array, places: Int32Array, chosen: Int32Array): number {
-  return mesh.kind === 'between'
-    ? keepBetween(values, places, mesh.least, mesh.greatest, chosen)
-    : keepFlagged(values, places, mesh.first, mesh.flags, chosen);
+function keep(filter: ColumnFilter, values: Int32Array, places: Int32Array, chosen: Int32Array): number {
+  return filter.kind === 'between'
+    ? keepBetween(values, places, filter.least, filter.greatest, chosen)
+    : keepFlagged(values, places, filter.first, filter.flags, chosen);
 }

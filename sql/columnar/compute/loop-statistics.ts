@@ -3,26 +3,26 @@
  * the step's start to the end of the loop.
  */
 
-import type { OperatorFigures, OperatorWatch } from '../../executor/instrumented-operator.ts';
+import type { OperatorStatistics, OperatorWatch } from '../../executor/instrumented-operator.ts';
 import { type Step, type Stream, type WatchedLoop, withStep } from './stream.ts';
 
 /** Starts timing the step. */
-export function watchedLoop(figures: OperatorFigures, watch: OperatorWatch): WatchedLoop {
+export function watchedLoop(statistics: OperatorStatistics, watch: OperatorWatch): WatchedLoop {
   const startMs = watch.nowMs();
-  figures.loops++;
+  statistics.loops++;
   return {
     begins: () => {
-      figures.firstMs += watch.nowMs() - startMs;
+      statistics.firstMs += watch.nowMs() - startMs;
     },
     ends: () => {
-      figures.totalMs += watch.nowMs() - startMs;
+      statistics.totalMs += watch.nowMs() - startMs;
     },
   };
 }
 
-export function watchedStream(stream: Stream, figures: OperatorFigures, loop: WatchedLoop): Stream {
+export function watchedStream(stream: Stream, statistics: OperatorStatistics, loop: WatchedLoop): Stream {
   const count: Step = (writer, columns, next) => {
-    writer.line(`${writer.constant(figures, 'figures', () => figures)}.rows++;`);
+    writer.line(`${writer.constant(statistics, 'statistics', () => statistics)}.rows++;`);
     next(columns);
   };
   return { ...withStep(stream, count, stream.scanned), watched: [...(stream.watched ?? []), loop] };

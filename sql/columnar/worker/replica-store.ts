@@ -8,22 +8,22 @@ import { ColumnTable, decodeChanges, type TableView } from '../../../tikv-lite/i
 import type { PreparedPlan } from '../../binder/prepare-query.ts';
 import { compilePlan, compileWith, currentWatch, type PlanCompiler } from '../../executor/compile-plan.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
-import type { ColumnarCopies, NodeCalls } from '../../offload/helper.ts';
+import type { HostedReplicas, NodeCalls } from '../../offload/helper.ts';
 import { unpack } from '../../offload/packing.ts';
 import { rowsOf } from '../../offload/pairs.ts';
 import type { RowsSink, RowsWindow } from '../../offload/rows-window.ts';
 import type { QueryPart } from '../../offload/task.ts';
 import type { StatementRun } from '../../session/statement-run.ts';
 import { compileFused, isWorthFusing } from '../compute/fused-query.ts';
-import { type CopyOrder, type CopySize, encodeCopied, readOrder } from '../copy-frames.ts';
 import { distribute } from '../nodes/distribute.ts';
 import { compileExchange } from '../nodes/exchange.ts';
 import { PartRows } from '../nodes/part-rows.ts';
-import { changesIn, rowsIn, type Share } from '../share.ts';
+import { encodeReplicaAck, type ReplicaCommand, type ReplicaSize, readOrder } from '../replica-frames.ts';
+import { changesIn, rowsIn, type Shard } from '../shard.ts';
 import { compileColumnScan } from './column-scan.ts';
-import { CopyFiles } from './copy-files.ts';
+import { ReplicaFiles } from './replica-files.ts';
 
-export interface CopyStart {
+export interface ReplicaStart {
   readonly table: TableInfo;
   /** The timestamp of the initial snapshot. */
   readonly baseTs: Ts;
@@ -42,14 +42,14 @@ export interface BatchSizes {
   readonly loopBytes?: number;
 }
 
-export interface CopiesOptions extends BatchSizes {
+export interface ReplicaStoreOptions extends BatchSizes {
   readonly env: Pick<Env, 'clock' | 'disk'>;
   /** The memory limit for all replicas together. A replica that exceeds it fails. */
   readonly limitBytes: number;
   /** The directory in which replicas are persisted. */
   readonly directory?: string | undefined;
   /** The shard of each table that is stored here. If absent, all rows are. */
-  readonly share?: Share | undefined;
+  readonly shard?: Shard | undefined;
 }
 
 /** The default number of rows in an output batch. */
@@ -61,14 +61,14 @@ const SAVE_MS = 30_000;
 interface Kept {
   readonly table: ColumnTable;
   readonly hasIntegerKeys: boolean;
-  readonly files: CopyFiles | undefined;
+  readonly files: ReplicaFiles | undefined;
   /** Monotonic milliseconds. */
   savedMs: number;
   savedTs: Ts | undefined;
   saving: Promise<void> | undefined;
 }
 
-export class ColumnCopies implements ColumnarCopies {
+export class ReplicaStore implements HostedReplicas {
   /** The replicas, by the number that the server assigned. */
   readonly #copies = new Map<number, Kept>();
   /** The replica number for each table id. */
@@ -78,9 +78,9 @@ export class ColumnCopies implements ColumnarCopies {
    * response as the response to `resume`.
    */
   readonly #resuming = new Map<number, Promise<Buffer>>();
-  readonly #options: CopiesOptions;
+  readonly #options: ReplicaStoreOptions;
 
-  constructor(options: CopiesOptions) {
+  constructor(options: ReplicaStoreOptions) {
     this.#options = options;
   }
 
@@ -95,10 +95,10 @@ export class ColumnCopies implements ColumnarCopies {
         return answer;
       }
       this.#follow(copy, order, rest);
-      return encodeCopied({ bytes: body.length, size: this.#sizeOf(copy), failure: undefined });
+      return encodeReplicaAck({ bytes: body.length, size: this.#sizeOf(copy), failure: undefined });
     } catch (error) {
       this.#copies.delete(copy);
-      return encodeCopied({ bytes: body.length, failure: String(error) });
+      return encodeReplicaAck({ bytes: body.length, failure: String(error) });
     }
   }
 
@@ -109,32 +109,32 @@ export class ColumnCopies implements ColumnarCopies {
     try {
       table?.define(info);
     } catch {
-      return encodeCopied({ bytes, failure: undefined });
+      return encodeReplicaAck({ bytes, failure: undefined });
     }
     if (table !== undefined) this.#keep(copy, info, table, files);
-    return encodeCopied({ bytes, resumedTs: table?.resolvedTs, size: this.#sizeOf(copy), failure: undefined });
+    return encodeReplicaAck({ bytes, resumedTs: table?.resolvedTs, size: this.#sizeOf(copy), failure: undefined });
   }
 
-  #sizeOf(copy: number): CopySize | undefined {
+  #sizeOf(copy: number): ReplicaSize | undefined {
     const kept = this.#copies.get(copy);
     return kept && { memoryBytes: kept.table.bytes, diskBytes: kept.files?.bytes ?? 0 };
   }
 
-  #filesOf(tableId: TableId): CopyFiles | undefined {
+  #filesOf(tableId: TableId): ReplicaFiles | undefined {
     const { env, directory } = this.#options;
-    return directory === undefined ? undefined : new CopyFiles(env.disk, directory, tableId);
+    return directory === undefined ? undefined : new ReplicaFiles(env.disk, directory, tableId);
   }
 
-  #keep(copy: number, info: TableInfo, table: ColumnTable, files: CopyFiles | undefined): void {
+  #keep(copy: number, info: TableInfo, table: ColumnTable, files: ReplicaFiles | undefined): void {
     const hasIntegerKeys = !info.isCommonHandle;
     this.#copies.set(copy, { table, hasIntegerKeys, files, savedMs: 0, savedTs: undefined, saving: undefined });
     // A replica that has already ended may finish loading its files after its successor, so the highest number wins.
     this.#numbers.set(info.id, Math.max(copy, this.#numbers.get(info.id) ?? copy));
   }
 
-  #follow(copy: number, order: CopyOrder, rest: Buffer): void {
+  #follow(copy: number, order: ReplicaCommand, rest: Buffer): void {
     if (order === 'begin') {
-      const { table, baseTs } = unpack<CopyStart>(rest);
+      const { table, baseTs } = unpack<ReplicaStart>(rest);
       this.#keep(copy, table, new ColumnTable(table, baseTs, this.#options.blockRows), this.#filesOf(table.id));
       return;
     }
@@ -142,17 +142,17 @@ export class ColumnCopies implements ColumnarCopies {
     // The replica has failed, and the server has already been notified.
     if (kept === undefined) return;
     const { table, hasIntegerKeys } = kept;
-    const { share } = this.#options;
+    const { shard } = this.#options;
     switch (order) {
       case 'define':
         table.define(unpack<TableInfo>(rest));
         return;
       case 'load':
-        table.load(share === undefined ? rowsOf(rest) : rowsIn(share, rowsOf(rest), hasIntegerKeys));
+        table.load(shard === undefined ? rowsOf(rest) : rowsIn(shard, rowsOf(rest), hasIntegerKeys));
         this.#checkRoom();
         return;
       case 'change':
-        table.change(share === undefined ? decodeChanges(rest) : changesIn(share, decodeChanges(rest), hasIntegerKeys));
+        table.change(shard === undefined ? decodeChanges(rest) : changesIn(shard, decodeChanges(rest), hasIntegerKeys));
         this.#checkRoom();
         return;
       case 'resolve':
@@ -227,7 +227,7 @@ export class ColumnCopies implements ColumnarCopies {
     };
     const compiler: PlanCompiler = (plan, compileOperators) => {
       if (plan.kind === 'exchange' && nodes !== undefined) {
-        return compileExchange(plan, nodes, this.#options.share?.index);
+        return compileExchange(plan, nodes, this.#options.shard?.index);
       }
       const isScan = plan.kind === 'scan' && plan.isColumnar === true;
       const watch = isScan ? currentWatch() : undefined;

@@ -8,14 +8,14 @@ import type { TableInfo } from '../../engine/index.ts';
 import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
 import type { QueryHost } from '../offload/hosted-query.ts';
 import type { PartSource } from '../offload/parts.ts';
-import type { SpreadCopies } from '../offload/task.ts';
-import type { ColumnarStatus, CopyStatus } from '../session/columnar-status.ts';
+import type { ShardedReplicas } from '../offload/task.ts';
+import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/columnar-status.ts';
 import type { ColumnarReplicas, Patience } from './columnar-replicas.ts';
 import type { ColumnarNodes } from './nodes/columnar-nodes.ts';
 
 /** The route from one query to the replicas. */
-export interface ColumnarWay {
-  readonly spread?: SpreadCopies | undefined;
+export interface ColumnarRoute {
+  readonly spread?: ShardedReplicas | undefined;
   /** Rejects with ColumnsUnavailable, or with any error that `checkInterrupted` throws. */
   reach(
     tables: readonly number[],
@@ -24,7 +24,7 @@ export interface ColumnarWay {
   ): Promise<{ readonly host: QueryHost; readonly nodes?: PartSource | undefined }>;
 }
 
-export class Columns implements ColumnarStatus {
+export class ColumnarRouter implements ColumnarStatus {
   readonly #replicas: ColumnarReplicas;
   readonly #nodes: ColumnarNodes | undefined;
   readonly #tableRows: (tableId: number) => number;
@@ -58,7 +58,7 @@ export class Columns implements ColumnarStatus {
     return (this.#others() ?? this.#replicas).isReady(tableId);
   }
 
-  way(): ColumnarWay {
+  way(): ColumnarRoute {
     const replicas = this.#replicas;
     return (
       this.#others()?.way() ?? {
@@ -67,13 +67,13 @@ export class Columns implements ColumnarStatus {
     );
   }
 
-  statusOf(table: TableInfo): CopyStatus {
+  statusOf(table: TableInfo): ColumnarReplicaStatus {
     const shares = this.#others()?.sharesOf(table.id);
     if (shares === undefined) return this.#replicas.statusOf(table);
-    const isAvailable = shares.every((share) => share?.isAvailable === true);
+    const isAvailable = shares.every((shard) => shard?.isAvailable === true);
     const rows = Math.max(1, this.#tableRows(table.id));
-    const progress = shares.map((share) =>
-      share?.isAvailable === true ? 1 : Math.min(0.99, (share?.loadedRows ?? 0) / rows),
+    const progress = shares.map((shard) =>
+      shard?.isAvailable === true ? 1 : Math.min(0.99, (shard?.loadedRows ?? 0) / rows),
     );
     const sum = (sizes: readonly number[]): number => sizes.reduce((one, other) => one + other, 0);
     return {
@@ -81,8 +81,8 @@ export class Columns implements ColumnarStatus {
       progress: sum(progress) / progress.length,
       isAutomatic: false,
       reason: undefined,
-      memoryBytes: sum(shares.map((share) => share?.memoryBytes ?? 0)),
-      diskBytes: sum(shares.map((share) => share?.diskBytes ?? 0)),
+      memoryBytes: sum(shares.map((shard) => shard?.memoryBytes ?? 0)),
+      diskBytes: sum(shares.map((shard) => shard?.diskBytes ?? 0)),
     };
   }
 }

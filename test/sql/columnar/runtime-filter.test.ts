@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../../base/index.ts';
 import { type ColumnInfo, type Datum, fieldTypes } from '../../../engine/index.ts';
-import type { Bound, Demand } from '../../../sql/columnar/compute/demands.ts';
-import { Sieve } from '../../../sql/columnar/compute/sieve.ts';
+import type { Bound, ColumnPredicate } from '../../../sql/columnar/compute/column-predicates.ts';
+import { RuntimeFilter } from '../../../sql/columnar/compute/runtime-filter.ts';
 import { Column } from '../../../tikv-lite/columnar/column.ts';
 import { type BlockView, Dictionary } from '../../../tikv-lite/index.ts';
 
@@ -21,11 +21,11 @@ function blockOf(numbers: readonly Datum[], texts: readonly Datum[]): BlockView 
   return { length: numbers.length, rows: undefined, part, handles: () => null };
 }
 
-function passes(demand: Demand, number: number | null, text: string | null): boolean {
-  if (demand.kind === 'text') return demand.passes(text);
+function passes(predicate: ColumnPredicate, number: number | null, text: string | null): boolean {
+  if (predicate.kind === 'text') return predicate.passes(text);
   if (number === null) return false;
-  if (demand.kind === 'members') return demand.members.includes(number);
-  const { low, high } = demand;
+  if (predicate.kind === 'members') return predicate.members.includes(number);
+  const { low, high } = predicate;
   const isAbove = number > low.number || (low.isIncluded && number === low.number);
   return isAbove && (number < high.number || (high.isIncluded && number === high.number));
 }
@@ -44,9 +44,9 @@ test('no row that passes is left out, and most of the others are', () => {
     const number = (): number =>
       random.below(12) === 0 ? pick([Number.NaN, -Infinity, Infinity, 2 ** 40]) : base + random.below(90) / 2 - 2;
     const bound = (): Bound => ({ number: number(), isIncluded: random.below(2) === 0 });
-    const demands = Array.from({ length: 1 + random.below(3) }, (): Demand => {
+    const predicates = Array.from({ length: 1 + random.below(3) }, (): ColumnPredicate => {
       const wanted = pick([null, 'a', 'd']);
-      return pick<Demand>([
+      return pick<ColumnPredicate>([
         { column: NUMBERS, kind: 'range', low: bound(), high: bound() },
         { column: NUMBERS, kind: 'range', low: { number: -Infinity, isIncluded: true }, high: bound() },
         { column: NUMBERS, kind: 'members', members: Array.from({ length: 9 }, number) },
@@ -58,8 +58,9 @@ test('no row that passes is left out, and most of the others are', () => {
     const range = Array.from({ length: to - from }, (_, i) => from + i);
     const present = random.below(2) === 0 ? undefined : Int32Array.from(range.filter(() => random.below(4) > 0));
     const all = [...(present ?? range)];
-    const left = [...(new Sieve([block], demands).sift(block, from, to, present) ?? all)];
-    const isWanted = (row: number): boolean => demands.every((demand) => passes(demand, numbers[row]!, texts[row]!));
+    const left = [...(new RuntimeFilter([block], predicates).select(block, from, to, present) ?? all)];
+    const isWanted = (row: number): boolean =>
+      predicates.every((predicate) => passes(predicate, numbers[row]!, texts[row]!));
     const wanted = all.filter(isWanted);
     assert.deepEqual(left.filter(isWanted), wanted, `round ${round}`);
     assert.deepEqual(

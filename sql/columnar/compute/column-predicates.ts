@@ -17,7 +17,7 @@ import { type NumberForm, numberFormOf } from '../../../tikv-lite/index.ts';
 import { rewrite } from '../../plan/expressions.ts';
 import type { PhysicalScan } from '../../plan/physical-plan.ts';
 import { isFixed } from './fixed.ts';
-import { besideNumbers } from './form.ts';
+import { comparableNumber } from './form.ts';
 import { conjuncts } from './stream.ts';
 
 /** One end of a range. NaN stands for NULL and matches nothing. */
@@ -26,7 +26,7 @@ export interface Bound {
   readonly isIncluded: boolean;
 }
 
-export type Demand = { readonly column: ColumnInfo } & (
+export type ColumnPredicate = { readonly column: ColumnInfo } & (
   | { readonly kind: 'range'; readonly low: Bound; readonly high: Bound }
   | { readonly kind: 'members'; readonly members: readonly number[] }
   /** A predicate on a string column. It is also called for NULL. */
@@ -51,18 +51,18 @@ export function isQuiet(expression: Expression, evaluation: EvaluationContext): 
 }
 
 /** Returns the predicates in `conditions`, which refer to the scan's columns and must be given in evaluation order. */
-export function demandsOf(
+export function columnPredicatesOf(
   plan: PhysicalScan,
   conditions: readonly Expression[],
   evaluation: EvaluationContext,
-): readonly Demand[] {
-  const demands: Demand[] = [];
+): readonly ColumnPredicate[] {
+  const predicates: ColumnPredicate[] = [];
   for (const condition of conditions.flatMap(conjuncts)) {
     if (!isQuiet(condition, evaluation)) break;
-    const demand = condition.kind === 'call' ? demandOf(condition, plan, evaluation) : undefined;
-    if (demand !== undefined) demands.push(demand);
+    const predicate = condition.kind === 'call' ? predicateOf(condition, plan, evaluation) : undefined;
+    if (predicate !== undefined) predicates.push(predicate);
   }
-  return demands;
+  return predicates;
 }
 
 /**
@@ -74,13 +74,13 @@ export function columnAt({ table, offsets }: PhysicalScan, index: number): Colum
   return column?.type.name === 'timestamp' ? undefined : column;
 }
 
-function demandOf(call: Call, plan: PhysicalScan, evaluation: EvaluationContext): Demand | undefined {
+function predicateOf(call: Call, plan: PhysicalScan, evaluation: EvaluationContext): ColumnPredicate | undefined {
   const { columns, evaluateRow } = compileExpression(call);
   const [index] = columns;
   const column = index === undefined || columns.length > 1 ? undefined : columnAt(plan, index);
   if (index === undefined || column === undefined) return undefined;
   const form = numberFormOf(column.type);
-  if (form !== undefined) return demandOfNumbers(call, column, form, evaluation);
+  if (form !== undefined) return numericPredicateOf(call, column, form, evaluation);
   if (column.type.class !== 'string' || !isPure(call)) return undefined;
   const row = new Array<Datum>(index + 1).fill(null);
   const passes = (text: Datum): boolean => {
@@ -91,16 +91,16 @@ function demandOf(call: Call, plan: PhysicalScan, evaluation: EvaluationContext)
   return { column, kind: 'text', passes };
 }
 
-function demandOfNumbers(
+function numericPredicateOf(
   { name, args }: Call,
   column: ColumnInfo,
   form: NumberForm,
   evaluation: EvaluationContext,
-): Demand | undefined {
+): ColumnPredicate | undefined {
   const [first, second] = args;
   if (first === undefined || second === undefined) return undefined;
   const numberOf = (fixed: Expression): number =>
-    besideNumbers(form, compileExpression(fixed).evaluateRow(NO_ROW, evaluation));
+    comparableNumber(form, compileExpression(fixed).evaluateRow(NO_ROW, evaluation));
   if (name === 'in') {
     const items = args.slice(1);
     const isPlain = first.kind === 'column' && items.every(isFixed);

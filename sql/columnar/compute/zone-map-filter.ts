@@ -1,7 +1,7 @@
 /** Zone maps. A scan skips a pack of rows if a column's min/max bounds show that no row can satisfy a predicate. */
 
 import { type BlockView, PACK_ROWS } from '../../../tikv-lite/index.ts';
-import type { Demand } from './demands.ts';
+import type { ColumnPredicate } from './column-predicates.ts';
 
 /** A range of row positions. `to` is exclusive. */
 export interface PlaceRange {
@@ -9,14 +9,14 @@ export interface PlaceRange {
   readonly to: number;
 }
 
-export class PackFilter {
-  readonly #demands: readonly Demand[];
+export class ZoneMapFilter {
+  readonly #predicates: readonly ColumnPredicate[];
   /** The number of packs in all blocks examined so far. */
   packs = 0;
   skipped = 0;
 
-  constructor(demands: readonly Demand[]) {
-    this.#demands = demands;
+  constructor(predicates: readonly ColumnPredicate[]) {
+    this.#predicates = predicates;
   }
 
   /** Returns the ranges of the block that may contain matching rows, in ascending order. */
@@ -25,7 +25,7 @@ export class PackFilter {
     this.packs += count;
     const found: { from: number; to: number }[] = [];
     for (let pack = 0; pack < count; pack++) {
-      if (this.#demands.some((demand) => !mayPassIn(block, pack, demand))) {
+      if (this.#predicates.some((predicate) => !mayPassIn(block, pack, predicate))) {
         this.skipped++;
         continue;
       }
@@ -39,12 +39,12 @@ export class PackFilter {
   }
 }
 
-function mayPassIn(block: BlockView, pack: number, demand: Demand): boolean {
-  const part = block.part(demand.column.id);
-  if (part?.kind !== 'numbers' || demand.kind === 'text') return true;
+function mayPassIn(block: BlockView, pack: number, predicate: ColumnPredicate): boolean {
+  const part = block.part(predicate.column.id);
+  if (part?.kind !== 'numbers' || predicate.kind === 'text') return true;
   const [least, greatest] = [part.packs[2 * pack]!, part.packs[2 * pack + 1]!];
-  if (demand.kind === 'members') return demand.members.some((number) => number >= least && number <= greatest);
-  const { low, high } = demand;
+  if (predicate.kind === 'members') return predicate.members.some((number) => number >= least && number <= greatest);
+  const { low, high } = predicate;
   const reachesLow = low.isIncluded ? greatest >= low.number : greatest > low.number;
   return reachesLow && (high.isIncluded ? least <= high.number : least < high.number);
 }

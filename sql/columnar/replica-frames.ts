@@ -18,13 +18,13 @@ import { NO_TS, type Ts } from '../../base/index.ts';
  */
 const ORDERS = ['resume', 'begin', 'define', 'load', 'change', 'resolve', 'end', 'forget'] as const;
 
-export type CopyOrder = (typeof ORDERS)[number];
+export type ReplicaCommand = (typeof ORDERS)[number];
 
-export function orderBytes(order: CopyOrder): Uint8Array {
+export function orderBytes(order: ReplicaCommand): Uint8Array {
   return Uint8Array.of(ORDERS.indexOf(order));
 }
 
-export function readOrder(body: Buffer): { readonly order: CopyOrder; readonly rest: Buffer } {
+export function readOrder(body: Buffer): { readonly order: ReplicaCommand; readonly rest: Buffer } {
   const order = ORDERS[body[0] ?? -1];
   if (order === undefined) throw new Error('unknown columnar replica command');
   return { order, rest: body.subarray(1) };
@@ -39,26 +39,26 @@ export function tsBytes(ts: Ts): Buffer {
 const HEADER_BYTES = 28;
 
 /** The memory and disk usage of a replica. */
-export interface CopySize {
+export interface ReplicaSize {
   readonly memoryBytes: number;
   readonly diskBytes: number;
 }
 
-const NO_SIZE: CopySize = { memoryBytes: 0, diskBytes: 0 };
+const NO_SIZE: ReplicaSize = { memoryBytes: 0, diskBytes: 0 };
 
 /** The acknowledgement of a command: how many bytes were consumed, and the error if the replica has failed. */
-export interface Copied {
+export interface ReplicaAck {
   readonly bytes: number;
   /**
    * In the response to `resume`, the timestamp after which replication continues. Undefined if nothing was restored.
    */
   readonly resumedTs?: Ts | undefined;
   /** The replica's current size. */
-  readonly size?: CopySize | undefined;
+  readonly size?: ReplicaSize | undefined;
   readonly failure: string | undefined;
 }
 
-export function encodeCopied({ bytes, resumedTs = NO_TS, size = NO_SIZE, failure = '' }: Copied): Buffer {
+export function encodeReplicaAck({ bytes, resumedTs = NO_TS, size = NO_SIZE, failure = '' }: ReplicaAck): Buffer {
   const answer = Buffer.allocUnsafe(HEADER_BYTES);
   answer.writeUInt32LE(bytes);
   answer.writeBigUInt64LE(resumedTs, 4);
@@ -67,7 +67,7 @@ export function encodeCopied({ bytes, resumedTs = NO_TS, size = NO_SIZE, failure
   return Buffer.concat([answer, Buffer.from(failure, 'utf8')]);
 }
 
-export function decodeCopied(body: Buffer): Copied {
+export function decodeReplicaAck(body: Buffer): ReplicaAck {
   const ts = body.readBigUInt64LE(4) as Ts;
   return {
     bytes: body.readUInt32LE(0),
