@@ -1,10 +1,10 @@
 /**
- * Which keys are certainly not there, of those behind the greatest one that the engine had at its start. Tables and their rows
- * are numbered upwards, so those of a load lie there, and each asks first whether its key is free: the engine takes ten times
- * as long to say so.
+ * Bloom filters that prove the absence of keys above the greatest key that the engine had at startup. Table and row ids
+ * ascend, so the keys of a bulk load are in that range. Each insert first checks that its key is free, and the engine
+ * takes ten times as long for that check.
  *
- * Bloom filters of what has been put since, each eight times as large as the one before; the last one takes whatever comes, and
- * says "perhaps" the more often.
+ * The filters hold the keys written since startup. Each is eight times as large as the previous one. At the quota the
+ * last one keeps accepting keys, and its false positive rate rises.
  */
 
 import type { Key } from '../../base/index.ts';
@@ -14,19 +14,19 @@ import { Probe } from './probe.ts';
 
 const FIRST_WORDS = 1 << 13;
 const GROWTH = 8;
-/** With four bits of a word each, one key in a hundred is mistaken for another. */
+/** Each key sets four bits of one word, which gives about 1 % false positives. */
 const KEYS_PER_WORD = 2;
 
 export class AbsentKeyFilter {
   readonly #quotaBytes: number;
   /** The newest first. */
   readonly #filters: Int32Array[] = [new Int32Array(FIRST_WORDS)];
-  /** In the newest filter. */
+  /** The number of keys in the newest filter. */
   #count = 0;
-  /** Undefined while it is not known: all keys are noted, and nothing is said of any. */
+  /** The greatest key at startup. Until it is known, all keys are recorded and none is reported as absent. */
   #greatestOld: Key | undefined;
 
-  /** To be made before the engine is asked for its greatest key. */
+  /** The filter must be created before the engine is asked for its greatest key. */
   constructor(quotaBytes: number) {
     this.#quotaBytes = quotaBytes;
   }
@@ -54,7 +54,7 @@ export class AbsentKeyFilter {
   }
 
   #note(hash: number): void {
-    // Each filter that is asked is a miss in the processor's cache: a key that only an older one has enters once more.
+    // Probing each filter costs a CPU cache miss, so a key that only an older filter holds is added again.
     if (holds(this.#filters[0]!, hash, bitsOf(hash))) return;
     enter(this.#filterWithRoom(), hash);
     this.#count++;
@@ -83,7 +83,7 @@ function enter(filter: Int32Array, hash: number): void {
   filter[hash & (filter.length - 1)]! |= bitsOf(hash);
 }
 
-/** In a loop that does nothing else the processor waits for many words of a large filter at once. */
+/** A tight loop lets the CPU overlap the cache misses in a large filter. */
 function enterAll(filter: Int32Array, hashes: Int32Array): void {
   for (let i = 0; i < hashes.length; i++) enter(filter, hashes[i]!);
 }
@@ -96,7 +96,7 @@ function hashesOf(run: SortedBatch): Int32Array {
 
 const probe = new Probe();
 
-/** Four bytes at a time: copying a key costs less than asking for each of its characters. */
+/** Hashes four bytes at a time: copying a key is cheaper than reading each of its characters. */
 function hashOf(key: Probe): number {
   return stirred(key.hash());
 }

@@ -1,6 +1,6 @@
 /**
- * A KvEngine with a RangeCache in front of one family of keys. Reads that the cache answers are synchronous and never
- * enter the engine below; writes update the cache in the same call.
+ * A KvEngine with a RangeCache in front of one column family. Cache hits are synchronous and never reach the underlying
+ * engine. The cache is write-through: a write updates it in the same call.
  */
 
 import { chain, type Key, type KeyRange, type KvPair, nextKey, type ValueOrPromise } from '../../base/index.ts';
@@ -14,12 +14,15 @@ import { AbsentKeyFilter } from './absent-key-filter.ts';
 import { RangeCache, UNKNOWN } from './range-cache.ts';
 
 export interface CachedEngineOptions {
-  /** Only keys in here are cached. A run lies inside or outside. */
+  /** Only keys in this range are cached. A sorted batch is entirely inside or entirely outside it. */
   readonly cachedRange: KeyRange;
   readonly quotaBytes: number;
-  /** So many writes at once are a load, not somebody's working set. */
+  /** A write of this many operations counts as a bulk load, not as part of the working set. */
   readonly bulkWrites?: number;
-  /** The cached key of which a write elsewhere changes the `versions`; `next` is the write after it. Without it no past is told. */
+  /**
+   * Returns the cached key whose `versions` an uncached write invalidates; `next` is the following write. Without this
+   * function `versions` returns nothing.
+   */
   readonly rewrittenBy?: (operation: WriteOperation, next: WriteOperation | undefined) => Key | undefined;
 }
 
@@ -30,22 +33,25 @@ interface Fill {
   isCancelled: boolean;
 }
 
-/** Larger pages belong to scans that are as fast without the cache, and do not fill it. */
+/** Larger pages do not fill the cache: such scans are as fast without it. */
 const LARGEST_FILL_PAIRS = 512;
-/** Of one value: it would be copied, and push out thousands of rows. */
+/** A larger value is not cached, because it would be copied and would evict thousands of rows. */
 const LARGEST_FILL_BYTES = 4 << 20;
-/** Fewer are made faster one by one. */
+/** Fewer pairs are faster to create one by one. */
 const FEWEST_PACKED_PAIRS = 8;
 const MAX_DIRTY_KEYS = 256;
-/** So many writes at once enter the cache only while less of it than this share is taken: reads fill it as well, with what they need. */
+/**
+ * A write of this many operations enters the cache only while the cache is less than BULK_SHARE full. Reads fill it
+ * with the data that is really needed.
+ */
 const BULK_WRITES = 128;
 const BULK_SHARE = 1 / 4;
-/** Of the quota, beside it: what tells that a new key is free. */
+/** The size of the absent-key filter, as a share of the quota and in addition to it. */
 const NEW_KEYS_SHARE = 1 / 8;
 
 export class CachedEngine implements KvEngine, KvCache {
   readonly cache: KvCache = this;
-  /** Of cached keys only. */
+  /** Covers cached keys only. */
   readonly tombstones = new TombstoneRanges();
   readonly #inner: KvEngine;
   readonly #cache: RangeCache;
@@ -65,7 +71,9 @@ export class CachedEngine implements KvEngine, KvCache {
     this.#cache = new RangeCache(options.quotaBytes);
   }
 
-  /** From now on keys behind the greatest one of today are known to be free, as long as nobody has put them. */
+  /**
+   * Starts the absent-key filter: keys above the current greatest key are known to be absent until they are written.
+   */
   async watchNewKeys(): Promise<void> {
     const newKeys = new AbsentKeyFilter(this.#cache.quotaBytes * NEW_KEYS_SHARE);
     this.#newKeys = newKeys;
@@ -100,7 +108,7 @@ export class CachedEngine implements KvEngine, KvCache {
 
   peek(key: Key, isOneOfMany: boolean): Uint8Array | undefined {
     if (!rangeContains(this.#range, key)) return this.#inner.get(key);
-    // A single key is mostly in the cache, one of many mostly new.
+    // A single key is usually cached, while a key of a large batch is usually new.
     if (isOneOfMany && this.#isNew(key)) return undefined;
     const cached = this.#cache.lookup(key);
     if (cached !== UNKNOWN) {
@@ -118,7 +126,7 @@ export class CachedEngine implements KvEngine, KvCache {
     return this.#inner.isSlow === true;
   }
 
-  /** A single key is remembered, many are not. */
+  /** Fetching a single key fills the cache; fetching several does not. */
   fetch(keys: readonly Key[]): ValueOrPromise<readonly (Uint8Array | undefined)[]> {
     const values = keys.map((key) => this.#known(key));
     const unknown = keys.filter((_, i) => values[i] === UNKNOWN);
@@ -126,7 +134,7 @@ export class CachedEngine implements KvEngine, KvCache {
     if (unknown.length === 0) return values as readonly (Uint8Array | undefined)[];
     const fetched = this.#inner.fetch?.(unknown) ?? unknown.map((key) => this.#inner.get(key));
     return chain(fetched, (found) => {
-      // Read once more, now that it is at hand: it may have been written meanwhile.
+      // Read the key again now that it is in memory, because it may have been written meanwhile.
       if (keys.length === 1 && this.state === 'open') return [this.get(keys[0]!)];
       this.#misses += found.length;
       let at = 0;
@@ -190,7 +198,10 @@ export class CachedEngine implements KvEngine, KvCache {
     return pairs;
   }
 
-  /** What the cache knows comes at once. Of the rest `scan` fills it with small pages; large ones are not worth remembering. */
+  /**
+   * Returns cached pages synchronously. Small uncached pages are left to `scan`, which fills the cache; large ones are
+   * not cached.
+   */
   scanPacked(range: KeyRange, limit: number): ValueOrPromise<PackedPage | undefined> {
     if (range.end !== undefined && range.end <= range.start) return undefined;
     const isLarge = limit > LARGEST_FILL_PAIRS;
@@ -251,7 +262,7 @@ export class CachedEngine implements KvEngine, KvCache {
     return this.#newKeys?.isAbsent(key) === true;
   }
 
-  /** All keys behind a prefix are cached, or none. */
+  /** Either all keys with a prefix are cached or none are. */
   #isCachedFamily(prefix: string): boolean {
     return rangeContains(this.#range, prefix as Key);
   }
@@ -303,7 +314,7 @@ export class CachedEngine implements KvEngine, KvCache {
     }
   }
 
-  /** What the written keys hold now. */
+  /** Returns the current values of the keys that were written during the scan. */
   #dirtyPairs(fill: Fill): PendingPair[] {
     const pairs: PendingPair[] = [];
     for (const key of fill.dirtyKeys) pairs.push({ key, value: this.#inner.get(key) ?? TOMBSTONE });

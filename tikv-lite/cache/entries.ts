@@ -1,10 +1,13 @@
-/** What the flags of the cache's entries say, and entries that a read has gathered. */
+/** The flag bits of cache entries, and the collector for the entries that a range read finds. */
 
 import type { Key, KvPair } from '../../base/index.ts';
 import { PackedPairs } from '../kv/packed-pairs.ts';
 import type { Page } from './page.ts';
 
-/** What an entry knows of its key: nothing (it only ends a gap), that there is none, the value, that the value lies outside. */
+/**
+ * The states of an entry: BOUNDARY only ends a gap, ABSENT means that the key does not exist, PRESENT has the value in
+ * the page, and LONG has it outside the page.
+ */
 export const BOUNDARY = 0;
 export const ABSENT = 1;
 export const PRESENT = 2;
@@ -12,26 +15,26 @@ export const LONG = 3;
 export const STATE = 3;
 /** No key exists between this entry and the next. */
 export const CONTINUOUS = 4;
-/** How often it was read, up to three times. */
+/** A saturating read counter from 0 to 3. */
 export const HIT = 8;
 export const HITS = 3 * HIT;
 
 /** Values that do not fit into pages, by their keys. */
 export type LongValues = ReadonlyMap<Key, Uint8Array>;
 
-/** The caller's to keep. */
+/** Returns a value that the caller may keep. */
 export function readValue(page: Page, slot: number, long: LongValues): Uint8Array {
   return (page.flags(slot) & STATE) === LONG ? long.get(page.key(slot))! : page.value(slot);
 }
 
-/** Neighbours in a page. */
+/** Adjacent entries of one page. */
 interface Run {
   readonly page: Page;
   readonly from: number;
   to: number;
 }
 
-/** Entries with values. Good until the cache changes. */
+/** The entries with values that a read has found. They are valid until the cache changes. */
 export class Gathered {
   count = 0;
   /** Whether one of them has its value outside of its page. */
@@ -58,7 +61,7 @@ export class Gathered {
     if ((flags & STATE) === LONG) this.hasLong = true;
   }
 
-  /** So many entries behind the one that was added last; none is long. */
+  /** Adds the `count` entries that follow the last one added. None of them may be LONG. */
   extend(count: number): void {
     this.#last!.to += count;
     this.count += count;
@@ -73,7 +76,7 @@ export class Gathered {
     return pairs;
   }
 
-  /** None of them is long. */
+  /** Requires that no entry is LONG. */
   toPacked(): PackedPairs {
     const packed = new PackedPairs(this.count);
     for (const { page, from, to } of this.#runs) page.pack(from, to, packed);

@@ -1,9 +1,12 @@
-/** Where pages come from: a few large buffers, asked for as they are needed and kept from then on. */
+/**
+ * The allocator for cache pages. It carves them out of a few large buffers, which are allocated on demand and never
+ * freed.
+ */
 
 import { newMemory } from '../kv/word-copy.ts';
 import { PAGE_BYTES, PAGE_WORDS, Page } from './page.ts';
 
-/** Of one buffer; each is as large as all before it. */
+/** Bounds on the pages per buffer. Each new buffer is as large as all earlier ones together. */
 const FEWEST_PAGES = 4;
 const MOST_PAGES = 512;
 
@@ -11,7 +14,7 @@ export class PagePool {
   readonly #pages: Page[] = [];
   readonly #free: Page[] = [];
 
-  /** Of the pages in use. */
+  /** The size of the pages in use. */
   get sizeBytes(): number {
     return (this.#pages.length - this.#free.length) * PAGE_BYTES;
   }
@@ -20,7 +23,7 @@ export class PagePool {
     return this.#pages[number]!;
   }
 
-  /** An empty page without neighbours. */
+  /** Returns an empty, unlinked page. */
   take(): Page {
     if (this.#free.length === 0) this.#grow();
     return this.#free.pop()!;

@@ -1,6 +1,7 @@
 /**
- * Which page is looked at next when room is needed, after S3-FIFO (Yang et al., SOSP 2023): new pages are on probation, those with
- * entries that were read are protected, and probation pays first. So a large scan only displaces other newcomers.
+ * The eviction order of cache pages, following S3-FIFO (Yang et al., SOSP 2023). New pages enter a probation queue,
+ * pages with entries that were read move to a protected queue, and probation is evicted first. A large scan therefore
+ * only evicts other new pages.
  */
 
 import type { Page } from './page.ts';
@@ -15,7 +16,7 @@ interface Place {
   older: Place | undefined;
 }
 
-/** First in, first out; linked through its places. */
+/** A FIFO queue as a doubly linked list. */
 class Queue {
   count = 0;
   oldest: Place | undefined;
@@ -62,7 +63,10 @@ export class PageQueues implements PageWatcher {
     this.#places.delete(page);
   }
 
-  /** The page whose turn it is. It is protected from now on, if anything of it stays. */
+  /**
+   * Returns the next eviction candidate and moves it to the protected queue, where it stays if any of its entries
+   * survive.
+   */
   next(): { readonly page: Page; readonly wasProtected: boolean } {
     const wasProtected = this.#probation.count <= this.count * PROBATION_SHARE;
     const queue = wasProtected ? this.#protected : this.#probation;

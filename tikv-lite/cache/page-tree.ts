@@ -1,6 +1,7 @@
 /**
- * A B+ tree, told level by level: pages in key order, linked to their neighbours, and above them another such tree with an entry
- * for each page, whose key is where that page begins. Only the first page of a level is ever empty.
+ * A B+ tree, defined recursively by level. A level is a linked list of pages in key order. The level above is another
+ * PageTree with one entry per page, keyed by the lower bound of that page. Only the first page of a level is ever
+ * empty.
  */
 
 import { defined, type Key } from '../../base/index.ts';
@@ -8,19 +9,19 @@ import { entryWords, type Page } from './page.ts';
 import type { PagePool } from './page-pool.ts';
 import { Probe } from './probe.ts';
 
-/** Who is told of the pages of the lowest level. */
+/** Is notified when leaf pages are added or removed. */
 export interface PageWatcher {
   added(page: Page): void;
   removed(page: Page): void;
 }
 
-/** Two neighbours become one page if that is no fuller than this. */
+/** Two adjacent pages are merged if the result is at most this full. */
 const JOINED_FILL = 0.8;
 export const NO_VALUE = new Uint8Array(0);
 
 const HINTS = 256;
 
-/** Where keys were found lately, by their hashes. */
+/** Maps the hashes of recently found keys to their pages. */
 class PageHints {
   readonly #hashes = new Int32Array(HINTS);
   readonly #pages = new Array<Page | undefined>(HINTS).fill(undefined);
@@ -34,23 +35,26 @@ class PageHints {
     this.#pages[hash & (HINTS - 1)] = page;
   }
 
-  /** A page has left the level. */
+  /** Called when a page is removed from the level. */
   forget(): void {
     this.#pages.fill(undefined);
   }
 }
 
 export class PageTree {
-  /** Where the last search ended: at the key, or where it belongs. That may be behind the last entry of the page. */
+  /**
+   * The result of the last search: the position of the key, or its insertion point, which may be after the last entry
+   * of the page.
+   */
   page: Page;
   slot = 0;
   readonly #pool: PagePool;
   readonly #watcher: PageWatcher | undefined;
   readonly #first: Page;
-  /** From the second page on. Its tags are the numbers of the pages. */
+  /** The parent level, which exists once there are two pages. Its tags are page numbers. */
   #above: PageTree | undefined;
   readonly #low = new Probe();
-  /** Of the lowest level. */
+  /** Only the leaf level has hints. */
   readonly #hints: PageHints | undefined;
 
   constructor(pool: PagePool, watcher?: PageWatcher) {
@@ -63,16 +67,19 @@ export class PageTree {
     watcher?.added(this.#first);
   }
 
-  /** Whether the key is there. */
+  /** Returns whether the key exists. */
   seek(probe: Probe): boolean {
-    // It is often near the one before.
+    // The key is often close to the previous one.
     let found = this.page.search(probe);
     if (this.#above !== undefined && !belongsTo(this.page, found, probe)) found = this.#seekFar(this.#above, probe);
     this.slot = found < 0 ? ~found : found;
     return found >= 0;
   }
 
-  /** A key that is written is sought three times: for its lock, for its commit, and when that is applied. */
+  /**
+   * Uses hints because a written key is looked up three times: for its lock, for its commit, and when the commit is
+   * applied.
+   */
   #seekFar(above: PageTree, probe: Probe): number {
     const hash = this.#hints === undefined ? 0 : probe.hash();
     const hinted = this.#hints?.get(hash);
@@ -86,12 +93,12 @@ export class PageTree {
     return this.page.search(probe);
   }
 
-  /** The key was sought last, and not found. `page` and `slot` are the new entry's afterwards. */
+  /** Requires that the last search was for this key and failed. Afterwards `page` and `slot` point to the new entry. */
   insert(probe: Probe, value: Uint8Array): void {
     const words = entryWords(probe.length, value.length);
     while (!this.page.makeRoom(words)) {
       const { page, slot } = this;
-      // Keys that rise leave full pages behind.
+      // Split at the insertion point for ascending keys, so that pages end up full.
       const from = slot > 0 && slot === page.newest + 1 ? slot : page.count >> 1;
       const next = this.#addBehind(page, from < page.count ? page.key(from) : probe.key);
       if (from < page.count) page.moveTo(next, from);
@@ -101,13 +108,13 @@ export class PageTree {
     this.page.insert(this.slot, probe, value);
   }
 
-  /** The entries `from` … `to` − 1 of a page, and the page with its last one. */
+  /** Removes the entries `from` … `to` − 1, and the page itself if it becomes empty. */
   remove(page: Page, from: number, to: number): void {
     page.remove(from, to);
     if (page.count === 0) this.#drop(page);
   }
 
-  /** Makes one of the page and a neighbour where there is room. */
+  /** Merges the page with a neighbour if both fit into one. */
   join(page: Page): void {
     const { previous, next } = page;
     if (previous !== undefined && previous.fill + page.fill <= JOINED_FILL) {
@@ -119,7 +126,9 @@ export class PageTree {
     }
   }
 
-  /** The page of the level below to which the greatest key up to the probe's leads. There is always one: the empty key. */
+  /**
+   * Returns the child page of the greatest key that is at most the probe. The empty key guarantees that there is one.
+   */
   #pageUpTo(probe: Probe): Page {
     const slot = this.seek(probe) ? this.slot : this.slot - 1;
     if (slot >= 0) return this.#pool.at(this.page.tag(slot));
@@ -164,7 +173,7 @@ export class PageTree {
   }
 }
 
-/** By what a search of the page has found; false where that does not tell. */
+/** Returns whether the search result `found` proves that the key belongs to this page. */
 function belongsTo({ count, next }: Page, found: number, probe: Probe): boolean {
   if (found >= 0) return true;
   return ~found > 0 && (~found < count || next === undefined || probe.isBelow(next.low));

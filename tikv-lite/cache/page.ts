@@ -1,12 +1,13 @@
 /**
- * Entries in key order in 8 KB of memory that the collector never looks into. In words of four bytes:
+ * A slotted B-tree page: entries in key order in 8 KB of off-heap memory. The layout, in four-byte words:
  *
  *   page:    records… free …slots prefix(12)
- *   slot:    head(1) flags and place of the record(1)
- *   record:  lengths of key and value(1) tag(2) key value, each up to a whole word
+ *   slot:    head(1) flags and offset of the record(1)
+ *   record:  lengths of key and value(1) tag(2) key value, each padded to a whole word
  *
- * All keys of a page begin with its prefix, and a head is the four bytes behind it: a search reads slots, which lie together, and
- * mostly one record (Graefe and Larson, "B-tree indexes and CPU caches"). Flags and tags mean what the owner of the page makes of them.
+ * All keys of a page share its prefix, and a head holds the next four bytes of a key. A search therefore reads the
+ * contiguous slots and usually only one record (Graefe and Larson, "B-tree indexes and CPU caches"). The owner of the
+ * page defines the meaning of flags and tags.
  */
 
 import { type Key, readBinary } from '../../base/index.ts';
@@ -24,9 +25,9 @@ export const LONGEST_VALUE_BYTES = 3000;
 const PREFIX_WORDS = 12;
 const SLOT_WORDS = 2;
 const HEADER_WORDS = 3;
-/** For records and slots; the prefix stands behind it. */
+/** The space for records and slots. The prefix is stored after it. */
 const ROOM_WORDS = PAGE_WORDS - PREFIX_WORDS;
-/** Less is not worth moving all records for. */
+/** The least gain for which compacting the page is worthwhile. */
 const TIDIED_WORDS = PAGE_WORDS / 16;
 const LOW_HALF = 0xffff;
 const SIGN = 1 << 31;
@@ -34,7 +35,7 @@ const TAG_UNIT = 2 ** 30;
 
 const scratch = new Int32Array(ROOM_WORDS);
 
-/** What an entry takes of a page. */
+/** Returns the number of words that an entry occupies. */
 export function entryWords(keyLength: number, valueLength: number): number {
   return SLOT_WORDS + HEADER_WORDS + wordsFor(keyLength) + wordsFor(valueLength);
 }
@@ -42,13 +43,13 @@ export function entryWords(keyLength: number, valueLength: number): number {
 export class Page {
   readonly number: number;
   count = 0;
-  /** Keys from here on are sought in it, up to where the next page begins. */
+  /** The lower bound of the page. Its range ends where the next page begins. */
   low = '' as Key;
   previous: Page | undefined = undefined;
   next: Page | undefined = undefined;
-  /** The slot of the entry that came last. */
+  /** The slot of the most recently inserted entry. */
   newest = -1;
-  /** Views of memory that it shares with other pages, and its first word there. */
+  /** Views of a buffer shared with other pages, and the index of this page's first word in it. */
   readonly #bytes: Buffer;
   readonly #words: Int32Array;
   readonly #view: DataView;
@@ -66,12 +67,12 @@ export class Page {
     this.#base = base;
   }
 
-  /** The share of its room that entries take. */
+  /** The fraction of the page that entries occupy. */
   get fill(): number {
     return this.#usedWords / ROOM_WORDS;
   }
 
-  /** The slot of the key, or the complement (`~`) of the one where it belongs. */
+  /** Returns the slot of the key, or the complement (`~`) of its insertion point. */
   search(probe: Probe): number {
     const words = this.#words;
     const prefixLength = this.#prefixLength;
@@ -95,7 +96,7 @@ export class Page {
     return ~low;
   }
 
-  /** How many of its keys are less. */
+  /** Returns the number of keys below the probe. */
   countBelow(probe: Probe): number {
     const found = this.search(probe);
     return found < 0 ? ~found : found;
@@ -105,7 +106,7 @@ export class Page {
     return this.#words[this.#slotAt(slot) + 1]! >> 16;
   }
 
-  /** Fifteen bits. */
+  /** Flags have fifteen bits. */
   setFlags(slot: number, flags: number): void {
     const at = this.#slotAt(slot) + 1;
     this.#words[at] = (flags << 16) | (this.#words[at]! & LOW_HALF);
@@ -116,7 +117,7 @@ export class Page {
     return this.#words[record + 1]! * TAG_UNIT + this.#words[record + 2]!;
   }
 
-  /** A whole number from 0 on. */
+  /** A tag is a non-negative integer. */
   setTag(slot: number, tag: number): void {
     const record = this.#recordAt(slot);
     const high = Math.floor(tag / TAG_UNIT);
@@ -137,7 +138,7 @@ export class Page {
     return readBinary(this.#bytes, start, start + this.keyLength(slot)) as Key;
   }
 
-  /** A copy. */
+  /** Returns a copy of the value. */
   value(slot: number): Buffer {
     return copyOut(this.#words, this.#valueAt(slot), this.valueLength(slot));
   }
@@ -146,7 +147,10 @@ export class Page {
     copyWords(this.#words, this.#valueAt(slot), target, to, wordsFor(this.valueLength(slot)));
   }
 
-  /** Adds the pairs `from` … `to` − 1. Their records are copied in one piece, with whatever lies between them. */
+  /**
+   * Adds the pairs `from` … `to` − 1 to `packed`. Their records are copied as one block, including any holes between
+   * them.
+   */
   pack(from: number, to: number, packed: PackedPairs): void {
     const words = this.#words;
     const base = this.#base;
@@ -167,7 +171,7 @@ export class Page {
     }
   }
 
-  /** The words in which the records of these entries lie. */
+  /** Returns the range of words that contains the records of these entries. */
   #spanOf(from: number, to: number): { readonly start: number; readonly end: number } {
     let start = this.#recordAt(from);
     let last = start;
@@ -179,7 +183,10 @@ export class Page {
     return { start, end: last + this.#recordWords(last) };
   }
 
-  /** The first slot from `from` on, `to` at most, whose flags under `mask` are not `wanted`. Those before it get `hit` added, up to three times. */
+  /**
+   * Returns the first slot in `from` … `to` whose flags under `mask` differ from `wanted`. Adds `hit` to the read
+   * counters of the slots before it, which saturate at three.
+   */
   passAlike(from: number, to: number, mask: number, wanted: number, hit: number): number {
     const words = this.#words;
     const most = (3 * hit) << 16;
@@ -192,7 +199,7 @@ export class Page {
     return slot;
   }
 
-  /** Whether an entry of so many words may be inserted now. */
+  /** Compacts the page if necessary, and returns whether an entry of this size fits. */
   makeRoom(words: number): boolean {
     if (ROOM_WORDS - this.#top - SLOT_WORDS * this.count >= words) return true;
     if (ROOM_WORDS - this.#usedWords < words + TIDIED_WORDS && this.count > 1) return false;
@@ -200,7 +207,7 @@ export class Page {
     return true;
   }
 
-  /** There is room. Its flags and its tag are 0. */
+  /** Requires that the entry fits. Its flags and tag start as 0. */
   insert(slot: number, probe: Probe, value: Uint8Array): void {
     this.#fitPrefix(probe);
     const words = this.#words;
@@ -224,8 +231,8 @@ export class Page {
   }
 
   /**
-   * Pairs of a run that belong behind its last entry, from `from` on, as long as they fit. They get the flags and the tag of that
-   * entry. Answers how many; `probe` is changed.
+   * Appends pairs of a sorted batch, starting at `from`, for as long as they fit. They must sort after the last entry,
+   * whose flags and tag they inherit. Returns their number and overwrites `probe`.
    */
   append(run: SortedBatch, from: number, probe: Probe): number {
     const count = fitting(run.places, from, ROOM_WORDS - this.#top - SLOT_WORDS * this.count);
@@ -239,7 +246,7 @@ export class Page {
     return count;
   }
 
-  /** Answers where the records end. */
+  /** Returns the new end of the records. */
   #copyIn({ view, places }: SortedBatch, from: number, to: number): number {
     const words = this.#words;
     const base = this.#base;
@@ -250,7 +257,7 @@ export class Page {
     for (let at = PLACES * from, slot = this.#slotAt(this.count); at < PLACES * to; at += PLACES, slot -= SLOT_WORDS) {
       const keyStart = places[at]!;
       const keyEnd = places[at + 1]!;
-      // Each has more than the prefix, or it would not be above the entry before it.
+      // Each key is longer than the prefix, or it would not sort after the previous entry.
       const missingBits = 8 * Math.max(0, keyStart + prefixLength + 4 - keyEnd);
       words[slot] = (view.getInt32(keyStart + prefixLength) & (-1 << missingBits)) ^ SIGN;
       words[slot + 1] = flags | (record - base);
@@ -263,7 +270,7 @@ export class Page {
     return record - base;
   }
 
-  /** False, and nothing is changed, where the value takes more words than the present one. */
+  /** Returns false and changes nothing if the new value needs more words than the old one. */
   overwrite(slot: number, value: Uint8Array): boolean {
     const freed = wordsFor(this.valueLength(slot)) - wordsFor(value.length);
     if (freed < 0) return false;
@@ -273,7 +280,7 @@ export class Page {
     return true;
   }
 
-  /** The entries `from` … `to` − 1. */
+  /** Removes the entries `from` … `to` − 1. */
   remove(from: number, to: number): void {
     if (to - from === this.count) {
       this.#usedWords = 0;
@@ -295,7 +302,9 @@ export class Page {
     this.newest = -1;
   }
 
-  /** The entries from a slot on go to the end of a page that has room for them, and only lesser keys. */
+  /**
+   * Moves the entries from slot `from` on to the end of `other`, which must have space for them and only smaller keys.
+   */
   moveTo(other: Page, from: number): void {
     other.#tidy();
     for (let slot = from; slot < this.count; slot++) {
@@ -333,7 +342,7 @@ export class Page {
     return HEADER_WORDS + wordsFor(lengths & LOW_HALF) + wordsFor(lengths >> 16);
   }
 
-  /** How many bytes of the prefix the key begins with. */
+  /** Returns how many bytes of the page prefix the key shares. */
   #sharedWith(probe: Probe): number {
     const length = Math.min(this.#prefixLength, probe.length);
     const prefix = this.#prefixAt();
@@ -344,7 +353,7 @@ export class Page {
     return shared;
   }
 
-  /** The entry's key against one that has the prefix, too. */
+  /** Compares the entry's key with a probe that also has the page prefix. */
   #compare(slot: number, probe: Probe): number {
     const start = 4 * (this.#recordAt(slot) + HEADER_WORDS);
     const from = this.#prefixLength;
@@ -361,7 +370,7 @@ export class Page {
     if (shared < this.#prefixLength) this.#setHeads(shared);
   }
 
-  /** What the first and the last key share. */
+  /** Sets the prefix to the common prefix of the first and last key. */
   #findPrefix(): void {
     if (this.count === 0) return;
     const bytes = this.#bytes;
@@ -386,7 +395,7 @@ export class Page {
     }
   }
 
-  /** Closes the holes between the records, and puts them in key order. */
+  /** Compacts the records and puts them in key order. */
   #tidy(): void {
     let top = 0;
     for (let slot = 0; slot < this.count; slot++) {
@@ -401,7 +410,7 @@ export class Page {
   }
 }
 
-/** How many pairs of a run, from `from` on, have room in so many words. */
+/** Returns how many pairs of a batch, starting at `from`, fit into `roomWords`. */
 function fitting(places: Int32Array, from: number, roomWords: number): number {
   let count = 0;
   for (let at = PLACES * from, left = roomWords; at < places.length; at += PLACES, count++) {
@@ -413,7 +422,7 @@ function fitting(places: Int32Array, from: number, roomWords: number): number {
   return count;
 }
 
-/** As a signed number of the same order. */
+/** Returns four key bytes as a signed integer that sorts in the same order. */
 function headOf(bytes: Uint8Array, at: number): number {
   return ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) ^ SIGN;
 }

@@ -1,4 +1,4 @@
-/** A key as pages compare and store it. */
+/** A search key in the word-aligned form in which cache pages compare and store keys. */
 
 import { type Key, readBinary, writeBinary } from '../../base/index.ts';
 import { PLACES } from '../kv/entries.ts';
@@ -8,15 +8,15 @@ import { copyAsWords, wordsFor } from '../kv/word-copy.ts';
 
 /** Longer keys are not cached. */
 export const LONGEST_KEY_BYTES = 1024;
-/** So much of a longer key tells its place among all that are. */
+/** This many bytes of an overlong key determine its order relative to all cached keys. */
 const COMPARED_BYTES = LONGEST_KEY_BYTES + 1;
 
-/** Longer ones are worth a native call. */
+/** Longer keys are copied with a native call. */
 const SHORT_KEY = 16;
 
-/** One serves for one key after the other. */
+/** A probe is reused for one key after another. */
 export class Probe {
-  /** Behind the key stand four zeros. */
+  /** The key, followed by four zero bytes. */
   readonly bytes = new Uint8Array(LONGEST_KEY_BYTES + 8);
   readonly words = new Int32Array(this.bytes.buffer);
   length = 0;

@@ -1,11 +1,11 @@
 /**
- * Hot parts of the key space in memory, ordered, with knowledge of absence.
+ * An ordered in-memory cache of hot key ranges that also records which keys are absent.
  *
- * An entry says what is known about its key, and whether it is continuous: then no key exists between it and the next entry. So
- * a point is known when its entry is, or when the entry below is continuous; a range is known when it can be walked without
- * crossing an unknown gap. Removing an entry makes the gap around it unknown; it never makes an answer wrong.
+ * An entry holds the state of its key and a continuity flag, which means that no key exists between it and the next
+ * entry. A point read hits if the key has an entry or the preceding entry is continuous. A range read hits if it
+ * crosses no unknown gap. Removing an entry makes the gap around it unknown, so eviction never causes a wrong result.
  *
- * Entries lie in pages outside of the heap, and readers get copies.
+ * Entries are stored in off-heap pages, and readers get copies.
  */
 
 import { type Key, type KeyRange, type KvPair, nextKey } from '../../base/index.ts';
@@ -22,22 +22,22 @@ import { FORGOTTEN, VersionCache } from './version-cache.ts';
 
 type Put = Extract<WriteOperation, { kind: 'put' }>;
 
-/** The answer of `lookup` when the cache does not know. */
+/** The result of `lookup` on a cache miss. */
 export const UNKNOWN = Symbol('unknown');
 
-/** What most entries know: their value, and that nothing lies behind them. */
+/** Most entries are ORDINARY: they have a value and are continuous. */
 const KNOWLEDGE = STATE | CONTINUOUS;
 const ORDINARY = PRESENT | CONTINUOUS;
 
-/** Pages that get another chance in one step, before the next ones go whatever they hold. */
+/** The number of pages that get a second chance in one eviction step. Further pages are evicted unconditionally. */
 const MAX_SPARED = 64;
-/** New keys in one gap that are rather the end of a table than scattered. */
+/** This many new keys in one gap are taken for an append to a table. */
 const LONG_RUN = 16;
-/** One value may have this part of the quota. */
+/** The largest share of the quota that one value may use. */
 const LONGEST_SHARE = 1 / 32;
-/** What a long value takes beside its key and its bytes. */
+/** The memory that a long value needs in addition to its key and bytes. */
 const LONG_OVERHEAD_BYTES = 300;
-/** Beside the quota, for what lay at keys before. */
+/** The size of the version cache, as a share of the quota and in addition to it. */
 const PAST_SHARE = 1 / 32;
 const MOST_PAST_BYTES = 2 << 20;
 
@@ -49,7 +49,7 @@ export class RangeCache {
   readonly #probe = new Probe();
   readonly #long = new Map<Key, Uint8Array>();
   #longBytes = 0;
-  /** The tag of an entry is its place there. */
+  /** The tag of an entry is the position of its previous version in this cache. */
   readonly #past: VersionCache;
 
   constructor(quotaBytes: number) {
@@ -61,7 +61,7 @@ export class RangeCache {
     return this.#pool.sizeBytes + this.#longBytes;
   }
 
-  /** The value at `prefix + key`; undefined when there is none. */
+  /** Returns the value of `prefix + key`, undefined if the key is absent, or UNKNOWN on a miss. */
   lookup(key: Key, prefix = ''): Uint8Array | undefined | typeof UNKNOWN {
     if (!this.#seek(key, prefix)) return this.#isInKnownGap() ? undefined : UNKNOWN;
     const { page, slot } = this.#tree;
@@ -70,7 +70,10 @@ export class RangeCache {
     return state === ABSENT ? undefined : readValue(page, slot, this.#long);
   }
 
-  /** The key's value and those before it, as far as they are remembered; null where there was none. To be read before the next write. */
+  /**
+   * Yields the current value and then the cached earlier ones; null means that the key was absent. Must be consumed
+   * before the next write.
+   */
   *past(key: Key): Generator<Uint8Array | null> {
     if (!this.#seek(key)) return;
     const { page, slot } = this.#tree;
@@ -80,14 +83,14 @@ export class RangeCache {
     yield* this.#past.from(before);
   }
 
-  /** For `gather`. */
+  /** Returns an empty collector for `gather`. */
   nothingGathered(): Gathered {
     return new Gathered(this.#long);
   }
 
   /**
-   * Adds the entries of a range behind `prefix` until there are `limit`; false where the cache does not know them all.
-   * `isPassing`: they do not count as read.
+   * Collects up to `limit` entries of a range under `prefix`. Returns false if part of the range is not cached. With
+   * `isPassing`, the entries do not count as read.
    */
   gather(prefix: string, range: KeyRange, into: Gathered, limit: number, isPassing = false): boolean {
     const tree = this.#tree;
@@ -115,7 +118,7 @@ export class RangeCache {
     }
   }
 
-  /** The same from the end of the range down. */
+  /** Like `gather`, in descending order. */
   gatherReverse(range: KeyRange, into: Gathered, limit: number): boolean {
     this.#seek(endOf(range));
     let { slot } = this.#tree;
@@ -138,7 +141,10 @@ export class RangeCache {
     return false;
   }
 
-  /** A point read found `value` (undefined: nothing) for a key of which `lookup` knew nothing, so neither of its gap. */
+  /**
+   * Caches the result of a point read (undefined if absent). `lookup` must have missed the key, so its gap is unknown
+   * too.
+   */
   fillPoint(key: Key, value: Uint8Array | undefined): void {
     if (this.#seek(key)) this.#replace(key, value, FORGOTTEN);
     else this.#insert(key, value, 0);
@@ -175,9 +181,9 @@ export class RangeCache {
   }
 
   /**
-   * Of many writes that nobody has asked for, so they displace nothing: the put at `from`, and those behind it that fall into the
-   * same gap. A new key enters only behind one that is read; of a long run the last is kept, for the knowledge of what comes behind
-   * it. Answers how many were taken.
+   * Applies bulk writes without evicting other data: the put at `from` and the following puts in the same gap. A new
+   * key is cached only if its predecessor has been read. Of a long sequence only the last key is kept, to remember that
+   * the gap after it is empty. Returns the number of operations consumed.
    */
   putSparingly(operations: readonly WriteOperation[], from: number): number {
     const { key, value } = operations[from] as Put;
@@ -199,11 +205,11 @@ export class RangeCache {
   }
 
   /**
-   * A run that falls into one gap; else false, and nothing is changed. `isWanted`: all of it enters. Else only its last pair, for the
-   * knowledge of what comes behind it.
+   * Applies a sorted batch that falls into one gap; otherwise returns false and changes nothing. With `isWanted` all
+   * pairs are cached. Without it only the last one is, to remember that the gap after it is empty.
    */
   putRun(run: SortedBatch, isWanted: boolean): boolean {
-    // Whoever has looked whether its keys are free may have left an entry at the first.
+    // A uniqueness check of the batch may have left an entry at its first key.
     const from = run.count > 1 && this.#seek(run.key) ? 1 : 0;
     if (this.#seek(run.keyAt(from)) || run.lastKey >= this.#gapEnd()) return false;
     if (from > 0) {
@@ -221,7 +227,10 @@ export class RangeCache {
     return true;
   }
 
-  /** From the pair that was sought last up to one that is too long for a page, which is answered; the tree stands in front of that. */
+  /**
+   * Inserts pairs, starting with the one sought last, until one is too long for a page. Returns the index of that pair
+   * and leaves the tree positioned before it.
+   */
   #append(run: SortedBatch, from: number, flags: number): number {
     const tree = this.#tree;
     const past = flags === CONTINUOUS ? this.#past.addNothing() : FORGOTTEN;
@@ -247,12 +256,12 @@ export class RangeCache {
     else this.#replace(key, undefined, FORGOTTEN);
   }
 
-  /** A write elsewhere changed what lay at the key before. */
+  /** Drops the cached earlier versions of a key, because another write has changed them. */
   forgetPast(key: Key): void {
     if (this.#seek(key)) this.#tree.page.setTag(this.#tree.slot, FORGOTTEN);
   }
 
-  /** Nothing is known about the range any more. */
+  /** Invalidates the range. */
   forget(range: KeyRange): void {
     this.#seek(range.start);
     this.#forgetGap();
@@ -271,26 +280,26 @@ export class RangeCache {
     forgetGapBefore(this.#tree.page, this.#tree.slot);
   }
 
-  /** False where the key has no entry. */
+  /** Returns false if the key has no entry. */
   #update(key: Key, value: Uint8Array): boolean {
     if (!this.#seek(key)) return false;
     this.#replace(key, value, this.#remember(this.#tree.page, this.#tree.slot));
     return true;
   }
 
-  /** The key was sought last, not found, and is written. */
+  /** Adds a written key. The last search must have been for this key and failed. */
   #add(key: Key, value: Uint8Array): void {
     if (!this.#isInKnownGap()) this.#insert(key, value, 0);
     else if (this.#insert(key, value, CONTINUOUS)) this.#tree.page.setTag(this.#tree.slot, this.#past.addNothing());
   }
 
-  /** Keys below it belong where the last search has ended, which found nothing. */
+  /** Returns the end of the gap in which the last, failed search ended. */
   #gapEnd(): Key {
     const { page, slot } = this.#tree;
     return slot < page.count ? page.key(slot) : (page.next?.low ?? ABOVE_ALL_KEYS);
   }
 
-  /** How many puts of rising keys follow each other in the gap of the first, which was sought last. */
+  /** Counts the consecutive ascending puts that fall into the gap of the first one, which was sought last. */
   #putsInGap(operations: readonly WriteOperation[], from: number): number {
     const end = this.#gapEnd();
     let to = from + 1;
@@ -301,14 +310,14 @@ export class RangeCache {
     return to - from;
   }
 
-  /** The place of the entry's value among those of the past. */
+  /** Saves the entry's value in the version cache and returns its position there. */
   #remember(page: Page, slot: number): number {
     const state = page.flags(slot) & STATE;
     if (state === PRESENT) return this.#past.add(page, slot);
     return state === ABSENT ? this.#past.addNothing() : FORGOTTEN;
   }
 
-  /** The key was sought last, and not found. False where it is too long to be known. */
+  /** Requires that the last search was for this key and failed. Returns false if the key is too long to cache. */
   #insert(key: Key, value: Uint8Array | undefined, flags: number): boolean {
     if (this.#probe.isTooLong) {
       if (value !== undefined) this.#forgetGap();
@@ -321,7 +330,7 @@ export class RangeCache {
     return true;
   }
 
-  /** The key was sought last, and found. */
+  /** Requires that the last search found this key. */
   #replace(key: Key, value: Uint8Array | undefined, past: number): void {
     const tree = this.#tree;
     const { page, slot } = tree;
@@ -337,7 +346,10 @@ export class RangeCache {
     tree.page.setTag(tree.slot, past);
   }
 
-  /** Answers the state of its entry. A very long value would displace everything else: it stays unknown. */
+  /**
+   * Returns the entry state for a value, and stores a long value. A very long value is not cached, because it would
+   * evict everything else.
+   */
   #take(key: Key, value: Uint8Array | undefined): number {
     if (value === undefined) return ABSENT;
     if (value.length <= LONGEST_VALUE_BYTES) return PRESENT;
@@ -380,8 +392,8 @@ export class RangeCache {
   }
 
   /**
-   * Entries that were read stay, with one hit less than they had or than `mostHits`. So does a boundary for as long as the gap that
-   * it ends is known. Answers whether any did.
+   * Evicts the unread entries of a page. Read entries stay, with their counter capped at `mostHits` and decremented. A
+   * boundary stays while the gap that it ends is known. Returns whether any entry stayed.
    */
   #dropUnread(page: Page, mostHits: number): boolean {
     for (let slot = 0; slot < page.count; ) {
@@ -402,7 +414,7 @@ export class RangeCache {
   }
 }
 
-/** Counts a read of the entry, and answers its flags. */
+/** Counts a read of the entry and returns its flags. */
 function touch(page: Page, slot: number): number {
   const flags = page.flags(slot);
   if ((flags & HITS) !== HITS) page.setFlags(slot, flags + HIT);
@@ -417,7 +429,7 @@ function isLiveBoundary(page: Page, slot: number): boolean {
   return (page.flags(slot) & STATE) === BOUNDARY && (flagsBefore(page, slot) & CONTINUOUS) !== 0;
 }
 
-/** Of the entry before a place; 0 where there is none. */
+/** Returns the flags of the entry before a slot, or 0 if there is none. */
 function flagsBefore(page: Page, slot: number): number {
   if (slot > 0) return page.flags(slot - 1);
   const { previous } = page;

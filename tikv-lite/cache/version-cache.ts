@@ -1,14 +1,14 @@
 /**
- * What lay at keys before their last writes, in a ring: the oldest is overwritten by the newest. A place counts the words written
- * since the beginning, so it tells by itself whether it is still good.
+ * A ring buffer of the previous values of recently written keys. The newest record overwrites the oldest. A position
+ * counts all words ever written, so the position alone shows whether its record still exists.
  *
- *   record:  length of the value, −1 for none(1) how far back the one before it lies, 0 for unknown(1) value
+ *   record:  value length, −1 for absent(1) distance to the previous version, 0 for unknown(1) value
  */
 
 import { copyOut, newMemory, wordsFor } from '../kv/word-copy.ts';
 import type { Page } from './page.ts';
 
-/** The place of what is not remembered. */
+/** The position that stands for a version that is not cached. */
 export const FORGOTTEN = 0;
 
 const HEADER_WORDS = 2;
@@ -16,23 +16,23 @@ const NOTHING = -1;
 
 export class VersionCache {
   readonly #words: Int32Array;
-  /** The place of the next record, and where in the ring that is. */
+  /** The position of the next record, and its index in the ring. */
   #end: number;
   #at = 0;
 
-  /** The longest value of a page fits into `sizeBytes`. */
+  /** `sizeBytes` must be enough for the longest value of a page. */
   constructor(sizeBytes: number) {
     this.#words = new Int32Array(newMemory(wordsFor(sizeBytes)));
-    // Far enough from `FORGOTTEN`.
+    // Start far enough from `FORGOTTEN` that it is never a valid position.
     this.#end = 2 * this.#words.length;
   }
 
-  /** Answers the place of "there was nothing". */
+  /** Records that a key was absent, and returns the position of the record. */
   addNothing(): number {
     return this.#add(NOTHING, 0, FORGOTTEN);
   }
 
-  /** Answers the place of the entry's value; the entry's tag is the place of the one before. */
+  /** Records the entry's value and returns its position. The entry's tag is the position of the previous version. */
   add(page: Page, slot: number): number {
     const length = page.valueLength(slot);
     const count = wordsFor(length);
@@ -41,7 +41,10 @@ export class VersionCache {
     return place;
   }
 
-  /** From a place back, as far as it is remembered; null where there was nothing. To be read before the next write. */
+  /**
+   * Yields the cached versions from a position backwards; null means that the key was absent. Must be consumed before
+   * the next write.
+   */
   *from(newest: number): Generator<Uint8Array | null> {
     const words = this.#words;
     for (let place = newest; this.#holds(place); ) {

@@ -1,6 +1,6 @@
 /**
- * What this client reads now or may yet read: its transactions, from begin to end, and the snapshots that are held. Garbage
- * that one of them may read is left alone.
+ * Tracks the read timestamps of this client's open transactions and held snapshots, so that garbage collection keeps
+ * the versions that they may read.
  */
 
 import { GcFriendlySet, type Ts } from '../../base/index.ts';
@@ -17,7 +17,7 @@ export class ActiveReads {
     return this.#members.size;
   }
 
-  /** Reads at `ts` go on until the answer is called; calling it again does nothing. */
+  /** Registers a reader at `ts` until the returned function is called. Calling it again does nothing. */
   hold(ts: Ts): () => void {
     const reading: Reading = { ts };
     this.#members.add(reading);

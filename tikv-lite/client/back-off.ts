@@ -1,36 +1,39 @@
 /**
- * Waiting between attempts: exponential per class of trouble, with jitter, and one bound on the sum of all waits of an
- * operation. Classes and their order of magnitude are client-go's; times are shorter, as our stores answer in
- * milliseconds and elections take about two seconds.
+ * Exponential backoff with jitter, per error class, with one limit on the total wait of an operation. The classes
+ * follow client-go. The times are shorter, because Shoal's stores respond in milliseconds and elections take about two
+ * seconds.
  *
- * Waits that a busy store asked for have a bound of their own, as in client-go: a store that is overloaded makes its
- * clients slow, and fails nobody who has the patience.
+ * As in client-go, waits requested by a busy store have a separate, larger limit, so that an overloaded store slows its
+ * clients down instead of failing them.
  */
 
 import { pause, type Random, type Timers } from '../../base/index.ts';
 import type { RetryBudget } from './retry-budget.ts';
 import { TransactionError } from './storage.ts';
 
-/** Sums of waits after which an operation gives up. */
+/** The total wait after which an operation fails. */
 const MAX_TOTAL_BACK_OFF_MS = 20_000;
 export const MAX_PREWRITE_BACK_OFF_MS = 40_000;
 export const MAX_COMMIT_BACK_OFF_MS = 41_000;
 export const MAX_CLEAN_UP_BACK_OFF_MS = 5_000;
-/** Sum of the waits that busy stores asked for. */
+/** The limit on the total wait that busy stores request. */
 const MAX_BUSY_BACK_OFF_MS = 600_000;
 
-/** Locks of dead transactions settled one after the other before whoever meets them pauses between them. */
+/** After resolving the locks of dead transactions this many times in a row, an operation starts to back off. */
 const MAX_EAGER_ATTEMPTS = 16;
 
 export type BackOffClass =
   /** The region moved or has no leader. */
   | 'region-miss'
-  /** It split, and whoever says so tells what became of it: many splits in a row must not leave a reader behind. */
+  /**
+   * The region has split and the error names its successors. The waits are short so that a reader keeps up with many
+   * splits.
+   */
   | 'region-split'
-  /** The store does not answer. */
+  /** The store does not respond. */
   | 'store-unreachable'
   | 'server-busy'
-  /** Somebody's lock is in the way. */
+  /** Another transaction's lock blocks the request. */
   | 'lock'
   /** A new leader does not know yet which reads its predecessor served. */
   | 'max-timestamp'
@@ -48,10 +51,10 @@ const WAITS: Readonly<Record<BackOffClass, { readonly firstMs: number; readonly 
   'placement-driver': { firstMs: 20, longestMs: 1000 },
 };
 
-/** Between the attempts of everybody when there are too many of them. */
+/** The minimum backoff once the shared retry budget is exhausted. */
 const SLOWED_MS = 250;
 
-/** What stores suffer from, beside what ails them. */
+/** The classes whose retries add load to stores that are already in trouble. */
 const BURDENS: ReadonlySet<BackOffClass> = new Set(['region-miss', 'store-unreachable', 'server-busy']);
 
 export interface BackOffOptions {
@@ -59,7 +62,7 @@ export interface BackOffOptions {
   /** Without it waits have no jitter. */
   readonly random?: Random | undefined;
   readonly limitMs?: number;
-  /** What it shares with the other operations; without it they do not know of each other. */
+  /** The retry budget shared with other operations. Without it, each operation backs off independently. */
   readonly budget?: RetryBudget | undefined;
 }
 
@@ -70,7 +73,7 @@ export class BackOff {
   readonly #budget: RetryBudget | undefined;
   readonly #nextMs = new Map<BackOffClass, number>();
   #totalMs = 0;
-  /** Asked for by busy stores. */
+  /** The total wait that busy stores have requested. */
   #askedMs = 0;
   #settledLocks = 0;
 
@@ -81,9 +84,9 @@ export class BackOff {
     this.#limitMs = options.limitMs ?? MAX_TOTAL_BACK_OFF_MS;
   }
 
-  /** The locks that an attempt met are out of the way: the next one follows at once, unless there are ever new ones. */
+  /** Called after the blocking locks were resolved. The retry is immediate unless new locks keep appearing. */
   afterSettledLocks(): Promise<void> | undefined {
-    return ++this.#settledLocks > MAX_EAGER_ATTEMPTS ? this.wait('lock', 'locks that come again') : undefined;
+    return ++this.#settledLocks > MAX_EAGER_ATTEMPTS ? this.wait('lock', 'locks that keep reappearing') : undefined;
   }
 
   /**
@@ -97,7 +100,7 @@ export class BackOff {
       throw new TransactionError('unavailable', `gave up after waiting ${Math.round(waitedMs)} ms for ${reason}`);
     const { firstMs, longestMs } = WAITS[kind];
     if (kind === 'region-split' && !this.#nextMs.has(kind)) {
-      // The refusal said where to go.
+      // The error names the new regions, so the first retry is immediate.
       this.#nextMs.set(kind, firstMs);
       return;
     }

@@ -95,7 +95,7 @@ async function ingestPairs(
   return left;
 }
 
-/** False where they have to go one by one: others have written between them, or no one region takes them all. */
+/** Ingests the pairs as one batch. Returns false if other keys exist between them or if they span regions. */
 async function ingestAsOne(context: ClientContext, pairs: FixedWidthPairs, asOf: Ts): Promise<boolean> {
   context.garbage.require(asOf);
   const region: RegionService = await context.router.locate(pairs.first);
@@ -110,7 +110,10 @@ async function ingestAsOne(context: ClientContext, pairs: FixedWidthPairs, asOf:
   return true;
 }
 
-/** At least one: a region that does not hold the first key says so itself. */
+/**
+ * Returns the end of the pairs within the region. It includes at least one, so that a wrong region returns a region
+ * error.
+ */
 function endWithin({ range }: RegionService, pairs: readonly KvPair[], from: number): number {
   if (range.end === undefined || pairs.at(-1)!.key < range.end) return pairs.length;
   let end = from + 1;

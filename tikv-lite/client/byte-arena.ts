@@ -1,16 +1,16 @@
 /**
- * Bytes of many short pieces, outside of the heap: appended, and read by their address. Those of the oldest blocks go to a
- * temporary file where there is one, once more than a quota is in memory; their addresses stay.
+ * An append-only off-heap arena for many short byte strings, which are read by address. Above a memory quota the oldest
+ * blocks spill to a temporary file, if one is available. Addresses stay valid.
  */
 
 import { defined, partOf, SpillFile, type TemporaryFiles } from '../../base/index.ts';
 
 const BLOCK_BYTES = 1 << 20;
-/** Read ahead of someone who reads on where the last read ended. */
+/** The read-ahead size for sequential reads from the file. */
 const WINDOW_BYTES = 256 << 10;
 
 interface Block {
-  /** Undefined once they are in the file. */
+  /** Undefined once the block has spilled to the file. */
   bytes: Buffer | undefined;
   usedBytes: number;
   fileOffset: number;
@@ -30,7 +30,7 @@ export class ByteArena {
   /** Blocks before this one are in the file. */
   #spilled = 0;
   #memoryBytes = 0;
-  /** In the last block. */
+  /** The free space in the last block. */
   #roomBytes = 0;
   #window = NOTHING;
   #lastEnd = -1;
@@ -44,7 +44,7 @@ export class ByteArena {
     return this.#memoryBytes;
   }
 
-  /** Answers their address. */
+  /** Appends the bytes and returns their address. */
   append(bytes: Uint8Array): number {
     const blocks = this.#blocks;
     if (bytes.length >= this.#roomBytes) this.#addBlock(bytes.length);
@@ -56,7 +56,7 @@ export class ByteArena {
     return (blocks.length - 1) * BLOCK_BYTES + at;
   }
 
-  /** A long piece has one of its own: so every piece begins below BLOCK_BYTES. */
+  /** An oversized value gets its own block, so every value starts at an offset below BLOCK_BYTES. */
   #addBlock(length: number): void {
     this.#roomBytes = 0;
     this.#spillOldest();
@@ -66,7 +66,7 @@ export class ByteArena {
     this.#roomBytes = bytes.length;
   }
 
-  /** Shared bytes: nobody may change them. */
+  /** Returns shared bytes, which the caller must not modify. */
   read(address: number, length: number): Buffer {
     const block = this.#blocks[Math.floor(address / BLOCK_BYTES)]!;
     const at = address & (BLOCK_BYTES - 1);
@@ -74,7 +74,7 @@ export class ByteArena {
     return this.#readFile(block, at, length);
   }
 
-  /** A promise while the disk is behind. */
+  /** Returns a promise while the spill file applies backpressure. */
   whenWritten(): Promise<void> | undefined {
     return this.#file?.whenWritten();
   }

@@ -1,4 +1,4 @@
-/** What the parts of the client share. */
+/** The dependencies that all parts of the transaction client share. */
 
 import type { Clock, InterruptibleWaits, Random, Timers, ValueOrPromise } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
@@ -18,7 +18,7 @@ export interface ClientContext {
   readonly oracle: TimestampOracle;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Spreads the attempts of those who wait for the same thing. */
+  /** The source of jitter for retries. */
   readonly random?: Random | undefined;
   readonly resolver: LockResolver;
   readonly background: BackgroundWork;
@@ -26,11 +26,11 @@ export interface ClientContext {
   readonly garbage: GarbageBound;
   readonly active: ActiveReads;
   readonly retries: RetryBudget;
-  /** Of statements that may be killed. */
+  /** Waits that KILL can interrupt. */
   readonly waits: InterruptibleWaits;
 }
 
-/** The same, with the reads of one snapshot going where the options say. */
+/** Returns a context that routes the reads of one snapshot according to the read options. */
 export function contextForReads(context: ClientContext, reads: ReadOptions | undefined): ClientContext {
   if (reads?.isWaitedFor === true) return { ...context, garbage: new GarbageBound() };
   if (reads === undefined || (reads.isStale !== true && (reads.replicaRead ?? 'leader') === 'leader')) return context;
@@ -43,11 +43,16 @@ export function newBackOff(context: ClientContext, limitMs?: number): BackOff {
   return new BackOff(limitMs === undefined ? { timers, random, budget } : { timers, random, budget, limitMs });
 }
 
-/** Work nobody waits for (commits of secondaries), bounded; `drain` lets it end before the store closes. */
+/**
+ * A bounded set of background tasks, such as commits of secondary keys. `drain` waits for them before the store closes.
+ */
 export class BackgroundWork {
   readonly #running = new Set<Promise<unknown>>();
 
-  /** Runs `work` in the background while there is room, else to its end. Its failure is nobody's: locks get resolved. */
+  /**
+   * Runs `work` in the background, or returns its promise if the limit is reached. Errors are ignored, because leftover
+   * locks are resolved later.
+   */
   run(work: () => Promise<unknown>): ValueOrPromise<unknown> {
     const running = work().catch(() => undefined);
     if (this.#running.size >= MAX_BACKGROUND) return running;

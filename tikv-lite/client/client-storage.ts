@@ -1,4 +1,4 @@
-/** What every `Storage` does, wherever its regions are. */
+/** The part of the `Storage` implementation that is common to a single process and a cluster. */
 
 import {
   type Clock,
@@ -48,7 +48,7 @@ export interface ClientParts {
   /** Without it nothing is collected until `collectGarbage` is called. */
   readonly gc?: GcOptions | undefined;
   readonly authority?: SafePointAuthority | undefined;
-  /** Where others may move the safe point: what is known of it. */
+  /** The known safe point, if other processes may advance it. */
   readonly garbage?: GarbageBound | undefined;
   /** See `StoreClient.tellAlive`. */
   readonly tellAlive?: (() => boolean) | undefined;
@@ -139,29 +139,32 @@ export class ClientStorage implements Storage {
   }
 
   /**
-   * Clears locks of transactions that began at or below `upTo` and have ended without telling, as far as regions can be
-   * reached now. Answers those that live, and above which timestamp they will commit from now on.
+   * Resolves the locks of finished or dead transactions that started at or below `upTo`, in the regions that are
+   * reachable now. Returns the live transactions, each with the timestamp above which it will commit.
    */
   settleLocks(range: KeyRange, upTo: Ts, isWanted?: IsWanted): Promise<readonly PushedTransaction[]> {
     return settleLocksIn(this.#context, range, upTo, isWanted);
   }
 
-  /** Runs one round of garbage collection up to `safePoint`; answers the number of records removed here. */
+  /**
+   * Runs one round of garbage collection up to `safePoint`, and returns the number of records that this process
+   * removed.
+   */
   collectGarbage(safePoint: Ts): Promise<number> {
     return this.garbage.collect(safePoint);
   }
 
-  /** Reads below are refused. */
+  /** Reads below this timestamp are rejected. */
   get safePoint(): Ts {
     return this.#garbage.safePoint;
   }
 
-  /** Transactions that have not ended, and snapshots that are held. */
+  /** The number of open transactions and held snapshots. */
   get activeReads(): number {
     return this.#context.active.size;
   }
 
-  /** Lets background work end. Transactions under way fail or stay as they are. */
+  /** Waits for background work to finish. Open transactions fail or are left as they are. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#context.heartBeats.close();
@@ -170,7 +173,7 @@ export class ClientStorage implements Storage {
   }
 }
 
-/** The oracle could not answer; what to do is the caller's: come back later. */
+/** Reports a failure of the timestamp oracle as 'unavailable', so that the caller may retry later. */
 function noTimestamp(error: unknown): never {
   if (error instanceof TransactionError) throw error;
   throw new TransactionError('unavailable', `no timestamp: ${error instanceof Error ? error.message : String(error)}`);

@@ -1,4 +1,4 @@
-/** Timestamps of a placement driver that may be away for a while: asked again until it answers. */
+/** A timestamp oracle that gets timestamps from PD and retries with backoff while PD is unavailable. */
 
 import { isPromise, type Random, type Timers, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { PdError, type TimestampOracle } from '../../pd/index.ts';
@@ -15,7 +15,7 @@ export class ClusterOracle implements TimestampOracle {
     this.#random = random;
   }
 
-  /** Rejects with TransactionError 'unavailable' when the placement driver stays away. */
+  /** Rejects with TransactionError 'unavailable' if PD stays unreachable. */
   getTs(): ValueOrPromise<Ts> {
     const ts = this.#pd.getTs();
     return isPromise(ts) ? ts.catch((error: unknown) => this.#askAgain(error)) : ts;

@@ -1,4 +1,4 @@
-/** `Storage` over the stores of a cluster: regions are found with the placement driver and called over the network. */
+/** `Storage` over the stores of a cluster: regions are located through PD and called over the network. */
 
 import { type Clock, PeriodicTask, type Random, type Timers, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { type PdClient, PdError } from '../../pd/index.ts';
@@ -18,29 +18,37 @@ export interface ClusterStorageOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
-  /** The stores are TiKV's own: TiKV computes, too, but not to the letter what MySQL does. */
+  /** The stores are TiKV, whose coprocessor does not match MySQL's results exactly. */
   readonly isTikv?: boolean | undefined;
-  /** With it this process collects garbage, beside any others that do, and protects its readers from them. */
+  /**
+   * If set, this process runs garbage collection, possibly alongside others, and protects its readers from their
+   * rounds.
+   */
   readonly gc?: GcOptions;
   readonly safePointTimes?: SafePointTimes;
-  /** Where this process stands, as the label `zone` of stores says of them; for reads of the closest replicas. */
+  /** The zone of this process, matched against the `zone` label of stores for closest-replica reads. */
   readonly zone?: string | undefined;
 }
 
-/** How a gateway and whoever collects garbage keep out of each other's way; the same in all gateways of a cluster. */
+/**
+ * The timing of the safe point lease between gateways and the garbage collector. It must be the same on all gateways.
+ */
 export interface SafePointTimes {
-  /** The placement driver is asked so often. */
+  /** The interval at which PD is polled. */
   readonly pollMs: number;
-  /** An answer is good for so long. */
+  /** How long a response from PD stays valid. */
   readonly leaseMs: number;
-  /** From the refusal of reads to the removal of versions: longer than a lease and the longest call together. */
+  /** The delay between rejecting reads and removing versions. It exceeds the lease plus the longest call. */
   readonly graceMs: number;
 }
 
-/** client-go asks every 10 s, too; the longest call takes a minute. */
+/** client-go also polls every 10 s. The longest call takes a minute. */
 const SAFE_POINT_TIMES: SafePointTimes = { pollMs: 10_000, leaseMs: 60_000, graceMs: 125_000 };
 
-/** Opens at once; the first call finds the regions. `pd` and `stores` stay the caller's to close. */
+/**
+ * Returns immediately; the first request locates the regions. The caller remains responsible for closing `pd` and
+ * `stores`.
+ */
 export function openClusterStorage(options: ClusterStorageOptions): ClusterStorage {
   return new ClusterStorage(options);
 }
@@ -101,14 +109,17 @@ export class ClusterStorage extends ClientStorage {
     this.#barrier = new ReaderBarrier({ pd, timers, name, intervalMs: gc.intervalMs, needed });
   }
 
-  /** Nobody reads before the safe point is known: that is seen to here, where every transaction begins. */
+  /** Also waits until the safe point is known, because every transaction begins here and must not read before that. */
   override currentTs(): ValueOrPromise<Ts> {
     const ts = super.currentTs();
     if (this.#garbage.isKnown) return ts;
     return Promise.all([ts, this.#untilSafePoint()]).then(([known]) => known);
   }
 
-  /** As patient as with timestamps: another placement driver may be taking over. Rejects with TransactionError 'unavailable'. */
+  /**
+   * Retries as long as a timestamp request does, because another PD may be taking over. Rejects with TransactionError
+   * 'unavailable'.
+   */
   async #untilSafePoint(): Promise<void> {
     const backOff = new BackOff({ timers: this.#timers, random: this.#random });
     for (;;) {
@@ -125,7 +136,7 @@ export class ClusterStorage extends ClientStorage {
     await Promise.all([this.#barrier?.close(), super.close()]);
   }
 
-  /** Without an answer everything stays as it is. */
+  /** Fetches the safe point and renews its lease. If PD does not respond, nothing changes. */
   async #askSafePoint(): Promise<void> {
     const askedAtMs = this.#clock.monotonicMs();
     try {

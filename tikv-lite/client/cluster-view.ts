@@ -1,6 +1,6 @@
 /**
- * The regions and stores of a cluster, for those who look at them and move them: statements about regions, system tables.
- * Keys are user keys here, except inside `Region`.
+ * An administrative view of the regions and stores of a cluster, for region statements and system tables. Keys are user
+ * keys, except inside `Region`.
  */
 
 import type { Key, KeyRange, RegionId } from '../../base/index.ts';
@@ -24,37 +24,37 @@ export interface RegionStatus extends RegionWithLeader {
 
 export interface StoreStatus {
   readonly store: StoreDescriptor;
-  /** undefined when it told nothing lately. */
+  /** Undefined if the store has sent no recent heartbeat. */
   readonly report: StoreHeartbeat | undefined;
-  /** How it is doing, whatever was decided about it. */
+  /** The observed health of the store, independent of its administrative state. */
   readonly condition: StoreCondition;
 }
 
 export interface SplitResult {
-  /** The regions that begin at one of the keys, were they there before or not. */
+  /** The regions that begin at one of the keys, including those that already existed. */
   readonly regionIds: readonly RegionId[];
-  /** How many of them the call made. */
+  /** The number of regions that this call created. */
   readonly newRegions: number;
 }
 
 /** Every call may reject with PdError. */
 export interface ClusterView extends PdAdmin {
-  /** The regions that meet a range, in key order. */
+  /** Returns the regions that overlap a range, in key order. */
   regions(range: KeyRange): Promise<readonly RegionStatus[]>;
   stores(): Promise<readonly StoreStatus[]>;
-  /** Splits at keys and waits, but not for ever: fewer regions are answered then. */
+  /** Splits at the keys and waits for completion. After a timeout it returns fewer regions. */
   split(keys: readonly Key[]): Promise<SplitResult>;
-  /** Spreads regions over the stores; answers when that was begun. */
+  /** Scatters regions over the stores. Resolves once the scattering has started. */
   scatter(regionIds: readonly RegionId[]): Promise<void>;
 }
 
-/** Regions asked of the placement driver at a time. */
+/** The number of regions requested from PD at a time. */
 const PAGE_REGIONS = 1024;
 
-/** How often the placement driver is asked whether all splits are done; it answers after 20 s at the latest. */
+/** The number of times PD is asked whether the splits are done. Each call takes at most 20 s. */
 const MAX_SPLIT_WAITS = 6;
 
-/** Of a region of which nothing was told yet. */
+/** The statistics of a region that has not reported yet. */
 export const NO_STATISTICS: RegionStatistics = {
   approximateBytes: 0,
   approximateKeys: 0,
@@ -65,7 +65,10 @@ export const NO_STATISTICS: RegionStatistics = {
   isScheduling: false,
 };
 
-/** By the ids of the stores; none from a placement driver that cannot tell: PD's, or one of an earlier version. */
+/**
+ * Returns the store conditions by store id. The map is empty for TiKV's PD or an older Shoal PD, which do not support
+ * the request.
+ */
 async function conditionsOf(pd: PdClient): Promise<ReadonlyMap<number, StoreCondition>> {
   try {
     const stores = await pd.ask({ kind: 'stores' });
@@ -76,7 +79,7 @@ async function conditionsOf(pd: PdClient): Promise<ReadonlyMap<number, StoreCond
   }
 }
 
-/** At how many of the keys a region begins; keys that lie close together are asked about together. */
+/** Counts the keys at which a region begins. Nearby keys share one request. */
 async function countStarts(pd: PdClient, regionKeys: readonly Key[]): Promise<number> {
   const sorted = [...new Set(regionKeys)].sort();
   const starts = new Set<Key>();
@@ -90,7 +93,7 @@ async function countStarts(pd: PdClient, regionKeys: readonly Key[]): Promise<nu
   return sorted.filter((key) => starts.has(key)).length;
 }
 
-/** A cluster as its placement driver sees it. */
+/** Returns the view of a cluster as PD reports it. */
 export function clusterViewOf(pd: PdClient): ClusterView {
   const regions = async (range: KeyRange): Promise<readonly RegionStatus[]> => {
     const found: RegionStatus[] = [];

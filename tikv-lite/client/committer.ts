@@ -1,14 +1,15 @@
 /**
- * Commits a transaction's buffer: in one phase when one region and one log entry hold it all, by async commit when it is
- * small, else in two phases. The user hears of success when the outcome is decided and durable: after the one-phase
- * write, after all prewrites of an async commit, after the commit of the primary. The rest runs in the background.
+ * The client side of Percolator commit. It uses one-phase commit if the transaction fits into one region and one log
+ * entry, async commit if it is small, and two-phase commit otherwise. Success is reported once the outcome is decided
+ * and durable: after the one-phase write, after all prewrites of an async commit, or after the commit of the primary.
+ * The rest runs in the background.
  *
- * Many keys are written and committed a few at a time, each piece in a turn of its own, so that whoever else is at work
- * hardly notices.
+ * A large transaction is prewritten and committed in batches, yielding between them so that other sessions are not
+ * delayed.
  *
- * A request that may decide the outcome and gets no answer leaves it open: it may have been carried out, or be carried
- * out later. Failure is reported then only once a rollback record on the primary has closed that door; if there is none
- * to be had, the outcome is 'undetermined'.
+ * If a request that may decide the outcome gets no response, it may have been executed or may still be. Failure is then
+ * reported only after a rollback record on the primary has ruled out a commit. If that record cannot be written, the
+ * outcome is 'undetermined'.
  */
 
 import { isPromise, type Key, MAX_TS, NO_TS, type Ts, type ValueOrPromise, yieldNow } from '../../base/index.ts';
@@ -32,7 +33,7 @@ import { type CommitBound, MAX_REMOTE_VALUE_BYTES, TransactionError } from './st
 
 export interface Committing extends Writes {
   readonly startTs: Ts;
-  /** By the monotonic clock. */
+  /** The start time on the monotonic clock. */
   readonly startedMs: number;
   readonly forUpdateTs: Ts;
   readonly sizeBytes: number;
@@ -41,9 +42,12 @@ export interface Committing extends Writes {
   readonly writesNewKeys: boolean;
   /** The commit does not wait for locks. It fails with 'write-conflict' if a key exists or is locked. */
   readonly hasUnlockedInserts?: boolean | undefined;
-  /** A commit_ts that a store promises may lie below that of somebody who has just written one of its unlocked keys. */
+  /**
+   * Other transactions may write the same unlocked keys, so a commit_ts computed by a store could be below one of
+   * theirs.
+   */
   readonly sharesKeys?: boolean | undefined;
-  /** Throws when a large commit shall end: while it is not decided, it is undone. */
+  /** Throws to interrupt a large commit, which is rolled back if it is not yet decided. */
   readonly checkInterrupted?: (() => void) | undefined;
 }
 
@@ -52,25 +56,26 @@ const ONE_PC_MAX_BYTES = 4 * 1024 * 1024;
 /** TiDB's bounds for async commit: every secondary is listed in the primary's lock. */
 const ASYNC_COMMIT_MAX_KEYS = 256;
 const ASYNC_COMMIT_MAX_KEY_BYTES = 4096;
-/** Above so many keys the transaction is committed piece by piece. */
+/** A transaction with more keys is committed in batches. */
 const FEW_KEYS = 4096;
-/** Of those that nobody knows yet so many are committed together. */
+/** The batch size for new keys that no reader can see yet. */
 const NEW_KEYS_PIECE = 1024;
 /**
- * Mutations of one prewrite request: here one log entry each, over the network client-go's class; and how many requests are
- * under way. Of many mutations here each request is made in a turn of its own, and the next ones while it is written.
+ * The size of one prewrite request (one log entry locally, client-go's size over the network) and the number of
+ * concurrent requests. A large local commit yields between requests and builds the next ones while the previous one is
+ * written.
  */
 const LOCAL_BATCH = { keys: 128, bytes: 128 * 1024, atOnce: 2, pieces: 8 };
 const REMOTE_BATCH = { keys: 1024, bytes: 16 * 1024, atOnce: 16, pieces: 1 };
-/** The locks of many mutations are written as runs, which costs a fraction of taking them away. */
+/** The locks of a large transaction are written as sorted batches, which is much cheaper than removing them. */
 const LOCAL_RUN = { ...LOCAL_BATCH, keys: 512 };
-/** Where no other store has to get it: a row with all that fits into a packet of MySQL's default size. */
+/** The value limit in a single process: enough for a row that fills a packet of MySQL's default size. */
 const MAX_LOCAL_VALUE_BYTES = 68 * 1024 * 1024;
 const OPTIMISTIC_TTL_MS = 3000;
 const TTL_PER_ROOT_MIB_MS = 6000;
 const MIB = 1024 * 1024;
 
-/** A commit this large may take longer than its locks live: it keeps them alive. */
+/** A commit of this size may outlast its lock TTL, so it sends heartbeats. */
 const HEART_BEAT_BYTES = 8 * MIB;
 
 interface Committed {
@@ -82,11 +87,11 @@ interface PrewriteMode {
   readonly minCommitTs: Ts;
 }
 
-/** Some of many mutations. */
+/** A slice of the mutations of a large transaction. */
 interface Piece {
   readonly start: number;
   readonly end: number;
-  /** The pieces below this key are done. */
+  /** All slices below this key are finished. */
   readonly from: Key | undefined;
 }
 
@@ -122,7 +127,10 @@ async function commitInPieces(context: ClientContext, committing: Committing): P
   return new Committer(context, committing, mutations).run();
 }
 
-/** Nobody reads them before all is there, and nobody misses them if it never is: each piece is committed by itself. */
+/**
+ * Commits each batch as its own transaction. This is safe because the keys are not read until all are written, and are
+ * not needed if the commit fails.
+ */
 async function commitNewKeys(
   context: ClientContext,
   committing: Committing,
@@ -144,16 +152,19 @@ async function commitNewKeys(
 class Committer implements Beating {
   readonly #context: ClientContext;
   readonly #committing: Committing;
-  /** All mutations, or else there are many. */
+  /** The mutations of a small transaction. A large one uses `#many` instead. */
   readonly #few: readonly Mutation[] | undefined;
   readonly #many: ManyMutations | undefined;
   readonly #batch: typeof LOCAL_BATCH;
   readonly #primary: Key;
   readonly #backOff: BackOff;
-  /** Keys that may have a lock by now; of many the first so many. */
+  /** The keys that may be locked by now. A large transaction counts them in `#begun` instead. */
   #prewritten: Key[] = [];
   #begun = 0;
-  /** The next request may meet the effects of one that failed; over the network of a refused one, too: it may come twice. */
+  /**
+   * The next request may find the effects of a failed one. Over the network this includes a rejected request, which may
+   * be delivered twice.
+   */
   #isRetry = false;
   /** A request that decides the outcome may have been carried out although its reply was lost. */
   #isOpen = false;
@@ -179,7 +190,7 @@ class Committer implements Beating {
     const few = this.#few;
     const bytes = hasUnlockedInserts === true ? buffer.contentBytes : sizeBytes;
     if (few === undefined || bytes > ONE_PC_MAX_BYTES) return this.#runInBatches();
-    // Our stores keep the versions of a one-phase commit in order; those behind a network may be TiKV's.
+    // Shoal's stores keep the versions of a one-phase commit in order, but a remote store may be TiKV.
     if (sharesKeys === true && this.#context.router.isRemote) return this.#runInBatches();
     const located = this.#context.router.locate(few[0]!.key);
     if (!isPromise(located)) return this.#runFrom(located, few);
@@ -201,7 +212,7 @@ class Committer implements Beating {
     );
   }
 
-  // One phase.
+  // One-phase commit.
 
   #onePhase(region: RegionService, few: readonly Mutation[], minCommitTs: Ts): ValueOrPromise<Committed> {
     let reply: ValueOrPromise<PrewriteReply>;
@@ -261,7 +272,7 @@ class Committer implements Beating {
     if (decides && mayHaveRun(error)) this.#isOpen = true;
   }
 
-  // Two phases and async commit.
+  // Two-phase commit and async commit.
 
   async #runInBatches(): Promise<Committed> {
     const { sizeBytes, isPessimistic, hasUnlockedInserts } = this.#committing;
@@ -295,7 +306,7 @@ class Committer implements Beating {
     return committed;
   }
 
-  /** Answers the commit_ts that all regions promised, or undefined when it is an ordinary two-phase commit. */
+  /** Returns the commit_ts of an async commit, or undefined for an ordinary two-phase commit. */
   async #prewritePieces(mode: PrewriteMode): Promise<Ts | undefined> {
     if (this.#few !== undefined) return this.#prewriteAll(this.#few, mode, this.#prewritten);
     const many = this.#many!;
@@ -321,7 +332,7 @@ class Committer implements Beating {
     this.#isInterrupted = false;
   }
 
-  /** `begun` gets the keys that may have a lock from now on. */
+  /** Appends to `begun` the keys that may be locked from now on. */
   async #prewriteAll(mutations: readonly Mutation[], mode: PrewriteMode, begun?: Key[]): Promise<Ts | undefined> {
     let commitTs = NO_TS;
     let isAsync = mode.isAsync;
@@ -361,7 +372,7 @@ class Committer implements Beating {
   async #commitPrimary(): Promise<Committed> {
     const { startTs } = this.#committing;
     const backOff = newBackOff(this.#context, MAX_COMMIT_BACK_OFF_MS);
-    // A commit whose answer was lost may have happened: it is asked for again at the same timestamp.
+    // A commit whose response was lost may have succeeded, so it is retried with the same timestamp.
     let commitTs: Ts | undefined;
     for (;;) {
       let done: Done;
@@ -393,14 +404,14 @@ class Committer implements Beating {
 
   async #newCommitTs(): Promise<Ts> {
     const { bound, sharesKeys } = this.#committing;
-    // The very next timestamp may be one that a store has promised to somebody.
+    // Skip one timestamp, which a store may already have chosen as another transaction's commit_ts.
     if (sharesKeys === true) await this.#context.oracle.getTs();
     const commitTs = await this.#context.oracle.getTs();
     if (bound !== undefined && commitTs > bound.allowedUntil) await bound.allow(commitTs);
     return commitTs;
   }
 
-  /** The primary is committed already, which is no trouble. */
+  /** Commits all keys. Committing the primary again is harmless. */
   #commitAll(commitTs: Ts): Promise<void> {
     const { startTs } = this.#committing;
     const backOff = newBackOff(this.#context, MAX_COMMIT_BACK_OFF_MS);
@@ -413,7 +424,7 @@ class Committer implements Beating {
     const { garbage, router } = this.#context;
     const commitPiece = ({ start, end, from }: Piece): Promise<void> => {
       if (router.hasShortcuts !== true || garbage.safePoint >= commitTs) return commit(many.keys(start, end));
-      // In one process the store is told once more what it wrote into the locks, and need not read them.
+      // In a single process, pass the mutations again so that the store need not read them from the locks.
       const mutations = many.slice(start, end);
       const known = new Map(mutations.map((mutation) => [mutation.key, mutation]));
       return commit(lockingKeys(mutations), { known, from });
@@ -421,14 +432,14 @@ class Committer implements Beating {
     return this.#lastOfAll(this.#forPieces(many, commitPiece));
   }
 
-  /** Nobody asks the buffer after it. */
+  /** Releases the write buffer when `work` ends. */
   #lastOfAll(work: Promise<void>): Promise<void> {
     return work.finally(() => this.#committing.buffer.release());
   }
 
-  /** Takes the locks away that many mutations may have, in the order of their keys. */
+  /** Calls `work`, in key order, for each slice of a large transaction that may hold locks. */
   #forPieces(many: ManyMutations, work: (piece: Piece) => Promise<void>): Promise<void> {
-    /** Where the pieces that are under way begin. */
+    /** The start offsets of the slices in progress. */
     const open = new Set<number>();
     let at = 0;
     return runYielding(this.#context.timers, this.#batch.pieces, () => {
@@ -446,9 +457,9 @@ class Committer implements Beating {
     return keepAlive(this.#context, this.#primary, this.#committing);
   }
 
-  // Failure.
+  // Failure handling.
 
-  /** Undoes what was written and fails; or finds out that the transaction is committed after all. */
+  /** Rolls back and throws, unless the transaction turns out to be committed. */
   async #giveUp(error: unknown): Promise<Committed> {
     if (this.#isOpen) {
       const commitTs = await this.#closeOutcome(error);
@@ -458,16 +469,19 @@ class Committer implements Beating {
       }
     }
     try {
-      // Whoever wants it to end does not wait for that.
+      // An interrupted statement does not wait for the rollback.
       await (this.#isInterrupted ? this.#context.background.run(() => this.#undo()) : this.#undo());
     } catch {
-      // Whoever meets the locks resolves them.
+      // The next transaction that meets the locks resolves them.
     }
     const isSettled = error instanceof TransactionError && error.kind === 'undetermined';
     throw isSettled ? new TransactionError('unavailable', error.message) : error;
   }
 
-  /** Leaves a rollback record on the primary, or answers the commit_ts found there. Throws 'undetermined'. */
+  /**
+   * Writes a rollback record on the primary, or returns the commit_ts found there. Throws 'undetermined' if it can do
+   * neither.
+   */
   async #closeOutcome(cause: unknown): Promise<Ts | undefined> {
     const { startTs } = this.#committing;
     const backOff = newBackOff(this.#context, MAX_CLEAN_UP_BACK_OFF_MS);
@@ -503,7 +517,7 @@ class Committer implements Beating {
     await unlock(this.#context, this.#committing, backOff);
   }
 
-  /** The primary is rolled back: keys without a lock need no record of that. */
+  /** Removes the remaining locks. The primary is already rolled back, so unlocked keys need no rollback record. */
   #removeLocks(many: ManyMutations, backOff: BackOff): Promise<void> {
     const { startTs } = this.#committing;
     return this.#forPieces(many, ({ start, end, from }) =>
@@ -523,7 +537,7 @@ class Committer implements Beating {
     await (isAlive ? this.#backOff.wait('lock', 'a lock') : this.#backOff.afterSettledLocks());
   }
 
-  // Pieces.
+  // Request building.
 
   #request(
     mutations: readonly Mutation[],
@@ -534,7 +548,8 @@ class Committer implements Beating {
     },
   ): PrewriteRequest {
     const { startTs, isPessimistic, forUpdateTs } = this.#committing;
-    // Below the safe point deletions may be gone with which it conflicts. Locks do not depend on what is gone.
+    // Below the safe point, conflicting deletions may have been garbage-collected. Pessimistic locks do not depend on
+    // them.
     if (!isPessimistic) this.#context.garbage.require(startTs);
     return {
       mutations,
@@ -568,7 +583,7 @@ class Committer implements Beating {
     return keyBytes <= ASYNC_COMMIT_MAX_KEY_BYTES;
   }
 
-  /** Of few mutations. */
+  /** Returns the keys that a small transaction locks. */
   #keys(): readonly Key[] {
     return lockingKeys(this.#few ?? []);
   }
@@ -590,7 +605,7 @@ class Committer implements Beating {
   }
 }
 
-/** Gives up the pessimistic locks of a transaction that is not committed. */
+/** Releases the pessimistic locks of a transaction that did not commit. */
 async function unlock(context: ClientContext, committing: Committing, backOff: BackOff): Promise<void> {
   const { startTs, locked, isPessimistic } = committing;
   if (!isPessimistic || locked === undefined) return;
@@ -601,7 +616,7 @@ async function unlock(context: ClientContext, committing: Committing, backOff: B
   );
 }
 
-/** Of mutations in key order; it has at least the one at `from`. */
+/** Returns the end of the batch that starts at `from` in the sorted mutations. A batch has at least one mutation. */
 function endOfBatch(
   mutations: readonly Mutation[],
   from: number,
@@ -626,7 +641,7 @@ function choosePrimary(mutations: readonly Mutation[] | ManyMutations): Key {
   return mutations.slice(0, 1)[0]!.key;
 }
 
-/** A lock that names one can be told to commit later still, and a reader need not wait for it. */
+/** Returns the initial min_commit_ts. Readers can push it forward instead of waiting for the lock. */
 function leastCommitTs({ startTs, forUpdateTs }: Committing): Ts {
   return ((forUpdateTs > startTs ? forUpdateTs : startTs) + 1n) as Ts;
 }

@@ -1,7 +1,8 @@
 /**
- * A DAG over key ranges: the ranges are cut by region, every region answers in pages, and the pages are handed on in key
- * order. Where regions answer at once nothing waits; where they do not, those that follow are asked ahead, a bounded
- * number of them. A task whose region has split or moved goes on with whatever regions hold the rest of its ranges.
+ * Streams the results of a coprocessor DAG over key ranges. The ranges are split by region, each region responds in
+ * pages, and the pages are returned in key order. If a region responds asynchronously, a bounded number of the
+ * following regions are prefetched. After a split or move, a task continues with the regions that now hold its
+ * remaining ranges.
  */
 
 import { chain, isPromise, type KeyRange, type ValueOrPromise } from '../../base/index.ts';
@@ -19,27 +20,27 @@ import { clip, endOf } from '../kv/key-tree.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import type { DagStream } from './storage.ts';
 
-/** How the stream reaches regions; the snapshot it belongs to settles locks and errors. */
+/** The stream's access to regions. The snapshot that owns the stream resolves locks and handles region errors. */
 export interface DagRegions {
   /** The region with the first key of the range, or the last one of a reversed scan. */
   locate(range: KeyRange, reverse: boolean): ValueOrPromise<RegionService>;
-  /** Asks the region at the edge of `ranges` for the leading ones that it holds. */
+  /** Requests a page from the first region in scan order, for the part of `ranges` that it holds. */
   page(ranges: readonly KeyRange[], pageRows: number): ValueOrPromise<DagPage>;
   warn(warning: SqlWarning): void;
   examined(rows: number, bytes: number): void;
 }
 
-/** A reply, and what remains of all ranges asked for. */
+/** A response, and the ranges that remain to be read. */
 export interface DagPage {
   readonly reply: CoprocessorReply;
   readonly rest: readonly KeyRange[];
 }
 
-/** What one region has to answer. */
+/** The work for one region. */
 interface Task {
   ranges: readonly KeyRange[];
   pageRows: number;
-  /** The page asked for ahead of use. */
+  /** The prefetched page. */
   ahead: Promise<DagPage> | undefined;
 }
 
@@ -92,7 +93,7 @@ export class RegionDagStream implements DagStream {
     task.ahead = undefined;
     if (!isPromise(page)) return this.#take(task, page);
     const ahead = this.#askAhead();
-    // It may fail before the page is here, or when the page has failed itself.
+    // The prefetch may fail before the page arrives, or after the page has failed too.
     ahead.catch(() => undefined);
     return page.then(async (late) => {
       await ahead;
@@ -106,7 +107,7 @@ export class RegionDagStream implements DagStream {
     return this.#regions.page(task.ranges, pageRows);
   }
 
-  /** Gives the regions behind the first one their work too; failures wait for their turn. */
+  /** Prefetches from the following regions. Their errors surface when their pages are consumed. */
   async #askAhead(): Promise<void> {
     while (this.#tasks.length < this.#concurrency && this.#rest.length > 0) await this.#cutTask();
     for (const task of this.#tasks.slice(1, this.#concurrency)) {
@@ -117,13 +118,13 @@ export class RegionDagStream implements DagStream {
     }
   }
 
-  /** A task of the ranges that begin in one region. */
+  /** Creates a task from the leading ranges that belong to one region. */
   #cutTask(): ValueOrPromise<void> {
     const edge = this.#reverse ? this.#rest.at(-1) : this.#rest[0];
     if (edge === undefined) return undefined;
     return chain(this.#regions.locate(edge, this.#reverse), ({ range }) => {
       const { inside, outside } = divide(this.#rest, range, this.#reverse);
-      // A region that no longer holds the edge: the page finds the one that does.
+      // If the cached region no longer holds the range, the page request locates the right one.
       const isStale = inside.length === 0;
       this.#rest = isStale ? this.#rest.filter((other) => other !== edge) : outside;
       this.#tasks.push({ ranges: isStale ? [edge] : inside, pageRows: this.#firstPageRows, ahead: undefined });
@@ -153,8 +154,9 @@ export class RegionDagStream implements DagStream {
 }
 
 /**
- * The leading part (in scan order) of `ranges` that lies in `region` and ascends, and the others, in the order of `ranges`. The
- * first range begins in the region. The ranges of a table with partitions need not ascend, but a store takes no others.
+ * Splits `ranges` into the leading ordered part (in scan order) within `region` and the remainder, both in their
+ * original order. The first range begins in the region. The ranges of a partitioned table may be unordered, but a store
+ * accepts only ordered ranges.
  */
 export function divide(
   ranges: readonly KeyRange[],

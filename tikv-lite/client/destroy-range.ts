@@ -1,4 +1,4 @@
-/** Removes a range of keys region by region, whatever regions there are by then. */
+/** Destroys a key range region by region, following any splits and merges on the way. */
 
 import type { KeyRange } from '../../base/index.ts';
 import { clip } from '../kv/key-tree.ts';

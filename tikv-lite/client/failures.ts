@@ -1,4 +1,4 @@
-/** What the errors of regions and keys mean to the owner of a transaction. */
+/** Classifies region errors and key errors as retryable or fatal, and converts them to TransactionError. */
 
 import { type Key, physicalMsOf } from '../../base/index.ts';
 import { PdError } from '../../pd/index.ts';
@@ -11,8 +11,9 @@ import { TransactionError } from './storage.ts';
 export type RetryableError = RegionError | StoreUnreachableError;
 
 /**
- * Whether the same call can be made again, perhaps elsewhere. It may have been carried out already ('stale-command', a
- * lost reply); the commands recognise their own work, and a leader that answers has applied all that could still come.
+ * Returns whether the call may be retried, possibly on another store. It may already have been executed
+ * ('stale-command', a lost response), but commands are idempotent, and a leader that responds has applied all earlier
+ * proposals.
  */
 export function isRetryable(error: unknown): error is RetryableError {
   if (error instanceof StoreUnreachableError) return true;
@@ -28,13 +29,13 @@ export function isRetryable(error: unknown): error is RetryableError {
   }
 }
 
-/** Whether the call that failed may have been carried out, now or later. */
+/** Returns whether the failed call may have been executed, or may still be. */
 export function mayHaveRun(error: unknown): boolean {
   if (error instanceof StoreUnreachableError) return error.mayHaveRun;
   return error instanceof RegionError && (error.kind === 'stale-command' || error.kind === 'store-failed');
 }
 
-/** Waits before the next attempt as the error asks for. */
+/** Backs off according to the kind of error. */
 export function waitAfter(error: RetryableError, backOff: BackOff): Promise<void> {
   if (error instanceof StoreUnreachableError) return backOff.wait('store-unreachable', error.message);
   const { kind, details, message } = error;
@@ -52,7 +53,7 @@ export function waitAfter(error: RetryableError, backOff: BackOff): Promise<void
   }
 }
 
-/** Waits as the error asks for; false, at once, when patience is at its end. */
+/** Backs off and returns true, or returns false immediately if the backoff limit is reached. */
 export function mayTryAgain(error: RetryableError, backOff: BackOff): Promise<boolean> {
   return waitAfter(error, backOff).then(
     () => true,
@@ -79,7 +80,7 @@ export function regionFailure(error: unknown): unknown {
   }
 }
 
-/** The key that an error is about, where it is about one. */
+/** Returns the key that an error refers to, if any. */
 export function keyOf(error: KeyError): Key | undefined {
   if ('key' in error) return error.key;
   return 'lock' in error ? error.lock.key : undefined;

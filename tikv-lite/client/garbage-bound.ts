@@ -1,9 +1,9 @@
 /**
- * What a gateway knows of the safe point: nothing below it may be read, since versions there may be gone.
+ * A gateway's view of the GC safe point. Reads below it are rejected, because those versions may be gone.
  *
- * In a cluster somebody else moves it. A gateway asks the placement driver now and then, and what it hears holds for a
- * while (a lease): whoever moves the safe point of transactions waits longer than that, and than any read under way,
- * before versions go. A gateway whose lease is over cannot know what is still there, and reads nothing.
+ * In a cluster another process may advance the safe point. A gateway polls PD, and each response is valid for a lease.
+ * The collector waits longer than the lease plus the longest read before it removes versions. A gateway whose lease has
+ * expired rejects all reads.
  */
 
 import { type Clock, NO_TS, type Ts } from '../../base/index.ts';
@@ -12,10 +12,10 @@ import { TransactionError } from './storage.ts';
 export class GarbageBound {
   #safePoint: Ts = NO_TS;
   readonly #clock: Clock | undefined;
-  /** Monotonic. */
+  /** The end of the lease on the monotonic clock. */
   #validUntilMs = Number.POSITIVE_INFINITY;
 
-  /** With a clock it is leased, and knows nothing yet. */
+  /** With a clock, the safe point is leased and initially unknown. */
   constructor(clock?: Clock) {
     this.#clock = clock;
     if (clock !== undefined) this.#validUntilMs = Number.NEGATIVE_INFINITY;
@@ -30,12 +30,12 @@ export class GarbageBound {
     return this.#clock === undefined || this.#clock.monotonicMs() < this.#validUntilMs;
   }
 
-  /** It never goes back. */
+  /** Advances the safe point, which never decreases. */
   advance(safePoint: Ts): void {
     if (safePoint > this.#safePoint) this.#safePoint = safePoint;
   }
 
-  /** Nothing above the safe point goes before this instant of the monotonic clock. */
+  /** Extends the lease: no version above the safe point is removed before this monotonic time. */
   renew(validUntilMs: number): void {
     this.#validUntilMs = Math.max(this.#validUntilMs, validUntilMs);
   }

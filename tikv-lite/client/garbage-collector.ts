@@ -1,12 +1,12 @@
 /**
- * The garbage collector of a storage. There is one rule: nothing is destroyed before the GC safe point has passed it, neither
- * old versions nor the key ranges of dropped tables.
+ * The coordinator of MVCC garbage collection. Nothing is destroyed before the GC safe point has passed it, neither old
+ * versions nor the key ranges of dropped tables.
  *
- * A round takes the life time off a fresh timestamp (clocks of gateways may be wrong) and lowers the result to the oldest
- * reader of this process. In a cluster PD lowers it further, to the barriers of all other processes. Reads below it are
- * refused from then on, and in a cluster the round waits until every gateway knows that. Then it settles all older locks and
- * lets the garbage go: in one process it cleans the regions itself, in a cluster it moves PD's GC safe point, by which the
- * stores clean.
+ * A round subtracts the GC life time from a fresh timestamp (gateway clocks may be wrong) and lowers the result to the
+ * oldest reader of this process. In a cluster PD lowers it further, to the GC barriers of all other processes. Reads
+ * below it are rejected from then on, and in a cluster the round waits until every gateway knows that. It then resolves
+ * all older locks. Finally, a single process cleans the regions itself, while a cluster advances PD's GC safe point and
+ * leaves the cleaning to the stores.
  */
 
 import {
@@ -43,18 +43,18 @@ export interface GcOptions extends Partial<Retention> {
 
 export const GARBAGE_COLLECTION: GcOptions = { intervalMs: 60_000 };
 
-/** Where the safe points of a cluster stand; each call answers how far it came. */
+/** The holder of a cluster's safe points. Each advance returns the value that was reached. */
 export interface SafePointAuthority {
-  /** From now on nobody reads below. */
+  /** Forbids reads below the target. */
   advanceTxnSafePoint(target: Ts): Promise<Ts>;
-  /** No lock is left below: the stores may clean. */
+  /** Declares that no lock remains below the target, so the stores may remove old versions. */
   advanceGcSafePoint(target: Ts): Promise<Ts>;
   gcSafePoint(): Promise<Ts>;
-  /** How long it takes until nobody reads below any more. */
+  /** The time until all reads below a new safe point have ended. */
   readonly graceMs: number;
 }
 
-/** Sum of waits for one region before it is left to the next round. */
+/** The total backoff for one region before it is left to the next round. */
 const REGION_PATIENCE_MS = 1000;
 
 export class GarbageCollector implements GarbageCollection {
@@ -68,7 +68,7 @@ export class GarbageCollector implements GarbageCollection {
   readonly #options: GcOptions | undefined;
   readonly #retention: () => Promise<Retention>;
   readonly #listeners = new Set<(safePoint: Ts) => Promise<void>>();
-  /** In one process: all locks below it are settled. */
+  /** In a single process, all locks below this timestamp are resolved. */
   #collectedTs: Ts = NO_TS;
   readonly #rounds: PeriodicTask | undefined;
   #round: Promise<unknown> | undefined;
@@ -123,14 +123,14 @@ export class GarbageCollector implements GarbageCollection {
     const now = await this.#oracle.getTs();
     const oldestAllowed = earlierTs(now, maxWaitMs);
     const { safePoint } = this.#bound;
-    // A reader that is too old, or is refused already, holds nothing back.
+    // Readers that are too old or already rejected do not hold back the safe point.
     const reader = this.#active.oldestFrom(oldestAllowed > safePoint ? oldestAllowed : safePoint);
     let needed = earlierTs(now, lifeMs);
     for (const ts of [reader, this.#options?.neededAfter?.()]) if (ts !== undefined && ts < needed) needed = ts;
     return needed;
   }
 
-  /** One round. Rounds do not overlap; while a region is not available, all garbage is left to the next. */
+  /** Runs one round. Rounds do not overlap. If a region is unavailable, all garbage is left to the next round. */
   async collect(safePoint: Ts): Promise<number> {
     while (this.#round !== undefined) await this.#round;
     const round = this.#collect(safePoint);
@@ -176,12 +176,15 @@ export class GarbageCollector implements GarbageCollection {
     return 0;
   }
 
-  /** No region is cleaned before: an old version in one may be the only proof that a lock in another is committed. */
+  /**
+   * Resolves locks before any region is cleaned: an old version in one region may be the only proof that a lock in
+   * another is committed.
+   */
   #settleAll(safePoint: Ts): Promise<boolean> {
     return this.#forEachRegion((region) => settleLocks(region, this.#resolver, safePoint));
   }
 
-  /** Walks the key space; a region that is not available for long is passed over. False when that or `work` failed. */
+  /** Visits all regions and skips any that stays unavailable. Returns false if one was skipped or `work` failed. */
   async #forEachRegion(work: (region: RegionService) => Promise<boolean>): Promise<boolean> {
     let isComplete = true;
     let start: Key | undefined = MIN_KEY;
@@ -227,7 +230,7 @@ export class GarbageCollector implements GarbageCollection {
     if (safePoint !== NO_TS) for (const listener of this.#listeners) await listener(safePoint);
   }
 
-  /** Shorter when it is closed meanwhile. */
+  /** Waits, but returns early if the collector is closed. */
   #pause(delayMs: number): Promise<void> {
     return new Promise((resolve) => {
       const timer = this.#timers.after(delayMs, resolve);

@@ -1,20 +1,22 @@
-/** Keeps the locks of pessimistic transactions and of large commits alive: one timer for all of them. */
+/**
+ * Transaction heartbeats, which extend the lock TTL of pessimistic transactions and large commits. All share one timer.
+ */
 
 import { GcFriendlySet, type Key, physicalMsOf, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';
 import { MAX_CLEAN_UP_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { forEachRegion } from './region-groups.ts';
 
-/** How long such locks live without a beat (TiDB's managed lock TTL). */
+/** The TTL of such locks without a heartbeat (TiDB's managed lock TTL). */
 export const MANAGED_TTL_MS = 20_000;
-/** Stores give the locks of a client up that they do not hear of for some seconds. */
+/** The keep-alive interval. Stores release the locks of a client that has been silent for several seconds. */
 const TELL_MS = 1000;
-/** So that one late beat does no harm. */
+/** Heartbeats are sent every half TTL, so one late heartbeat does no harm. */
 const TICKS_PER_BEAT = MANAGED_TTL_MS / 2 / TELL_MS;
 
 export interface TransactionStart {
   readonly startTs: Ts;
-  /** By the monotonic clock. */
+  /** The start time on the monotonic clock. */
   readonly startedMs: number;
 }
 
@@ -60,7 +62,7 @@ export class HeartBeats {
   }
 }
 
-/** One beat: the lock of the primary, and with it the transaction, lives on from now. */
+/** Sends one heartbeat, which extends the TTL of the primary lock. */
 export async function keepAlive(context: ClientContext, primary: Key, start: TransactionStart): Promise<void> {
   const { startTs } = start;
   const backOff = newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS);
@@ -69,7 +71,7 @@ export async function keepAlive(context: ClientContext, primary: Key, start: Tra
   );
 }
 
-/** How long ago a transaction began. The wall clock alone would say 0 while timestamps are ahead of it. */
+/** Returns the age of a transaction. The wall clock alone would give 0 while timestamps are ahead of it. */
 export function ageMsOf({ clock }: ClientContext, { startTs, startedMs }: TransactionStart): number {
   return Math.max(Math.floor(clock.monotonicMs() - startedMs), clock.nowMs() - physicalMsOf(startTs));
 }

@@ -1,17 +1,17 @@
 /**
- * Some thousand distinct keys outside of the heap, numbered as they came. Each begins at a word and is filled up with zeros, so
- * that keys are hashed and compared four bytes at a time.
+ * An off-heap block of a few thousand distinct keys, numbered in insertion order. Each key is word-aligned and
+ * zero-padded, so that keys are hashed and compared four bytes at a time.
  */
 
 import { bufferOver, type Key, partitionPoint, readBinary, writeBinary } from '../../base/index.ts';
 import { newMemory, wordsFor } from '../kv/word-copy.ts';
 import { compareKeys, type KeyWords, sortKeys } from './key-order.ts';
 
-/** Putting a block in order takes a millisecond or two. */
+/** Sorting a block of this size takes a millisecond or two. */
 export const BLOCK_BITS = 12;
 export const BLOCK_KEYS = 1 << BLOCK_BITS;
 const FIRST_WORDS = 12 * BLOCK_KEYS;
-/** In the columns, and in the order. */
+/** The overhead per key in the parallel arrays and the sort order. */
 const BYTES_PER_KEY = 18;
 
 export class KeyBlock implements KeyWords {
@@ -21,17 +21,19 @@ export class KeyBlock implements KeyWords {
   readonly starts = new Int32Array(BLOCK_KEYS + 1);
   readonly lengths = new Int32Array(BLOCK_KEYS);
   readonly hashes = new Int32Array(BLOCK_KEYS);
-  /** A number for each key, which means what the owner makes of it. */
+  /** A number for each key, whose meaning the owner defines. */
   readonly tags = new Int32Array(BLOCK_KEYS);
   #bytes = bufferOver(this.words.buffer, 0, this.words.byteLength);
-  /** Of the first keys. Replaced, never changed: readers keep theirs. */
+  /** The sort order of the first keys. It is replaced, never modified, so readers can keep their copy. */
   #order: Uint16Array = new Uint16Array(0);
 
   get memoryBytes(): number {
     return this.words.byteLength + BLOCK_KEYS * BYTES_PER_KEY;
   }
 
-  /** Lays a key down as number `count`, and answers its hash. It is one of the block's once `count` is raised. */
+  /**
+   * Writes a key at index `count` and returns its hash. The key becomes part of the block when `count` is incremented.
+   */
   stage(key: Key): number {
     const { count, starts } = this;
     const start = starts[count]!;
@@ -47,7 +49,7 @@ export class KeyBlock implements KeyWords {
       hash = Math.imul(hash ^ words[at]!, 0x2c1b_3c6d);
       hash ^= hash >>> 15;
     }
-    // Keys of a table differ in few bits, and in their last ones.
+    // Mix again, because the keys of a table differ only in a few trailing bits.
     hash = Math.imul(hash, 0x297a_2d39);
     return (this.hashes[count] = (hash ^ (hash >>> 16)) & 0x3fff_ffff);
   }
@@ -57,18 +59,18 @@ export class KeyBlock implements KeyWords {
     return readBinary(this.#bytes, start, start + this.lengths[at]!) as Key;
   }
 
-  /** It is full. */
+  /** Shrinks a full block to its used size. */
   close(): void {
     this.#resize(this.starts[this.count]!);
   }
 
-  /** Only so many keys stay. */
+  /** Truncates the block to `count` keys. */
   cut(count: number): void {
     this.count = count;
     if (this.#order.length > count) this.#order = this.#order.filter((at) => at < count);
   }
 
-  /** The numbers of its keys. */
+  /** Returns the key numbers in key order. */
   inOrder(): Uint16Array {
     const known = this.#order;
     if (known.length === this.count) return known;
@@ -78,12 +80,12 @@ export class KeyBlock implements KeyWords {
     return this.#order;
   }
 
-  /** How many keys of an order are less. */
+  /** Returns the number of keys in `order` that are less than `key`. */
   countBelow(order: Uint16Array, key: Key): number {
     return firstOf(order, 0, (at) => this.keyAt(at) >= key);
   }
 
-  /** Between two scans of a transaction few keys are added. */
+  /** Merges by binary search, because a transaction adds few keys between two scans. */
   #merged(known: Uint16Array, added: Uint16Array): Uint16Array {
     const all = new Uint16Array(known.length + added.length);
     let from = 0;
@@ -107,7 +109,7 @@ export class KeyBlock implements KeyWords {
 
 const NUMBERS = new Uint16Array(BLOCK_KEYS).map((_, i) => i);
 
-/** The first place from `from` on where `holds` does, as it does at all later ones. */
+/** Returns the first index from `from` on for which the monotonic predicate `holds` is true. */
 function firstOf(order: Uint16Array, from: number, holds: (at: number) => boolean): number {
   return partitionPoint(from, order.length, (at) => !holds(order[at]!));
 }

@@ -1,31 +1,32 @@
 /**
- * The order of keys that lie in words. Many are sorted a word at a time: they have long beginnings in common, which every comparison
- * would read again. The first word in which they differ is sorted as a number, and those that are equal in it go on by themselves.
+ * Comparison and MSD radix sort of word-aligned keys. Keys have long common prefixes, which a comparison sort would
+ * read repeatedly. Instead, a group is sorted numerically by the first word in which its keys differ, and keys with
+ * equal words form new groups.
  */
 
-/** Keys by their numbers. Each begins at a word and is filled up with zeros. */
+/** Keys indexed by number. Each is word-aligned and zero-padded. */
 export interface KeyWords {
   readonly words: Int32Array;
-  /** The first word of each key, and the one behind the last. */
+  /** The first word of each key, followed by the end of the last key. */
   readonly starts: Int32Array;
   /** In bytes. */
   readonly lengths: Int32Array;
 }
 
-/** Numbers of keys lie below it. */
+/** The exclusive upper bound of key numbers. */
 const NUMBERS = 1 << 16;
 const NO_DIFFERENCE = 1 << 29;
-/** Fewer are compared with each other. */
+/** Groups up to this size use insertion sort. */
 const FEW_KEYS = 8;
 
-/** Places among the numbers, of keys that are equal in front of `word`. */
+/** A range of key numbers whose keys are equal before `word`. */
 interface Group {
   readonly from: number;
   readonly to: number;
   readonly word: number;
 }
 
-/** Negative, zero or positive. */
+/** Returns a negative number, zero or a positive number. */
 export function compareKeys(block: KeyWords, at: number, otherBlock: KeyWords, otherAt: number): number {
   const { words } = block;
   const others = otherBlock.words;
@@ -45,7 +46,7 @@ export function compareKeys(block: KeyWords, at: number, otherBlock: KeyWords, o
   return order;
 }
 
-/** `numbers`: of distinct keys. */
+/** Sorts `numbers` by their keys, which must be distinct. */
 export function sortKeys(block: KeyWords, numbers: Uint16Array): void {
   const groups: Group[] = [{ from: 0, to: numbers.length, word: 0 }];
   const packed = new Float64Array(numbers.length);
@@ -66,7 +67,10 @@ export function sortKeys(block: KeyWords, numbers: Uint16Array): void {
   }
 }
 
-/** Undefined where they differ in their lengths only: behind its end a key counts as zeros. */
+/**
+ * Returns the first word in which the keys differ, or undefined if they differ only in length. Keys count as
+ * zero-padded.
+ */
 function firstDifference(
   { words, starts }: KeyWords,
   numbers: Uint16Array,
@@ -86,7 +90,7 @@ function firstDifference(
   return found === NO_DIFFERENCE ? undefined : found;
 }
 
-/** The word of each key, with its first byte as the highest, and the key's number below it. */
+/** Packs each key's word, in big-endian order, and its number into one sortable value. */
 function pack(
   { words, starts }: KeyWords,
   numbers: Uint16Array,
@@ -102,7 +106,7 @@ function pack(
   }
 }
 
-/** Adds the groups of those that are equal in the word. */
+/** Unpacks the key numbers, and adds a group for each sequence of keys with an equal word. */
 function unpack(packed: Float64Array, { from, to, word }: Group, numbers: Uint16Array, groups: Group[]): void {
   let first = from;
   for (let i = from; i < to; i++) {

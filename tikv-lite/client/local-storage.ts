@@ -14,7 +14,7 @@ import { DEFAULT_RETENTION, mayBeCollected, readRetention } from './retention.ts
 export interface StorageOptions {
   /** The transactional side of the store of this process; it observes the store and knows its regions. */
   readonly host?: RegionHost;
-  /** Without a host: the regions, leading; together they cover the key space and never change. */
+  /** Used without a host: leader regions that cover the whole key space and never change. */
   readonly regions?: readonly RegionKv[];
   readonly oracle: TimestampOracle;
   readonly clock: Clock;
@@ -26,8 +26,8 @@ export interface StorageOptions {
 }
 
 /**
- * Waits until the regions of this process serve and opens the transactional storage over them. With garbage collection,
- * nothing is readable that an earlier life of the process may have collected.
+ * Waits until the local regions serve requests, and opens the transactional storage over them. With garbage collection,
+ * it rejects reads of versions that an earlier run of the process may have collected.
  */
 export async function openStorage(options: StorageOptions): Promise<LocalStorage> {
   const { timers, oracle, lockTable, gc } = options;
@@ -63,7 +63,7 @@ export class LocalStorage extends ClientStorage {
     return { locks, waiting: deadlocks.size, maxTs: maxTs.current };
   }
 
-  /** Ends all waits, lets the rest of what is under way end. */
+  /** Cancels all lock waits and lets other work in progress finish. */
   override async close(): Promise<void> {
     this.#host.close();
     await super.close();

@@ -1,15 +1,19 @@
 /**
- * Runs of keys that one request locks: consecutive keys of a statement that lie in one region. Their order stays that of
- * single requests, as a run that meets somebody is locked up to there and no further.
+ * Batches pessimistic lock requests: consecutive keys of a statement that belong to one region share a request. The
+ * lock order is the same as with single requests, because a batch stops at the first key that another transaction
+ * holds.
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 
-/** Keys of one request. */
+/** The maximum number of keys in one request. */
 const MAX_RUN_KEYS = 256;
 
-/** The run that begins at `keys[from]`, which lies in the region over `range`; it ends before a key that `isSingle`. */
+/**
+ * Returns the batch that begins at `keys[from]` in the region over `range`. It ends before any key for which `isSingle`
+ * is true.
+ */
 export function lockBatchAt(
   range: KeyRange,
   keys: readonly Key[],

@@ -1,8 +1,10 @@
 /**
- * Finds out what became of a transaction whose lock is in the way, and clears it.
+ * Percolator lock resolution: determines the outcome of the transaction that holds a blocking lock, and clears the
+ * lock.
  *
- * The primary decides. A live holder is left alone: a reader asks it to commit above the reader's timestamp and reads
- * past the lock. A dead one (TTL over) is rolled back, or, with async commit, committed if all its locks stand.
+ * The primary lock decides. A live transaction is left alone: a reader pushes its min_commit_ts above the read
+ * timestamp and bypasses the lock. A transaction whose TTL has expired is rolled back, or, with async commit, committed
+ * if all its locks exist.
  */
 
 import {
@@ -28,17 +30,17 @@ import type { RegionRouter } from './region-router.ts';
 export type Resolution =
   /** The lock is gone. */
   | 'resolved'
-  /** The holder lives and will commit above the reader: read past its locks. */
+  /** The holder is alive and will commit above the read timestamp, so its locks can be ignored. */
   | 'bypass'
-  /** The holder lives and the lock counts: back off. */
+  /** The holder is alive and the lock blocks the caller, which must back off. */
   | 'wait';
 
-/** Decided transactions remembered. */
+/** The number of transaction outcomes that are cached. */
 const MAX_REMEMBERED = 2048;
-/** Of larger transactions the locks that follow are cleared, too: whoever scans would meet them next. */
+/** For transactions of at least this size the following locks are cleared too, because a scan would meet them next. */
 export const LITE_TXN_KEYS = 16;
 export const CLEARED_TOGETHER = 256;
-/** Waits for the region of a primary; then the caller looks at its lock again. */
+/** The total backoff for the primary's region, after which the caller checks its lock again. */
 const PATIENCE_MS = 2000;
 
 type Decision = { readonly commitTs: Ts };
@@ -127,7 +129,7 @@ export class LockResolver {
     }
   }
 
-  /** All locks of an async-commit transaction stand: it is committed. One is missing: it never will be. */
+  /** An async-commit transaction is committed if all its locks exist. If one is missing, it can never commit. */
   async #decideAsyncCommit(lock: LockInfo, primary: LockInfo, callerTs: Ts): Promise<Resolution> {
     let commitTs = primary.minCommitTs;
     const secondaries = primary.secondaries ?? [];
@@ -154,7 +156,7 @@ export class LockResolver {
     return 'resolved';
   }
 
-  /** The lock names a primary that is not one: its transaction died before it wrote anything. */
+  /** Handles a lock whose primary is not a primary lock: its transaction died before it wrote anything. */
   async #strayLock(lock: LockInfo, currentTs: Ts): Promise<Resolution> {
     if (!isExpired(lock, currentTs)) return 'wait';
     if (lock.kind === 'pessimistic') await this.#dropPessimistic(lock);
@@ -183,7 +185,7 @@ export class LockResolver {
     );
   }
 
-  /** Calls the region of a key until it answers, for a while. */
+  /** Calls the region of a key, retrying for a limited time. */
   async #at<T>(key: Key, step: (region: RegionService) => ValueOrPromise<T>): Promise<T> {
     const backOff = new BackOff({ timers: this.#timers, random: this.#random, limitMs: PATIENCE_MS });
     for (;;) {
@@ -198,7 +200,7 @@ export class LockResolver {
     }
   }
 
-  /** What a failed call teaches is remembered; who asked for the resolution comes back. */
+  /** Updates the region cache after a failure and leaves the retry to the caller. */
   async #call<T>(region: RegionService, step: () => ValueOrPromise<T>): Promise<T> {
     try {
       return await step();

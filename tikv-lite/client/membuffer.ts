@@ -1,12 +1,12 @@
 /**
- * The buffered writes of a transaction, in key order, with marks to go back to.
+ * The write buffer of a transaction, in key order, with checkpoints (marks) for partial rollback.
  *
- * An undo log holds what a write replaced, but only where a mark asks for it: writing a key again after the newest mark
- * adds nothing, and a mark that is the only one lets go of what the others asked for. What it keeps of replaced writes
- * counts towards the limit. Going back costs as much as was written.
+ * An undo log holds replaced writes, but only as far as a mark needs them. Writing a key again after the newest mark
+ * adds nothing, and a mark that is declared the only one discards the older undo records. Undo records count towards
+ * the size limit. A rollback costs time proportional to the writes that it undoes.
  *
- * What grows large goes on outside of the heap (`packed-writes.ts`). What was there until then stays as it was, for those
- * who go back to an earlier mark.
+ * A large buffer continues off-heap (`packed-writes.ts`). The earlier on-heap state is kept for rollbacks to an earlier
+ * mark.
  */
 
 import { DiskError, type Key, type KeyRange } from '../../base/index.ts';
@@ -18,7 +18,7 @@ import { type Checkpoint, type EarlierWrite, type Spill, TransactionError } from
 export interface BufferedWrite extends EarlierWrite {
   /** The first write of the key was an insert: nothing committed may exist there. */
   readonly mustNotExist: boolean;
-  /** Position in the undo log, counted from its first beginning, when the key was last recorded there. */
+  /** The absolute position in the undo log at which the key was last recorded. */
   readonly recordedAt: number;
 }
 
@@ -27,40 +27,40 @@ interface Undo {
   readonly before: BufferedWrite | undefined;
 }
 
-/** Bytes of a buffered write beside its key and value, roughly. */
+/** The approximate overhead of a buffered write in addition to its key and value. */
 const ENTRY_BYTES = 64;
 const FEW_WRITES = 16;
-/** From so many writes, or bytes, on they are packed. */
+/** The buffer is packed from this many writes on, or from LARGE_BYTES. */
 const LARGE_WRITES = 4096;
-/** Keys that a transaction expects to be new, and that one phase commits: there is little to look up for them. */
+/** The number of keys expected to be new that one-phase commit accepts. They need few lookups. */
 export const MAX_NEW_KEYS = 49_152;
 const LARGE_BYTES = 16 << 20;
-/** Of packed values in memory, where there are files for the others. */
+/** The memory limit for packed values if spill files are available. */
 const MAX_VALUES_BYTES = 32 << 20;
-/** Written between two looks at what packed writes take of memory. */
+/** The bytes written between two checks of the memory that packed writes use. */
 const ADMITTED_BYTES = 32 << 10;
 /** Marks of packed writes are greater than all others. */
 const FIRST_PACKED_MARK = 2 ** 40;
 
 export class Membuffer {
   readonly #writes = new Map<Key, BufferedWrite>();
-  /** The same in key order, from the first scan on: most transactions end without one. */
+  /** The same writes in key order, built at the first scan. Most transactions never scan. */
   #tree: KeyTree<BufferedWrite> | undefined;
   #undo: Undo[] = [];
-  /** Of those that the undo log has let go of. */
+  /** The number of records discarded from the start of the undo log. */
   #undoForgotten = 0;
-  /** Of the writes that only the undo log still has. */
+  /** The size of the replaced writes in the undo log. */
   #undoBytes = 0;
   /** Position in the undo log at the newest mark; -1 without marks. */
   #mark = -1;
   #sizeBytes = 0;
-  /** Of all that were ever written. */
+  /** The length of the longest value ever written. */
   #longestValue = 0;
   readonly #maxBytes: number;
   #largeWrites: number;
   readonly #spill: Spill | undefined;
   #packed: PackedWrites | undefined;
-  /** Up to this size packed writes are known to have room. */
+  /** Packed writes are known to fit up to this size. */
   #admittedBytes = 0;
 
   constructor(maxBytes: number, spill?: Spill, largeWrites = LARGE_WRITES) {
@@ -69,7 +69,7 @@ export class Membuffer {
     this.#spill = spill;
   }
 
-  /** They are committed together, and packing them costs more than it saves. */
+  /** Raises the packing threshold: new keys are committed together, and packing them costs more than it saves. */
   expectNewKeys(): void {
     if (this.#largeWrites === LARGE_WRITES) this.#largeWrites = MAX_NEW_KEYS;
   }
@@ -78,12 +78,12 @@ export class Membuffer {
     return this.#packed?.size ?? this.#writes.size;
   }
 
-  /** All writes, once there are many. */
+  /** All writes, once the buffer is packed. */
   get packed(): PackedWrites | undefined {
     return this.#packed;
   }
 
-  /** Keys and values alone. */
+  /** The size of the keys and values without overhead. */
   get contentBytes(): number {
     return this.sizeBytes - ENTRY_BYTES * this.size;
   }
@@ -92,12 +92,12 @@ export class Membuffer {
     return this.#packed?.sizeBytes ?? this.#sizeBytes;
   }
 
-  /** A promise while what is on its way to the disk takes too much memory. */
+  /** Returns a promise while pending spill writes use too much memory. */
   whenWritten(): Promise<void> | undefined {
     return this.#packed?.whenWritten();
   }
 
-  /** One that holds a value of more than so many bytes. */
+  /** Returns a key whose value is longer than `bytes`, if there is one. */
   keyOfValueAbove(bytes: number): Key | undefined {
     if (Math.max(this.#longestValue, this.#packed?.longestValue ?? 0) <= bytes) return undefined;
     if (this.#packed !== undefined) return this.#packed.keyOfValueAbove(bytes);
@@ -110,7 +110,7 @@ export class Membuffer {
     return this.#writes.size === 0 ? undefined : this.#writes.get(key);
   }
 
-  /** Answers what had been written there before; of a large transaction only to those who number their writes. */
+  /** Returns the key's previous write. A packed buffer returns it only if `order` is given. */
   write(
     key: Key,
     value: Uint8Array | null,
@@ -176,13 +176,13 @@ export class Membuffer {
     this.#admittedBytes = sizeBytes + Math.min(roomBytes, ADMITTED_BYTES);
   }
 
-  /** What a mark made now would be. */
+  /** The value that a mark created now would have. */
   get position(): number {
     if (this.#packed !== undefined) return FIRST_PACKED_MARK + this.#packed.position;
     return this.#undoForgotten + this.#undo.length;
   }
 
-  /** `isOnly`: nobody goes back to an older mark any more. */
+  /** `isOnly` promises that the caller will not roll back to an older mark. */
   checkpoint(isOnly: boolean): Checkpoint {
     if (this.#packed !== undefined) return this.position as Checkpoint;
     this.#mark = this.position;
@@ -222,18 +222,18 @@ export class Membuffer {
     return this.#writes.keys();
   }
 
-  /** Nobody reads them any more. */
+  /** Frees the packed writes, which will not be read again. */
   release(): void {
     if (this.#spill !== undefined) this.#dropPacked();
   }
 
-  /** All writes in key order, while there are few. */
+  /** Visits all writes in key order. The buffer must not be packed. */
   forEach(visit: (key: Key, write: BufferedWrite) => void): void {
     if (this.#tree !== undefined) this.#tree.forEachPair(visit);
     else for (const key of inOrder(this.#writes)) visit(key, this.#writes.get(key) as BufferedWrite);
   }
 
-  /** The writes of a range as they are now; later ones do not show. */
+  /** Returns a snapshot iterator over the writes of a range; it does not see later writes. */
   view(range: KeyRange, reverse: boolean): Iterator<readonly [Key, BufferedWrite]> {
     if (this.#packed !== undefined) return this.#packed.view(range, reverse);
     const frozen = (this.#tree ??= this.#buildTree()).clone();
@@ -268,7 +268,7 @@ export class Membuffer {
   }
 }
 
-/** Rows mostly come in order, with their entries of indexes between them: only these are compared with each other. */
+/** Sorts the keys. Row keys usually ascend with index keys between them, so only the index keys need real sorting. */
 function inOrder(writes: ReadonlyMap<Key, unknown>): readonly Key[] {
   const keys = writes.keys();
   if (writes.size <= FEW_WRITES) return fewInOrder(keys);
@@ -282,7 +282,7 @@ function inOrder(writes: ReadonlyMap<Key, unknown>): readonly Key[] {
   return others.length === 0 ? rising : others.concat(rising).sort();
 }
 
-/** `sort` takes longer to begin. */
+/** Uses insertion sort, because `sort` has a higher fixed cost. */
 function fewInOrder(keys: Iterable<Key>): readonly Key[] {
   const sorted: Key[] = [];
   for (const key of keys) {

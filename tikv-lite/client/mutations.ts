@@ -1,7 +1,7 @@
 /**
- * What a transaction commits: its buffered writes and the keys that it only locked, in key order. Few of them are made at
- * once. Of many only the keys are put in order, a little in each turn of the event loop, and the mutations are made as they
- * are asked for.
+ * Builds the mutations that a transaction commits: its buffered writes and the keys that it only locked, in key order.
+ * A small transaction builds them all at once. A large one only sorts its keys, yielding as it goes, and builds
+ * mutations on demand.
  */
 
 import { cooperativeSort, type Key, type Ts, type YieldPoint } from '../../base/index.ts';
@@ -15,21 +15,23 @@ export interface Writes {
   readonly locked: ReadonlyMap<Key, Ts> | undefined;
 }
 
-/** Some writes come to nothing: a slice may have fewer mutations than keys. */
+/** The mutations of a large transaction. Some writes cancel out, so a slice may have fewer mutations than keys. */
 export interface ManyMutations {
-  /** Of keys. */
+  /** The number of keys. */
   readonly length: number;
   slice(from: number, to: number): readonly Mutation[];
-  /** Keys of those mutations that leave a lock. */
+  /** Returns the keys of the mutations that leave a lock. */
   keys(from: number, to: number): readonly Key[];
-  /** Where a piece ends that begins at `from` and has at most so many keys, and bytes if it can. */
+  /**
+   * Returns the end of a batch that begins at `from` and has at most `maxKeys` keys and, if possible, `maxBytes` bytes.
+   */
   endOfPiece(from: number, maxKeys: number, maxBytes: number): number;
 }
 
-/** Locked keys that are looked up in packed writes in one turn. */
+/** The number of locked keys looked up in packed writes between two yields. */
 const LOCKED_PER_SLICE = 4096;
 
-/** All at once. */
+/** Builds all mutations at once. */
 export function mutationsOf(writes: Writes): Mutation[] {
   const { buffer, locked } = writes;
   const mutations: Mutation[] = [];
@@ -48,7 +50,7 @@ export function mutationsOf(writes: Writes): Mutation[] {
   return mutations;
 }
 
-/** Of a transaction that writes no more. */
+/** Sorts the keys of a large transaction, which must not write any more. */
 export async function manyMutationsOf(writes: Writes, yieldPoint: YieldPoint): Promise<ManyMutations> {
   const { packed } = writes.buffer;
   if (packed === undefined) return new SortedMutations(writes, await cooperativeSort(touchedKeys(writes), yieldPoint));
@@ -57,7 +59,7 @@ export async function manyMutationsOf(writes: Writes, yieldPoint: YieldPoint): P
   return new PackedMutations(writes, packed, await packed.entriesInOrder(yieldPoint));
 }
 
-/** Whether it has got to their end in this turn. */
+/** Records the next slice of locked keys, and returns whether it was the last. */
 function noteLocked(packed: PackedWrites, rest: MapIterator<Key>): boolean {
   let count = 0;
   for (const key of rest) {
@@ -98,7 +100,7 @@ class SortedMutations implements ManyMutations {
     return lockingKeys(this.slice(from, to));
   }
 
-  /** Buffers that are not packed are small. */
+  /** Ignores the byte limit, because unpacked buffers are small. */
   endOfPiece(from: number, maxKeys: number): number {
     return Math.min(this.length, from + maxKeys);
   }
@@ -156,7 +158,7 @@ class PackedMutations implements ManyMutations {
   }
 }
 
-/** Those of the mutations that leave a lock. */
+/** Returns the keys of the mutations that leave a lock. */
 export function lockingKeys(mutations: readonly Mutation[]): Key[] {
   const keys: Key[] = [];
   for (const { key, op } of mutations) if (op !== 'check-not-exists') keys.push(key);

@@ -1,4 +1,4 @@
-/** Which stores stand where this process does, by their label `zone`; looked up now and then. */
+/** Tracks which stores have the same `zone` label as this process, by polling PD. */
 
 import { PeriodicTask, type StoreId, type Timers } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
@@ -15,7 +15,7 @@ export class NearStores {
   constructor(pd: PdClient, timers: Timers, zone: string) {
     this.#pd = pd;
     this.#zone = zone;
-    // What is known stays when the placement driver does not answer.
+    // If PD does not respond, the previous set is kept.
     this.#rounds = new PeriodicTask({ timers, intervalMs: LOOKUP_MS, round: () => this.#look() });
     this.#rounds.startNow();
   }

@@ -1,4 +1,6 @@
-/** The distinct keys of a large transaction outside of the heap: numbered as they came, found by their hashes, each with a tag. */
+/**
+ * An off-heap hash set of the keys of a large transaction. Keys are numbered in insertion order, and each has a tag.
+ */
 
 import type { Key, KeyRange } from '../../base/index.ts';
 import { BLOCK_BITS, BLOCK_KEYS, KeyBlock } from './key-block.ts';
@@ -6,21 +8,21 @@ import { compareKeys } from './key-order.ts';
 import { MergedKeys, NO_KEY } from './merged-keys.ts';
 
 const IN_BLOCK = BLOCK_KEYS - 1;
-/** Many, so that none is large when it grows. */
+/** The set is sharded into many hash tables, so that each resize is short. */
 const TABLE_BITS = 8;
 const TABLES = 1 << TABLE_BITS;
 const FIRST_SLOTS = 512;
-/** In a slot: a key was here, look on. */
+/** The tombstone of a removed key: probing continues past it. */
 const GONE = -2;
-/** In the tables, on average. */
+/** The average hash table space per key. */
 const SLOT_BYTES_PER_KEY = 12;
 
 export class PackedKeys {
   count = 0;
-  /** The last one, which is never full. */
+  /** The last block, which is never full. */
   #open = new KeyBlock();
   readonly #blocks = [this.#open];
-  /** Numbers of keys by their hashes. */
+  /** Open-addressing hash tables of key numbers. */
   readonly #tables = Array.from({ length: TABLES }, () => new Int32Array(FIRST_SLOTS).fill(NO_KEY));
   readonly #usedSlots = new Int32Array(TABLES);
   #closedBytes = 0;
@@ -29,14 +31,14 @@ export class PackedKeys {
     return this.#closedBytes + this.#open.memoryBytes + this.count * SLOT_BYTES_PER_KEY;
   }
 
-  /** NO_KEY where it is none of them. */
+  /** Returns the number of the key, or NO_KEY. */
   find(key: Key): number {
     const hash = this.#open.stage(key);
     const slots = this.#tables[hash & (TABLES - 1)]!;
     return slots[this.#slotOfStaged(slots, hash)]!;
   }
 
-  /** Its number; a new key has the tag 0. */
+  /** Adds the key if necessary and returns its number. A new key has the tag 0. */
   add(key: Key): number {
     const open = this.#open;
     const hash = open.stage(key);
@@ -62,7 +64,7 @@ export class PackedKeys {
     return this.#blocks[number >> BLOCK_BITS]!.tags[number & IN_BLOCK]!;
   }
 
-  /** Answers the one before. */
+  /** Returns the previous tag. */
   setTag(number: number, tag: number): number {
     const { tags } = this.#blocks[number >> BLOCK_BITS]!;
     const before = tags[number & IN_BLOCK]!;
@@ -74,7 +76,7 @@ export class PackedKeys {
     return new MergedKeys(this.#blocks, range, reverse);
   }
 
-  /** Only the first so many stay. The tags of the others are 0. */
+  /** Truncates the set to its first `count` keys. The tags of the others must be 0. */
   cut(count: number): void {
     while (this.count > count) {
       const hash = this.#hashOf(--this.count);
@@ -89,7 +91,10 @@ export class PackedKeys {
     this.#open.cut(count & IN_BLOCK);
   }
 
-  /** A block is put in order when the next is half full: the first is filled in one turn, which is long enough without that. */
+  /**
+   * Sorts a block when the next one is half full. The first block is filled in one event-loop iteration, which is long
+   * enough without a sort.
+   */
   #tidy(): void {
     if (this.#open.count < BLOCK_KEYS) {
       this.#blocks.at(-2)?.inOrder();
@@ -105,7 +110,7 @@ export class PackedKeys {
     return this.#blocks[number >> BLOCK_BITS]!.hashes[number & IN_BLOCK]!;
   }
 
-  /** Where the number of the key stands, or would. */
+  /** Returns the slot of the staged key, or the free slot where it belongs. */
   #slotOfStaged(slots: Int32Array, hash: number): number {
     const open = this.#open;
     const mask = slots.length - 1;
@@ -128,7 +133,7 @@ export class PackedKeys {
   }
 }
 
-/** The first one for a hash that holds `wanted`. */
+/** Returns the first slot in the probe sequence of `hash` that holds `wanted`. */
 function slotWith(slots: Int32Array, hash: number, wanted: number): number {
   const mask = slots.length - 1;
   let slot = (hash >> TABLE_BITS) & mask;

@@ -1,7 +1,7 @@
 /**
- * The buffered writes of a large transaction, outside of the heap: every write is an entry in columns, with a link to the one
- * that it replaced, and a key's tag is its newest entry. So going back to a mark is dropping the newest entries, and a view of
- * earlier is made by passing over them. Long values go to a temporary file beyond a quota.
+ * The off-heap write buffer of a large transaction. Each write is an entry in parallel arrays with a link to the entry
+ * that it replaced, and a key's tag is its newest entry. A rollback to a mark drops the newest entries, and a snapshot
+ * view skips them. Above a quota, long values spill to a temporary file.
  */
 
 import { type Key, type KeyRange, MIN_KEY, type TemporaryFiles, type YieldPoint } from '../../base/index.ts';
@@ -15,9 +15,9 @@ const BLOCK_BITS = 12;
 const BLOCK = 1 << BLOCK_BITS;
 const IN_BLOCK = BLOCK - 1;
 const BYTES_PER_ENTRY = 29;
-/** With what its key takes beside its bytes. */
+/** The overhead of an entry, including that of its key. */
 const ENTRY_BYTES = 64;
-/** These never go to a file: they are those of indexes, and read in another order than they came in. */
+/** Values up to this length never spill: they belong to index entries, which are not read in insertion order. */
 const SHORT_VALUE = 16;
 const ORDERED_PER_SLICE = 4096;
 const NO_ORDER = -1;
@@ -27,7 +27,7 @@ const MUST_NOT_EXIST = 2;
 const IS_LOCK_ONLY = 4;
 const IS_LOCKED = 8;
 
-/** Columns of so many entries. Entry 0 does not exist. */
+/** One block of entries as parallel arrays. Entry 0 is unused. */
 class Entries {
   readonly key = new Int32Array(BLOCK);
   readonly valueAt = new Float64Array(BLOCK);
@@ -39,7 +39,7 @@ class Entries {
 }
 
 export interface PackedWrite extends BufferedWrite {
-  /** As `noteLocked` was told. */
+  /** Set by `noteLocked`. */
   readonly isLocked: boolean;
   /** The key is locked and has no write. */
   readonly isLockOnly: boolean;
@@ -53,7 +53,7 @@ export class PackedWrites {
   #count = 1;
   #sizeBytes = 0;
   #longestValue = 0;
-  /** The short value that came last, and its address: most entries of indexes have the same. */
+  /** The last short value and its address. Most index entries have the same value. */
   #short: Uint8Array | null = null;
   #shortAt = -1;
 
@@ -61,18 +61,18 @@ export class PackedWrites {
     this.#values = new ByteArena(files, quotaBytes);
   }
 
-  /** Keys with a write. */
+  /** The number of keys with a write. */
   get size(): number {
     return this.#keys.count;
   }
 
-  /** Outside of files. */
+  /** The size in memory, without spilled values. */
   get memoryBytes(): number {
     const values = this.#shortValues.memoryBytes + this.#values.memoryBytes;
     return this.#keys.memoryBytes + values + this.#blocks.length * BLOCK * BYTES_PER_ENTRY;
   }
 
-  /** Of all that can still be gone back to, wherever it is. */
+  /** The size of all entries, including replaced and spilled ones. */
   get sizeBytes(): number {
     return this.#sizeBytes;
   }
@@ -91,7 +91,7 @@ export class PackedWrites {
     return number === NO_KEY ? undefined : this.writeOf(this.#keys.tagOf(number));
   }
 
-  /** Of a transaction that writes no more. A key without a write gets an entry. */
+  /** Marks a key as locked, adding an entry if it has no write. The transaction must not write any more. */
   noteLocked(key: Key): void {
     const number = this.#keys.find(key);
     if (number === NO_KEY) this.write(key, null, undefined, false);
@@ -99,7 +99,7 @@ export class PackedWrites {
     this.#blocks[entry >> BLOCK_BITS]!.flags[entry & IN_BLOCK]! |= number === NO_KEY ? IS_LOCK_ONLY : IS_LOCKED;
   }
 
-  /** One that holds a value of more than so many bytes. */
+  /** Returns a key whose value is longer than `bytes`, if there is one. */
   keyOfValueAbove(bytes: number): Key | undefined {
     const keys = this.#keys;
     for (let number = 0; number < keys.count; number++)
@@ -108,8 +108,8 @@ export class PackedWrites {
   }
 
   /**
-   * The next write of a key, whose first one tells whether it was an insert. Answers the one before if it has a number. Throws
-   * DiskError, and then nothing is written.
+   * Adds a write. Only the first write of a key determines whether it is an insert. Returns the previous write if
+   * `order` is given. If it throws DiskError, nothing was written.
    */
   write(
     key: Key,
@@ -136,7 +136,7 @@ export class PackedWrites {
     return older === 0 || order === undefined ? undefined : this.writeOf(older);
   }
 
-  /** Answers its address. */
+  /** Stores a value and returns its address. */
   #keep(value: Uint8Array): number {
     this.#longestValue = Math.max(this.#longestValue, value.length);
     if (value.length > SHORT_VALUE) return this.#values.append(value);
@@ -160,7 +160,7 @@ export class PackedWrites {
     keys.cut(keyCount);
   }
 
-  /** In key order, as they are now; later ones do not show. */
+  /** Returns a snapshot iterator in key order; it does not see later writes. */
   view(range: KeyRange, reverse: boolean): Iterator<readonly [Key, BufferedWrite]> {
     return this.#visible(this.#keys.inOrder(range, reverse), this.#count);
   }
@@ -174,7 +174,7 @@ export class PackedWrites {
     }
   }
 
-  /** The newest entries in the order of their keys. Of a transaction that writes no more. */
+  /** Returns the newest entry of each key, in key order. The transaction must not write any more. */
   async entriesInOrder(yieldPoint: YieldPoint): Promise<Int32Array> {
     const numbers = this.#keys.inOrder({ start: MIN_KEY }, false);
     const entries = new Int32Array(this.size);
@@ -222,7 +222,7 @@ export class PackedWrites {
     return (this.#flagsOf(entry) & IS_LOCKED) !== 0;
   }
 
-  /** Nothing comes of it, but that the key must not exist. */
+  /** Returns whether the key was inserted and then deleted, which leaves only the check that it does not exist. */
   isInsertTakenBack(entry: number): boolean {
     return (this.#flagsOf(entry) & (DELETION | MUST_NOT_EXIST)) === (DELETION | MUST_NOT_EXIST);
   }

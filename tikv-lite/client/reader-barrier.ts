@@ -46,7 +46,7 @@ export class ReaderBarrier {
     await pd.setGcBarrier(name, this.#ts, Math.ceil((RENEWALS_PER_TTL * intervalMs) / 1000));
   }
 
-  /** If PD does not answer, the barrier expires by itself. */
+  /** Releases the barrier. If PD does not respond, the barrier expires by itself. */
   async close(): Promise<void> {
     const { pd, timers, name } = this.#options;
     this.#renewals.close();

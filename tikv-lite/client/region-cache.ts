@@ -1,9 +1,9 @@
 /**
- * What a client knows of the regions of a cluster: by user key, learned from the placement driver and corrected by what
- * stores answer. It may be out of date at any time; whoever is asked in vain says so, and that improves it.
+ * The client's region cache, indexed by user key. It is filled from PD and corrected by the region errors that stores
+ * return, so it may be stale at any time.
  *
- * A cached description is replaced, never changed, but for the replica that is believed to lead. Descriptions expire, so
- * that a cluster that changed quietly is noticed; their number is bounded.
+ * A cached region is replaced, never modified, except for its presumed leader. Entries expire, so that unreported
+ * changes are noticed, and their number is bounded.
  */
 
 import {
@@ -35,12 +35,12 @@ import { RemoteRegion } from './remote-region.ts';
 import { type KnownRegions, ReplicaRouter } from './replica-router.ts';
 import type { ReadOptions } from './storage.ts';
 
-/** client-go's, with as much again at random so that not all expire together. */
+/** client-go's TTL. Up to the same amount is added as jitter, so that entries do not expire together. */
 const TIME_TO_LIVE_MS = 600_000;
 const MAX_REGIONS = 100_000;
-/** Regions asked for at once: those behind the wanted one are likely wanted next. */
+/** The number of regions fetched at once, because the following regions are likely to be needed next. */
 const REGIONS_PER_LOOKUP = 64;
-/** How long a store that did not answer is asked last, unless it is known to be back sooner. */
+/** How long an unresponsive store is avoided, unless it is known to be reachable earlier. */
 const SUSPICION_MS = 5000;
 
 export interface RegionCacheOptions {
@@ -49,7 +49,7 @@ export interface RegionCacheOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
-  /** Whether a store stands where this process does; none without it. */
+  /** Returns whether a store is in the zone of this process. By default none is. */
   readonly isNear?: ((storeId: StoreId) => boolean) | undefined;
 }
 
@@ -63,7 +63,7 @@ export class RegionCache implements KnownRegions {
   readonly #options: RegionCacheOptions;
   readonly #byStart: KeyTree<CachedRegion> = newKeyTree<CachedRegion>();
   #lookup: Promise<void> | undefined;
-  /** Stores that did not answer, with the end of the suspicion. */
+  /** Unresponsive stores, with the time until which each is avoided. */
   readonly #suspects = new Map<StoreId, number>();
 
   constructor(options: RegionCacheOptions) {
@@ -84,7 +84,7 @@ export class RegionCache implements KnownRegions {
     return this.#options.isNear?.(storeId) === true;
   }
 
-  /** Regions known. */
+  /** The number of cached regions. */
   get size(): number {
     return this.#byStart.size;
   }
@@ -129,7 +129,10 @@ export class RegionCache implements KnownRegions {
     }
   }
 
-  /** All calls that were under way hear of the same split; what was learned of its parts since the first of them stays. */
+  /**
+   * Concurrent calls all report the same split. This check keeps what has been learned about the new regions since the
+   * first report.
+   */
   #knows({ regionId, range, epoch }: Region): boolean {
     const known = this.#byStart.get(userRangeOf(range).start)?.service.region;
     return known?.regionId === regionId && compareEpochs(known.epoch, epoch) === 0;
@@ -162,8 +165,8 @@ export class RegionCache implements KnownRegions {
   }
 
   /**
-   * One question to the placement driver at a time; those who wait look into the cache first when it is answered. Who
-   * asked in vain himself, or got no answer, waits before the next.
+   * Sends one PD request at a time; waiting callers check the cache again when it completes. A caller backs off if its
+   * own request found nothing, or if PD failed.
    */
   async #locateSlowly(key: Key): Promise<RegionService> {
     const { timers, random } = this.#options;
@@ -175,7 +178,7 @@ export class RegionCache implements KnownRegions {
           this.#lookup = undefined;
         });
       }
-      let reason = 'the placement driver knows no region for a key';
+      let reason = 'PD to find the region of a key';
       try {
         await this.#lookup;
       } catch (error) {
@@ -210,7 +213,7 @@ export class RegionCache implements KnownRegions {
     this.#byStart.set(range.start, { service, expiresAtMs });
   }
 
-  /** Drops what `region` supersedes; false when something newer is known of its range. */
+  /** Drops the entries that `region` supersedes. Returns false if a newer region overlaps its range. */
   #makeRoom(range: KeyRange, region: Region): boolean {
     const inTheWay: [Key, CachedRegion][] = [];
     const before = this.#byStart.getPairOrNextLower(range.start);
@@ -230,7 +233,7 @@ export class RegionCache implements KnownRegions {
   }
 }
 
-/** After a split the parts are most likely led where the whole was. */
+/** After a split, the new regions most likely have their leaders on the same store. */
 function sameStore(region: Region, known: RemoteRegion): PeerDescriptor | undefined {
   return region.peers.find(({ storeId }) => storeId === known.leader.storeId);
 }

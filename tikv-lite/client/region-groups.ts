@@ -1,4 +1,4 @@
-/** Work on many keys, region by region, with bounded concurrency; grouped anew when regions changed on the way. */
+/** Runs work on many keys, grouped by region and with bounded concurrency. Keys are regrouped after a region error. */
 
 import { isPromise, type Key, type Timers, type ValueOrPromise, yieldNow } from '../../base/index.ts';
 import type { RegionService } from '../txn/region-service.ts';
@@ -7,11 +7,11 @@ import type { ClientContext } from './client-context.ts';
 import { isRetryable, type RetryableError, waitAfter } from './failures.ts';
 import type { RegionRouter } from './region-router.ts';
 
-/** Keys of one request over the network. */
+/** The maximum number of keys in one remote request. */
 const MAX_GROUP_KEYS = 1024;
 const PARALLEL_REGIONS = 8;
 
-/** Keys that are worked on together where many are: one log entry here, over the network some requests at once. */
+/** The batch size for large key sets: one log entry locally, or several concurrent requests over the network. */
 const LOCAL_PIECE_KEYS = 128;
 const REMOTE_PIECE_KEYS = MAX_GROUP_KEYS * PARALLEL_REGIONS;
 
@@ -34,7 +34,7 @@ export async function groupByRegion(router: RegionRouter, keys: readonly Key[]):
   return groups;
 }
 
-/** Piece after piece, each in a turn of its own. */
+/** Processes the keys batch by batch, yielding between batches. */
 export async function inPieces(
   { router, timers }: ClientContext,
   keys: readonly Key[],
@@ -48,7 +48,9 @@ export async function inPieces(
   }
 }
 
-/** Runs an idempotent step for keys, region by region, until all regions answered. Throws what no retry helps. */
+/**
+ * Runs an idempotent step on the keys of each region, retrying until all regions succeed. Throws non-retryable errors.
+ */
 export async function forEachRegion(
   context: ClientContext,
   keys: readonly Key[],
@@ -74,7 +76,7 @@ export async function forEachRegion(
   }
 }
 
-/** Runs `work` on the items, at most `width` at a time. Throws the first failure, once all that began have ended. */
+/** Runs `work` on the items, at most `width` at a time. Throws the first failure after all started calls have ended. */
 export async function inParallel<T>(
   items: readonly T[],
   width: number,
@@ -97,8 +99,8 @@ export async function inParallel<T>(
 }
 
 /**
- * Begins one piece of work in each turn of the event loop, with at most `width` of them under way, until `begin` answers none.
- * Throws the first failure, once all that began have ended.
+ * Starts one task per event-loop iteration, with at most `width` in progress, until `begin` returns undefined. Throws
+ * the first failure after all started tasks have ended.
  */
 export async function runYielding(
   timers: Timers,

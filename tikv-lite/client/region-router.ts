@@ -1,4 +1,4 @@
-/** Which region serves a key. One process knows its own regions; a cluster's router asks the placement driver. */
+/** Maps keys to regions. A single process knows its own regions, while the router of a cluster asks PD. */
 
 import { type Key, optional, type Timers, type ValueOrPromise } from '../../base/index.ts';
 import type { RegionHost } from '../txn/region-host.ts';
@@ -7,22 +7,22 @@ import { BackOff } from './back-off.ts';
 import type { ReadOptions } from './storage.ts';
 
 export interface RegionRouter {
-  /** Calls leave this process: they are worth grouping, and pages worth asking for ahead of use. */
+  /** Calls go over the network, so batching and prefetching pay off. */
   readonly isRemote: boolean;
   /** The regions are in this process and have `shortcuts`. They also trust hints in requests that let them skip checks. */
   readonly hasShortcuts?: boolean;
   /**
-   * The region that holds `key`, as far as is known here: if it does not, it says so when called. Rejects with
-   * TransactionError 'unavailable' when none can be found; who does not wait for it need not care.
+   * Returns the region believed to hold `key`; a stale result causes a region error when it is called. Rejects with
+   * TransactionError 'unavailable' if none is found. The promise may safely be left unawaited.
    */
   locate(key: Key): ValueOrPromise<RegionService>;
-  /** A call to the region failed with `error`, which may tell where the region is now. */
+  /** Reports a failed call. The error may contain the new location of the region. */
   failed(region: RegionService, error: unknown): void;
-  /** The same regions for the reads of one snapshot. Absent where all of them are led in this process. */
+  /** Returns a router for the replica reads of one snapshot. Absent if all leaders are in this process. */
   forReads?(reads: ReadOptions): RegionRouter;
 }
 
-/** The regions that this process leads: together they cover the key space, but for moments. */
+/** Routes to the regions that this process leads. They cover the whole key space, except for brief moments. */
 export class LocalRouter implements RegionRouter {
   readonly isRemote = false;
   readonly #host: RegionHost;

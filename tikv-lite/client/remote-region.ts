@@ -1,4 +1,4 @@
-/** A region behind the network: forwards each call to the replica that is believed to lead it. */
+/** The client stub of a remote region. It forwards each call to the presumed leader. */
 
 import { defined, type Key, type KeyRange, type Ts } from '../../base/index.ts';
 import type { PeerDescriptor, Region } from '../../pd/index.ts';
@@ -7,7 +7,7 @@ import type { RegionArguments, RegionMethod, RegionReply, StoreClient } from '..
 import type { GcCursor, RegionService } from '../txn/region-service.ts';
 
 const TIMEOUT_MS = 5000;
-/** Calls that walk over much data. */
+/** The timeout for calls that process much data. */
 const LONG_TIMEOUT_MS = 60_000;
 
 export interface RemoteRegionParts {
@@ -22,10 +22,10 @@ export class RemoteRegion implements RegionService {
   readonly range: KeyRange;
   readonly region: Region;
   readonly #stores: StoreClient;
-  /** Replicas that can lead. */
+  /** The replicas that can become leader. */
   readonly #candidates: readonly PeerDescriptor[];
   #leader: PeerDescriptor;
-  /** Replicas asked in vain since one answered. */
+  /** The number of replicas tried since the last successful call. */
   #tried = 0;
 
   constructor(parts: RemoteRegionParts) {
@@ -43,7 +43,7 @@ export class RemoteRegion implements RegionService {
     return this.#leader;
   }
 
-  /** A store said who leads; false when that is no replica known here. */
+  /** Follows a store's leader hint. Returns false if the replica is unknown or too many were tried. */
   led(leader: PeerDescriptor): boolean {
     const known = this.#candidates.find(({ peerId }) => peerId === leader.peerId);
     if (known === undefined) return false;
@@ -53,7 +53,7 @@ export class RemoteRegion implements RegionService {
     return this.#tried <= 2 * this.#candidates.length;
   }
 
-  /** The replica does not answer, or knows nobody who leads; false when all of them were tried. */
+  /** Moves on after a replica did not respond or knew no leader. Returns false if all replicas were tried. */
   tryNextPeer(): boolean {
     this.#tried++;
     if (this.#tried >= this.#candidates.length) return false;
@@ -62,7 +62,7 @@ export class RemoteRegion implements RegionService {
     return true;
   }
 
-  /** Asks the first replica that suits, if there is one. */
+  /** Switches to the first replica that satisfies `suits`, if there is one. */
   prefer(suits: (peer: PeerDescriptor) => boolean): void {
     this.#leader = this.#candidates.find(suits) ?? this.#leader;
   }

@@ -1,7 +1,6 @@
 /**
- * Where the reads of one snapshot go when they need not go to leaders: each region is bound to one of its replicas, and to
- * its leader for good when that replica does not answer as wanted. Whatever is not a read of the snapshot (settling locks,
- * writing) goes to leaders by other ways.
+ * Routes the follower reads and stale reads of one snapshot. Each region is bound to one replica, and falls back to its
+ * leader permanently if that replica fails. Lock resolution and writes do not use this router and always go to leaders.
  */
 
 import {
@@ -21,11 +20,11 @@ import type { RegionRouter } from './region-router.ts';
 import { RemoteRegion } from './remote-region.ts';
 import type { ReadOptions } from './storage.ts';
 
-/** What is known of all regions and stores. */
+/** The region cache and the state of the stores. */
 export interface KnownRegions extends RegionRouter {
-  /** It did not answer a moment ago. */
+  /** Returns whether the store recently failed to respond. */
   isSuspect(storeId: StoreId): boolean;
-  /** It stands where this process does. */
+  /** Returns whether the store is in the zone of this process. */
   isNear(storeId: StoreId): boolean;
 }
 
@@ -36,13 +35,13 @@ export interface ReplicaRouterOptions {
   readonly reads: ReadOptions;
 }
 
-/** Regions of one snapshot that may fall back to their leaders; beyond, all do. */
+/** Once this many regions of a snapshot have fallen back to their leaders, all regions do. */
 const MAX_FALLEN = 4096;
 
 export class ReplicaRouter implements RegionRouter {
   readonly isRemote = true;
   readonly #options: ReplicaRouterOptions;
-  /** A region as it is read here: on one replica. */
+  /** For each region, a stub that is bound to the chosen replica. */
   readonly #views = new WeakMap<RegionService, RegionService>();
   /** Regions whose replica failed once. */
   readonly #fallen = new Set<RegionId>();
@@ -92,7 +91,7 @@ export class ReplicaRouter implements RegionRouter {
     return view;
   }
 
-  /** Undefined when the leader is to be asked as usual. */
+  /** Chooses a replica, or returns undefined for an ordinary leader read. */
   #choose({ region, leader }: RemoteRegion): PeerDescriptor | undefined {
     const { known, reads, random } = this.#options;
     const { replicaRead = 'leader', isStale = false } = reads;
@@ -120,7 +119,7 @@ export class ReplicaRouter implements RegionRouter {
   }
 }
 
-/** Whether a refusal says that the region is elsewhere by now; a replica that lags behind knows less than the client. */
+/** Returns whether the error shows that the cached region is stale. A lagging replica may know less than the client. */
 function isNews(error: unknown, { region }: RemoteRegion): boolean {
   if (!(error instanceof RegionError)) return false;
   switch (error.kind) {

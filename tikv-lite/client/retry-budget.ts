@@ -1,7 +1,7 @@
 /**
- * Attempts after failures, of all operations of a process together. While there are few of them everybody tries again as soon as his
- * own waits allow. When most of what a store gets would be such attempts, it could not recover under them: then they come at the
- * slowest pace. Nobody fails for it, only patience ends as it does anyway.
+ * A retry budget (token bucket) shared by all operations of a process. While retries are few, each operation follows
+ * its own backoff. When the budget is exhausted, retries wait for the longest backoff, so that a retry storm cannot
+ * keep a store from recovering. The budget never fails an operation; only the usual backoff limit does.
  */
 
 import type { Clock } from '../../base/index.ts';
@@ -13,14 +13,14 @@ export class RetryBudget {
   readonly #clock: Clock;
   #left = MOST_AT_ONCE;
   #filledMs = 0;
-  /** Attempts that had to wait longer for it. */
+  /** The number of retries that the budget has delayed. */
   slowed = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /** False when it is used up. */
+  /** Takes a token. Returns false if the budget is exhausted. */
   take(): boolean {
     const nowMs = this.#clock.monotonicMs();
     this.#left = Math.min(MOST_AT_ONCE, this.#left + ((nowMs - this.#filledMs) / 1000) * PER_SECOND);

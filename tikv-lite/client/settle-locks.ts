@@ -1,4 +1,7 @@
-/** Locks that nobody has met: of dead transactions, which garbage collection and change feeds cannot wait for. */
+/**
+ * Scans for and resolves leftover locks of dead transactions that no reader has met. Garbage collection and change
+ * feeds cannot advance past such locks.
+ */
 
 import { type Key, type KeyRange, NO_TS, nextKey, type Ts } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
@@ -16,7 +19,9 @@ interface Push {
   readonly transactions: PushedTransaction[];
 }
 
-/** Asked after each page of locks: a large transaction has thousands, and whoever waited for it may have got past meanwhile. */
+/**
+ * Called after each page of locks, because a large transaction has thousands and the caller may no longer be blocked.
+ */
 export type IsWanted = () => boolean;
 
 interface Choice {
@@ -33,9 +38,9 @@ interface Settling {
 }
 
 /**
- * Clears those of transactions that began at or below `upTo` and have ended; false when one of them still lives. With `push`
- * those that live are made to commit above its timestamp, if they let that be done to them, and noted. `only` asks for one
- * transaction.
+ * Resolves the locks of ended transactions that started at or below `upTo`. Returns false if a live transaction blocks
+ * the scan. With `push`, the min_commit_ts of live transactions is pushed above its timestamp where possible, and they
+ * are recorded in it. `only` restricts the scan to one transaction.
  */
 export async function settleLocks(
   region: RegionService,
@@ -46,7 +51,7 @@ export async function settleLocks(
   let range = within;
   for (;;) {
     const locks = await region.scanLocks(range, LOCKS_PER_PAGE, upTo, only, true);
-    /** Of these the rest of the page went with the first, or has nothing to add. */
+    /** Transactions whose other locks in this page were resolved with the first one, or need no action. */
     const cleared = new Set<Ts>();
     for (const lock of locks) {
       if (lock.kind === 'pessimistic' || cleared.has(lock.startTs)) continue;
@@ -64,7 +69,9 @@ export async function settleLocks(
   }
 }
 
-/** The same in all regions of a range, as far as they can be reached now. Answers the transactions that were pushed. */
+/**
+ * Runs `settleLocks` on all regions of a range that are reachable now, and returns the transactions that were pushed.
+ */
 export async function settleLocksIn(
   { router, resolver, oracle }: Settling,
   range: KeyRange,
@@ -76,7 +83,7 @@ export async function settleLocksIn(
     const region = await router.locate(start);
     const part = clip({ start, end: range.end }, region.range);
     try {
-      // Behind the locks of a large transaction may lie those that are meant.
+      // The locks of the transaction at `upTo` may come after those of a large transaction.
       const isDone = await settleLocks(region, resolver, upTo, { within: part, push, isWanted });
       if (!isDone) await settleLocks(region, resolver, upTo, { within: part, push, only: upTo, isWanted });
     } catch (error) {

@@ -1,6 +1,6 @@
 /**
- * Reads as of a timestamp, over all regions. Synchronous as long as the regions answer synchronously and no lock is in
- * the way; otherwise the slow path settles the lock or finds the region anew, and goes on.
+ * Snapshot reads at a timestamp, across all regions. A read is synchronous if the region responds synchronously and no
+ * lock blocks it. Otherwise the slow path resolves the lock or locates the region again, and retries.
  */
 
 import {
@@ -38,9 +38,9 @@ import {
   type Snapshot,
 } from './storage.ts';
 
-/** Transactions whose locks one snapshot may read past; beyond, it waits for them. */
+/** The number of transactions whose locks one snapshot may bypass. It waits for any further ones. */
 const MAX_BYPASSED = 1024;
-/** Batch gets under way at once for one reader. */
+/** The number of concurrent batch gets per reader. */
 const PARALLEL_BATCHES = 8;
 
 export class SnapshotReader implements Snapshot {
@@ -96,7 +96,7 @@ export class SnapshotReader implements Snapshot {
     return pending === undefined ? found : Promise.all(pending).then(() => found);
   }
 
-  /** One request per region; keys whose locks were settled, or whose region moved, are asked for again. */
+  /** Sends one request per region, and retries the keys that were locked or whose region moved. */
   async #batchGetRemotely(keys: readonly Key[]): Promise<Map<Key, Uint8Array>> {
     const { router, garbage } = this.#context;
     const found = new Map<Key, Uint8Array>();
@@ -164,7 +164,7 @@ export class SnapshotReader implements Snapshot {
     );
   }
 
-  /** Undefined where the region of the key is not at hand, or has to be asked again. */
+  /** Returns undefined if the region of the key is not available synchronously or returns a retryable error. */
   #askAtOnce<R>(key: Key, ask: (region: RegionService) => R | undefined): R | undefined {
     if (this.#context.router.hasShortcuts !== true) return undefined;
     this.#context.garbage.require(this.#at.ts);
@@ -186,7 +186,7 @@ export class SnapshotReader implements Snapshot {
     return this.#settle(locate, attempt, first);
   }
 
-  /** One page of the part of `range` that one region holds, and the rest of the range. */
+  /** Reads one page of `range` from a single region, and returns it with the remaining range. */
   page(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<ScanPage> {
     this.#context.garbage.require(this.#at.ts);
     const located = this.#locateEdge(range, reverse);
@@ -216,7 +216,7 @@ export class SnapshotReader implements Snapshot {
     }
   }
 
-  /** Undefined wherever `page` has to settle something first. */
+  /** Returns undefined if a lock or a region error requires the slow path of `page`. */
   packedPage(range: KeyRange, limit: number): ValueOrPromise<PackedScanPage | undefined> {
     this.#context.garbage.require(this.#at.ts);
     const region = this.#locateEdge(range, false);
@@ -262,7 +262,7 @@ export class SnapshotReader implements Snapshot {
     });
   }
 
-  /** One reply of the region at the edge of `ranges`, and what remains of them. */
+  /** Requests one page from the first region in scan order, and returns it with the remaining ranges. */
   #dagPage(request: DagSelect, ranges: readonly KeyRange[], pageRows: number): ValueOrPromise<DagPage> {
     const { dag, parameters, settings } = request;
     const { reverse } = dag.scan;
@@ -272,7 +272,7 @@ export class SnapshotReader implements Snapshot {
       this.#context.garbage.require(this.#at.ts);
       const divided = divide(ranges, region.range, reverse);
       outside = divided.outside;
-      // A region that holds nothing of them says so itself, and where they are.
+      // A region that holds none of the ranges returns a region error, which updates the cache.
       const inside = divided.inside.length > 0 ? divided.inside : [edge];
       return region.coprocessor({
         dag,
@@ -315,7 +315,7 @@ export class SnapshotReader implements Snapshot {
     return new Task(this.#context, { checkKilled: () => this.#checkInterrupted?.() }).yieldPoint();
   }
 
-  /** Ends early when the read is not wanted any more. */
+  /** Waits for `work`, but ends early if the read is interrupted. */
   #until<T>(work: ValueOrPromise<T>): ValueOrPromise<T> {
     return this.#context.waits.until(work, this.#checkInterrupted);
   }
@@ -340,7 +340,7 @@ interface FirstTry<T> {
   readonly error?: unknown;
 }
 
-/** A read that is made again and again until it succeeds. */
+/** A read that is retried until it succeeds. */
 interface PatientRead<T> {
   readonly locate: () => ValueOrPromise<RegionService>;
   readonly attempt: (region: RegionService) => ValueOrPromise<T | LockedRead>;
@@ -349,8 +349,8 @@ interface PatientRead<T> {
 }
 
 /**
- * Repeats a read until it meets neither a lock nor a region error. `first` is an attempt made already. Every wait ends
- * early with what `checkInterrupted` throws, and nothing is asked after that.
+ * Repeats a read until it meets neither a lock nor a region error. `first` is an attempt that was already made. If
+ * `checkInterrupted` throws, the current wait ends with that error and no further request is sent.
  */
 async function settle<T>(
   context: ClientContext,
@@ -377,7 +377,7 @@ async function settle<T>(
   }
 }
 
-/** The newest committed value of a key, past locks whose owners have not committed. */
+/** Reads the newest committed value of a key, resolving any blocking lock first. */
 export function getLatestSlowly(
   context: ClientContext,
   key: Key,
@@ -396,18 +396,20 @@ export function getLatestSlowly(
   return settle(context, read, first);
 }
 
-/** A page asked for before the caller wants it. */
+/** A prefetched page. */
 interface PageAhead {
   readonly page: ValueOrPromise<ScanPage>;
   readonly limit: number;
 }
 
-/** Where pages come from disk, and the caller goes on beyond what it said, the next one is read while the last is used. */
+/**
+ * Scans local regions. If pages come from disk and the caller reads beyond its limit hint, the next page is prefetched.
+ */
 class SnapshotScanner implements Scanner {
   readonly #snapshot: SnapshotReader;
   readonly #reverse: boolean;
   #rest: KeyRange | undefined;
-  /** Pairs the caller wants in all, as far as it said; pages do not look further. */
+  /** The number of pairs left of the caller's limit hint. Pages do not read beyond it. */
   #wanted: number;
   #ahead: PageAhead | undefined;
 
@@ -446,7 +448,7 @@ class SnapshotScanner implements Scanner {
       this.#wanted -= page.rows.count;
       if (page.rows.count > 0) return page.rows;
       page.rows.release?.();
-      // In memory `next` gets past many deleted keys as fast, and step by step.
+      // In memory, `next` skips many deleted keys just as fast, and yields while doing so.
       return isPromise(asked) ? this.nextPacked(maxPairs) : undefined;
     });
   }
@@ -455,7 +457,7 @@ class SnapshotScanner implements Scanner {
     this.#rest = page.rest;
     this.#wanted -= page.pairs.length;
     if (page.pairs.length === 0) return this.next(maxPairs);
-    // Many pairs had better come as bytes.
+    // Large pages are not prefetched, because the caller will use `nextPacked`.
     if (this.#wanted < 0 && 2 * maxPairs < PACKED_PAIRS) this.#readAhead(maxPairs);
     return page.pairs;
   }
@@ -467,7 +469,7 @@ class SnapshotScanner implements Scanner {
       if (isPromise(page)) page.catch(() => undefined);
       this.#ahead = { page, limit };
     } catch {
-      // Whoever wants the page asks again, and learns why there is none.
+      // The caller gets the error when it requests the page itself.
     }
   }
 
@@ -482,14 +484,14 @@ const FIRST_REMOTE_PAGE = 256;
 const MAX_REMOTE_PAGE = 1024;
 
 /**
- * Scans over the network: pages larger than the caller's, the next one asked for while the last is used. A caller that
- * said how much it wants gets no page ahead of that.
+ * Scans over the network, with pages larger than the caller's and the next page prefetched. Nothing is prefetched
+ * beyond the caller's limit hint.
  */
 class RemoteScanner implements Scanner {
   readonly #snapshot: SnapshotReader;
   readonly #reverse: boolean;
   #rest: KeyRange | undefined;
-  /** Pairs the caller wants beyond those asked for already. */
+  /** The number of pairs left of the caller's limit hint. */
   #wanted: number;
   #pageSize: number;
   #page: readonly KvPair[] = [];
@@ -526,7 +528,7 @@ class RemoteScanner implements Scanner {
       if (this.#wanted > 0 && page.pairs.length > 0) {
         this.#pageSize = Math.min(MAX_REMOTE_PAGE, this.#pageSize * 2);
         this.#ahead = this.#ask(maxPairs);
-        // Whoever takes the page hears of its failure.
+        // The error surfaces when the page is consumed.
         this.#ahead?.catch(() => undefined);
       }
     }
@@ -568,7 +570,7 @@ function holds(region: KeyRange, { start, end }: KeyRange): boolean {
   return start >= region.start && (region.end === undefined || (end !== undefined && end <= region.end));
 }
 
-/** The page of one region's part of a range, with what remains of the whole range. */
+/** Extends the remaining range of one region's page to the remainder of the whole range. */
 function restored(page: ScanPage, range: KeyRange, part: KeyRange, reverse: boolean): ScanPage {
   const { pairs, rest } = page;
   if (rest !== undefined) {

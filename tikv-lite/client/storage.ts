@@ -1,6 +1,6 @@
 /**
- * The transactional key-value interface that the SQL layer is written against. In one process it calls the store
- * directly and mostly answers synchronously; over the network the same calls go to the leaders of the regions.
+ * The transactional key-value interface that the SQL layer uses. In a single process it calls the store directly and
+ * mostly returns synchronously. In a cluster the same calls go to the region leaders.
  */
 
 import type { Key, KeyRange, KvPair, TableId, TemporaryFiles, Ts, ValueOrPromise } from '../../base/index.ts';
@@ -10,7 +10,10 @@ import type { DagSettings } from '../coprocessor/request.ts';
 import type { StatementOrder } from '../mvcc/statement-order.ts';
 import type { RecordCount } from '../txn/region-service.ts';
 
-/** Longest single value over the network: TiDB's and client-go's txn-entry-size-limit. A log entry has room for it with its lock. */
+/**
+ * The largest value over the network: TiDB's and client-go's txn-entry-size-limit. It fits into a log entry together
+ * with its lock.
+ */
 export const MAX_REMOTE_VALUE_BYTES = 6 * 1024 * 1024;
 
 export interface Storage {
@@ -20,11 +23,11 @@ export interface Storage {
   readonly pushesDown?: boolean;
   /** Absent where nothing is collected, as in the storage of temporary tables. */
   readonly garbage?: GarbageCollection | undefined;
-  /** A fresh timestamp of the placement driver. Throws TransactionError 'unavailable'. */
+  /** Returns a fresh timestamp from PD. Throws TransactionError 'unavailable'. */
   currentTs(): ValueOrPromise<Ts>;
   /**
-   * Reads as of `ts`. Without options, from the leaders of the regions. Whoever may read for long holds the snapshot, for
-   * without that garbage collection takes no notice of it.
+   * Reads as of `ts`, by default from the region leaders. A long-running reader must call `hold`, or garbage collection
+   * ignores the snapshot.
    */
   snapshot(ts: Ts, reads?: ReadOptions): Snapshot;
   begin(startTs: Ts, options: TransactionOptions): Transaction;
@@ -77,153 +80,165 @@ export interface BulkWrite {
   abort(): ValueOrPromise<void>;
 }
 
-/** Which replicas answer reads (TiDB's tidb_replica_read). Whoever does not answer in time is replaced by the leader. */
+/**
+ * Which replicas serve reads (TiDB's tidb_replica_read). The leader takes over if a replica does not respond in time.
+ */
 export type ReplicaRead =
   | 'leader'
-  /** Another voter while the leader's store does not answer. */
+  /** Uses another voter while the leader's store does not respond. */
   | 'prefer-leader'
   | 'follower'
   | 'leader-and-follower'
-  /** Those whose store has the label `zone` of this process; the leader where there is none. */
+  /** Uses replicas whose store has this process's `zone` label, or the leader if there are none. */
   | 'closest-replicas'
   | 'learner';
 
-/** How a snapshot is read. Which replicas answer is of no effect where all regions are in this process. */
+/** How a snapshot is read. The choice of replica has no effect if all regions are in this process. */
 export interface ReadOptions {
   /**
-   * Replicas other than leaders answer as leaders do: they ask these for their commit index first. Default 'leader'.
+   * Follower reads are as consistent as leader reads, because the follower first gets a read index from the leader.
+   * Default 'leader'.
    */
   readonly replicaRead?: ReplicaRead | undefined;
   /**
-   * Replicas answer without asking their leaders, for a timestamp that lies a few seconds back (AS OF TIMESTAMP); any
-   * voter, unless `replicaRead` says which. The leader answers what they cannot answer yet. Default false.
+   * Stale read: replicas serve a timestamp a few seconds in the past (AS OF TIMESTAMP) without contacting the leader.
+   * Any voter is used unless `replicaRead` chooses one. The leader serves what a replica cannot serve yet. Default
+   * false.
    */
   readonly isStale?: boolean | undefined;
-  /** Garbage collection waits for whoever reads (a binlog): it finds what others are refused. Default false. */
+  /** Skips the safe point check, because garbage collection waits for this reader (the binlog). Default false. */
   readonly isWaitedFor?: boolean | undefined;
-  /** Called every now and then while a read waits; what it throws ends the read. */
+  /** Called periodically while a read waits. If it throws, the read ends with that error. */
   readonly checkInterrupted?: (() => void) | undefined;
 }
 
 export interface TransactionOptions {
   /** Pessimistic locks rows as statements touch them (MySQL's way); optimistic finds conflicts at commit. */
   readonly mode: 'pessimistic' | 'optimistic';
-  /** Of its buffered writes; 'too-large' beyond, unless it may spill. */
+  /** The limit for buffered writes. Exceeding it fails with 'too-large', unless `spill` is set. */
   readonly maxMemoryBytes: number;
-  /** Where a large transaction goes on. */
+  /** Lets a large transaction spill to disk. */
   readonly spill?: Spill | undefined;
   /**
-   * None of the keys that it writes was ever written, and nobody else reads or writes them: nothing has to be looked up or
-   * guarded for its commit. Optimistic transactions only.
+   * Promises that its keys were never written and that no other transaction uses them, so the commit skips conflict
+   * checks and in-memory locks. Optimistic transactions only.
    */
   readonly writesNewKeys?: boolean | undefined;
-  /** Transactions whose commits are under way: `buffered` answers for their writes, too, as if they were its own. */
+  /**
+   * Transactions whose commits are in progress. `buffered` also returns their writes, as if they were this
+   * transaction's.
+   */
   readonly behind?: readonly Transaction[] | undefined;
-  /** Without one it may commit at any time. */
+  /** Without a bound, the transaction may commit at any time. */
   readonly commitBound?: CommitBound | undefined;
-  /** Which replicas answer the reads of its snapshot; locks and current reads are the leaders'. */
+  /** Which replicas serve snapshot reads. Locks and current reads always go to leaders. */
   readonly reads?: ReadOptions | undefined;
-  /** Called every now and then while the transaction waits for a lock or a read; what it throws ends the wait. */
+  /**
+   * Called periodically while the transaction waits for a lock or a read. If it throws, the wait ends with that error.
+   */
   readonly checkInterrupted?: (() => void) | undefined;
 }
 
 export interface Spill {
-  /** For its values. */
+  /** The temporary files for values. */
   readonly files: TemporaryFiles;
-  /** What may stay in memory, outside of the heap: keys mostly. */
+  /** The limit for off-heap memory, which mostly holds keys. */
   readonly memoryBytes: number;
 }
 
 /**
- * Until when a transaction may commit: what its writes were made under (a schema, by its lease) is known to hold for so
- * long only. Timestamps, not clocks, are compared, so that a process which stood still meanwhile cannot slip through.
+ * An upper bound on the commit timestamp. The schema under which a transaction wrote is valid only until its lease
+ * ends. The bound compares timestamps, not clocks, so a process that was paused cannot commit too late.
  */
 export interface CommitBound {
-  /** Commit timestamps up to this one need no asking. May grow; never NO_TS. */
+  /** Commit timestamps up to this one need no check. It may grow and is never NO_TS. */
   readonly allowedUntil: Ts;
-  /** Asked before a commit at a later timestamp. Rejects with TransactionError 'schema-changed' when it must not be. */
+  /**
+   * Called before a commit at a later timestamp. Rejects with TransactionError 'schema-changed' if the commit is not
+   * allowed.
+   */
   allow(commitTs: Ts): Promise<void>;
 }
 
 export interface Reader {
   get(key: Key): ValueOrPromise<Uint8Array | undefined>;
-  /** Present keys only. */
+  /** Returns only the keys that exist. */
   batchGet(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>>;
   scan(range: KeyRange, options: ScanOptions): Scanner;
   /** Reads several small ranges in one step. Returns undefined if that is not possible within `limit` pairs; the caller then uses `scan`. */
   scanCached?(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined;
-  /** Without reading them. Absent, or undefined, where they have to be read and the store does not want to know. */
+  /** Returns the row count of a table without a scan. Absent or undefined if the store does not track the count. */
   countRecords?(table: TableId): RecordCount | undefined;
   /**
-   * Computes a DAG where the data lies. Undefined where that is not possible, as for ranges with buffered writes of the
-   * transaction: then the caller runs it over `scan`.
+   * Pushes a DAG down to the coprocessor. Returns undefined if that is not possible, as for ranges with buffered
+   * writes; the caller then evaluates it over `scan`.
    */
   select?(request: DagSelect): DagStream | undefined;
 }
 
 export interface DagSelect {
   readonly dag: DagRequest;
-  /** Of user keys, disjoint. They are read in this order. */
+  /** Disjoint ranges of user keys, read in this order. */
   readonly ranges: readonly KeyRange[];
   /** Values of the DAG's parameters by index. */
   readonly parameters: readonly Datum[];
   readonly settings: DagSettings;
-  /** Called for the warnings of the rows, before they are answered. */
+  /** Called with the warnings of rows before those rows are returned. */
   warn(warning: SqlWarning): void;
-  /** Called for rows that it was computed from. */
+  /** Called with the number and size of the rows examined. */
   examined?(rows: number, bytes: number): void;
 }
 
-/** Batches in key order (those of partial aggregates and orders: in the order of the regions); null at the end. */
+/** Returns batches in key order, then null. Partial aggregates and sorted results come in region order. */
 export interface DagStream {
-  /** Throws SqlError of a row, TransactionError. */
+  /** Throws SqlError if evaluating a row fails, or TransactionError. */
   next(): ValueOrPromise<Batch | null>;
   close(): void;
 }
 
 export interface ScanOptions {
-  /** From the end of the range down. */
+  /** Scans in descending key order. */
   readonly reverse?: boolean;
   /** A hint of how many pairs will be wanted in all. */
   readonly limit?: number;
 }
 
 export interface Scanner {
-  /** The next pairs in order, at most `maxPairs`; empty at the end only. The values are the caller's to keep. */
+  /** Returns at most `maxPairs` further pairs, and an empty array only at the end. The caller may keep the values. */
   next(maxPairs: number): ValueOrPromise<readonly KvPair[]>;
   /**
-   * The same for many pairs, as bytes in one buffer; never none. Undefined, or nothing at all, where `next` is to be asked: at
-   * the end, near locks, for a handful, and for fewer than `PACKED_PAIRS` that no cache knows.
+   * Like `next`, but returns at least one pair packed into one buffer. If it is absent or returns undefined, the caller
+   * uses `next`: at the end, near locks, for very few pairs, and for fewer than `PACKED_PAIRS` uncached pairs.
    */
   nextPacked?(maxPairs: number): ValueOrPromise<PackedRows | undefined>;
   close(): void;
 }
 
-/** Fewer pairs from disk are as well asked for one by one. */
+/** Below this number, packing pairs from disk gains nothing. */
 export const PACKED_PAIRS = 1024;
 
 export interface Snapshot extends Reader {
   readonly ts: Ts;
   /**
-   * What it reads is not collected until the answer is called, as long as a transaction could keep it, too; calling that
-   * again does nothing.
+   * Protects the snapshot from garbage collection until the returned function is called, with the same time limit as a
+   * transaction. Calling the function again does nothing.
    */
   hold(): () => void;
 }
 
-/** A buffered write that another one has taken the place of. Its bytes are shared: nobody changes them. */
+/** A buffered write that a later one has replaced. Its bytes are shared and must not be modified. */
 export interface EarlierWrite {
   /** null deletes. */
   readonly value: Uint8Array | null;
   readonly order: StatementOrder | undefined;
 }
 
-/** What others may know of an open transaction: for lists of locks, and of who waits for whom. */
+/** The observable state of an open transaction, for the system tables of locks and lock waits. */
 export interface TransactionActivity {
   readonly lockedKeys: Iterable<Key>;
   readonly lockCount: number;
   readonly writeCount: number;
-  /** The key that somebody else has locked, and since when (monotonic) it is waited for. */
+  /** The key that it waits for, the lock holder, and the start of the wait on the monotonic clock. */
   readonly waitsFor: { readonly key: Key; readonly holderTs: Ts; readonly sinceMs: number } | undefined;
 }
 
@@ -233,7 +248,7 @@ export interface TransactionActivity {
  * `lockKeys` says otherwise.
  */
 export interface Transaction extends Reader {
-  /** Undefined where nobody else could see it. */
+  /** Undefined if the transaction is not visible to other sessions. */
   readonly activity?: TransactionActivity | undefined;
   readonly startTs: Ts;
   readonly mode: 'pessimistic' | 'optimistic';
@@ -246,42 +261,47 @@ export interface Transaction extends Reader {
   currentReader(forUpdateTs: Ts): Reader;
 
   /**
-   * The next changes are those of another statement, whose first number is answered: for what is told of the statement
-   * itself. One that was undone and runs again gets the same. `sessionKind` is told with them (`sessionKindOf`).
+   * Starts a new statement and returns its first order number, which is reserved for metadata about the statement
+   * itself. A statement that is rolled back and retried gets the same number. `sessionKind` is encoded in the numbers
+   * (`sessionKindOf`).
    */
   beginStatement(sessionKind?: number): StatementOrder;
-  /** Numbers the changes of a statement through; what is undone leaves a gap. */
+  /** Returns the next order number within the statement. Changes that are rolled back leave gaps. */
   nextOrder(): StatementOrder;
-  /** Like `delete`, answers what the transaction had written there before. */
+  /** Returns the transaction's previous write of the key, as `delete` does. */
   put(key: Key, value: Uint8Array, order?: StatementOrder): EarlierWrite | undefined;
   /** Like put, and the commit fails with 'key-exists' if a committed value exists (unchecked until commit). */
   insert(key: Key, value: Uint8Array, order?: StatementOrder): void;
   /**
-   * Like `insert` in a pessimistic transaction that has not locked the key. Whatever is in the way, a value or somebody's
-   * lock, the commit does not wait for it and fails with 'write-conflict'. Answers what the transaction had written there
-   * before. Absent where keys have to be locked.
+   * Like `insert`, in a pessimistic transaction that has not locked the key. If the key exists or is locked, the commit
+   * fails with 'write-conflict' instead of waiting. Returns the transaction's previous write of the key. Absent if keys
+   * must be locked.
    */
   insertUnlocked?(key: Key, value: Uint8Array, order?: StatementOrder): EarlierWrite | undefined;
   delete(key: Key, order?: StatementOrder): EarlierWrite | undefined;
   /**
-   * Others may write keys that this transaction writes without a lock, and need none of its locks for that. Its commit_ts
-   * is then above that of each who came first, which costs the commit a second phase. Absent where there are no others.
+   * Declares that other transactions may write the keys that this one writes without a lock, without taking any of its
+   * locks. Its commit_ts is then above those of all earlier writers, at the cost of a second commit phase. Absent if
+   * there are no other writers.
    */
   shareKeys?(): void;
   /** The buffered write of `key`: its value, null for a buffered delete, undefined when there is none. */
   buffered(key: Key): Uint8Array | null | undefined;
-  /** The buffered writes of a range in key order, as they are now. Absent where nobody asks for them. */
+  /** Returns a snapshot of the buffered writes of a range, in key order. Optional. */
   writes?(range: KeyRange): Iterable<readonly [Key, EarlierWrite]>;
 
   /**
-   * Takes pessimistic locks, in the order of the keys (no-op for keys already locked by this transaction at a ts ≥
-   * forUpdateTs). Where they travel, keys that follow each other in a region share a request.
-   * Throws TransactionError: 'write-conflict' when a key changed after `forUpdateTs` (take a fresh one and redo the
-   * statement; locks taken so far stay, the one on the changed key included), 'lock-wait-timeout', 'lock-not-available' (NOWAIT), 'deadlock'.
+   * Takes pessimistic locks in the given order, skipping keys that this transaction already locked at a ts ≥
+   * forUpdateTs. Over the network, consecutive keys of one region share a request. Throws TransactionError:
+   * 'write-conflict' when a key changed after `forUpdateTs` (get a fresh one and retry the statement; the locks taken
+   * so far stay, including the one on the changed key), 'lock-wait-timeout', 'lock-not-available' (NOWAIT), 'deadlock'.
    */
   lockKeys(keys: readonly Key[], options: LockOptions): ValueOrPromise<LockResult>;
 
-  /** A mark for SAVEPOINT and statement rollback; marks nest. `isOnly`: older ones are not gone back to any more. */
+  /**
+   * Returns a mark for SAVEPOINT and statement rollback; marks nest. `isOnly` promises that no older mark will be
+   * rolled back to.
+   */
   checkpoint(isOnly?: boolean): Checkpoint;
   /** Undoes buffered writes made after the mark; locks stay (as in InnoDB). */
   rollbackTo(checkpoint: Checkpoint): void;
@@ -299,15 +319,18 @@ export interface LockOptions {
   readonly forUpdateTs: Ts;
   /** Milliseconds to wait for other holders; 0 does not wait. */
   readonly waitTimeoutMs: number;
-  /** Skip keys that others hold (SKIP LOCKED); the result tells which were taken. */
+  /** Skips keys that other transactions hold (SKIP LOCKED). The result lists the keys that were locked. */
   readonly skipLocked?: boolean;
-  /** Answer the newest values as of the lock, own writes on top. With it the lock never fails with 'write-conflict': it is taken on the newest version. */
+  /**
+   * Returns the newest values as of the lock, overlaid with the transaction's own writes. The lock is then taken on the
+   * newest version and never fails with 'write-conflict'.
+   */
   readonly returnValues?: boolean;
-  /** Goes with `returnValues`: fail with 'write-conflict' all the same, because the caller reads other keys at `forUpdateTs`. */
+  /** With `returnValues`: still fails with 'write-conflict', because the caller reads other keys at `forUpdateTs`. */
   readonly failsIfChanged?: boolean;
   /** 'key-exists' when a committed value exists (INSERT's duplicate check). */
   readonly shouldNotExist?: boolean;
-  /** Goes with `returnValues`: a key without a committed value is not locked, and not among those that are. */
+  /** With `returnValues`: a key without a committed value is neither locked nor listed in `locked`. */
   readonly onlyIfExists?: boolean;
 }
 
@@ -332,7 +355,7 @@ export type TransactionErrorKind =
   | 'disk-full'
   | 'unavailable';
 
-/** What can go wrong with a transaction; the session maps each kind to MySQL's error. */
+/** The failure of a transaction. The session maps each kind to a MySQL error. */
 export class TransactionError extends Error {
   override readonly name = 'TransactionError';
   readonly kind: TransactionErrorKind;

@@ -1,4 +1,7 @@
-/** Whose stores a cluster has: ours, or TiKV's own, which speak the same protocol without what we have added to it. */
+/**
+ * Detects whether a cluster's stores are Shoal's or TiKV's. TiKV speaks the same protocol, but without Shoal's
+ * extensions.
+ */
 
 import { type Logger, pause, type Timers } from '../../base/index.ts';
 import { type PdClient, PdError } from '../../pd/index.ts';

@@ -1,6 +1,7 @@
 /**
- * A read-write transaction: reads through its buffer, takes pessimistic locks as statements ask for them, and hands its
- * writes to the committer. Nothing here waits when the regions are local and nobody is in the way.
+ * The client side of a read-write transaction. It reads through its write buffer, takes pessimistic locks as statements
+ * request them, and passes its writes to the committer. With local regions and no lock conflicts, reads and locks are
+ * synchronous.
  */
 
 import {
@@ -43,13 +44,13 @@ import {
 } from './storage.ts';
 import { UnionReader } from './union-reader.ts';
 
-/** Keys that are locked or released one by one in one turn of the event loop. */
+/** The number of keys locked or released individually between two yields. */
 const KEYS_PER_SLICE = 256;
-/** The same with one request for many: a statement that was killed waits for all these turns. */
+/** The number of keys released in batches between two yields. A killed statement waits for all these batches. */
 const RELEASED_PER_SLICE = 2048;
-/** More of them are locked with one request in this process, too. */
+/** More keys than this are locked with one request even in a single process. */
 const FEW_KEYS = 32;
-/** How often a wait for a lock looks whether it shall go on. */
+/** How often a lock wait checks whether it was interrupted. */
 const WAIT_SLICE_MS = 200;
 
 interface Locking {
@@ -68,7 +69,7 @@ export class ClientTransaction implements Transaction {
   readonly startedMs: number;
   readonly mode: 'pessimistic' | 'optimistic';
   readonly #context: ClientContext;
-  /** Lets go of the garbage at its snapshot. */
+  /** Releases the hold that protects its snapshot from garbage collection. */
   readonly #release: () => void;
   readonly #heartBeats: HeartBeats;
   readonly #buffer: Membuffer;
@@ -86,7 +87,7 @@ export class ClientTransaction implements Transaction {
   #sharesKeys = false;
   readonly #checkInterrupted: (() => void) | undefined;
   #lastOrder: StatementOrder = 0;
-  /** Of the newest statement, and how much had been written when it began. */
+  /** The first order number of the newest statement, and the buffer position at its start. */
   #firstOrder: StatementOrder = 0;
   #writtenBefore = 0;
   #waitsFor: TransactionActivity['waitsFor'];
@@ -125,7 +126,7 @@ export class ClientTransaction implements Transaction {
     return this.#buffer.sizeBytes;
   }
 
-  /** The key whose fate decides the transaction; known from the first pessimistic lock on. */
+  /** The primary key of the transaction, which the first pessimistic lock sets. */
   get primary(): Key | undefined {
     return this.#primary;
   }
@@ -234,8 +235,8 @@ export class ClientTransaction implements Transaction {
   }
 
   /**
-   * Many keys, or where every request travels: as many keys per request as follow each other in a region. What such a
-   * request cannot have is asked for by itself, so the outcome is that of single requests in the order of the keys.
+   * Locks consecutive keys of a region with one request. A key that the batch cannot lock is requested individually, so
+   * the outcome is the same as with single requests in the given order.
    */
   async #lockInRuns(locking: Locking): Promise<LockResult> {
     const { keys } = locking;
@@ -266,8 +267,8 @@ export class ClientTransaction implements Transaction {
   }
 
   /**
-   * Locks all keys of the run, or none: then answers the key that has to be asked for by itself. `mayHold` gets those that
-   * a request without an answer may have locked.
+   * Locks all keys of the batch or none. On failure it returns the key to request individually. Keys that a request
+   * without a response may have locked are added to `mayHold`.
    */
   async #lockRun(
     region: RegionService,
@@ -328,8 +329,8 @@ export class ClientTransaction implements Transaction {
   }
 
   /**
-   * Nothing is asked of the store for a key that is locked and of which nothing has to be looked up: nobody else can have
-   * changed it, whatever the time of this statement.
+   * A key that is already locked needs no request unless its value is needed, because no other transaction can have
+   * changed it.
    */
   #isLockedAlready(key: Key, locking: Locking): boolean {
     const { options, locked } = locking;
@@ -340,7 +341,7 @@ export class ClientTransaction implements Transaction {
     return true;
   }
 
-  /** One request for one key. Takes the lock or throws; a promise when it has to wait. */
+  /** Locks one key or throws. Returns a promise if it has to wait. */
   #lockKey(key: Key, locking: Locking): ValueOrPromise<void> {
     const region = this.#context.router.locate(key);
     if (isPromise(region)) return this.#lockSlowly(key, locking, undefined);
@@ -369,7 +370,10 @@ export class ClientTransaction implements Transaction {
     }
   }
 
-  /** `attempts.mayHold`: a request whose answer was lost may have taken the lock. */
+  /**
+   * Retries until the key is locked. Sets `attempts.mayHold` if a request whose response was lost may have taken the
+   * lock.
+   */
   async #lockPatiently(
     key: Key,
     locking: Locking,
@@ -381,7 +385,7 @@ export class ClientTransaction implements Transaction {
     let made = first;
     for (let attempt = 0; ; attempt++) {
       const located = this.#context.router.locate(key);
-      // A request that is under way is not left behind.
+      // Do not abandon a request that is in flight.
       const region = await (made === undefined ? this.#until(located) : located);
       let reply: PessimisticLockReply;
       try {
@@ -417,7 +421,7 @@ export class ClientTransaction implements Transaction {
     }
   }
 
-  /** Ends early when the statement that waits is killed. */
+  /** Waits for `work`, but ends early if the statement is killed. */
   #until<T>(work: ValueOrPromise<T>): ValueOrPromise<T> {
     return this.#context.waits.until(work, this.#checkInterrupted);
   }
@@ -446,15 +450,15 @@ export class ClientTransaction implements Transaction {
     return this.#locked;
   }
 
-  /** The wait ended after the transaction did: nobody would ever release the lock. */
+  /** Releases locks that were granted after the transaction ended, which nothing else would release. */
   async #dropLateLocks(keys: readonly Key[]): Promise<never> {
     await releaseLocks(this.#context, this.startTs, keys);
     throw new TransactionError('aborted', 'the transaction ended while it waited for a lock', keys[0]);
   }
 
   /**
-   * A lock that is held is asked for as of the time it was taken at: should it have been lost meanwhile, as locks in
-   * memory are when a leader dies, then the answer tells of a version that somebody else has committed since.
+   * A lock that is already held is requested with its original for_update_ts. If it was lost (in-memory locks are lost
+   * when a leader dies), the response then reveals any version committed since.
    */
   #lockRequest(key: Key, options: LockOptions) {
     const own = this.#buffer.get(key);
@@ -488,13 +492,16 @@ export class ClientTransaction implements Transaction {
     return locking.deadlineMs - this.#context.clock.monotonicMs();
   }
 
-  /** A wait that can be interrupted is made of short ones. */
+  /** Splits an interruptible wait into short waits. */
   #sliceMs(locking: Locking): number {
     const leftMs = this.#waitMs(locking);
     return this.#checkInterrupted === undefined ? leftMs : Math.min(leftMs, WAIT_SLICE_MS);
   }
 
-  /** Optimistic: the keys take part in the commit, where a change of theirs is a conflict; nothing is held till then. */
+  /**
+   * In optimistic mode no lock is taken. The keys take part in the commit, which fails with a conflict if they have
+   * changed.
+   */
   #lockOptimistically(locking: Locking): ValueOrPromise<LockResult> {
     const { keys, options } = locking;
     // A commit of new keys does not look at what a key holds, so a lock record would replace an existing value.
@@ -511,7 +518,7 @@ export class ClientTransaction implements Transaction {
     });
   }
 
-  /** Keeps the primary's lock alive, while it commits, too; a transaction that lost it notices then. */
+  /** Extends the TTL of the primary lock, also during the commit. A lost lock is detected at commit. */
   async heartBeat(): Promise<void> {
     const primary = this.#primary;
     if (primary === undefined) return;
@@ -581,7 +588,7 @@ function setAll(locked: Map<Key, Ts>, keys: readonly Key[], forUpdateTs: Ts): vo
   for (let i = 0; i < keys.length; i++) locked.set(keys[i]!, forUpdateTs);
 }
 
-/** Nothing is to be told of the keys but that they are locked. */
+/** Returns whether the keys can be locked in batches, which return no per-key results. */
 function mayLockTogether({ returnValues, shouldNotExist, onlyIfExists }: LockOptions): boolean {
   return onlyIfExists !== true && (returnValues !== true || shouldNotExist === true);
 }
@@ -591,8 +598,9 @@ function lostLock(key: Key, commitTs: Ts): TransactionError {
 }
 
 /**
- * The key is locked, but on a version that the statement has not read: it has to be redone. Keeping the lock makes sure
- * that this time nobody comes between, and that the others go on waiting instead of failing one after the other.
+ * The error for a key that is locked on a version that the statement has not read, so the statement must be retried.
+ * The lock is kept so that the retry cannot conflict again, and so that other waiters keep waiting instead of failing
+ * one after another.
  */
 function changedSince(key: Key, locking: Locking, commitTs: Ts): TransactionError {
   const { forUpdateTs } = locking.options;
@@ -603,7 +611,7 @@ function changedSince(key: Key, locking: Locking, commitTs: Ts): TransactionErro
   );
 }
 
-/** Drops pessimistic locks; the sooner the better, but failing is harmless: they expire. */
+/** Releases pessimistic locks. A failure is harmless, because the locks expire. */
 export function releaseLocks(context: ClientContext, startTs: Ts, keys: readonly Key[]): ValueOrPromise<void> {
   if (context.router.isRemote) return releaseSlowly(context, startTs, keys);
   if (keys.length > KEYS_PER_SLICE) return releaseInSlices(context, startTs, keys);
@@ -643,6 +651,6 @@ async function releaseSlowly(context: ClientContext, startTs: Ts, keys: readonly
   try {
     await forEachRegion(context, keys, backOff, (region, group) => dropLocks(region, startTs, group));
   } catch {
-    // They expire.
+    // The locks will expire.
   }
 }

@@ -70,7 +70,7 @@ const MAX_HIDDEN_PAGE = 256;
 /** null deletes. */
 type Own = readonly [Key, { readonly value: Uint8Array | null }];
 
-/** Lays `writes`, which come in the order of the scan, over what `scanner` returns. */
+/** Overlays `writes`, which must be in scan order, on the pairs that `scanner` returns. */
 export function overlayScanner(scanner: Scanner, writes: Iterator<Own>, reverse: boolean): Scanner {
   const first = writes.next();
   return first.done === true ? scanner : new MergeScanner(scanner, writes, first.value, reverse);
@@ -84,7 +84,10 @@ class MergeScanner implements Scanner {
   #page: readonly KvPair[] = [];
   #at = 0;
   #isExhausted = false;
-  /** Own deletions so far: pages grow with them, so that a small limit does not crawl over what is gone. */
+  /**
+   * The number of buffered deletions seen so far. Pages grow with it, so that a scan with a small limit skips deleted
+   * rows quickly.
+   */
   #hidden = 0;
 
   constructor(snapshot: Scanner, own: Iterator<Own>, first: Own, reverse: boolean) {
@@ -129,7 +132,7 @@ class MergeScanner implements Scanner {
     this.#isExhausted = page.length === 0;
   }
 
-  /** Moves the nearer of both heads on; answers false when there is none. */
+  /** Consumes the next pair of either input in scan order. Returns false if both are exhausted. */
   #takeOne(pairs: KvPair[]): boolean {
     const theirs = this.#page[this.#at];
     const own = this.#nextOwn;

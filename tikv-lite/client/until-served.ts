@@ -1,10 +1,13 @@
-/** Who needs the data from the first moment on waits for it here, however long that takes, and says so once. */
+/**
+ * Waits without a time limit until the cluster serves reads, for components that need data at startup. It logs the wait
+ * once.
+ */
 
 import { type Key, type Logger, pause, type Timers } from '../../base/index.ts';
 import { type Storage, TransactionError } from './storage.ts';
 
 const RETRY_MS = 200;
-/** TiKV takes no empty one. */
+/** TiKV does not accept an empty key. */
 const ANY_KEY = 'm' as Key;
 
 interface Wait {
@@ -13,7 +16,9 @@ interface Wait {
   readonly logger?: Logger | undefined;
 }
 
-/** Resolves when a placement driver and the store of the first region answer. Rejects with anything but 'unavailable'. */
+/**
+ * Resolves when PD and the store of the first region respond. Retries 'unavailable' and rejects with any other error.
+ */
 export async function untilServed({ storage, timers, logger }: Wait): Promise<void> {
   for (let isTold = false; ; isTold = true) {
     try {
@@ -21,7 +26,7 @@ export async function untilServed({ storage, timers, logger }: Wait): Promise<vo
       return;
     } catch (error) {
       if (!(error instanceof TransactionError) || error.kind !== 'unavailable') throw error;
-      if (!isTold) logger?.warn({ reason: error.message }, 'the cluster does not answer yet; waiting for it');
+      if (!isTold) logger?.warn({ reason: error.message }, 'the cluster is not responding yet; waiting for it');
       await pause(timers, RETRY_MS);
     }
   }

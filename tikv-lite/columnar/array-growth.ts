@@ -1,8 +1,8 @@
-/** Arrays that grow at their end. Readers keep the one they took. */
+/** Helpers for append-only typed arrays. Growing allocates a new array, so readers can keep the old one. */
 
 import { BLOCK_ROWS } from './limits.ts';
 
-/** The array, or a larger one with its contents; `rest` fills what is new. */
+/** Returns the array, or a larger copy that has at least `length` elements. New elements are set to `rest`. */
 export function roomFor<T extends Int32Array | Float64Array | Uint32Array | Uint8Array>(
   array: T,
   length: number,
@@ -11,14 +11,14 @@ export function roomFor<T extends Int32Array | Float64Array | Uint32Array | Uint
   if (length <= array.length) return array;
   let size = Math.max(1, array.length);
   while (size < length) size *= 2;
-  // A block has one end more than it has texts.
+  // A full block of strings has one more offset than rows.
   const grown = new (array.constructor as new (size: number) => T)(Math.min(size, BLOCK_ROWS + 1));
   grown.set(array);
   if (rest !== 0) grown.fill(rest, array.length);
   return grown;
 }
 
-/** What was written stays where readers know it. */
+/** Returns a larger copy with the used bytes at the same offsets. */
 export function largerBytes(bytes: Buffer, used: number, wanted: number): Buffer {
   const larger = Buffer.allocUnsafeSlow(Math.max(bytes.length * 2, used + wanted));
   bytes.copy(larger, 0, 0, used);

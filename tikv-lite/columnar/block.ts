@@ -1,6 +1,7 @@
 /**
- * Up to 65,536 rows as columns, and from when to when each of them is there. Times are numbers: timestamps less that of the
- * table's beginning. Rows are added at the end and never change; what becomes of a row is written beside it.
+ * A block of a columnar replica: up to 65,536 rows stored as columns, each row with the times at which it was added and
+ * removed (MVCC). A time is a timestamp minus the table's base timestamp. Rows are append-only and immutable; a
+ * deletion only sets the removal time.
  */
 
 import type { ColumnId } from '../../base/index.ts';
@@ -13,32 +14,32 @@ import type { SavedBlock } from './saved-table.ts';
 /** Later than any time. */
 const NEVER = Number.POSITIVE_INFINITY;
 const FIRST_ROWS = 1024;
-/** Of a row's key, and where it is found. */
+/** The approximate memory for a row's key and its hash table slot. */
 const KEY_BYTES = 20;
 
-/** What a reader sees of a block; it stays as it is. */
+/** An immutable view of a block for one reader. */
 export interface BlockView {
   /** Rows 0 to length − 1. */
   readonly length: number;
-  /** Those that are there at the reader's time, ascending; undefined: all. */
+  /** The rows visible at the reader's timestamp, ascending; undefined if all are. */
   readonly rows: Int32Array | undefined;
-  /** Undefined for a column that is younger than the rows: all have its origin default. */
+  /** Returns undefined for a column added after these rows, which all have its original default value. */
   part(column: ColumnId): ColumnPart | undefined;
-  /** The integer by which the row is stored; null where that is none. */
+  /** Returns the integer handle of a row, or null if the handle is not an integer. */
   handles(place: number): Datum;
 }
 
 export class Block {
   readonly columns: ReadonlyMap<ColumnId, Column>;
   length = 0;
-  /** Absent: all rows were there at the beginning. */
+  /** The insertion times. Undefined if all rows existed at the base timestamp. */
   #added: Float64Array | undefined;
   #lastAdded = 0;
-  /** Absent: all rows are still there. */
+  /** The removal times. Undefined if no row has been removed. */
   #removed: Float64Array | undefined;
   #removedCount = 0;
 
-  /** Names it to those who write it down. */
+  /** The identity of the block for the code that persists it. */
   readonly owner: object;
   readonly #capacity: number;
 
@@ -49,7 +50,7 @@ export class Block {
     this.owner = owner ?? this;
   }
 
-  /** As it was written down. */
+  /** Restores a saved block. */
   static of(columns: ReadonlyMap<ColumnId, Column>, { owner, length, added, removed }: SavedBlock): Block {
     const block = new Block(columns, BLOCK_ROWS, owner);
     block.length = length;
@@ -83,7 +84,7 @@ export class Block {
     return this.#capacity - this.length;
   }
 
-  /** Roughly. */
+  /** The approximate memory size. */
   get bytes(): number {
     let bytes = this.length * KEY_BYTES + (this.#added?.byteLength ?? 0) + (this.#removed?.byteLength ?? 0);
     for (const column of this.columns.values()) bytes += column.bytes;
@@ -123,7 +124,7 @@ export class Block {
     this.#removed[place] = time;
   }
 
-  /** How many rows had been removed by then. */
+  /** Returns the number of rows removed at or before `time`. */
   removedBy(time: number): number {
     if (this.#removed === undefined) return 0;
     let count = 0;
@@ -131,7 +132,7 @@ export class Block {
     return count;
   }
 
-  /** `handles`: of its rows, by place. */
+  /** Returns the view at `time`. `handles` maps a row index to its handle. */
   view(time: number, handles: (place: number) => Datum): BlockView {
     const parts = new Map([...this.columns].map(([id, { part }]) => [id, part]));
     return { length: this.length, rows: this.#rowsAt(time), part: (column) => parts.get(column), handles };

@@ -1,4 +1,4 @@
-/** Handles that are not one integer: their bytes, one behind the other. */
+/** Row keys for tables with a common (non-integer) handle. The handles are stored as concatenated bytes. */
 
 import { type Datum, HANDLE_START, type PackedRows } from '../../engine/index.ts';
 import { largerBytes, roomFor } from './array-growth.ts';
@@ -8,7 +8,7 @@ import type { SavedKeys } from './saved-table.ts';
 
 const PLACE = BLOCK_ROWS - 1;
 
-/** What is written stays, so that who has the arrays keeps what they held. */
+/** Append-only, so readers that hold the arrays see stable data. */
 interface BlockKeys {
   bytes: Buffer;
   /** Entry i + 1 is where key i ends, and the next one starts. */

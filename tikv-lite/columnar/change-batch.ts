@@ -1,10 +1,13 @@
-/** Committed changes of records as bytes, from the process that follows the stores to the one that holds the copy. */
+/**
+ * The encoding of committed row changes, sent from the process that subscribes to the change feed to the one that holds
+ * the columnar replica.
+ */
 
 import type { Ts } from '../../base/index.ts';
 import type { PackedRows } from '../../engine/index.ts';
 import type { CommittedChange } from '../feed/change-feed.ts';
 
-/** Places of four numbers, then the commit timestamp. A deleted key has no value. */
+/** Four offsets (start and end of key and value), then the commit timestamp. A deleted key has an empty value. */
 const CHANGE_BYTES = 24;
 const HEADER_BYTES = 8;
 
@@ -37,7 +40,7 @@ export function encodeChanges(changes: readonly CommittedChange[]): Buffer {
   return bytes;
 }
 
-/** Its rows are views of `bytes`. */
+/** The returned rows are views of `bytes`. */
 export function decodeChanges(bytes: Buffer): ChangeBatch {
   const count = bytes.readUInt32LE(0);
   const places = new Int32Array(4 * count);

@@ -1,9 +1,9 @@
 /**
- * The columnar copy of one table. It begins with the rows at one timestamp and takes in what was committed since, in the
- * order of the commits: a changed row is removed where it was and added at the end. Each row says from when to when it was
- * there, so that a reader at any timestamp since sees what the row store shows it.
+ * The columnar replica of one table. It starts from a snapshot and applies later changes in commit order: an updated
+ * row is marked as removed and appended again. Each row records when it was added and removed, so a reader at any
+ * retained timestamp sees the same data as in the row store.
  *
- * Changes wait until all that was committed before them is known; `resolvedTs` is how far that is.
+ * Changes are buffered until the resolved timestamp (`resolvedTs`) has passed them.
  */
 
 import { type ColumnId, earlierTs, type Ts } from '../../base/index.ts';
@@ -29,15 +29,15 @@ import { BLOCK_BITS, BLOCK_ROWS, KEPT_MS, MAX_DEAD_SHARE, SMALL_SHARE } from './
 import { NO_ROW, type RowKeys } from './row-keys.ts';
 import type { SavedKeys, SavedTable } from './saved-table.ts';
 
-/** Rows store TIMESTAMP in it, and so do columns. */
+/** Both rows and columns store TIMESTAMP values in UTC. */
 const UTC: TimeZone = { name: 'UTC', offsetSecondsAt: () => 0, toUtcMicros: (micros) => micros };
 
 const PLACE = BLOCK_ROWS - 1;
 const LIVE = Number.POSITIVE_INFINITY;
-/** Of a change that is not applied, roughly. */
+/** The approximate memory for one buffered change. */
 const WAITING_BYTES = 300;
 
-/** The copy cannot follow any more: it has to be made anew. */
+/** The replica cannot apply further changes and has to be rebuilt. */
 export class CopyOutdated extends Error {
   override readonly name = 'CopyOutdated';
 }
@@ -54,7 +54,7 @@ interface Waiting {
 }
 
 export class ColumnTable {
-  /** The rows that it began with were read at it. */
+  /** The timestamp of the initial snapshot. */
   readonly baseTs: Ts;
   readonly #blockRows: number;
   #resolvedTs: Ts;
@@ -65,18 +65,18 @@ export class ColumnTable {
   #decode: PackedAppender = () => undefined;
   readonly #dictionaries = new Map<ColumnId, Dictionary>();
   readonly #keys: RowKeys;
-  /** Undefined: all its rows moved, and the number is free. */
+  /** An undefined entry is a free number, whose block was compacted away. */
   readonly #blocks: (Block | undefined)[] = [];
-  /** Takes new rows; undefined: the next ones begin another. */
+  /** The block that takes new rows. If it is undefined, the next rows start a new one. */
   #last: Block | undefined;
   #lastNumber = 0;
   #waiting: Waiting[] = [];
-  /** Of all blocks but the last. */
+  /** The size of all blocks except the last. */
   #fullBytes = 0;
-  /** Rows that are there now. */
+  /** The number of live rows. */
   rows = 0;
 
-  /** `blockRows`: of its blocks, at most BLOCK_ROWS. */
+  /** `blockRows` is the block capacity, at most BLOCK_ROWS. */
   constructor(table: TableInfo, baseTs: Ts, blockRows = BLOCK_ROWS) {
     this.#table = table;
     this.#blockRows = blockRows;
@@ -86,7 +86,9 @@ export class ColumnTable {
     this.define(table);
   }
 
-  /** A copy that goes on where it was saved. `dictionaries`: by column, as the saved blocks use them. Throws CopyOutdated. */
+  /**
+   * Restores a saved replica. `dictionaries` are those that the saved blocks use, by column id. Throws CopyOutdated.
+   */
   static restore(saved: SavedTable, dictionaries: ReadonlyMap<number, Dictionary>): ColumnTable {
     const copy = new ColumnTable(saved.table, saved.baseTs);
     for (const [column, dictionary] of dictionaries) copy.#dictionaries.set(column as ColumnId, dictionary);
@@ -118,7 +120,7 @@ export class ColumnTable {
     this.#fullBytes += block.bytes;
   }
 
-  /** The fullest block with room takes new rows again, as if nothing had been closed. */
+  /** Reopens the fullest block that has space left for new rows. */
   #reopen(): void {
     const ids = this.#columns.map(({ id }) => id).join();
     for (const [number, block] of this.#blocks.entries()) {
@@ -130,7 +132,7 @@ export class ColumnTable {
     this.#fullBytes -= this.#last?.bytes ?? 0;
   }
 
-  /** As of `resolvedTs`. */
+  /** Returns the state as of `resolvedTs`. */
   save(): SavedTable {
     const blocks = this.#blocks.flatMap((block, number) =>
       block === undefined || block.length === 0 ? [] : [{ ...block.save(), keys: this.#keys.save(number) }],
@@ -139,7 +141,7 @@ export class ColumnTable {
     return { table: this.#table, baseTs, resolvedTs, oldest: this.#oldest, blocks };
   }
 
-  /** What it takes in memory, roughly. */
+  /** The approximate memory size. */
   get bytes(): number {
     let bytes = this.#fullBytes + (this.#last?.bytes ?? 0) + this.#waiting.length * WAITING_BYTES;
     for (const dictionary of this.#dictionaries.values()) bytes += dictionary.bytes;
@@ -150,7 +152,7 @@ export class ColumnTable {
     return this.#resolvedTs;
   }
 
-  /** The table has other columns from now on. Throws CopyOutdated where rows would have to be read again. */
+  /** Applies a new table definition. Throws CopyOutdated if the rows would have to be read again. */
   define(table: TableInfo): void {
     const before = new Map(this.#columns.map((column) => [column.id, column]));
     for (const column of table.columns) {
@@ -168,7 +170,7 @@ export class ColumnTable {
 
   // ---- rows -----------------------------------------------------------------------------------------------------------
 
-  /** Rows as they were at the beginning, each once; before any change. */
+  /** Loads rows of the initial snapshot, each once, before any change is applied. */
   load(rows: PackedRows): void {
     for (let from = 0; from < rows.count; ) {
       const { first, count } = this.#append(rows, from);
@@ -178,7 +180,7 @@ export class ColumnTable {
     this.rows += rows.count;
   }
 
-  /** As many rows as the open block takes. */
+  /** Appends as many rows as fit into the open block. */
   #append(rows: PackedRows, from: number): { readonly first: number; readonly count: number } {
     const block = this.#openBlock();
     const first = this.#nextRow(block);
@@ -216,7 +218,7 @@ export class ColumnTable {
     return dictionary;
   }
 
-  /** Values of a column that this definition does not have would be lost. */
+  /** Rejects rows with a column that the table definition lacks, because its values would be lost. */
   #checkKnown({ bytes, places, count }: PackedRows): void {
     const { nextColumnId } = this.#table;
     for (let i = 0; i < count; i++) {
@@ -226,7 +228,7 @@ export class ColumnTable {
 
   // ---- changes --------------------------------------------------------------------------------------------------------
 
-  /** They are seen once `resolve` has come past them. */
+  /** Buffers changes. They become visible once `resolve` has passed them. */
   change(batch: ChangeBatch): void {
     for (let at = 0; at < batch.rows.count; at++) {
       this.#waiting.push({ batch, at, time: this.#timeOf(batch.commitTs(at)) });
@@ -237,7 +239,7 @@ export class ColumnTable {
     return Number(ts - this.baseTs);
   }
 
-  /** All that was committed at or below `ts` has been told. */
+  /** Applies the buffered changes up to `ts`. All commits at or below it must have been delivered. */
   resolve(ts: Ts): void {
     if (ts <= this.#resolvedTs) return;
     const time = this.#timeOf(ts);
@@ -251,7 +253,7 @@ export class ColumnTable {
     this.#resolvedTs = ts;
   }
 
-  /** Answers how far it came: until the open block is full. */
+  /** Applies changes until the open block is full, and returns the index of the next one. */
   #apply(ready: readonly Waiting[], from: number): number {
     const { room } = this.#openBlock();
     const added: Waiting[] = [];
@@ -285,7 +287,7 @@ export class ColumnTable {
 
   // ---- readers --------------------------------------------------------------------------------------------------------
 
-  /** Undefined where the copy does not reach back or forward to `ts`. */
+  /** Returns undefined if `ts` is older than the retained history or newer than `resolvedTs`. */
   view(ts: Ts): TableView | undefined {
     const time = this.#timeOf(ts);
     if (time < this.#oldest || ts > this.#resolvedTs) return undefined;
@@ -295,11 +297,11 @@ export class ColumnTable {
     return { blocks: blocks.filter(({ length, rows }) => (rows?.length ?? length) > 0) };
   }
 
-  // ---- room -----------------------------------------------------------------------------------------------------------
+  // ---- compaction ----
 
   /**
-   * Does away with one block of which nobody sees much any more, or that was closed while it was small: what is left of its
-   * rows moves to the end. Answers whether there was one.
+   * Compacts one block that has many dead rows or was closed while small, by moving its remaining rows to the open
+   * block. Returns whether there was one.
    */
   tidy(): boolean {
     const oldest = Math.max(0, this.#timeOf(earlierTs(this.#resolvedTs, KEPT_MS)));
@@ -350,7 +352,7 @@ function isDeletion({ batch, at }: Waiting): boolean {
   return places[4 * at + 2] === places[4 * at + 3];
 }
 
-/** The rows of several batches as one. */
+/** Packs the rows of several batches into one buffer. */
 function packed(changes: readonly Waiting[]): PackedRows {
   const [first] = changes;
   const { rows } = first!.batch;
@@ -369,7 +371,7 @@ function packed(changes: readonly Waiting[]): PackedRows {
   return { bytes, places, count: changes.length };
 }
 
-/** The greatest id of a column that the row holds. */
+/** Returns the greatest column id in the row. */
 function lastColumnId(bytes: Buffer, start: number): number {
   const isLarge = (bytes[start + 1]! & LARGE_ROW) !== 0;
   const notNulls = bytes.readUInt16LE(start + 2);
@@ -382,7 +384,7 @@ function lastColumnId(bytes: Buffer, start: number): number {
   return Math.max(idAt(notNulls - 1), count > notNulls ? idAt(count - 1) : 0);
 }
 
-/** Values that lie in a column of one type mean the same in the other. */
+/** Returns whether stored values of one type have the same meaning in the other. */
 export function isSameForm(one: FieldType, other: FieldType): boolean {
   if (one.class !== other.class) return false;
   if (one.class === 'decimal' || one.class === 'datetime') return one.scale === other.scale && one.name === other.name;

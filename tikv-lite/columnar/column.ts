@@ -1,6 +1,6 @@
 /**
- * One column of one block: typed arrays that grow at their end. What a reader took of them stays as it was, since entries
- * are written once and larger arrays take the place of full ones.
+ * One column of one block, stored in append-only typed arrays. Entries are written once and a full array is replaced by
+ * a larger one, so the arrays that a reader holds stay valid.
  */
 
 import type { Datum, FieldType } from '../../engine/index.ts';
@@ -9,50 +9,50 @@ import type { Dictionary } from './dictionary.ts';
 import { BLOCK_ROWS, PACK_ROWS } from './limits.ts';
 import { fromNumber, type NumberForm, numberFormOf, toNumber } from './number-form.ts';
 
-/** The values of a column, by place in the block. */
+/** The values of a column, indexed by row within the block. */
 export type ColumnPart = NumbersPart | CodesPart | TextsPart | ValuesPart;
 
 export interface NumbersPart {
   readonly kind: 'numbers';
   readonly form: NumberForm;
   readonly values: Int32Array | Float64Array;
-  /** 1 where there is no value; absent: every row has one. */
+  /** 1 for NULL. Undefined if no row is NULL. */
   readonly nulls: Uint8Array | undefined;
-  /** No value is smaller or greater; Infinity and -Infinity where there is none. */
+  /** The minimum and maximum, or Infinity and -Infinity if there are no values. */
   readonly least: number;
   readonly greatest: number;
-  /** The same of each PACK_ROWS rows, side by side. Rows that come later may widen it. */
+  /** The zone map: the minimum and maximum of each PACK_ROWS rows. Later rows may widen it. */
   readonly packs: Float64Array;
 }
 
 export interface CodesPart {
   readonly kind: 'codes';
-  /** Places in the dictionary; NO_TEXT for NULL. */
+  /** Dictionary codes, with NO_TEXT for NULL. */
   readonly codes: Int32Array;
   readonly dictionary: Dictionary;
 }
 
 export interface TextsPart {
   readonly kind: 'texts';
-  /** UTF-8, one text behind the other. */
+  /** The concatenated UTF-8 strings. */
   readonly bytes: Buffer;
   /** Entry i + 1 is where text i ends, and the next one starts. */
   readonly ends: Uint32Array;
   readonly nulls: Uint8Array | undefined;
-  /** No byte stands for less than a character. */
+  /** True if every character is one byte. */
   readonly isAscii: boolean;
 }
 
 export interface ValuesPart {
   readonly kind: 'values';
-  /** As they are in batches; a TIMESTAMP in UTC. */
+  /** Values in the form that batches use, with TIMESTAMP in UTC. */
   readonly values: readonly Datum[];
 }
 
 export const NO_TEXT = -1;
 const FIRST_ROWS = 1024;
 const FIRST_BYTES = 16_384;
-/** Of a value that is an object. */
+/** The assumed size of a value that is an object. */
 const VALUE_BYTES = 80;
 
 export class Column {
@@ -77,7 +77,7 @@ export class Column {
     else this.#part = { kind: 'codes', codes: new Int32Array(FIRST_ROWS), dictionary };
   }
 
-  /** With the first `length` values of `part`. */
+  /** Creates a column from the first `length` values of `part`. */
   static of(type: FieldType, dictionary: Dictionary, part: ColumnPart, length: number): Column {
     const column = new Column(type, dictionary);
     column.#part = part;
@@ -89,7 +89,7 @@ export class Column {
     return this.#part;
   }
 
-  /** Roughly, without what a dictionary holds for all blocks. */
+  /** The approximate size, without the shared dictionary. */
   get bytes(): number {
     return bytesOf(this.#part);
   }
@@ -99,7 +99,10 @@ export class Column {
     while (rest.length > 0) rest = this.#take(rest);
   }
 
-  /** Answers what is left: a value that does not fit makes the column another kind of part first. */
+  /**
+   * Appends values until one does not fit the representation, then widens the representation and returns the remaining
+   * values.
+   */
   #take(added: readonly Datum[]): readonly Datum[] {
     const part = this.#part;
     const taken = this.#takeInto(part, added);
@@ -124,7 +127,10 @@ export class Column {
     }
   }
 
-  /** The same values where the next one may have room, too: in wider numbers, then as they are. */
+  /**
+   * Converts to a wider representation: Int32 to Float64, dictionary codes to strings, and anything else to plain
+   * values.
+   */
   #change(part: ColumnPart): void {
     const length = this.#length;
     if (part.kind === 'numbers' && part.values instanceof Int32Array) {
@@ -219,7 +225,7 @@ function widen(packs: Float64Array, place: number, number: number): void {
   if (number > packs[at + 1]!) packs[at + 1] = number;
 }
 
-/** Of values that are there already. */
+/** Builds the zone map of existing values. */
 export function packsOf({ values, nulls }: Pick<NumbersPart, 'values' | 'nulls'>, length: number): Float64Array {
   const packs = noPacks();
   for (let place = 0; place < length; place++) {
@@ -246,7 +252,7 @@ function noTexts(): TextsPart {
   return { kind: 'texts', bytes: Buffer.allocUnsafeSlow(FIRST_BYTES), ends, nulls: undefined, isAscii: true };
 }
 
-/** The values at `rows`, or those from `from` to `to`, as batches have them. */
+/** Decodes the values at `rows`, or those from `from` to `to`, into the form that batches use. */
 export function valuesIn(part: ColumnPart, rows: Int32Array | undefined, from: number, to: number): Datum[] {
   const length = rows?.length ?? to - from;
   const found = new Array<Datum>(length);

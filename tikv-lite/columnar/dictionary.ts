@@ -1,21 +1,21 @@
-/** The different texts of a column, numbered as they came. */
+/** Dictionary encoding for a string column: its distinct strings, numbered in insertion order. */
 
 import { MAX_DICTIONARY } from './limits.ts';
 
-/** What an entry takes beside its characters. */
+/** The overhead of an entry in addition to its characters. */
 const ENTRY_BYTES = 80;
 
 export class Dictionary {
   readonly texts: string[] = [];
   readonly #codes = new Map<string, number>();
-  /** Roughly. */
+  /** The approximate memory size. */
   bytes = 0;
 
   get isFull(): boolean {
     return this.texts.length >= MAX_DICTIONARY;
   }
 
-  /** Undefined when there is no room for another text. */
+  /** Returns the code of a string, adding it if necessary, or undefined if the dictionary is full. */
   codeOf(text: string): number | undefined {
     const known = this.#codes.get(text);
     if (known !== undefined || this.isFull) return known;

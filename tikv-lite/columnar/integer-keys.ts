@@ -1,4 +1,4 @@
-/** Handles that are one integer, as two halves. */
+/** Row keys for tables with an integer handle, stored as two 32-bit halves. */
 
 import { canonicalInt, type Datum, HANDLE_START, type PackedRows } from '../../engine/index.ts';
 import { roomFor } from './array-growth.ts';
@@ -7,7 +7,7 @@ import { mixed, RowKeys } from './row-keys.ts';
 import type { SavedKeys } from './saved-table.ts';
 
 const FIRST_ROWS = 1024;
-/** Set in keys where an integer is not negative. */
+/** The key encoding sets this bit for non-negative integers. */
 const SIGN_BIT = 0x8000_0000;
 const PLACE = BLOCK_ROWS - 1;
 
@@ -16,7 +16,7 @@ function hashOf(high: number, low: number): number {
 }
 
 export class IntegerKeys extends RowKeys {
-  /** By block: the halves of the handles as they stand in keys. */
+  /** For each block, the halves of the handles in their key encoding. */
   readonly #highs: Int32Array[] = [];
   readonly #lows: Int32Array[] = [];
 

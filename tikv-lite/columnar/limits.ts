@@ -1,20 +1,20 @@
-/** Bounds of columnar copies, and what happens at them. */
+/** The limits of columnar replicas, and what happens when they are reached. */
 
-/** Rows of a block. Row numbers are block number × this + place, so it is a power of two. */
+/** The rows per block. A row number is block number × BLOCK_ROWS + index, so this is a power of two. */
 export const BLOCK_ROWS = 65_536;
 export const BLOCK_BITS = 16;
 
-/** Rows whose bounds are known together: a scan leaves them out where none of them can pass. */
+/** The rows per zone map entry. A scan skips them if their minimum and maximum rule out a match. */
 export const PACK_ROWS = 8192;
 
-/** Distinct texts that a column keeps by number; with more of them its later blocks hold the texts themselves. */
+/** The maximum size of a column's dictionary. Beyond it, later blocks store the strings directly. */
 export const MAX_DICTIONARY = 100_000;
 
-/** Versions stay for reads that are not older than this; older ones are the row store's. */
+/** How long old versions are kept. Older reads go to the row store. */
 export const KEPT_MS = 60_000;
 
-/** A block is written anew once more than this share of its rows is seen by nobody. */
+/** A block is compacted once more than this share of its rows is visible to no reader. */
 export const MAX_DEAD_SHARE = 0.3;
 
-/** A block with less than this share of its rows that takes no more, as after a new column, is merged into the one that does. */
+/** A closed block (as after ADD COLUMN) that is less full than this is merged into the open block. */
 export const SMALL_SHARE = 0.5;

@@ -1,6 +1,6 @@
 /**
- * Values that lie as numbers in a column: integers, doubles, decimals by their coefficient, dates and times. Numbers of one
- * form compare as their values do, and stand for exactly one value each.
+ * The numeric encodings of column values: integers, doubles, decimals by their coefficient, dates and times. Each
+ * encoding is lossless and preserves order.
  */
 
 import { DateTime, type Datum, Decimal, type FieldType } from '../../engine/index.ts';
@@ -15,7 +15,7 @@ export type NumberForm =
   /** `DateTime.date` × units of a day + units since midnight; a unit is 10^-digits seconds. */
   | { readonly kind: 'datetime'; readonly digits: number };
 
-/** A day has 86400 × 10^digits units: with more digits the number is no safe integer. */
+/** A day has 86400 × 10^digits units. With more digits, the number would not be a safe integer. */
 const MAX_DIGITS = 4;
 const SECONDS_PER_DAY = 86_400;
 const MICROS_PER_SECOND = 1_000_000;
@@ -24,7 +24,7 @@ const INT: NumberForm = { kind: 'int' };
 const REAL: NumberForm = { kind: 'real' };
 const DATE: NumberForm = { kind: 'date' };
 
-/** Undefined for types whose values are no numbers. */
+/** Returns undefined for types that have no numeric encoding. */
 export function numberFormOf(type: FieldType): NumberForm | undefined {
   switch (type.class) {
     case 'int':
@@ -48,7 +48,7 @@ export function unitsPerDay(digits: number): number {
   return SECONDS_PER_DAY * 10 ** digits;
 }
 
-/** Undefined for a value that the form cannot hold exactly; never for NULL, which has no number. */
+/** Returns undefined if the encoding cannot hold the value exactly. The value must not be NULL. */
 export function toNumber(form: NumberForm, value: Datum): number | undefined {
   switch (form.kind) {
     case 'int':
@@ -70,7 +70,7 @@ export function toNumber(form: NumberForm, value: Datum): number | undefined {
   }
 }
 
-/** The value behind a number. */
+/** Returns the decoder of an encoding. */
 export function fromNumber(form: NumberForm): (number: number) => Datum {
   switch (form.kind) {
     case 'int':

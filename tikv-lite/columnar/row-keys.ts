@@ -1,6 +1,6 @@
 /**
- * Which row holds the newest version of a key: a hash table with open addressing has the rows' numbers. The keys lie by block
- * in arrays, so that millions of them are no work for the garbage collector.
+ * The primary key index of a columnar replica: an open-addressing hash table from each key to the row with its newest
+ * version. Keys are stored in typed arrays per block, so millions of them add no work for the garbage collector.
  */
 
 import type { Datum, PackedRows } from '../../engine/index.ts';
@@ -11,35 +11,38 @@ const FIRST_SLOTS = 1024;
 const EMPTY = 0;
 
 export abstract class RowKeys {
-  /** Rows + 1. */
+  /** Each slot holds a row number + 1. */
   #slots = new Uint32Array(FIRST_SLOTS);
   #count = 0;
 
-  /** Reads the handles of the next rows, the first of which is `first`; all of one block. */
+  /** Stores the handles of new rows, starting at row `first`. All belong to one block. */
   abstract append(first: number, rows: PackedRows): void;
-  /** All rows of a block are gone. */
+  /** Frees the keys of a block that has been removed. */
   abstract drop(block: number): void;
-  /** The handles of a block as values, by place; null where they are no integers. Holds for the rows that are there now. */
+  /**
+   * Returns a function from a row index to its handle, or to null for non-integer handles. It is valid for the current
+   * rows.
+   */
   abstract handlesOf(block: number): (place: number) => Datum;
-  /** Those of a block, as far as it has rows; more may follow. */
+  /** Returns the keys of a block's current rows. */
   abstract save(block: number): SavedKeys;
-  /** The opposite; nobody finds the rows yet. */
+  /** The inverse of `save`. The rows are not indexed until `put` is called. */
   abstract restore(block: number, keys: SavedKeys): void;
 
   protected abstract hashOfRow(row: number): number;
-  /** Of the key at `at` of `rows`. */
+  /** Hashes the key at index `at` of `rows`. */
   protected abstract hashAt(rows: PackedRows, at: number): number;
   protected abstract hasKeyAt(row: number, rows: PackedRows, at: number): boolean;
   protected abstract haveOneKey(row: number, other: number): boolean;
-  /** `to` is the next row of its block. */
+  /** Copies the key of `row` to `to`, which must be the next row of its block. */
   protected abstract copy(row: number, to: number): void;
 
-  /** Of different keys. */
+  /** The number of distinct keys. */
   get count(): number {
     return this.#count;
   }
 
-  /** The row that has the key at `at` of `rows`; NO_ROW for none. */
+  /** Returns the row that has the key at index `at` of `rows`, or NO_ROW. */
   find(rows: PackedRows, at: number): number {
     const slots = this.#slots;
     const mask = slots.length - 1;
@@ -48,7 +51,7 @@ export abstract class RowKeys {
     return slots[slot]! - 1;
   }
 
-  /** `row` is the newest of its key from now on. */
+  /** Makes `row` the newest version of its key. */
   put(row: number): void {
     const slot = this.#slotOf(row);
     if (this.#slots[slot] === EMPTY) this.#count++;
@@ -56,14 +59,14 @@ export abstract class RowKeys {
     if (this.#count * 2 > this.#slots.length) this.#grow();
   }
 
-  /** What was `row` is `to` from now on, the next row of its block. */
+  /** Moves `row` to `to`, which must be the next row of its block. */
   move(row: number, to: number): void {
     this.copy(row, to);
     const slot = this.#slotOf(row);
     if (this.#slots[slot] === row + 1) this.#slots[slot] = to + 1;
   }
 
-  /** Nobody asks for this row any more. Entries behind it that would not be found then move up. */
+  /** Removes a row from the index, with backward-shift deletion. */
   forget(row: number): void {
     const slots = this.#slots;
     const mask = slots.length - 1;
@@ -79,7 +82,7 @@ export abstract class RowKeys {
     slots[hole] = EMPTY;
   }
 
-  /** Where the row's key is, or would be. */
+  /** Returns the slot of the row's key, or the free slot where it belongs. */
   #slotOf(row: number): number {
     const slots = this.#slots;
     const mask = slots.length - 1;

@@ -1,18 +1,18 @@
-/** A columnar copy as it is at one timestamp, to be written down and made again. What it refers to never changes. */
+/** An immutable image of a columnar replica at one timestamp, for persisting and restoring it. */
 
 import type { Ts } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
 import type { ColumnPart } from './column.ts';
 
 export interface SavedBlock {
-  /** Names the block in its process: more rows may follow later, those that it has stay. */
+  /** The identity of the block within its process. The block may gain rows later, but existing rows do not change. */
   readonly owner: object;
   readonly length: number;
   readonly columns: readonly { readonly id: number; readonly part: ColumnPart }[];
   readonly keys: SavedKeys;
-  /** When each row came; undefined: at the beginning. */
+  /** The insertion time of each row. Undefined if all existed at the base timestamp. */
   readonly added: Float64Array | undefined;
-  /** Rows that are gone, and since when. */
+  /** The removed rows and their removal times. */
   readonly removed: { readonly places: Int32Array; readonly times: Float64Array };
 }
 

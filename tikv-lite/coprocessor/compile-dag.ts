@@ -1,6 +1,7 @@
 /**
- * From a DAG to operators. Compiled once per DAG object and kept with it; each call makes operators over a source of
- * key-value pairs: a region's data on the store, a transaction's view where the DAG runs beside its buffered writes.
+ * Compiles a coprocessor DAG to operators. The result is cached per DAG object. Each call instantiates the operators
+ * over a source of key-value pairs: a region's data on the store, or a transaction's view if it has buffered writes in
+ * the range.
  */
 
 import { chain, type KvPair, type ValueOrPromise } from '../../base/index.ts';
@@ -31,7 +32,7 @@ import { PackedPairs } from '../kv/packed-pairs.ts';
 import type { DagAggregation, DagExecutor, DagRequest } from './dag.ts';
 import { FIRST_BATCH_ROWS, MAX_BATCH_ROWS } from './limits.ts';
 
-/** Pairs, or many of them as bytes. */
+/** An array of pairs, or many pairs packed into one buffer. */
 export type SourcePage = readonly KvPair[] | PackedPairs;
 
 /** Pairs in scan order; an empty page at the end only. */
@@ -77,7 +78,7 @@ function compileFresh(dag: DagRequest): CompiledDag {
   };
 }
 
-/** Types of the rows that a DAG answers. */
+/** Returns the column types of a DAG's result. */
 export function outputTypes(dag: DagRequest): readonly FieldType[] {
   let types: readonly FieldType[] = dag.scan.types;
   for (const executor of dag.executors) {
@@ -126,7 +127,7 @@ function compileAggregation({ groupBy, aggregates }: DagAggregation): Stage {
   };
 }
 
-/** LIMIT's count and offset together: rows beyond the offset are dropped where all replies meet. */
+/** Compiles LIMIT's count plus offset. The offset itself is applied where the responses of all regions are merged. */
 function compileCount(count: Expression, offset: Expression | undefined): (evaluation: EvaluationContext) => number {
   const countOf = compileExpression(count).evaluateRow;
   const offsetOf = offset === undefined ? undefined : compileExpression(offset).evaluateRow;
@@ -216,7 +217,7 @@ class WatchedInput implements Operator {
   }
 }
 
-/** Totals of no rows say nothing: the final half knows what an empty table answers. */
+/** Suppresses the partial aggregate of an empty input. The final aggregation produces the result for an empty table. */
 class PartialTotals implements Operator {
   readonly output: readonly FieldType[];
   readonly #totals: Operator;

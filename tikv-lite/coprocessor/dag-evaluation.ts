@@ -1,6 +1,6 @@
 /**
- * The evaluation context of one coprocessor call. Warnings are kept for the reply; memory is bounded; everything that a
- * session would have to answer cannot occur in what is pushed down.
+ * The evaluation context of one coprocessor call. It collects warnings for the response and bounds memory. Functions
+ * that need a session are never pushed down.
  */
 
 import { AssertionError } from '../../base/index.ts';
@@ -28,7 +28,7 @@ export class DagEvaluation implements EvaluationContext, MemoryTracker {
   readonly yieldIfDue: () => Promise<void> | undefined;
   #usedBytes = 0;
 
-  /** `pause` answers a promise when other work of the store should have its turn. */
+  /** `pause` returns a promise when the call should yield to other work of the store. */
   constructor(parameters: readonly Datum[], settings: DagSettings, pause: () => Promise<void> | undefined) {
     this.parameters = parameters;
     this.sqlMode = settings.sqlMode;
@@ -43,7 +43,7 @@ export class DagEvaluation implements EvaluationContext, MemoryTracker {
     return this;
   }
 
-  /** Enough for one reply: warnings or kept rows. */
+  /** Whether the warnings or retained rows have reached the limit for one response. */
   get isFull(): boolean {
     return this.#usedBytes > REPLY_MEMORY_BYTES || this.warnings.length >= REPLY_WARNINGS;
   }

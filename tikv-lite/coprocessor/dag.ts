@@ -1,9 +1,9 @@
 /**
- * What a store is asked to compute over its part of a table: a scan, and a pipeline of executors over its rows (TiDB's
- * DAG request). The same objects describe a request in this process and in the simulator; `wire/` turns them into tipb.
+ * A coprocessor request (TiDB's DAG request): a scan and a pipeline of executors that a store evaluates over its part
+ * of a table. A single process and the simulator use these objects directly; `wire/` converts them to tipb.
  *
- * Columns of an expression are positions in the output of the executor before. A DAG is immutable and shared by all
- * executions of a plan; what differs between them travels beside it as parameters.
+ * A column in an expression is a position in the output of the previous executor. A DAG is immutable and shared by all
+ * executions of a plan; values that differ between executions are passed as parameters.
  */
 
 import type { AggregateDescriptor, Expression, FieldType, IndexInfo, TableInfo } from '../../engine/index.ts';
@@ -13,10 +13,10 @@ export interface DagRequest {
   readonly executors: readonly DagExecutor[];
 }
 
-/** Rows of the records or of an index that holds all wanted columns, in key order or from the end down. */
+/** A table scan or a covering index scan, in ascending or descending key order. */
 export interface DagScan {
   readonly table: TableInfo;
-  /** Undefined: the records themselves. */
+  /** Undefined for a table scan. */
   readonly index: IndexInfo | undefined;
   /** Table column offsets of the output; −1 is the hidden row id. */
   readonly offsets: readonly number[];
@@ -38,13 +38,14 @@ export interface DagProjection {
 }
 
 /**
- * Partial results of the rows that one reply covers: the group expressions, then the aggregates, groups by first
- * appearance. Several replies may hold the same group; no rows answer nothing, without `groupBy` too.
+ * Partial aggregation over the rows of one response. The output is the group expressions, then the aggregates, with
+ * groups in order of first appearance. Several responses may contain the same group. An empty input gives no rows, even
+ * without `groupBy`.
  */
 export interface DagAggregation {
   readonly kind: 'aggregation';
   readonly groupBy: readonly Expression[];
-  /** Partial halves only (`splitAggregate`). */
+  /** Partial aggregates only (`splitAggregate`). */
   readonly aggregates: readonly AggregateDescriptor[];
 }
 
@@ -53,7 +54,7 @@ export interface DagSortItem {
   readonly descending: boolean;
 }
 
-/** The first `count` + `offset` rows of each reply in that order; rows that compare equal keep theirs. */
+/** The first `count` + `offset` rows of each response in this order. The sort is stable. */
 export interface DagTopN {
   readonly kind: 'top-n';
   readonly items: readonly DagSortItem[];
@@ -68,7 +69,7 @@ export interface DagLimit {
   readonly offset: Expression | undefined;
 }
 
-/** True when a reply holds fewer rows than it reads, so that long pages pay. */
+/** Returns whether a response may have fewer rows than were read, so that large pages pay off. */
 export function reducesRows(dag: DagRequest): boolean {
   return dag.executors.some(({ kind }) => kind !== 'projection');
 }

@@ -1,9 +1,15 @@
-/** Between which keys many keys lie, kind by kind: a scan elsewhere need not have them put in order. */
+/**
+ * Coarse key ranges of a large key set, bucketed by column family and table, so that a scan of another range need not
+ * sort the keys.
+ */
 
 import type { Key, KeyRange } from '../../base/index.ts';
 import { endOf } from '../kv/key-tree.ts';
 
-/** Where keys tell their family, the end of their table's number, and whether they are rows. Any places would be right. */
+/**
+ * The key bytes that hold the column family, the low bytes of the table id, and the row or index marker. Any other
+ * bytes would be correct, but less selective.
+ */
 const TELLING_PLACES = [0, 8, 9, 11];
 const KINDS = 251;
 

@@ -1,4 +1,7 @@
-/** Pending writes as one batch of LevelDB. A chained batch costs a third less than an array of operations, which abstract-level clones one by one. */
+/**
+ * Builds one LevelDB write batch from pending writes. A chained batch costs a third less than an array of operations,
+ * which abstract-level clones one by one.
+ */
 
 import type { ClassicLevel } from 'classic-level';
 import { bufferOver, type Key, scratchKeyBytes, type Timers, yieldNow } from '../../base/index.ts';
@@ -12,19 +15,22 @@ import type { Deletions } from './deleted-ranges.ts';
 import type { PendingWrites } from './pending-writes.ts';
 
 /**
- * `_put` and `_del` are what `put` and `del` end in, after a third of their time has gone into options and encodings. They do not add
- * to `length`, and a batch of length 0 is not written.
+ * `put` and `del` spend a third of their time on options and encodings before they call `_put` and `_del`. These do not
+ * increment `length`, and a batch of length 0 is not written.
  */
 type ChainedBatch = ReturnType<ClassicLevel<Buffer, Uint8Array>['batch']> & {
   _put(key: Buffer, value: Uint8Array): void;
   _del(key: Buffer): void;
 };
 
-/** Made in one turn of the event loop: two milliseconds or so. What an operation costs beside its bytes counts. */
+/** The amount added between two yields, about two milliseconds of work. Each operation also counts a fixed overhead. */
 const BYTES_PER_SLICE = 256 << 10;
 const BYTES_PER_OPERATION = 200;
 
-/** LevelDB copies keys and values at once: short ones of runs are shown to it here, through a view for each length. */
+/**
+ * LevelDB copies keys and values immediately, so short ones are passed through a scratch buffer with one preallocated
+ * view per length.
+ */
 const SHOWN_BYTES = 64;
 const shown = new Int32Array((2 * SHOWN_BYTES) / 4);
 const shownKeys = viewsAt(0);
@@ -38,7 +44,7 @@ export class LevelBatch {
   readonly #batch: ChainedBatch;
   readonly #deletions: Deletions;
   #isEmpty = true;
-  /** Of this turn. */
+  /** The budget left in the current slice. */
   #roomBytes = BYTES_PER_SLICE;
 
   constructor(database: ClassicLevel<Buffer, Buffer>, deletions: Deletions) {
@@ -58,7 +64,7 @@ export class LevelBatch {
     return yieldNow(timers);
   }
 
-  /** Answers how far it has got in this turn. */
+  /** Returns the index reached in this slice. */
   #addRising(operations: readonly WriteOperation[], from: number): number {
     let at = from;
     for (; at < operations.length && this.#roomBytes > 0; at++) {
@@ -69,7 +75,7 @@ export class LevelBatch {
     return at;
   }
 
-  /** Whether it has got to their end in this turn. */
+  /** Returns whether all entries were added in this slice. */
   #addScattered(rest: MapIterator<[Key, Uint8Array]>): boolean {
     for (const entry of rest) {
       this.#add(entry[0], entry[1]);
@@ -97,7 +103,7 @@ export class LevelBatch {
   }
 }
 
-/** All pairs but the first. */
+/** Adds all pairs except the first. */
 function putOthers(batch: ChainedBatch, run: SortedBatch): void {
   const { places } = run;
   for (let at = PLACES; at < places.length; at += PLACES) {

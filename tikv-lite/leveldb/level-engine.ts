@@ -1,13 +1,13 @@
 /**
- * KvEngine over classic-level.
+ * The KvEngine over LevelDB (classic-level).
  *
- * At most one LevelDB batch is in flight; everything written meanwhile merges into the next one (un-awaited LevelDB
- * writes reorder, and its own grouping stops at libuv's threads). Reads look through both generations of pending writes
- * first. Keys become bytes here and nowhere above.
+ * At most one LevelDB batch is in flight, and all writes that arrive meanwhile are merged into the next. (Concurrent
+ * LevelDB writes may be reordered, and its own group commit is limited by libuv's thread count.) Reads check the
+ * pending writes first. Keys are converted to bytes only here.
  *
- * LevelDB does not sync a log file it rotated away from, so a synced batch says nothing about earlier unsynced ones:
- * `flush` therefore makes LevelDB write its memtable out as a table, which is synced. Its compaction call hides errors,
- * so that the log files it should have removed tell whether it succeeded.
+ * LevelDB does not sync a WAL file after rotating away from it, so a synced batch does not make earlier unsynced ones
+ * durable. `flush` therefore forces the memtable into an SSTable, which is synced. The compaction call hides errors, so
+ * success is detected by the old WAL files having been removed.
  */
 
 import type { ClassicLevel } from 'classic-level';
@@ -40,17 +40,20 @@ import { ReadLatency } from './read-latency.ts';
 import { type Generation, WriteQueue } from './write-queue.ts';
 
 export interface LevelEngineOptions extends TableGuardOptions {
-  /** Without it the disk is never found to be slow. */
+  /** Without a clock, slow reads are not detected. */
   readonly clock?: Pick<Clock, 'monotonicMs'>;
-  /** Uncompressed blocks LevelDB keeps; grows with use. Default 64 MB. */
+  /** The limit of LevelDB's block cache, which grows with use. Default 64 MB. */
   readonly blockCacheBytes?: number;
-  /** Default 64 MB; smaller ones stall writers for up to a second. */
+  /** The memtable size. Default 64 MB; smaller values stall writers for up to a second. */
   readonly writeBufferBytes?: number;
-  /** Scans of so many pairs read LevelDB's files themselves. Default 256, and as far as reading its log pays. */
+  /**
+   * Scans of at least this many pairs read LevelDB's files directly. The default is 256, provided that reading the WAL
+   * pays off.
+   */
   readonly directScanPairs?: number;
   /** False turns off direct SSTable scans and deferred bulk writes. The default is true. */
   readonly shortcuts?: boolean | undefined;
-  /** A table is damaged, which was found after the start. */
+  /** Called when a corrupt SSTable is found after startup. */
   readonly onDamage?: (problem: string) => void;
 }
 
@@ -59,27 +62,27 @@ type Snapshot = ReturnType<Database['snapshot']>;
 
 const WRITE_BUFFER_BYTES = 64 << 20;
 const MAX_FILE_BYTES = 16 << 20;
-/** How long small unsynced writes wait for company; the log has made them durable already. */
+/** How long small unsynced writes wait to be batched with others. They are already durable in the Raft log. */
 const LINGER_MS = 20;
 const LINGER_MAX_BYTES = 256 << 10;
 const ITERATOR_PAGE_BYTES = 4 << 20;
-/** Each becomes two buffers, all in one turn of the event loop. */
+/** Each pair allocates two buffers, all in one event-loop iteration. */
 const ITERATOR_PAGE_PAIRS = 512;
 /** LevelDB's limits are 32-bit numbers. */
 const MAX_SCAN_PAIRS = 2 ** 31 - 1;
-/** Fewer pairs come as fast from LevelDB. */
+/** Smaller scans are as fast through LevelDB. */
 const DIRECT_SCAN_PAIRS = 256;
-/** Of the log, read in the time that LevelDB takes for a pair. */
+/** The WAL bytes that can be read in the time that LevelDB needs to return one pair. */
 const LOG_BYTES_PER_PAIR = 2500;
 const PACKED_PAGE_BYTES = 1 << 20;
 const PENDING_PAIRS = 4096;
-/** Written since the files were looked at: the next scan looks again. */
+/** After this many written bytes, the next scan refreshes its view of the files. */
 const MAX_WRITTEN_SINCE_BYTES = 2 << 20;
-/** With more than this in its log LevelDB writes a table before a range is destroyed. */
+/** If the WAL is larger than this, the memtable is flushed before a range is destroyed. */
 const MAX_LOGGED_AT_DESTROY_BYTES = 8 << 20;
 /** How long after many deletions their ranges are compacted. */
 const COMPACT_DELETIONS_AFTER_MS = 5000;
-/** Below every key of every family: compacting this range touches no table, it only empties the memtable. */
+/** A key below all column families. Compacting it touches no SSTable and only flushes the memtable. */
 const BELOW_ALL = Buffer.from([0]);
 
 /** Work that needs the database without a batch in flight. `done` is called once, whether it ran or not. */
@@ -99,7 +102,7 @@ function toDiskError(error: unknown, directory: string): DiskError {
 }
 
 async function openDatabase(options: LevelEngineOptions): Promise<Database> {
-  // A native module: whoever keeps nothing on disk needs none.
+  // Load the native module lazily, because in-memory stores do not need it.
   const { ClassicLevel } = await import('classic-level');
   const database: Database = new ClassicLevel(options.directory, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
   try {
@@ -141,11 +144,11 @@ export class LevelEngine implements KvEngine {
   readonly #files: LevelFiles;
   readonly #readLatency: ReadLatency;
   readonly #deletions = new Deletions();
-  /** Written since the start, as far as it may be in the log still. */
+  /** The bytes written since startup that may still be in the WAL. */
   #loggedBytes = 0;
-  /** Asked for in large scans while nothing was known of the log. */
+  /** The pairs that large scans have requested from LevelDB while the WAL was not loaded. */
   #pairsFromLevel = 0;
-  /** Set while a compaction is to come or under way. */
+  /** Set while a compaction is scheduled or running. */
   #compaction: TimerHandle | undefined;
 
   constructor(options: LevelEngineOptions) {
@@ -286,7 +289,10 @@ export class LevelEngine implements KvEngine {
     return this.#readPacked(range, limit).finally(() => this.#endScan());
   }
 
-  /** The log has to be read first: LevelDB answers until that would have been worth it. */
+  /**
+   * Returns whether to scan the files directly. That requires reading the WAL first, so LevelDB serves scans until they
+   * add up to that cost.
+   */
   #isForFiles(pairs: number): boolean {
     const { directScanPairs, shortcuts } = this.#options;
     if (shortcuts === false) return false;
@@ -298,7 +304,7 @@ export class LevelEngine implements KvEngine {
     return true;
   }
 
-  /** Without LevelDB, which takes ten times as long; should its files not tell, it is asked after all. */
+  /** Scans the files directly, which is ten times as fast. Falls back to LevelDB if they cannot be read. */
   async #scanFiles(range: KeyRange, limit: number): Promise<readonly KvPair[]> {
     const snapshot = this.#database.snapshot();
     const overlay = this.#queue.collect(range, limit, false);
@@ -315,13 +321,13 @@ export class LevelEngine implements KvEngine {
     }
   }
 
-  /** What LevelDB holds changes otherwise than by batches. */
+  /** Called when LevelDB's contents change other than through write batches. */
   #forgetFiles(): void {
     this.#files.renew();
     this.#queue.forgetLanded();
   }
 
-  /** Where a page has to do with more writes on their way than it looks at, it ends behind these. */
+  /** If the range has more pending writes than one page examines, the page ends after the last one examined. */
   #readPacked(range: KeyRange, limit: number): Promise<PackedPage | undefined> {
     const pending = this.#writtenSince(range, Math.min(limit, PENDING_PAIRS));
     const last = pending.length < Math.min(limit, PENDING_PAIRS) ? undefined : pending.at(-1);
@@ -402,7 +408,7 @@ export class LevelEngine implements KvEngine {
     }
   }
 
-  /** LevelDB removes such a file once a table holds its contents durably. */
+  /** Lists the WAL files. LevelDB removes one when its contents are durable in an SSTable. */
   async #writeAheadLogs(): Promise<readonly string[]> {
     const names = await this.#options.disk.list(this.#options.directory);
     return names.filter((name) => name.endsWith('.log'));
@@ -424,7 +430,7 @@ export class LevelEngine implements KvEngine {
     await this.#alone(async () => {
       this.#queue.removeRange(range);
       this.#forgetFiles();
-      // Written and deleted in one log, it would all go into one table and stay there.
+      // If the writes and their deletions shared a WAL, both would end up in one SSTable and stay there.
       if (this.#loggedBytes > MAX_LOGGED_AT_DESTROY_BYTES) {
         await this.#database.compactRange(BELOW_ALL, BELOW_ALL);
         this.#loggedBytes = 0;
@@ -438,7 +444,7 @@ export class LevelEngine implements KvEngine {
     await this.#compact(this.#deletions.takeDestroyed());
   }
 
-  /** Reads and writes go on meanwhile. */
+  /** Compacts the ranges without blocking reads and writes. */
   async #compact(ranges: readonly CompactedRange[]): Promise<void> {
     try {
       for (const { start, end } of ranges) {
@@ -457,7 +463,7 @@ export class LevelEngine implements KvEngine {
     return this.#database.approximateSize(keyToBytes(range.start), end);
   }
 
-  /** LevelDB's own numbers, for humans. */
+  /** Returns LevelDB's statistics as human-readable text. */
   statistics(): string {
     return this.#database.getProperty('leveldb.stats');
   }
@@ -484,7 +490,7 @@ export class LevelEngine implements KvEngine {
     await newest.done;
   }
 
-  /** Small unsynced writes wait a moment for company, as long as it can join them. */
+  /** Delays small unsynced writes briefly, as long as further writes can join their batch. */
   #pumpSoon(): void {
     const { waiting } = this.#queue;
     if (waiting === undefined || this.#deferredWrites.holds(this.#queue)) return;
@@ -536,7 +542,7 @@ export class LevelEngine implements KvEngine {
       const done = (): void => {
         this.#compaction = undefined;
       };
-      // Should it fail, the next write tells.
+      // If the compaction fails, the next write reports the error.
       this.#compactDeletions().then(done, done);
     });
   }
@@ -557,7 +563,9 @@ export class LevelEngine implements KvEngine {
     this.#pump();
   }
 
-  /** Runs `run` with no batch in flight and keeps batches back until it ends; a failure makes the engine refuse. */
+  /**
+   * Runs `run` with no batch in flight and holds batches back until it ends. After a failure the engine rejects writes.
+   */
   #alone(run: () => Promise<void>): Promise<void> {
     return new Promise((done) => {
       this.#exclusive.push({ run, done });

@@ -1,8 +1,8 @@
 /**
- * The overlay: writes that were accepted but did not reach the disk part yet, one value per key. Point lookups are one
- * hash probe. Ordered views are made when a scan asks: from scratch while there are few keys, through a tree kept from
- * the first such scan on when there are many, and some of them may lie in its range. Many writes in key order need neither
- * (`rising-writes.ts`).
+ * An in-memory overlay of writes that were accepted but have not reached LevelDB, with one value per key. A point
+ * lookup is one hash probe. Ordered views are built on demand: by sorting while there are few keys, and otherwise with
+ * a tree that is kept from the first scan that may overlap them. Large ascending batches need neither
+ * (`ascending-writes.ts`).
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';
@@ -16,15 +16,15 @@ import { KeySpans } from './key-spans.ts';
 const OVERHEAD_BYTES_PER_KEY = 64;
 const SMALL_KEY_COUNT = 512;
 const MIN_RISING = 128;
-/** Each is compared with rising keys that come later. */
+/** The limit on scattered keys, each of which is compared with a later ascending batch. */
 const MAX_BESIDE_RISING = 16;
 
 export class PendingWrites {
   readonly #values = new Map<Key, Uint8Array>();
-  /** Older than what `#values` has under the same keys. */
+  /** Ascending writes. For the same key, `#values` is newer. */
   #rising: AscendingWrites | undefined;
   #tree: KeyTree<Uint8Array> | undefined;
-  /** From the first scan of many keys on. */
+  /** Built at the first scan with many keys. */
   #spans: KeySpans | undefined;
   #sizeBytes = 0;
 
@@ -36,12 +36,12 @@ export class PendingWrites {
     return this.#rising?.operations ?? [];
   }
 
-  /** All others, which are newer. */
+  /** All other writes, which are newer. */
   get scattered(): ReadonlyMap<Key, Uint8Array> {
     return this.#values;
   }
 
-  /** TOMBSTONE when deleted, undefined when this overlay says nothing about the key. */
+  /** Returns TOMBSTONE for a deletion, or undefined if the key has no pending write. */
   get(key: Key): Uint8Array | undefined {
     return (this.#values.size === 0 ? undefined : this.#values.get(key)) ?? this.#rising?.get(key);
   }
@@ -54,14 +54,14 @@ export class PendingWrites {
     }
   }
 
-  /** Answers how many of the first operations it took. */
+  /** Returns the number of leading operations that it consumed. */
   #addFirstRising(operations: readonly WriteOperation[]): number {
     if (operations.length < MIN_RISING || this.#values.size > MAX_BESIDE_RISING) return 0;
     const count = ascendingCount(operations);
     return count >= MIN_RISING && this.#addRising(operations.slice(0, count)) ? count : 0;
   }
 
-  /** False where older writes are in their way. */
+  /** Returns false if the operations overlap older writes. */
   #addRising(operations: WriteOperation[]): boolean {
     const first = operations[0]!.key;
     const last = lastKeyOf(operations.at(-1)!);
@@ -75,7 +75,7 @@ export class PendingWrites {
     return true;
   }
 
-  /** Takes over older writes; keys that this overlay knows stay as they are. */
+  /** Adds older writes without replacing existing keys. */
   addOlder(older: PendingWrites): void {
     for (const [key, value] of older.#values) if (this.get(key) === undefined) this.#set(key, value);
     for (const operation of keyByKey(older.rising))
@@ -97,7 +97,7 @@ export class PendingWrites {
     for (const [key, value] of kept) this.#set(key, value);
   }
 
-  /** Of a key that comes twice the second value holds. */
+  /** If a key occurs twice, the second value is the current one. */
   entries(): IterableIterator<[Key, Uint8Array]> {
     return this.#rising === undefined ? this.#values.entries() : this.#allEntries(this.#rising);
   }
@@ -114,8 +114,8 @@ export class PendingWrites {
   }
 
   /**
-   * The writes inside `range` in scan order, up to and including the one with which `putLimit` live values are seen:
-   * a merged page of that many pairs needs no more.
+   * Returns the writes in `range` in scan order, up to and including the `putLimit`-th put, which is all that a merged
+   * page of that size needs.
    */
   collect(range: KeyRange, putLimit: number, reverse: boolean): PendingPair[] {
     const newer = this.#collectValues(range, putLimit, reverse);

@@ -1,23 +1,23 @@
 /**
- * Whether single keys may be read on the event loop. From the memory of the operating system that costs a quarter of what
- * handing the read to a thread does; from the disk itself it holds everybody up. Nothing tells beforehand which it will be, so
- * reads are timed: after a few slow ones they go to threads for a while.
+ * Decides whether point reads may run synchronously on the event loop. From the OS page cache that costs a quarter of a
+ * hand-off to a thread, but a real disk read blocks all sessions. The case cannot be predicted, so reads are timed, and
+ * after a few slow ones they go to the thread pool for a while.
  */
 
 import type { Clock } from '../../base/index.ts';
 
 /** Ten times what a read from memory takes. */
 const SLOW_READ_MS = 0.1;
-/** A long value takes its time from there, too. */
+/** An allowance for long values, which take time even from memory. */
 const BYTES_PER_MS = 100_000;
-/** So many slow ones of so many reads are the disk, not a collection of garbage or another process. */
+/** SLOW_READS slow reads out of OF_READS indicate the disk, not a GC pause or another process. */
 const SLOW_READS = 4;
 const OF_READS = 32;
-/** The event loop tries again after so many times what it has lost, within these bounds. */
+/** Synchronous reads resume after this multiple of the lost time, within the bounds below. */
 const PATIENCE = 200;
 const SHORTEST_MS = 1000;
 const LONGEST_MS = 60_000;
-/** Of libuv's threads; the raft log needs some, too. */
+/** The number of libuv threads to use. The Raft log needs some too. */
 const THREADS = 3;
 
 export class ReadLatency {
@@ -27,7 +27,7 @@ export class ReadLatency {
   #slowReads = 0;
   #lostMs = 0;
   #slowUntilMs: number | undefined;
-  /** Of each thread, the end of the last read that it was given. */
+  /** For each thread, the completion of its last queued read. */
   readonly #threads: Promise<unknown>[] = Array.from({ length: THREADS }, () => Promise.resolve());
 
   constructor(clock: Pick<Clock, 'monotonicMs'> = { monotonicMs: () => 0 }) {
@@ -58,7 +58,7 @@ export class ReadLatency {
     }
   }
 
-  /** Runs a read that takes a thread once there is one for it. */
+  /** Runs a read when a thread is available for it. */
   forEachSequentially<T>(read: () => Promise<T>): Promise<T> {
     const result = this.#threads.shift()!.then(read);
     const ended = (): void => {};

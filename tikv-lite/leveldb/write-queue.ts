@@ -1,6 +1,6 @@
 /**
- * Writes on their way to the disk part: generations, oldest first. Each becomes one batch; the oldest may be in flight,
- * the newest takes new writes until it is full. Reads see through all of them, the newest first.
+ * The queue of writes waiting for LevelDB, as generations from oldest to newest. Each generation becomes one batch: the
+ * oldest may be in flight, and the newest takes writes until it is full. Reads check all of them, newest first.
  */
 
 import { defined, type Key, type KeyRange, nextKey } from '../../base/index.ts';
@@ -9,13 +9,13 @@ import { livePair, mergePending, type PendingPair } from '../kv/merge-scan.ts';
 import { keyCountOf } from '../kv/sorted-batch.ts';
 import { PendingWrites } from './pending-writes.ts';
 
-/** A batch is closed beyond this: making one blocks the event loop for some 10 ms per MB. */
+/** The size at which a batch is closed. Building one costs the event loop about 10 ms per MB. */
 const MAX_GENERATION_BYTES = 1 << 20;
 
-/** So many writes at once may be in key order, which is of use to a generation that has no others. */
+/** A write of this many keys starts a new generation, which can then benefit from their being sorted. */
 const OWN_GENERATION = 1024;
 
-/** One batch of merged writes, and those who wait for it. */
+/** One batch of merged writes, with the promise of its completion. */
 export class Generation {
   readonly writes: PendingWrites;
   readonly done: Promise<void>;
@@ -33,7 +33,7 @@ export class Generation {
   }
 }
 
-/** Smaller ones are kept together once they have landed: every page of a scan asks each that is kept. */
+/** Smaller generations are merged once they are written, because every scan page checks each retained one. */
 const SMALL_GENERATION_BYTES = 32 << 10;
 
 export class WriteQueue {
@@ -92,7 +92,7 @@ export class WriteQueue {
     generation?.resolve();
   }
 
-  /** Batches that are written from now on stay at hand for `collectSince`. */
+  /** Retains the batches written from now on for `collectSince`. */
   keepLanded(): void {
     this.#landed = [];
     this.#landedBytes = 0;
@@ -107,7 +107,7 @@ export class WriteQueue {
     return this.#landedBytes;
   }
 
-  /** Nothing more can be written: rejects everyone, keeps all writes visible and first in line. */
+  /** Rejects all waiting callers after a failure. The writes stay visible and at the head of the queue. */
   fail(error: Error): void {
     this.#isFlying = false;
     const failed = this.#generations;
@@ -131,7 +131,7 @@ export class WriteQueue {
     return undefined;
   }
 
-  /** What a page of `limit` pairs needs to know of the pending writes in a range, in scan order. */
+  /** Returns the pending writes in a range that affect a page of `limit` pairs, in scan order. */
   collect(range: KeyRange, limit: number, reverse: boolean): PendingPair[] {
     return collectFrom(
       this.#generations.map(({ writes }) => writes),
@@ -141,7 +141,7 @@ export class WriteQueue {
     );
   }
 
-  /** The same for a page of what the disk part held when `keepLanded` was called. */
+  /** Like `collect`, for a page of the data that LevelDB held when `keepLanded` was called. */
   collectSince(range: KeyRange, limit: number): PendingPair[] {
     const pending = this.#generations.map(({ writes }) => writes);
     return collectFrom([...(this.#landed ?? []), ...pending], range, limit, false);
@@ -154,7 +154,7 @@ export class WriteQueue {
   }
 }
 
-/** Complete up to the pair with which there are `limit` that are no deletions. */
+/** The result is complete up to its `limit`-th put. */
 function collectFrom(
   writes: readonly PendingWrites[],
   range: KeyRange,
@@ -170,7 +170,7 @@ function collectFrom(
     const last = livePair(merged, limit);
     if (last < 0) continue;
     merged.length = last + 1;
-    // Of those that are older still, nothing behind it is wanted.
+    // Older generations need not be read beyond this key.
     const { key } = merged[last] as PendingPair;
     rest = reverse ? { ...range, start: key } : { ...range, end: nextKey(key) };
   }

@@ -1,8 +1,9 @@
 /**
- * What a command wants changed: engine operations for the log, and lock table changes that take effect with them.
+ * The result of an MVCC command: engine operations for the Raft log, and the lock table changes that take effect with
+ * them.
  *
- * Invariants kept here: every version of a key but the newest lies in `h`; every key with a status record has a `d`
- * record that carries the newest status; a pessimistic lock leaves no trace in the engine unless it was persisted.
+ * Invariants: every version of a key except the newest is in `h`; every key with a status record has a `d` record that
+ * carries the newest status; a pessimistic lock leaves no trace in the engine unless it was persisted.
  */
 
 import { assert, type Key, NO_TS, type Ts } from '../../base/index.ts';
@@ -33,7 +34,7 @@ export interface LockChange {
   readonly key: Key;
   /** The lock from now on; undefined unlocks. */
   readonly lock: Lock | undefined;
-  /** The transaction's own lock whose place it takes, should the change come to nothing. */
+  /** The transaction's previous lock, which is restored if the change fails. */
   readonly replaced?: Lock | undefined;
 }
 
@@ -45,30 +46,30 @@ export interface CommittedVersion {
   readonly order?: number | undefined;
 }
 
-/** What one commit does to the number of a table's records. */
+/** The change that one commit makes to a table's row count. */
 export interface Growth {
   readonly prefix: Key;
   readonly commitTs: Ts;
-  /** Undefined where a version goes between older ones. */
+  /** Undefined if a version is inserted between older ones. */
   records: number | undefined;
 }
 
-/** A run goes to LevelDB in one turn of the event loop. */
+/** The size of a sorted batch, which is passed to LevelDB without yielding. */
 const RUN_PAIRS = 1024;
-/** Bytes of an operation beside its key and value, roughly. */
+/** The approximate overhead of an operation in addition to its key and value. */
 const OPERATION_OVERHEAD = 8;
-/** From here on their records share buffers. */
+/** With this many keys, records are allocated from shared buffers. */
 const MANY_KEYS = 32;
 
 export class Changes {
   readonly operations: WriteOperation[] = [];
   readonly locks: LockChange[] = [];
-  /** Prewrite locks of a large transaction beside those, in the place of its pessimistic ones at most. */
+  /** The prewrite locks of a large transaction, in addition to `locks`. They replace at most its pessimistic locks. */
   storedLocks: readonly AlikeLocks[] | undefined;
   readonly growths: Growth[] = [];
   /** Bytes the operations will take in the log, roughly. */
   sizeBytes = 0;
-  /** Of the versions and statuses among them. */
+  /** The newest timestamp among the versions and statuses. */
   newestTs = NO_TS;
   readonly #space: RecordAllocator | undefined;
   /** Operations that only copy what `d` holds into the history. */
@@ -76,7 +77,7 @@ export class Changes {
   /** The last version without an order. */
   #last: { readonly version: CommittedVersion; readonly record: Uint8Array } | undefined;
 
-  /** `keys`: how many it is about, as far as is known. */
+  /** `keys` is the expected number of keys. */
   constructor(keys = 1) {
     this.#space = keys >= MANY_KEYS ? new RecordAllocator() : undefined;
   }
@@ -86,7 +87,7 @@ export class Changes {
     if (hasRecord(lock)) this.#put(lockKey(key), encodeLock(lock, this.#space));
   }
 
-  /** Once, of rising keys. */
+  /** May be called only once, with ascending keys. */
   putStoredLocks(groups: readonly AlikeLocks[]): void {
     this.storedLocks = groups;
     this.#putRun(lockBatch(groups));
@@ -97,7 +98,7 @@ export class Changes {
     if (hasRecord(lock)) this.#delete(lockKey(key));
   }
 
-  /** Removes a prewrite lock that is known to stand. */
+  /** Removes a prewrite lock that is known to exist. */
   removeWrittenLock(key: Key): void {
     this.locks.push({ key, lock: undefined });
     this.#delete(lockKey(key));
@@ -131,21 +132,27 @@ export class Changes {
     this.#put(dataKey(key), record);
   }
 
-  /** Of rising keys that have no `d` record. Whoever follows the store takes all versions of a run for those of one commit. */
+  /**
+   * Writes the first versions of ascending keys that have no `d` record. Observers treat all versions of a sorted batch
+   * as one commit.
+   */
   putFirstVersions(puts: readonly KeyedValue[], startTs: Ts, commitTs: Ts): void {
     if (commitTs > this.newestTs) this.newestTs = commitTs;
     for (let from = 0; from < puts.length; from += RUN_PAIRS)
       this.#putRun(versionBatch(puts.slice(from, from + RUN_PAIRS), startTs, commitTs));
-    // Keys rise: where the first and the last begin alike, all do.
+    // The keys ascend, so if the first and last share a prefix, all do.
     const first = puts[0]?.key;
     if (first !== undefined && puts.at(-1)!.key.startsWith(first.slice(0, HANDLE_START)) && first.length > HANDLE_START)
       this.#grow(first, commitTs, puts.length);
     else for (const { key } of puts) this.#grow(key, commitTs, 1);
   }
 
-  /** Entries of an index that are older than all transactions, and have no `d` record. */
+  /** Writes index entries that are older than all transactions and have no `d` record. */
   putOldEntries(entries: FixedWidthPairs): void {
-    assert(entries.count <= RUN_PAIRS && !isRecordKey(entries.first), 'they are one run, and no rows');
+    assert(
+      entries.count <= RUN_PAIRS && !isRecordKey(entries.first),
+      'the entries are index entries that fit into one batch',
+    );
     this.#putRun(entryBatch(entries));
   }
 
@@ -158,7 +165,7 @@ export class Changes {
     else last.records += records;
   }
 
-  /** Entries of an index mostly say nothing beyond their keys: those that follow each other are one record. */
+  /** Consecutive index entries usually have the same value, so they share one encoded record. */
   #recordOf(version: CommittedVersion): Uint8Array {
     if (version.order !== undefined) return encodeVersion(version, this.#space);
     if (this.#last === undefined || !isSameVersion(this.#last.version, version))
@@ -195,9 +202,9 @@ export class Changes {
   }
 
   /**
-   * Takes those operations out that only copy what `d` holds into the history. Written ahead of the others they change
-   * nothing for anybody, whether the others follow or not: `h` is asked for what is older than `d` only. Their places are
-   * marked, so that the others tell where there is an older version.
+   * Extracts the operations that only copy a `d` record into the history. Writing them first is invisible, whether or
+   * not the others follow, because `h` is only read for versions older than `d`. A marker replaces each, so that the
+   * remaining operations still show that an older version exists.
    */
   takeCopies(): readonly WriteOperation[] {
     const taken = new Set(this.#copies);
@@ -220,7 +227,7 @@ export class Changes {
     if (known === undefined || known.ts < status.ts) this.#put(dataKey(key), withStatus(newest, status));
   }
 
-  /** Garbage collection walks `h` and `s`; a deletion with no data below it would be seen by neither. */
+  /** Garbage collection scans only `h` and `s`, so it would miss a deletion that has no older version. */
   #markDeletion(key: Key, version: CommittedVersion): void {
     this.#putStatus(escapeKey(key), version.startTs, 'delete', version.commitTs);
   }

@@ -1,6 +1,6 @@
 /**
- * Scans among deleted keys, whose records stay until the safe point has passed them. A table that is used as a queue begins
- * with thousands: the first scan walks over them in large steps and notes how far they reach, the next ones jump.
+ * Skips MVCC tombstones in scans. They stay until the safe point passes them, so a table used as a queue begins with
+ * thousands. The first scan steps over them in large pages and caches their range, and later scans jump over it.
  */
 
 import {
@@ -22,23 +22,23 @@ import type { ReadTs } from './read.ts';
 import { isTsAbove, readTs, readUint32 } from './timestamp.ts';
 import { COMMIT_AT, commitTsOf, isCommittedAfter, isPut, isPutFlags } from './version.ts';
 
-/** Records of the first step of a walk, which mostly ends there, and of the others. */
+/** The page size of the first step, which is usually the last, and of further steps. */
 const FIRST_STEP = 8;
 const STEP = 256;
-/** Of one walk: then the caller has its turn. */
+/** The maximum number of steps before control returns to the caller. */
 const MAX_STEPS = 16;
 
-/** Whether a record of the `d` family leaves nothing of its key to a read at that time or later. */
+/** Returns whether a `d` record shows its key as deleted to a read at this timestamp. */
 export function isDeleted({ value }: KvPair, at: ReadTs): boolean {
   return !isPut(value) && !isCommittedAfter(value, at.high, at.low);
 }
 
-/** A range of the `d` family without what is known to be deleted at its near end. */
+/** Removes the cached tombstone range from the near end of a `d` range. */
 export function beyondKnown(kv: KvReader, range: KeyRange, at: ReadTs, reverse: boolean): KeyRange {
   return kv.tombstones?.beyond(range, at.ts, reverse) ?? range;
 }
 
-/** The same after a walk over the records there; undefined when nothing is left. */
+/** Like `beyondKnown`, but scans over the tombstones. Returns undefined if nothing is left. */
 export function beyondDeleted(
   kv: KvReader,
   range: KeyRange,
@@ -63,7 +63,7 @@ export function beyondDeleted(
       if (commitTs > since) since = commitTs;
       pairs++;
     }
-    // Where a whole step is deleted its last record is looked at once more.
+    // If the whole page is deleted, the next step starts at its last record.
     const next = records[Math.min(pairs, limit - 1)]?.key;
     const edge = next === undefined ? (reverse ? start : end) : reverse ? nextKey(next) : next;
     survey?.end({ edge, since, pairs });
@@ -73,7 +73,7 @@ export function beyondDeleted(
   });
 }
 
-/** What a page of bytes begins with, if that is deleted. */
+/** Returns the tombstones at the start of a packed page, if there are any. */
 export function deletedInFront({ pairs: page, next }: PackedPage, at: ReadTs): Passed | undefined {
   const { bytes, places, count } = page;
   let newest: number | undefined;

@@ -1,13 +1,12 @@
 /**
- * Engine keys of the four families. One LevelDB holds them all, told apart by the first byte:
+ * The key layout of the four MVCC column families. One LevelDB holds them all, distinguished by the first byte:
  *
  *   l key                      the lock, at most one per key
  *   d key                      the newest committed version, inline
  *   h escape(key) ~commit_ts   older versions, newest first
- *   s escape(key) ~start_ts    what became of a transaction that left no version here (rollback, lock-only commit)
- *
- * `l` and `d` hold the key as it is, so that one lookup and one ordered walk serve reads. `h` and `s` carry a suffix, so
- * their keys are escaped (groups of 8 bytes with a marker, as TiKV): no escaped key is a prefix of another.
+ *   s escape(key) ~start_ts    the status of a transaction that left no version here (rollback, lock-only commit)
+ * \n`l` and `d` hold the plain key, so a read is one lookup or one ordered scan. `h` and `s` have a suffix, so their
+ * keys are escaped (groups of 8 bytes with a marker, as in TiKV) and no escaped key is a prefix of another.
  */
 
 import { decodeBytes, encodeBytes, type Key, type KeyRange, type Ts } from '../../base/index.ts';
@@ -35,7 +34,9 @@ export function lockKey(key: Key): Key {
   return (LOCK_FAMILY + key) as Key;
 }
 
-/** Who writes a key has just read it. V8 copies and hashes a string that is put together, so it gets the same one. */
+/**
+ * Caches the last key, because a write follows a read of the same key and V8 would copy and hash a new concatenation.
+ */
 const last = { key: '' as Key, dataKey: DATA_FAMILY as Key };
 
 export function dataKey(key: Key): Key {
@@ -68,8 +69,7 @@ export function versionedTs(engineKey: Key): Ts {
 const NOWHERE = '\0'.repeat(SUFFIX);
 
 /**
- * A `h` key at which nothing ever lies. Its deletion, in front of a `d` record, says that the version before that one is
- * in `h` already.
+ * An `h` key that is never stored. Its deletion before a `d` record marks that the previous version is already in `h`.
  */
 export function movedCopyKey(historyKey: Key): Key {
   return (historyKey.slice(0, -SUFFIX) + NOWHERE) as Key;

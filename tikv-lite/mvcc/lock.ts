@@ -1,11 +1,11 @@
 /**
- * Locks: what a transaction leaves on a key between its prewrite (or its pessimistic lock) and its commit.
+ * Percolator locks and their encoding. A lock exists on a key from its prewrite (or pessimistic lock) until its commit.
  *
  *   kind(1) flags(1) start_ts(8) for_update_ts(8) min_commit_ts(8) ttl(4) txn size(4) generation(4) primary
  *   [secondaries] [statement order(6)] value
  *
- * with keys as length(4) ‖ bytes. Pessimistic locks live in memory (see txn/lock-table.ts) and have a record only where
- * they must outlive a change of leader.
+ * Keys are encoded as length(4) ‖ bytes. Pessimistic locks live in memory (see txn/lock-table.ts) and have a record
+ * only if they must survive a leader transfer.
  */
 
 import { assert, defined, type Key, NO_TS, partOf, type Ts, writeBinary } from '../../base/index.ts';
@@ -13,7 +13,7 @@ import { sharedAllocator } from '../kv/record-allocator.ts';
 import { readTs, readUint32, writeTs, writeUint32 } from './timestamp.ts';
 import { readOrder } from './version.ts';
 
-/** 'lock' keeps others away and leaves a record, but changes no data. */
+/** 'lock' excludes other writers and leaves a record, but changes no data. */
 export type LockKind = 'put' | 'delete' | 'lock' | 'pessimistic';
 
 export type MutationOp = 'put' | 'delete' | 'lock' | 'insert' | 'check-not-exists';
@@ -26,18 +26,18 @@ export function lockKindOf(op: MutationOp): LockKind {
 
 export interface Lock {
   readonly kind: LockKind;
-  /** The key whose fate decides the transaction. */
+  /** The key whose state decides the outcome of the transaction. */
   readonly primary: Key;
   readonly startTs: Ts;
   /** Milliseconds after the physical part of startTs until others may roll the transaction back. */
   readonly ttlMs: number;
   /** The value of a put. Absent in the lock table for long values: then it is read from the `l` record. */
   readonly value?: Uint8Array | undefined;
-  /** Of a value that is absent. */
+  /** The length of the value, if the value is omitted. */
   readonly valueBytes?: number | undefined;
   /** Not 0 for pessimistic transactions. */
   readonly forUpdateTs: Ts;
-  /** The transaction will not commit below; 0 when it made no promise. */
+  /** The transaction will not commit below this timestamp. 0 means no bound. */
   readonly minCommitTs: Ts;
   readonly txnSize: number;
   /** Greater than 0 in pipelined transactions: the number of the flush that wrote the lock. */
@@ -49,7 +49,7 @@ export interface Lock {
   readonly order?: number | undefined;
   /** A pessimistic lock that has a record in the `l` family. */
   readonly isPersisted?: boolean | undefined;
-  /** Stands in memory while a one-phase commit is on its way; no transaction state of its own. */
+  /** An in-memory lock of a one-phase commit in flight. It has no transaction state of its own. */
   readonly isGuard?: boolean | undefined;
 }
 
@@ -59,15 +59,19 @@ const HAS_ORDER = 2;
 const LOCKED_WITH_CONFLICT = 4;
 const HEADER = 38;
 
-/** Locks of a transaction with more keys than this are not kept in memory, and change feeds tell of them at once. */
+/**
+ * The locks of a transaction with more keys than this are not kept in memory, and change feeds emit them immediately.
+ */
 export const MANY_LOCKS = 4096;
 
-/** Whether it is a prewrite lock of such a transaction. */
+/** Returns whether this is a prewrite lock of a transaction with more than `manyLocks` keys. */
 export function isOfLargeTransaction(lock: Lock, manyLocks = MANY_LOCKS): boolean {
   return lock.txnSize > manyLocks && lock.kind !== 'pessimistic' && lock.isGuard !== true && !usesAsyncCommit(lock);
 }
 
-/** The same of a record, but for pipelined transactions, which may write a key again. */
+/**
+ * Like `isOfLargeTransaction` for an encoded lock, but excludes pipelined transactions, which may write a key again.
+ */
 export function hasManyKeys(record: Uint8Array): boolean {
   const isPrewrite = KINDS[record[0]!] !== 'pessimistic' && (record[1]! & ASYNC_COMMIT) === 0;
   return isPrewrite && readUint32(record, 30) > MANY_LOCKS && readUint32(record, 34) === 0;
@@ -77,12 +81,12 @@ export function usesAsyncCommit(lock: Lock): boolean {
   return lock.secondaries !== undefined;
 }
 
-/** Whether the lock stands in the `l` family, not in memory alone. */
+/** Returns whether the lock is stored in the `l` family and not only in memory. */
 export function hasRecord(lock: Lock): boolean {
   return lock.kind !== 'pessimistic' || lock.isPersisted === true;
 }
 
-/** `space`: of records that are written together. */
+/** `space` is the allocator for records that are written together. */
 export function encodeLock(lock: Lock, space = sharedAllocator): Uint8Array {
   assert(hasRecord(lock), 'a pessimistic lock in memory has no record');
   const { value, secondaries, order } = lock;
@@ -156,11 +160,11 @@ export function decodeLock(record: Uint8Array): Lock {
   };
 }
 
-/** What is to become of the key of a lock, without what its transaction's locks have in common. The value is a view. */
+/** Decodes only the per-key fields of a lock. The value is a view of the record. */
 export function decodeLockedChange(record: Uint8Array): Pick<Lock, 'kind' | 'value' | 'order'> {
   const flags = record[1]!;
-  // Others are decoded in full.
-  assert((flags & ASYNC_COMMIT) === 0, 'a lock that names no others');
+  // Async-commit locks are decoded in full.
+  assert((flags & ASYNC_COMMIT) === 0, 'the lock has no secondaries');
   const kind = defined(KINDS[record[0]!], 'the kind of a lock record');
   const at = HEADER + 4 + readUint32(record, HEADER);
   const order = flags & HAS_ORDER ? readOrder(record, at) : undefined;

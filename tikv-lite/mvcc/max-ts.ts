@@ -1,4 +1,6 @@
-/** The largest timestamp any read of this store has used: what async commit and one-phase commit must stay above. */
+/**
+ * max_ts: the largest timestamp that any read on this store has used. Async and one-phase commits must commit above it.
+ */
 
 import { MAX_TS, NO_TS, type Ts } from '../../base/index.ts';
 

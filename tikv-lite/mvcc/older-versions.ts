@@ -1,6 +1,6 @@
 /**
- * Versions below a read timestamp for keys whose newest version is above it: a scan beside a load or an update meets
- * thousands of them. One walk over the history between the keys answers many at once, most of which have none.
+ * Batched history reads, for keys whose newest version is above the read timestamp. A scan concurrent with a bulk load
+ * or update meets thousands of them. One scan of the history serves many keys, most of which have no older version.
  */
 
 import { chain, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
@@ -9,10 +9,10 @@ import { historyRange } from './keys.ts';
 import type { ReadTs } from './read.ts';
 import { isPut, valueBytesOf } from './version.ts';
 
-/** Records that one walk looks at beyond two per key. */
+/** The number of records that one scan reads in addition to two per key. */
 const SPARE_RECORDS = 16;
 
-/** Hands the value of each of `keys` to `found`, which ascend; undefined where the key had none at that time. */
+/** Calls `found` with the value of each of the ascending `keys`, or undefined if the key had none at that timestamp. */
 export function readOlderVersions(
   kv: KvReader,
   keys: readonly Key[],
@@ -35,12 +35,15 @@ function readFrom(
   const limit = isLast ? 1 : 2 * (ranges.length - first) + SPARE_RECORDS;
   return chain(kv.scan({ start, end: ranges.at(-1)?.end }, limit, false), (records): ValueOrPromise<void> => {
     const known = answer(records, records.length < limit, ranges, first, found);
-    // A key with many versions fills the page: the walk goes on at the next key, behind them.
+    // A key with many versions can fill the page, so continue at the next key.
     return known < ranges.length ? readFrom(kv, ranges, known, found) : undefined;
   });
 }
 
-/** Answers how far the records tell: the first record always belongs to the first range or lies behind it. */
+/**
+ * Reports the keys that the records cover, and returns the index of the first other key. The first record is never
+ * before the first range.
+ */
 function answer(
   records: readonly KvPair[],
   areAll: boolean,

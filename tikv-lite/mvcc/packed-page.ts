@@ -1,4 +1,4 @@
-/** Pages of scans, as bytes: `read.ts` for many rows at once. */
+/** Snapshot scans that return many rows packed into one buffer: the bulk counterpart of `read.ts`. */
 
 import { chain, isPromise, type Key, type KeyRange, type ValueOrPromise } from '../../base/index.ts';
 import { PLACES } from '../kv/entries.ts';
@@ -13,12 +13,12 @@ import { readUint32 } from './timestamp.ts';
 import { COMMIT_AT, isPut, isPutFlags, valueBytesOf, valueOffset } from './version.ts';
 
 export interface PackedScanPage {
-  /** Keys and values of users. */
+  /** User keys and values. */
   readonly rows: PackedPairs;
   readonly rest: KeyRange | undefined;
 }
 
-/** Undefined where `readPage` is as fast. The page may have no rows and yet a rest. */
+/** Returns undefined if `readPage` is as fast. A page may be empty and still have a remaining range. */
 export function readPackedPage(
   kv: KvReader,
   range: KeyRange,
@@ -36,7 +36,7 @@ export function readPackedPage(
   });
 }
 
-/** Keeps the rows that were there at that time, in place. */
+/** Filters the page in place to the rows that are visible at the timestamp. */
 function committedRows(
   kv: KvReader,
   { pairs, next }: PackedPage,
@@ -70,7 +70,10 @@ function committedRows(
   });
 }
 
-/** Of keys that ascend and were written since; undefined where one had no value at that time. */
+/**
+ * Returns the older values of ascending keys that were written after the timestamp, or undefined for keys that had
+ * none.
+ */
 function valuesAt(kv: KvReader, keys: readonly Key[], at: ReadTs): ValueOrPromise<readonly (Uint8Array | undefined)[]> {
   const forgotten: number[] = [];
   const values = keys.map((key, i): Uint8Array | undefined => {
@@ -85,7 +88,7 @@ function valuesAt(kv: KvReader, keys: readonly Key[], at: ReadTs): ValueOrPromis
   return chain(read, () => values);
 }
 
-/** Values that start at −n are the n-th of `older`, or were not there yet. */
+/** Replaces each value offset −n by the n-th of `older`, and drops the row if that is undefined. */
 function replaceNewer(pairs: PackedPairs, older: readonly (Uint8Array | undefined)[]): void {
   const { places } = pairs;
   let kept = 0;

@@ -1,8 +1,8 @@
 /**
- * Snapshot reads over the `d` and `h` families, and the rules by which a read heeds or ignores a lock.
+ * Snapshot reads over the `d` and `h` column families, and the rules for when a lock blocks a read.
  *
- * The newest version is inline, so a read is one lookup and a scan one ordered walk; `h` is sought only for keys whose
- * newest version is too new. Timestamps are compared as bytes.
+ * The newest version is stored inline, so a read is one lookup and a scan is one ordered pass. `h` is read only for
+ * keys whose newest version is too new. Timestamps are compared as bytes.
  */
 
 import { chain, type Key, type KeyRange, type KvPair, MAX_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
@@ -42,7 +42,10 @@ export interface BatchRead {
   readonly unread?: readonly Key[] | undefined;
 }
 
-/** Whether a snapshot read of `key` at `ts` has to settle this lock first. `bypass` holds start timestamps. */
+/**
+ * Returns whether the lock blocks a snapshot read of `key` at `ts`. `bypass` holds the start_ts of transactions to
+ * ignore.
+ */
 export function blocksRead(lock: Lock, key: Key, ts: Ts, bypass: ReadonlySet<Ts> | undefined): boolean {
   if (lock.kind === 'lock' || lock.kind === 'pessimistic') return false;
   if (lock.startTs > ts || lock.minCommitTs > ts) return false;
@@ -96,8 +99,8 @@ export interface ScanPage {
 }
 
 /**
- * One page of a range as of the read timestamp: looks at `limit` keys, which may yield fewer pairs, even none. Where all of
- * them are deleted, the rest begins behind those that follow, too.
+ * Reads one page at the timestamp. It examines `limit` keys and may return fewer pairs, or none. If all are deleted,
+ * the remaining range also skips the tombstones that follow.
  */
 export function readPage(
   kv: KvReader,
@@ -117,13 +120,13 @@ export function readPage(
   });
 }
 
-/** What is left of `range`, given what is left of its records. */
+/** Converts the remaining range of engine keys to user keys. */
 function userRest({ start, end }: KeyRange, range: KeyRange, reverse: boolean): KeyRange {
   if (!reverse) return { start: plainUserKey(start), end: range.end };
   return end?.startsWith(DATA_FAMILY) === true ? { start: range.start, end: plainUserKey(end) } : range;
 }
 
-/** The pairs of several small ranges at once; undefined where they are to be read one by one. */
+/** Reads several small ranges from the cache. Returns undefined if they have to be scanned individually. */
 export function scanCached(
   kv: KvReader,
   ranges: readonly KeyRange[],
@@ -134,13 +137,13 @@ export function scanCached(
   return records && newestPairs(kv, records, at);
 }
 
-/** The same for single keys. */
+/** Like `scanCached`, for single keys. */
 export function getCached(kv: KvReader, keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined {
   const records = kv.cache?.getCached(DATA_FAMILY, keys);
   return records && newestPairs(kv, records, at);
 }
 
-/** Undefined where the newest version of one of them is too new, and nobody remembers the one before. */
+/** Returns undefined if a key's newest version is too new and the older one is not cached. */
 function newestPairs(kv: KvReader, records: readonly KvPair[], at: ReadTs): readonly KvPair[] | undefined {
   const pairs: KvPair[] = [];
   for (const record of records) {
@@ -160,7 +163,7 @@ function pageOf(
   reverse: boolean,
 ): ValueOrPromise<ScanPage> {
   const pairs: KvPair[] = [];
-  /** Places in `pairs` that wait for an older version. */
+  /** The indexes in `pairs` that need an older version. */
   let waiting: number[] | undefined;
   for (const record of records) {
     const pair = pairAt(kv, record, at);
@@ -189,7 +192,7 @@ function pairAt(kv: KvReader, newest: KvPair, { high, low }: ReadTs): KvPair | n
   return record && (isPut(record) ? { key, value: valueBytesOf(record) } : null);
 }
 
-/** Told by its identity. */
+/** A placeholder that is recognized by identity. */
 const ABSENT = new Uint8Array(0);
 
 function restOf(records: readonly KvPair[], range: KeyRange, limit: number, reverse: boolean): KeyRange | undefined {

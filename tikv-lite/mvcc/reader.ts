@@ -1,10 +1,10 @@
 /**
  * Reads the MVCC records of single keys for the commands.
  *
- * Commands are synchronous functions, yet a page of old versions may have to come from disk. A command that needs such
- * a page is suspended: the reader throws the pending page, `runCommand` waits for it and runs the command again from
- * the start, with the page at hand. Commands change nothing but their result, and their keys are latched meanwhile, so
- * running twice is running once. While the disk is slow the same happens, once, for the newest records of its keys.
+ * Commands are synchronous functions, but a page of old versions may have to come from disk. The reader then throws the
+ * pending page, and `runCommand` waits for it and reruns the command with the page available. Commands have no side
+ * effects and their keys are latched, so a rerun is safe. While the disk is slow, the newest records of the keys are
+ * fetched in the same way, once.
  */
 
 import { isPromise, type Key, type KeyRange, type KvPair, type Ts, type ValueOrPromise } from '../../base/index.ts';
@@ -25,11 +25,11 @@ import {
 /** Locks by key: prewrite locks and pessimistic ones. */
 export interface LockView {
   get(key: Key): Lock | undefined;
-  /** Those that only the `l` family has. */
+  /** The locks that are stored only in the `l` family. */
   readonly stored?: { get(kv: KvReader, key: Key): Lock | undefined } | undefined;
 }
 
-/** The fate of one transaction on one key. */
+/** The outcome of one transaction on one key. */
 export type TransactionRecord =
   | { readonly kind: 'none' }
   | { readonly kind: 'rolled-back' }
@@ -42,7 +42,7 @@ class PendingPage {
   }
 }
 
-/** A command on more keys is a load, not somebody's working set. */
+/** A command on more keys counts as a bulk load and does not fill the cache. */
 export const MANY_KEYS = 64;
 const HISTORY_PAGE = 64;
 const NONE: TransactionRecord = { kind: 'none' };
@@ -51,11 +51,11 @@ const ROLLED_BACK: TransactionRecord = { kind: 'rolled-back' };
 /** `d` records by their keys; undefined where there is none. */
 export type NewestRecords = ReadonlyMap<Key, Uint8Array | undefined>;
 
-/** What a command need not read again: pages that it waited for, which outlive the run that asked, and records read ahead. */
+/** The data that is kept across reruns of a command: the pages that it waited for, and records that were read ahead. */
 interface Memo {
   pages: Map<string, readonly KvPair[]> | undefined;
   readonly newest?: NewestRecords | undefined;
-  /** Its keys were brought from a slow disk. */
+  /** Its keys have been prefetched from a slow disk. */
   isFetched?: boolean;
 }
 
@@ -86,7 +86,10 @@ export class MvccReader {
     return { ...lock, value: decodeLock(record).value };
   }
 
-  /** The `d` record. `isUnread`: it is replaced without anybody having asked for it, as entries of indexes are. */
+  /**
+   * Returns the `d` record. `isUnread` means that the key is overwritten without having been read, as index entries
+   * are.
+   */
   newest(key: Key, isUnread = false): Uint8Array | undefined {
     const { newest } = this.#memo;
     if (newest?.has(key)) return newest.get(key);
@@ -96,7 +99,7 @@ export class MvccReader {
     return kv.cache.peek(dataKey(key), isUnread || this.#keys.length > MANY_KEYS);
   }
 
-  /** What comes is not used, as it may be outdated without a latch; but the next run finds it in memory. */
+  /** Prefetches the keys for the next run. The result is not used, because it may be stale without a latch. */
   #fetchKeys(): void {
     if (this.#memo.isFetched !== true) this.#fetching = fetchNewest(this.#kv, this.#keys);
     this.#memo.isFetched = true;
@@ -130,7 +133,7 @@ export class MvccReader {
     return this.#inHistory(key, startTs, commitTsOf(newest));
   }
 
-  /** Whether a rollback record of that transaction stands on the key, given its `d` record. */
+  /** Returns whether the key has a rollback record of that transaction, given its `d` record. */
   isRolledBack(key: Key, newest: Uint8Array | undefined, startTs: Ts): boolean {
     const status = newest === undefined ? undefined : newestStatusOf(newest);
     if (status === undefined || status.ts < startTs) return false;
@@ -172,8 +175,8 @@ export class MvccReader {
   }
 
   /**
-   * The same work for each of `items`, which must not depend on each other: what all of them need from disk is fetched
-   * together, so that the command runs a few times and not once per page.
+   * Runs independent `work` for each item and fetches all missing pages together, so that the command is not rerun once
+   * per page.
    */
   each<Item>(items: readonly Item[], work: (item: Item) => void): void {
     const pages: Promise<unknown>[] = [];

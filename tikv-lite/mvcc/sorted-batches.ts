@@ -1,4 +1,7 @@
-/** Records of many rising keys as one run. What they have in common is encoded once, and copied in front of each value. */
+/**
+ * Encodes the records of many ascending keys as one sorted batch. Their common header is encoded once and copied before
+ * each value.
+ */
 
 import { type Key, NO_TS, type Ts } from '../../base/index.ts';
 import type { FixedWidthPairs } from '../../engine/index.ts';
@@ -42,7 +45,7 @@ function addVersions(
   }
 }
 
-/** Versions that are older than all transactions. */
+/** Encodes versions that are older than all transactions. */
 export function entryBatch(entries: FixedWidthPairs): SortedBatch {
   const record = encodeVersion({
     kind: 'put',
@@ -54,7 +57,7 @@ export function entryBatch(entries: FixedWidthPairs): SortedBatch {
   return fixedWidthBatch(DATA_FAMILY, entries, record);
 }
 
-/** Locks of one transaction that follow each other, and differ in kind, value and order only. */
+/** Consecutive locks of one transaction that differ only in kind, value and order. */
 export interface AlikeLocks {
   readonly model: Lock;
   readonly mutations: readonly LockedWrite[];

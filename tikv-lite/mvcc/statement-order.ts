@@ -1,28 +1,31 @@
 /**
- * The place of a change in its transaction: the number of its statement, and of the row in that statement, in one whole
- * number of 48 bits that grows with each change. Rows are not counted from 0 but from where the kind of their session says: so it
- * travels with them at no cost.
+ * The position of a change in its transaction: a 48-bit integer that combines the statement number and the row number
+ * and grows with each change. Row numbers start at an offset that encodes the session kind (the id of the session's
+ * settings), which therefore needs no extra space.
  */
 
 const ROWS_PER_STATEMENT = 2 ** 28;
 const MAX_STATEMENT = 2 ** 20 - 1;
 const ROWS_PER_KIND = 2 ** 20;
-/** Of sessions; half of a statement's numbers are left to its rows. */
+/** The largest session kind. Half of a statement's numbers remain for its rows. */
 export const MAX_SESSION_KIND = 127;
-/** Fits wherever a change is stored or sent. */
+/** The largest order that the storage and wire formats can hold. */
 export const MAX_STATEMENT_ORDER = 2 ** 48 - 1;
 
-/** Counted from 1; 0 is the transaction itself. The last number stands for all statements from there on. */
+/**
+ * Returns the statement number, counted from 1; 0 is the transaction itself. All statements beyond the maximum share
+ * the last number.
+ */
 export function statementOf(order: StatementOrder): number {
   return Math.floor(order / ROWS_PER_STATEMENT);
 }
 
-/** Of the first change of a statement: the kind of its session, 0 where nothing was said of it. */
+/** Returns the session kind encoded in a statement's first change, or 0 if none was given. */
 export function sessionKindOf(order: StatementOrder): number {
   return Math.min(Math.floor((order % ROWS_PER_STATEMENT) / ROWS_PER_KIND), MAX_SESSION_KIND);
 }
 
-/** Where the changes of the statement after the one that `order` belongs to begin. */
+/** Returns the first order number of the next statement. */
 export function nextStatement(order: StatementOrder, sessionKind = 0): StatementOrder {
   const next = statementOf(order) + 1;
   return next > MAX_STATEMENT ? order : next * ROWS_PER_STATEMENT + sessionKind * ROWS_PER_KIND;

@@ -65,12 +65,12 @@ export function descendingTs(ts: Ts): string {
   return complement(halves[1]!) + complement(halves[0]!);
 }
 
-/** Like `descendingTs`, of the timestamp that stands in a record. */
+/** Like `descendingTs`, for a timestamp stored in a record. */
 export function descendingTsAt(bytes: Uint8Array, at: number): string {
   return complement(readUint32(bytes, at)) + complement(readUint32(bytes, at + 4));
 }
 
-/** The timestamp behind the last 8 characters of a versioned key. */
+/** Decodes the timestamp in the last 8 characters of a versioned key. */
 export function tsOfSuffix(text: string): Ts {
   const at = text.length - 8;
   halves[1] = ~charsToUint32(text, at);

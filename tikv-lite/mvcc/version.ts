@@ -1,11 +1,11 @@
 /**
- * Records of the `d`, `h` and `s` families, read in place.
+ * The record formats of the `d`, `h` and `s` column families, which are read in place.
  *
  *   version:  flags(1) commit_ts(8) start_ts(8) [newest status ts(8)] [statement order(6)] value
  *   status:   kind(1) commit_ts(8)
  *
- * A `d` record also carries the timestamp and kind of the newest status record of its key (a record of kind 'none' is
- * made for keys that have nothing else), so that one lookup answers "was anything committed or rolled back after ts".
+ * A `d` record also carries the timestamp and kind of its key's newest status record (a key with no version gets a
+ * record of kind 'none'), so one lookup shows whether anything was committed or rolled back after a timestamp.
  */
 
 import { assert, type Key, NO_TS, partOf, type Ts } from '../../base/index.ts';
@@ -22,7 +22,7 @@ const HAS_ORDER = 0x08;
 const STATUS_SHIFT = 4;
 const STATUS_MASK = 0x30;
 const KIND_PUT = 1;
-/** Where the commit_ts stands. */
+/** The offset of the commit_ts. */
 export const COMMIT_AT = 1;
 const START_AT = 9;
 const HEADER = 17;
@@ -33,7 +33,10 @@ const STATUS_KINDS: readonly StatusKind[] = ['rollback', 'protected-rollback', '
 const MAX_ORDER = 2 ** 48 - 1;
 const NO_VALUE = new Uint8Array(0);
 
-/** The newest status of a key as its `d` record tells it: a rollback stands at its start_ts, a lock at its commit_ts. */
+/**
+ * The newest status of a key, as stored in its `d` record. `ts` is the start_ts of a rollback or the commit_ts of a
+ * lock.
+ */
 export interface NewestStatus {
   readonly kind: StatusKind;
   readonly ts: Ts;
@@ -49,7 +52,7 @@ export interface Version {
   readonly value?: Uint8Array | undefined;
 }
 
-/** `space`: of records that are written together. */
+/** `space` is the allocator for records that are written together. */
 export function encodeVersion(version: Version, space = sharedAllocator): Uint8Array {
   const { status, order, value = NO_VALUE } = version;
   let flags = version.kind === 'put' ? KIND_PUT : VERSION_KINDS.indexOf(version.kind);
@@ -81,7 +84,7 @@ export function isPut(record: Uint8Array): boolean {
   return isPutFlags(record[0]!);
 }
 
-/** The same by the first byte of the record. */
+/** Like `isPut`, given the first byte of the record. */
 export function isPutFlags(flags: number): boolean {
   return (flags & KIND_MASK) === KIND_PUT;
 }
@@ -115,7 +118,7 @@ export function isCommittedAfter(record: Uint8Array, high: number, low: number):
   return isTsAbove(record, COMMIT_AT, high, low);
 }
 
-/** The value as a view into the record, ready for decoders: shared bytes that nobody may change. */
+/** Returns the value as a view of the record, which the caller must not modify. */
 export function valueBytesOf(record: Uint8Array): Buffer {
   return partOf(record, valueOffset(record[0]!), record.length);
 }
@@ -147,7 +150,7 @@ export function newestTsOf(record: Uint8Array): Ts {
   return statusTs > commitTs ? statusTs : commitTs;
 }
 
-/** The `h` key under which a version of `key` lies (its escaped form is the caller's to reuse). */
+/** Returns the `h` key of a version, given the escaped user key. */
 export function historyKeyOf(escapedKey: string, record: Uint8Array): Key {
   return (HISTORY_FAMILY + escapedKey + descendingTsAt(record, COMMIT_AT)) as Key;
 }
@@ -195,12 +198,12 @@ export function decodeStatus(bytes: Uint8Array): TransactionStatus {
   return { kind: STATUS_KINDS[bytes[0]!]!, commitTs: readTs(bytes, 1) };
 }
 
-/** Where the value stands in a record that begins with `flags`. */
+/** Returns the offset of the value in a record that begins with `flags`. */
 export function valueOffset(flags: number): number {
   return HEADER + (flags & HAS_STATUS ? STATUS_BYTES : 0) + (flags & HAS_ORDER ? ORDER_BYTES : 0);
 }
 
-/** Changes the statement order of a version or a lock that has one, and no value: both have it last. */
+/** Sets the statement order of a version or lock header without a value. It is the last field of both. */
 export function withOrder(head: Uint8Array, order: number): Uint8Array {
   writeOrder(head, head.length - ORDER_BYTES, order);
   return head;

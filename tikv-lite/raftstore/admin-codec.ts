@@ -1,7 +1,7 @@
 /**
- * Bodies of the entries that change a region itself. Behind the header of every entry (see command-codec) comes the
- * conf_ver the change was made for, then what the change says. A change of members travels as the context of raft's own
- * conf change entry, the others as ordinary entries.
+ * The encoding of admin commands, the Raft entries that change a region itself. After the common entry header (see
+ * command-codec) come the conf_ver that the change was made for and the command body. A membership change is carried in
+ * the context of Raft's conf change entry; the others are normal entries.
  */
 
 import {
@@ -44,9 +44,9 @@ export interface PrepareMergeCommand extends AdminHeader {
 /** An entry of the target's log. */
 export interface CommitMergeCommand extends AdminHeader {
   readonly kind: 'commit-merge';
-  /** As PrepareMerge left it. */
+  /** The source region after PrepareMerge. */
   readonly source: Region;
-  /** Where PrepareMerge stands in the source's log. */
+  /** The index of PrepareMerge in the source's log. */
   readonly commit: number;
   readonly commitTerm: number;
   /** The source's entries that a member may not have, up to `commit`. */
@@ -55,7 +55,7 @@ export interface CommitMergeCommand extends AdminHeader {
 
 export interface RollbackMergeCommand extends AdminHeader {
   readonly kind: 'rollback-merge';
-  /** Where the PrepareMerge that is taken back stands in the log. */
+  /** The log index of the PrepareMerge that is rolled back. */
   readonly commit: number;
 }
 
@@ -139,7 +139,9 @@ function writeEntries(writer: ByteWriter, entries: readonly Entry[]): void {
   }
 }
 
-/** Reads what follows the epoch version in an entry of kind `code`; undefined when that is none of an admin command. */
+/**
+ * Decodes what follows the epoch version in an entry of kind `code`. Returns undefined if it is not an admin command.
+ */
 export function readAdminCommand(code: number, epochVersion: number, reader: ByteReader): AdminCommand | undefined {
   const kind = (Object.keys(codes) as AdminCommand['kind'][]).find((one) => codes[one] === code);
   if (kind === undefined) return undefined;

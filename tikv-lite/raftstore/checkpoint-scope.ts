@@ -1,4 +1,6 @@
-/** What a checkpoint says of a store's replicas, and what may leave the raft log because of it. */
+/**
+ * Determines what a checkpoint records about a store's replicas, and which Raft log entries it allows to be truncated.
+ */
 
 import { crc32 } from 'node:zlib';
 import type { RegionId } from '../../base/index.ts';
@@ -15,11 +17,11 @@ type CheckpointedPeer = Resident & Pick<Peer, 'peerId' | 'isInstalling' | 'check
 
 export interface CompletedCheckpoint {
   readonly replicas: readonly RegionCheckpoint[];
-  /** To be written in the same group, behind the checkpoint. */
+  /** Items to write after the checkpoint, in the same group. */
   readonly items: readonly LogItem[];
 }
 
-/** Every replica as it is now, and the tombstones of those that are not here any more. */
+/** Returns the current state of every replica, and the tombstones of removed ones. */
 export function captureReplicas(
   peers: PeerDirectory<CheckpointedPeer>,
   tombstones: ReadonlyMap<RegionId, Tombstone>,
@@ -33,8 +35,8 @@ export function captureReplicas(
 }
 
 /**
- * Two checkpoints of a store have different names unless they are of the same data. A replica has the index of a snapshot
- * before it has its contents.
+ * Returns a name that differs between two checkpoints of a store unless they cover the same data. A replica that is
+ * applying a snapshot is marked, because it has the snapshot's index before its contents.
  */
 export function nameOfCheckpoint(replicas: readonly RegionCheckpoint[]): string {
   const alive = replicas.filter(({ state }) => state !== 'tombstone');
@@ -44,7 +46,7 @@ export function nameOfCheckpoint(replicas: readonly RegionCheckpoint[]): string 
   return `${alive.length}-${crc32(applied.join())}-${alive.reduce((sum, { index }) => sum + index, 0)}`;
 }
 
-/** Whether nothing was applied before: there is the region that the store began with, or none yet. */
+/** Returns whether nothing has been applied yet: the store has only its initial region, or none. */
 export function isFresh(replicas: readonly RegionCheckpoint[]): boolean {
   return replicas.length <= 1 && replicas.every(({ state, index }) => state === 'normal' && index <= INITIAL_INDEX);
 }
@@ -54,10 +56,10 @@ function buried({ region, peerId, applied, mergedInto, installedVersion }: Tombs
 }
 
 /**
- * The same replicas when the group is put together; one whose log a snapshot has replaced meanwhile, and those that ended
- * with that, stand there as the log says, and so do those that a snapshot has brought to life meanwhile. With them goes
- * what the checkpoint makes superfluous: entries up to its index, logs of removed replicas. A log without a beginning stays:
- * it holds the votes of a replica that came after the removed one, which count also when nobody has spoken to it since the start.
+ * Finalizes the captured replicas when the log group is assembled. Replicas that a snapshot has replaced, removed or
+ * created since the capture are recorded as the log now has them. Also returns the items that truncate entries up to
+ * the checkpoint and purge the logs of removed replicas. The log of an uninitialized replica is kept: it holds the
+ * votes of a successor of the removed replica, which count even if it has received no message since startup.
  */
 export function completeCheckpoint(
   captured: readonly RegionCheckpoint[],
@@ -85,8 +87,8 @@ export function completeCheckpoint(
 }
 
 /**
- * Replicas that knew nothing when the others were looked at, and to which a snapshot came since: the log says so already,
- * or says so in this very group.
+ * Returns the replicas that were uninitialized at the capture and have received a snapshot since. The log records that
+ * already, or will in this group.
  */
 function begunSince(
   captured: readonly RegionCheckpoint[],
@@ -105,7 +107,7 @@ function begunSince(
   return begun;
 }
 
-/** What a snapshot that began to be applied after the replicas were looked at has made of one of them. */
+/** Returns the new state of a replica if a snapshot has changed it since the capture. */
 function afterSnapshot(
   { region: { regionId }, peerId, index }: RegionCheckpoint,
   peer: CheckpointedPeer | undefined,

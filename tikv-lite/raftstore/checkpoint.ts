@@ -1,12 +1,12 @@
 /**
- * The store's durability contract. A checkpoint says, for every replica of the store at one instant, up to which entry its
- * effects are durable in the engine and what its region was there. It is written after the engine was flushed, and takes
- * effect as a whole: its last part makes it the newest one.
+ * Checkpoints, the store's durability contract. A checkpoint records for every replica, at one instant, its region and
+ * the last entry whose effects are durable in the engine. It is written after the engine is flushed and takes effect
+ * atomically with its last part.
  *
- * On start every replica begins with its region and applied index of the newest checkpoint and replays its committed
- * entries in order. Entries are blind writes, so what the engine has already of them is written once more; regions that
- * a split made later come to life when the log of their parent gets there. Hence: entries behind the newest checkpoint,
- * and the log of a replica that a checkpoint knows, stay in the log until a newer checkpoint covers them.
+ * At startup every replica begins at the newest checkpoint and replays its committed entries in order. Entries are
+ * blind writes, so applying them again is harmless, and regions created by later splits reappear when their parent's
+ * log reaches the split. Therefore the entries after the newest checkpoint, and the log of every replica in it, must
+ * stay until a newer checkpoint covers them.
  */
 
 import type { ByteReader, ByteWriter } from '../../base/index.ts';
@@ -20,16 +20,16 @@ import { readRegion, writeRegion } from './region-codec.ts';
 /** One replica in a checkpoint. */
 export interface RegionCheckpoint {
   readonly state: RegionState;
-  /** As of `index`; of a tombstone: as it was when the replica went. */
+  /** The region as of `index`, or for a tombstone, as of its removal. */
   readonly region: Region;
   /** The replica on this store. */
   readonly peerId: PeerId;
-  /** The last entry whose effect is durable in the engine; of a tombstone: the last one the replica applied. */
+  /** The last entry whose effect is durable in the engine, or for a tombstone, the last one applied. */
   readonly index: number;
   readonly term: number;
   /** In state 'merging'. */
   readonly merge?: MergeState | undefined;
-  /** Of a tombstone: the region that took it over, right after that. */
+  /** For a merged replica's tombstone: the target region right after the merge. */
   readonly mergedInto?: Region | undefined;
   /** The version of the region in the last snapshot that was applied; absent when there was none. */
   readonly installedVersion?: number | undefined;
@@ -97,7 +97,7 @@ function regionLength({ range, peers }: Region): number {
   return 64 + range.start.length + (range.end?.length ?? 0) + 24 * peers.length;
 }
 
-/** A whole checkpoint as log items, which must be written in one group and in this order. */
+/** Encodes a checkpoint as log items, which must be written in one group and in this order. */
 export function checkpointItems(replicas: readonly RegionCheckpoint[]): LogItem[] {
   const parts: RegionCheckpoint[][] = [[]];
   let length = 0;
@@ -129,14 +129,14 @@ export class CheckpointBook {
     return this.#replicas;
   }
 
-  /** Where its first part stands; older segments do not matter to it. */
+  /** The segment that holds its first part. It does not depend on older segments. */
   get segmentId(): number | undefined {
     return this.#segmentId;
   }
 
   /**
-   * Takes an item in, in log order. A checkpoint without its end, cut off by a crash, or without its beginning, in a
-   * segment that is gone, has no effect.
+   * Processes an item, in log order. A checkpoint has no effect if a crash cut off its end or its first segment is
+   * gone.
    */
   note(item: LogItem, segmentId: number): void {
     if (item.kind === 'applying') {

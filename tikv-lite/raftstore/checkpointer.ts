@@ -1,13 +1,13 @@
 /**
- * Making checkpoints, one at a time: remember what every replica has applied, flush the engine, write that down in one
- * group of log items together with what may leave the log because of it, then drop the segments that nothing needs.
+ * Makes checkpoints, one at a time: captures the applied state of every replica, flushes the engine, writes the
+ * checkpoint and its truncations as one log group, and drops the segments that are no longer needed.
  */
 
 import { checkpointItems, type RegionCheckpoint } from './checkpoint.ts';
 import type { CompletedCheckpoint } from './checkpoint-scope.ts';
 import type { LogItem } from './log/log-items.ts';
 
-/** Log items that have to be written in one group, and who waits for it. */
+/** Log items that must be written in one group, with their completion callbacks. */
 export interface GroupPart {
   /** Called when the group is put together. */
   items(): readonly LogItem[];
@@ -17,7 +17,7 @@ export interface GroupPart {
 
 /** What a checkpoint needs of the store. */
 export interface CheckpointHost {
-  /** Every replica as it is now, and the tombstones of those that are not here any more. */
+  /** Returns the current state of every replica, and the tombstones of removed ones. */
   captureReplicas(): readonly RegionCheckpoint[];
   /** Resolves when everything applied before the call survives a power cut. */
   flushEngine(): Promise<void>;
@@ -39,7 +39,7 @@ export class Checkpointer {
     return this.#running !== undefined || this.#queued !== undefined;
   }
 
-  /** Resolves when a checkpoint stands that covers everything applied before the call. Rejects when it could not be made. */
+  /** Resolves when a durable checkpoint covers everything applied before the call. Rejects if it fails. */
   run(): Promise<void> {
     if (this.#queued !== undefined) return this.#queued;
     const queued = this.#after(this.#running);

@@ -1,8 +1,8 @@
 /**
- * Removing the data of a range of region keys whose replica is gone. It is done in slices, each of which is looked at
- * again just before: a range in which a new replica lives meanwhile is left alone.
+ * Deletes the data of a removed replica's range. It works in slices and checks before each one that no new replica has
+ * taken over the range.
  *
- * Raw keys lie in a family of their own as they are among the region keys; those of the transaction layer by the user
+ * Raw keys are stored in their own column family under their region key. Transactional data is stored under the user
  * keys of the range.
  */
 
@@ -13,7 +13,7 @@ import { rawRange } from '../kv/raw-keys.ts';
 import { DATA_FAMILY, familyRange, HISTORY_FAMILY, LOCK_FAMILY, STATUS_FAMILY } from '../mvcc/keys.ts';
 import { userRangeOf } from './region-keys.ts';
 
-/** The ranges of engine keys in which the data of a range of region keys lies. */
+/** Returns the engine key ranges that hold the data of a range of region keys. */
 export function engineRangesOf(range: KeyRange): readonly KeyRange[] {
   const userRange = userRangeOf(range);
   const families = [LOCK_FAMILY, DATA_FAMILY, HISTORY_FAMILY, STATUS_FAMILY] as const;
@@ -35,7 +35,7 @@ export function uncovered(range: KeyRange, regions: readonly Region[]): readonly
   return gaps;
 }
 
-/** `regionsIn` tells which regions live in a range at the moment. */
+/** `regionsIn` returns the regions that currently overlap a range. */
 export async function clearRegionData(
   engine: KvEngine,
   range: KeyRange,

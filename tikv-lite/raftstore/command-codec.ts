@@ -1,9 +1,9 @@
 /**
- * The contents of a raft entry: one proposal of a region, in a binary form of our own.
+ * The binary encoding of a Raft entry, which holds one proposal of a region.
  *
- * version u8 · kind u8 · epoch version (varint) · body. A write is: count, then per operation 0 or 1 (delete, put), key,
- * and for puts the value; keys and values behind their lengths. Changes of the region itself: admin-codec. Empty entry data
- * is the leader's no-op.
+ * The layout is version u8 · kind u8 · epoch version (varint) · body. The body of a write is a count, then for each
+ * operation 0 (delete) or 1 (put), the key, and for puts the value; keys and values are length-prefixed. For admin
+ * commands see admin-codec. An empty entry is the leader's no-op.
  */
 
 import { ByteReader, type Key, type KeyRange, uvarintLength, writeBinary, writeUvarint } from '../../base/index.ts';
@@ -43,7 +43,7 @@ function sizedLength(length: number): number {
   return uvarintLength(length) + length;
 }
 
-/** A run becomes its puts. */
+/** A sorted batch is encoded as individual puts. */
 export function encodeWrite(epochVersion: number, operations: readonly WriteOperation[]): Buffer {
   const count = keyCountOf(operations);
   let size = 2 + uvarintLength(epochVersion) + uvarintLength(count);
@@ -83,12 +83,12 @@ export function encodeAdmin(command: AdminCommand): Uint8Array {
   return encodeAdminCommand(FORMAT_VERSION, command);
 }
 
-/** Whether an entry stops its region for a merge, by its header alone. */
+/** Returns whether an entry is a PrepareMerge, from its header alone. */
 export function isPrepareMerge({ type, data }: Entry): boolean {
   return data[1] === PREPARE_MERGE_CODE && type === 'EntryNormal';
 }
 
-/** Whether an entry takes a neighbour over, by its header alone. */
+/** Returns whether an entry is a CommitMerge, from its header alone. */
 export function isCommitMerge({ type, data }: Entry): boolean {
   return data[1] === COMMIT_MERGE_CODE && type === 'EntryNormal';
 }

@@ -1,16 +1,17 @@
 /**
- * Followers hear of what is committed with the next entries, which follow soon where much is written. Where nothing
- * follows they are told after a short while: one message per follower instead of one after each group of commits.
+ * Delayed broadcast of the commit index. Followers normally learn it from the next append message, which follows soon
+ * under load. If none follows, it is sent after a short delay, which costs one message per follower instead of one per
+ * group commit.
  */
 
 import type { Timers } from '../../base/index.ts';
 
-/** How long a commit index waits for entries to go with. */
+/** How long a new commit index waits for an append message to carry it. */
 const COMMIT_NEWS_MS = 4;
 
-/** What is told of a replica. */
+/** The part of a replica that the broadcast uses. */
 export interface Committer {
-  /** Whether it leads a follower that could commit more if it were told. */
+  /** `hasUnsentCommit` is true on a leader with a follower that does not know the latest commit index. */
   readonly raft: { readonly hasUnsentCommit: boolean; announceCommit(): void };
 }
 
@@ -18,7 +19,7 @@ export class CommitBroadcast<Peer extends Committer> {
   readonly #timers: Timers;
   readonly #wake: (peer: Peer) => void;
   #peers = new Set<Peer>();
-  /** Those of them that have sent entries, and their news with them, since the timer was set. */
+  /** The peers that have sent entries, and with them their commit index, since the timer was set. */
   #talking = new Set<Peer>();
 
   constructor(timers: Timers, wake: (peer: Peer) => void) {
@@ -26,7 +27,7 @@ export class CommitBroadcast<Peer extends Committer> {
     this.#wake = wake;
   }
 
-  /** A round of the replica has ended. */
+  /** Called after each round of a replica. */
   note(peer: Peer, hadEntries: boolean): void {
     if (hadEntries && this.#peers.has(peer)) this.#talking.add(peer);
     if (!peer.raft.hasUnsentCommit || this.#peers.has(peer)) return;

@@ -1,6 +1,6 @@
 /**
- * Whether the disk takes writes: looked at once in a while as long as proposals come in, and until a full disk has room
- * again and the engine has recovered.
+ * Detects a full disk. Free space is checked periodically while proposals arrive, and until a full disk has space again
+ * and the engine has recovered.
  */
 
 import type { Env } from '../../base/index.ts';
@@ -9,12 +9,12 @@ import type { RegionCommand } from './command-codec.ts';
 import { MAX_ENTRY_BYTES, MIN_FREE_DISK_BYTES, SPACE_CHECK_MS } from './limits.ts';
 import type { RaftLog } from './log/raft-log.ts';
 
-/** Users' keys of the catalog, behind the letter of their family: DROP changes nothing else. */
+/** Matches the engine keys of the catalog, which are all that DROP changes. */
 const CATALOG = /^[a-z]m/;
 
 /**
- * What a full disk has to take in, as long as it fits the log, since it is the way to have room again. An engine that
- * refuses keeps small writes until it recovers, but cannot destroy anything.
+ * Returns whether a command may free space, and so is accepted on a full disk if it fits into the log. An engine that
+ * rejects writes buffers small ones until it recovers, but cannot destroy ranges.
  */
 export function makesRoom(command: RegionCommand, engine: KvEngineState): boolean {
   if (command.kind === 'destroy-range') return engine === 'open';
@@ -28,7 +28,7 @@ export interface SpaceHost {
   readonly log: RaftLog;
   /** Bytes accepted into raft whose log write has not ended. */
   unwrittenBytes(): number;
-  /** The engine, which had refused writes, takes them again. */
+  /** Called when the engine accepts writes again. */
   recovered(): void;
   failed(error: unknown): void;
   isOver(): boolean;
@@ -43,7 +43,7 @@ export class DiskSpace {
     this.#host = host;
   }
 
-  /** Why nothing can be written; undefined when it can. */
+  /** The reason why writes are rejected, or undefined. */
   get problem(): string | undefined {
     const { engine, log } = this.#host;
     const { state } = engine;
@@ -55,7 +55,7 @@ export class DiskSpace {
       : undefined;
   }
 
-  /** Looks at the disk in a while, and again for as long as there is a problem. */
+  /** Schedules a check of the disk, and repeats it while there is a problem. */
   watch(): void {
     if (this.#isWatching || this.#host.isOver()) return;
     this.#isWatching = true;
@@ -69,7 +69,7 @@ export class DiskSpace {
     if (this.#host.isOver()) return;
     const { env, directory, engine, log } = this.#host;
     const free = await env.disk.freeBytes(directory).catch(() => Number.POSITIVE_INFINITY);
-    // What the log holds the engine has still to write down, and a table needs its place before a log gives back its own.
+    // The engine still has to store what the Raft log holds, and an SSTable is written before its WAL is freed.
     const isLow = free < MIN_FREE_DISK_BYTES + log.usedBytes;
     this.#lowSpaceMessage = isLow ? `only ${free} bytes are free below ${directory}` : undefined;
     if (this.#lowSpaceMessage === undefined) {

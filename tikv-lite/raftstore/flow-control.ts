@@ -1,12 +1,11 @@
 /**
- * How much a store takes on: the bytes and the number of proposals between `propose` and their answer, for the store and
- * for each region, and when it takes less because something behind it does not keep up.
+ * Flow control (admission control) for proposals. It limits the bytes and the number of proposals in flight, per store
+ * and per region, and lowers the limits when storage falls behind.
  *
- * A region may have as much under way as the store still has free: one hot region takes half, n of them leave an (n+1)th,
- * and a quiet region is never refused because of a hot one. Trouble behind the store (a log write that does not end, an
- * engine that takes nothing, a raft log that is not trimmed) lowers the limit step by step, down to nothing. LevelDB
- * makes its writer wait while its memtable or its first level is full, so an engine that is asked to wait stands for
- * both. Whoever is refused is told when to come back: after what is under way should be done.
+ * A region may have as much in flight as the store still has free: one hot region gets half, n hot regions leave an
+ * (n+1)th, and a quiet region is never rejected because of a hot one. A stalled log write, an engine write stall or an
+ * untruncated Raft log lowers the limit gradually to zero. LevelDB stalls writes while its memtable or level 0 is full,
+ * so the engine wait covers both. A rejection includes a backoff hint: the estimated time to finish the work in flight.
  */
 
 import type { Message } from '../../raft/index.ts';
@@ -25,7 +24,7 @@ import {
 import type { RegionErrorDetails, RegionErrorKind } from './region-kv.ts';
 import { SlowScore } from './slow-score.ts';
 
-/** Proposals under way, of a region or of a store. */
+/** The proposals in flight in a region or a store. */
 export interface ProposalLoad {
   readonly count: number;
   readonly bytes: number;
@@ -38,7 +37,7 @@ export interface Refusal {
   readonly details?: RegionErrorDetails;
 }
 
-/** A sum that the queues of proposals keep, of a region and with it of its store. */
+/** A running total of the proposals of a region, which also updates the total of its store. */
 export class ProposalSum implements ProposalLoad {
   readonly #whole: ProposalSum | undefined;
   count = 0;
@@ -61,16 +60,16 @@ export class ProposalSum implements ProposalLoad {
   }
 }
 
-/** What can hold a store up, as of now. */
+/** The current causes of backpressure in a store. */
 export interface StoreBacklog {
-  /** How long the log write under way has taken so far; 0 without one. */
+  /** The duration of the log write in progress, or 0. */
   readonly logWriteMs: number;
   /** How long the loop has waited for the engine to take writes; 0 when it does not. */
   readonly engineWaitMs: number;
   readonly raftLogSegments: number;
 }
 
-/** From 0 (all is well) to 1 (nothing more), with what is to blame. */
+/** A level from 0 (none) to 1 (reject everything), and its cause. */
 export interface Pressure {
   readonly level: number;
   readonly reason: string;
@@ -78,7 +77,7 @@ export interface Pressure {
 
 const NO_PRESSURE: Pressure = { level: 0, reason: '' };
 
-/** The share of the way from `from` to `to` that `value` has gone. */
+/** Maps `value` linearly from `from` … `to` onto 0 … 1. */
 function share(value: number, from: number, to: number): number {
   return Math.min(1, Math.max(0, (value - from) / (to - from)));
 }
@@ -95,15 +94,15 @@ export function pressureOf({ logWriteMs, engineWaitMs, raftLogSegments }: StoreB
   return { level, reason: `the raft log has ${raftLogSegments} segments that cannot be trimmed` };
 }
 
-/** Of new samples in the average of what a byte takes. */
+/** The weight of a new sample in the moving averages of write time. */
 const NEW_SHARE = 0.2;
-/** What a disk takes of one long write. Short ones tell nothing of it: their time is that of the sync. */
+/** The assumed throughput of one long write. Short writes do not reveal it, because the sync dominates their time. */
 const STREAMED_BYTES_PER_MS = 256 << 10;
-/** So many proposals of such a size pass beside a large value that fills their region's share. */
+/** This many small proposals are admitted alongside a large value that fills their region's share. */
 const FEW_PROPOSALS = 64;
 const SMALL_PROPOSAL_BYTES = 16 << 10;
 
-/** What flow control knows its store by. */
+/** What flow control needs from its store. */
 export interface FlowHost {
   monotonicMs(): number;
   /** The raft log: the segments it has, and the bytes it wrote so far. */
@@ -119,7 +118,7 @@ export class FlowControl {
   refusals = 0;
   readonly #host: FlowHost;
   readonly #slowScore: SlowScore;
-  /** What the log needs for a byte, on average, when it writes much at once. */
+  /** The average time per byte of log writes. */
   #msPerByte = 0;
   #msPerWrite = 0;
   #writeBeganMs: number | undefined;
@@ -147,7 +146,7 @@ export class FlowControl {
     return this.#slowScore.value;
   }
 
-  /** Ends a round of measuring how slow the disk is; answers the score. */
+  /** Ends a measurement round and returns the slow score. */
   takeSlowScore(): number {
     return this.#slowScore.endRound(this.#host.monotonicMs(), this.#logWriteMs());
   }
@@ -170,7 +169,7 @@ export class FlowControl {
     this.#msPerWrite += NEW_SHARE * (ms - this.#msPerWrite);
   }
 
-  /** The loop waits until the engine takes writes; said again and again while it does. */
+  /** Called repeatedly while the loop waits for the engine to accept writes. */
   engineWaits(): void {
     this.#engineWaitBeganMs ??= this.#host.monotonicMs();
   }
@@ -184,12 +183,12 @@ export class FlowControl {
     return this.#arrivedInWrite + this.#arrivedSince;
   }
 
-  /** Whatever arrived was known already. */
+  /** Called when the received entries were all in the log already. */
   nothingToWrite(): void {
     this.#arrivedSince = 0;
   }
 
-  /** Whether there is room for the entries of a message from another store; if not, raft sends them again. */
+  /** Returns whether the entries of a message from another store fit. If not, Raft sends them again. */
   takesEntries({ type, entries }: Pick<Message, 'type' | 'entries'>): boolean {
     if (type !== 'MsgApp' || entries.length === 0) return true;
     let bytes = 0;
@@ -200,7 +199,7 @@ export class FlowControl {
     return true;
   }
 
-  /** Whether `bytes` more are too much for the store, or for a region that has `region` under way. */
+  /** Returns a refusal if `bytes` more would exceed the limit of the store, or of a region with the load `region`. */
   refusal(bytes: number, region: ProposalLoad): Refusal | undefined {
     const { underWay } = this;
     if (underWay.count === 0) return undefined;
@@ -219,14 +218,14 @@ export class FlowControl {
       : undefined;
   }
 
-  /** The time in which the store should be through with what it has. */
+  /** The estimated time to finish the proposals in flight. */
   get estimatedWaitMs(): number {
     const { count, bytes } = this.underWay;
     const oneByOneMs = count * this.#msPerWrite + bytes / STREAMED_BYTES_PER_MS;
     return Math.min(bytes * this.#msPerByte, oneByOneMs) + this.#logWriteMs();
   }
 
-  /** How long the log write under way has taken so far. */
+  /** Returns the duration of the log write in progress. */
   #logWriteMs(): number {
     return this.#since(this.#writeBeganMs);
   }

@@ -1,15 +1,15 @@
 /**
- * A group of the log costs the event loop about as much as a statement does, however few commits it has. So it waits for more of them
- * while the loop is busy with others, and not for a moment once that has nothing else to do.
+ * Group commit delay. A Raft log write has a fixed CPU cost of about one statement, so while the event loop is busy the
+ * write waits up to 1.5 ms for more commits. On an idle event loop it does not wait.
  */
 
 import type { Clock, Timers } from '../../base/index.ts';
 
-/** A turn that is shorter had no statement in it. */
+/** A shorter event-loop iteration ran no statement. */
 const BUSY_TURN_MS = 0.03;
 const MAX_DELAY_MS = 1.5;
 
-/** Calls `begin` in the next turn of the event loop, or in a later one. */
+/** Calls `begin` in the first event-loop iteration that follows an idle one, or after the maximum delay. */
 export function afterBusyTurns(
   clock: Pick<Clock, 'monotonicMs'>,
   timers: Pick<Timers, 'nextTurn'>,

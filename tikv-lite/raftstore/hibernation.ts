@@ -1,14 +1,14 @@
 /**
- * Which replicas of a store sleep. A sleeping replica gets no ticks: its leader sends no heartbeats for it, its followers
- * count no time. In their place stores watch each other: the store of sleeping leaders sends one heartbeat per follower
- * store, of any of its regions, and a store that hears nothing at all from another wakes the followers whose leaders are
- * there. So idle regions cost nothing, and a dead store is noticed as soon as with every region awake.
+ * Hibernate regions. A hibernated replica gets no ticks: its leader sends no heartbeats and its followers run no
+ * election timer. Instead, stores watch each other. A store with hibernated leaders sends one heartbeat per follower
+ * store, for any of its regions, and a store that hears nothing from another wakes the followers whose leaders are
+ * there. Idle regions thus cost nothing, and a dead store is detected as quickly as without hibernation.
  */
 
 import type { StoreId } from '../../base/index.ts';
 
 export class Hibernation<P> {
-  /** Each sleeper with the stores it depends on: a leader's followers', a follower's leader's. */
+  /** Each hibernated replica, with the stores of its followers (for a leader) or of its leader (for a follower). */
   readonly #sleepers = new Map<P, readonly StoreId[]>();
   readonly #leadersFor = new Map<StoreId, Set<P>>();
   readonly #followersOf = new Map<StoreId, Set<P>>();
@@ -22,12 +22,12 @@ export class Hibernation<P> {
     return this.#sleepers.has(peer);
   }
 
-  /** Something came from a store. */
+  /** Records that a message arrived from a store. */
   heard(storeId: StoreId, nowMs: number): void {
     this.#heardAtMs.set(storeId, nowMs);
   }
 
-  /** A leader falls asleep, with followers on these stores. */
+  /** Hibernates a leader that has followers on these stores. */
   lullLeader(peer: P, followers: readonly StoreId[]): void {
     this.#lull(peer, followers, this.#leadersFor);
   }
@@ -36,7 +36,7 @@ export class Hibernation<P> {
     this.#lull(peer, [leader], this.#followersOf);
   }
 
-  /** False when it did not sleep. */
+  /** Wakes a replica. Returns false if it was not hibernated. */
   rouse(peer: P): boolean {
     const stores = this.#sleepers.get(peer);
     if (stores === undefined) return false;
@@ -50,7 +50,7 @@ export class Hibernation<P> {
     return true;
   }
 
-  /** One sleeping leader for each store that has to hear of this one. */
+  /** Yields one hibernated leader for each store that needs a heartbeat. */
   *speakers(): Generator<P> {
     for (const group of this.#leadersFor.values()) {
       const [speaker] = group;
@@ -58,7 +58,7 @@ export class Hibernation<P> {
     }
   }
 
-  /** For how long nothing came from a store that sleepers depend on; undefined where that was not watched. */
+  /** Returns the time since the last message from a store, or undefined if it is not tracked. */
   silenceOf(storeId: StoreId, nowMs: number): number | undefined {
     const heardAtMs = this.#heardAtMs.get(storeId);
     return heardAtMs === undefined ? undefined : nowMs - heardAtMs;

@@ -1,22 +1,22 @@
 /**
- * A checkpoint when much was written and then nothing comes any more: the next start has little to replay, and scans find
- * in tables, in order, what they would have to put in order first.
+ * Makes a checkpoint when the store goes idle after many writes. The next start then has little to replay, and scans
+ * read sorted SSTables instead of sorting the WAL.
  */
 
 import type { TimerHandle, Timers } from '../../base/index.ts';
 
-/** As much in the log is worth it. */
+/** The amount of log that justifies a checkpoint. */
 const MIN_BYTES = 8 << 20;
-/** Between two looks at the log: a large statement may read for some seconds before it writes on. */
+/** The interval between idle checks. A large statement may read for some seconds between its writes. */
 const LOOK_MS = 5000;
-/** Written from one look to the next at most. */
+/** The store counts as idle if it wrote at most this much between two checks. */
 const QUIET_BYTES = 64 << 10;
 
 export interface IdleCheckpointHost {
   readonly timers: Timers;
-  /** Into the log since the start. */
+  /** Returns the bytes written to the log since startup. */
   writtenBytes(): number;
-  /** Begins one, if it can. */
+  /** Starts a checkpoint if possible. */
   makeCheckpoint(): void;
 }
 
@@ -31,7 +31,7 @@ export class IdleCheckpoint {
     this.#checkpointedBytes = host.writtenBytes();
   }
 
-  /** After every group. */
+  /** Called after every log write. */
   noteWritten(): void {
     const writtenBytes = this.#host.writtenBytes();
     if (this.#timer !== undefined || writtenBytes - this.#checkpointedBytes < MIN_BYTES) return;
@@ -39,7 +39,7 @@ export class IdleCheckpoint {
     this.#timer = this.#host.timers.after(LOOK_MS, () => this.#look());
   }
 
-  /** One is being made, for whatever reason. */
+  /** Called when any checkpoint starts. */
   checkpointBegins(): void {
     this.#checkpointedBytes = this.#host.writtenBytes();
   }

@@ -1,6 +1,6 @@
 /**
- * Finds out whether a region is so busy that it should be split, and where its requests divide evenly: counts requests and
- * keeps the keys of the last ones, thinned out. TiKV's load-base-split, for points.
+ * Load-based split, as in TiKV, for point requests. It counts a region's requests and samples their keys to decide
+ * whether the region is hot and which key divides its load evenly.
  */
 
 import type { Key } from '../../base/index.ts';
@@ -8,7 +8,7 @@ import { RAW_FAMILY, userKeyOfRaw } from '../kv/raw-keys.ts';
 import { DATA_FAMILY, LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
 import { regionKeyOf } from './region-keys.ts';
 
-/** Every so many requests one key is remembered. */
+/** One key is sampled per this many requests. */
 const STRIDE = 32;
 const SAMPLES = 256;
 /** Both sides of a split have at least this share of the requests. */
@@ -28,7 +28,9 @@ export class LoadSampler {
     if (--this.#untilSample <= 0) this.#sample(isRaw ? key : regionKeyOf(key));
   }
 
-  /** A write, by its engine key; those of other families than the rows' are counted, and the next one is sampled. */
+  /**
+   * Records a write by its engine key. A key that cannot be sampled is counted, and the next one is sampled instead.
+   */
   noteWrite(engineKey: Key): void {
     this.#requests++;
     if (--this.#untilSample > 0) return;
@@ -44,8 +46,8 @@ export class LoadSampler {
   }
 
   /**
-   * Called once a second: the region key at which to split, if there were `requestsPerSecond` or more in each of the last
-   * `seconds` seconds and they divide. Then it starts over.
+   * Called once a second. Returns a split key if each of the last `seconds` seconds had at least `requestsPerSecond`
+   * requests and the samples divide evenly. Sampling then restarts.
    */
   second(requestsPerSecond: number, seconds: number): Key | undefined {
     const isBusy = this.#requests >= requestsPerSecond;
@@ -67,7 +69,7 @@ export class LoadSampler {
   }
 }
 
-/** The key nearest to the middle of `keys` that leaves enough on both sides: what is below it, and itself with the rest. */
+/** Returns the key nearest to the median that leaves at least MIN_SHARE of the samples on each side. */
 function dividingKey(keys: readonly Key[]): Key | undefined {
   const sorted = keys.toSorted((a, b) => (a < b ? -1 : a > b ? 1 : 0));
   const middle = Math.floor(sorted.length / 2);

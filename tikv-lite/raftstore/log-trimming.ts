@@ -1,8 +1,8 @@
 /**
- * How much of the regions' logs stays in memory, which is also what a member that lags behind can be served from: below
- * that it gets a snapshot. A leader keeps what its slowest member lacks, a follower a tail for the case that it has to
- * lead, and all together no more than `MAX_CACHED_LOG_BYTES`, so that a member that is down costs bounded memory. On disk
- * a checkpoint truncates every log to what is in memory.
+ * Trims the in-memory Raft logs. A lagging member is served from memory, and gets a snapshot if it needs older entries.
+ * A leader keeps what its slowest member lacks, and a follower keeps a tail in case it becomes leader. The total is
+ * limited to `MAX_CACHED_LOG_BYTES`, so a member that is down costs bounded memory. On disk, a checkpoint truncates
+ * every log to what is in memory.
  */
 
 import type { RawNode } from '../../raft/index.ts';

@@ -1,10 +1,10 @@
 /**
- * Changes of a region's members: what a change makes of the region, what raft has to be told, and which changes are not
- * allowed. Pure functions of the region.
+ * Membership changes (conf changes) as pure functions: their effect on a region, their Raft form, and their validation.
  *
- * One change is made by raft's simple protocol, several by joint consensus: voters that come in or go out pass through
- * 'incoming-voter' and 'demoting-voter', and an empty change leaves that state. A voter is not removed in a joint change
- * but demoted, and removed later as a learner. A joint change has such a voter: by them a region knows that raft is joint.
+ * A single change uses Raft's simple protocol. Several use joint consensus: added and removed voters pass through
+ * 'incoming-voter' and 'demoting-voter', and an empty change leaves the joint state. A joint change demotes a voter
+ * instead of removing it; it is removed later as a learner. Every joint change involves such a voter, which is how a
+ * region knows that it is joint.
  */
 
 import { assert, defined } from '../../base/index.ts';
@@ -45,7 +45,7 @@ export function confChangeOf(changes: readonly PeerChange[], context: Uint8Array
   };
 }
 
-/** Why `changes` must not be made of `region`, whose leader is `leader`; undefined when they may. */
+/** Returns the reason why `changes` are invalid for `region` under `leader`, or undefined if they are valid. */
 export function refuseChange(
   region: Region,
   leader: PeerDescriptor,
@@ -61,7 +61,7 @@ export function refuseChange(
     if (problem !== undefined) return problem;
   }
   const after = regionAfter(region, changes);
-  if (changes.length > 1 && !isJoint(after)) return 'learners that are no voters before or after change one by one';
+  if (changes.length > 1 && !isJoint(after)) return 'changes that involve only learners must be made one at a time';
   return after.peers.some(({ role }) => role === 'voter' || role === 'incoming-voter')
     ? undefined
     : 'a region needs a voter';
@@ -131,8 +131,8 @@ function peersAfter(
 }
 
 /**
- * Whether enough of the voters that `region` will have hold at least the log up to `truncatedIndex`, behind which a member
- * needs no snapshot. TiKV's check before a conf change.
+ * Returns whether a majority of the region's new voters has the log up to `truncatedIndex`, and so needs no snapshot.
+ * This is TiKV's check before a conf change.
  */
 export function hasQuorum(region: Region, matchOf: (peerId: number) => number, truncatedIndex: number): boolean {
   const voters = region.peers.filter(({ role }) => role === 'voter' || role === 'incoming-voter');

@@ -1,11 +1,11 @@
 /**
- * Merging two neighbours: what each step makes of the regions, and which merges are not allowed. Functions of their arguments.
+ * Region merge as pure functions: the effect of each step on the regions, and the conditions for a merge.
  *
- * The source stops first (PrepareMerge, in its own log): from there on it takes neither writes nor reads. Then the target's
- * leader takes it over (CommitMerge, in the target's log): wherever that entry is applied, the source's replica on the same
- * store is brought up to PrepareMerge first, with the entries that the command carries for a replica that lags, and ends.
- * All members of both lie on the same stores. If the target changed in between, CommitMerge can never be applied, and the
- * source goes on (RollbackMerge).
+ * The source stops first (PrepareMerge, in its own log) and then serves neither writes nor reads. The target's leader
+ * then takes it over (CommitMerge, in the target's log). On each store, applying that entry first catches the source
+ * replica up to PrepareMerge, using the entries that the command carries, and then destroys it. Both regions must have
+ * their members on the same stores. If the target changed in between, CommitMerge can never apply and the source
+ * resumes (RollbackMerge).
  */
 
 import type { KeyRange } from '../../base/index.ts';
@@ -16,13 +16,13 @@ import { MERGE_MAX_LOG_BYTES, MERGE_MAX_LOG_GAP } from './limits.ts';
 import type { RegionLog } from './log/region-log.ts';
 import { isJoint } from './membership.ts';
 
-/** What a source that was stopped waits for. */
+/** The state of a merge source after PrepareMerge. */
 export interface MergeState {
-  /** As the merge expects it. */
+  /** The target region as the merge expects it. */
   readonly target: Region;
   /** Every member's log reaches up to here. */
   readonly minIndex: number;
-  /** Where PrepareMerge stands in the log. */
+  /** The log index of PrepareMerge. */
   readonly commit: number;
   readonly commitTerm: number;
 }
@@ -36,9 +36,9 @@ export interface Neighbour {
 /** Why `source` cannot be merged into `target`, of which `replica` is the one here. */
 export function refuseMerge(source: Region, target: Region, replica: Neighbour | undefined): string | undefined {
   const local = replica?.region;
-  if (local === undefined) return `region ${target.regionId} has no replica beside this one`;
+  if (local === undefined) return `region ${target.regionId} has no replica on this store`;
   if (replica?.isMerging === true) return `region ${target.regionId} is about to become part of another one`;
-  if (!sameEpoch(local.epoch, target.epoch)) return `region ${target.regionId} is not as it was expected`;
+  if (!sameEpoch(local.epoch, target.epoch)) return `region ${target.regionId} does not have the expected epoch`;
   if (source.regionId === target.regionId || !areNeighbours(source.range, local.range)) return 'only neighbours merge';
   if (isJoint(source) || isJoint(local)) return 'no merge in a joint state';
   if (source.peers.length !== local.peers.length) return 'the members are on different stores';
@@ -80,16 +80,16 @@ export function regionAfterMerge(target: Region, source: Region): Region {
   };
 }
 
-/** What a replica of a merge's target, here or gone, can tell of the target's log. */
+/** What a live or removed replica of a merge target knows about the target's log. */
 export interface Witness {
   readonly epoch: RegionEpoch;
-  /** Of the region, in the last snapshot: how it came about is unknown to the replica. 0 when it had none. */
+  /** The region version of its last snapshot, whose history the replica does not know. 0 if it had none. */
   readonly installedVersion: number;
 }
 
 /**
- * Whether the target's log went past the point at which it could have taken `source`, which was stopped, over, and did not:
- * the source is still here. A snapshot from behind the merge would show nothing; it has a later version than both of them.
+ * Returns whether the target's log has passed the point at which it could have merged the stopped `source`, without
+ * doing so. A snapshot from after the merge proves nothing; it has a later version than both regions.
  */
 export function hasPassed(expected: RegionEpoch, source: RegionEpoch, { epoch, installedVersion }: Witness): boolean {
   const isPast = epoch.version > expected.version || epoch.confVer > expected.confVer;
@@ -102,8 +102,8 @@ export function entriesBetween(log: RegionLog, low: number, high: number): reado
 }
 
 /**
- * The index up to which every member has the log of a leader, when what is behind it may travel with CommitMerge: few
- * entries, small, and none that changes the region.
+ * Returns the index up to which all members have the leader's log, provided that CommitMerge can carry the entries
+ * after it: they must be few, small, and not change the region.
  */
 export function mergeFrom(status: Status, log: RegionLog): number | undefined {
   const { lastIndex } = status;
@@ -121,7 +121,7 @@ export function matchedByAll({ id, lastIndex, progress }: Status): number {
   return index;
 }
 
-/** The `minIndex` of a PrepareMerge that stands in the log and is not applied: what is behind it may have to travel. */
+/** Returns the `minIndex` of an unapplied PrepareMerge in the log. CommitMerge may need the entries after it. */
 export function preparedFrom(log: RegionLog, applied: number): number | undefined {
   const entry = entriesBetween(log, applied, log.lastIndex)?.find(isPrepareMerge);
   const command = entry && decodeCommand(entry.data);

@@ -1,7 +1,7 @@
 /**
- * What a store does with a message for one of its replicas, for one it no longer has, or for one it never had. A pure
- * function, after TiKV's rules: replicas of one region are told apart by their ids, which only grow, and a membership is
- * older or younger by its conf_ver.
+ * Decides how a store handles a Raft message for an existing, removed or unknown replica. It is a pure function that
+ * follows TiKV's rules: replicas of a region are distinguished by their increasing peer ids, and memberships are
+ * ordered by conf_ver.
  */
 
 import type { PeerId } from '../../base/index.ts';
@@ -9,22 +9,21 @@ import type { Region } from '../../pd/index.ts';
 import type { EntryId } from '../../raft/index.ts';
 import { type RegionMessage, signalOf } from './transport.ts';
 
-/** The record that stays of a replica that was removed. */
+/** The record of a removed replica. */
 export interface Tombstone {
-  /** As this store knew it when the replica went. */
+  /** The region as this store knew it at the removal. */
   readonly region: Region;
   readonly peerId: PeerId;
   /**
-   * The last entry that it applied, or that it was told to be committed when it went. The one by which a replica goes may
-   * be known as committed to nobody else: a leader can be the one that is removed, and those that stay may need its vote
-   * until they know that it is none of them any more.
+   * The last entry that it applied or learned to be committed. It may be the only replica that knows that its own
+   * removal is committed: a leader can be the one removed, and the others may need its vote until they learn that.
    */
   readonly applied: EntryId;
   /** See `Witness`. */
   readonly installedVersion: number;
   /** The region that took this one over, right after that; absent when it was removed. */
   readonly mergedInto?: Region | undefined;
-  /** It went in the group of log items in which a snapshot of another region replaced it, not by an entry. */
+  /** It was replaced by a snapshot of another region, not removed by an entry. */
   readonly isReplaced?: boolean | undefined;
 }
 
@@ -32,19 +31,19 @@ interface Resident {
   readonly peerId: PeerId;
   readonly region: Region;
   readonly isInitialised: boolean;
-  /** Leads, and knows of every change of members before its term. */
+  /** It is the leader and has applied all membership changes of earlier terms. */
   readonly isServing: boolean;
 }
 
-/** What stands in a message's way, or waits for it. */
+/** The store state that determines how a message is routed. */
 export interface Surroundings {
   readonly resident: Resident | undefined;
   readonly tombstone: Tombstone | undefined;
   /** The replica that was here is gone, but its log and data are not yet. */
   readonly isLeaving: boolean;
-  /** The raft log knows the region: its replica comes to life when the log of its parent is applied that far. */
+  /** The Raft log has the region, whose replica will be created when its parent's log is applied up to the split. */
   readonly hasLog: boolean;
-  /** The sender's range meets that of another replica here. */
+  /** Returns whether the sender's range overlaps another replica here. */
   readonly isCovered: () => boolean;
 }
 
@@ -55,22 +54,22 @@ export type Verdict =
   | 'create'
   /** Keep it for the split that will make the replica. */
   | 'hold'
-  /** Our replica is an older one, removed without hearing of it. */
+  /** The local replica is stale: it was removed without learning of it. */
   | 'remove-own'
-  /** The sender is no member any more: tell it so. */
+  /** Notify the sender that it is no longer a member. */
   | 'answer-tombstone'
-  /** The sender's region was merged: tell it into which one. */
+  /** Notify the sender of the region into which its region was merged. */
   | 'answer-merged'
-  /** The sender was a member when our replica went: tell it who else was. */
+  /** Send the members as of the local replica's removal, which included the sender. */
   | 'answer-members'
   /** Our replica's region was merged. */
   | 'note-merged'
-  /** Our replica may ask others. */
+  /** Record other members that the local replica can ask. */
   | 'note-members';
 
 /**
- * Whether `message` comes from a replica that `region` removed. One that knows nothing yet, not even when it was added, may
- * as well be younger than `region`.
+ * Returns whether the sender was removed from `region`. An uninitialized sender has no conf_ver and may be newer than
+ * `region`.
  */
 function isFromFormerMember(message: RegionMessage, region: Region): boolean {
   return !isBlank(message) && message.epoch.confVer < region.epoch.confVer && !isMember(message.from, region);
@@ -95,12 +94,12 @@ function isVoteRequest(type: string): boolean {
   return type === 'MsgVote' || type === 'MsgPreVote';
 }
 
-/** Whether the sender wants to know how its region stands: there is no leader for it. */
+/** Returns whether the sender has no leader and is looking for the state of its region. */
 function isSearching({ message, signal }: RegionMessage): boolean {
   return signal === 'check-stale-peer' || (message !== undefined && isVoteRequest(message.type));
 }
 
-/** What one store tells another of a replica; whoever tells so expects no answer. */
+/** Returns whether the message is a notification that must not be replied to. */
 function isVerdict({ signal }: RegionMessage): boolean {
   return signal === 'tombstone' || signal === 'merged' || signal === 'check-stale-peer-response';
 }
@@ -148,7 +147,9 @@ function judgeForAbsent(message: RegionMessage, around: Surroundings): Verdict {
   return message.message !== undefined && isVoteRequest(message.message.type) ? 'hold' : 'drop';
 }
 
-/** What to tell the sender of a message that is of no use here. `resident` is the replica here, `applied` its last entry. */
+/**
+ * Builds the reply to a message that is not delivered. `resident` is the local replica, and `applied` its last entry.
+ */
 export function answerTo(
   verdict: Verdict,
   { from, to }: RegionMessage,

@@ -48,7 +48,7 @@ import { noTransport, type StoreTransport } from './transport.ts';
 export const STORE_FORMAT_VERSION = 2;
 
 export interface StoreOptions {
-  /** Made when absent. */
+  /** Created if it does not exist. */
   readonly directory: string;
   /** Memory for hot ranges of the data family; default 256 MB, filled as ranges are read. 0 turns the cache off. */
   readonly cacheBytes?: number;
@@ -58,7 +58,7 @@ export interface StoreOptions {
   readonly blockCacheBytes?: number;
   /** Size of a log segment, at least 256 KB; default 16 MB. Three quarters of it bound a proposal, too. */
   readonly segmentBytes?: number;
-  /** Proposals under way in all regions; beyond it 'server-is-busy'. Default 100 MB. */
+  /** The limit on proposals in flight over all regions; beyond it, 'server-is-busy'. Default 100 MB. */
   readonly maxProposalBytes?: number | undefined;
   readonly observers?: readonly RegionObserver[];
   readonly transport?: StoreTransport;
@@ -71,7 +71,10 @@ export interface StoreOptions {
   readonly bootstrap?: Bootstrap;
 }
 
-/** The first region, which every store of a new cluster is told alike; a store that joins later begins without one. */
+/**
+ * The initial identity of a store. All stores that bootstrap a cluster get the same first region; a later store gets
+ * none.
+ */
 export interface Bootstrap {
   readonly clusterId: number;
   readonly storeId: StoreId;
@@ -162,14 +165,14 @@ async function openEngine(env: Env, options: StoreOptions): Promise<KvEngine> {
   if (cacheBytes === 0 || options.shortcuts === false) return engine;
   const cached = new CachedEngine(engine, { cachedRange: DATA_FAMILY, quotaBytes: cacheBytes, rewrittenBy });
   await cached.scan(DATA_FAMILY, WARM_PAIRS, false);
-  // Behind many deleted keys the greatest takes a while to find; without it the engine is asked.
+  // Finding the greatest key is slow after many deletions, so do not wait. Until then, reads go to the engine.
   cached.watchNewKeys().catch(() => {});
   return cached;
 }
 
 /**
- * LevelDB recovers its newest writes into tables, which takes as much space again. Where there is none they are dropped
- * and the start goes on: the raft log has all that was not flushed, and writes it anew.
+ * LevelDB recovers its WAL into SSTables, which needs as much space again. On a full disk the WAL is dropped instead,
+ * because the Raft log has all unflushed writes and replays them.
  */
 async function openLevelBelow(env: Env, options: StoreOptions): Promise<KvEngine> {
   const { clock, disk, timers } = env;
@@ -189,13 +192,16 @@ async function openLevelBelow(env: Env, options: StoreOptions): Promise<KvEngine
     });
   const engine = await open().catch(async (error: unknown) => {
     if (!(error instanceof DiskError) || error.code !== 'ENOSPC') throw error;
-    options.logger?.warn({ reason: error.message }, 'the disk is full: the engine begins at its last flush');
+    options.logger?.warn(
+      { reason: error.message },
+      'the disk is full: discarding the LevelDB WAL and replaying the raft log from the last flush',
+    );
     for (const name of await disk.list(directory))
       if (name.endsWith('.log') || isReserve(name)) await disk.remove(`${directory}/${name}`);
     return open();
   });
   await keepReserve(env, directory).catch((error: unknown) => {
-    options.logger?.warn({ err: error }, 'no room is kept for a start on a full disk');
+    options.logger?.warn({ err: error }, 'failed to reserve disk space for starting on a full disk');
   });
   return engine;
 }
@@ -262,7 +268,7 @@ async function makeRegion(region: Region, storeId: StoreId, log: RaftLog, engine
   await log.write([...start, ...checkpointItems([replica])]);
 }
 
-/** What a store that was made without a placement driver began with. */
+/** Returns the first region of a store that was created without PD. */
 export function firstRegionAlone(storeId: StoreId): Region {
   return {
     regionId: FIRST_REGION,

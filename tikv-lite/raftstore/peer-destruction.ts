@@ -1,10 +1,10 @@
 /**
- * The end of replicas: what the store remembers of them, and what they leave behind on the disk. Part of Store, which
- * decides who goes and tells the observers.
+ * Peer destruction: keeps the tombstones of removed replicas and cleans up their logs and data. Store decides which
+ * replicas to remove and notifies the observers.
  *
- * A replica takes part in nothing from its end on. Its part of the log goes once a checkpoint says that it is gone, and
- * only then its data, except where another replica lives by then. What a store that stopped in between left is cleared
- * by the next start.
+ * A destroyed replica stops immediately. Its log is purged once a checkpoint records the removal, and only then is its
+ * data deleted, except where another replica exists by then. If the store stops in between, the next start finishes the
+ * cleanup.
  */
 
 import { type KeyRange, type Logger, LruCache, MIN_KEY, type RegionId } from '../../base/index.ts';
@@ -22,22 +22,22 @@ export type DestroyedPeer = Pick<Peer, 'regionId' | 'peerId' | 'region' | 'appli
 /** How a replica ends. */
 export interface ReplicaEnd extends Pick<Tombstone, 'region' | 'mergedInto' | 'isReplaced'> {
   readonly clearsData: boolean;
-  /** An entry that it was told to be committed. */
+  /** An entry that it learned to be committed. */
   readonly committed?: EntryId | undefined;
 }
 
-/** What departures need of the store. */
+/** What peer destruction needs from the store. */
 export interface PeerDestructionHost<P extends DestroyedPeer> {
   readonly engine: KvEngine;
   readonly logger: Logger | undefined;
-  /** The replica is none of the store's any more. */
+  /** Removes the replica from the store. */
   forget(peer: P): void;
   regionsIn(range: KeyRange): readonly Region[];
   /** Rejects when no checkpoint could be made. */
   makeCheckpoint(): Promise<void>;
   /** Resolves after a while. */
   pause(ms: number): Promise<void>;
-  /** The store is closed or failed: what is left behind stays. */
+  /** Returns whether the store is closed or failed, in which case cleanup stops. */
   isOver(): boolean;
 }
 
@@ -45,9 +45,9 @@ export class PeerDestruction<P extends DestroyedPeer> {
   readonly #host: PeerDestructionHost<P>;
   /** Only the newest are kept, because every checkpoint stores all of them. */
   readonly tombstones = new LruCache<RegionId, Tombstone>(MAX_TOMBSTONES);
-  /** Whose log and data are not gone yet. */
+  /** The removed replicas whose log and data still exist. */
   readonly #leaving = new Map<RegionId, KeyRange>();
-  /** Where no replica was when the store was opened; not looked through yet. */
+  /** The ranges without a replica at startup that have not been cleaned yet. */
   readonly #unclaimed = new Set<KeyRange>();
 
   constructor(host: PeerDestructionHost<P>) {
@@ -69,7 +69,10 @@ export class PeerDestruction<P extends DestroyedPeer> {
     const everything: KeyRange = { start: MIN_KEY };
     for (const gap of uncovered(everything, this.#host.regionsIn(everything))) this.#unclaimed.add(gap);
     this.#clearEach([...this.#unclaimed]).catch((error: unknown) => {
-      this.#host.logger?.warn({ error: String(error) }, 'data of removed replicas stays until the next start');
+      this.#host.logger?.warn(
+        { error: String(error) },
+        'failed to delete the data of removed replicas; will retry at the next start',
+      );
     });
   }
 
@@ -85,7 +88,7 @@ export class PeerDestruction<P extends DestroyedPeer> {
     }
   }
 
-  /** The replica takes part in nothing any more; what it leaves behind goes later. */
+  /** Stops the replica and schedules the cleanup of its log and data. */
   end(peer: P, { clearsData, committed, ...rest }: ReplicaEnd): void {
     const { regionId, peerId } = peer;
     const installedVersion = peer.installation.version;
@@ -98,11 +101,14 @@ export class PeerDestruction<P extends DestroyedPeer> {
     this.#leaving.set(regionId, peer.region.range);
     logger?.info({ regionId, peerId }, 'a replica was removed');
     this.#retire(regionId, clearsData).catch((error: unknown) => {
-      logger?.warn({ regionId, error: String(error) }, 'the rest of a removed replica stays');
+      logger?.warn(
+        { regionId, error: String(error) },
+        'failed to clean up a removed replica; will retry at the next start',
+      );
     });
   }
 
-  /** Once nothing in the log is needed for others any more, the replica's part of it goes, and then its data. */
+  /** Purges the replica's log through a checkpoint, then deletes its data. */
   async #retire(regionId: RegionId, hasData: boolean): Promise<void> {
     while (!(await this.#isCheckpointed())) await this.#host.pause(SPACE_CHECK_MS);
     if (hasData) await this.#clearData(this.#leaving.get(regionId));

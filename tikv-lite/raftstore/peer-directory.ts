@@ -59,7 +59,7 @@ export class PeerDirectory<P extends Resident> {
     if (at >= 0) this.#byKey.splice(at, 1);
   }
 
-  /** Runs `change`, in which ranges of `peers` change, and finds their places anew. */
+  /** Runs `change`, which modifies the ranges of `peers`, and reindexes them. */
   move(peers: readonly P[], change: () => void): void {
     for (const peer of peers) {
       const at = this.#byKey.indexOf(peer);

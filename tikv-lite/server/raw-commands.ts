@@ -1,6 +1,6 @@
 /**
- * The raw commands of tikvpb.Tikv. What is wrong with a request itself is told in the `error` text of the reply. Scans give
- * as much as was asked for, since clients take less as the end of the region.
+ * The RawKV commands of tikvpb.Tikv. An invalid request is reported in the `error` field of the response. Scans return
+ * the full requested number of pairs, because clients take a shorter result for the end of the region.
  */
 
 import {
@@ -37,19 +37,19 @@ export function rawCommands({ kv, clock, api, logger }: RawCommandOptions) {
   const latches = new Latches();
   const wireApi = api === 'v1' ? kvrpcpb.APIVersion.V1 : kvrpcpb.APIVersion.V1TTL;
 
-  /** The region a request is for, led here. Rejects with RegionError or RefusedRequest. */
+  /** Returns the request's region, which this store must lead. Rejects with RegionError or RefusedRequest. */
   const regionOf = async (request: {
     readonly context?: kvrpcpb.Context | undefined;
     readonly cf?: string;
   }): Promise<RawRegion> => {
     if (request.context !== undefined && request.context.apiVersion !== wireApi)
-      throw new RefusedRequest(`this store speaks API ${api}`);
+      throw new RefusedRequest(`API version mismatch: this store uses ${api}`);
     if (request.cf !== undefined && request.cf !== '' && request.cf !== 'default')
       throw new RefusedRequest(`no column family ${request.cf}`);
     return new RawRegion(await kv.lead(contextFromProto(request.context)), { api, clock, latches });
   };
   const ttlOf = (ttl: bigint): number => {
-    if (ttl !== 0n && api === 'v1') throw new RefusedRequest('this store keeps no time to live');
+    if (ttl !== 0n && api === 'v1') throw new RefusedRequest('TTL is not enabled on this store');
     return Number(ttl);
   };
   const refusable = async <Response>(run: () => Promise<Response>, refused: (error: string) => Response) => {
@@ -147,7 +147,7 @@ export function rawCommands({ kv, clock, api, logger }: RawCommandOptions) {
         async () => {
           const region = await regionOf(request);
           const found = region.get(keyFromBytes(request.key));
-          if (api === 'v1') throw new RefusedRequest('this store keeps no time to live');
+          if (api === 'v1') throw new RefusedRequest('TTL is not enabled on this store');
           const leftS = found === undefined || found.expiresAtS === 0 ? 0 : found.expiresAtS - clock.nowMs() / 1000;
           return { error: '', ttl: BigInt(Math.ceil(leftS)), notFound: found === undefined };
         },

@@ -1,17 +1,17 @@
 /**
- * A store's side of a recovery: orders come with the answers to its heartbeats, and are answered with the next one. Orders take
- * their time, and heartbeats go on meanwhile, more often than usual.
+ * The store's side of unsafe recovery. Orders from PD arrive in heartbeat responses, and the result is reported with
+ * the next heartbeat. Orders run in the background, while heartbeats continue at a higher rate.
  */
 
 import type { Inventory, RecoveryOrders } from '../../pd/index.ts';
 
 export interface RecoveryWorkerOptions {
   readonly carryOut: (orders: RecoveryOrders) => Promise<Inventory>;
-  /** There is an answer, which should not wait. */
+  /** Called when a result is ready and should be sent immediately. */
   readonly done: () => void;
 }
 
-/** Heartbeats that are sent at every tick after orders came: the next ones are on their way, or somebody thinks about them. */
+/** The number of ticks after an order at which a heartbeat is always sent, because further orders are expected. */
 const ALERT_TICKS = 60;
 
 export class RecoveryWorker {
@@ -24,19 +24,19 @@ export class RecoveryWorker {
     this.#options = options;
   }
 
-  /** Goes with the next heartbeat, until one has arrived. */
+  /** The report that is attached to heartbeats until one is acknowledged. */
   get inventory(): Inventory | undefined {
     return this.#inventory;
   }
 
-  /** Whether a heartbeat is due at this tick, beside the usual ones. */
+  /** Returns whether an extra heartbeat is due at this tick. */
   tick(): boolean {
     if (this.#alertTicks === 0) return false;
     this.#alertTicks--;
     return true;
   }
 
-  /** A heartbeat with `sent` was answered. */
+  /** Handles the response to a heartbeat that carried `sent`. */
   answered(sent: Inventory | undefined, orders: RecoveryOrders | undefined): void {
     if (sent === this.#inventory) this.#inventory = undefined;
     if (orders === undefined || this.#isBusy) return;

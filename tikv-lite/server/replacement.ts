@@ -1,9 +1,8 @@
 /**
- * A lone store that takes the place of the one in its directory, together with its placement driver: all of it or nothing,
- * whenever the process ends.
+ * Atomically replaces a standalone store and its PD data, so that a crash leaves either the old or the new store.
  *
- * It is made in `next.new/` below the directory and counts once that is called `next/`; whoever opens the directory moves it to
- * its place first. While that is half done there is no `STORE`, so that nobody takes a mixture for a store.
+ * The new store is built in `next.new/` under the data directory and is committed by renaming that to `next/`. The next
+ * open moves it into place. During the move there is no `STORE` file, so a mixture of both is never opened as a store.
  */
 
 import { type Disk, DiskError } from '../../base/index.ts';
@@ -14,7 +13,7 @@ const UNFINISHED = 'next.new';
 const IDENTITY = 'STORE';
 const PARTS = ['raft', 'kv'];
 
-/** `make` makes a store in the directory that it is told. The caller has the directory's lock. */
+/** `make` creates a store in the given directory. The caller must hold the directory lock. */
 export async function makeReplacement(
   disk: Disk,
   directory: string,
@@ -28,7 +27,7 @@ export async function makeReplacement(
   await disk.syncDirectory(directory);
 }
 
-/** Moves a new store to its place, if there is one. Rejects with StoreError 'locked' while somebody uses the old one. */
+/** Moves a pending replacement into place. Rejects with StoreError 'locked' while the old store is in use. */
 export async function takeReplacement(disk: Disk, directory: string, pdDirectory: string): Promise<void> {
   if (!(await isPresent(disk, directory))) return;
   const lock = await takeLock(disk, directory);
@@ -43,7 +42,7 @@ export async function takeReplacement(disk: Disk, directory: string, pdDirectory
   }
 }
 
-/** Whether the directory has a new store, or the beginning of one. */
+/** Returns whether the directory has a finished or unfinished replacement. */
 async function isPresent(disk: Disk, directory: string): Promise<boolean> {
   return (await namesIn(disk, directory)).some((name) => name === READY || name === UNFINISHED);
 }
@@ -60,7 +59,7 @@ async function move(
     await disk.remove(`${directory}/${part}`);
     await disk.rename(`${place}/${part}`, `${directory}/${part}`);
   }
-  // One by one: the directory may hold somebody's lock.
+  // Move the files one by one, because the directory may contain a lock file that is in use.
   await disk.makeDirectory(pdDirectory);
   for (const name of await namesIn(disk, `${place}/pd`)) {
     await disk.rename(`${place}/pd/${name}`, `${pdDirectory}/${name}`);
@@ -71,7 +70,7 @@ async function move(
   await disk.syncDirectory(directory);
 }
 
-/** None where there is no such directory. */
+/** Returns an empty list if the directory does not exist. */
 async function namesIn(disk: Disk, directory: string): Promise<readonly string[]> {
   try {
     return await disk.list(directory);

@@ -1,6 +1,7 @@
 /**
- * KvScan. A client of TiKV takes fewer pairs than it asked for as the end of the region, so pages are read until there are
- * enough; locks stand among the pairs. Our own client asks for single pages and is told what is left.
+ * The KvScan command. TiKV clients take a short result for the end of the region, so pages are read until the limit is
+ * reached; locks are returned among the pairs. Shoal's own client requests single pages and receives the remaining
+ * range.
  */
 
 import { type Key, type KeyRange, keyFromBytes, keyToBytes, type Ts } from '../../base/index.ts';
@@ -11,7 +12,7 @@ import type { KvService } from '../txn/kv-service.ts';
 import { lockedPair, type RegionsOfStore, regionRange } from './command-support.ts';
 import { bypassOf, contextFromProto, NO_BYTES } from './convert/basics.ts';
 
-/** Keys looked at in one step, so that a scan over many deleted ones does not hold up the rest of the store. */
+/** The number of keys examined in one step, so that a scan over many deleted keys does not block the store. */
 const MAX_PAGE_KEYS = 1024;
 
 export async function scanForClient(
@@ -42,7 +43,7 @@ export async function scanForClient(
   return { pairs };
 }
 
-/** Cut at the far end of the region; the near end has to lie in it. */
+/** Clips the far end of the scan to the region. The near end must be inside it. */
 function requestedRange(request: kvrpcpb.ScanRequest, region: KeyRange): KeyRange {
   if (request.reverse) {
     const lower = keyFromBytes(request.endKey);
@@ -55,7 +56,7 @@ function requestedRange(request: kvrpcpb.ScanRequest, region: KeyRange): KeyRang
   return { start, end: isBeyond ? region.end : end };
 }
 
-/** What of a range a scan has not seen when it stands at `key`; undefined when nothing is left. */
+/** Returns the part of the range after `key` in scan order, or undefined if it is empty. */
 function behind(key: Key, range: KeyRange, reverse: boolean): KeyRange | undefined {
   if (reverse) return key > range.start ? { start: range.start, end: key } : undefined;
   const start = `${key}\0` as Key;

@@ -1,24 +1,25 @@
 /**
- * A region that is to become very many is split a few at a time. Each step makes work for every replica of the new regions, on all
- * stores: after it they rest for longer than it took, so that a busy machine takes more time and readers get their share of it.
- * While the region is in use they rest so long that few of its requests meet a step.
+ * Throttles the split of a region into very many parts. Each step creates work for the replicas of the new regions on
+ * all stores, so it is followed by a pause longer than the step itself; a busy machine thus slows the split down and
+ * readers get their share. While the region serves requests, the pauses are so long that few requests coincide with a
+ * step.
  */
 
 import { type Clock, type Key, pause, type Timers } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import { MAX_SPLIT_REST_MS, RESTS_PER_STEP, RESTS_PER_STEP_IN_USE, SPLITS_PER_STEP } from './limits.ts';
 
-/** Splits a region at ascending keys; answers the parts in key order, of which the last one keeps the id. */
+/** Splits a region at ascending keys and returns the parts in key order. The last part keeps the region id. */
 type Split = (region: Region, keys: readonly Key[]) => Promise<readonly Region[]>;
 
 export interface SplitPace {
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Of the region, so far. */
+  /** Returns the number of requests that the region has received so far. */
   requests(): number;
 }
 
-/** Rejects with what a step rejects with; what was split before stays so. */
+/** Rejects if a step fails. Completed splits are not undone. */
 export async function splitInSteps(
   region: Region,
   keys: readonly Key[],

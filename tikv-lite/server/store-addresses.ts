@@ -1,24 +1,24 @@
-/** Where stores can be reached, as the placement driver knows. */
+/** Resolves store ids to network addresses through PD. */
 
 import { type Clock, type Logger, type StoreId, type Timers, type Tracer, within } from '../../base/index.ts';
 import type { RpcSecurity } from '../../base/rpc/index.ts';
 import { type PdClient, PdError } from '../../pd/index.ts';
 import { ADDRESS_PATIENCE_MS } from './limits.ts';
 
-/** What everything that talks to other stores needs. */
+/** The dependencies of all code that connects to other stores. */
 export interface StoreConnections {
   readonly pd: Pick<PdClient, 'getStore'>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly security?: RpcSecurity | undefined;
   readonly logger?: Logger | undefined;
-  /** Stores are told of the running span, too. */
+  /** If set, the current span is propagated to the stores. */
   readonly tracer?: Tracer | undefined;
 }
 
 /**
- * The address of one store for connections that are made again and again. Where it was before is good enough while the placement
- * driver does not answer: stores must find each other while it is away.
+ * The cached address of one store, for reconnects. The last known address is used while PD does not respond, because
+ * stores must reach each other without PD.
  */
 export class StoreAddress {
   readonly #options: StoreConnections;
@@ -26,14 +26,14 @@ export class StoreAddress {
   readonly #moved: () => void;
   #known: string | undefined;
 
-  /** `moved` is called when an address that `find` gave away without asking has turned out to be wrong. */
+  /** `moved` is called when a cached address that `find` returned turns out to be wrong. */
   constructor(options: StoreConnections, storeId: StoreId, moved: () => void) {
     this.#options = options;
     this.#storeId = storeId;
     this.#moved = moved;
   }
 
-  /** host:port. Rejects when the store is gone for good, or was never found. */
+  /** Returns host:port. Rejects if the store is a tombstone or was never resolved. */
   async find(): Promise<string> {
     const former = this.#known;
     const asked = addressOfStore(this.#options, this.#storeId).then((address) => {
@@ -57,7 +57,7 @@ export class StoreAddress {
   }
 }
 
-/** host:port of a store. Rejects when it is gone for good, not known, or the placement driver does not answer. */
+/** Returns the host:port of a store. Rejects if it is a tombstone or unknown, or if PD does not respond. */
 export async function addressOfStore({ pd }: Pick<StoreConnections, 'pd'>, storeId: StoreId): Promise<string> {
   const store = await pd.getStore(storeId);
   if (store === undefined || store.state === 'tombstone') throw new Error(`store ${storeId} has no address`);

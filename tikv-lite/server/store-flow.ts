@@ -1,16 +1,16 @@
-/** What was read and written on a store since its last heartbeat, and in which regions much of it. */
+/** Read and write flow statistics for store heartbeats: the totals since the last heartbeat, and the hot regions. */
 
 import type { Clock } from '../../base/index.ts';
 import type { Flow, RegionFlow, StoreFlow } from '../../pd/index.ts';
 import type { RegionAdmin } from '../raftstore/region-kv.ts';
 
 const MS_PER_SECOND = 1000;
-/** As TiKV: a region with less, per second, is not worth a word. */
+/** As in TiKV, a region below these rates per second is not reported. */
 const LEAST_BYTES_READ = 8192;
 const LEAST_KEYS_READ = 128;
 const LEAST_BYTES_WRITTEN = 1024;
 const LEAST_KEYS_WRITTEN = 32;
-/** Regions in one heartbeat. */
+/** The maximum number of regions in one heartbeat. */
 const MAX_REGIONS = 1000;
 
 export class StoreFlowMeter {
@@ -22,7 +22,7 @@ export class StoreFlowMeter {
     this.#takenAtMs = clock.monotonicMs();
   }
 
-  /** Of the regions that are led here; what the others count is told by their leaders. */
+  /** Returns and resets the flow of the regions led here. Other regions are reported by their leaders. */
   take(regions: Iterable<RegionAdmin>): StoreFlow {
     const nowMs = this.#clock.monotonicMs();
     const intervalMs = Math.max(1, nowMs - this.#takenAtMs);

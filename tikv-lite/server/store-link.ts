@@ -1,6 +1,6 @@
 /**
- * The way to one other store: one long-lived stream of raft messages, many in a frame, and a connection of its own for
- * snapshots, so that a slow snapshot never holds up a heartbeat. The address is asked for with every new connection.
+ * The Raft connection to one other store. Messages are batched on one long-lived stream. Snapshots use a separate
+ * connection, so that a slow snapshot never delays a heartbeat. The address is resolved again for each new connection.
  */
 
 import type { StoreId } from '../../base/index.ts';
@@ -31,10 +31,10 @@ export class StoreLink {
   #queuedBytes = 0;
   #channel: GrpcChannel | undefined;
   #stream: RaftStream | undefined;
-  /** 'waiting': a connection broke a moment ago. */
+  /** 'waiting' is the delay before reconnecting after a failure. */
   #state: 'idle' | 'connecting' | 'connected' | 'waiting' | 'closed' = 'idle';
   #isBlocked = false;
-  /** Attempts to connect in a row that came to nothing, and calls of `prepare` since the last one. */
+  /** The number of consecutive failed connection attempts, and the calls of `prepare` since the last attempt. */
   #failures = 0;
   #skipped = 0;
 
@@ -44,14 +44,14 @@ export class StoreLink {
     this.#address = new StoreAddress(options, storeId, () => this.#broke(this.#stream, 'the store has moved'));
   }
 
-  /** Connects before there is anything to send, now and then if that fails. */
+  /** Connects in advance of the first message, backing off after failures. */
   prepare(): void {
     if (this.#state !== 'idle') return;
     if (this.#skipped < Math.min(this.#failures, MAX_SKIPPED_ATTEMPTS)) this.#skipped++;
     else void this.#connect();
   }
 
-  /** Takes as much as there is room for. */
+  /** Queues messages, and drops those that exceed the queue limit. */
   send(messages: readonly RegionMessage[]): void {
     if (this.#state === 'closed' || this.#state === 'waiting') return;
     for (const message of messages) {
@@ -74,7 +74,8 @@ export class StoreLink {
       const send = async (chunk: raft_serverpb.SnapshotChunk): Promise<void> => {
         if (stream.send(chunk)) return;
         const isDrained = new Promise<false>((resolve) => (drained = () => resolve(false)));
-        if (await Promise.race([isDrained, answered])) throw new Error('answered before the snapshot was complete');
+        if (await Promise.race([isDrained, answered]))
+          throw new Error('the receiver responded before the snapshot was sent completely');
       };
       await send({ message: regionMessageToProto(header), data: NO_BYTES });
       for await (const data of chunks) await send({ message: undefined, data });
@@ -171,7 +172,7 @@ export class StoreLink {
   }
 }
 
-/** What a message takes beside its entries, roughly. */
+/** The approximate size of a message without its entries. */
 const ENVELOPE_BYTES = 128;
 
 function sizeOf({ message }: RegionMessage): number {

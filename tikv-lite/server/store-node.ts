@@ -1,12 +1,10 @@
 /**
- * A store of a cluster, put together: who it is, its replicas, the transactions on them, and its talk with the placement
- * driver. The same in a process of its own and in the simulator; only transports and clients of the placement driver
- * differ.
+ * Assembles a cluster store: its identity, its replicas, the transaction layer and the PD worker. A real process and
+ * the simulator use the same code, with different transports and PD clients.
  *
- * Order at the start: the identity is settled with the placement driver (once in a store's life), the store opens and
- * replays its log, then it registers and tells of its regions. A store that comes back does not wait for the placement
- * driver: its replicas are needed, whoever else is down. At the end leadership moves away first, so that nobody has to
- * wait for an election.
+ * At startup, a new store gets its identity from PD. The store then opens and replays its log, registers, and reports
+ * its regions. A restarting store does not wait for PD, because its replicas are needed even while PD is down. At
+ * shutdown, leadership is transferred first, so that clients need not wait for elections.
  */
 
 import {
@@ -42,12 +40,12 @@ import { joinCluster, joined } from './join-cluster.ts';
 import { PdWorker, type StoreFigures } from './pd-worker.ts';
 
 export interface StoreNodeOptions {
-  /** Made when absent. */
+  /** Created if it does not exist. */
   readonly directory: string;
-  /** Of this store alone: instructions for its regions come back through it. */
+  /** Must not be shared with another store, because commands for its regions arrive through it. */
   readonly pd: PdClient;
   readonly transport: StoreTransport;
-  /** host:port where others reach it. */
+  /** The advertised host:port. */
   readonly address: string;
   /** host:port of its status port; '' when it has none. */
   readonly statusAddress?: string | undefined;
@@ -59,25 +57,25 @@ export interface StoreNodeOptions {
   readonly segmentBytes?: number | undefined;
   /** When regions are split; by default as in TiKV. */
   readonly splitLimits?: Partial<SplitLimits> | undefined;
-  /** How often the placement driver is told of every region led here; by default once a minute. */
+  /** The interval of region heartbeats to PD. The default is one minute. */
   readonly regionHeartbeatSeconds?: number | undefined;
   readonly observers?: readonly RegionObserver[] | undefined;
-  /** How the detector of deadlocks is asked; without it only those within this store are found at once. */
+  /** The client for the deadlock detector. Without it, only deadlocks within this store are detected immediately. */
   readonly deadlocks?: DeadlockClient | undefined;
-  /** How other stores are told up to where their replicas may be read; without it none is, except through its leader. */
+  /** The client that sends safe timestamps to other stores. Without it, their replicas cannot serve stale reads. */
   readonly leaderChecks?: LeaderCheckClient | undefined;
-  /** How often they are told; by default once a second. */
+  /** The interval at which safe timestamps are sent. The default is one second. */
   readonly resolvedTsIntervalMs?: number | undefined;
   readonly logger?: Logger | undefined;
   readonly openEngine?: (() => Promise<KvEngine>) | undefined;
   readonly openLog?: ((options: RaftLogOptions) => Promise<RaftLog>) | undefined;
-  /** The placement driver gave the store up with all that it holds: it must end. */
+  /** Called when PD has removed this store and its replicas from the cluster. The store must shut down. */
   readonly expelled?: ((reason: Error) => void) | undefined;
   /** For tests of the lock table. */
   readonly lockTable?: (() => LockTable) | undefined;
 }
 
-/** The version of TiKV whose behaviour the store has, as clients and placement drivers compare it. */
+/** The TiKV version that the store reports to clients and PD. */
 const TIKV_VERSION = '8.5.0';
 /** How long a closing store waits for others to take its regions over. */
 const HANDOVER_LIMIT_MS = 3000;
@@ -89,26 +87,26 @@ export interface StoreNode {
   readonly host: RegionHost;
   readonly kv: StoreKvService;
   readonly worker: PdWorker;
-  /** Up to where its replicas may be read. */
+  /** The safe timestamps of its replicas, for stale reads. */
   readonly safe: SafeTimestamps;
-  /** Up to where garbage may be gone, as far as was heard since the start. */
+  /** The latest GC safe point received since startup. */
   readonly gcSafePoint: Ts;
-  /** What is committed in the regions it leads. */
+  /** The change feeds of the regions that it leads. */
   readonly feeds: RegionFeeds;
   /**
-   * Resolves when the placement driver knows the store and where it is: from then on others find it. Rejects with
-   * PdError when it is refused, for then it must not go on, or with DiskError.
+   * Resolves when PD knows the store and its address. Rejects with DiskError, or with PdError if PD refuses the store,
+   * which must then stop.
    */
   readonly registered: Promise<void>;
-  /** Hands the leadership of its regions over, as far as others take it in time. */
+  /** Transfers the leadership of its regions to other stores, within a time limit. */
   handOver(): Promise<void>;
-  /** Flushes and lets go of the files. Call `handOver` before, while messages still come and go. */
+  /** Flushes and closes the files. Call `handOver` first, while the network is still up. */
   close(): Promise<void>;
 }
 
 /**
- * Opens the store and begins to register it; a new store waits as long as the placement driver does not answer. Rejects
- * with StoreError ('locked', 'mismatch' when it belongs to another cluster …), DiskError or PdError.
+ * Opens the store and starts to register it. A new store waits until PD responds. Rejects with StoreError ('locked',
+ * 'mismatch' if it belongs to another cluster, …), DiskError or PdError.
  */
 export async function openStoreNode(env: Env, options: StoreNodeOptions): Promise<StoreNode> {
   const { pd, logger } = options;
@@ -164,7 +162,7 @@ function clusterDeadlocks(storeId: StoreId, { deadlocks, pd }: StoreNodeOptions)
   return { storeId, client: deadlocks, findDetector: async () => (await pd.getRegion(MIN_KEY))?.leader?.storeId };
 }
 
-/** Who the store is: as its directory says, or new in the cluster. */
+/** Reads the store's identity from its directory, or joins the cluster as a new store. */
 async function identify(env: Env, options: StoreNodeOptions): Promise<Bootstrap> {
   const { directory, pd, logger } = options;
   const known = await readStoreIdentity(env.disk, directory);
@@ -175,13 +173,13 @@ async function identify(env: Env, options: StoreNodeOptions): Promise<Bootstrap>
   if (BigInt(known.clusterId) !== pd.clusterId) {
     throw new StoreError(
       'mismatch',
-      `${directory} belongs to cluster ${known.clusterId}, the placement driver to cluster ${pd.clusterId}`,
+      `${directory} belongs to cluster ${known.clusterId}, but PD belongs to cluster ${pd.clusterId}`,
     );
   }
   return known;
 }
 
-/** What the placement driver is told of a store. */
+/** Returns the store metadata that is sent to PD. */
 export function descriptorOf(
   { clock }: Pick<Env, 'clock'>,
   options: Pick<StoreNodeOptions, 'address' | 'statusAddress' | 'labels'>,
@@ -311,13 +309,13 @@ class OpenStoreNode implements StoreNode {
   }
 }
 
-/** Some other voter, another one at each attempt; raft sees to it that it is up to date first. */
+/** Picks another voter, a different one at each attempt. Raft brings it up to date before the transfer. */
 function heirOf({ region, peer }: RegionKv, attempt: number): PeerId | undefined {
   const others = region.peers.filter(({ peerId, role }) => role === 'voter' && peerId !== peer.peerId);
   return others[attempt % others.length]?.peerId;
 }
 
-/** Whoever does not take over leaves the region to an election. */
+/** If the transfer fails, the region holds an election later. */
 async function transfer(admin: RegionAdmin, heir: PeerId): Promise<void> {
   await admin.transferLeader(heir).catch(() => undefined);
 }

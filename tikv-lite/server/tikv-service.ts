@@ -1,6 +1,6 @@
 /**
- * tikvpb.Tikv: everything a store offers over the network. Each command is one function, reached by its own method and as
- * a case of BatchCommands; raft messages and snapshots of other stores come in here, too.
+ * The gRPC service tikvpb.Tikv. Each command is one function, reachable both as its own method and through
+ * BatchCommands. Raft messages and snapshots from other stores arrive here too.
  */
 
 import {
@@ -47,16 +47,16 @@ export interface NetworkedStore extends RaftReceiver, RegionsOfStore {
 export interface TikvServiceOptions {
   readonly store: NetworkedStore;
   readonly kv: KvService;
-  /** Up to where the replicas of the store may be read. */
+  /** The safe timestamps of the store's replicas. */
   readonly safe: SafeTimestamps;
   readonly pd: Pick<PdClient, 'askBatchSplit'>;
   readonly timers: Timers;
   readonly clock: Clock;
-  /** Serves the questions of other stores about deadlocks. */
+  /** Serves the deadlock detection requests of other stores. */
   readonly deadlocks?: DeadlockHandler | undefined;
-  /** Who waits for whose lock on this store. */
+  /** Returns the lock waits on this store. */
   readonly lockWaits?: (() => readonly LockWait[]) | undefined;
-  /** How raw values are kept; a cluster never changes it. */
+  /** The storage format of raw values. It never changes for a cluster. */
   readonly rawApi?: RawApiVersion | undefined;
   readonly logger?: Logger | undefined;
   readonly tracer?: Tracer | undefined;
@@ -176,7 +176,7 @@ function storeMethods(
   };
 }
 
-/** Region keys at which a region is really cut, in order. */
+/** Returns the sorted, distinct split keys that are strictly inside the region. */
 function splitKeysOf({ splitKeys, splitKey, isRawKv }: kvrpcpb.SplitRegionRequest, range: KeyRange): Key[] {
   const asked = splitKeys.length > 0 ? splitKeys : [splitKey];
   const keys = new Set<Key>();
@@ -187,7 +187,7 @@ function splitKeysOf({ splitKeys, splitKey, isRawKv }: kvrpcpb.SplitRegionReques
   return [...keys].sort();
 }
 
-/** What of the range a region holds. */
+/** Destroys the part of the range that the region holds. */
 async function destroyWithin(kv: KvService, region: RegionAdmin, range: KeyRange): Promise<void> {
   const raw = within(range, region.region.range);
   if (!isEmpty(raw)) await region.destroyRange(rawRange(raw));

@@ -1,10 +1,10 @@
-/** Commands of requests that belong to a trace, each in a span of its own below the client's. */
+/** Wraps commands so that a traced request runs in a child span of the client's span. */
 
 import { TRACE_PARENT_BYTES, type Tracer } from '../../base/index.ts';
 
 type Command = (request: never) => Promise<unknown>;
 
-/** TiKV's own clients may name traces otherwise; theirs are not followed. */
+/** Trace ids in other formats, which TiKV's own clients may send, are ignored. */
 function parentOf(request: unknown): Uint8Array | undefined {
   const { context } = request as { readonly context?: { readonly traceId?: Uint8Array } };
   return context?.traceId?.length === TRACE_PARENT_BYTES ? context.traceId : undefined;

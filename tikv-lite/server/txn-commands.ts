@@ -1,6 +1,6 @@
 /**
- * The transactional commands of tikvpb.Tikv over the store's `KvService`: requests of any client of TiKV in, replies as it
- * understands them out. Region errors and key errors are part of the reply; what is thrown here is a bug.
+ * The transactional commands of tikvpb.Tikv, which translate between any TiKV client and the store's `KvService`.
+ * Region errors and key errors are part of the response; an exception here is a bug.
  */
 
 import {
@@ -47,7 +47,7 @@ interface TxnCommandParts {
   readonly logger: Logger | undefined;
 }
 
-/** By the names of BatchCommands' cases. */
+/** Returns the handlers, keyed by the case names of BatchCommands. */
 export function txnCommands({ kv, store, owners, logger }: TxnCommandParts) {
   const answering = answerer(logger);
   return {
@@ -70,7 +70,7 @@ export function txnCommands({ kv, store, owners, logger }: TxnCommandParts) {
       const context = contextFromProto(request.context);
       const bypass = bypassOf(request.context);
       const pairs: kvrpcpb.KvPair[] = [];
-      // A client of TiKV takes a key without a value as one that is not there, so it gets all of them, however long.
+      // TiKV clients treat a key missing from the response as absent, so they get all keys, whatever the size.
       for (let keys: readonly Key[] = keysFromBytes(request.keys); ; ) {
         const read = await kv.handle(context, 'batchGet', [keys, at, bypass]);
         for (const pair of read.pairs) pairs.push(pairToProto(pair));
@@ -260,7 +260,7 @@ function prewriteReply(fields: Partial<kvrpcpb.PrewriteResponse>): kvrpcpb.Prewr
   return { errors: [], minCommitTs: NO_TS, onePcCommitTs: NO_TS, ...fields };
 }
 
-/** All locks of one transaction in a region. */
+/** Resolves all locks of one transaction in a region. */
 async function resolveEverywhere(
   kv: KvService,
   store: RegionsOfStore,
@@ -276,7 +276,7 @@ async function resolveEverywhere(
   return done;
 }
 
-/** Walks the locks of one transaction; `visit` tells whether to go on. */
+/** Pages through the locks of one transaction until `visit` returns false. */
 async function inPages(
   kv: KvService,
   region: KeyRange,

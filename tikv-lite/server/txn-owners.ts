@@ -1,35 +1,42 @@
 /**
- * Which transactions lost their client. Their locks live for 20 seconds without a beat, and nobody should wait so long for one that
- * is certainly gone: a process that was killed leaves its connections, and one that hangs falls silent.
+ * Detects transactions whose client has died. Their locks would live for 20 seconds without a heartbeat, but a killed
+ * process closes its connections and a hung one goes silent, so other transactions need not wait that long.
  *
- * Only clients that promise it are judged so: they tell of themselves once a second while they have transactions, and beat for all of
- * them when a connection broke. Nothing is rolled back here: whoever meets the locks may take them for expired.
+ * This applies only to clients that opt in: they send a keep-alive every second while they have transactions, and a
+ * heartbeat for each transaction after a connection breaks. Nothing is rolled back here; a transaction that meets the
+ * locks may treat them as expired.
  */
 
 import type { TimerHandle, Timers, Ts } from '../../base/index.ts';
 import { LruCache } from '../../base/index.ts';
 
 const CHECK_MS = 250;
-/** Checks, not time, so that a store that stood still itself reads what came meanwhile before it judges. */
+/**
+ * Timeouts count checks, not time, so that a store that was stalled reads pending messages before it declares a client
+ * dead.
+ */
 const SILENT_CHECKS = 24;
-/** A client whose connection broke has this long to come back and beat: one that is busy needs seconds for it. */
+/** The time that a client has to reconnect and send heartbeats. A busy client needs seconds. */
 const CLOSED_CHECKS = 24;
-/** One whose connection broke off although it would have said good-bye: it was killed, or the network failed for a moment. */
+/**
+ * The shorter timeout for a connection that broke without the promised graceful close: the client was killed, or the
+ * network failed briefly.
+ */
 const BROKEN_CHECKS = 10;
-/** Longer than any lock lives without a beat. */
+/** Longer than any lock lives without a heartbeat. */
 const REMEMBERED_CHECKS = 120;
-/** Beyond it the one that was heard of least lately is forgotten: its locks live as long as they say. */
+/** Beyond this limit the least recently seen transaction is forgotten, and its locks live for their full TTL. */
 const MAX_TRANSACTIONS = 65_536;
 
-/** One connection, and the transactions that were heard of over it last. */
+/** One client connection, which owns the transactions that last used it. */
 export interface TxnOwner {
   heard(): void;
   /**
-   * Its client keeps the promise above. `endsStreams`: it also ends the stream when it gives a connection up; `saysGoodbye`: and
-   * takes that back before.
+   * The client opts in. With `endsStreams` it promises to end the stream before it drops a connection; with
+   * `saysGoodbye` it also withdraws that promise explicitly first.
    */
   promises(endsStreams: boolean, saysGoodbye?: boolean): void;
-  /** The stream has ended: the client gives the connection up, or its socket was closed for it. */
+  /** The stream has ended, because the client dropped the connection or its socket was closed. */
   ended(): void;
   closed(): void;
 }
@@ -37,7 +44,7 @@ export interface TxnOwner {
 class Owner implements TxnOwner {
   isPromising = false;
   isClosed = false;
-  /** It would have ended the connection, and did not. */
+  /** The client promised a graceful close and has not made one. */
   #isMissed = false;
   #saysGoodbye = false;
   quietChecks = 0;
@@ -75,7 +82,7 @@ interface Belonging {
 
 export class TxnOwners {
   readonly #timers: Timers;
-  /** The one that was heard of last stands last. */
+  /** Ordered from least to most recently seen. */
   readonly #transactions = new LruCache<Ts, Belonging>(MAX_TRANSACTIONS, {
     onEvict: ({ owner }) => owner.transactions--,
   });
@@ -91,7 +98,7 @@ export class TxnOwners {
     return new Owner();
   }
 
-  /** A transaction that is not over was heard of over a connection. */
+  /** Records that an open transaction used a connection. */
   belongs(startTs: Ts, owner: TxnOwner): void {
     if (!(owner instanceof Owner) || !owner.isPromising) return;
     this.ended(startTs);
@@ -108,7 +115,7 @@ export class TxnOwners {
     known.owner.transactions--;
   }
 
-  /** Its client is gone: its locks are as good as expired. */
+  /** Returns whether the transaction's client is gone, so that its locks count as expired. */
   isAbandoned(startTs: Ts): boolean {
     return this.#transactions.entries.get(startTs)?.owner.isGone === true;
   }

@@ -1,4 +1,4 @@
-/** Reads of single keys, put together to the answer of a batch. */
+/** Assembles the results of point reads into a size-limited BatchGet response. */
 
 import type { Key, KvPair } from '../../base/index.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
@@ -6,10 +6,13 @@ import { type BatchRead, LockedRead } from '../mvcc/read.ts';
 
 /** Bytes of values after which the remaining keys are left unread. */
 export const MAX_BATCH_BYTES = 4 << 20;
-/** What one counts for that is still on its way from the disk. */
+/** The assumed size of a value that is still being read from disk. */
 export const FETCHED_BYTES = MAX_BATCH_BYTES / 16;
 
-/** `values[i]` was read of `keys[i]`; keys without one were left unread, and so count those behind a full batch. */
+/**
+ * `values[i]` is the result for `keys[i]`. Keys without a result, and those beyond the size limit, are returned as
+ * unread.
+ */
 export function batchOf(keys: readonly Key[], values: readonly (Uint8Array | undefined | LockedRead)[]): BatchRead {
   const pairs: KvPair[] = [];
   const locks: LockInfo[] = [];

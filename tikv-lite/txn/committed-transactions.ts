@@ -1,9 +1,10 @@
 /**
- * Transactions that were committed on this store lately. A prewrite that a slow network delivers once more, after its
- * transaction was committed, would otherwise leave a lock on a key whose pessimistic prewrite checks nothing; known as
- * a retry it looks, and finds its own commit.
+ * The transactions recently committed on this store, for detecting duplicate prewrites. A pessimistic prewrite that the
+ * network delivers again after the commit skips conflict checks and would leave a stale lock. Treated as a retry, it
+ * checks the key and finds its own commit.
  *
- * Two generations: when the younger is full the older is forgotten, so between one and two times the limit is known.
+ * There are two generations. When the younger is full the older is dropped, so between one and two times the limit is
+ * retained.
  */
 
 import type { Ts } from '../../base/index.ts';

@@ -1,4 +1,7 @@
-/** What all regions of a store share: the largest read timestamp, the wait-for graph and what was committed lately. */
+/**
+ * The state that all regions of a store share: max_ts (the largest read timestamp), the wait-for graph and the recently
+ * committed transactions.
+ */
 
 import type { Clock } from '../../base/index.ts';
 import { MaxTs } from '../mvcc/max-ts.ts';
@@ -10,11 +13,11 @@ import { PushedTransactions } from './pushed-transactions.ts';
 export class ConcurrencyManager {
   readonly maxTs = new MaxTs();
   readonly deadlocks = new DeadlockDetector();
-  /** Among several stores. */
+  /** Detects deadlocks across stores. */
   deadlockService: DeadlockService | undefined;
   readonly committed = new CommittedTransactions();
   readonly pushed = new PushedTransactions();
-  /** Tells how long requests have waited; absent where nobody asks. */
+  /** Measures how long requests have waited. Optional. */
   readonly clock: Clock | undefined;
 
   constructor(clock?: Clock) {

@@ -1,10 +1,10 @@
 /**
- * Deadlocks among transactions that wait on several stores. The leader of the first region of the cluster (the one that
- * holds the empty key) is the detector: it knows the waits of all stores and tells the one whose wait closes a cycle.
+ * Distributed deadlock detection. The leader of the first region (the one that holds the empty key) is the detector: it
+ * collects the waits of all stores and rejects the wait that closes a cycle.
  *
- * Waits are short (a store answers a waiting request within a second and the client asks again), so what a store reports
- * lives briefly: a lost message, a crashed store or a detector that begins anew cost a second of detection, and an
- * outdated wait can at worst fail a transaction that would have gone on.
+ * A store responds to a waiting request within a second and the client retries, so reported waits expire quickly. A
+ * lost message, a crashed store or a new detector delays detection by a second, and a stale wait can at worst fail a
+ * transaction that could have continued.
  */
 
 import type { Key, StoreId, TimerHandle, Timers, Ts } from '../../base/index.ts';
@@ -19,11 +19,11 @@ export interface WaitForEdge {
 
 export type DeadlockRequest = { readonly kind: 'detect' | 'done'; readonly edge: WaitForEdge };
 
-/** What stores ask each other (deadlock.Deadlock/Detect). */
+/** The client for deadlock.Deadlock/Detect, which stores call on each other. */
 export interface DeadlockClient {
   /**
-   * Answers the transactions of the cycle, from the waiter on, or undefined. Rejects when the store cannot be reached, or
-   * is not the detector.
+   * Returns the transactions of the cycle, starting with the waiter, or undefined. Rejects if the store is unreachable
+   * or is not the detector.
    */
   ask(storeId: StoreId, request: DeadlockRequest): Promise<readonly Ts[] | undefined>;
 }
@@ -34,7 +34,7 @@ export interface DeadlockServiceOptions {
   /** The waits of this store, and of all others while it is the detector. */
   readonly detector: DeadlockDetector;
   readonly client: DeadlockClient;
-  /** Which store leads the first region, as the placement driver knows. */
+  /** Asks PD which store leads the first region. */
   readonly findDetector: () => Promise<StoreId | undefined>;
   /** Whether this store leads the first region. */
   readonly isDetector: () => boolean;
@@ -44,7 +44,7 @@ export interface DeadlockServiceOptions {
 const REMOTE_EDGE_LIFE_MS = 3000;
 const SWEEP_MS = 1000;
 const MAX_REMOTE_EDGES = 65_536;
-/** Requests to the detector under way; more are not sent, and tried again with the next wait. */
+/** The limit on concurrent requests to the detector. Further waits are reported when the client retries. */
 const MAX_ASKING = 4096;
 
 interface RemoteEdge {
@@ -84,7 +84,7 @@ export class DeadlockService {
     return undefined;
   }
 
-  /** A wait began here; `found` hears of a cycle over other stores. */
+  /** Reports a local wait to the detector. `found` is called if it closes a cycle. */
   waits(edge: WaitForEdge, found: (waitChain: readonly Ts[]) => void): void {
     this.#ask({ kind: 'detect', edge }).then(
       (waitChain) => {

@@ -10,8 +10,8 @@ export class DeadlockDetector {
   readonly #edges = new Map<Ts, Map<Key, Ts>>();
 
   /**
-   * Records that `waiter` waits for `holder` on `key`. Answers the transactions of the cycle, from the waiter on, when
-   * that would be a deadlock; then nothing is recorded.
+   * Records that `waiter` waits for `holder` on `key`. If that would be a deadlock, it records nothing and returns the
+   * transactions of the cycle, starting with the waiter.
    */
   wait(waiter: Ts, holder: Ts, key: Key): readonly Ts[] | undefined {
     const path = this.#pathTo(holder, waiter);
@@ -36,7 +36,7 @@ export class DeadlockDetector {
     return this.#edges.size;
   }
 
-  /** The transactions from `from` to the one that waits for `target`; a walk over distinct transactions. */
+  /** Returns the path from `from` to the transaction that waits for `target`, by depth-first search. */
   #pathTo(from: Ts, target: Ts): Ts[] | undefined {
     if (from === target) return [];
     const cameFrom = new Map<Ts, Ts | undefined>([[from, undefined]]);

@@ -1,16 +1,17 @@
 /**
- * From which safe point on a walk over the history of a region can find garbage. Nothing becomes garbage but by the safe point
- * passing a version or a status: a walk that removed nothing has seen the first of these, and later writes pass here.
+ * Tracks the lowest safe point at which a GC scan of a region can find garbage, so that useless scans are skipped.
+ * Garbage only appears when the safe point passes a version or a transaction status. A scan that removed nothing has
+ * seen the oldest of these, and later writes are reported here.
  */
 
 import { MAX_TS, NO_TS, type Ts } from '../../base/index.ts';
 import type { GcCursor } from './region-service.ts';
 
-/** What one slice of a walk has come to. */
+/** The result of one slice of a GC scan. */
 export interface WalkedSlice {
-  /** Undefined behind the last one. */
+  /** Undefined after the last slice. */
   readonly next: GcCursor | undefined;
-  /** No garbage is left in it below this safe point. */
+  /** The slice has no garbage at safe points below this timestamp. */
   readonly dueTs: Ts;
 }
 
@@ -22,27 +23,30 @@ interface Walk {
 
 export class GarbageDue {
   #dueTs = NO_TS;
-  /** The one that began last. */
+  /** The most recently started scan. */
   #walk: Walk | undefined;
 
   isReached(safePoint: Ts): boolean {
     return safePoint >= this.#dueTs;
   }
 
-  /** Versions or statuses of that timestamp have been applied. */
+  /** Records that versions or statuses with this timestamp have been applied. */
   written(ts: Ts): void {
     if (ts === NO_TS) return;
     if (ts < this.#dueTs) this.#dueTs = ts;
     if (this.#walk !== undefined && ts < this.#walk.dueTs) this.#walk.dueTs = ts;
   }
 
-  /** There may be records that have not passed here. */
+  /** Resets the state, because there may be records that were not reported here. */
   forget(): void {
     this.#dueTs = NO_TS;
     this.#walk = undefined;
   }
 
-  /** Before a slice is read; what is answered is told how it ended. Only slices that follow each other from the start count. */
+  /**
+   * Called before a slice is read; the returned function takes its result. Only consecutive slices from the start of
+   * the region count.
+   */
   begin(safePoint: Ts, cursor: GcCursor): (slice: WalkedSlice) => void {
     if (cursor === '') this.#walk = { safePoint, cursor, dueTs: MAX_TS };
     const walk = this.#walk;

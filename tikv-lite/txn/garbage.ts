@@ -1,6 +1,6 @@
 /**
- * One slice of garbage collection in a region: walks the `h` family, then the `s` family, and cleans the keys it meets.
- * Whatever is garbage has a record there, so data without old versions costs nothing.
+ * One slice of garbage collection in a region. It scans the `h` (history) column family, then `s` (status), and cleans
+ * the keys that it finds. All garbage has a record there, so data without old versions costs nothing.
  */
 
 import { type Key, type KeyRange, MAX_TS, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
@@ -20,7 +20,7 @@ import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { WalkedSlice } from './garbage-due.ts';
 import type { GcCursor, GcSlice } from './region-service.ts';
 
-/** Records looked at per slice; bounds the time one turn takes. */
+/** The number of records examined per slice, which bounds the time between yields. */
 const SLICE_RECORDS = 256;
 
 type RunLatched = (
@@ -57,7 +57,7 @@ export async function collectSlice(
       const changes = gcKeys(reader, distinct, safePoint);
       removedRecords = changes.operations.length;
       if (removedRecords > 0) return { changes };
-      // An old version that stays goes when the safe point passes the one above it.
+      // A retained old version becomes garbage when the safe point passes the next newer one.
       for (const key of distinct) {
         const newest = reader.newest(key);
         if (newest !== undefined) awaits(commitTsOf(newest));
@@ -65,7 +65,7 @@ export async function collectSlice(
       return { changes };
     });
   }
-  // Of a key with very many versions some may be left.
+  // A key with very many versions may have some left.
   if (removedRecords > 0) dueTs = NO_TS;
   const last = page[SLICE_RECORDS - 1];
   if (last !== undefined) return { next: `${last.key}\0` as Key, removedRecords, dueTs };

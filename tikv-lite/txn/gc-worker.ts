@@ -1,7 +1,7 @@
 /**
- * Garbage collection of a store: follows the safe point of the cluster and cleans the regions that this store leads,
- * slice by slice. The removals go through the logs of the regions, so that replicas stay the same; a region that changed
- * hands in the middle is cleaned by its next leader.
+ * The GC worker of a store. It polls the cluster's safe point and cleans the regions that this store leads, slice by
+ * slice. Deletions go through the Raft log, so that replicas stay identical. If leadership moves during a round, the
+ * new leader cleans the region.
  */
 
 import {
@@ -27,9 +27,9 @@ export interface GcWorkerOptions {
   readonly logger?: Logger | undefined;
 }
 
-/** How often the safe point is looked at (TiKV: 10 s). */
+/** How often the safe point is polled (TiKV: 10 s). */
 const DEFAULT_INTERVAL_MS = 10_000;
-/** A sleeping region is woken by the first attempt, and a busy one needs a moment. */
+/** The first attempt wakes a hibernated region, and a busy one needs a moment. */
 const ATTEMPTS = 5;
 const PAUSE_MS = 200;
 
@@ -47,22 +47,22 @@ export class GcWorker {
       timers: options.timers,
       intervalMs: options.intervalMs ?? DEFAULT_INTERVAL_MS,
       round: () => this.#round(),
-      failed: (error) => options.logger?.warn({ error: String(error) }, 'a round of garbage collection ended early'),
+      failed: (error) => options.logger?.warn({ error: String(error) }, 'garbage collection round failed; will retry'),
     });
     this.#rounds.start();
   }
 
-  /** As it was heard last; NO_TS before. */
+  /** The last safe point received from PD, or NO_TS. */
   get safePoint(): Ts {
     return this.#safePoint;
   }
 
-  /** Since the start. */
+  /** The number of records removed since startup. */
   get removedRecords(): number {
     return this.#removedRecords;
   }
 
-  /** A round under way ends with its slice. */
+  /** A round in progress stops after its current slice. */
   close(): void {
     this.#rounds.close();
   }
@@ -91,7 +91,7 @@ export class GcWorker {
     return false;
   }
 
-  /** False when the region went elsewhere, or takes no reads or writes now. */
+  /** Returns false if the region has moved or currently rejects requests. */
   async #clean(region: RegionService, safePoint: Ts): Promise<boolean> {
     let cursor: GcCursor | undefined = '' as GcCursor;
     try {

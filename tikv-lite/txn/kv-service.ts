@@ -1,6 +1,6 @@
 /**
- * A store's transactional service as others call it, and the port through which a client reaches stores. Over the
- * network a call is one command of tikvpb.Tikv; the simulator hands the same call over with delays and losses.
+ * The interfaces of a store's transactional service, for the server and the client. Over the network a call is one
+ * command of tikvpb.Tikv; the simulator delivers the same call with delays and losses.
  */
 
 import type { RegionId, StoreId } from '../../base/index.ts';
@@ -15,11 +15,11 @@ export interface RequestContext {
   readonly peer: PeerDescriptor;
   /** When known: refused with 'stale-command' if the replica's term is more than one ahead. */
   readonly term?: number | undefined;
-  /** A follower may answer after asking the leader for its commit index. */
+  /** A follower may serve the read after it gets a read index from the leader. */
   readonly replicaRead?: boolean | undefined;
-  /** Any replica may answer whose safe_ts has reached the read timestamp. */
+  /** Any replica whose safe_ts has reached the read timestamp may serve the read. */
   readonly staleRead?: boolean | undefined;
-  /** The span that asks, see `Tracer`. */
+  /** The caller's span; see `Tracer`. */
   readonly traceParent?: Uint8Array | undefined;
 }
 
@@ -35,7 +35,7 @@ export interface KvService {
    * out. Rejects with RegionError.
    */
   handle<M extends RegionMethod>(context: RequestContext, method: M, args: RegionArguments<M>): Promise<RegionReply<M>>;
-  /** The replica that the context means. Throws RegionError when it is not here, or not as the caller knows it. */
+  /** Returns the replica that the context names. Throws RegionError if it is not here or the context is stale. */
   check(context: RequestContext): RegionKv;
   /** Like `check`, on a leader that regains its lease first if that ran out. Rejects with RegionError. */
   lead(context: RequestContext): Promise<RegionKv>;
@@ -43,7 +43,7 @@ export interface KvService {
 
 /** The client's side: one per process, for all stores. */
 export interface StoreClient {
-  /** Rejects with RegionError as the store answered, or with StoreUnreachableError. */
+  /** Rejects with the store's RegionError, or with StoreUnreachableError. */
   call<M extends RegionMethod>(
     storeId: StoreId,
     context: RequestContext,
@@ -52,13 +52,13 @@ export interface StoreClient {
     options?: { readonly timeoutMs?: number },
   ): Promise<RegionReply<M>>;
   /**
-   * Whether a connection to the store stands. To be asked about a store that could not be reached: one without a
-   * connection is tried again then. Absent where nobody knows before the next call.
+   * Returns whether there is a connection to the store, and starts to reconnect if there is none. It is meant for
+   * stores that were unreachable. Absent if the transport cannot know before the next call.
    */
   isReachable?(storeId: StoreId): boolean;
   /**
-   * Called once a second while transactions hold locks: stores keep the locks of those they hear of. Answers whether a connection
-   * broke since the last time, so that each transaction has to beat over a new one.
+   * Sends a keep-alive. It is called once a second while transactions hold locks, so that stores keep those locks.
+   * Returns whether a connection broke since the last call, in which case each transaction must send a heartbeat.
    */
   tellAlive?(): boolean;
   close(): Promise<void>;

@@ -1,23 +1,23 @@
 /**
  * Latches: commands on the same key run one at a time, in order of arrival.
  *
- * A ticket joins the queues of all its keys in one step, so every queue has the same order and no two tickets can wait
- * for each other. Held from the first read of a command until its writes are applied.
+ * A ticket joins the queues of all its keys in one step, so all queues have the same order and tickets cannot deadlock.
+ * A latch is held from the first read of a command until its writes are applied.
  *
- * A ticket of many keys in order that meets nobody is kept as a whole; its keys are entered one by one only when somebody else
- * wants one of them. A ticket for all keys between two gets those that others want, as they ask.
+ * An uncontended ticket with many sorted keys is stored as one unit, and its keys are registered individually only when
+ * another command wants one of them. A range ticket takes each key of its range when another command requests it.
  */
 
 import { assert, GcFriendlyMap, type Key } from '../../base/index.ts';
 import { hasKey, isAscending } from './sorted-keys.ts';
 
-/** From here on keys that are in order stay together. */
+/** A ticket with at least this many sorted keys is stored as one unit. */
 const MANY_KEYS = 64;
 
 export class LatchTicket {
-  /** Distinct. */
+  /** The keys, without duplicates. */
   keys: readonly Key[];
-  /** Keys that others hold or claimed earlier; 0 means held. */
+  /** The number of keys that other tickets hold or requested earlier. At 0 the ticket is held. */
   missing = 0;
   resume: (() => void) | undefined;
   /** Version of the region's epoch when the ticket was taken. */
@@ -31,7 +31,7 @@ export class LatchTicket {
     return this.missing === 0;
   }
 
-  /** Resolves when all keys are held. For a ticket that is not held yet, once. */
+  /** Resolves when all keys are held. Call it at most once, and only if the ticket is not held yet. */
   held(): Promise<void> {
     return new Promise((resolve) => {
       this.resume = resolve;
@@ -49,11 +49,11 @@ interface Span {
 export class Latches {
   readonly #owners = new GcFriendlyMap<Key, LatchTicket>();
   readonly #queues = new Map<Key, LatchTicket[]>();
-  /** Readers that wait for a holder to finish; they claim nothing. */
+  /** Readers that wait for a holder to finish, without taking the latch. */
   readonly #watchers = new Map<Key, (() => void)[]>();
-  /** Held, and not among the owners; none lies between the first and the last key of another. */
+  /** Held tickets that are stored as units instead of in `#owners`. Their key ranges do not overlap. */
   readonly #whole = new Set<LatchTicket>();
-  /** Held; they have no key in common. */
+  /** Held range tickets, which do not overlap. */
   readonly #spans = new Map<LatchTicket, Span>();
 
   isFree(key: Key): boolean {
@@ -82,7 +82,7 @@ export class Latches {
     for (const key of ticket.keys) this.#owners.set(key, ticket);
   }
 
-  /** Of many keys. Whole tickets that are in its way are taken apart. */
+  /** Returns whether a large ticket can be stored as one unit. Units that overlap it are split into single keys. */
   #mayStayWhole(keys: readonly Key[]): boolean {
     const isOrdered = isAscending(keys);
     for (const other of this.#whole) {
@@ -94,7 +94,7 @@ export class Latches {
     return true;
   }
 
-  /** Claims keys (a repeated one counts once); the ticket is held at once when all of them are free. */
+  /** Requests the latches of the keys, ignoring duplicates. The ticket is held immediately if all are free. */
   acquire(keys: readonly Key[]): LatchTicket {
     const ticket = new LatchTicket(keys);
     if (this.#spans.size > 0) for (const key of keys) this.#enterInSpan(key);
@@ -123,7 +123,7 @@ export class Latches {
     return ticket;
   }
 
-  /** Holds all keys from `first` to `last`; undefined where somebody is at work between them. */
+  /** Latches the range from `first` to `last`, or returns undefined if any key in it is latched. */
   acquireBetween(first: Key, last: Key): LatchTicket | undefined {
     const meets = (from: Key, to: Key): boolean => from <= last && first <= to;
     for (const key of this.#owners.keys()) if (meets(key, key)) return undefined;
@@ -146,11 +146,11 @@ export class Latches {
     }
   }
 
-  /** Resolves when the present holder of the key has finished; the next may hold it then. */
+  /** Resolves when the current holder releases the key. The next ticket may hold it by then. */
   whenReleased(key: Key): Promise<void> {
     this.#enterInSpan(key);
     this.#takeApart(this.#wholeWith(key));
-    assert(this.#owners.has(key), 'somebody holds the key');
+    assert(this.#owners.has(key), 'the key is latched');
     return new Promise((resolve) => {
       const watchers = this.#watchers.get(key);
       if (watchers === undefined) this.#watchers.set(key, [resolve]);

@@ -1,9 +1,9 @@
 /**
- * What leaders tell the other replicas of their regions, many regions in one message per store (kvrpcpb.CheckLeader):
- * who leads since when, and up to which timestamp a replica may be read without asking. A sleeping region stays asleep.
+ * kvrpcpb.CheckLeader: one message per store in which leaders report, for many regions, their term and the timestamp up
+ * to which replicas may serve stale reads. It does not wake hibernated regions.
  *
- * The answer names the regions for which the asked store agrees about the leader: a quorum of agreeing members after a
- * moment proves that nobody else was elected before that moment.
+ * The response lists the regions for which the receiver agrees about the leader. Agreement of a quorum after some
+ * moment proves that no other leader was elected before that moment.
  */
 
 import type { PeerId, RegionId, StoreId, Ts } from '../../base/index.ts';
@@ -11,7 +11,10 @@ import type { PeerDescriptor, Region, RegionEpoch } from '../../pd/index.ts';
 import type { RegionReplica } from '../raftstore/region-kv.ts';
 import type { SafeTimestamps } from './safe-timestamps.ts';
 
-/** A replica that has applied the log up to here has everything that is committed at or below `safeTs`, for good. */
+/**
+ * A replica that has applied the log up to `appliedIndex` has everything that will ever be committed at or below
+ * `safeTs`.
+ */
 export interface ReadState {
   readonly appliedIndex: number;
   readonly safeTs: Ts;
@@ -22,22 +25,22 @@ export interface LeaderClaim {
   readonly epoch: RegionEpoch;
   readonly leader: PeerId;
   readonly term: number;
-  /** The newest that is certain, and holds for this version of the region. */
+  /** The newest confirmed read state for this version of the region. */
   readonly readState: ReadState | undefined;
 }
 
 /** How leaders reach other stores. */
 export interface LeaderCheckClient {
-  /** The regions of the claims about which the store agrees. Rejects when it does not answer in time. */
+  /** Returns the regions for which the store agrees about the leader. Rejects if it does not respond in time. */
   checkLeaders(storeId: StoreId, claims: readonly LeaderClaim[]): Promise<readonly RegionId[]>;
 }
 
-/** Where claims are judged. */
+/** The store that receives the request. */
 export interface JudgingStore {
   region(regionId: RegionId): RegionReplica | undefined;
 }
 
-/** The asked store's side: takes the read states over, and answers about which regions it agrees. */
+/** The receiver's side: records the read states and returns the regions for which it agrees about the leader. */
 export function judgeClaims(
   store: JudgingStore,
   safe: SafeTimestamps,
@@ -54,7 +57,9 @@ export function judgeClaims(
   return agreed;
 }
 
-/** Whether those who agree are a quorum of the members; in a joint state, of the old and of the new ones. */
+/**
+ * Returns whether the agreeing peers are a quorum. In a joint configuration, both the old and the new voters need one.
+ */
 export function isQuorum({ peers }: Region, agrees: (peer: PeerDescriptor) => boolean): boolean {
   const hasMajority = (voters: readonly PeerDescriptor[]): boolean => voters.filter(agrees).length * 2 > voters.length;
   const incoming = peers.filter(({ role }) => role === 'voter' || role === 'incoming-voter');

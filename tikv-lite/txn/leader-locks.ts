@@ -1,6 +1,6 @@
 /**
- * The pessimistic locks of a region on its leader, and the wait for them. They need no log and hold no latch: an attempt is one
- * synchronous step while no command works on the key. Only around a handover do they get records.
+ * Pessimistic locks and lock waits on a region's leader. The locks are in memory and need no log entry or latch: an
+ * attempt is one synchronous step while no command works on the key. They are persisted only around a leader transfer.
  */
 
 import { chain, isPromise, type Key, NO_TS, type Timers, type Ts, type ValueOrPromise } from '../../base/index.ts';
@@ -24,9 +24,9 @@ import type { LockWaits } from './lock-waits.ts';
 import { checkKey, checkKeys, tooManyWait } from './region-checks.ts';
 import type { Done, PessimisticLockReply } from './region-service.ts';
 
-/** A wait is answered after this long at the latest, so that the client can look after the holder (TiKV: 1 s). */
+/** A waiting request returns after at most this time, so that the client can check the holder's status (TiKV: 1 s). */
 const MAX_WAIT_MS = 1000;
-/** How long after the announcement of a handover new pessimistic locks go through the log. */
+/** How long after the announcement of a leader transfer new pessimistic locks go through the log. */
 const HANDOVER_MS = 3000;
 
 export interface LeaderLocksParts {
@@ -47,10 +47,10 @@ export interface PessimisticRollbackRequest {
   readonly forUpdateTs: Ts;
 }
 
-/** 'busy': a command is at work on the key; ask again when it is done. */
+/** 'busy' means that a command holds the key's latch; the attempt is repeated when it is done. */
 type LockAttempt = PessimisticLockResult | typeof BUSY | typeof PERSIST;
 const BUSY = { kind: 'busy' } as const;
-/** The lock needs a record, so a latch and the log. */
+/** The lock has to be persisted, which needs a latch and a log entry. */
 const PERSIST = { kind: 'persist' } as const;
 
 export class LeaderLocks {
@@ -62,7 +62,7 @@ export class LeaderLocks {
   readonly #writes: LeaderWrites;
   readonly #timers: Timers;
   readonly #read: () => KvReader;
-  /** Above 0 new pessimistic locks get a record: the next leader is to find them. */
+  /** While this is above 0, new pessimistic locks are persisted for the next leader. */
   #handovers = 0;
 
   constructor(parts: LeaderLocksParts) {
@@ -103,7 +103,7 @@ export class LeaderLocks {
     });
   }
 
-  /** All who wait for the key, for a lock or for a command at work, stand in one queue; each release wakes its head. */
+  /** All requests that wait for a key's lock or latch share one queue, and each release wakes its head. */
   async #lockPatiently(
     request: PessimisticLockRequest,
     waitMs: number,
@@ -144,7 +144,7 @@ export class LeaderLocks {
     return this.#pass(key, isWoken, toLockReply(result));
   }
 
-  /** Whether the obstacle went while the result of an attempt was on its way. */
+  /** Returns whether the lock or latch was released while the result of an attempt was pending. */
   #hasChanged(key: Key, result: Extract<LockAttempt, { kind: 'blocked' | 'busy' }>): boolean {
     if (result.kind === 'busy') return this.#latches.isFree(key);
     return this.#lockOn(key)?.startTs !== result.lock.startTs;
@@ -154,7 +154,7 @@ export class LeaderLocks {
     return this.#locks.get(key) ?? this.#locks.stored.get(this.#read(), key);
   }
 
-  /** Who was woken and does not take the lock lets the next one try. */
+  /** A woken request that does not take the lock wakes the next one. */
   #pass(key: Key, isWoken: boolean, reply: PessimisticLockReply): PessimisticLockReply {
     if (isWoken) this.#waits.wake(key);
     return reply;
@@ -212,7 +212,10 @@ export class LeaderLocks {
     );
   }
 
-  /** Writes the pessimistic locks to the log, and those that come in the next while, so that they outlive this leader. */
+  /**
+   * Persists the current pessimistic locks, and those taken in the next HANDOVER_MS, so that they survive a leader
+   * transfer.
+   */
   async persist(): Promise<void> {
     this.#handovers++;
     this.#timers.after(HANDOVER_MS, () => {

@@ -1,8 +1,9 @@
 /**
- * The reads of a region on its leader, among the locks of the transactions at work.
+ * Snapshot reads on a region's leader, with lock checks.
  *
- * A read first raises max_ts, then looks at the lock table, then at the data: so it either meets a lock or is below the
- * commit_ts. What took several turns of the event loop counts only if the region is still led, and unchanged, at its end.
+ * A read first raises max_ts, then checks the lock table, then reads the data. So it either meets a transaction's lock
+ * or is below its commit_ts. An asynchronous read is valid only if this store still leads the unchanged region when it
+ * ends.
  */
 
 import {
@@ -137,7 +138,7 @@ export class LeaderReads
     return this.#notedPairs(getCached(reader, keys, at));
   }
 
-  /** Whether all that will ever be committed in the range at or below `ts` is applied. */
+  /** Returns whether everything that will ever be committed in the range at or below `ts` is applied. */
   isSettled(range: KeyRange, ts: Ts): boolean {
     this.#maxTs.advance(ts);
     checkRange(this.#kv, range);
@@ -145,7 +146,7 @@ export class LeaderReads
     return !this.#locks.mayBlock(range, ts);
   }
 
-  /** Up to the first lock in the way. Undefined where `scan` is as fast, or has to settle a lock. */
+  /** Reads up to the first blocking lock. Returns undefined if `scan` is as fast or has to report a lock. */
   scanPacked(
     range: KeyRange,
     at: ReadTs,
@@ -199,7 +200,7 @@ export class LeaderReads
     return chain(this.#stillHere(stored), (far) => this.#scanUpTo(far, range, at, limit, reverse, bypass));
   }
 
-  /** `stored` stands in the way, if nothing nearer does. */
+  /** `stored` is the first blocking lock of a large transaction. A lock in the lock table may come before it. */
   #scanUpTo(
     stored: LockedKey | undefined,
     range: KeyRange,
@@ -220,7 +221,7 @@ export class LeaderReads
     });
   }
 
-  /** A lock in flight goes or stands within one trip through the log: wait for that first. */
+  /** If a command on the key is in flight, waits for it first, because it may remove the lock. */
   #lockedGet(
     key: Key,
     lock: Lock,
@@ -236,7 +237,7 @@ export class LeaderReads
     return this.#latches.whenReleased(key).then(() => this.getLatest(key));
   }
 
-  /** The locks as they are applied: what a flush under way writes cannot be read before its answer. */
+  /** Reads applied locks only, so the writes of a flush are not visible before its response. */
   bufferBatchGet(keys: readonly Key[], startTs: Ts): readonly KvPair[] {
     checkKeys(this.#kv, keys);
     return readFlushed(this.#read(), keys, startTs);
@@ -246,12 +247,12 @@ export class LeaderReads
     return runCoprocessor(this, request);
   }
 
-  /** Resolves in a later turn of the event loop. */
+  /** Yields to the event loop. */
   pause(): Promise<void> {
     return yieldNow(this.#timers);
   }
 
-  // What is read is told to the region, for whoever balances the load.
+  // Records the read in the region's flow statistics, for load balancing.
 
   #noted<R extends Uint8Array | undefined>(key: Key, result: ValueOrPromise<R>): ValueOrPromise<R> {
     if (isPromise(result)) return result.then((value) => this.#noted(key, value));
@@ -272,7 +273,7 @@ export class LeaderReads
     return pairs;
   }
 
-  /** A value that came late counts only if the region is still led, and still holds its keys. */
+  /** An asynchronous result is valid only if this store still leads the region and its range is unchanged. */
   #stillHere<R>(result: ValueOrPromise<R>): ValueOrPromise<R> {
     if (!isPromise(result)) return result;
     const { version } = this.#kv.epoch;

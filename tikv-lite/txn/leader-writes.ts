@@ -1,9 +1,10 @@
 /**
- * The writes of a region on its leader: how the result of a command becomes an entry of the log, and what becomes of it.
+ * The write path of a region's leader: proposes the changes of a command to the Raft log and handles the outcome.
  *
- * A command holds the latches of its keys from its first read until its writes are applied. Its changes of the lock table
- * take effect in the turn in which its writes become visible; locks that a prewrite published before stand already. A
- * proposal whose outcome is not known makes the lock table doubtful: the region is told, and decides what it still serves.
+ * A command holds the latches of its keys from its first read until its writes are applied. Its lock table changes take
+ * effect in the same synchronous step in which its writes become visible, except for prewrite locks, which are
+ * published earlier. If the outcome of a proposal is unknown, the lock table may be wrong, so the region is notified
+ * and decides what it still serves.
  */
 
 import { chain, isPromise, type Key, type Timers, type ValueOrPromise, yieldNow } from '../../base/index.ts';
@@ -23,21 +24,21 @@ import { checkKeys, epochNotMatch } from './region-checks.ts';
 import type { Done, Failed } from './region-service.ts';
 import { TableWriteTimes } from './table-write-times.ts';
 
-/** One log entry holds less than 8 MiB; a command that wants more is cut or falls back. */
+/** One log entry holds less than 8 MiB. A larger command is split or falls back to two phases. */
 export const MAX_PROPOSAL_BYTES = 6 * 1024 * 1024;
 /** Keys per log entry of a commit; versions that move to the history may be long. */
 export const CHUNK_KEYS = 256;
 
-/** Records that one turn of the event loop reads ahead: a millisecond or two. */
+/** The number of records read ahead between two yields, which takes a millisecond or two. */
 const RECORDS_PER_SLICE = 256;
 
-/** A write of few keys and so many bytes is no piece of long work. */
+/** A write of few keys and at most this many bytes counts as urgent work for the scheduler. */
 const SHORT_BYTES = 16 << 10;
 
 const OK: Done = { kind: 'ok' };
 const OVERSIZE = { kind: 'oversize' } as const;
 
-/** With changes: they are written before the command is answered. */
+/** If the outcome has changes, they are written before the command responds. */
 type CommandOutcome = { readonly changes: Changes } | Failed | PessimisticLockResult | typeof OVERSIZE;
 
 export interface LeaderWritesParts {
@@ -48,19 +49,19 @@ export interface LeaderWritesParts {
   readonly timers: Timers;
   /** The applied state, while the lock table matches it. Throws RegionError otherwise. */
   readonly read: () => KvReader;
-  /** The store failed with a proposal under way. */
+  /** Called if the store fails with a proposal in flight. */
   readonly storeFailed: (error: RegionError) => void;
-  /** A proposal may yet be applied, unseen. */
+  /** Called if the outcome of a proposal is unknown, so that it may still be applied. */
   readonly outcomeLost: () => void;
-  /** No proposal's outcome is open any more. */
+  /** Called when no proposal is in flight any more. */
   readonly allSettled: () => void;
 }
 
-/** What else happens with the changes of a command. */
+/** Callbacks for the outcome of a command's proposal. */
 export interface WriteHooks {
-  /** In the turn in which they become visible, before the lock table follows. */
+  /** Called when the changes become visible, before the lock table is updated. */
   readonly onApplied: () => void;
-  /** The log did not take them, or may have done so unseen. */
+  /** Called if the proposal failed or its outcome is unknown. */
   readonly undo: (isUndetermined: boolean) => void;
 }
 
@@ -69,19 +70,19 @@ export class LeaderWrites {
   readonly garbage = new GarbageDue();
   readonly counts = new RecordCounts();
   readonly #parts: LeaderWritesParts;
-  /** Proposals whose outcome is open. */
+  /** The number of proposals in flight. */
   #inFlight = 0;
 
   constructor(parts: LeaderWritesParts) {
     this.#parts = parts;
   }
 
-  /** Whether the outcome of a proposal is open. */
+  /** Whether any proposal is in flight. */
   get areInFlight(): boolean {
     return this.#inFlight > 0;
   }
 
-  /** Runs with the latches of distinct `keys`; `work` gives the ticket back, unless it throws. */
+  /** Runs `work` with the latches of `keys`. `work` must release the ticket, unless it throws. */
   latched<R>(keys: readonly Key[], work: (ticket: LatchTicket) => ValueOrPromise<R>): ValueOrPromise<R> {
     const room = keys.length > MANY_KEYS ? this.#parts.kv.untilRoomForMany?.() : undefined;
     return room === undefined ? this.#latched(keys, work) : room.then(() => this.#latched(keys, work));
@@ -107,8 +108,8 @@ export class LeaderWrites {
   }
 
   /**
-   * A command may be run several times, with waits in between: each time the region must still be the same. When it
-   * rejects, the ticket is given back.
+   * Runs a command, possibly several times with waits in between, and checks the region epoch each time. Releases the
+   * ticket if it rejects.
    */
   run<R>(ticket: LatchTicket, command: (reader: MvccReader) => R): ValueOrPromise<R> {
     const result = this.#run(ticket, command);
@@ -120,8 +121,8 @@ export class LeaderWrites {
   }
 
   /**
-   * The same for a command that cannot be cut into turns of the event loop: most of its time goes into the newest records of
-   * its keys, which are read before it. Their latches are held, so nobody changes them meanwhile.
+   * Like `run`, for a long command that cannot yield. Most of its time goes into reading the newest records of its
+   * keys, so these are read beforehand in slices. The latches keep them from changing meanwhile.
    */
   async runReadingAhead<R>(
     ticket: LatchTicket,
@@ -158,7 +159,7 @@ export class LeaderWrites {
     return runCommand(readNow, locks, command, ticket.keys, newest);
   }
 
-  /** A command whose result, if it has changes, is written before it is answered. */
+  /** Runs a command and writes its changes, if it has any, before it responds. */
   command<R extends CommandOutcome, A>(
     keys: readonly Key[],
     command: (reader: MvccReader) => R,
@@ -176,7 +177,10 @@ export class LeaderWrites {
     );
   }
 
-  /** A command on all keys from `first` to `last`. False where it has no changes, or another one is at work there. */
+  /**
+   * Runs a command with the range from `first` to `last` latched. Returns false if it has no changes or the range is
+   * busy.
+   */
   async commandBetween(first: Key, last: Key, command: (reader: MvccReader) => Changes | undefined): Promise<boolean> {
     const { kv, latches } = this.#parts;
     await kv.untilRoomForMany?.();
@@ -192,7 +196,7 @@ export class LeaderWrites {
     );
   }
 
-  /** Commands that treat their keys one by one: as many keys per log entry as fit. */
+  /** Runs a command that handles its keys independently, with as many keys per log entry as fit. */
   inChunks(
     keys: readonly Key[],
     command: (reader: MvccReader, keys: readonly Key[]) => CommandResult,
@@ -216,7 +220,7 @@ export class LeaderWrites {
     return OK;
   }
 
-  /** Sends changes through the log; lock table, latches and waiters follow when they are applied. */
+  /** Proposes changes. Once they are applied, it updates the lock table, releases the latches and wakes waiters. */
   write(changes: Changes, ticket: LatchTicket, hooks?: WriteHooks): ValueOrPromise<void> {
     const { kv, timers } = this.#parts;
     if (ticket.epochVersion !== kv.epoch.version) {
@@ -258,7 +262,7 @@ export class LeaderWrites {
     );
   }
 
-  /** Changes of the lock table alone. */
+  /** Applies only the lock table changes. */
   applyLocks(changes: Changes): void {
     const { locks } = this.#parts;
     if (changes.storedLocks !== undefined) for (const group of changes.storedLocks) locks.applyStored(group);
@@ -270,13 +274,13 @@ export class LeaderWrites {
     if (haveStoredGone) this.lookForStored();
   }
 
-  /** Locks of large transactions went, by themselves or with a part of the region. */
+  /** Shrinks the lock ranges of large transactions after their locks were removed or the region shrank. */
   lookForStored(): void {
     const { kv, locks, read } = this.#parts;
     if (locks.stored.size > 0) void locks.stored.shorten(read, () => kv.regionRange);
   }
 
-  /** Gives the latches back; those who wait for the keys try again. */
+  /** Releases the latches and wakes the requests that wait for the keys. */
   release(ticket: LatchTicket): void {
     const { latches, waits } = this.#parts;
     latches.release(ticket);
@@ -317,7 +321,7 @@ export class LeaderWrites {
   }
 }
 
-/** What the client hears of a command that only succeeds or fails. */
+/** Converts a command result to a plain success or failure response. */
 export function toDone(result: CommandResult): Done {
   return result.kind === 'ok' ? OK : result;
 }

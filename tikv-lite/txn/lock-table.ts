@@ -1,10 +1,10 @@
 /**
- * All locks of a region in memory.
+ * The in-memory lock table of a region.
  *
- * Prewrite locks are ordered, for scans, and mirror the `l` family (rebuilt from it on open). Guards stand in the same
- * place while a one-phase commit is on its way through the log. Pessimistic locks mostly exist nowhere else: a crash
- * forgets them, and the prewrite of their transaction finds out. Readers look at the first kind only. Prewrite locks of
- * large transactions are not here, but in `stored`.
+ * Prewrite locks are kept in key order for scans and mirror the `l` column family, from which they are rebuilt. Guards,
+ * the in-memory locks of one-phase commits in flight, are treated like prewrite locks. Pessimistic locks usually exist
+ * only here: a crash loses them, and the transaction's prewrite detects that. Readers ignore pessimistic locks. The
+ * prewrite locks of large transactions are tracked in `stored` instead.
  */
 
 import { assert, GcFriendlyMap, type Key, type KeyRange, type Ts } from '../../base/index.ts';
@@ -20,7 +20,7 @@ import { StoredLocks } from './stored-locks.ts';
 
 /** Longer values stay in the `l` record. */
 const MAX_VALUE_IN_TABLE = 255;
-/** From here on the guards of a one-phase commit stand together. */
+/** A one-phase commit of at least this many keys stores one shared guard. */
 const MANY_KEYS = 32;
 
 export class LockTable implements LockView {
@@ -38,7 +38,7 @@ export class LockTable implements LockView {
     return this.#written.size + this.#guarded.size + this.#pessimistic.size + this.stored.size;
   }
 
-  /** Without the stored ones. */
+  /** Ignores the locks in `stored`. */
   get(key: Key): Lock | undefined {
     return this.written(key) ?? this.#pessimistic.get(key);
   }
@@ -68,7 +68,7 @@ export class LockTable implements LockView {
     this.#written.set(key, isLong ? { ...lock, value: undefined, valueBytes: value.length } : lock);
   }
 
-  /** Takes back what `publish` put there, in the place of `replaced`. */
+  /** Undoes `publish` and restores `replaced`. */
   withdraw(key: Key, replaced?: Lock): void {
     if (replaced === undefined || replaced.kind === 'pessimistic') this.#written.delete(key);
     else this.publish(key, replaced);
@@ -98,18 +98,18 @@ export class LockTable implements LockView {
     return this.#written.size > 0 || !this.#guarded.areNone || this.stored.size > 0;
   }
 
-  /** Whether a read of the range at `ts` could have to settle a lock. */
+  /** Returns whether a lock could block a read of the range at `ts`. */
   mayBlock(range: KeyRange, ts: Ts): boolean {
     return this.stored.size > 0 || this.firstBlocking(range, ts, undefined, false) !== undefined;
   }
 
-  /** The same for one key. */
+  /** Like `mayBlock`, for one key. */
   mayBlockKey(key: Key, ts: Ts): boolean {
     const lock = this.written(key);
     return this.stored.size > 0 || (lock !== undefined && blocksRead(lock, key, ts, undefined));
   }
 
-  /** The first lock in the range, in scan order, that a read at `ts` has to settle. */
+  /** Returns the first lock in the range, in scan order, that blocks a read at `ts`. */
   firstBlocking(range: KeyRange, ts: Ts, bypass: ReadonlySet<Ts> | undefined, reverse: boolean): LockedKey | undefined {
     const lock = this.#firstWritten(range, ts, bypass, reverse);
     if (this.#guarded.areNone) return lock;
@@ -130,8 +130,8 @@ export class LockTable implements LockView {
   }
 
   /**
-   * Locks of transactions that started at or before `maxTs`, in key order; `startTs` narrows to one of them. Pessimistic ones have
-   * no order, and each page costs a look at all of them: who does not need them asks for those that are written.
+   * Returns the locks of transactions that started at or before `maxTs`, in key order; `startTs` selects one
+   * transaction. Pessimistic locks are unordered, so each page examines all of them unless `areWritten` excludes them.
    */
   scan(
     range: KeyRange,
@@ -154,7 +154,7 @@ export class LockTable implements LockView {
     return found.slice(0, limit);
   }
 
-  /** The prewrite locks and guards; of guards that stand together one. */
+  /** Yields the prewrite locks and guards. A shared guard is yielded once. */
   *writtenEntries(): IterableIterator<readonly [Key, Lock]> {
     if (this.#written.size > 0) yield* this.#written.entries();
     yield* this.#guarded.commits();
@@ -164,7 +164,7 @@ export class LockTable implements LockView {
     return this.#pessimistic.entries();
   }
 
-  /** Drops everything outside `range`; answers the pessimistic locks that were there. */
+  /** Drops all locks outside `range` and returns the pessimistic ones among them. */
   retain(range: KeyRange): readonly (readonly [Key, Lock])[] {
     const isOutside = (key: Key): boolean => key < range.start || key >= endOf(range);
     const outside = [...this.#pessimistic].filter(([key]) => isOutside(key));
@@ -179,7 +179,7 @@ export class LockTable implements LockView {
     this.#pessimistic.clear();
   }
 
-  /** Forgets what the `l` family holds; the rest stays. */
+  /** Drops everything except the pessimistic locks that exist only in memory. */
   clearRecorded(): void {
     this.#written.clear();
     this.#guarded.clear();

@@ -1,6 +1,6 @@
 /**
- * Requests that wait for a lock to go: one queue per key, the oldest transaction first. A release wakes the head; who is
- * woken tries again, and wakes the next one when it does not take the lock.
+ * Lock wait queues: one per key, with the oldest transaction first. A release wakes the head, which tries again and
+ * wakes the next request if it does not take the lock.
  */
 
 import { type Key, type KeyRange, NO_TS, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';
@@ -9,28 +9,28 @@ import type { RegionError } from '../raftstore/region-kv.ts';
 import type { ConcurrencyManager } from './concurrency-manager.ts';
 import type { WaitForEdge } from './deadlock-service.ts';
 
-/** Waiting requests of a region; more are refused. */
+/** The maximum number of waiting requests per region. Further requests are rejected. */
 const MAX_WAITING = 65_536;
 
 export type WaitOutcome =
   | { readonly kind: 'woken' }
   | { readonly kind: 'timeout' }
-  /** The key is no longer this region's, or the region no longer this store's: ask elsewhere. */
+  /** The key has left the region or the region has left the store, so the client must reroute. */
   | { readonly kind: 'gone'; readonly error: RegionError }
-  /** Too many wait already. */
+  /** Too many requests are waiting. */
   | { readonly kind: 'full' }
   | { readonly kind: 'deadlock'; readonly waitChain: readonly Ts[] };
 
-/** A request that waits; its client comes again and again, so it is younger than the wait of its transaction. */
+/** A waiting request. The client retries periodically, so its transaction may have waited longer. */
 export interface LockWait extends WaitForEdge {
   readonly waitedMs: number;
 }
 
 interface Waiter {
   readonly startTs: Ts;
-  /** Monotonic. */
+  /** The start of the wait on the monotonic clock. */
   readonly sinceMs: number;
-  /** Whom it waits for; 0 for nobody in particular. */
+  /** The start_ts of the lock holder, or 0 when waiting for a latch. */
   holderTs: Ts;
   readonly finish: (outcome: WaitOutcome) => void;
   timer: TimerHandle | undefined;
@@ -57,7 +57,7 @@ export class LockWaits {
     return this.#waiting;
   }
 
-  /** Who waits for whom; without those who wait for a command that ends soon. */
+  /** Returns the current lock waits, without waits for latches. */
   present(): LockWait[] {
     const nowMs = this.#nowMs();
     const waits: LockWait[] = [];
@@ -73,7 +73,7 @@ export class LockWaits {
     return this.#concurrency.clock?.monotonicMs() ?? 0;
   }
 
-  /** Waits until the key may be free, for at most `timeoutMs`. `holderTs` 0: no transaction, a command that ends soon. */
+  /** Waits at most `timeoutMs` until the key may be free. A `holderTs` of 0 means a wait for a latch. */
   wait(key: Key, startTs: Ts, holderTs: Ts, timeoutMs: number): Promise<WaitOutcome> {
     if (this.#waiting >= this.#maxWaiting) return Promise.resolve(FULL);
     const waitChain = holderTs === NO_TS ? undefined : this.#concurrency.deadlocks.wait(startTs, holderTs, key);
@@ -92,7 +92,7 @@ export class LockWaits {
     if (head !== undefined) this.#leave(key, head, WOKEN);
   }
 
-  /** Somebody took the lock that others go on waiting for. */
+  /** Updates the wait-for graph after another transaction has taken the lock. */
   holderChanged(key: Key, holderTs: Ts): void {
     if (this.#queues.size === 0) return;
     for (const waiter of this.#queues.get(key) ?? []) {
@@ -103,7 +103,7 @@ export class LockWaits {
     }
   }
 
-  /** The detector of the cluster may see a cycle over several stores. */
+  /** Reports the wait to the cluster's detector, which may find a cycle across stores. */
   #report(key: Key, waiter: Waiter): void {
     const { startTs, holderTs } = waiter;
     if (holderTs === NO_TS) return;
@@ -112,7 +112,7 @@ export class LockWaits {
     });
   }
 
-  /** Ends all waits with an error, or as if their time were up. */
+  /** Ends all waits with an error, or as timeouts. */
   close(error?: RegionError): void {
     const outcome: WaitOutcome = error === undefined ? TIMEOUT : { kind: 'gone', error };
     for (const key of [...this.#queues.keys()]) this.#endAll(key, outcome);

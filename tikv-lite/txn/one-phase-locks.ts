@@ -1,6 +1,6 @@
 /**
- * Guards of one-phase commits of many keys: one lock for all of them, and the keys in order. A tree of locks would cost
- * each key as much as its write does.
+ * The in-memory locks (guards) of large one-phase commits: one lock per commit, with its sorted keys. A tree entry per
+ * key would cost as much as the write itself.
  */
 
 import type { Key, KeyRange, Ts } from '../../base/index.ts';
@@ -17,10 +17,10 @@ interface Guarded {
 }
 
 export class OnePhaseLocks {
-  /** By start_ts; few at a time. */
+  /** Keyed by start_ts. There are few at a time. */
   readonly #commits = new Map<Ts, Guarded>();
 
-  /** Of keys. */
+  /** The number of locked keys. */
   get size(): number {
     let size = 0;
     for (const { keys } of this.#commits.values()) size += keys.length;
@@ -77,7 +77,7 @@ export class OnePhaseLocks {
     }
   }
 
-  /** One key of each commit: its latch goes with the others. */
+  /** Yields one key per commit, because all its latches are released together. */
   *commits(): IterableIterator<readonly [Key, Lock]> {
     for (const { lock, keys } of this.#commits.values()) yield [keys[0]!, lock];
   }

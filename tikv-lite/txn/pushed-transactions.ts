@@ -1,6 +1,7 @@
 /**
- * Transactions that were made to commit above some timestamp, as those tell who asked for it at their primaries. Their other locks
- * do not say so, and would keep regions from being resolved as long as a large transaction takes.
+ * Transactions whose min_commit_ts was pushed at their primary lock, as reported by the clients that pushed it. Their
+ * secondary locks do not record the push, and would otherwise hold back the resolved ts for as long as a large
+ * transaction runs.
  */
 
 import type { Ts } from '../../base/index.ts';
@@ -8,11 +9,11 @@ import { LruCache } from '../../base/index.ts';
 
 export interface PushedTransaction {
   readonly startTs: Ts;
-  /** It commits here at the earliest. */
+  /** The earliest possible commit timestamp. */
   readonly minCommitTs: Ts;
 }
 
-/** The oldest is forgotten first; then its locks count from its beginning again. */
+/** The least recently used entry is evicted, after which the transaction's locks count from its start_ts again. */
 const MAX_TRANSACTIONS = 4096;
 
 export class PushedTransactions {

@@ -1,8 +1,9 @@
 /**
- * How many records tables have, exactly and as of a timestamp, without reading them: somebody who has counted a table tells, and
- * from then on every version that adds or removes a record passes here as it is applied.
+ * Exact row counts of tables at a timestamp, without a scan. A reader that has counted a table reports the result, and
+ * from then on every applied insert or delete updates it.
  *
- * Only tables that somebody asked about are followed, and only by this leader: whatever makes it doubt its locks ends all counts.
+ * Only tables whose count was requested are tracked, and only by the current leader. Reloading the lock table discards
+ * all counts.
  */
 
 import { type Key, type KeyRange, LruCache, MIN_KEY, NO_TS, type Ts } from '../../base/index.ts';
@@ -10,30 +11,30 @@ import { rangeContains } from '../kv/key-tree.ts';
 import type { Growth } from '../mvcc/changes.ts';
 import type { RecordCount } from './region-service.ts';
 
-/** Beyond, the one that was asked about longest ago is counted anew. */
+/** Beyond this limit the least recently used table is evicted and must be counted again. */
 const MAX_TABLES = 4096;
-/** Commits of a table that a reader may lie behind. */
+/** The number of recent commits kept per table, for readers at older timestamps. */
 const MAX_RECENT = 64;
 
 interface Tally {
-  /** Records at the beginning; undefined until somebody tells. */
+  /** The row count when tracking began. Undefined until a reader reports it. */
   base: number | undefined;
-  /** Of all that was applied since. */
+  /** The net change since then. */
   growth: number;
-  /** What was committed above it stands in `recent`. */
+  /** All commits above this timestamp are in `recent`. */
   horizon: Ts;
   readonly recent: { readonly commitTs: Ts; records: number }[];
-  /** The newest timestamp at which somebody went to count. */
+  /** The newest timestamp at which a reader started to count. */
   countedAt: Ts;
 }
 
 export class RecordCounts {
-  /** By the prefix of the records; those asked about last at the end. */
+  /** Keyed by the record prefix of the table. */
   readonly #tallies = new LruCache<Key, Tally>(MAX_TABLES);
 
   /**
-   * No lock of the table may be committed at or below `ts`, and nothing newer than `newestTs` was written there so far. Undefined
-   * for a time that lies too far back.
+   * Requires that no lock of the table can commit at or below `ts`, and that nothing newer than `newestTs` has been
+   * written. Returns undefined if `ts` is too old.
    */
   at(prefix: Key, ts: Ts, newestTs: Ts): RecordCount | undefined {
     const tally = this.#tallies.entries.get(prefix) ?? emptyTally(newestTs);
@@ -53,14 +54,14 @@ export class RecordCounts {
     for (const { prefix, commitTs, records } of growths) {
       const tally = this.#tallies.entries.get(prefix);
       if (tally === undefined) continue;
-      // Nobody knows whether those who are counting have seen it.
+      // It is unknown whether the readers that are counting have seen this commit.
       const isBelowCount = tally.base === undefined && commitTs <= tally.countedAt;
       if (records === undefined || isBelowCount) this.#tallies.delete(prefix);
       else grow(tally, commitTs, records);
     }
   }
 
-  /** Of the tables that have keys in the range; of all without one. */
+  /** Discards the counts of the tables that overlap the range, by default all. */
   forget(range: KeyRange = { start: MIN_KEY, end: undefined }): void {
     for (const prefix of this.#tallies.entries.keys()) {
       const beginsInside = rangeContains(range, prefix);

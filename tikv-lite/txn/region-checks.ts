@@ -1,6 +1,6 @@
 /**
- * What a replica refuses: keys that its region does not hold, and work that was overtaken by a change of the region. The
- * errors tell the caller of the region as it is now.
+ * Region checks and their errors: keys outside the region, and commands overtaken by an epoch change. The errors carry
+ * the current region metadata.
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';
@@ -42,13 +42,13 @@ export function epochNotMatch(kv: RegionKv): RegionError {
   return refused('epoch-not-match', kv, message, { currentRegions: [kv.region] });
 }
 
-/** This replica leads, or is about to, but cannot answer yet. */
+/** The error for a replica that leads, or is about to, but cannot serve yet. */
 export function notServing(kv: RegionKv): RegionError {
   const leader = kv.isLeader ? kv.peer : kv.leader;
   return refused('not-leader', kv, 'the lock table of the region is not loaded', { leader });
 }
 
-/** The queues of those who wait for locks are full. */
+/** The error for full lock wait queues. */
 export function tooManyWait(kv: RegionKv): RegionError {
   return refused('server-is-busy', kv, 'too many requests wait for locks', { backOffMs: BUSY_MS });
 }

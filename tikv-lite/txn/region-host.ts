@@ -1,9 +1,9 @@
 /**
- * The transactional side of a store: one `TransactionRegion` for each region that this store leads.
+ * The transaction layer of a store: one `TransactionRegion` for each region that the store leads.
  *
- * It observes the store. A region that gains a leader here gets a lock table from the log and a fresh timestamp before it
- * serves; one that loses its leader is dropped with all it knew in memory. At a split the pessimistic locks go with
- * their keys, in the turn of the split, and whoever waits for one of them is sent to the new region.
+ * It observes the store. A region that gains leadership loads its lock table and gets a fresh timestamp before it
+ * serves. One that loses leadership is dropped with all its in-memory state. At a split, pessimistic locks move
+ * synchronously with their keys, and their waiters are redirected to the new region.
  */
 
 import {
@@ -29,7 +29,7 @@ import { TransactionRegion } from './transaction-region.ts';
 
 export interface RegionHostOptions {
   readonly timers: Timers;
-  /** Tells how long requests have waited for locks. */
+  /** Measures how long requests have waited for locks. */
   readonly clock?: Clock | undefined;
   /** A new leader asks it once for a timestamp. */
   readonly oracle: TimestampOracle;
@@ -37,14 +37,14 @@ export interface RegionHostOptions {
   readonly shortcuts?: boolean | undefined;
   /** For tests of the lock table. */
   readonly lockTable?: (() => LockTable) | undefined;
-  /** Absent in a store that is alone: all waits are its own. */
+  /** Absent in a standalone store, where all waits are local. */
   readonly deadlocks?: ClusterDeadlocks | undefined;
 }
 
 /** How a store reaches the deadlock detector of its cluster. */
 export type ClusterDeadlocks = Pick<DeadlockServiceOptions, 'storeId' | 'client' | 'findDetector'>;
 
-/** The first term in which a region born by a split can have a leader: its log begins in the term before. */
+/** The first term in which a region created by a split can have a leader. Its log begins in the previous term. */
 const FIRST_TERM_OF_A_CHILD = 6;
 /** How long calls wait for a region that has a new leader here and does not serve yet. */
 const START_LIMIT_MS = 1000;
@@ -59,9 +59,9 @@ export class RegionHost implements RegionObserver {
   readonly concurrency: ConcurrencyManager;
   readonly #options: RegionHostOptions;
   readonly #regions = new Map<RegionId, TransactionRegion>();
-  /** The same by start key; made anew when asked for after a change. */
+  /** The regions sorted by start key, rebuilt lazily after a change. */
   #sorted: readonly TransactionRegion[] | undefined;
-  /** Regions that somebody waits for. */
+  /** The starting regions that requests are waiting for. */
   readonly #starts = new Map<RegionId, Start>();
 
   constructor(options: RegionHostOptions) {
@@ -78,12 +78,12 @@ export class RegionHost implements RegionObserver {
     return this.#options.shortcuts !== false;
   }
 
-  /** Where other stores ask about their waits. */
+  /** The service that handles the deadlock detection requests of other stores. */
   get deadlocks(): DeadlockService | undefined {
     return this.concurrency.deadlockService;
   }
 
-  /** Who waits for whose lock in the regions led here. */
+  /** The lock waits in the regions led here. */
   get lockWaits(): readonly LockWait[] {
     return this.regions.flatMap((region) => region.lockWaits);
   }
@@ -97,7 +97,10 @@ export class RegionHost implements RegionObserver {
     return this.#regions.get(regionId);
   }
 
-  /** Resolves when a region that is led here serves, will not, or has had its time for it; undefined when it does already. */
+  /**
+   * Resolves when a region led here serves, has ended, or has reached the time limit. Returns undefined if it already
+   * serves.
+   */
   untilStarted(regionId: RegionId): Promise<void> | undefined {
     if (this.#regions.get(regionId)?.isStarting === false) return undefined;
     let start = this.#starts.get(regionId);
@@ -136,7 +139,7 @@ export class RegionHost implements RegionObserver {
     for (const kv of regions) if (!this.#regions.has(kv.regionId) && kv.isLeader) this.becameLeader(kv);
   }
 
-  /** Resolves in a later turn of the event loop. */
+  /** Yields to the event loop. */
   pause(): Promise<void> {
     return yieldNow(this.#options.timers);
   }
@@ -175,7 +178,7 @@ export class RegionHost implements RegionObserver {
     const moved = region.shrink();
     for (const part of parts) {
       if (part.regionId === parent.regionId) continue;
-      assert(!this.#regions.has(part.regionId), 'a region is born once');
+      assert(!this.#regions.has(part.regionId), 'a split creates a region only once');
       this.#open(part).inherit(moved);
     }
   }
@@ -196,9 +199,9 @@ export class RegionHost implements RegionObserver {
   }
 
   /**
-   * A timestamp at or below which nothing will be committed any more in a region that is led here, unless somebody else
-   * leads it already; NO_TS while none is known. `freshTs` was handed out by the placement driver just now and bounds it.
-   * Large transactions in `except` may still be committed below.
+   * Returns the resolved ts of a region: nothing more will be committed at or below it, provided that this store still
+   * leads the region. Returns NO_TS if it is unknown. `freshTs`, just obtained from PD, is its upper bound. The large
+   * transactions in `except` may still commit below it.
    */
   resolvedTs(regionId: RegionId, freshTs: Ts, except?: ReadonlySet<Ts>): Ts {
     return this.#regions.get(regionId)?.resolvedTs(freshTs, except) ?? NO_TS;

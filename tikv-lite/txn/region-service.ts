@@ -1,8 +1,8 @@
 /**
- * The transactional commands of one region, as the client calls them: the same calls whether the region is in this
- * process (`TransactionRegion`) or behind the network. Locals answer synchronously where nothing has to be waited for.
+ * The transactional commands of one region. The client makes the same calls whether the region is local
+ * (`TransactionRegion`) or remote. A local region returns synchronously if it need not wait.
  *
- * Every call may throw or reject with RegionError: the client then routes anew, backs off, or reports 'undetermined'.
+ * Every call may throw or reject with RegionError. The client then reroutes, backs off, or reports 'undetermined'.
  */
 
 import type { Key, KeyRange, KvPair, TableId, Ts, ValueOrPromise } from '../../base/index.ts';
@@ -30,7 +30,7 @@ export type PrewriteReply =
   | { readonly kind: 'prewritten'; readonly minCommitTs: Ts }
   | { readonly kind: 'one-pc'; readonly commitTs: Ts }
   | { readonly kind: 'failed'; readonly errors: readonly KeyError[] }
-  /** A new leader that does not know yet which reads its predecessor served: ask for two-phase, or again. */
+  /** A new leader has not yet synced max_ts. The client retries or uses two-phase commit. */
   | { readonly kind: 'max-timestamp-not-synced' };
 
 /** Failed: nothing was written. */
@@ -44,12 +44,15 @@ export type PessimisticLockReply =
       readonly value: Uint8Array | undefined;
       readonly exists: boolean;
       readonly lockedWithConflictTs: Ts;
-      /** The for_update_ts the lock stands at. */
+      /** The for_update_ts of the lock. */
       readonly forUpdateTs: Ts;
     }
   | Failed;
 
-/** The records of a table at one timestamp. Who is told that their number is wanted counts them at that time, all of them. */
+/**
+ * The row count of a table at one timestamp. For 'wanted', the caller counts all rows at that timestamp and reports the
+ * result with `tell`.
+ */
 export type RecordCount =
   | { readonly kind: 'known'; readonly records: number }
   | { readonly kind: 'wanted'; readonly tell: (records: number) => void };
@@ -95,14 +98,19 @@ export interface RegionService {
     bypass: ReadonlySet<Ts> | undefined,
   ): ValueOrPromise<ScanPage | LockedRead>;
 
-  /** What the transaction flushed of `keys`, in key order, each key once; an empty value is a deletion. */
+  /**
+   * Returns the values that the transaction has flushed for `keys`, in key order and without duplicates. An empty value
+   * is a deletion.
+   */
   bufferBatchGet(keys: readonly Key[], startTs: Ts): ValueOrPromise<readonly KvPair[]>;
 
-  /** Computes over rows of the region; a lock that was met before anything was read is the answer. */
+  /** Evaluates a DAG over the region. Returns a lock if one blocks the first read. */
   coprocessor(request: CoprocessorRequest): ValueOrPromise<CoprocessorReply | LockedRead>;
 
   prewrite(request: PrewriteRequest): ValueOrPromise<PrewriteReply>;
-  /** Writes locks of a transaction that is still at work; what an equal or later generation wrote is left as it is. */
+  /**
+   * Writes the locks of a pipelined transaction that is still running. Locks of an equal or later generation are kept.
+   */
   flush(request: FlushRequest): ValueOrPromise<FlushReply>;
   commit(request: CommitRequest): ValueOrPromise<Done>;
   batchRollback(request: { readonly keys: readonly Key[]; readonly startTs: Ts }): ValueOrPromise<Done>;
@@ -122,7 +130,7 @@ export interface RegionService {
     readonly forUpdateTs: Ts;
   }): ValueOrPromise<void>;
   txnHeartBeat(request: TxnHeartBeatRequest): ValueOrPromise<{ readonly kind: 'ok'; readonly ttlMs: number } | Failed>;
-  /** `areWritten`: pessimistic ones are of no interest, and may be left out. */
+  /** With `areWritten`, pessimistic locks may be omitted. */
   scanLocks(
     range: KeyRange,
     limit: number,
@@ -130,7 +138,7 @@ export interface RegionService {
     startTs?: Ts,
     areWritten?: boolean,
   ): ValueOrPromise<readonly LockInfo[]>;
-  /** Collects garbage below the safe point in one slice; answers where the next begins. */
+  /** Collects one slice of garbage below the safe point, and returns the cursor for the next. */
   collectGarbage(safePoint: Ts, cursor: GcCursor): ValueOrPromise<GcSlice>;
   /** Removes the part of `range` that lies in the region from all families, without MVCC. */
   destroyRange(range: KeyRange): Promise<void>;

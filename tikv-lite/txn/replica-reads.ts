@@ -1,7 +1,7 @@
 /**
- * Snapshot reads on a replica that does not lead. Its lock table is the `l` family itself: whatever the leader had in
- * memory only is either applied here (the leader waited for it before it told its commit index) or commits above the
- * read timestamp.
+ * Snapshot reads on a follower. They check locks in the `l` column family directly. A lock that the leader had only in
+ * memory is either applied here (the leader waits for it before it returns the read index) or commits above the read
+ * timestamp.
  */
 
 import type { Key, KeyRange, Ts, ValueOrPromise } from '../../base/index.ts';
@@ -27,7 +27,7 @@ export function replicaGet(
   return readValue(reader, key, at);
 }
 
-/** Like the leader's scan: up to the first lock in the way, which is answered when nothing lies in front of it. */
+/** Scans up to the first blocking lock, as the leader does. Returns the lock if no pair precedes it. */
 export async function replicaScan(
   reader: KvReader,
   range: KeyRange,

@@ -1,9 +1,10 @@
 /**
- * A region read on one of its replicas, for a single call, at a timestamp up to which everything is here. Its lock table
- * is the `l` family itself: whatever the leader had in memory only is either applied here or commits above the timestamp.
+ * Serves one follower read or stale read, at a timestamp up to which the replica is complete. Locks are checked in the
+ * `l` column family directly: a lock that the leader had only in memory is either applied here or commits above the
+ * timestamp.
  *
- * Nothing is answered that the replica had before its region changed, and nothing that was read while a snapshot took the
- * place of its data: what took several turns of the event loop is checked again at its end.
+ * An asynchronous read is validated again at its end. It fails if the region epoch changed or a Raft snapshot replaced
+ * the data meanwhile.
  */
 
 import { isPromise, type Key, type KeyRange, MAX_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
@@ -17,20 +18,20 @@ import type { RegionArguments, RegionMethod } from './kv-service.ts';
 import { checkKey, checkKeys, checkRange, epochNotMatch, refused } from './region-checks.ts';
 import { replicaGet, replicaScan } from './replica-reads.ts';
 
-/** How a replica is, and where it is looked up. */
+/** The replica to read, and its connection to the store. */
 export interface ReplicaSource {
   readonly kv: RegionReplica;
   /** Whether the replica is still on this store. */
   isHere(): boolean;
-  /** Resolves in a later turn of the store. */
+  /** Yields to other work of the store. */
   pause(): Promise<void>;
-  /** False when nothing at or below the timestamp can be committed any more: then no lock matters. */
+  /** False for stale reads: nothing can commit at or below the timestamp any more, so locks are ignored. */
   readonly heedsLocks: boolean;
 }
 
 const LATEST = readTsOf(MAX_TS);
 
-/** The timestamp of a call that reads; undefined for calls that only the leader answers. */
+/** Returns the read timestamp of a call, or undefined if only the leader can serve it. */
 export function readTsOfCall<M extends RegionMethod>(method: M, args: RegionArguments<M>): Ts | undefined {
   switch (method) {
     case 'get':

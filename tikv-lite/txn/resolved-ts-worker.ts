@@ -1,11 +1,11 @@
 /**
- * Moves the safe timestamps of the regions that this store leads, and tells the other replicas.
+ * Advances the resolved ts of the regions that this store leads, and sends it to the other replicas as their safe ts.
  *
- * A round takes a fresh timestamp, then asks each region what can still be committed at or below it: nothing that holds
- * no lock already, since from then on every commit is promised above the timestamp. The answer counts if the region was
- * still led here after the timestamp was handed out: whoever leads next takes a fresh timestamp of its own before it
- * promises anything. The lease proves that at once; without one a quorum of the members does, asked store by store, so
- * that sleeping regions need not wake up. What is proved in one round goes out with the next, under a lease with the same.
+ * A round gets a fresh timestamp and asks each region what can still commit at or below it. Only transactions that
+ * already hold locks can, because every later commit_ts is above the timestamp. The result is valid if this store still
+ * led the region after the timestamp was issued, since the next leader gets its own fresh timestamp before it serves. A
+ * lease proves that immediately. Otherwise a quorum confirms it through CheckLeader, which does not wake hibernated
+ * regions. A result confirmed in one round is sent in the next, or in the same round under a lease.
  */
 
 import {
@@ -31,20 +31,20 @@ export interface ResolvedTsOptions {
   readonly oracle: Pick<PdClient, 'getTs'>;
   readonly client: LeaderCheckClient;
   readonly timers: Timers;
-  /** Between two rounds; TiKV's resolved-ts.advance-ts-interval, which is 20 s there. */
+  /** The interval between rounds: TiKV's resolved-ts.advance-ts-interval, which is 20 s there. */
   readonly intervalMs?: number | undefined;
   readonly logger?: Logger | undefined;
-  /** Some region without a lease was proved to be led here. */
+  /** Called when a quorum has confirmed the leadership of a region without a lease. */
   readonly proved?: (() => void) | undefined;
 }
 
 const DEFAULT_INTERVAL_MS = 1000;
-/** Regions in one message. */
+/** The maximum number of regions in one message. */
 const MAX_CLAIMS = 4096;
-/** Rounds that a store is left out while it owes an answer; then it is asked again. */
+/** The number of rounds for which a store with an outstanding request is skipped. */
 const MAX_SILENT_ROUNDS = 3;
 
-/** A region in a round: what holds if it is still led here. */
+/** A region's read state in one round, which is valid if its leadership is confirmed. */
 interface Candidate {
   readonly replica: RegionReplica;
   readonly claim: LeaderClaim;
@@ -61,9 +61,9 @@ interface Proved {
 
 export class ResolvedTsWorker {
   readonly #options: ResolvedTsOptions;
-  /** Proved, not told yet; a region that changes its range forgets it. */
+  /** Read states that are confirmed but not yet sent. A change of the region's range invalidates them. */
   #proved = new Map<RegionId, Proved>();
-  /** Stores that owe an answer, with the number of rounds since they were asked. */
+  /** Stores with an outstanding request, and the number of rounds since it was sent. */
   readonly #silent = new Map<StoreId, number>();
   readonly #rounds: PeriodicTask;
 
@@ -73,7 +73,8 @@ export class ResolvedTsWorker {
       timers: options.timers,
       intervalMs: options.intervalMs ?? DEFAULT_INTERVAL_MS,
       round: () => this.#begin(),
-      failed: (error) => options.logger?.debug({ error: String(error) }, 'safe timestamps stand still'),
+      failed: (error) =>
+        options.logger?.debug({ error: String(error) }, 'failed to advance the resolved ts; will retry'),
     });
     this.#rounds.start();
   }
@@ -82,7 +83,7 @@ export class ResolvedTsWorker {
     this.#rounds.close();
   }
 
-  /** Ends when the questions are on their way. */
+  /** Resolves once the requests are sent. */
   async #begin(): Promise<void> {
     if (this.#options.host.regions.length === 0) return;
     const freshTs = await this.#options.oracle.getTs();
@@ -90,7 +91,7 @@ export class ResolvedTsWorker {
     this.#askStores(this.#candidates(freshTs));
   }
 
-  /** Between two rounds, for regions whose leaders sleep and somebody who waits. */
+  /** Confirms the leadership of hibernated regions between two rounds, for a caller that is waiting. */
   async prove(regionIds: readonly RegionId[]): Promise<void> {
     const freshTs = await this.#options.oracle.getTs();
     const candidates: Candidate[] = [];
@@ -125,7 +126,9 @@ export class ResolvedTsWorker {
     return candidates;
   }
 
-  /** Undefined for a region that is not led here, or not served yet. `before` is what was proved and not told yet. */
+  /**
+   * Returns undefined if the region is not led here or does not serve yet. `before` is its confirmed but unsent state.
+   */
   #candidate(regionId: RegionId, freshTs: Ts, before: Proved | undefined): Candidate | undefined {
     const { host, store, safe } = this.#options;
     const replica = store.region(regionId);
@@ -154,7 +157,10 @@ export class ResolvedTsWorker {
         (regionIds) => this.#answered(storeId, part, new Set(regionIds)),
         (error: unknown) => {
           this.#silent.delete(storeId);
-          this.#options.logger?.debug({ storeId, error: String(error) }, 'a store does not confirm leaders');
+          this.#options.logger?.debug(
+            { storeId, error: String(error) },
+            'CheckLeader request to a store failed; will retry',
+          );
         },
       );
     }

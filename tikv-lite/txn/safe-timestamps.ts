@@ -1,13 +1,14 @@
 /**
- * Up to which timestamp each replica of this store may be read without asking its leader (safe_ts). A leader's word counts
- * once the replica has applied the log as far as the leader had then, and for the range that the region had then.
+ * The safe_ts of each replica on this store: the timestamp up to which it may serve stale reads without the leader. A
+ * read state from the leader takes effect once the replica has reached its applied index, and only for the same region
+ * version.
  */
 
 import { type KeyRange, NO_TS, type Ts } from '../../base/index.ts';
 import type { RegionReplica } from '../raftstore/region-kv.ts';
 import type { ReadState } from './leader-check.ts';
 
-/** Words that wait until more is applied; beyond, the newest replaces the one before it. */
+/** The limit on read states that wait for the applied index. Beyond it, the newest replaces the previous one. */
 const MAX_WAITING = 8;
 
 interface Progress {
@@ -20,7 +21,7 @@ interface Progress {
 export class SafeTimestamps {
   readonly #progress = new WeakMap<RegionReplica, Progress>();
 
-  /** A leader's word about a replica whose region has the same version as the leader's. */
+  /** Records a read state from a leader whose region version equals the replica's. */
   note(replica: RegionReplica, state: ReadState): void {
     const { version } = replica.epoch;
     let progress = this.#progress.get(replica);
@@ -51,7 +52,7 @@ export class SafeTimestamps {
     return progress.safeTs;
   }
 
-  /** The least of all replicas that hold a part of a range of region keys; NO_TS when there is none. */
+  /** Returns the smallest safe_ts of the replicas that overlap a range of region keys, or NO_TS if there are none. */
   least(replicas: Iterable<RegionReplica>, range: KeyRange): Ts {
     let least: Ts | undefined;
     for (const replica of replicas) {

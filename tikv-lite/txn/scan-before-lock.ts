@@ -1,12 +1,12 @@
-/** Scans that come upon a lock. */
+/** Reads the part of a scan that precedes a blocking lock. */
 
 import { chain, type Key, type KeyRange, type ValueOrPromise } from '../../base/index.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { type ReadTs, readPage, type ScanPage } from '../mvcc/read.ts';
 
 /**
- * A page of the part of `range` in front of a key that is in the way, its rest that of the whole range; undefined when
- * nothing lies in front of the key.
+ * Reads a page of `range` before the `blocking` key. Its `rest` covers the remainder of the whole range. Returns
+ * undefined if no pair precedes the key.
  */
 export function readInFrontOf(
   blocking: Key,

@@ -1,10 +1,9 @@
 /**
- * The transactional service of a store: checks whom the caller believes to talk to, in TiKV's order, and hands the call
- * to the region, or reads on a replica that does not lead.
+ * The transactional service of a store. It validates the request context in TiKV's order and dispatches the call to the
+ * region, or serves a replica read.
  *
- * The epoch is compared in the same turn in which the command begins, after the leader has regained its lease or another
- * replica heard of the leader; the region itself checks the keys, and the epoch
- * again whenever the command had to wait.
+ * The epoch is checked in the same synchronous step in which the command begins, after the leader has renewed its lease
+ * or a follower has its read index. The region itself checks the keys, and checks the epoch again after each wait.
  */
 
 import type { KvPair, RegionId, StoreId } from '../../base/index.ts';
@@ -27,7 +26,7 @@ export interface ServedStore {
   readonly regions: readonly RegionKv[];
 }
 
-/** Regions that a caller is told whose own was changed. */
+/** The maximum number of regions in an epoch-not-match error. */
 const MAX_TOLD_REGIONS = 128;
 /** Bytes of one page of a scan; the caller asks for the rest. */
 const MAX_PAGE_BYTES = 4 << 20;
@@ -74,7 +73,7 @@ export class StoreKvService implements KvService {
     return pageOf(method, args, reply);
   }
 
-  /** The replica that the context means. Throws RegionError when it is not here, or not as the caller knows it. */
+  /** Returns the replica that the context names. Throws RegionError if it is not here or the context is stale. */
   check(context: RequestContext): RegionKv {
     return this.#replica(context);
   }
@@ -85,14 +84,17 @@ export class StoreKvService implements KvService {
     return kv;
   }
 
-  /** It was split off a region that is led here, and stands for election: no other replica could answer sooner. */
+  /**
+   * Returns whether the region was just split off a local leader and is campaigning. No other replica could serve it
+   * sooner.
+   */
   #isBeingElected(regionId: RegionId): boolean {
     if (this.#host.region(regionId)?.isStarting !== true) return false;
     const kv = this.#store.region(regionId);
     return kv !== undefined && kv.leader === undefined;
   }
 
-  /** Resolves when the leader may read. Whom the context means is looked at again, as that may take a while. */
+  /** Resolves when the leader may read. The context is checked again after the wait. */
   async #regainLease(kv: RegionReplica, context: RequestContext): Promise<void> {
     const confirming = kv.confirmLeadership();
     if (confirming === undefined) return;
@@ -124,7 +126,10 @@ export class StoreKvService implements KvService {
     throw refused('epoch-not-match', kv, message, { currentRegions: this.#withNeighbours(kv) });
   }
 
-  /** The region, those that came of the same split and those beside them on this store: the caller finds all parts among them. */
+  /**
+   * Returns the region, the other parts of the same split and their neighbours on this store, so that the client can
+   * update its cache.
+   */
   #withNeighbours(kv: RegionKv): readonly Region[] {
     const { regions } = this.#store;
     const own = regions.findIndex(({ regionId }) => regionId === kv.regionId);
@@ -166,7 +171,7 @@ function pageOf<M extends RegionMethod>(method: M, args: RegionArguments<M>, rep
   return method === 'scan' ? (withinPage(reply as ScanPage | LockedRead, args) as RegionReply<M>) : reply;
 }
 
-/** Cuts a page that is too long for one message; of a long value one has to fit. */
+/** Truncates a page that is too large for one message, keeping at least one pair. */
 function withinPage(page: ScanPage | LockedRead, args: readonly unknown[]): ScanPage | LockedRead {
   if (page instanceof LockedRead) return page;
   let bytes = 0;

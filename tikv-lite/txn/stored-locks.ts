@@ -1,10 +1,10 @@
 /**
- * Where to look for the locks of transactions that have many. Those stand in the `l` family alone: here is only, for each
- * such transaction, between which keys they lie. So a transaction of any size, and the start after it died, take no memory.
+ * Tracks the locks of large transactions, which are stored only in the `l` column family. Memory holds just one key
+ * range per transaction, so neither a transaction of any size nor a restart after its death needs memory per lock.
  *
- * They promise no commit_ts, so it is enough that they are known from the turn on in which they are applied: a commit_ts
- * comes after that, and with it after every read that did not see them. A stretch gets shorter as its locks go, from
- * the front, since they go in the order of their keys mostly; a look into the `l` family tells how far, or that all are gone.
+ * These locks do not determine a commit_ts, so it is enough to track them once they are applied: the commit_ts is
+ * obtained later, and so is above every read that did not see them. A range shrinks from the front as its locks are
+ * removed, which mostly happens in key order. A scan of the `l` family finds the new start, or that no lock is left.
  */
 
 import { isPromise, type Key, type KeyRange, type KvPair, type Ts, type ValueOrPromise } from '../../base/index.ts';
@@ -15,7 +15,7 @@ import { decodeLock, isOfLargeTransaction, type Lock, MANY_LOCKS } from '../mvcc
 import { blocksRead } from '../mvcc/read.ts';
 import type { LockedKey } from './lock-table.ts';
 
-/** Records of the `l` family that are looked at together. */
+/** The page size for scans of the `l` column family. */
 const PAGE = 64;
 
 interface Stretch {
@@ -23,9 +23,9 @@ interface Stretch {
   readonly primary: Key;
   first: Key;
   last: Key;
-  /** Changed whenever a lock came: what was looked up before says nothing about it. */
+  /** Incremented when locks are added, which invalidates a scan in progress. */
   additions: number;
-  /** Of locks, roughly: once it is used up, or too low, the `l` family is asked. */
+  /** The approximate number of locks. When it runs out, the `l` family is scanned. */
   count: number;
 }
 
@@ -48,14 +48,14 @@ export class StoredLocks {
     return isOfLargeTransaction(lock, this.#manyLocks);
   }
 
-  /** The lock is applied; `replaced` had its place before. */
+  /** Records an applied lock. `replaced` is the previous lock on the key. */
   note(key: Key, lock: Lock, replaced: Lock | undefined): void {
-    // The lock of the primary is written again to keep it alive; that it is missing in the count costs a look.
+    // Heartbeats rewrite the primary lock, so it is not counted. That costs only an extra scan.
     const isNew = key !== lock.primary && (replaced === undefined || replaced.kind === 'pessimistic');
     this.noteAll(lock, key, key, isNew ? 1 : 0);
   }
 
-  /** Locks of one transaction are applied, `count` of them on keys that had none. */
+  /** Records applied locks of one transaction, `count` of which are on previously unlocked keys. */
   noteAll({ startTs, primary }: Lock, first: Key, last: Key, count: number): void {
     const stretch = this.#stretches.get(startTs);
     if (stretch === undefined) {
@@ -68,7 +68,7 @@ export class StoredLocks {
     if (last > stretch.last) stretch.last = last;
   }
 
-  /** A lock on the key is gone. Answers whether it is time to `shorten`. */
+  /** Records the removal of a lock, and returns whether `shorten` is due. */
   removed(key: Key): boolean {
     let isDue = false;
     for (const stretch of this.#stretches.values()) {
@@ -80,8 +80,8 @@ export class StoredLocks {
   }
 
   /**
-   * The transaction has no locks below `key` any more. Where many were, the `l` family is full of what LevelDB has yet to
-   * forget: a look that began there would take longer with each of them.
+   * Records that the transaction has no locks below `key`. Removed locks leave LevelDB tombstones, which would slow
+   * down a scan that started earlier.
    */
   begin(startTs: Ts, key: Key): void {
     const stretch = this.#stretches.get(startTs);
@@ -94,7 +94,7 @@ export class StoredLocks {
     return false;
   }
 
-  /** The lock on the key, if it is one of these. */
+  /** Returns the lock on the key if it belongs to a large transaction. */
   get(kv: KvReader, key: Key): Lock | undefined {
     if (!this.mayHold(key)) return undefined;
     const record = kv.get(lockKey(key));
@@ -102,7 +102,7 @@ export class StoredLocks {
     return lock !== undefined && this.takes(lock) ? lock : undefined;
   }
 
-  /** The first of them in the range, in scan order, that a read at `ts` has to settle. */
+  /** Returns the first such lock in the range, in scan order, that blocks a read at `ts`. */
   firstBlocking(
     read: () => KvReader,
     range: KeyRange,
@@ -115,7 +115,7 @@ export class StoredLocks {
     return span && findRecord(read, span, reverse, blocks);
   }
 
-  /** Those of the range whose transactions are wanted, in key order. */
+  /** Returns the locks of the wanted transactions in the range, in key order. */
   async scan(
     read: () => KvReader,
     range: KeyRange,
@@ -150,7 +150,7 @@ export class StoredLocks {
     return this.#stretches.values();
   }
 
-  /** Some of them went from the region's range. Where nobody can be asked the stretches stay as they are. */
+  /** Shrinks the ranges after locks were removed. If the region cannot be read, they stay as they are. */
   async shorten(read: () => KvReader, range: () => KeyRange): Promise<void> {
     this.#shortensAgain = true;
     if (this.#isShortening) return;
@@ -161,7 +161,7 @@ export class StoredLocks {
         for (const stretch of [...this.#stretches.values()]) await this.#shortenOne(stretch, read, range());
       }
     } catch {
-      // Somebody else leads the region.
+      // This store no longer leads the region.
     } finally {
       this.#isShortening = false;
     }
@@ -178,7 +178,7 @@ export class StoredLocks {
     else stretch.first = next.key;
   }
 
-  /** Forgets what lies outside. What is left may hold no lock any more: it is time to `shorten`. */
+  /** Drops the parts outside `range`. The remainder may have no locks, so `shorten` is due. */
   retain(range: KeyRange): void {
     for (const stretch of this.#stretches.values()) {
       stretch.count = 0;
@@ -192,7 +192,7 @@ export class StoredLocks {
   }
 }
 
-/** The first record of the `l` family in scan order for which `matches` holds. */
+/** Returns the first lock record in scan order for which `matches` is true. */
 function findRecord(
   read: () => KvReader,
   range: KeyRange,

@@ -1,14 +1,17 @@
 /**
- * How new the versions and statuses of a region can be, table by table. Where nothing has happened since a transaction began, its
- * locks need not look at their keys: a statement that changes many rows has just read them.
+ * An upper bound per table on the timestamps written in a region. If a table has not changed since a transaction began,
+ * its lock requests need not read their keys, which a statement that changes many rows has just read.
  *
- * What earlier leaders wrote lies at or below the timestamp that this one fetched when it began to lead, or when its range grew;
- * everything else passes here before the log sees it.
+ * The writes of earlier leaders are at or below the timestamp that this leader fetched when it was elected or its range
+ * grew. All other writes are recorded here before they are proposed.
  */
 
 import { type Key, MAX_TS, NO_TS, type Ts } from '../../base/index.ts';
 
-/** Keys of tables begin alike and have the end of their number here. Any place would be right. */
+/**
+ * Byte 8 is the low byte of the table id. It only selects a bucket, so any other byte would be correct, but less
+ * selective.
+ */
 const TELLING_PLACE = 8;
 
 function groupOf(key: Key): number {
@@ -19,12 +22,12 @@ export class TableWriteTimes {
   readonly #byGroup = new Map<number, Ts>();
   #inherited = MAX_TS;
 
-  /** What others wrote is no newer than `ts`; MAX_TS while that is not known. */
+  /** Sets the bound for the writes of earlier leaders, or MAX_TS while it is unknown. */
   inherit(ts: Ts): void {
     this.#inherited = ts;
   }
 
-  /** Nothing newer than `ts` is about to be written on the keys. */
+  /** Records that the keys are about to be written with timestamps up to `ts`. */
   note(keys: readonly Key[], ts: Ts): void {
     if (ts === NO_TS) return;
     let last = -1;
@@ -35,13 +38,13 @@ export class TableWriteTimes {
     }
   }
 
-  /** Nothing that is known of the key is newer. */
+  /** Returns an upper bound on the timestamps written for the key. */
   boundOf(key: Key): Ts {
     const own = this.#byGroup.get(groupOf(key)) ?? NO_TS;
     return own > this.#inherited ? own : this.#inherited;
   }
 
-  /** Whether all that is known of the keys is certainly older than `ts`. */
+  /** Returns whether all writes of the keys are certainly older than `ts`. */
   areOlder(keys: readonly Key[], ts: Ts): boolean {
     return keys.every((key) => this.boundOf(key) < ts);
   }

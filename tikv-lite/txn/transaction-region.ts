@@ -1,14 +1,13 @@
 /**
- * The transaction scheduler of one region on its leader: which of the pure functions in mvcc/ each request runs, the lock
- * table, and when the region serves at all. Pessimistic locks and the wait for them: `leader-locks.ts`.
+ * The transaction scheduler of one region on its leader. It maps requests to the pure functions in mvcc/, owns the lock
+ * table, and decides when the region serves. Pessimistic locks and lock waits are in `leader-locks.ts`.
  *
- * Order of things, on which snapshot isolation rests: a read (`leader-reads.ts`) first raises max_ts, then looks at the
- * lock table, then at the data. A prewrite computes its min_commit_ts and publishes its locks in one synchronous step,
- * before the log (`leader-writes.ts`) sees them. So a read either meets the lock or is below the commit_ts.
+ * Snapshot isolation depends on this order: a read (`leader-reads.ts`) first raises max_ts, then checks the lock table,
+ * then reads the data. A prewrite computes its min_commit_ts and publishes its locks in one synchronous step, before it
+ * is proposed (`leader-writes.ts`). So a read either meets the lock or is below the commit_ts.
  *
- * A region changes its range while commands are under way. Every command checks its keys when it begins, and the version
- * of the epoch whenever it may have lost the turn of the event loop; it fails with 'epoch-not-match' rather than decide
- * anything about keys that went elsewhere.
+ * A region may split or merge while commands run. Every command checks its keys at the start and the epoch version
+ * after each wait, and fails with 'epoch-not-match' instead of acting on keys that have moved.
  */
 
 import {
@@ -73,7 +72,7 @@ import type {
 } from './region-service.ts';
 
 const LOAD_PAGE = 1024;
-/** A one-phase commit of more keys reads in turns of the event loop. */
+/** A one-phase commit of more keys reads them ahead, yielding between slices. */
 const MANY_MUTATIONS = 256;
 const RELOAD_PAUSE_MS = 50;
 
@@ -87,7 +86,7 @@ export interface TransactionRegionParts {
   readonly settled?: (() => void) | undefined;
   /** False turns off all caches and shortcuts (see tikv-lite/README.md). The default is true. */
   readonly shortcuts?: boolean | undefined;
-  /** Requests that may wait for locks. */
+  /** The maximum number of requests that may wait for locks. */
   readonly maxLockWaits?: number | undefined;
 }
 
@@ -106,21 +105,23 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   readonly #settled: (() => void) | undefined;
   /** False while the lock table may differ from the `l` family: nothing is served. */
   #isLoaded = false;
-  /** False until a fresh timestamp covers the reads that earlier leaders served; no commit_ts is promised before. */
+  /** False until max_ts covers the reads of earlier leaders. One-phase and async commits are rejected until then. */
   #isSynced = false;
   #syncs = 0;
   #isClosed = false;
-  /** Why nothing is served any more; a later leadership has its own object. */
+  /** The reason why the region no longer serves. A later term of leadership gets a new object. */
   #ended: RegionError | undefined;
-  /** Number of the newest load of the lock table; older ones that end are without effect. */
+  /** The sequence number of the latest lock table load. Earlier loads are ignored when they finish. */
   #loads = 0;
-  /** The promised commit_ts of one-phase commits that have no lock, by start_ts: on keys that nobody else knows yet. */
+  /**
+   * The commit_ts, by start_ts, of one-phase commits in flight that have no in-memory lock because their keys are new.
+   */
   readonly #unguarded = new Map<Ts, Ts>();
-  /** Those who wait for the lock table, with what to tell them. */
+  /** Callbacks that wait for the region to start serving. */
   #servingWaiters: (() => void)[] = [];
   /**
-   * Set once the store failed with a proposal under way: the next life may find a commit in the log that no lock here
-   * tells of, with a commit_ts below reads served now. So nothing is read or decided any more.
+   * Set if the store failed with a proposal in flight. After a restart the log may contain a commit that no lock here
+   * represents, with a commit_ts below current reads, so all further requests are rejected.
    */
   #failure: RegionError | undefined;
 
@@ -192,7 +193,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     this.#reloadSoon();
   }
 
-  /** It will serve as soon as it has its locks and a timestamp. */
+  /** Whether the region is still waiting for its locks or its timestamp. */
   get isStarting(): boolean {
     return !this.#isClosed && this.#failure === undefined && !(this.#isLoaded && this.#isSynced);
   }
@@ -206,14 +207,14 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     }
   }
 
-  /** Ends all waits as if their time were up. Commands under way finish. */
+  /** Ends all lock waits as timeouts. Commands in progress finish. */
   close(): void {
     this.#isClosed = true;
     this.#waits.close();
     this.#announceServing();
   }
 
-  /** This store no longer leads the region: everybody is sent away with `reason`. */
+  /** Called when this store no longer leads the region. All requests fail with `reason`. */
   end(reason: RegionError): void {
     this.#isClosed = true;
     this.#ended = reason;
@@ -222,8 +223,8 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   }
 
   /**
-   * A proposal of ours may have been applied unseen: forgets all locks and reads those of the log back. Pessimistic locks
-   * without a record are lost, as in a crash; their transactions find out at commit.
+   * Reloads the lock table after a proposal with an unknown outcome. Pessimistic locks that were only in memory are
+   * lost, as in a crash, and their transactions detect that at commit.
    */
   reload(): void {
     if (!this.#isLoaded) return;
@@ -235,7 +236,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
 
   // Changes of the region.
 
-  /** The range shrank: what lies outside now belongs to somebody else. Answers the pessimistic locks found there. */
+  /** Drops the state outside the new, smaller range, and returns the pessimistic locks that were there. */
   shrink(): readonly (readonly [Key, Lock])[] {
     const moved = this.#locks.retain(this.range);
     this.#writes.lookForStored();
@@ -243,7 +244,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     return moved;
   }
 
-  /** Pessimistic locks on keys that this region took over from one of the same leader. */
+  /** Takes over the pessimistic locks in this region's range from its split parent. */
   inherit(locks: readonly (readonly [Key, Lock])[]): void {
     const { start, end } = this.range;
     for (const [key, lock] of locks) {
@@ -251,12 +252,12 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     }
   }
 
-  /** Forgets inherited locks: somebody else led in between. */
+  /** Drops inherited locks, because another store has led the region in between. */
   disinherit(): void {
     this.#locks.clear();
   }
 
-  /** The range grew by a merge: the locks of the other part stand in the `l` family, its reads in a fresh timestamp. */
+  /** After a merge, reloads the locks from the `l` family and syncs max_ts to cover the reads of the other region. */
   grow(): void {
     this.#isLoaded = false;
     this.#isSynced = false;
@@ -270,8 +271,8 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   }
 
   /**
-   * Another replica will answer reads at `readTs`: nothing is promised at or below from now on, and what was promised
-   * there is applied when the promise resolves.
+   * Prepares a follower read at `readTs`. No later commit_ts will be at or below it, and the promise resolves once the
+   * writes in flight that may commit there are applied.
    */
   beforeReplicaRead(readTs: Ts): Promise<void> | undefined {
     this.#concurrency.maxTs.advance(readTs);
@@ -290,8 +291,8 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   }
 
   /**
-   * A timestamp, at most `freshTs`, at or below which nothing will be committed any more, but for the large transactions in
-   * `except`; 0 while that is unknown.
+   * Returns a timestamp, at most `freshTs`, at or below which nothing more will be committed, apart from the large
+   * transactions in `except`. Returns 0 if it is unknown.
    */
   resolvedTs(freshTs: Ts, except?: ReadonlySet<Ts>): Ts {
     if (!this.#isLoaded || this.#failure !== undefined) return NO_TS;
@@ -307,12 +308,12 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     return this.#oldest(except)?.lock;
   }
 
-  /** start_ts of those transactions of which only the `l` family knows the locks. */
+  /** The start_ts of the transactions whose locks are stored only in the `l` family. */
   get largeTransactions(): readonly Ts[] {
     return Array.from(this.#locks.stored.transactions(), ({ startTs }) => startTs);
   }
 
-  /** The lock that can be committed first, and from which timestamp on. */
+  /** Returns the lock that could commit first, and its earliest commit timestamp. */
   #oldest(
     except?: ReadonlySet<Ts>,
   ): { readonly lock: Pick<Lock, 'startTs' | 'primary'>; readonly earliestTs: Ts } | undefined {
@@ -469,7 +470,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     return this.shortcuts === undefined ? { ...checked, readsEveryKey: true } : checked;
   }
 
-  /** One synchronous step: no read can come between the promise of a commit_ts and the lock that announces it. */
+  /** Runs synchronously, so that no read can come between choosing a commit_ts and publishing the lock. */
   #prewriteAndPublish(reader: MvccReader, request: PrewriteRequest): PrewriteResult {
     let result = prewrite(reader, this.#concurrency.maxTs, request);
     if (result.kind === 'one-pc' && result.changes.sizeBytes > MAX_PROPOSAL_BYTES) {
@@ -511,8 +512,8 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   }
 
   /**
-   * The log did not take the prewrite. Locks that may yet stand in the log stay; guards never do. A lock of an earlier
-   * flush comes back, unless its key went to another region meanwhile.
+   * Undoes the in-memory effects of a failed prewrite. Locks stay if the outcome is unknown, but guards never do. A
+   * lock of an earlier flush is restored unless its key has moved to another region.
    */
   #withdraw(
     request: PrewriteRequest,
@@ -663,7 +664,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   }
 
   async #loadLocks(): Promise<void> {
-    // A new leader may not read yet: others ask the members for its lease at the next tick only.
+    // A new leader may not read until it has a lease, which would otherwise be requested only at the next tick.
     await this.#kv.confirmLeadership?.();
     let range = familyRange(LOCK_FAMILY, this.range);
     for (;;) {

@@ -1,7 +1,7 @@
 /**
- * The memory of writes that a store's scheduler has taken over from clients and not answered: those that wait for latches
- * or for data from the disk, and those in the log's queue. A region may hold as much as the store still has free, so a
- * region with one hot key does not keep the others from writing.
+ * Write backpressure in the transaction scheduler: bounds the memory of pending writes, whether they wait for latches,
+ * disk reads or the Raft log. A region may hold at most as much as is still free, so one region with a hot key cannot
+ * block the writes of the others.
  */
 
 import type { RegionId } from '../../base/index.ts';
@@ -25,7 +25,10 @@ export class WriteQuota {
     return this.#bytes;
   }
 
-  /** Runs `write`, which holds `bytes` until it has settled. Rejects with RegionError 'server-is-busy' without room. */
+  /**
+   * Runs `write`, which holds `bytes` of the quota until it ends. Rejects with RegionError 'server-is-busy' if the
+   * quota is exhausted.
+   */
   async run<T>(regionId: RegionId, bytes: number, write: () => T | Promise<T>): Promise<T> {
     const own = this.#byRegion.get(regionId) ?? 0;
     const free = this.#maxBytes - this.#bytes;
@@ -46,7 +49,7 @@ export class WriteQuota {
   }
 }
 
-/** What the mutations of a prewrite or a flush take in memory, about. */
+/** Returns the approximate memory size of the mutations of a prewrite or flush. */
 export function sizeOfMutations({ mutations }: Pick<PrewriteRequest, 'mutations'>): number {
   let bytes = 0;
   for (const { key, value } of mutations) bytes += key.length + (value?.byteLength ?? 0);

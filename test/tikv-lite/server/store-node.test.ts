@@ -113,6 +113,6 @@ test('a store of another cluster is refused', async () => {
   await world.settle((await open(await openDriver(world, 'pd-1'))).close());
   await assert.rejects(
     open(await openDriver(world, 'pd-2')),
-    /belongs to cluster \d+, the placement driver to cluster/,
+    /belongs to cluster \d+, but PD belongs to cluster/,
   );
 });

@@ -7,17 +7,20 @@ import { TableIndex } from '../sstable/table-index.ts';
 import { COPY_SLACK, type Segment, SegmentBuilder } from './segment.ts';
 import type { Segments, Shelf } from './segment-cache.ts';
 
-/** Read at once. */
+/** The size of one file read. */
 const CHUNK_BYTES = 512 << 10;
 
-/** Of a segment, at most: what is unpacked in one go. */
+/** The maximum size of a segment, the unit of decompression. */
 const SEGMENT_BLOCKS = 64;
 const SEGMENT_BYTES = 128 << 10;
 
-/** New memory for a segment that stays costs more than unpacking it again: the system clears it, and V8 marks its heap for it. */
+/**
+ * A segment is cached permanently only after this many reads. New memory costs more than decompressing again: the OS
+ * clears it, and it triggers marking in V8.
+ */
 const PASSING_READS = 2;
 
-/** Consecutive segments as they lie in the file. */
+/** Consecutive segments as they are stored in the file. */
 interface Chunk {
   readonly start: number;
   readonly memory: ArrayBuffer;
@@ -25,7 +28,7 @@ interface Chunk {
 }
 
 const builder = new SegmentBuilder();
-/** Blocks are unpacked here, one after the other. */
+/** The shared buffer into which blocks are decompressed. */
 let unpacked = new Uint8Array(64 << 10);
 let unpackedView = viewOf(unpacked);
 
@@ -37,18 +40,18 @@ function unpackingBuffer(length: number): Uint8Array {
   return unpacked;
 }
 
-/** Opens a table, or answers it when it is open. */
+/** Opens an SSTable, or returns it if it is already open. */
 export type OpenTable = () => Promise<Table>;
 
 export class Table {
   readonly #file: DiskFile;
   readonly #segments: Segments;
   readonly #index: TableIndex;
-  /** The first block of each segment, and behind them the number of blocks. */
+  /** The first block of each segment, followed by the number of blocks. */
   readonly #firstBlocks: readonly number[];
   readonly #atHand: Shelf = [];
   readonly #unpackings: Uint8ClampedArray;
-  /** Read last, until its last segment is unpacked. */
+  /** The most recently read chunk, kept until its last segment is decompressed. */
   #chunk: Chunk | undefined;
 
   private constructor(file: DiskFile, segments: Segments, index: TableIndex) {
@@ -79,7 +82,7 @@ export class Table {
     return this.#firstBlocks.length - 1;
   }
 
-  /** The first segment that may hold `key` or greater ones; `segments` when there is none. */
+  /** Returns the first segment that may hold `key` or a greater key, or `segments` if there is none. */
   find(key: Uint8Array): number {
     const block = this.#index.firstBlockOf(key);
     return partitionPoint(0, this.segments, (at) => this.#firstBlocks[at + 1]! <= block);
@@ -89,7 +92,7 @@ export class Table {
     return this.#index.offsetOf(this.#firstBlocks[segment]!);
   }
 
-  /** Undefined when it has to be loaded first. */
+  /** Returns undefined if the segment has to be loaded first. */
   segment(number: number): Segment | undefined {
     const known = this.#atHand[number];
     if (known !== undefined) {
@@ -107,7 +110,7 @@ export class Table {
     return segment;
   }
 
-  /** Reads a segment and those behind it. */
+  /** Reads a segment and, as read-ahead, the following ones. */
   async load(number: number): Promise<void> {
     const start = this.#offsetOf(number);
     let last = number + 1;

@@ -1,4 +1,7 @@
-/** The writes of a log whose keys begin alike, in key order, the newest of each key. Sorted when they are first asked for. */
+/**
+ * The writes in LevelDB's WAL that share a key prefix. They are sorted lazily, keeping only the newest write of each
+ * key.
+ */
 
 import { cooperativeSort, viewOf, type YieldPoint } from '../../../base/index.ts';
 import { compareBytes, type Entries, PLACES } from '../../kv/entries.ts';
@@ -14,10 +17,10 @@ export class WalKeys {
   readonly #yieldPoint: YieldPoint;
   #places = new Int32Array(PLACES * FIRST_WRITES);
   #count = 0;
-  /** The keys ascend, none comes twice. */
+  /** Whether the keys are strictly ascending. */
   #isSorted = true;
   #sorting: Promise<void> | undefined;
-  /** Bytes that all keys begin with. */
+  /** The length of the common prefix of all keys. */
   #sharedLength = Number.POSITIVE_INFINITY;
 
   constructor(bytes: Buffer, prefixStart: number, prefixEnd: number, yieldPoint: YieldPoint) {
@@ -64,19 +67,19 @@ export class WalKeys {
     return i;
   }
 
-  /** Undefined until they are sorted. Nothing may be added any more. */
+  /** The entries, or undefined until they are sorted. No write may be added afterwards. */
   get entries(): Entries | undefined {
     if (!this.#isSorted) return undefined;
     return { bytes: this.#bytes, view: viewOf(this.#bytes), places: this.#places, count: this.#count };
   }
 
-  /** Once for all who ask. */
+  /** Sorts the writes. Concurrent callers share one sort. */
   sort(): Promise<void> {
     this.#sorting ??= this.#sort(this.#yieldPoint);
     return this.#sorting;
   }
 
-  /** By the four bytes behind what all keys share, as numbers; only keys that are alike there are compared. */
+  /** Sorts by an abbreviated key, the four bytes after the common prefix. Full keys are compared only on ties. */
   async #sort(yieldPoint: YieldPoint): Promise<void> {
     const count = this.#count;
     const heads = new Uint32Array(count);
@@ -94,7 +97,7 @@ export class WalKeys {
     for (let i = 0; i < count; i++) {
       if (i % WRITES_PER_SLICE === WRITES_PER_SLICE - 1) await yieldPoint();
       const write = order[i]!;
-      // Of one key the newest write comes last.
+      // Among equal keys, the newest write comes last.
       if (i + 1 < count && compare(write, order[i + 1]!) === 0) continue;
       for (let place = 0; place < PLACES; place++)
         places[PLACES * kept + place] = this.#places[PLACES * write + place]!;

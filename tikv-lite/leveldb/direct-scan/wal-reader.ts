@@ -1,6 +1,6 @@
 /**
- * What LevelDB has written to its log and not yet to tables, in key order. The file is read up to a size at which a batch
- * ends; what is appended later becomes a run of its own.
+ * Reads LevelDB's write-ahead log (WAL) for direct scans, and returns in key order the writes that are not in SSTables
+ * yet. A reader covers the file up to the end of a batch; data appended later gets its own reader.
  *
  * https://github.com/google/leveldb/blob/main/doc/log_format.md
  */
@@ -16,12 +16,12 @@ import { WalKeys } from './wal-keys.ts';
 
 const BLOCK_BYTES = 32 << 10;
 const HEADER_BYTES = 7;
-/** In front of a batch: the number of its first write, and how many it has. */
+/** The batch header: the sequence number of the first write, and the number of writes. */
 const BATCH_HEADER_BYTES = 12;
-/** Keys that begin alike stand together: those of the records of a table, for one. */
+/** Keys are grouped by a prefix of this length, which for example covers the rows of one table. */
 const GROUP_BYTES = 12;
 const PUT = 1;
-/** Operations between two rests. */
+/** The number of operations between two yields. */
 const SLICE = 8192;
 /** Bytes that are verified between two yields. */
 const SLICE_BYTES = 2 << 20;
@@ -30,7 +30,7 @@ export class WalReader {
   readonly #bytes: Buffer;
   readonly #yieldPoint: YieldPoint;
   readonly #groups = new Map<string, WalKeys>();
-  /** In order, once all are known. */
+  /** The group prefixes, sorted after all are read. */
   #sorted: readonly string[] = [];
 
   /** `bytes` begin at a multiple of 32 KB of the file. */
@@ -80,7 +80,7 @@ export class WalReader {
     return end;
   }
 
-  /** Records and entries of an index take turns. */
+  /** Checks the last two groups first, because rows and index entries alternate. */
   #groupOf(start: number, end: number): WalKeys {
     const prefixEnd = Math.min(end, start + GROUP_BYTES);
     const last = this.#last;
@@ -98,7 +98,7 @@ export class WalReader {
     return group;
   }
 
-  /** The entries of a range; undefined when there are none. */
+  /** Returns a source for the entries of a range, or undefined if there are none. */
   source(page: PackedPairs, range: KeyRange, stretch: Stretch): Source | undefined {
     const end = endOf(range);
     const from = range.start.slice(0, GROUP_BYTES);
@@ -142,8 +142,9 @@ class LogSource extends EntriesSource {
 }
 
 /**
- * Batches are cut into fragments with a header each, none of which crosses a boundary of 32 KB. Moves what `bytes` hold of
- * them from `from` on together, to the beginning; returns where it ends. Throws RangeError for a wrong checksum.
+ * Batches are split into fragments that each have a header and do not cross a 32 KB boundary. Concatenates the
+ * fragments after `from` at the start of `bytes`, and returns their total length. Throws RangeError on a checksum
+ * mismatch.
  */
 async function joinFragments(bytes: Buffer, from: number, yieldPoint: YieldPoint): Promise<number> {
   let filled = 0;

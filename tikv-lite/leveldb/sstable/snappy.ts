@@ -1,44 +1,44 @@
 /**
- * Snappy's format: a length, then runs of literal bytes and copies of what stands so far back. LevelDB's Snappy compresses
- * fragments of 64 KB, each by itself.
+ * A Snappy decompressor. The format is a length followed by literals and back-references. LevelDB's Snappy compresses
+ * each 64 KB fragment independently.
  *
  * https://github.com/google/snappy/blob/main/format_description.txt
  */
 
 import { bufferOver, partOf, readUvarint } from '../../../base/index.ts';
 
-/** More than Snappy makes of a byte. */
+/** An upper bound on Snappy's compression ratio. */
 const MAX_INFLATION = 64;
 const FRAGMENT_BYTES = 64 << 10;
-/** More than a fragment ever takes. */
+/** An upper bound on the compressed size of a fragment. */
 const MAX_COMPRESSED_BYTES = 80 << 10;
-/** How far behind its end a run may be read and written. */
+/** A copy may read and write this many bytes past its end. */
 const SLACK = 16;
 /** Longer runs are worth a native call. */
 const LONG_RUN = 64;
 const LITERAL = 0;
 const NEAR_COPY = 1;
 const COPY = 2;
-/** Of a literal whose tag has its length. */
+/** The longest literal whose length fits into its tag. */
 const LONGEST_IN_TAG = 60;
 
 /**
- * A fragment, and behind it what it stands for. They are constants so that V8 compiles their address and length into the loop,
- * which is two to three times as fast as over arguments.
+ * One buffer holds a compressed fragment, followed by its output. The views are constants so that V8 compiles their
+ * address and length into the loop, which is two to three times as fast as with arguments.
  */
 const OUTPUT_AT = MAX_COMPRESSED_BYTES + SLACK;
 const memory = new ArrayBuffer(OUTPUT_AT + FRAGMENT_BYTES + SLACK);
 const bytes = new Uint8Array(memory);
 const view = new DataView(memory);
 
-/** What `source` takes when it is uncompressed. Throws RangeError when that cannot be. */
+/** Returns the uncompressed length. Throws RangeError if it is implausible. */
 export function uncompressedLength(source: Uint8Array): number {
   const length = readUvarint(source, 0);
   if (length > MAX_INFLATION * source.length) throw new RangeError('corrupt Snappy block: invalid length');
   return length;
 }
 
-/** Into the beginning of `target`, which is answered. Throws RangeError when the source is damaged. */
+/** Decompresses into the start of `target` and returns it. Throws RangeError if the source is corrupt. */
 export function uncompress(
   source: Uint8Array,
   target: Uint8Array = new Uint8Array(uncompressedLength(source)),
@@ -57,7 +57,7 @@ export function uncompress(
   return target;
 }
 
-/** Fills the output up to `last` from the bytes up to `end`; answers how many of them that took. */
+/** Fills the output up to `last` from the input up to `end`, and returns the number of input bytes consumed. */
 function uncompressFragment(end: number, last: number): number {
   let from = 0;
   for (let filled = OUTPUT_AT; filled < last; ) {
@@ -84,7 +84,7 @@ function uncompressFragment(end: number, last: number): number {
   return from;
 }
 
-/** A run that reaches into its own copy repeats itself; only short ones do. */
+/** An overlapping copy repeats its pattern. Only short copies can overlap. */
 function copyRun(from: number, to: number, length: number): void {
   if (length > LONG_RUN) bytes.copyWithin(to, from, from + length);
   else if (to - from < 4) for (let i = 0; i < length; i++) bytes[to + i] = bytes[from + i]!;

@@ -16,7 +16,7 @@ export const TRAILER_BYTES = 5;
 export const KEY_SUFFIX_BYTES = 8;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
 const SNAPPY = 1;
-/** What is looked at in one go. */
+/** The number of bytes verified between two yields. */
 const SLICE_BYTES = 1 << 20;
 
 /** File offsets; `end` excludes the trailer. */
@@ -42,10 +42,7 @@ export function problemOf(error: unknown): string {
   throw error;
 }
 
-/**
- * Looks at every block, with a rest after each megabyte. Returns what is wrong with the first that is damaged, undefined
- * when all are sound.
- */
+/** Verifies every block, yielding after each megabyte. Returns a description of the first corruption, or undefined. */
 export function* damageOf(table: Uint8Array): Generator<void, string | undefined> {
   try {
     let lookedAt = 0;
@@ -62,7 +59,7 @@ export function* damageOf(table: Uint8Array): Generator<void, string | undefined
   }
 }
 
-/** The data blocks, and those that describe them. */
+/** Yields the data blocks and the index and meta blocks. */
 function* blocksOf(table: Uint8Array): Generator<Block> {
   for (const block of Object.values(footerOf(table, table.length))) {
     yield block;
@@ -133,7 +130,7 @@ export function* entriesOf(block: Uint8Array): Generator<{ readonly keyPart: Uin
   }
 }
 
-/** Reads numbers and runs of bytes one behind the other; throws RangeError at the end. */
+/** Reads varints and byte strings sequentially. Throws RangeError at the end of the input. */
 export class Cursor {
   readonly #bytes: Uint8Array;
   readonly end: number;

@@ -1,4 +1,7 @@
-/** CheckSecondaryLocks: collects the promises of an async-commit transaction, or makes sure it can never commit. */
+/**
+ * CheckSecondaryLocks: collects the secondary locks of an async-commit transaction, or ensures that it can never
+ * commit.
+ */
 
 import type { Key, Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';

@@ -1,4 +1,4 @@
-/** CheckTxnStatus: asks the primary what became of a transaction, and decides it when its time is up. */
+/** CheckTxnStatus: reads the status of a transaction from its primary key, and rolls it back if its TTL has expired. */
 
 import { type Key, MAX_TS, NO_TS, physicalMsOf, type Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
@@ -11,18 +11,18 @@ import { isExpired, rollbackLock } from './rollback.ts';
 export interface CheckTxnStatusRequest {
   readonly primary: Key;
   readonly lockTs: Ts;
-  /** The reader that wants the lock out of its way; MAX_TS for "latest", 0 for none. */
+  /** The timestamp of the blocked reader: MAX_TS for a read of the latest version, 0 for none. */
   readonly callerStartTs: Ts;
   readonly currentTs: Ts;
   readonly rollbackIfNotExist: boolean;
   readonly forceSyncCommit: boolean;
   readonly resolvingPessimisticLock: boolean;
   readonly verifyIsPrimary: boolean;
-  /** The transaction's client is gone for good: its lock counts as expired. */
+  /** The transaction's client is dead, so its lock counts as expired. */
   readonly isAbandoned?: boolean | undefined;
 }
 
-/** The fate of the transaction and what was done to it, with the action words of kvrpcpb. */
+/** The status of the transaction and the action taken, named as in kvrpcpb. */
 export type TxnStatus =
   | { readonly kind: 'committed'; readonly commitTs: Ts }
   | {
@@ -85,7 +85,7 @@ function presentLock(
   return decided(changes, { kind: 'rolled-back', action: 'ttl-expire-rollback' });
 }
 
-/** The holder lives: it must commit above the reader, so that the reader need not wait. */
+/** Pushes the min_commit_ts of a live transaction above the reader, so that the reader need not wait. */
 function push(reader: MvccReader, changes: Changes, request: CheckTxnStatusRequest, lock: Lock): CheckTxnStatusResult {
   const { primary: key, callerStartTs, currentTs } = request;
   let current = lock;
@@ -102,7 +102,7 @@ function push(reader: MvccReader, changes: Changes, request: CheckTxnStatusReque
 const LARGE_VALUE_BYTES = 1 << 20;
 const REWRITTEN_BYTES_PER_MS = 16 << 10;
 
-/** A push writes the lock's value again. Readers rather wait for a large one than keep its commit, and the store, busy with that. */
+/** A push rewrites the lock's value, so pushes of a large value are rate-limited and readers wait instead. */
 function mayBeRewritten({ value, valueBytes = value?.length ?? 0, minCommitTs }: Lock, currentTs: Ts): boolean {
   const restedMs = physicalMsOf(currentTs) - physicalMsOf(minCommitTs);
   return valueBytes < LARGE_VALUE_BYTES || restedMs >= valueBytes / REWRITTEN_BYTES_PER_MS;

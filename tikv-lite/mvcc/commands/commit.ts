@@ -13,11 +13,11 @@ export interface CommitRequest {
   readonly startTs: Ts;
   readonly commitTs: Ts;
   /**
-   * What the transaction wanted of keys, so that their locks need not be read; within one process only. The transaction is
-   * committed, and nothing that was committed after it is garbage yet.
+   * The transaction's mutations, so that its locks need not be read. Only within one process, when the transaction is
+   * committed and no later commit has been garbage-collected.
    */
   readonly known?: ReadonlyMap<Key, Mutation> | undefined;
-  /** Goes with it: the transaction has no locks below this key any more. */
+  /** Used with `known`: the transaction has no locks below this key any more. */
   readonly from?: Key | undefined;
 }
 
@@ -38,7 +38,7 @@ export function commit(reader: MvccReader, request: CommitRequest): CommandResul
   return { kind: 'ok', changes };
 }
 
-/** False where the key has to be looked at more closely. */
+/** Commits a key from its known mutation. Returns false if the lock has to be read after all. */
 function commitKnown(
   reader: MvccReader,
   changes: Changes,
@@ -49,7 +49,7 @@ function commitKnown(
   if (op === 'lock' || op === 'check-not-exists') return false;
   const newest = reader.newest(key);
   if (newest !== undefined) {
-    // Somebody who met the lock has committed the key.
+    // A lock resolver has already committed the key.
     if (isVersion(newest) && startTsOf(newest) === startTs) return true;
     if (newestTsOf(newest) >= commitTs) return false;
   }
@@ -59,7 +59,7 @@ function commitKnown(
   return true;
 }
 
-/** Commits one key into `changes`; answers why it cannot. */
+/** Adds the commit of one key to `changes`, or returns the error that prevents it. */
 export function commitKey(
   reader: MvccReader,
   changes: Changes,

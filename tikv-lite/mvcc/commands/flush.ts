@@ -1,9 +1,9 @@
 /**
- * Flush and the reads of what was flushed: a pipelined transaction writes its locks while it is still at work, reads its
- * own writes back from them, and forgets them on the client's side.
+ * Flush and BufferBatchGet for pipelined transactions, which write their locks while still running, drop them from the
+ * client's buffer, and read their own writes back from the locks.
  *
- * A flush is an optimistic two-phase prewrite with a number, its generation. A key may be flushed again by a later
- * generation, which takes the lock over; a flush that comes late or twice changes nothing.
+ * A flush is an optimistic prewrite with a generation number. A later generation may flush a key again and replace its
+ * lock. A late or duplicate flush changes nothing.
  */
 
 import type { Key, KvPair, Ts } from '../../../base/index.ts';
@@ -24,11 +24,11 @@ export interface FlushRequest {
   readonly assertionLevel: 'off' | 'fast' | 'strict';
 }
 
-/** How many keys the transaction will have is unknown: more than could be resolved one by one. */
+/** The final size is unknown, so report one that is too large for resolving locks individually. */
 const UNKNOWN_SIZE = 0xffff_ffff;
 const DELETED = new Uint8Array(0);
 
-/** The locks promise a commit_ts above start_ts, so that readers may push it: such transactions live long. */
+/** The locks get a min_commit_ts above start_ts so that readers can push it, because such transactions run for long. */
 export function prewriteOfFlush({ assertionLevel, ...request }: FlushRequest): PrewriteRequest {
   return {
     ...request,
@@ -42,8 +42,8 @@ export function prewriteOfFlush({ assertionLevel, ...request }: FlushRequest): P
 }
 
 /**
- * What the transaction flushed of `keys`, in key order, each key once; an empty value is a deletion. Keys that it did not
- * flush, or only locked, are absent.
+ * Returns the flushed values of `keys` in key order and without duplicates. An empty value is a deletion. Keys that
+ * were not flushed, or only locked, are omitted.
  */
 export function readFlushed(kv: KvReader, keys: readonly Key[], startTs: Ts): readonly KvPair[] {
   const pairs: KvPair[] = [];

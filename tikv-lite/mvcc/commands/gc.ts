@@ -11,10 +11,10 @@ import { dataKey, historyRange, statusRange, versionedTs } from '../keys.ts';
 import type { MvccReader } from '../reader.ts';
 import { commitTsOf, decodeStatus, isPut, isVersion, newestTsOf } from '../version.ts';
 
-/** Records looked at per key and call; the rest waits for the next round. */
+/** The number of records examined per key and call. The rest is left to the next round. */
 const GC_PAGE = 1024;
 
-/** Records of neighbours that are read together. */
+/** The number of records of adjacent keys that are read together. */
 const NEIGHBOURS_PAGE = 1024;
 
 type RecordsOf = (key: Key) => readonly KvPair[];
@@ -29,8 +29,8 @@ export function gcKeys(reader: MvccReader, keys: readonly Key[], safePoint: Ts):
 }
 
 /**
- * What one page over the whole range tells of each key, which are asked for in their order. A key that it does not reach has a
- * page of its own: coming from disk it suspends the command, so each of these costs a run of it.
+ * Reads one page for all keys, which must be requested in order. A key beyond that page needs its own read, which
+ * suspends and reruns the command if it goes to disk.
  */
 function together(reader: MvccReader, keys: readonly Key[], rangeOf: (key: Key) => KeyRange): RecordsOf {
   const whole = { start: rangeOf(keys[0]!).start, end: rangeOf(keys[keys.length - 1]!).end };
@@ -57,7 +57,7 @@ function collect(
   const newestIsBelow = newest !== undefined && isVersion(newest) && commitTsOf(newest) <= safePoint;
   const dropsAll = newest === undefined || newestIsBelow || (history[0] !== undefined && !isPut(history[0].value));
   const seesAllVersions = history.length < GC_PAGE;
-  // The oldest go first and a deletion last: cut short, nothing reappears.
+  // Delete the oldest versions first and a tombstone last, so that an interruption cannot resurrect a value.
   for (let i = history.length - 1; i >= (dropsAll ? 0 : 1); i--) {
     const isGuard = i === 0 && !seesAllVersions;
     if (!isGuard) changes.deleteRecord(history[i]!.key);
@@ -71,7 +71,7 @@ function collect(
   if (newest !== undefined && seesAll && isDead(newest, safePoint)) changes.deleteRecord(dataKey(key));
 }
 
-/** Whether the `d` record tells nothing any more: a deletion or a bare status, all below the safe point. */
+/** Returns whether the `d` record is obsolete: a deletion or a bare status at or below the safe point. */
 function isDead(newest: Uint8Array, safePoint: Ts): boolean {
   return !isPut(newest) && newestTsOf(newest) <= safePoint;
 }

@@ -16,7 +16,9 @@ export interface IngestRequest {
   readonly pairs: readonly KvPair[];
   /** The timestamp of the data from which the pairs were derived. */
   readonly asOf: Ts;
-  /** A key may belong to one row only: where somebody else has it, or is about to, the pair is left out and its key answered. */
+  /**
+   * The keys are unique index keys. If one has another value or is locked, the pair is skipped and its key returned.
+   */
   readonly areDistinct: boolean;
 }
 
@@ -44,7 +46,7 @@ export function ingest(reader: MvccReader, { pairs, asOf, areDistinct }: IngestR
   return { changes, left };
 }
 
-/** Nothing where anything lies between their keys. */
+/** Returns undefined if any key exists within their range. */
 export function ingestEven(reader: MvccReader, pairs: FixedWidthPairs): Changes | undefined {
   if (!isEmptyBetween(reader, pairs.first, pairs.last)) return undefined;
   const changes = new Changes();
@@ -52,7 +54,7 @@ export function ingestEven(reader: MvccReader, pairs: FixedWidthPairs): Changes 
   return changes;
 }
 
-/** Pairs of a whole index come in order: mostly one look tells that nothing lies between them. */
+/** The pairs of an index arrive sorted, so one probe usually shows that their range is empty. */
 function isEmptyBetween(reader: MvccReader, first: Key, last: Key): boolean {
   return reader.page({ start: dataKey(first), end: `${dataKey(last)}\0` as Key }, 1).length === 0;
 }

@@ -1,6 +1,6 @@
 /**
- * Pessimistic locks on several keys of one transaction, all of them or none: what PessimisticLock does with many
- * mutations. Nobody is waited for, and no key is locked that changed since `forUpdateTs`.
+ * PessimisticLock with several mutations: locks all keys or none. It never waits, and does not lock a key that has
+ * changed since `forUpdateTs`.
  */
 
 import type { Key } from '../../../base/index.ts';
@@ -23,7 +23,7 @@ export interface PessimisticLockAllRequest
 
 export type PessimisticLockAllResult =
   | { readonly kind: 'ok'; readonly changes: Changes }
-  /** Of the first key that could not be locked. */
+  /** The error of the first key that could not be locked. */
   | { readonly kind: 'failed'; readonly error: KeyError };
 
 export interface LockAllOptions {
@@ -41,7 +41,7 @@ export function pessimisticLockAll(
 ): PessimisticLockAllResult {
   const changes = new Changes();
   const one = { key: keys[0]!, ...request };
-  /** Locks that are new and tell the same are one object: there may be millions. */
+  /** Identical new locks share one object, because there may be millions. */
   let shared: Lock | undefined;
   const [high, low] = [tsHigh(request.forUpdateTs), tsLow(request.forUpdateTs)];
   const mustBeFree = request.shouldNotExist === true;
@@ -66,7 +66,7 @@ export function pessimisticLockAll(
   return { kind: 'ok', changes };
 }
 
-/** Nothing has happened to the key since: there is no more to decide. */
+/** Returns whether the key is unchanged since the timestamp and needs no further checks. */
 function isAsRead(newest: Uint8Array | undefined, high: number, low: number, mustBeFree: boolean): boolean {
   if (newest === undefined) return true;
   if (newestStatusOf(newest) !== undefined || isCommittedAfter(newest, high, low)) return false;

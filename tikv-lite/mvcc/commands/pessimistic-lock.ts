@@ -1,7 +1,7 @@
 /**
- * PessimisticLock on one key, PessimisticRollback, TxnHeartBeat.
+ * PessimisticLock on one key, PessimisticRollback and TxnHeartBeat.
  *
- * A pessimistic lock needs no log entry: losing it in a crash is found out by the prewrite ("amend").
+ * A pessimistic lock needs no log entry: if a crash loses it, the prewrite detects that ("amend").
  */
 
 import { type Key, NO_TS, type Ts } from '../../../base/index.ts';
@@ -25,14 +25,14 @@ export interface PessimisticLockRequest {
   readonly lockOnlyIfExists?: boolean;
   /** Takes the lock on the newest version instead of failing with a write conflict (wake-up mode ForceLock). */
   readonly allowLockWithConflict?: boolean;
-  /** No copy of it can arrive after its transaction has ended; within one process only. */
+  /** No duplicate of the request can arrive after its transaction has ended. Only within one process. */
   readonly isSentOnce?: boolean;
 }
 
 export type PessimisticLockResult =
   | {
       readonly kind: 'locked';
-      /** The lock as it stands now; absent when the key was not locked because nothing exists there. */
+      /** The resulting lock, or undefined if the key was not locked because it does not exist. */
       readonly lock: Lock | undefined;
       readonly changes: Changes;
       /** Newest committed value, with returnValues. */
@@ -42,7 +42,7 @@ export type PessimisticLockResult =
       /** The commit_ts of the newer version the lock was taken on; 0 without conflict. */
       readonly lockedWithConflictTs: Ts;
     }
-  /** Somebody else's lock: wait for it or give up. */
+  /** Another transaction holds the lock. */
   | { readonly kind: 'blocked'; readonly lock: Lock }
   | { readonly kind: 'failed'; readonly error: KeyError };
 
@@ -173,7 +173,7 @@ export interface TxnHeartBeatRequest {
   readonly primary: Key;
   readonly startTs: Ts;
   readonly adviseTtlMs: number;
-  /** Pipelined transactions raise the promise of their primary along the way. */
+  /** Pipelined transactions raise the min_commit_ts of their primary as they run. */
   readonly minCommitTs?: Ts;
 }
 

@@ -53,7 +53,10 @@ export interface PrewriteRequest {
   readonly skipConstraintCheck?: boolean;
   /** The client may have sent it before, or the store knows that the transaction is committed. */
   readonly isRetryRequest?: boolean;
-  /** The client knows that no key was ever written, and that nobody else asks for them; within one process only. */
+  /**
+   * The client knows that none of the keys was ever written and that no other transaction uses them. Only within one
+   * process.
+   */
   readonly areKeysNew?: boolean;
   /** Turns off the range probe that proves many keys absent with one read. The store sets it; it is not sent. */
   readonly readsEveryKey?: boolean;
@@ -65,7 +68,7 @@ export interface PrewriteRequest {
 export type PrewriteResult =
   /** minCommitTs 0: an ordinary two-phase lock. */
   | { readonly kind: 'prewritten'; readonly minCommitTs: Ts; readonly changes: Changes }
-  /** `guard` must stand on the written keys until the changes are applied. */
+  /** `guard` must lock the written keys in memory until the changes are applied. */
   | { readonly kind: 'one-pc'; readonly commitTs: Ts; readonly changes: Changes; readonly guard: Lock | undefined }
   | { readonly kind: 'failed'; readonly errors: readonly KeyError[] };
 
@@ -79,20 +82,20 @@ type Writable = Extract<Checked, { kind: 'write' }>;
 
 const NO_CHANGES = new Changes();
 const NOTHING_THERE: Checked = { kind: 'write', own: undefined, newest: undefined };
-/** More than so many mutations are worth one look at their whole range. */
+/** Above this many mutations, one probe of their whole range pays off. */
 const MANY_MUTATIONS = 12;
-/** So many new keys, or locks of a large transaction, are written as runs. */
+/** At least this many new keys, or locks of a large transaction, are written as sorted batches. */
 const RUN_MUTATIONS = 128;
-/** Locks of a run that are alike, on average and at least. */
+/** The minimum average number of similar locks per group in a sorted batch. */
 const ALIKE_LOCKS = 8;
-/** What the keys of the records of one table have in common: table and kind. */
+/** The length of the prefix that the row keys of one table share. */
 const KIND_LENGTH = 11;
 
 export function prewrite(reader: MvccReader, maxTs: MaxTs, request: PrewriteRequest): PrewriteResult {
   return new Prewrite(reader, maxTs, request).run();
 }
 
-/** The keys whose newest record a one-phase commit looks at. */
+/** Returns the keys whose newest record a one-phase commit reads. */
 export function keysLookedAt(reader: MvccReader, maxTs: MaxTs, request: PrewriteRequest): readonly Key[] {
   return new Prewrite(reader, maxTs, request).keysLookedAt();
 }
@@ -148,8 +151,8 @@ class Prewrite {
   }
 
   /**
-   * New rows mostly lie together, behind all others: one look tells that there is nothing in the way. Their records are the
-   * last mutations. Every key with a version or a status has a `d` record.
+   * New rows are usually adjacent and come last among the mutations, so one range probe can prove them all absent.
+   * Every key with a version or a status has a `d` record.
    */
   #lookForNothing(): void {
     const { mutations, areKeysNew } = this.#request;
@@ -163,7 +166,7 @@ class Prewrite {
     if (areKeysNew === true || this.#reader.page(range, 1).length === 0) this.#firstNew = first;
   }
 
-  /** The commit_ts bound is out of reach, or an earlier attempt left locks: ordinary two-phase locks always work. */
+  /** Falls back to two-phase commit, if max_commit_ts is exceeded or an earlier attempt left locks. */
   #asTwoPhase(): PrewriteResult {
     return prewrite(this.#reader, this.#maxTs, { ...this.#request, tryOnePc: false, secondaries: undefined });
   }
@@ -336,7 +339,10 @@ class Prewrite {
     return maxCommitTs !== NO_TS && promised > maxCommitTs ? undefined : promised;
   }
 
-  /** Locks that only the `l` family will have need no object each. Undefined where they are no run. */
+  /**
+   * Writes the locks of a large transaction as one sorted batch, without an object per lock. Returns undefined if they
+   * do not qualify.
+   */
   #writeLockRun(checked: readonly Checked[]): PrewriteResult | undefined {
     const { mutations, txnSize, generation = 0 } = this.#request;
     if (txnSize <= MANY_LOCKS || generation > 0 || this.#promisesCommitTs) return undefined;
@@ -344,7 +350,7 @@ class Prewrite {
     const groups: AlikeLocks[] = [];
     for (let from = 0, end = 0; from < mutations.length; from = end) {
       end = endOfAlike(checked, from);
-      // Keys that were locked one by one have nothing to share.
+      // Keys that were locked individually have no common lock to share.
       if (groups.length * ALIKE_LOCKS > mutations.length) return undefined;
       groups.push({
         model: this.#lock(mutations[from]!, checked[from]!, NO_TS),
@@ -408,7 +414,9 @@ class Prewrite {
     };
   }
 
-  /** The least commit_ts of a key without a lock that keeps its versions in order, as far as they were looked at. */
+  /**
+   * Returns the smallest commit_ts that keeps the versions of an unlocked key in order, if its newest version was read.
+   */
   #aboveNewest({ newest }: Writable): Ts {
     if (!this.#isPessimistic || newest === undefined || newest === 'unread') return NO_TS;
     const newestTs = commitTsOf(newest);
@@ -465,7 +473,7 @@ class Prewrite {
     return { kind: 'one-pc', commitTs, changes, guard };
   }
 
-  /** Whether the new keys are many, and nothing is to be done for them but to write their values. */
+  /** Returns whether the request ends with many new keys that only need their values written. */
   #endsInRun(checked: readonly Checked[]): boolean {
     const { mutations } = this.#request;
     if (mutations.length - this.#firstNew < RUN_MUTATIONS) return false;
@@ -496,14 +504,14 @@ function mayHideCommit(error: KeyError): boolean {
   );
 }
 
-/** Each is to be written, and their keys rise. */
+/** Returns whether all mutations are to be written and their keys ascend. */
 function areRisingWrites(mutations: readonly Mutation[], checked: readonly Checked[]): checked is readonly Writable[] {
   for (let i = 0; i < mutations.length; i++)
     if (checked[i]!.kind !== 'write' || (i > 0 && mutations[i]!.key <= mutations[i - 1]!.key)) return false;
   return true;
 }
 
-/** Up to where the same was found as at `from`. */
+/** Returns the end of the outcomes that equal the one at `from`. */
 function endOfAlike(checked: readonly Writable[], from: number): number {
   const { own, newest } = checked[from]!;
   let end = from + 1;

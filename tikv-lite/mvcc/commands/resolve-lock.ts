@@ -1,4 +1,4 @@
-/** ResolveLock: carries out a decided fate (commit_ts, or 0 for rollback) on the locks a transaction left behind. */
+/** ResolveLock: commits or rolls back (commit_ts 0) the leftover locks of a transaction whose outcome is decided. */
 
 import { type Key, NO_TS, type Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
@@ -16,7 +16,7 @@ export interface ResolveLockRequest {
   readonly from?: Key | undefined;
 }
 
-/** A lock on a key that its transaction has committed already was left by a request that came twice: it only goes. */
+/** A lock on a key that its transaction has already committed comes from a duplicate request, and is only removed. */
 export function resolveLock(reader: MvccReader, request: ResolveLockRequest): CommandResult {
   const { keys, startTs, commitTs } = request;
   if (commitTs !== NO_TS && commitTs <= startTs)
@@ -43,8 +43,8 @@ export function resolveLock(reader: MvccReader, request: ResolveLockRequest): Co
 }
 
 /**
- * A rollback record means writing the key's row anew, and on other keys than the primary it only turns late prewrites away. Those
- * of a large transaction may leave their locks: whoever meets them asks the primary.
+ * A rollback record rewrites the key's `d` record, and on a secondary it only serves to reject late prewrites. A large
+ * transaction does without it: a late lock is resolved through the primary.
  */
 function needsNoRecord(key: Key, lock: Lock): boolean {
   return isOfLargeTransaction(lock) && lock.generation === 0 && key !== lock.primary;

@@ -43,7 +43,7 @@ export function batchRollback(
   return { kind: 'ok', changes };
 }
 
-/** Rolls one key back; answers the commit_ts when the transaction is committed there. */
+/** Rolls back one key, or returns the commit_ts if the transaction has committed it. */
 export function rollbackKey(
   reader: MvccReader,
   changes: Changes,

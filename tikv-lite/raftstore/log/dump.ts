@@ -1,4 +1,4 @@
-/** A segment for human eyes. */
+/** Prints a Raft log segment in human-readable form. */
 
 import { assertNever } from '../../../base/index.ts';
 import type { RegionCheckpoint } from '../checkpoint.ts';

@@ -1,6 +1,6 @@
 /**
- * What a record of the raft log says: a sequence of items. Replaying all items from the oldest segment on rebuilds every
- * region's log and hard state, and the newest checkpoint.
+ * The items in the records of the Raft log, and their encoding. Replaying all items from the oldest segment rebuilds
+ * every region's log and hard state, and the newest checkpoint.
  */
 
 import { assertNever, ByteReader, type ByteWriter, defined, type RegionId } from '../../../base/index.ts';
@@ -8,7 +8,7 @@ import type { Entry, EntryType, HardState } from '../../../raft/index.ts';
 import { checkpointLength, type RegionCheckpoint, readCheckpoint, writeCheckpoint } from '../checkpoint.ts';
 
 export type LogItem =
-  /** Consecutive entries; what the region's log had at and behind the first index is replaced. */
+  /** Consecutive entries, which replace the region's log from their first index on. */
   | { readonly kind: 'entries'; readonly regionId: RegionId; readonly entries: readonly Entry[] }
   | { readonly kind: 'hard-state'; readonly regionId: RegionId; readonly hardState: HardState }
   /** Entries up to `index` are gone: a checkpoint covers them. */
@@ -23,11 +23,14 @@ export type LogItem =
       readonly isLast: boolean;
     }
   /**
-   * A snapshot replaces the replica's log; its contents are on their way from the staging file into the engine. Replicas
-   * of regions that had become part of it end with that: `replaced` are their tombstones.
+   * A snapshot replaces the replica's log, and its contents are being copied from the staging file into the engine.
+   * `replaced` are the tombstones of the replicas whose regions were merged into it.
    */
   | { readonly kind: 'applying'; readonly replica: RegionCheckpoint; readonly replaced: readonly RegionCheckpoint[] }
-  /** First in every segment but the oldest: where the one before ends, so that a cut-off tail there shows. */
+  /**
+   * The first item of every segment but the oldest. It records where the previous segment ends, so that truncation
+   * there is detected.
+   */
   | { readonly kind: 'link'; readonly previousSegmentId: number; readonly previousEnd: number };
 
 /** eraftpb's numbers. */
@@ -65,7 +68,7 @@ export function entryLength(entry: Entry): number {
   return writeLength(entry.data.length);
 }
 
-/** At most what an entry with so much data takes in the log, alone in a record. */
+/** Returns an upper bound on the log space for an entry with this much data, alone in a record. */
 export function writeLength(dataBytes: number): number {
   return dataBytes + 96;
 }

@@ -1,13 +1,13 @@
 /**
- * The raft log of a store: the entries and hard states of all its regions in one sequence of preallocated segment files.
+ * The Raft log (WAL) of a store: the entries and hard states of all its regions in one sequence of preallocated segment
+ * files.
+ * \n`write` makes a group of items durable with one write and one sync (group commit); the store loop writes one group
+ * at a time. Space is reserved in advance: a spare segment is ready before the current one is full, and `roomBytes`
+ * reports how much can be accepted, so an accepted proposal never meets a full disk. After a failed write the log is
+ * unusable, because its contents on disk are unknown until it is reopened.
  *
- * `write` makes a group of items durable with one write and one sync; one group at a time, the store's loop sees to
- * that. Space is set aside ahead: a spare segment stands ready before the current one is full, and `roomBytes` tells how
- * much can be promised, so that an accepted proposal never meets a full disk. After a failed write the log is dead: what
- * reached the platter is unknown until it is opened again.
- *
- * Old segments go when every region's entries in them are truncated and a newer checkpoint stands; truncation points and
- * hard states that would go with them are written again first (`stateItems`).
+ * An old segment is removed once all its entries are truncated and a newer checkpoint exists. Its truncation points and
+ * hard states are rewritten first (`stateItems`).
  */
 
 import { assert, ByteWriter, type Disk, DiskError, type RegionId } from '../../../base/index.ts';
@@ -29,9 +29,12 @@ const RECORD_TARGET_BYTES = 1 << 20;
 const KEEP_BUFFER_BYTES = 4 << 20;
 /** Kept free for what raft itself appends: no-ops, conf changes, hard states, links. */
 const RESERVE_BYTES = 64 << 10;
-/** What one checkpoint frees under load. Commits wait for the disk while it takes a new file, or gives an old one up. */
+/**
+ * About as many files as one checkpoint frees under load. Recycling avoids the commit stalls of creating and deleting
+ * files.
+ */
 const MAX_RECYCLED_FILES = 4;
-/** What a segment and a record take beside their contents. */
+/** The overhead of a segment and a record. */
 const SEGMENT_OVERHEAD_BYTES = 1 << 10;
 
 export class RaftLog {
@@ -42,7 +45,7 @@ export class RaftLog {
   readonly #hardStateAt: Map<RegionId, number>;
   readonly #truncatedAt: Map<RegionId, number>;
   readonly #checkpoint: CheckpointBook;
-  /** What the newest checkpoint took, as the next one may too. */
+  /** The size of the newest checkpoint, as an estimate for the next. */
   #checkpointBytes = 0;
   readonly #recycled: string[] = [];
   readonly #writer = new ByteWriter(KEEP_BUFFER_BYTES / 4);
@@ -68,7 +71,7 @@ export class RaftLog {
     this.prepareSpare();
   }
 
-  /** The region's log, made when absent. */
+  /** Returns the region's log, creating it if necessary. */
   region(regionId: RegionId): RegionLog {
     let log = this.#regions.get(regionId);
     if (log === undefined) {
@@ -88,14 +91,14 @@ export class RaftLog {
   }
 
   /**
-   * Whether a region has a log that begins somewhere: its replica knows, or knew, what the region is. Of one that knows
-   * nothing yet there are votes at most.
+   * Returns whether the region's log has a starting point, which means that its replica is or was initialized. An
+   * uninitialized replica has at most votes.
    */
   isFounded(regionId: RegionId): boolean {
     return this.knows(regionId) && this.region(regionId).truncatedIndex > 0;
   }
 
-  /** Bytes of entries that can be accepted now and are sure to find their place on disk. */
+  /** The bytes of entries that can be accepted now with guaranteed disk space. */
   get roomBytes(): number {
     if (this.#failure !== undefined) return 0;
     const segment = this.#spare ?? this.#current();
@@ -138,7 +141,7 @@ export class RaftLog {
     return this.#current().id;
   }
 
-  /** The largest entry that fits into an empty segment, with what else has to have its place there. */
+  /** The largest entry that fits into an empty segment together with the reserved overhead. */
   get maxEntryBytes(): number {
     const { segmentBytes } = this.#options;
     const beside = SEGMENT_OVERHEAD_BYTES + 2 * this.#checkpointBytes;
@@ -146,8 +149,8 @@ export class RaftLog {
   }
 
   /**
-   * Puts a larger segment in the place of the spare one, for an entry that fits into none. Only while nothing else was
-   * promised a place. Answers false when there is one already.
+   * Replaces the spare segment with a larger one for an oversized entry. No other entry may have space reserved.
+   * Returns false if there is no spare or it is large enough.
    */
   enlargeSpare(entryBytes: number): boolean {
     const spare = this.#spare;
@@ -163,7 +166,7 @@ export class RaftLog {
     await this.#options.disk.remove(path);
   }
 
-  /** Whether as much room is there as there ever will be. */
+  /** Whether the spare segment is ready, so that `roomBytes` is at its maximum. */
   get hasSpare(): boolean {
     return this.#spare !== undefined;
   }
@@ -174,7 +177,10 @@ export class RaftLog {
     return current;
   }
 
-  /** Makes the items durable in order, then shows them in `region(...)`. Rejects with DiskError; then the log is dead. */
+  /**
+   * Makes the items durable in order, then applies them to the in-memory logs. After it rejects with DiskError, the log
+   * is unusable.
+   */
   async write(items: readonly LogItem[]): Promise<void> {
     assert(!this.#isWriting, 'one group of log writes at a time');
     if (this.#failure !== undefined) throw this.#failure;
@@ -201,7 +207,7 @@ export class RaftLog {
     if (length > 0) this.#checkpointBytes = length;
   }
 
-  /** Hard states and truncation points that stand in segments older than the current one: to be written again. */
+  /** Returns the hard states and truncation points that are stored in older segments and must be rewritten. */
   stateItems(): LogItem[] {
     const items: LogItem[] = [];
     const { id } = this.#current();
@@ -227,7 +233,7 @@ export class RaftLog {
     return regions;
   }
 
-  /** Removes the oldest segments that nothing needs any more; answers how many went. Rejects with DiskError. */
+  /** Removes the oldest segments that are no longer needed and returns their number. Rejects with DiskError. */
   async dropDeadSegments(): Promise<number> {
     const dead: Segment[] = [];
     while (this.#segments.length > 1 && this.#isDead(this.#segments[0])) {
@@ -246,7 +252,7 @@ export class RaftLog {
     return dead.length;
   }
 
-  /** Sees to a spare segment in the background; a failure is kept in `spareFailure` until the next call succeeds. */
+  /** Creates a spare segment in the background. A failure is kept in `spareFailure` until a later call succeeds. */
   prepareSpare(): void {
     if (this.#spare !== undefined || this.#preparing !== undefined || this.#failure !== undefined) return;
     this.#preparing = this.#makeSpare(this.#options.segmentBytes, this.#recycled.shift());
@@ -297,7 +303,7 @@ export class RaftLog {
     await this.#flush();
   }
 
-  /** Encodes one record behind those waiting in the buffer; moves on to the spare segment when it does not fit. */
+  /** Appends one record to the write buffer, and rolls over to the spare segment if it does not fit. */
   async #addRecord(items: readonly LogItem[]): Promise<void> {
     const start = this.#encode(items);
     const length = this.#writer.length - start;

@@ -12,7 +12,7 @@ interface TermRun {
   readonly term: number;
 }
 
-/** Beside its data an entry costs an object and its place in arrays. */
+/** The memory overhead of an entry in addition to its data. */
 const ENTRY_OVERHEAD_BYTES = 160;
 
 function memoryOf({ data }: Entry): number {
@@ -68,7 +68,7 @@ export class RegionLog {
     return this.#entries.slice(low - this.firstIndex, high - this.firstIndex);
   }
 
-  /** Appends consecutive entries, replacing what stands at and behind the first of them. */
+  /** Appends consecutive entries, replacing the log from their first index on. */
   append(entries: readonly Entry[]): void {
     const first = entries[0];
     if (first === undefined) return;
@@ -86,7 +86,9 @@ export class RegionLog {
     }
   }
 
-  /** Forgets the contents of entries up to `index`: applied here, and needed by nobody else. Their terms stay known. */
+  /**
+   * Frees the entries up to `index`, which are applied and no longer needed by other members. Their terms stay known.
+   */
   release(index: number): void {
     const count = Math.min(index, this.lastIndex) - this.#releasedIndex;
     if (count <= 0) return;

@@ -1,4 +1,7 @@
-/** Opening a raft log: reading every segment from the oldest on, cutting a torn tail, refusing damage anywhere else. */
+/**
+ * Raft log recovery: reads all segments from the oldest on, truncates a torn tail, and rejects corruption anywhere
+ * else.
+ */
 
 import type { Disk, RegionId } from '../../../base/index.ts';
 import { CheckpointBook } from '../checkpoint.ts';
@@ -54,8 +57,8 @@ export async function openRaftLog(options: RaftLogOptions): Promise<RaftLog> {
 }
 
 /**
- * The segment behind the last one with records is the spare: its first record will be the link. There are more of them
- * when the log had moved on to a segment in which nothing became durable; those go.
+ * The segment after the last one with records is the spare. There are several if the log had rolled over to a segment
+ * in which nothing became durable; the extra ones are removed.
  */
 async function splitOffSpare(
   disk: Disk,
@@ -108,7 +111,7 @@ async function loadSegments(disk: Disk, directory: string): Promise<LoadedSegmen
   return loaded;
 }
 
-/** The contents of a segment without the unused space at its end, most of which never comes into memory. */
+/** Reads a segment without the unused space at its end. */
 async function readSegment(disk: Disk, path: string): Promise<{ readonly bytes: Buffer; readonly sizeBytes: number }> {
   const file = await disk.open(path, { create: false });
   try {
@@ -127,7 +130,7 @@ async function readSegment(disk: Disk, path: string): Promise<{ readonly bytes: 
   }
 }
 
-/** Every segment with records continues the one before it exactly where that one ends now. */
+/** Checks that a segment's link matches the actual end of the previous segment. */
 function verifyChain(previous: LoadedSegment | undefined, path: string, id: number, scan: SegmentScan): void {
   const first = scan.records[0];
   if (previous === undefined || first === undefined) return;
@@ -176,10 +179,10 @@ function replay(
 }
 
 /**
- * The oldest segments may start in the middle of a region's log, and a truncation point that was written again may stand
- * in front of entries whose predecessors went with a dropped segment. Such entries stand on nothing until a later
- * truncation point is met, so the log begins where the first of them says; `unfounded` notes that it has to come. Of a run
- * that another leader replaced from further ahead on, only the end may be left: then the log begins with what replaced it.
+ * The oldest segments may start in the middle of a region's log, and a rewritten truncation point may precede entries
+ * whose predecessors were in a dropped segment. The log then starts provisionally at the first such entry, and
+ * `unfounded` records that a later truncation point must cover the gap. If a new leader overwrote entries from an even
+ * earlier index, the log restarts at the replacement.
  */
 function replayItem(regions: Map<RegionId, RegionLog>, unfounded: Map<RegionId, number>, item: LogItem): void {
   if (item.kind === 'entries') {

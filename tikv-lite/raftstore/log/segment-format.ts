@@ -1,14 +1,14 @@
 /**
- * Bytes of a raft log segment.
+ * The file format of a Raft log segment.
  *
  * A segment is a preallocated file: a header, then records at 8-byte boundaries, then zeros (or, in a recycled file,
- * records of its earlier life, which its new id makes unrecognisable). Records written together and made durable by one
- * sync form a group; group numbers grow by one. Writing group n+1 starts only when group n is durable, so a damaged
- * record is a torn tail exactly when nothing of a later group follows it.
+ * old records, which the new segment id invalidates). Records made durable by one sync form a group, and group numbers
+ * increase by one. Group n+1 is written only after group n is durable, so a damaged record is a torn tail exactly when
+ * no record of a later group follows it.
  *
- * File header (32 bytes): magic "SHOALLOG", format u32, segment id u64, zero u64, CRC-32 of the 28 bytes before.
- * Record header (24 bytes): payload length u32, CRC-32 of the payload u32, group u64, zero u32, CRC-32 of segment id and
- * the 20 bytes before. All little endian.
+ * File header (32 bytes): magic "SHOALLOG", format u32, segment id u64, zero u64, CRC-32 of the preceding 28 bytes.
+ * Record header (24 bytes): payload length u32, CRC-32 of the payload u32, group u64, zero u32, CRC-32 of the segment
+ * id and the preceding 20 bytes. All fields are little-endian.
  */
 
 import { crc32 } from 'node:zlib';
@@ -84,7 +84,7 @@ export function recordLength(payloadLength: number): number {
   return alignRecord(RECORD_HEADER_BYTES + payloadLength);
 }
 
-/** Fills in the header in front of a payload that stands at `at + RECORD_HEADER_BYTES`. */
+/** Fills in the header for the payload at `at + RECORD_HEADER_BYTES`. */
 export function sealRecord(buffer: Buffer, at: number, payloadLength: number, group: number, seed: number): void {
   const payloadAt = at + RECORD_HEADER_BYTES;
   buffer.writeUInt32LE(payloadLength, at);
@@ -105,7 +105,7 @@ export function readRecordHeader(segment: Buffer, at: number, seed: number): Rec
   };
 }
 
-/** The payload behind a header, verified; undefined when it is damaged or cut off. */
+/** Returns the verified payload after a header, or undefined if it is damaged or truncated. */
 export function readPayload(segment: Buffer, at: number, header: RecordHeader): Buffer | undefined {
   const start = at + RECORD_HEADER_BYTES;
   const end = start + header.payloadLength;

@@ -1,6 +1,6 @@
 /**
- * Reading one segment: its records in order, and the verdict on how it ends. Groups never go back inside a segment: what
- * is left of a torn write, behind records written after it was cut off, has a smaller group and ends the segment.
+ * Reads the records of one Raft log segment and classifies its end as clean, torn or corrupt. Group numbers never
+ * decrease within a segment, so leftovers of an earlier torn write have a smaller group and end the segment.
  */
 
 import {
@@ -19,7 +19,7 @@ export interface SegmentRecord {
 }
 
 export type SegmentEnd =
-  /** Nothing but unused space behind the last record. */
+  /** Only unused space follows the last record. */
   | { readonly kind: 'clean'; readonly offset: number }
   /** A write that was never made durable was cut off at `offset`. */
   | { readonly kind: 'torn'; readonly offset: number }
@@ -63,7 +63,7 @@ function judgeEnd(
   return header === undefined && isUnused(segment, offset) ? { kind: 'clean', offset } : { kind: 'torn', offset };
 }
 
-/** Unused space is passed over in blocks of so many zeros. */
+/** Unused space is skipped in blocks of this size. */
 const ZEROS = Buffer.alloc(4096);
 
 function findLaterGroup(segment: Buffer, offset: number, seed: number, group: number): number | undefined {
@@ -82,7 +82,9 @@ function isZero(segment: Buffer, at: number): boolean {
   return end <= segment.byteLength && segment[at] === 0 && ZEROS.compare(segment, at, end) === 0;
 }
 
-/** A cheap look before a checksum: the reserved field is zero, the group below 2^48, and something is there at all. */
+/**
+ * A cheap test before the checksum: the reserved field is zero, the group is below 2^48, and the checksum is not zero.
+ */
 function mayBeHeader(segment: Buffer, at: number): boolean {
   return (
     segment[at + 14] === 0 &&

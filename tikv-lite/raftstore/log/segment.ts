@@ -1,4 +1,4 @@
-/** One open segment file and what the log needs to know about it. */
+/** One open segment file of the Raft log, with its write position and the last entry index of each region in it. */
 
 import type { Disk, DiskFile, RegionId } from '../../../base/index.ts';
 import type { LogItem } from './log-items.ts';

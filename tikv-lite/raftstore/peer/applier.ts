@@ -1,7 +1,7 @@
 /**
- * What committed entries do to a replica: writes for the engine, changes of the region, effects that follow once the
- * writes are visible, and answers to whoever proposed them here. Entries are applied in the order of the log, each once
- * in a life; a change of the region holds for the entries behind it at once, and for everyone else with its effect.
+ * Applies committed entries to a replica: engine writes, region changes, effects that run once the writes are visible,
+ * and responses to local proposals. Entries are applied in log order, each once per process run. A region change
+ * affects the following entries immediately, and other components when its effect runs.
  */
 
 import { assert, defined, type PeerId, type RegionId } from '../../../base/index.ts';
@@ -68,12 +68,12 @@ export class Applier<R extends ApplyingReplica> {
   /** The last applied entry. */
   index: number;
   term: number;
-  /** As of the last applied entry; in force when the effects of this turn run. */
+  /** The region as of the last applied entry. It is published when the batch's effects run. */
   region: Region;
   /** From PrepareMerge on, until the target has taken the region over or the merge is taken back. */
   mergeState: MergeState | undefined;
   #stoppedAt: number;
-  /** Committed entries that wait for the replica of a neighbour. */
+  /** Committed entries that wait for the source replica of a merge. */
   #backlog: readonly Entry[] = [];
   #hasYielded = false;
 
@@ -108,10 +108,7 @@ export class Applier<R extends ApplyingReplica> {
     this.region = region;
   }
 
-  /**
-   * The region is about to be taken over by its neighbour: applies what it may not have yet of its log. False while its own
-   * log waits for another replica.
-   */
+  /** Catches a merge source up to its PrepareMerge. Returns false while its own log waits for another replica. */
   catchUp({ commit, entries }: CommitMergeCommand, batch: ApplyBatch): boolean {
     const { queuedIndex } = this;
     if (queuedIndex < commit) {
@@ -122,13 +119,13 @@ export class Applier<R extends ApplyingReplica> {
     return this.index >= commit;
   }
 
-  /** It is taken over, and applies nothing any more. */
+  /** Marks the region as merged, after which it applies nothing. */
   yieldAt(commit: number): void {
     assert(this.#stoppedAt === commit && this.mergeState !== undefined, 'a region that is taken over was stopped');
     this.#hasYielded = true;
   }
 
-  /** Has committed entries that it cannot apply before a neighbour is there: only while the log is replayed. */
+  /** Whether committed entries wait for the source replica of a merge. This happens only during log replay. */
   get isBlocked(): boolean {
     return this.#backlog.length > 0;
   }
@@ -138,7 +135,7 @@ export class Applier<R extends ApplyingReplica> {
     return this.#backlog.at(-1)?.index ?? this.index;
   }
 
-  /** Those that it has, or has waiting, already are passed over. */
+  /** Applies committed entries, skipping those that are already applied or queued. */
   apply(entries: readonly Entry[], batch: ApplyBatch): void {
     if (this.#hasYielded || (entries.length === 0 && !this.isBlocked)) return;
     const { queuedIndex } = this;
@@ -178,7 +175,7 @@ export class Applier<R extends ApplyingReplica> {
     const proposal = this.#parts.proposals.take(entry);
     if (entry.data.length === 0) {
       if (proposal === undefined) return;
-      batch.effects.push(() => proposal.reject(this.#peer.errors.refuse('invalid-change', 'raft refuses it')));
+      batch.effects.push(() => proposal.reject(this.#peer.errors.refuse('invalid-change', 'raft rejected the change')));
       return;
     }
     if (entry.type !== 'EntryNormal') {
