@@ -89,7 +89,7 @@ export class ByteKeys extends RowKeys {
   }
 
   restore(block: number, keys: SavedKeys): void {
-    if (!('ends' in keys)) throw new Error('handles of another kind');
+    if (!('ends' in keys)) throw new Error('the saved replica has integer handles, but the table does not');
     const { bytes, ends } = keys;
     const hashes = ends.subarray(1).map((end, place) => hashOf(bytes, ends[place]!, end));
     this.#blocks[block] = { bytes, ends, hashes };

@@ -102,7 +102,7 @@ export class ColumnTable {
       }
       copy.#restoreBlock(Block.of(columns, block), block.keys);
     }
-    if (copy.#keys.count !== copy.rows) throw new CopyOutdated('a key with several rows');
+    if (copy.#keys.count !== copy.rows) throw new CopyOutdated('the saved replica has a duplicate key');
     copy.#resolvedTs = saved.resolvedTs;
     copy.#oldest = saved.oldest;
     copy.#reopen();
@@ -157,7 +157,8 @@ export class ColumnTable {
     const before = new Map(this.#columns.map((column) => [column.id, column]));
     for (const column of table.columns) {
       const known = before.get(column.id);
-      if (known !== undefined && !isSameForm(known.type, column.type)) throw new CopyOutdated(`column ${column.name}`);
+      if (known !== undefined && !isSameForm(known.type, column.type))
+        throw new CopyOutdated(`the type of column ${column.name} has changed`);
     }
     const isSame =
       table.columns.length === before.size && table.columns.every(({ id }, i) => this.#columns[i]?.id === id);
@@ -222,7 +223,8 @@ export class ColumnTable {
   #checkKnown({ bytes, places, count }: PackedRows): void {
     const { nextColumnId } = this.#table;
     for (let i = 0; i < count; i++) {
-      if (lastColumnId(bytes, places[4 * i + 2]!) >= nextColumnId) throw new CopyOutdated('a younger column');
+      if (lastColumnId(bytes, places[4 * i + 2]!) >= nextColumnId)
+        throw new CopyOutdated('a row has a column that the replica does not know');
     }
   }
 
@@ -243,7 +245,7 @@ export class ColumnTable {
   resolve(ts: Ts): void {
     if (ts <= this.#resolvedTs) return;
     const time = this.#timeOf(ts);
-    if (!Number.isSafeInteger(time)) throw new CopyOutdated('it began too long ago');
+    if (!Number.isSafeInteger(time)) throw new CopyOutdated('the base timestamp of the replica is too old');
     const ready = this.#waiting.filter((change) => change.time <= time);
     if (ready.length > 0) {
       this.#waiting = ready.length === this.#waiting.length ? [] : this.#waiting.filter((next) => next.time > time);

@@ -87,7 +87,7 @@ export class IntegerKeys extends RowKeys {
   }
 
   restore(block: number, keys: SavedKeys): void {
-    if (!('highs' in keys)) throw new Error('handles of another kind');
+    if (!('highs' in keys)) throw new Error('the table has integer handles, but the saved replica does not');
     this.#highs[block] = keys.highs;
     this.#lows[block] = keys.lows;
   }

@@ -1,10 +1,10 @@
 /**
- * The store's side of a coprocessor call: runs a DAG over the MVCC data of one region.
+ * The coprocessor endpoint of a store: runs a DAG over the MVCC data of one region.
  *
- * A reply covers as many rows as its page, its bytes and its memory allow, and tells what remains; what is aggregated or
- * cut is so for the rows of the reply. A lock in the way ends the reply before it; when nothing was read yet, the lock is
- * the answer. Each slice looks at the region anew, so that a region that split or lost its leader in between fails the
- * call instead of answering for others.
+ * A response covers as many rows as its page size, byte limit and memory limit allow, and reports the remaining ranges.
+ * Aggregates and limits apply to the rows of that response. A blocking lock ends the response before it, or is returned
+ * itself if nothing was read yet. Each slice checks the region again, so a split or a leader change in between fails
+ * the call.
  */
 
 import {
@@ -38,7 +38,7 @@ export interface CoprocessorRegion {
   ): ValueOrPromise<ScanPage | LockedRead>;
   scanPacked?(range: KeyRange, at: ReadTs, limit: number, bypass: Bypass): ValueOrPromise<PackedScanPage | undefined>;
   batchGet(keys: readonly Key[], at: ReadTs, bypass: Bypass): ValueOrPromise<BatchRead>;
-  /** Resolves in a later turn of the store. */
+  /** Yields to other work of the store. */
   pause(): Promise<void>;
 }
 
@@ -72,7 +72,7 @@ export function runCoprocessor(
   }
 }
 
-/** Every call makes operators of its own: what is left open after an error is dropped with them. */
+/** Every call creates its own operators, so those left open after an error are simply dropped. */
 function collect(operator: Operator, evaluation: DagEvaluation, keep: (batch: Batch) => void): ValueOrPromise<void> {
   return chain(operator.open(), () => chain(drain(operator, evaluation, keep), () => operator.close()));
 }
@@ -152,7 +152,7 @@ class RegionSource implements PairSource {
     }
   }
 
-  /** Single keys in front of the ranges, as of a reader that comes from an index. */
+  /** Returns the point ranges at the front of the remaining ranges, such as those of an index lookup. */
   #leadingKeys(limit: number): readonly Key[] {
     const keys: Key[] = [];
     for (let at = this.#rest.length - 1; at >= 0 && keys.length < limit; at--) {
@@ -163,7 +163,7 @@ class RegionSource implements PairSource {
     return keys;
   }
 
-  /** Up to the first lock. */
+  /** Takes the results up to the first lock. */
   #takeKeys(asked: readonly Key[], { pairs, locks, unread }: BatchRead): readonly KvPair[] {
     const keys = unread === undefined ? asked : asked.slice(0, -unread.length);
     const found = new Map(pairs.map((pair) => [pair.key, pair]));
@@ -209,7 +209,7 @@ class RegionSource implements PairSource {
     return this.locked !== undefined || this.#rowsLeft <= 0 || this.isFull();
   }
 
-  /** Undefined at a lock. A page looks at `limit` keys, deleted ones among them, unless the range ends before. */
+  /** Returns undefined at a lock. A page examines `limit` keys, including deleted ones, unless the range ends first. */
   #take(page: ScanPage | LockedRead, limit: number): readonly KvPair[] | undefined {
     if (page instanceof LockedRead) {
       if (this.#hasRead) this.#rowsLeft = 0;

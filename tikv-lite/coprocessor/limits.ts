@@ -1,27 +1,30 @@
-/** Bounds of the coprocessor. */
+/** The batch, page and memory limits of the coprocessor. */
 
 /** Rows decoded and computed at once; the first batches are smaller. */
 export const MAX_BATCH_ROWS = 1024;
 export const FIRST_BATCH_ROWS = 64;
-/** Rows of one batch from which on they are read as bytes: it is a large scan by then. */
+/** Batches of at least this many rows belong to a large scan and are read as packed bytes. */
 export const MANY_ROWS = 1024;
-/** Rows of the scan after which a request lets the others of its store have a turn. */
+/** The number of scanned rows after which a request yields. */
 export const SLICE_ROWS = 4096;
-/** Bytes of the rows answered after which a reply ends. */
+/** The result size at which a response ends. */
 export const REPLY_BYTES = 4 * 1024 * 1024;
-/** Groups and kept rows of one reply: it ends above the first, it fails above the second. */
+/**
+ * The memory for the groups and retained rows of one response. It ends above the first limit and fails above the
+ * second.
+ */
 export const REPLY_MEMORY_BYTES = 16 * 1024 * 1024;
 export const MAX_MEMORY_BYTES = 256 * 1024 * 1024;
 /** Warnings after which a reply ends. */
 export const REPLY_WARNINGS = 1024;
 
-/** Rows of the scan that the first page of a stream covers, and later ones: they grow fourfold up to here. */
+/** The scanned rows per page of a stream. Pages grow fourfold from the first size up to the maximum. */
 export const FIRST_PAGE_ROWS = 256;
 export const MAX_PAGE_ROWS = 8192;
 /** The same for DAGs whose replies are smaller than what they read. */
 export const FIRST_REDUCING_PAGE_ROWS = 4096;
 export const MAX_REDUCING_PAGE_ROWS = 131_072;
-/** DAGs that a store keeps decoded and compiled: the pages of one execution share theirs. */
+/** The size of a store's cache of compiled DAGs. The pages of one execution share an entry. */
 export const KEPT_DAGS = 64;
-/** Regions that one stream asks at once. */
+/** The number of regions that one stream queries concurrently. */
 export const STREAM_CONCURRENCY = 8;

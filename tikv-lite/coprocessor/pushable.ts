@@ -1,4 +1,7 @@
-/** What a store can compute: expressions all of whose parts have a form in tipb, with exactly the same meaning. */
+/**
+ * Decides which expressions can be pushed down to the coprocessor: all their parts must have a tipb form with exactly
+ * the same meaning.
+ */
 
 import type { AggregateDescriptor, CallExpression, Expression } from '../../engine/index.ts';
 import { signatureOf } from './signatures.ts';
@@ -15,7 +18,7 @@ const PARTIAL_AGGREGATES: ReadonlySet<string> = new Set([
 ]);
 
 export function isPushable(expression: Expression): boolean {
-  // A store knows collations by their number, which stands for the order of columns.
+  // A store knows a collation only by its id, which stands for the ordering used by stored columns.
   if (expression.type.collation.stored !== undefined) return false;
   switch (expression.kind) {
     case 'column':
@@ -39,8 +42,8 @@ function hasPlainEscape({ args }: CallExpression): boolean {
 }
 
 /**
- * Whether the partial half of an aggregate can run on a store. Sums of doubles cannot: they depend on the order of
- * addition, and with it on where pages and regions end.
+ * Returns whether the partial aggregation can run on a store. Sums of doubles cannot, because they depend on the order
+ * of addition and so on page and region boundaries.
  */
 export function isPushableAggregate({ name, args, distinct, type }: AggregateDescriptor): boolean {
   if (distinct || !PARTIAL_AGGREGATES.has(name) || type.class === 'json') return false;

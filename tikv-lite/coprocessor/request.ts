@@ -1,4 +1,4 @@
-/** One coprocessor call to a region, and its answer: plain data, whatever transport carries it. */
+/** The request and response of one coprocessor call, independent of the transport. */
 
 import type { KeyRange, Ts } from '../../base/index.ts';
 import type { Batch, Datum, EvaluationContext, SqlError, SqlMode, SqlWarning, TimeZone } from '../../engine/index.ts';
@@ -7,15 +7,15 @@ import type { DagRequest } from './dag.ts';
 
 export interface CoprocessorRequest {
   readonly dag: DagRequest;
-  /** Of user keys: ascending, disjoint, inside the region. A reversed scan takes them from the last one down. */
+  /** Ascending, disjoint ranges of user keys inside the region. A reverse scan starts with the last. */
   readonly ranges: readonly KeyRange[];
   readonly at: ReadTs;
-  /** Transactions whose locks are read past. */
+  /** The transactions whose locks are ignored. */
   readonly bypass: ReadonlySet<Ts> | undefined;
   /** Values of the DAG's parameters by index. */
   readonly parameters: readonly Datum[];
   readonly settings: DagSettings;
-  /** The reply may end after so many rows of the scan, or before, and tells the rest; infinite: it covers all. */
+  /** The response ends after at most this many scanned rows and reports the rest. Infinity disables paging. */
   readonly pageRows: number;
 }
 
@@ -33,9 +33,9 @@ export type CoprocessorReply =
       readonly kind: 'rows';
       readonly batches: readonly Batch[];
       readonly warnings: readonly SqlWarning[];
-      /** What of the ranges has not been looked at; empty at the end. */
+      /** The ranges that remain to be scanned. */
       readonly rest: readonly KeyRange[];
-      /** What it was computed from; stores of earlier versions do not say. */
+      /** The rows and bytes examined. Older stores do not report them. */
       readonly examined?: { readonly rows: number; readonly bytes: number } | undefined;
     }
   /** A row could not be computed. */

@@ -1,9 +1,9 @@
 /**
- * Which functions may be computed by a store, and their signature numbers in tipb. A signature names a function and the
- * kind of value it works on; the kind is that of one of its arguments, of its result, or fixed. What is not listed is
- * computed where the query was asked.
+ * The functions that can be pushed down, and their signature numbers in tipb. A signature identifies a function and its
+ * evaluation type, which is that of an argument, that of the result, or fixed. Functions that are not listed are
+ * evaluated on the gateway.
  *
- * A name behind `or` is another spelling of the same thing, which comes back as the first.
+ * A name after `or` is an alias, which decodes as the first name.
  */
 
 import type { CallExpression, FieldType } from '../../engine/index.ts';
@@ -32,7 +32,7 @@ function evalKindOf(type: FieldType): EvalKind {
 interface Family {
   readonly name: string;
   readonly aliases: readonly string[];
-  /** Whose kind chooses the signature: an argument's, counted from 0, or the result's. */
+  /** What determines the signature: the type of an argument (counted from 0) or of the result. */
   readonly by: number | 'result';
   readonly signatures: Readonly<Partial<Record<EvalKind, number>>>;
   readonly argumentCounts: readonly [number, number];
@@ -56,7 +56,7 @@ function family(
   return { name, aliases, by, signatures, argumentCounts };
 }
 
-/** One signature, whatever the first argument is by then: binding has cast it. */
+/** A function with a single signature, because binding has already cast its arguments. */
 function plain(names: string, signature: number, count: number, most = count): Family {
   return family(names, 'result', Object.fromEntries(KINDS.map((kind) => [kind, signature])), [count, most]);
 }
@@ -151,13 +151,13 @@ const FAMILIES: readonly Family[] = [
   plain('upper or ucase', 7063, 1),
 ];
 
-/** Casts: ten times the kind of the value, and the kind wanted. */
+/** The signature of a cast is ten times the source kind plus the target kind. */
 const CAST_KINDS: readonly EvalKind[] = ['int', 'real', 'decimal', 'string', 'time', 'duration'];
 const TIME = CAST_KINDS.indexOf('time');
 const DURATION = CAST_KINDS.indexOf('duration');
 const LAST_CAST = CAST_KINDS.length * 10;
 export const LIKE_SIGNATURE = 4310;
-/** Conversions that binding puts in; they do the same, whatever their name. */
+/** The implicit conversions that binding inserts, which all behave alike. */
 const CASTS: ReadonlySet<string> = new Set(['cast', 'to decimal']);
 /** Targets of an explicit CAST that converts and does nothing else, such as rounding or cutting. */
 const PLAIN_TARGETS: ReadonlySet<string> = new Set(['int', 'real', 'string']);

@@ -1,9 +1,9 @@
 /**
- * What was committed, told to those who follow the store: binlogs and, later, columnar copies.
+ * The change data capture (CDC) interface, used by the binlog and by columnar replicas.
  *
- * A subscription hears of every committed version in its ranges exactly once, whatever becomes of the regions, their
- * leaders and the connections meanwhile. Versions come as they are applied, in no order among keys; `resolved` says up to
- * where nothing is missing.
+ * A subscription receives every committed version in its ranges exactly once, across splits, merges, leader changes and
+ * reconnects. Versions arrive as they are applied, in no order among keys. `resolved` reports the timestamp up to which
+ * the stream is complete.
  */
 
 import {
@@ -16,44 +16,51 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 
-/** One version of a key. Its bytes are shared: nobody changes them, and whoever keeps them for long copies them. */
+/**
+ * One version of a key. Its bytes are shared: they must not be modified, and must be copied if they are kept for long.
+ */
 export interface CommittedChange {
   readonly key: Key;
   readonly startTs: Ts;
   readonly commitTs: Ts;
   /** Undefined: the key was deleted. */
   readonly value: Uint8Array | undefined;
-  /** What was there before; undefined: nothing. */
+  /** The previous value, or undefined if there was none. */
   readonly oldValue: Uint8Array | undefined;
-  /** Its place in the transaction (`statement-order.ts`). */
+  /** Its position in the transaction (`statement-order.ts`). */
   readonly order: number | undefined;
 }
 
 export interface FeedListener {
-  /** While the answer is a promise, no more comes than what is under way already; writers never wait for it. */
+  /**
+   * Returning a promise applies backpressure: only changes already in flight arrive until it resolves. Writers never
+   * wait for it.
+   */
   changes(changes: readonly CommittedChange[]): ValueOrPromise<void>;
-  /** Everything committed at or below `ts` was handed over. Ascending; `ts` itself may be no commit's. */
+  /**
+   * Everything committed at or below `ts` has been delivered. The timestamps ascend and need not be commit timestamps.
+   */
   resolved(ts: Ts): void;
 }
 
 export interface FeedRequest {
   /** Disjoint, in key order. */
   readonly ranges: readonly KeyRange[];
-  /** Versions committed above it are told. */
+  /** Versions committed above this timestamp are delivered. */
   readonly after: Ts;
   /** Entries of indexes are left out. */
   readonly withoutIndexes?: boolean;
   /**
-   * What large transactions have prewritten waits here, so that it can be told as soon as they are decided. Without it that
-   * takes until the last of their keys is committed, and holds up everything later.
+   * Spill files for the prewrites of large transactions, which can then be delivered as soon as the primary commits.
+   * Without them, delivery waits for the last key's commit and delays all later changes.
    */
   readonly temporaryFiles?: TemporaryFiles;
   readonly listener: FeedListener;
-  /** The subscription has ended by itself: what it would have to tell is gone (garbage collection), or the store is. */
+  /** Called if the subscription fails, because its changes were garbage-collected or the store is gone. */
   failed(error: Error): void;
 }
 
-/** What keeps `resolved` where it is. */
+/** What holds back the resolved timestamp. */
 export interface FeedHoldUp {
   readonly regionId: RegionId;
   /** The oldest open transaction there, or undefined when the region has no leader or is being scanned. */
@@ -63,12 +70,15 @@ export interface FeedHoldUp {
 export interface FeedSubscription {
   readonly resolvedTs: Ts;
   readonly holdUp: FeedHoldUp | undefined;
-  /** Resolves as soon as `resolved` has reached `ts`, and has the stores hurry; rejects when the subscription ends first. */
+  /**
+   * Resolves when the resolved timestamp reaches `ts`, and asks the stores to advance it promptly. Rejects if the
+   * subscription ends first.
+   */
   reach(ts: Ts): Promise<void>;
   close(): void;
 }
 
-/** Garbage collection has taken versions that a subscription would have to tell. */
+/** Garbage collection has removed versions that a subscription still needs. */
 export class ChangesGone extends ExpectedError {
   override readonly name = 'ChangesGone';
 }

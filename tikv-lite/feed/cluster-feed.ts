@@ -1,4 +1,4 @@
-/** The change feed of a cluster: the placement driver knows where its regions are, each store tells of those it leads. */
+/** The change feed of a cluster. PD locates the regions, and each store streams the changes of those that it leads. */
 
 import type { KeyRange, StoreId, Timers } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';

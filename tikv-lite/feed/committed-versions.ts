@@ -1,7 +1,8 @@
 /**
- * The versions that an applied log entry commits, read off its operations: a `d` record is a new version unless the status
- * record in front of it says that only the status of its key changed. What it takes the place of moves to `h` in the same
- * batch, so the old value is at hand; only of long values it went there with an entry of its own (`Changes.takeCopies`).
+ * Extracts the committed versions from the operations of an applied log entry. A `d` record is a new version unless the
+ * preceding status record shows that only the key's status changed. The replaced version moves to `h` in the same
+ * batch, which supplies the old value, except for long values, which are moved by a separate entry
+ * (`Changes.takeCopies`).
  */
 
 import type { Key, Ts } from '../../base/index.ts';
@@ -44,14 +45,14 @@ export interface FoundChange extends CommittedChange {
   needsOldValue: boolean;
 }
 
-/** The record of an operation, the first one of a run, if it may be a version that no reader has seen. */
+/** Returns the record of an operation (the first one of a sorted batch) if it may be a new version. */
 export function newRecordOf(operation: WriteOperation): Uint8Array | undefined {
   if (operation.kind === 'delete' || operation.key.charCodeAt(0) !== DATA) return undefined;
   const record = operation.kind === 'run' ? operation.valueAt(0) : operation.value;
   return isNews(record) ? record : undefined;
 }
 
-/** What was put below all transactions (`mvcc/commands/ingest.ts`) is told to nobody. */
+/** Ingested versions (`mvcc/commands/ingest.ts`) have commit_ts 0 and are not delivered. */
 function isNews(record: Uint8Array): boolean {
   return isVersion(record) && (commitHighOf(record) !== 0 || commitLowOf(record) !== 0);
 }
@@ -93,7 +94,7 @@ export function committedVersions(
   return found;
 }
 
-/** Of `Changes.putFirstVersions`. */
+/** Adds the versions of a batch written by `Changes.putFirstVersions`. */
 function addFirstVersions(found: FoundChange[], run: SortedBatch, withoutIndexes: boolean): void {
   const first = newRecordOf(run);
   if (first === undefined) return;
@@ -122,16 +123,16 @@ function isStatusOf(before: WriteOperation | undefined, dataKey: Key): boolean {
   return decodeStatus(before.value).kind !== 'delete' && versionedUserKey(before.key) === plainUserKey(dataKey);
 }
 
-/** Objects and headers of an operation, roughly. */
+/** The approximate memory overhead of an operation. */
 const OPERATION_OVERHEAD = 200;
 
-/** An entry on its way to followers. */
+/** An applied entry that is queued for subscribers. */
 export class AppliedWrite {
   readonly sizeBytes: number;
   #operations: readonly WriteOperation[] | undefined;
   #changes: readonly FoundChange[] | undefined;
   #changesOfRows: readonly FoundChange[] | undefined;
-  /** Of an entry that commits nothing. */
+  /** Set for a prewrite of a large transaction. */
   readonly prewritten: PrewrittenKeys | undefined;
 
   constructor(entry: Uint8Array, operations: readonly WriteOperation[], prewritten?: PrewrittenKeys) {
@@ -140,7 +141,7 @@ export class AppliedWrite {
     this.sizeBytes = entry.length + OPERATION_OVERHEAD * keyCountOf(operations);
   }
 
-  /** Made when the first of them takes it, the same for all. */
+  /** Extracted on first use and shared by all subscribers. */
   get changes(): readonly FoundChange[] {
     if (this.#changes === undefined) {
       this.#changes = committedVersions(this.#operations ?? []);
@@ -149,7 +150,7 @@ export class AppliedWrite {
     return this.#changes;
   }
 
-  /** At least those that are no entries of indexes. */
+  /** The changes, possibly without index entries. */
   get changesOfRows(): readonly FoundChange[] {
     this.#changesOfRows ??= this.#changes ?? committedVersions(this.#operations ?? [], true);
     return this.#changesOfRows;

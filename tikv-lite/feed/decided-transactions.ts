@@ -1,15 +1,18 @@
-/** Large transactions whose primary is committed while they still have locks, as stores and their followers tell each other. */
+/**
+ * The commit timestamps of large transactions whose primary is committed while secondary locks remain. Stores and
+ * subscribers exchange them.
+ */
 
 import type { Ts } from '../../base/index.ts';
 import type { DecidedTransaction } from './region-feed.ts';
 
-/** The oldest is forgotten first; then its locks count until the last is gone. */
+/** The oldest entry is evicted first, after which its locks hold back the resolved ts until all are gone. */
 const MAX_TRANSACTIONS = 4096;
 
 export class DecidedTransactions {
   readonly #commitTs = new Map<Ts, Ts>();
 
-  /** False when it was known. */
+  /** Returns false if the transaction was already known. */
   note({ startTs, commitTs }: DecidedTransaction): boolean {
     if (this.#commitTs.has(startTs)) return false;
     this.#commitTs.set(startTs, commitTs);

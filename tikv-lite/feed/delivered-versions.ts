@@ -1,6 +1,6 @@
 /**
- * What was told of some keys above the timestamp to which they are resolved: whoever registers them anew hears it once more.
- * Mostly a few milliseconds' worth; while a large transaction commits, its part in one region.
+ * The versions delivered above a range's resolved ts, for deduplication when the range is registered again. This is
+ * usually a few milliseconds' worth, or one region's part of a large transaction while that commits.
  */
 
 import { type Key, NO_TS, type Ts } from '../../base/index.ts';
@@ -21,7 +21,7 @@ export class DeliveredVersions {
     if (commitTs > this.#newestTs) this.#newestTs = commitTs;
   }
 
-  /** What was committed at or below `resolvedTs` never comes again. */
+  /** Drops the versions at or below `resolvedTs`, which are never sent again. */
   forget(resolvedTs: Ts): void {
     if (this.#keys.length === 0) return;
     if (this.#newestTs <= resolvedTs) {
@@ -39,7 +39,7 @@ export class DeliveredVersions {
       if (isWanted(key)) other.add({ key, commitTs: this.#timestamps[i] as Ts });
   }
 
-  /** To look versions up by `versionName`. */
+  /** Returns the set of their `versionName`s. */
   names(): ReadonlySet<string> {
     return new Set(this.#keys.map((key, i) => versionName({ key, commitTs: this.#timestamps[i] as Ts })));
   }

@@ -1,19 +1,19 @@
-/** Entries of indexes among the keys of tables: `t`, the table's number, `_i`. */
+/** Recognizes index keys, which begin with `t`, the table id and `_i`. */
 
 import type { Key } from '../../base/index.ts';
 
 const TABLE = 't'.charCodeAt(0);
 const INDEX = 'i'.charCodeAt(0);
-/** Behind the letter and a number of 8 bytes. */
+/** The offset after the letter and the 8-byte table id. */
 const SEPARATOR_AT = 9;
 
-/** `start`: where the user's key begins. */
+/** `start` is the offset of the user key. */
 export function isIndexKey(key: Key, start = 0): boolean {
   const at = start + SEPARATOR_AT;
   return key.length > at + 1 && key.charCodeAt(start) === TABLE && key.charCodeAt(at + 1) === INDEX && key[at] === '_';
 }
 
-/** The same of both keys, and of all that may lie between them. */
+/** Returns whether both keys, and so all between them, are index keys of one table. */
 export function areIndexKeys(first: Key, last: Key, start = 0): boolean {
   return isIndexKey(first, start) && last.startsWith(first.slice(0, start + SEPARATOR_AT + 2));
 }

@@ -1,8 +1,9 @@
 /**
- * The large transactions that one registration is told of as they prewrite: those that had no lock in the region when it took
- * hold, so that it lacks none of their changes. Of the others it hears as of small ones, key by key as they are committed.
+ * The large transactions whose prewrites are streamed to one registration. Only transactions with no lock in the region
+ * at registration time qualify, so that no change is missed. The others are delivered key by key at commit, like small
+ * ones.
  *
- * The primary is always told by its commit: its lock may be written several times, to keep it alive.
+ * The primary key is always delivered at its commit, because heartbeats may rewrite its lock several times.
  */
 
 import type { Key, Ts } from '../../base/index.ts';
@@ -13,16 +14,16 @@ import type { DecidedTransaction, FeedEvent } from './region-feed.ts';
 
 interface Told {
   readonly primary: Key;
-  /** A commit of it was told, and with it the commit_ts. */
+  /** One of its commits has been delivered, and with it the commit_ts. */
   isDecided: boolean;
-  /** The commit_ts is known from elsewhere, and on its way. */
+  /** A 'decided' event with a commit_ts learned elsewhere is queued. */
   isAnnounced: boolean;
-  /** That it has no locks any more is on its way. */
+  /** An 'unlocked' event is queued. */
   isUnlocked: boolean;
 }
 
 export class LargeTransactions {
-  /** They began before the registration. */
+  /** The transactions that already had locks at registration time. */
   readonly #earlier: ReadonlySet<Ts>;
   readonly #told = new Map<Ts, Told>();
 
@@ -38,7 +39,7 @@ export class LargeTransactions {
     return this.#told.has(startTs);
   }
 
-  /** Locks were written. Answers whether their changes are told now. */
+  /** Records a prewrite, and returns whether its changes are to be delivered now. */
   begin({ startTs, primary }: Pick<PrewrittenKeys, 'startTs' | 'primary'>): boolean {
     if (this.#earlier.has(startTs)) return false;
     if (!this.#told.has(startTs))
@@ -46,7 +47,7 @@ export class LargeTransactions {
     return true;
   }
 
-  /** Whether a committed change was told when it was prewritten. */
+  /** Returns whether a committed change was already delivered as a prewrite. */
   hasTold({ startTs, key }: CommittedChange): boolean {
     const told = this.#told.get(startTs);
     return told !== undefined && key !== told.primary;
@@ -64,7 +65,10 @@ export class LargeTransactions {
     return decided;
   }
 
-  /** What is to be told before the region is resolved any further. `locked` has locks in it. */
+  /**
+   * Returns the events to send before the resolved ts advances. `locked` are the transactions that still have locks in
+   * the region.
+   */
   news(requestId: number, locked: readonly Ts[], decided: DecidedTransactions): readonly FeedEvent[] {
     const news: FeedEvent[] = [];
     for (const [startTs, told] of this.#told) {
@@ -80,7 +84,7 @@ export class LargeTransactions {
     return news;
   }
 
-  /** 'unlocked' was told. */
+  /** Called once 'unlocked' has been delivered. */
   forget(startTs: Ts): void {
     this.#told.delete(startTs);
   }

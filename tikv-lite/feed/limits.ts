@@ -1,27 +1,32 @@
-/** Bounds of change feeds, and what happens at them. */
+/** The limits of change feeds, and what happens when they are reached. */
 
-/** Applied entries that a store keeps for those who come back; who needs older ones has its regions scanned. */
+/** The recently applied entries that a store keeps for reconnecting subscribers. Older changes require a scan. */
 export const MAX_RECENT_BYTES = 32 << 20;
-/** What of them outlives an orderly end of the store. */
+/** The part of them that is persisted at a clean shutdown. */
 export const MAX_KEPT_BYTES = 4 << 20;
-/** And a crash behind a checkpoint: followers do not note that they have come past every small write. */
+/**
+ * The part that each checkpoint persists for a crash, because subscribers do not save their position after every small
+ * write.
+ */
 export const MAX_CHECKPOINTED_BYTES = 160 << 10;
-/** What one follower has not taken yet; beyond it a region is refused to it, and told again later from the data. */
+/**
+ * The limit on one subscriber's queue. Beyond it a region is dropped as congested, and later catches up from the data.
+ */
 export const MAX_WAITING_BYTES = 32 << 20;
-/** Changes that are handed over at once. */
+/** The limits on the changes delivered in one batch. */
 export const MAX_CHANGES_AT_ONCE = 1024;
 export const MAX_BYTES_AT_ONCE = 4 << 20;
-/** A prewritten change counts as so many: what was there before has to be read. */
+/** A prewritten change counts this many times, because its old value has to be read. */
 export const PREWRITE_WEIGHT = 8;
-/** Regions that are read for followers at the same time; others wait for their turn. */
+/** The limit on concurrent incremental scans. Further registrations wait. */
 export const MAX_SCANS = 2;
 /** Records looked at in one step of a scan. */
 export const SCAN_PAGE = 512;
-/** How long committed changes are gathered before they are told. */
+/** How long committed changes are batched before they are delivered. */
 export const GATHER_MS = 20;
-/** How often a follower hears how far a store is where nothing happens. */
+/** How often an idle store sends its resolved ts. */
 export const IDLE_MS = 5000;
-/** How long keys wait at most between two attempts to register them. */
+/** The longest backoff between attempts to register a range. */
 export const MAX_RETRY_MS = 1000;
-/** How often transactions that hold regions up are looked after. */
+/** How often the locks that hold back a region's resolved ts are resolved. */
 export const SETTLE_MS = 500;

@@ -1,4 +1,4 @@
-/** The change feed of a store that is alone, within its process. */
+/** The in-process change feed of a standalone store. */
 
 import type { KeyRange, StoreId, Timers } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';

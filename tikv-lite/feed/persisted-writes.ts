@@ -1,10 +1,9 @@
 /**
- * What the recent writes were at a checkpoint, kept in the engine beside the data: the entries in front of the checkpoint are
- * not replayed, so a start would know nothing of them. A checkpoint keeps the last of them, and up to where the others
- * reached.
+ * Persists the feed's recent writes in the engine at each checkpoint, because entries before the checkpoint are not
+ * replayed at startup. The record holds the newest entries and the timestamp that bounds the others.
  *
- * A record counts for the checkpoint it names. One that is missing, of another format or of a checkpoint that never came to
- * stand, as after a while with an older version, costs those who follow the store a scan and nothing else.
+ * A record is valid only for the checkpoint that it names. If it is missing, has another format or names a checkpoint
+ * that never completed (as after running an older version), subscribers only need an extra scan.
  */
 
 import { ByteReader, ByteWriter, decodeUint64, encodeUint64, type Key, type Ts } from '../../base/index.ts';
@@ -15,10 +14,10 @@ export const keptWritesKey = '\x01feed' as Key;
 export interface KeptWrites {
   /** The checkpoint that it belongs to. */
   readonly checkpoint: string;
-  /** Above it nothing was committed before the first of the entries. */
+  /** Everything committed above this timestamp is in `entries`. */
   readonly wholeAbove: Ts;
   readonly entries: readonly Uint8Array[];
-  /** Summaries stand behind all the rest, where versions that write none do not look. */
+  /** Summaries are encoded at the end, where older versions do not read. */
   readonly summary?: SpanSummary | undefined;
 }
 
@@ -64,7 +63,7 @@ export function decodeKeptWrites(record: Uint8Array): readonly KeptWrites[] {
   const all = Array.from({ length: reader.uvarintNumber() }, () => {
     const checkpoint = reader.key();
     const wholeAbove = decodeUint64(reader.key()) as Ts;
-    // Copies: a part that stays would hold the whole record.
+    // Copy the entries, so that they do not pin the whole record.
     const entries = Array.from({ length: reader.uvarintNumber() }, () => Uint8Array.from(reader.sizedBytes()));
     return { checkpoint, wholeAbove, entries };
   });

@@ -1,4 +1,7 @@
-/** What one transaction has prewritten in one region, on the follower's side: it waits in a temporary file for the commit_ts. */
+/**
+ * The subscriber's buffer for one transaction's prewrites in one region. They wait in a temporary file for the
+ * commit_ts.
+ */
 
 import {
   assert,
@@ -17,7 +20,7 @@ import type { PrewrittenChange } from './prewritten-versions.ts';
 /** key length(4) length of value(4) and of old value(4), each plus one or 0 for none · order(6) plus one · key value old value */
 const HEADER = 18;
 
-/** Read back and handed over together, in a turn of its own. */
+/** The amount read back and delivered between two yields. */
 const PAGE_BYTES = 256 * 1024;
 
 interface Page {
@@ -27,7 +30,7 @@ interface Page {
 
 export class PrewrittenChanges {
   readonly startTs: Ts;
-  /** Undefined while the transaction may still come to nothing. */
+  /** Undefined while the transaction may still roll back. */
   commitTs: Ts | undefined;
   readonly #file: SpillFile;
   readonly #pages: Page[] = [];
@@ -37,7 +40,7 @@ export class PrewrittenChanges {
     this.#file = new SpillFile(files);
   }
 
-  /** A promise while the disk does not keep up. */
+  /** Returns a promise while the spill file applies backpressure. */
   add(changes: readonly PrewrittenChange[]): Promise<void> | undefined {
     const bytes = encode(changes);
     const { offset } = this.#file.append(bytes);
@@ -47,10 +50,10 @@ export class PrewrittenChanges {
     return this.#file.whenWritten();
   }
 
-  /** All of them, once `commitTs` is known. */
+  /** Delivers all changes. `commitTs` must be known. */
   async handOver(take: (changes: readonly CommittedChange[]) => ValueOrPromise<void>, timers: Timers): Promise<void> {
     const { startTs, commitTs } = this;
-    assert(commitTs !== undefined, 'what may come to nothing is told to nobody');
+    assert(commitTs !== undefined, 'only committed changes are delivered');
     for (const { offset, length } of this.#pages) {
       const read = this.#file.read(offset, length);
       await take(decode(isPromise(read) ? await read : read, { startTs, commitTs }));
@@ -59,7 +62,7 @@ export class PrewrittenChanges {
   }
 
   close(): void {
-    // A file that cannot be removed goes with the next start.
+    // A file that cannot be removed is deleted at the next start.
     Promise.resolve(this.#file.close()).catch(() => undefined);
   }
 }
@@ -86,7 +89,7 @@ function encode(changes: readonly PrewrittenChange[]): Buffer {
   return bytes;
 }
 
-/** Their values are views. */
+/** The returned values are views of the page. */
 function decode(
   page: Uint8Array,
   { startTs, commitTs }: { readonly startTs: Ts; readonly commitTs: Ts },

@@ -1,6 +1,6 @@
 /**
- * What large transactions have prewritten, read off the operations of an applied entry. Their keys are committed one after the
- * other, which takes seconds; a follower that has them already needs only the commit_ts.
+ * Extracts the prewrites of large transactions from an applied entry. Committing all their keys takes seconds, but a
+ * subscriber that already has the prewrites needs only the commit_ts.
  */
 
 import type { Key, Ts } from '../../base/index.ts';
@@ -13,12 +13,12 @@ import { commitTsOf, isPut, valueBytesOf } from '../mvcc/version.ts';
 import type { CommittedChange } from './change-feed.ts';
 import { areIndexKeys } from './index-keys.ts';
 
-/** A change whose transaction may still come to nothing. */
+/** A change whose transaction may still roll back. */
 export type PrewrittenChange = Omit<CommittedChange, 'commitTs'>;
 
 const LOCK = LOCK_FAMILY.charCodeAt(0);
 
-/** The first lock in the entry, if it is one of a large transaction: then all in it are of the same. */
+/** Returns the first lock of the entry if it belongs to a large transaction, as all its other locks then do. */
 export function largeLockIn(operations: readonly WriteOperation[]): Uint8Array | undefined {
   for (const operation of operations) {
     if (operation.kind === 'delete' || operation.key.charCodeAt(0) !== LOCK) continue;
@@ -45,14 +45,14 @@ export class PrewrittenKeys {
     return keyCountOf(this.#operations);
   }
 
-  /** True where one look tells that all of them are entries of indexes. */
+  /** True if a quick check shows that all keys are index keys. */
   get areOfIndexes(): boolean {
     return this.#operations.every(
       (run) => run.kind === 'run' && areIndexKeys(run.key, run.lastKey, LOCK_FAMILY.length),
     );
   }
 
-  /** What is to become of the keys that are wanted, with what is there now. */
+  /** Returns the pending changes of the wanted keys, with their old values. */
   async changes(reader: KvReader, wants: (key: Key) => boolean): Promise<readonly PrewrittenChange[]> {
     const found = new WantedLocks(this.startTs, wants);
     for (const operation of this.#operations) {
@@ -60,7 +60,7 @@ export class PrewrittenKeys {
       if (operation.kind === 'run') found.addRun(operation);
       else found.add(plainUserKey(operation.key), operation.value);
     }
-    // Found also when the transaction, and others after it, are committed by now.
+    // The old value is found even if this and later transactions have committed by now.
     for (const { change, baseTs } of found.takeOldValues(await fetchNewest(reader, found.keys))) {
       const [older] = await reader.scan(historyRange(change.key, baseTs), 1, false);
       change.oldValue = valueIn(older?.value);
@@ -76,7 +76,7 @@ interface FoundLock extends PrewrittenChange {
 /** A key that has a newer version than it had when it was locked. */
 interface Overtaken {
   readonly change: FoundLock;
-  /** Whatever the key was before was committed at or below it, and the transaction commits above. */
+  /** The old value was committed at or below this timestamp, and the transaction commits above it. */
   readonly baseTs: Ts;
 }
 
@@ -105,7 +105,7 @@ class WantedLocks {
     this.changes.push({ key, startTs: this.#startTs, value, order, oldValue: undefined });
   }
 
-  /** From the `d` records of `keys`; answers those of which these do not tell. */
+  /** Sets the old values from the `d` records of `keys`, and returns the changes that need a history lookup. */
   takeOldValues(newest: readonly (Uint8Array | undefined)[]): readonly Overtaken[] {
     const startTs = this.#startTs;
     const overtaken: Overtaken[] = [];

@@ -1,10 +1,10 @@
 /**
- * The entries that were applied here lately and committed something: whoever follows the store from a moment ago on needs
- * no scan. Leaders and followers apply the same entries, and the start of a store replays those since its last checkpoint,
- * so every replica has them. Bounded in bytes; the oldest go first.
+ * A buffer of recently applied entries with commits, so that a subscriber that resumes from a recent timestamp needs no
+ * scan. Every replica has it, because leaders and followers apply the same entries and a restart replays those since
+ * the last checkpoint. It is bounded in bytes, and the oldest entries are dropped first.
  *
- * They are kept as the log had them, one object for each: keeping their operations alive would cost the writer more than all
- * the rest of the feed.
+ * Entries are kept in their encoded form. Retaining their operations would cost the writer more than all the rest of
+ * the feed.
  */
 
 import { type KeyRange, MAX_TS, NO_TS, type RegionId, type Ts } from '../../base/index.ts';
@@ -19,14 +19,14 @@ import type { KeptWrites } from './persisted-writes.ts';
 import type { FeedRegistration } from './region-feed.ts';
 import { WrittenSpans } from './written-spans.ts';
 
-/** Entries that go and are looked up together. */
+/** The size of a block, the unit in which entries are looked up and dropped. */
 const BLOCK_BYTES = 128 << 10;
 const ENTRY_OVERHEAD = 100;
 
 interface Block {
   readonly entries: readonly Uint8Array[];
   readonly sizeBytes: number;
-  /** Halves of the greatest commit_ts up to here. */
+  /** The halves of the greatest commit_ts up to this block. */
   readonly high: number;
   readonly low: number;
 }
@@ -41,9 +41,9 @@ export class RecentWrites {
   #entriesBytes = 0;
   #high = 0;
   #low = 0;
-  /** Nothing above it was applied before the first entry that came; MAX_TS while that is unknown. */
+  /** An upper bound on the commits applied before the first entry, or MAX_TS while it is unknown. */
   #beganAt = MAX_TS;
-  /** The greatest commit_ts among those that had to go. */
+  /** The greatest commit_ts among the dropped entries. */
   #droppedTs = NO_TS;
   /** The same as `#beganAt` for regions whose data a snapshot replaced. */
   readonly #replacedAt = new Map<RegionId, Ts>();
@@ -57,7 +57,7 @@ export class RecentWrites {
     return this.#sizeBytes + this.#entriesBytes;
   }
 
-  /** `entry` is the encoded form of `operations`. False when it commits nothing. */
+  /** Adds an entry, the encoded form of `operations`. Returns false if it commits nothing. */
   add(entry: Uint8Array, operations: readonly WriteOperation[]): boolean {
     let hasCommits = false;
     for (const operation of operations) {
@@ -90,12 +90,12 @@ export class RecentWrites {
     }
   }
 
-  /** To be called before the placement driver is asked for the timestamp that goes to `note`. */
+  /** Must be called before PD is asked for the timestamp that is passed to `note`. */
   asking(): void {
     this.#isReplacedSinceAsking = false;
   }
 
-  /** `freshTs` is above everything that was missing here when it was asked for. */
+  /** `freshTs` is above all commits that were missing from the buffer when it was requested. */
   note(freshTs: Ts): void {
     if (this.#beganAt === MAX_TS) {
       this.#beganAt = freshTs;
@@ -111,19 +111,19 @@ export class RecentWrites {
     }
   }
 
-  /** The data of a region was replaced by a snapshot: what it brought never came by here. */
+  /** Records that a snapshot replaced a region's data, whose commits are therefore not in the buffer. */
   replaced(regionId: RegionId): void {
     this.#replacedAt.set(regionId, MAX_TS);
     this.#isReplacedSinceAsking = true;
   }
 
-  /** `regionId` has keys of `origin` now. */
+  /** Records that `regionId` has taken over keys of `origin`. */
   inherit(regionId: RegionId, origin: RegionId): void {
     const ts = this.#replacedAt.get(origin) ?? NO_TS;
     if (ts > (this.#replacedAt.get(regionId) ?? NO_TS)) this.#replacedAt.set(regionId, ts);
   }
 
-  /** Before anything is added. */
+  /** Must be called before anything is added. */
   restore({ wholeAbove, entries, summary }: Omit<KeptWrites, 'checkpoint'>): void {
     this.#spans.begin(summary ?? { wholeAbove, spans: [] });
     this.#beganAt = wholeAbove;
@@ -135,7 +135,9 @@ export class RecentWrites {
     }
   }
 
-  /** What `restore` needs of the state now, with the newest entries as far as `maxBytes` allows; undefined while unknown. */
+  /**
+   * Returns the state for `restore`, with at most `maxBytes` of the newest entries, or undefined while it is unknown.
+   */
   keep(maxBytes: number): Omit<KeptWrites, 'checkpoint'> | undefined {
     if (this.#entries.length > 0) this.#closeBlock();
     const replacedTs = [...this.#replacedAt.values()].reduce(greater, NO_TS);
@@ -156,7 +158,7 @@ export class RecentWrites {
     };
   }
 
-  /** What has to be scanned for a follower of whom entries are missing. */
+  /** Returns the ranges to scan for a subscriber that the buffer cannot serve. */
   rangesFor({
     regionId,
     range,

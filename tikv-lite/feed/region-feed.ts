@@ -1,7 +1,7 @@
 /**
- * How a store is followed region by region, in one process and over the network alike. What a registration is told ends
- * when the region changes, has another leader or is too much at once; whoever follows registers anew from where the region
- * was resolved, and passes over what was told already.
+ * The per-region change feed protocol between a store and a subscriber, the same in one process and over the network. A
+ * registration ends when the region changes, loses its leader or is congested. The subscriber then registers again from
+ * the region's resolved ts and skips duplicates.
  */
 
 import type { Key, KeyRange, RegionId, Ts, ValueOrPromise } from '../../base/index.ts';
@@ -11,16 +11,16 @@ import type { CommittedChange } from './change-feed.ts';
 import type { PrewrittenChange } from './prewritten-versions.ts';
 
 export interface FeedRegistration {
-  /** Of the stream's own choice, used once. */
+  /** Chosen by the subscriber, and never reused on a stream. */
   readonly requestId: number;
   readonly regionId: RegionId;
-  /** Of the region as the follower knows it. */
+  /** The region version that the subscriber knows. */
   readonly epochVersion: number;
   /** All of the region or a part of it. */
   readonly range: KeyRange;
   readonly after: Ts;
   readonly withoutIndexes: boolean;
-  /** Large transactions are told as they are prewritten, where the store can do that. */
+  /** Requests the changes of large transactions at prewrite time, if the store supports that. */
   readonly aheadOfCommit: boolean;
 }
 
@@ -37,23 +37,23 @@ export interface DecidedTransaction {
 
 export type FeedEvent =
   | { readonly kind: 'changes'; readonly requestId: number; readonly changes: readonly CommittedChange[] }
-  /** What was committed before the registration was told; from here on everything comes once. */
+  /** The initial scan is complete. From here on every change is sent once. */
   | { readonly kind: 'initialized'; readonly requestId: number }
   /**
-   * What a large transaction has prewritten. But for its primary this is not told again: the transaction is 'decided' before
-   * the region is resolved up to its commit_ts, or 'unlocked' without that when it came to nothing.
+   * The prewrites of a large transaction, which are not sent again except for the primary. A 'decided' event follows
+   * before the resolved ts reaches the commit_ts, or only an 'unlocked' event if it rolled back.
    */
   | { readonly kind: 'prewritten'; readonly requestId: number; readonly changes: readonly PrewrittenChange[] }
   | { readonly kind: 'decided'; readonly requestId: number; readonly transaction: DecidedTransaction }
   | { readonly kind: 'unlocked'; readonly requestId: number; readonly startTs: Ts }
-  /** Everything committed at or below `ts` was told. */
+  /** Everything committed at or below `ts` has been sent. */
   | { readonly kind: 'resolved'; readonly requestIds: readonly number[]; readonly ts: Ts }
   | { readonly kind: 'held-up'; readonly requestId: number; readonly transaction: OpenTransaction | undefined }
   /** Nothing more comes for the registration. */
   | { readonly kind: 'failed'; readonly requestId: number; readonly error: RegionError };
 
 export interface FeedFollower {
-  /** In order. While the answer is a promise nothing more comes. */
+  /** Receives events in order. If it returns a promise, no more are sent until that resolves. */
   take(events: readonly FeedEvent[]): ValueOrPromise<void>;
   /** The connection is gone, and all registrations with it. */
   lost(error: unknown): void;
@@ -62,11 +62,16 @@ export interface FeedFollower {
 export interface FeedStream {
   register(registration: FeedRegistration): void;
   deregister(requestId: number): void;
-  /** The follower waits: what can be resolved is told at once. */
+  /** Asks the store to advance the resolved ts immediately. */
   hurry(): void;
-  /** Transactions that will commit above some timestamp: their locks keep nothing from being resolved up to there. */
+  /**
+   * Reports pushed min_commit_ts values, up to which the locks of these transactions no longer hold back the resolved
+   * ts.
+   */
   pushed(transactions: readonly PushedTransaction[]): void;
-  /** Its primary is committed: locks that it still has keep nothing from being resolved for those who were told of them. */
+  /**
+   * Reports a committed primary. The remaining locks no longer hold back subscribers that have received the prewrites.
+   */
   decided(transaction: DecidedTransaction): void;
   close(): void;
 }

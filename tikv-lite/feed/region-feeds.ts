@@ -1,10 +1,11 @@
 /**
- * Change feeds at their source: a store tells its followers what is applied to the regions it leads.
+ * The CDC source of a store: it observes the regions that the store leads and streams their applied changes to
+ * subscribers.
  *
- * It observes the store. A registration takes hold between two turns of the store, when the data and what was told of it
- * agree: everything from before comes out of the recent writes or a view of the data, everything later as it is applied.
- * So each version is told once. A region is resolved up to a fresh timestamp, or to where an open transaction holds it;
- * that is asked for when something was committed, when a follower waits, and now and then.
+ * A registration takes effect between two rounds of the store loop, when the data matches the changes observed so far.
+ * Earlier changes come from the recent writes or from a snapshot scan, and later ones as they are applied, so each
+ * version is sent once. A region's resolved ts advances to a fresh timestamp unless an open transaction holds it back.
+ * It is computed after commits, on a subscriber's request, and periodically.
  */
 
 import {
@@ -35,10 +36,10 @@ import type { FeedFollower, FeedRegistration, FeedStream } from './region-feed.t
 import { type Backlog, Registration, type ResolvedState, StoreStream } from './store-stream.ts';
 import { versionsAbove } from './version-scan.ts';
 
-/** A transaction is named once it holds a region back for so long. */
+/** A transaction is reported once it has held a region back for this long. */
 const HOLD_UP_MS = 500;
 const RETRY_MS = 100;
-/** Between two questions about sleeping regions, for each of them. */
+/** The pause per hibernated region between two leadership checks. */
 const PROOF_PAUSE_MS = 0.04;
 
 /** What feeds need of a store. */
@@ -47,10 +48,10 @@ export interface FedStore {
   region(regionId: RegionId): RegionReplica | undefined;
 }
 
-/** How far regions are whose leaders sleep: they have no lease, and others have to agree that they still lead. */
+/** The resolved ts of hibernated regions, whose leaders have no lease and need a quorum to confirm their leadership. */
 export interface Sleepers {
   readonly safe: SafeTimestamps;
-  /** `RegionFeeds.proved` is called when something came of it. */
+  /** Starts the leadership check. `RegionFeeds.proved` is called on success. */
   prove(regionIds: readonly RegionId[]): Promise<void>;
 }
 
@@ -75,23 +76,23 @@ export class RegionFeeds implements RegionObserver {
   #joining: Joining[] = [];
   readonly #scanning = new Set<Registration>();
   readonly #decided = new DecidedTransactions();
-  /** Regions whose data was read for followers, so far. */
+  /** The total number of incremental scans. */
   scans = 0;
-  /** Regions that were refused to followers, because these did not keep up. */
+  /** The total number of registrations dropped because their subscriber lagged. */
   refusals = 0;
-  /** Of the last checkpoint, without entries. */
+  /** The record of the last checkpoint, without its entries. */
   #kept: KeptWrites | undefined;
   #store: FedStore | undefined;
   #sleepers: Sleepers | undefined;
-  /** Followed, and without a lease when they were looked at last. */
+  /** The subscribed regions that had no lease at the last check. */
   #asleep: RegionId[] = [];
   #isProving = false;
   #timer: TimerHandle | undefined;
-  /** When the timer goes off: soon, or when a while is over in which nothing happened. */
+  /** Whether the timer is set to the short batching delay instead of the idle interval. */
   #isSoon = false;
   #isAsking = false;
   #asksAgain = false;
-  /** A follower waits for something that was committed elsewhere. */
+  /** A subscriber is waiting for a timestamp that was committed elsewhere. */
   #isHurried = false;
   #isClosed = false;
 
@@ -100,7 +101,7 @@ export class RegionFeeds implements RegionObserver {
     this.#recent = new RecentWrites(options.recentBytes);
   }
 
-  /** Until then it only listens. */
+  /** Starts to serve subscribers. Before this call, changes are only recorded. */
   start(store: FedStore, sleepers?: Sleepers): void {
     this.#store = store;
     this.#sleepers = sleepers;
@@ -152,7 +153,7 @@ export class RegionFeeds implements RegionObserver {
     return this.#store;
   }
 
-  // The store.
+  // Store observer callbacks.
 
   opening(reader: KvReader, checkpoint: string | undefined): void {
     if (checkpoint === undefined) {
@@ -171,7 +172,7 @@ export class RegionFeeds implements RegionObserver {
     return recent && { checkpoint, ...recent };
   }
 
-  /** The one before stays beside it: a crash may come before the new checkpoint stands. */
+  /** Also keeps the previous record, because a crash may come before the new checkpoint is durable. */
   checkpoint(name: string, isLast: boolean): WriteOperation | undefined {
     const kept = this.#keep(name, isLast ? MAX_KEPT_BYTES : MAX_CHECKPOINTED_BYTES);
     if (kept === undefined) return undefined;
@@ -232,7 +233,7 @@ export class RegionFeeds implements RegionObserver {
     this.#timer = this.#options.timers.after(GATHER_MS, () => this.#advance());
   }
 
-  /** Lets in who waits, tells how far regions are, and hands over what has gathered. */
+  /** Admits pending registrations, advances the resolved ts, and flushes the queued changes. */
   #advance(): void {
     if (this.#isClosed) return;
     if (this.#isAsking) {
@@ -283,7 +284,7 @@ export class RegionFeeds implements RegionObserver {
     else if (this.#streams.size > 0) this.#timer = this.#options.timers.after(delayMs, () => this.#advance());
   }
 
-  /** Asks about sleeping regions, with at most a twentieth of a core. */
+  /** Confirms the leadership of hibernated regions, using at most 5 % of a core. */
   #prove(): void {
     if (this.#sleepers === undefined || this.#isProving) return;
     this.#isProving = true;
@@ -294,12 +295,15 @@ export class RegionFeeds implements RegionObserver {
     this.#sleepers.prove(this.#asleep).then(() => this.#options.timers.after(pauseMs, over), over);
   }
 
-  /** Sleeping regions were proved to be led here up to a later timestamp. */
+  /** Called when the leadership of hibernated regions was confirmed up to a later timestamp. */
   proved(): void {
     if (this.#streams.size > 0) this.#soon();
   }
 
-  /** Decided transactions that still have locks in the region, and of which the follower lacks nothing. */
+  /**
+   * Returns the committed transactions that still have locks in the region, but whose changes the subscriber has in
+   * full.
+   */
   #toldWhole(registration: Registration): ReadonlySet<Ts> | undefined {
     const { large, regionId } = registration;
     if (large === undefined) return undefined;
@@ -313,10 +317,7 @@ export class RegionFeeds implements RegionObserver {
     return whole.length > 0 ? new Set(whole) : undefined;
   }
 
-  /**
-   * Undefined while nothing is known: the region is led by somebody else, or not served yet. Large transactions in `except`
-   * do not count.
-   */
+  /** Returns undefined if this store does not lead or serve the region. Large transactions in `except` are ignored. */
   #resolvedState(regionId: RegionId, freshTs: Ts, except?: ReadonlySet<Ts>): ResolvedState | undefined {
     const replica = this.#openStore().region(regionId);
     if (replica === undefined || !replica.isLeader || replica.isMerging) return undefined;
@@ -347,7 +348,7 @@ export class RegionFeeds implements RegionObserver {
     const { stream, request } = joining;
     const { regionId, range, after } = request;
     const replica = this.#openStore().region(regionId);
-    // Others may know more than a leader without a lease has applied.
+    // A leader without a lease may have been superseded and be missing entries.
     const confirmed = replica?.hasLease === false ? replica.confirmLeadership() : undefined;
     if (confirmed !== undefined) {
       confirmed.then(
@@ -402,7 +403,7 @@ export class RegionFeeds implements RegionObserver {
   }
 }
 
-/** The view is let go of at the end, also if nothing was read. */
+/** Releases the snapshot at the end, even if nothing was read. */
 function changesIn(view: KvSnapshot, ranges: readonly KeyRange[], after: Ts): Backlog {
   const versions = versionsAbove(view, ranges, after);
   const end = async (): Promise<IteratorReturnResult<void>> => {
@@ -431,7 +432,7 @@ function isKnownAs(replica: RegionReplica, { epochVersion, range }: FeedRegistra
   return replica.epoch.version === epochVersion && range.start >= start && endOf(range) <= endOf({ start, end });
 }
 
-/** What the follower does next. */
+/** Returns the error that tells the subscriber how to retry. */
 function refusal(replica: RegionReplica | undefined, request: FeedRegistration): RegionError {
   const { regionId } = request;
   if (replica === undefined) return new RegionError('region-not-found', regionId, 'the region is not on this store');

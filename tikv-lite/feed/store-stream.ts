@@ -1,9 +1,9 @@
 /**
- * One follower of a store: its registrations, and what they are to be told, in the order in which it was applied. A step hands
- * over some of what waits, else some of what an earlier state of a region still owes.
+ * The store's stream to one CDC subscriber: its registrations, and their events in apply order. Each step sends some
+ * queued events and a part of one initial scan.
  *
- * Nobody who writes waits for a follower. What it does not take is kept up to a limit; then the region with most of it is
- * refused, and comes back later with a registration from where it was resolved.
+ * Writers never wait for a subscriber. Its events are queued up to a limit, beyond which the region with the largest
+ * share is dropped as congested. The subscriber registers that region again from its resolved ts.
  */
 
 import { type Key, type RegionId, type Timers, type Ts, yieldNow } from '../../base/index.ts';
@@ -27,25 +27,25 @@ import type {
   OpenTransaction,
 } from './region-feed.ts';
 
-/** What a region owes from before the registration; ends with it. */
+/** The changes from before a registration (its initial scan). It is closed with the registration. */
 export type Backlog = AsyncIterator<readonly CommittedChange[], void>;
 
 export class Registration {
   readonly request: FeedRegistration;
   readonly stream: StoreStream;
   backlog: Backlog | undefined;
-  /** Told so far. */
+  /** The last resolved ts that was sent. */
   resolvedTs: Ts;
-  /** Everything committed at or below is among what the backlog tells. */
+  /** The backlog covers everything committed at or below this timestamp. */
   readonly coveredTs: Ts;
   holder: OpenTransaction | undefined;
   waitingBytes = 0;
-  /** Of new changes nothing is kept any more; once the backlog is told the registration ends. */
+  /** New changes are dropped, and the registration ends once its backlog is sent. */
   isCongested = false;
   isOver = false;
   /** The request covers all keys of the region. */
   readonly isWhole: boolean;
-  /** Those that are told as they are prewritten, if that is wanted. */
+  /** The large transactions that are streamed at prewrite time, if requested. */
   readonly large: LargeTransactions | undefined;
 
   constructor(
@@ -65,7 +65,7 @@ export class Registration {
     return this.request.regionId;
   }
 
-  /** What is told of earlier times may be of other regions. */
+  /** Backlog changes (`isEarlier`) may belong to other regions, so their range is always checked. */
   wants(change: CommittedChange, isEarlier: boolean): boolean {
     const { after } = this.request;
     return this.follows(change.key, isEarlier) && (this.resolvedTs > after || change.commitTs > after);
@@ -78,7 +78,7 @@ export class Registration {
   }
 }
 
-/** How far a region is, and what keeps it there if that is far behind. */
+/** A region's resolved ts, and the transaction that holds it back if it lags. */
 export interface ResolvedState {
   readonly ts: Ts;
   readonly holder: OpenTransaction | undefined;
@@ -94,7 +94,7 @@ export interface StoreStreamHost {
   readonly waitingBytes: number;
   reader(): KvReader;
   register(stream: StoreStream, request: FeedRegistration): void;
-  /** What it owed is told. */
+  /** Called when the registration's backlog has been sent. */
   caughtUp(registration: Registration): void;
   ended(registration: Registration): void;
   hurry(): void;
@@ -110,9 +110,9 @@ export class StoreStream implements FeedStream {
   readonly registrations = new Map<number, Registration>();
   #waiting: (WaitingWrite | FeedEvent)[] = [];
   #waitingBytes = 0;
-  /** Those with a backlog, in turn. */
+  /** The registrations with a backlog, served round-robin. */
   readonly #owing: Registration[] = [];
-  /** Told of those that are resolved and not taken yet. */
+  /** The number of queued 'resolved' events. */
   #untakenTimestamps = 0;
   #isFlushing = false;
   #isClosed = false;
@@ -151,7 +151,7 @@ export class StoreStream implements FeedStream {
     this.#host.closed(this);
   }
 
-  /** The region is followed from this turn on; what it owes from before comes out of `backlog`. */
+  /** Starts to stream a region. Earlier changes come from `backlog`. */
   begin(registration: Registration, backlog: Backlog): void {
     registration.backlog = backlog;
     this.registrations.set(registration.request.requestId, registration);
@@ -159,7 +159,7 @@ export class StoreStream implements FeedStream {
     this.flush();
   }
 
-  /** An entry of a region that is followed was applied. */
+  /** Queues an applied entry of a registered region. */
   add(registration: Registration, write: AppliedWrite): void {
     if (registration.isCongested) return;
     this.#waiting.push({ registration, write });
@@ -168,12 +168,12 @@ export class StoreStream implements FeedStream {
     if (this.#waitingBytes > this.#host.waitingBytes) this.#refuseLargest();
   }
 
-  /** Told after everything that was added before. */
+  /** Queues an event after all earlier ones. */
   tell(event: FeedEvent): void {
     if (!this.#isClosed) this.#waiting.push(event);
   }
 
-  /** Tells how far its regions are, as `stateOf` knows them; not again before that was taken. */
+  /** Queues the resolved ts of its regions from `stateOf`, unless earlier ones are still queued. */
   resolve(stateOf: (registration: Registration) => ResolvedState | undefined): void {
     if (this.#isClosed || this.#untakenTimestamps > 0) return;
     const byTs = new Map<Ts, number[]>();
@@ -195,14 +195,14 @@ export class StoreStream implements FeedStream {
     this.#untakenTimestamps = byTs.size;
   }
 
-  /** What waits already is told, then the error. */
+  /** Sends the queued events and then the error. */
   fail(registration: Registration, error: RegionError): void {
     this.#forget(registration);
     this.tell({ kind: 'failed', requestId: registration.request.requestId, error });
     this.flush();
   }
 
-  /** Nothing more is told of it. */
+  /** Ends a registration and discards its queued changes. */
   end(registration: Registration): void {
     registration.isOver = true;
     this.#forget(registration);
@@ -229,7 +229,7 @@ export class StoreStream implements FeedStream {
     if (largest.backlog === undefined) this.fail(largest, congested(largest.regionId));
   }
 
-  /** Hands over what waits, in steps, as fast as the follower takes it. */
+  /** Sends the queued events in steps, as fast as the subscriber takes them. */
   flush(): void {
     if (this.#isFlushing || this.#isClosed) return;
     this.#isFlushing = true;
@@ -339,13 +339,13 @@ export class StoreStream implements FeedStream {
     registration.backlog = undefined;
     this.#host.caughtUp(registration);
     if (!registration.isCongested) return [{ kind: 'initialized', requestId }];
-    // Begun anew from here on, it gets on even if it never keeps up.
+    // Report the resolved ts of the backlog, so that a subscriber that never keeps up still makes progress.
     this.fail(registration, congested(registration.regionId));
     return [{ kind: 'resolved', requestIds: [requestId], ts: registration.coveredTs }];
   }
 }
 
-/** What was to be resolved behind the changes that are dropped is not. */
+/** Removes a registration's changes from a queued item, and also its resolved ts, which would skip those changes. */
 function without(item: WaitingWrite | FeedEvent, dropped: Registration): WaitingWrite | FeedEvent | undefined {
   if ('write' in item) return item.registration === dropped ? undefined : item;
   if (item.kind !== 'resolved') return item;
@@ -353,5 +353,5 @@ function without(item: WaitingWrite | FeedEvent, dropped: Registration): Waiting
 }
 
 export function congested(regionId: RegionId): RegionError {
-  return new RegionError('server-is-busy', regionId, 'the follower of its changes does not keep up');
+  return new RegionError('server-is-busy', regionId, 'the change feed subscriber is too slow');
 }

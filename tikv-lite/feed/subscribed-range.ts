@@ -1,4 +1,7 @@
-/** Keys that a subscription follows together, and how far it is with them: what outlives regions and connections. */
+/**
+ * The subscriber's progress in one key range, which outlives region changes and reconnects, and its current
+ * registration.
+ */
 
 import type { Key, KeyRange, RegionId, StoreId, TemporaryFiles, Ts } from '../../base/index.ts';
 import { endOf, rangeContains } from '../kv/key-tree.ts';
@@ -14,9 +17,9 @@ export class SubscribedRange {
   regionId: RegionId;
   resolvedTs: Ts;
   readonly told = new DeliveredVersions();
-  /** Attempts since it was last registered with success. */
+  /** The number of attempts since the last successful registration. */
   failures = 0;
-  /** While the region tells what it was before: versions that were told by others already. */
+  /** During an initial scan, the versions that earlier registrations have already delivered. */
   #known: ReadonlySet<string> | undefined;
 
   constructor(range: KeyRange, regionId: RegionId, resolvedTs: Ts) {
@@ -25,7 +28,7 @@ export class SubscribedRange {
     this.resolvedTs = resolvedTs;
   }
 
-  /** What of it lies in `range`. */
+  /** Returns its intersection with `range`. */
   within(range: KeyRange): SubscribedRange | undefined {
     const start = this.range.start > range.start ? this.range.start : range.start;
     const end = endOf(this.range) < endOf(range) ? this.range.end : range.end;
@@ -43,13 +46,13 @@ export class SubscribedRange {
     this.#known = this.told.size > 0 ? this.told.names() : undefined;
   }
 
-  /** From now on nothing comes that was told before. */
+  /** Ends deduplication, because no duplicates arrive after the initial scan. */
   initialized(): void {
     this.#known = undefined;
     this.failures = 0;
   }
 
-  /** False for what was told before. */
+  /** Returns false for a change that was already delivered. */
   takes(change: CommittedChange): boolean {
     if (change.commitTs <= this.resolvedTs || this.#known?.has(versionName(change)) === true) return false;
     this.told.add(change);
@@ -68,7 +71,7 @@ export class Registered {
   readonly requestId: number;
   readonly storeId: StoreId;
   readonly stream: FeedStream;
-  /** All keys of the region: a lock at any of them holds it up. */
+  /** The region's whole range. A lock on any key in it holds back the resolved ts. */
   readonly regionRange: KeyRange;
   parts: readonly SubscribedRange[];
   isInitialized = false;
@@ -77,9 +80,9 @@ export class Registered {
   /** The newest resolved ts that came before that. */
   withheldTs: Ts | undefined;
   holder: OpenTransaction | undefined;
-  /** Somebody sees to the holder's locks, or will in a while. */
+  /** The holder's locks are being resolved, or a retry is scheduled. */
   isSettling = false;
-  /** Of large transactions, by start_ts. */
+  /** The buffered prewrites of large transactions, by start_ts. */
   readonly #prewritten = new Map<Ts, PrewrittenChanges>();
 
   constructor(
@@ -105,7 +108,7 @@ export class Registered {
     return this.parts.find(({ range }) => rangeContains(range, change.key))?.takes(change) === true;
   }
 
-  /** A promise while the disk does not keep up. */
+  /** Returns a promise while the spill file applies backpressure. */
   prewritten(changes: readonly PrewrittenChange[], files: TemporaryFiles): Promise<void> | undefined {
     const { startTs } = changes[0] as PrewrittenChange;
     let own = this.#prewritten.get(startTs);
@@ -121,7 +124,7 @@ export class Registered {
     if (own !== undefined) own.commitTs = commitTs;
   }
 
-  /** Without a commit_ts by now it came to nothing. */
+  /** A transaction that is unlocked without a commit_ts has rolled back. */
   unlocked(startTs: Ts): void {
     const own = this.#prewritten.get(startTs);
     if (own === undefined || own.commitTs !== undefined) return;
@@ -129,7 +132,7 @@ export class Registered {
     this.#prewritten.delete(startTs);
   }
 
-  /** What was prewritten and is committed at or below `ts`, of which all is here: for the caller to hand over and close. */
+  /** Yields the buffered transactions committed at or below `ts`. The caller delivers and closes them. */
   *takeCommitted(ts: Ts): Generator<PrewrittenChanges> {
     for (const [startTs, own] of this.#prewritten) {
       if (own.commitTs === undefined || own.commitTs > ts) continue;
@@ -138,13 +141,13 @@ export class Registered {
     }
   }
 
-  /** What is not handed over will be told anew. */
+  /** Discards undelivered prewrites, which the next registration sends again. */
   close(): void {
     for (const own of this.#prewritten.values()) own.close();
     this.#prewritten.clear();
   }
 
-  /** Parts that are equally far become one. */
+  /** Advances the parts, and merges them once they have the same resolved ts. */
   resolve(ts: Ts): void {
     for (const part of this.parts) part.resolve(ts);
     const [first] = this.parts;

@@ -1,7 +1,7 @@
 /**
- * One subscription: its ranges, cut by the regions that hold them now, each registered with the store that leads it. What
- * a region was, who led it and which connection brought its changes may end at any time; its keys are registered anew from
- * where they were resolved, and what comes a second time is passed over. `resolved` is the least of all parts.
+ * One CDC subscription. Its ranges are split by region, and each part is registered with the region's leader. After a
+ * region change, a leader change or a lost connection, the part is registered again from its resolved ts and duplicates
+ * are skipped. The subscription's resolved ts is the minimum over all parts.
  */
 
 import {
@@ -41,14 +41,14 @@ export interface LedRegion {
 
 /** Where regions are, and how their stores are reached. */
 export interface FollowedStores {
-  /** Those that meet the range, in key order, as far as they have a leader. */
+  /** Returns the regions that overlap the range and have a leader, in key order. */
   regionsIn(range: KeyRange): ValueOrPromise<readonly LedRegion[]>;
   connect(storeId: StoreId, follower: FeedFollower): FeedStream;
   /** Versions at or below it may be gone. */
   gcSafePoint(): ValueOrPromise<Ts>;
   /**
-   * Clears locks of transactions that began at or below `upTo` and have ended without telling; answers those that live, and
-   * above which timestamp they will commit from now on.
+   * Resolves the locks of finished or dead transactions that started at or below `upTo`. Returns the live ones, each
+   * with the timestamp above which it will commit.
    */
   settleLocks(range: KeyRange, upTo: Ts, isWanted: IsWanted): Promise<readonly PushedTransaction[]>;
 }
@@ -59,12 +59,12 @@ interface Waiter {
   readonly reject: (error: Error) => void;
 }
 
-/** Out of what stores have told. */
+/** The new data in a batch of store events. */
 interface Told {
   readonly changes: readonly CommittedChange[];
-  /** Of large transactions, to be told in full. */
+  /** Committed large transactions whose buffered changes are due. */
   readonly committed: readonly PrewrittenChanges[];
-  /** The disk does not keep up. */
+  /** Pending spill writes to wait for. */
   readonly written: readonly Promise<void>[];
 }
 
@@ -76,9 +76,9 @@ export class Subscription implements FeedSubscription {
   readonly #timers: Timers;
   readonly #streams = new Map<StoreId, FeedStream>();
   readonly #registered = new Map<number, Registered>();
-  /** As stores were told. */
+  /** The committed transactions that were already forwarded to the stores. */
   readonly #decided = new DecidedTransactions();
-  /** To be registered when their time comes. */
+  /** The parts that are waiting to be registered. */
   readonly #unregistered = new Set<SubscribedRange>();
   #ready: SubscribedRange[] = [];
   #isPlacing = false;
@@ -89,7 +89,7 @@ export class Subscription implements FeedSubscription {
   #waiters: Waiter[] = [];
   #hurryTimer: TimerHandle | undefined;
   #hurryMs = GATHER_MS;
-  /** While the listener takes something. */
+  /** Set while the listener is processing changes. */
   #taking: Promise<void> | undefined;
   #end: Error | undefined;
 
@@ -184,7 +184,7 @@ export class Subscription implements FeedSubscription {
     }
   }
 
-  /** Undefined while it cannot be had. */
+  /** Returns undefined if the safe point is unavailable. */
   async #safePoint(): Promise<Ts | undefined> {
     try {
       return await this.#stores.gcSafePoint();
@@ -193,7 +193,7 @@ export class Subscription implements FeedSubscription {
     }
   }
 
-  /** Neighbours; what has no leader is tried again later. */
+  /** Registers adjacent parts. Ranges without a leader are retried later. */
   async #placeTogether(parts: readonly SubscribedRange[]): Promise<void> {
     const whole = { start: (parts[0] as SubscribedRange).range.start, end: parts.at(-1)?.range.end };
     const found = this.#stores.regionsIn(whole);
@@ -267,9 +267,9 @@ export class Subscription implements FeedSubscription {
     for (const part of registered.parts) this.#retry(part);
   }
 
-  // What stores tell.
+  // Events from stores.
 
-  /** One after the other, whatever store it comes from. */
+  /** Processes batches one at a time, whichever store they come from. */
   #take(events: readonly FeedEvent[]): ValueOrPromise<void> {
     if (this.#end !== undefined) return undefined;
     if (this.#taking !== undefined) return this.#taking.then(() => this.#take(events));
@@ -309,7 +309,7 @@ export class Subscription implements FeedSubscription {
     }
   }
 
-  /** Notes what became of registrations; answers what is new. */
+  /** Updates the registrations from the events, and returns the new data. */
   #sort(events: readonly FeedEvent[]): Told {
     const changes: CommittedChange[] = [];
     const committed: PrewrittenChanges[] = [];
@@ -376,13 +376,16 @@ export class Subscription implements FeedSubscription {
     }
   }
 
-  /** Stores without the primary hear of it here first. */
+  /** Forwards a commit to all stores, because those without the primary do not know it yet. */
   #spread(transaction: DecidedTransaction): void {
     if (transaction.commitTs > this.#toldTs) this.#toldTs = transaction.commitTs;
     if (this.#decided.note(transaction)) for (const stream of this.#streams.values()) stream.decided(transaction);
   }
 
-  /** A transaction that lives is waited for; one that does not is cleared away, by whoever comes by. */
+  /**
+   * Starts lock resolution for a transaction that holds a region back. A live one is waited for, and a dead one is
+   * cleared.
+   */
   #heldUp(registered: Registered, holder: OpenTransaction | undefined): void {
     registered.holder = holder;
     if (!registered.isSettling) this.#settle(registered);
@@ -395,7 +398,8 @@ export class Subscription implements FeedSubscription {
     const again = (): void => {
       this.#timers.after(SETTLE_MS, () => this.#settle(registered));
     };
-    // One that was told ahead holds nothing up once it is decided, and its owner clears the locks at half the cost.
+    // A transaction streamed at prewrite time stops blocking once it is decided, and its owner clears the locks at half
+    // the cost.
     const isWanted = (): boolean => registered.holder?.startTs === holder.startTs && this.#registered.has(requestId);
     this.#stores.settleLocks(regionRange, holder.startTs, isWanted).then((pushed) => {
       if (pushed.length > 0) for (const stream of this.#streams.values()) stream.pushed(pushed);
@@ -420,9 +424,9 @@ export class Subscription implements FeedSubscription {
     if (this.#toldTs > this.#resolvedTs || this.#waiters.length > 0) this.#hurryLater();
   }
 
-  // Hurry.
+  // Requests for an early resolved ts.
 
-  /** Regions without news of their own would tell only now and then that they have none. */
+  /** Idle regions would otherwise send their resolved ts only every few seconds. */
   #hurryLater(): void {
     if (this.#hurryTimer !== undefined) return;
     this.#hurryTimer = this.#timers.after(this.#hurryMs, () => {

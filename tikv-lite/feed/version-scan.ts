@@ -1,6 +1,6 @@
 /**
- * All versions of some ranges that were committed above a timestamp, read from the data: the newest ones from `d`, older ones
- * and what was there before from `h`. Both families have the same order of keys, so one walk over each is enough.
+ * The incremental scan of the change feed: reads all versions committed above a timestamp, the newest from `d`, and
+ * older ones and old values from `h`. Both column families have the same key order, so one pass over each is enough.
  */
 
 import {
@@ -19,7 +19,7 @@ import { commitTsOf, isCommittedAfter, isPut, isVersion, orderOf, startTsOf, val
 import type { CommittedChange } from './change-feed.ts';
 import { MAX_CHANGES_AT_ONCE, SCAN_PAGE } from './limits.ts';
 
-/** Changes as they are found, of one key the newest first. An empty list says that the scan is at work. */
+/** Yields the changes in batches, newest first within a key. An empty batch only shows progress. */
 export async function* versionsAbove(
   view: KvReader,
   ranges: readonly KeyRange[],
@@ -77,9 +77,9 @@ class HistoryWalk {
   readonly #view: KvReader;
   #page: readonly KvPair[] = [];
   #at = 0;
-  /** Nothing lies behind the page. */
+  /** Whether the page is the last one. */
   #isLast = false;
-  /** Of the key. */
+  /** The history range of the current key. */
   #range: KeyRange;
   readonly #end: Key | undefined;
 

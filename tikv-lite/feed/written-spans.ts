@@ -1,7 +1,7 @@
 /**
- * Between which keys rows were committed, and up to when: a summary that reaches much further back than the entries which a store
- * keeps. Whoever needs a scan is spared the tables, and the parts of a growing table, in which nothing has happened since.
- * Entries of indexes are left out.
+ * A summary of which key ranges had row commits and when. It reaches much further back than the recent entries, so an
+ * incremental scan can skip the tables, and the parts of a growing table, that have not changed. Index entries are left
+ * out.
  */
 
 import { type Key, type KeyRange, MAX_TS, NO_TS, prefixNextKey, type Ts } from '../../base/index.ts';
@@ -11,13 +11,13 @@ import { DATA_FAMILY } from '../mvcc/keys.ts';
 import { commitTsOf } from '../mvcc/version.ts';
 import { areIndexKeys, isIndexKey } from './index-keys.ts';
 
-/** Of entries; then new spans begin. */
+/** New spans begin after this many bytes of entries. */
 const PERIOD_BYTES = 4 << 20;
-/** The oldest are forgotten beyond. */
+/** Beyond this limit the oldest spans are dropped. */
 const MAX_SPANS = 512;
-/** Of a key that bounds a span. */
+/** The length to which the bounds of a span are truncated. */
 const BOUND_LENGTH = 32;
-/** Keys that begin alike so far share a span. Any length would be right. */
+/** Keys with the same prefix of this length share a span. Any length would be correct. */
 const KIND_LENGTH = DATA_FAMILY.length + HANDLE_START;
 
 /** From `first` to all keys that begin with `last`. */
@@ -28,12 +28,12 @@ export interface WrittenSpan {
 }
 
 export interface SpanSummary {
-  /** Whatever was committed above it lies in a span. */
+  /** Every commit above this timestamp is within a span. */
   readonly wholeAbove: Ts;
   readonly spans: readonly WrittenSpan[];
 }
 
-/** Of `d` keys. */
+/** A span of `d` keys that is still growing. */
 interface OpenSpan {
   first: Key;
   last: Key;
@@ -42,20 +42,20 @@ interface OpenSpan {
 
 export class WrittenSpans {
   #wholeAbove = MAX_TS;
-  /** Of the spans that were forgotten, and of what came by another way. */
+  /** The newest timestamp of dropped spans and of commits that arrived by snapshot. */
   #missedTs = NO_TS;
   readonly #closed: WrittenSpan[] = [];
   #open = new Map<string, OpenSpan>();
   #periodBytes = 0;
 
-  /** What was there before the first entry. */
+  /** Sets the summary of the commits before the first entry. */
   begin({ wholeAbove, spans }: SpanSummary): void {
     this.#wholeAbove = wholeAbove;
     this.#closed.unshift(...spans);
     this.#close();
   }
 
-  /** Something up to `ts` may lie anywhere. */
+  /** Records that commits up to `ts` may be anywhere. */
   missed(ts: Ts): void {
     if (ts > this.#missedTs) this.#missedTs = ts;
   }
@@ -76,7 +76,7 @@ export class WrittenSpans {
     if (newestTs > span.newestTs) span.newestTs = newestTs;
   }
 
-  /** Behind the keys of an entry. */
+  /** Called after the keys of an entry were recorded. */
   noteBytes(bytes: number): void {
     this.#periodBytes += bytes;
     if (this.#periodBytes >= PERIOD_BYTES) this.#close();
@@ -87,7 +87,7 @@ export class WrittenSpans {
     return { wholeAbove, spans: [...this.#closed, ...Array.from(this.#open.values(), closed)] };
   }
 
-  /** The parts of a range in which rows may have been committed above `after`: in order, and apart. */
+  /** Returns the sorted, disjoint parts of a range that may have row commits above `after`. */
   partsOf(range: KeyRange, after: Ts): readonly KeyRange[] {
     const { wholeAbove, spans } = this.summary;
     if (after < wholeAbove) return [range];

@@ -1,4 +1,4 @@
-/** CRC-32C (Castagnoli), eight bytes a step. Node's own `zlib.crc32` has another polynomial. */
+/** CRC-32C (Castagnoli), computed eight bytes at a time. Node's `zlib.crc32` uses a different polynomial. */
 
 import { viewOf } from '../../base/index.ts';
 
@@ -15,7 +15,7 @@ for (let at = 256; at < TABLE.length; at++) {
   TABLE[at] = (former >>> 8) ^ TABLE[former & 0xff]!;
 }
 
-/** Of `bytes` from `start` to `end`, as an unsigned number. */
+/** Returns the unsigned checksum of `bytes` from `start` to `end`. */
 export function crc32c(bytes: Uint8Array, start: number, end: number): number {
   let crc = -1;
   let at = start;

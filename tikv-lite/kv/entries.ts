@@ -1,19 +1,24 @@
-/** Entries in key order as places in one buffer, whose bytes never change: what tables and logs hold. */
+/**
+ * Sorted key-value entries stored as offsets into one immutable buffer, as read from SSTables and the WAL, with
+ * comparison and search.
+ */
 
-/** Numbers kept of each entry or pair: where its key and its value start and end. The value of a deletion starts at −1. */
+/**
+ * The number of offsets per entry: the start and end of its key and its value. The value of a deletion starts at −1.
+ */
 export const PLACES = 4;
 
 export const NO_VIEW: DataView = new DataView(new ArrayBuffer(0));
 
 export interface Entries {
   readonly bytes: Buffer;
-  /** Of `bytes`. */
+  /** A view of `bytes`. */
   readonly view: DataView;
   readonly places: Int32Array;
   readonly count: number;
 }
 
-/** Where a key lies. */
+/** The location of a key in a buffer. */
 export interface KeyPlace {
   readonly bytes: Uint8Array;
   readonly view: DataView;
@@ -26,7 +31,7 @@ export function compareKeys(a: KeyPlace, b: KeyPlace, shared: number): number {
   return compareWith(a.view, a.keyStart, a.keyEnd, b, shared);
 }
 
-/** Four bytes at a time, as far as they are equal. */
+/** Compares four bytes at a time until they differ. */
 function compareWith(view: DataView, start: number, end: number, key: KeyPlace, shared: number): number {
   const { view: other, keyStart } = key;
   const longer = end - start - (key.keyEnd - keyStart);
@@ -40,7 +45,7 @@ function compareWith(view: DataView, start: number, end: number, key: KeyPlace, 
   return longer;
 }
 
-/** The order of two runs of bytes. */
+/** Compares two byte ranges. */
 export function compareBytes(
   bytes: Uint8Array,
   start: number,
@@ -62,13 +67,13 @@ export function compareBytes(
 /** The first entry whose key is `key` or greater; `count` when there is none. */
 export function findEntry(entries: Entries, key: KeyPlace): number {
   const { count } = entries;
-  // Most often all of them are below.
+  // Usually all entries are below the key.
   return count > 0 && isBelow(entries, count - 1, key, 0) ? count : search(entries, key, 0, count, 0);
 }
 
 /**
- * The first entry behind `from` and before `end` whose key is `key` or greater; `end` when there is none. All begin with the same
- * `shared` bytes. Fast where the next one is it, and where none is.
+ * Returns the first entry after `from` and before `end` whose key is at least `key`, or `end`. All keys share their
+ * first `shared` bytes. It uses galloping search, with fast paths for the next entry and for none.
  */
 export function findNext(entries: Entries, key: KeyPlace, from: number, end: number, shared: number): number {
   let low = from + 1;

@@ -1,12 +1,12 @@
 /**
- * The ordered key-value engine below a store.
+ * The interface of the ordered key-value engine under a store.
  *
- * A write is visible to reads as soon as `write` returns (memory overlay), and lands on disk in the order of the calls,
- * in batches that are never torn. Durability of committed data comes from the raft log: a batch needs `sync` only where
- * the log cannot replay it (store identity, format version), and `flush` comes before the log is truncated.
+ * A write is visible to reads as soon as `write` returns (through a memory overlay), and reaches the disk in call
+ * order, in atomic batches. Committed data is durable through the Raft log: a batch needs `sync` only if the log cannot
+ * replay it (store identity, format version), and `flush` must precede log truncation.
  *
- * After a failed disk write the engine is 'refusing': reads go on and still see every accepted write, new writes are
- * refused untouched. `recover` reopens the disk part and writes what waited in memory.
+ * After a failed disk write the engine is 'refusing': reads continue and see every accepted write, while new writes are
+ * rejected. `recover` reopens the database and writes what is waiting in memory.
  */
 
 import type { Key, KeyRange, KvPair, ValueOrPromise } from '../../base/index.ts';
@@ -21,11 +21,11 @@ export type KeyOperation =
 export type WriteOperation = KeyOperation | SortedBatch;
 
 export interface WriteOptions {
-  /** The promise waits for the platter, not for the operating system. */
+  /** The promise waits for an fsync, not just for the operating system. */
   readonly sync: boolean;
   /**
-   * The caller has made the write durable elsewhere: a refusing engine takes it, too. It is visible at once, the promise
-   * rejects, and `recover` writes it.
+   * The caller has made the write durable elsewhere, so even a refusing engine keeps it. It is visible at once, the
+   * promise rejects, and `recover` writes it.
    */
   readonly keep?: boolean;
 }
@@ -70,29 +70,29 @@ export interface KvSnapshot extends KvReader {
 }
 
 /**
- * 'reopening' is the short while of `recover` in which reads throw; the store answers 'server-is-busy' then. 'damaged' is for
- * good: what is read may be wrong, and the store answers nobody any more.
+ * 'reopening' is the short phase of `recover` in which reads throw and the store returns 'server-is-busy'. 'damaged' is
+ * permanent: reads may be wrong, so the store rejects all requests.
  */
 export type KvEngineState = 'open' | 'refusing' | 'reopening' | 'damaged' | 'closed';
 
 export interface KvEngine extends KvReader {
   readonly state: KvEngineState;
-  /** Bytes accepted by `write` that did not reach the disk part yet; writers wait while it is high. */
+  /** The bytes accepted by `write` that have not reached the database yet. Writers wait while this is high. */
   readonly pendingBytes: number;
-  /** A consistent view of now; for snapshots to other replicas and backups, not for ordinary reads. */
+  /** Returns a consistent snapshot, for Raft snapshots and backups rather than ordinary reads. */
   snapshot(): KvSnapshot;
   /**
-   * Atomic. Visible at once; the promise settles when the batch reached the operating system, or the platter with
-   * `sync`. The operations and their values belong to the engine from then on.
-   * Rejects with DiskError ENOSPC or EIO: when the engine was already refusing, nothing happened (but see `keep`); when
-   * this very batch failed, it stays visible, and is on disk only once `recover` resolved true.
+   * Writes atomically. The write is visible at once, and the promise settles when the batch has reached the operating
+   * system, or stable storage with `sync`. The engine takes ownership of the operations and their values. Rejects with
+   * DiskError ENOSPC or EIO: if the engine was already refusing, nothing happened (but see `keep`); if this batch
+   * itself failed, it stays visible and is on disk only once `recover` has returned true.
    */
   write(operations: readonly WriteOperation[], options: WriteOptions): Promise<void>;
   /** Resolves when everything written before the call survives a power cut. Rejects with DiskError. */
   flush(): Promise<void>;
   /** Tries to leave 'refusing': true when the engine is open again and everything accepted so far is on disk. */
   recover(): Promise<boolean>;
-  /** Removes a range; not atomic, for data that nobody can reach any more. Rejects with DiskError. */
+  /** Removes a range. It is not atomic, so it is only for unreachable data. Rejects with DiskError. */
   destroyRange(range: KeyRange): Promise<void>;
   /** What the range takes on disk, roughly; recent writes may be missing. */
   approximateSizeBytes(range: KeyRange): ValueOrPromise<number>;

@@ -1,4 +1,4 @@
-/** Merging a page of the disk part with what overlays say about the same range. */
+/** Merges a page read from disk with the pending in-memory writes of the same range. */
 
 import type { Key, KvPair } from '../../base/index.ts';
 
@@ -64,7 +64,7 @@ function overlaid(
   return page;
 }
 
-/** Where the pair lies with which there are `count` that are no deletions; −1 when there are fewer. */
+/** Returns the index of the `count`-th pair that is not a deletion, or −1 if there are fewer. */
 export function livePair(pairs: readonly PendingPair[], count: number): number {
   if (pairs.length < count) return -1;
   let live = 0;

@@ -1,6 +1,6 @@
 /**
- * Key-value pairs as bytes in one buffer: a page of thousands costs no object for each. Where all of them come from one table
- * or one log they are places in its bytes; else they are copied into a buffer of the page's own.
+ * Key-value pairs packed into one buffer, so that a page of thousands needs no object per pair. If all pairs come from
+ * one SSTable segment or one WAL, the page points into that buffer. Otherwise they are copied into its own.
  */
 
 import { copyBytes, type Key, type KvPair, viewOf } from '../../base/index.ts';
@@ -11,7 +11,9 @@ const NOTHING: Buffer = Buffer.alloc(0);
 const FIRST_PAIRS = 1024;
 const FIRST_BYTES = 256 << 10;
 
-/** Whether all of them lie between the first and the last, and hardly anything else. A log has them in any order. */
+/**
+ * Returns whether the entries are nearly contiguous between the first and the last. In a WAL they may be in any order.
+ */
 function areTogether(places: Int32Array, from: number, to: number): boolean {
   const start = places[PLACES * from]!;
   const end = places[PLACES * to - 1]!;
@@ -26,13 +28,13 @@ function areTogether(places: Int32Array, from: number, to: number): boolean {
 export class PackedPairs {
   bytes: Buffer = NOTHING;
   #view = NO_VIEW;
-  /** The bytes belong to somebody else, who leaves them as they are for as long as the page is read. */
+  /** The bytes belong to another object, which keeps them unchanged while the page is read. */
   #isBorrowed = false;
-  /** Bytes in use, pairs or not. */
+  /** The bytes in use, including gaps between pairs. */
   #filled = 0;
   #held: SharedMemory[] = [];
   count = 0;
-  /** Of pair i from `PLACES * i` on: start and end of its key, start and end of its value. */
+  /** For pair i, starting at `PLACES * i`: the start and end of its key and of its value. */
   places: Int32Array;
 
   constructor(expectedPairs = FIRST_PAIRS) {
@@ -44,7 +46,7 @@ export class PackedPairs {
     return this.#filled;
   }
 
-  /** Nobody reads the page, or bytes that belong to it, any more. Need not be called. */
+  /** Returns the page's memory to the pool, after which its bytes must not be read. Calling it is optional. */
   release(): void {
     this.count = 0;
     if (!this.#isBorrowed && this.bytes !== NOTHING) giveBackMemory(this.bytes.buffer as ArrayBuffer);
@@ -53,13 +55,13 @@ export class PackedPairs {
     this.#held = [];
   }
 
-  /** The page is made of it, or may be. */
+  /** Keeps a segment alive that the page may point into. */
   hold(segment: SharedMemory): void {
     segment.hold();
     this.#held.push(segment);
   }
 
-  /** Makes room for so many bytes and answers where; `bytes` may be others afterwards. */
+  /** Reserves space and returns its offset. This may replace `bytes`. */
   reserve(length: number): number {
     if (this.#isBorrowed) this.#moveIn();
     const at = this.#filled;
@@ -74,21 +76,21 @@ export class PackedPairs {
     return at;
   }
 
-  /** Copies bytes to its own, and answers where. */
+  /** Copies bytes into the page and returns their offset. */
   append(source: DataView, start: number, end: number): number {
     const at = this.reserve(end - start);
     copyBytes(source, start, this.#view, at, end - start);
     return at;
   }
 
-  /** So many pairs more; answers where in `places` the caller tells of them. */
+  /** Adds slots for more pairs, and returns the index in `places` at which the caller fills them in. */
   extend(pairs: number): number {
     this.#makeRoom(pairs);
     this.count += pairs;
     return PLACES * (this.count - pairs);
   }
 
-  /** The entries `from` … `to` − 1, deletions left out. While they all come from one buffer they are read there. */
+  /** Adds the entries `from` … `to` − 1 without deletions. They are not copied while all come from one buffer. */
   addEntries({ bytes, view, places }: Entries, from: number, to: number): void {
     if (this.bytes === NOTHING) {
       this.bytes = bytes;
@@ -103,7 +105,7 @@ export class PackedPairs {
   #copy(view: DataView, places: Int32Array, from: number, to: number): void {
     const start = places[PLACES * from]!;
     const end = places[PLACES * to - 1]!;
-    // What lies between them, or elsewhere, stays behind.
+    // Copy scattered entries individually, to leave out the bytes between them.
     if (to - from > 1 && !areTogether(places, from, to)) {
       for (let entry = from; entry < to; entry++) this.#copy(view, places, entry, entry + 1);
       return;
@@ -133,7 +135,7 @@ export class PackedPairs {
     this.places = more;
   }
 
-  /** Into bytes of its own. Values that start below 0 are still to come: they stay so. */
+  /** Copies borrowed bytes into the page's own buffer. Negative value offsets are placeholders and stay unchanged. */
   #moveIn(): void {
     const { places, count } = this;
     const view = this.#view;

@@ -1,6 +1,6 @@
 /**
- * The family of raw keys. They lie among the engine keys as among the region keys: as they are, so that a raw client finds
- * its regions by its own keys. One cluster holds either raw or transactional data.
+ * The column family of RawKV keys. They are not escaped, either as engine keys or as region keys, so a raw client
+ * locates regions by its own keys. A cluster holds either raw or transactional data.
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';

@@ -1,11 +1,11 @@
 /**
- * Room for records: those that are written one after the other share a buffer. One of its own costs a record a microsecond, and
- * the collector as much again.
+ * A slab allocator for records: consecutive records share a buffer. A separate buffer would cost a microsecond per
+ * record, and as much again in the garbage collector.
  */
 
 import { bufferOver } from '../../base/index.ts';
 
-/** Few enough that a record which outlives the others does not hold much. */
+/** Small enough that a long-lived record does not pin much memory. */
 const SHARED_BUFFER_BYTES = 4096;
 
 export class RecordAllocator {
@@ -17,7 +17,7 @@ export class RecordAllocator {
     this.#sharedBytes = sharedBytes;
   }
 
-  /** Its contents are whatever was there. */
+  /** Returns uninitialized bytes. */
   take(length: number): Buffer {
     if (length > this.#sharedBytes / 4) return Buffer.allocUnsafeSlow(length);
     if (this.#memory === undefined || this.#used + length > this.#sharedBytes) {
@@ -29,5 +29,5 @@ export class RecordAllocator {
   }
 }
 
-/** Of records that have nothing to do with each other, and go at different times: they share less. */
+/** The allocator for unrelated records. Their lifetimes differ, so its buffers are smaller. */
 export const sharedAllocator = new RecordAllocator(SHARED_BUFFER_BYTES / 2);

@@ -1,6 +1,7 @@
 /**
- * Many pairs in key order, written as one operation. They lie in one buffer as the raft log has puts, so the log takes them with one
- * copy, and neither the cache nor LevelDB's batch makes an object or a string for a pair.
+ * A sorted write batch: many pairs in key order, written as one operation. They are stored in one buffer in the Raft
+ * log's encoding of puts, so the log takes them with one copy, and neither the cache nor LevelDB's batch needs an
+ * object or string per pair.
  *
  *   1 · length of the key (varint) · key · length of the value (varint) · value
  */
@@ -24,9 +25,9 @@ import type { KeyOperation, WriteOperation } from './kv-engine.ts';
 import { RecordAllocator } from './record-allocator.ts';
 
 export const OPERATION_PUT = 1;
-/** Of a pair beside its key and value: its kind, its family and two lengths. */
+/** The overhead of a pair: its kind, its column family and two lengths. */
 const MOST_FRAME_BYTES = 10;
-/** Behind the last pair, for those who read whole words. */
+/** Padding after the last pair, for code that reads whole words. */
 const SPARE_BYTES = 4;
 
 export class SortedBatchWriter {
@@ -38,16 +39,19 @@ export class SortedBatchWriter {
   #sizeBytes = 0;
   #lastKey = '' as Key;
 
-  /** `family`: the character in front of each key. There is room for so many pairs, and bytes of their keys, heads and values. */
+  /**
+   * `family` is the character prefixed to each key. `room` gives the number of pairs and the total size of their keys
+   * and values.
+   */
   constructor(family: string, room: { readonly pairs: number; readonly bytes: number }) {
     this.#family = family.charCodeAt(0);
     this.#bytes = Buffer.allocUnsafeSlow(room.bytes + room.pairs * MOST_FRAME_BYTES + SPARE_BYTES);
     this.#places = new Int32Array(PLACES * room.pairs);
   }
 
-  /** Its value is `head` and `tail`, which are copied. */
+  /** Adds a pair whose value is the concatenation of `head` and `tail`. */
   add(key: Key, head: Uint8Array, tail: Uint8Array): void {
-    assert(key > this.#lastKey || this.#count === 0, 'the keys of a run rise');
+    assert(key > this.#lastKey || this.#count === 0, 'the keys of a sorted batch ascend');
     const bytes = this.#bytes;
     const places = this.#places;
     const valueLength = head.length + tail.length;
@@ -69,13 +73,15 @@ export class SortedBatchWriter {
   }
 
   finish(): SortedBatch {
-    assert(this.#count > 0 && PLACES * this.#count === this.#places.length, 'a run has the pairs that were announced');
-    assert(this.#end + SPARE_BYTES <= this.#bytes.length, 'a run has no more bytes than were announced');
+    assert(this.#count > 0 && PLACES * this.#count === this.#places.length, 'a batch has the declared number of pairs');
+    assert(this.#end + SPARE_BYTES <= this.#bytes.length, 'a batch fits into its declared size');
     return new SortedBatch(this.#bytes.buffer, this.#places, this.#sizeBytes);
   }
 }
 
-/** The keys of the pairs, each with `value`: the first pair is repeated, and the ends of the keys are written over it. */
+/**
+ * Builds a batch that gives each key the same `value`, by repeating the first pair and overwriting the key suffixes.
+ */
 export function fixedWidthBatch(
   family: string,
   { first, count, tails, tailBytes }: FixedWidthPairs,
@@ -108,16 +114,16 @@ function repeatPlaces(places: Int32Array, step: number): void {
 
 export class SortedBatch {
   readonly kind = 'run';
-  /** The first one. */
+  /** The first key. */
   readonly key: Key;
   readonly lastKey: Key;
   readonly count: number;
-  /** Of keys and values. */
+  /** The size of the keys and values. */
   readonly sizeBytes: number;
   readonly bytes: Buffer;
-  /** Of the same bytes, and a word more. */
+  /** A view of the same bytes, including the padding. */
   readonly view: DataView;
-  /** Of pair i from `PLACES * i` on: start and end of its key, start and end of its value. */
+  /** For pair i, starting at `PLACES * i`: the start and end of its key and of its value. */
   readonly places: Int32Array;
   readonly #memory: ArrayBufferLike;
 
@@ -133,12 +139,12 @@ export class SortedBatch {
     this.lastKey = this.keyAt(this.count - 1);
   }
 
-  /** Without its first `skipped` bytes. */
+  /** Returns a key without its first `skipped` bytes. */
   keyAt(pair: number, skipped = 0): Key {
     return readBinary(this.bytes, this.places[PLACES * pair]! + skipped, this.places[PLACES * pair + 1]!) as Key;
   }
 
-  /** A view, which keeps all of the run in memory. */
+  /** Returns a view, which keeps the whole batch in memory. */
   valueAt(pair: number): Buffer {
     return this.part(this.places[PLACES * pair + 2]!, this.places[PLACES * pair + 3]!);
   }
@@ -147,7 +153,7 @@ export class SortedBatch {
     return bufferOver(this.#memory, start, end - start);
   }
 
-  /** Whether a key of the range lies between its first and its last. */
+  /** Returns whether the range overlaps the span from its first to its last key. */
   meets(range: KeyRange): boolean {
     return range.start <= this.lastKey && this.key < endOf(range);
   }
@@ -166,7 +172,7 @@ export class SortedBatch {
     });
   }
 
-  /** Their values are copies, to be kept. */
+  /** Returns the pairs as individual puts with copied values. */
   puts(): KeyOperation[] {
     const space = new RecordAllocator();
     return Array.from({ length: this.count }, (_, pair) => {
@@ -190,7 +196,7 @@ export function keyCountOf(operations: readonly WriteOperation[]): number {
   return count;
 }
 
-/** For those to whom runs are of no use. */
+/** Expands sorted batches into individual operations. */
 export function keyByKey(operations: readonly WriteOperation[]): readonly KeyOperation[] {
   if (operations.every((operation) => operation.kind !== 'run')) return operations;
   return operations.flatMap((operation) => (operation.kind === 'run' ? operation.puts() : operation));

@@ -1,6 +1,6 @@
 /**
- * Stretches of keys in which a reader has found nothing of interest since some timestamp, and nobody has put anything: later
- * readers jump over them. The engine tells of every put; removing a key changes nothing.
+ * A cache of key ranges that hold only MVCC tombstones from some timestamp on, so that later scans can skip them. The
+ * engine reports every put, which splits a range. Removing a key does not affect it.
  */
 
 import { defined, type Key, type KeyRange, nextKey, partitionPoint, type Ts } from '../../base/index.ts';
@@ -13,37 +13,43 @@ interface Span {
 
 interface Stretch extends Span {
   since: Ts;
-  /** Roughly: what a jump saves. */
+  /** The approximate number of pairs that skipping the range saves. */
   pairs: number;
   usedAt: number;
 }
 
-/** What a scan has passed, in its direction: up to `edge`, which is outside going forward and inside going back. */
+/**
+ * The tombstones that a scan has passed, up to `edge`, which is exclusive for a forward scan and inclusive for a
+ * reverse one.
+ */
 export interface Passed {
   readonly edge: Key;
   readonly since: Ts;
   readonly pairs: number;
 }
 
-/** A scan under way; puts cut off what it may note. */
+/** A scan in progress. Concurrent puts shorten the range that it may record. */
 export interface Survey {
-  /** Once; without `passed` nothing is noted. */
+  /** Must be called once. Without `passed`, nothing is recorded. */
   end(passed?: Passed): void;
 }
 
 const MAX_STRETCHES = 64;
-/** Fewer pairs are worth no stretch of their own. */
+/** The minimum size of a new range. */
 const MIN_PAIRS = 32;
-/** A stretch grows to so many pairs, then the next begins: who is too old for the newest one jumps over the others. */
+/**
+ * A range grows to this many pairs before the next begins, so a reader too old for the newest can still skip the
+ * others.
+ */
 const GROWN_PAIRS = 256;
 
 export class TombstoneRanges {
-  /** In key order, none over another. */
+  /** Sorted and disjoint. */
   readonly #all: Stretch[] = [];
   readonly #surveys = new Set<Span & { readonly reverse: boolean }>();
   #uses = 0;
 
-  /** `range` without the stretches at its near end that hold for `ts`; perhaps without any key. */
+  /** Removes from the near end of `range` the cached ranges that are valid at `ts`. The result may be empty. */
   beyond(range: KeyRange, ts: Ts, reverse: boolean): KeyRange {
     const all = this.#all;
     if (all.length === 0 || range.end === undefined) return range;
@@ -59,7 +65,7 @@ export class TombstoneRanges {
     return start === range.start && end === range.end ? range : { start, end };
   }
 
-  /** In the turn in which the scan of a range begins. */
+  /** Must be called synchronously with the start of the scan. */
   survey({ start, end }: KeyRange, reverse: boolean): Survey {
     const span = { start, end: defined(end, 'stretches have ends'), reverse };
     this.#surveys.add(span);
@@ -102,7 +108,7 @@ export class TombstoneRanges {
     this.#bound();
   }
 
-  /** What others cover stays theirs. */
+  /** Adds a range, clipped to the part that existing ones do not cover. */
   #add(stretch: Stretch): void {
     const all = this.#all;
     let at = this.#endingUpTo(stretch.start);
@@ -119,7 +125,7 @@ export class TombstoneRanges {
     this.#bound();
   }
 
-  /** The oldest neighbours become one; where none touch, the stretch goes that was not used for longest. */
+  /** Enforces the size limit by merging the oldest adjacent ranges, or else evicting the least recently used. */
   #bound(): void {
     const all = this.#all;
     if (all.length <= MAX_STRETCHES) return;

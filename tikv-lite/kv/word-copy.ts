@@ -1,15 +1,15 @@
-/** Bytes that begin at multiples of four are copied four at a time: for a row that is faster than a native call. */
+/** Copies word-aligned bytes four at a time, which for a single row is faster than a native call. */
 
 import { bufferOver } from '../../base/index.ts';
 
-/** Copies share a buffer. */
+/** The size of the buffer that copies share. */
 const SHARED_WORDS = 2048;
 
 export function wordsFor(bytes: number): number {
   return (bytes + 3) >> 2;
 }
 
-/** Whatever was there is in it. */
+/** Returns uninitialized memory. */
 export function newMemory(words: number): ArrayBuffer {
   return Buffer.allocUnsafeSlow(4 * words).buffer;
 }
@@ -18,7 +18,7 @@ export function copyWords(source: Int32Array, from: number, target: Int32Array, 
   for (let i = 0; i < count; i++) target[to + i] = source[from + i]!;
 }
 
-/** Up to three bytes behind `end` are copied, too. Answers the word behind them. */
+/** Also copies up to three bytes after `end`. Returns the index of the next word. */
 export function copyAsWords(source: DataView, start: number, end: number, target: Int32Array, to: number): number {
   let word = to;
   for (let at = start; at < end; at += 4) target[word++] = source.getInt32(at, true);
@@ -29,7 +29,7 @@ let shared = new ArrayBuffer(0);
 let sharedWords = new Int32Array(shared);
 let used = 0;
 
-/** `length` bytes, 8 KB at most, from the word `from` on; the caller's to keep. */
+/** Returns a copy of `length` bytes (at most 8 KB) starting at word `from`. The caller may keep it. */
 export function copyOut(source: Int32Array, from: number, length: number): Buffer {
   const count = wordsFor(length);
   if (used + count > sharedWords.length) {

@@ -1,4 +1,4 @@
-/** Pending writes that came in key order, as those of a load do: they stay as they came, and are found by bisection. */
+/** Pending writes that arrived in key order, as in a bulk load. They are kept as they are and searched by bisection. */
 
 import type { Key, KeyRange } from '../../base/index.ts';
 import { partitionPoint } from '../../base/index.ts';
@@ -6,7 +6,7 @@ import { endOf } from '../kv/key-tree.ts';
 import type { KeyOperation, WriteOperation } from '../kv/kv-engine.ts';
 import { type PendingPair, TOMBSTONE } from '../kv/merge-scan.ts';
 
-/** How many of the first operations have rising keys. */
+/** Returns the number of leading operations whose keys ascend. */
 export function ascendingCount(operations: readonly WriteOperation[]): number {
   let count = Math.min(1, operations.length);
   while (count < operations.length && operations[count]!.key > lastKeyOf(operations[count - 1]!)) count++;
@@ -41,11 +41,11 @@ export class AscendingWrites {
     return found.key === key ? pendingValue(found) : undefined;
   }
 
-  /** Those inside `range` in scan order, up to the one with which there are `putLimit` puts. */
+  /** Returns the writes in `range` in scan order, up to the `putLimit`-th put. */
   collect(range: KeyRange, putLimit: number, reverse: boolean): PendingPair[] {
     const from = this.#countBelow(range.start);
     let to = this.#countBelow(endOf(range));
-    // It may begin inside.
+    // A sorted batch may begin inside the range.
     if (this.operations[to]?.kind === 'run') to++;
     const found: PendingPair[] = [];
     const step = reverse ? -1 : 1;
@@ -63,7 +63,7 @@ export class AscendingWrites {
     return found;
   }
 
-  /** Of the operations that have lesser keys only. */
+  /** Returns the number of operations that have only smaller keys. */
   #countBelow(key: Key): number {
     return partitionPoint(0, this.operations.length, (at) => lastKeyOf(this.operations[at]!) < key);
   }

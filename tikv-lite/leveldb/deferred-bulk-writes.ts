@@ -1,26 +1,26 @@
 /**
- * Runs that follow each other closely are a statement that somebody waits for, and the log has made them durable. LevelDB gets them
- * when they stop coming: beside the statement it would take turns of the event loop and a core. A long burst is held back for its
- * beginning only.
+ * Defers LevelDB writes during a bulk insert. Consecutive sorted batches belong to one running statement and are
+ * already durable in the Raft log, so they are written when the burst ends instead of competing with the statement for
+ * CPU. The delay is at most 480 ms or 16 MB.
  */
 
 import type { Timers } from '../../base/index.ts';
 
-/** A burst is over after a round without a run. */
+/** A burst ends after a round without a batch. */
 const ROUND_MS = 30;
 const MAX_HELD_ROUNDS = 16;
-/** Less than what makes writers of many keys wait. */
+/** Below the backpressure threshold for bulk writers. */
 const MAX_HELD_BYTES = 16 << 20;
 
 export class DeferredBulkWrites {
   readonly #timers: Timers;
   readonly #released: () => void;
   #isUnderWay = false;
-  /** A run has come in this round. */
+  /** A batch has arrived in this round. */
   #goesOn = false;
   #heldRounds = 0;
 
-  /** `released`: time has ended the hold. */
+  /** `released` is called when the timer ends the delay. */
   constructor(timers: Timers, released: () => void) {
     this.#timers = timers;
     this.#released = released;
@@ -34,13 +34,13 @@ export class DeferredBulkWrites {
     this.#nextRound();
   }
 
-  /** Whether the pending writes are still to wait. */
+  /** Returns whether the pending writes should still be deferred. */
   holds(pending: { readonly sizeBytes: number }): boolean {
     if (this.#heldRounds > 0 && pending.sizeBytes >= MAX_HELD_BYTES) this.release();
     return this.#heldRounds > 0;
   }
 
-  /** For the rest of this burst: somebody waits for the disk. */
+  /** Stops deferring for the rest of this burst. */
   release(): void {
     this.#heldRounds = 0;
   }

@@ -1,9 +1,10 @@
 /**
- * Takes two long waits for the disk off LevelDB's thread while it writes tables, since others would share them:
- *
- * - It removes files while it holds the mutex that every read needs, and the system takes a millisecond a megabyte to free them.
- *   A file that is open here only loses its name then; it is freed when it is closed here, beside everything else.
- * - It syncs a table once, at its end, and a sync of the raft log would wait for all of that. Here tables are synced as they grow.
+ * Deferred unlink and incremental sync for LevelDB's files, which avoid two long stalls:
+ * - LevelDB deletes files while it holds the mutex that every read needs, and the OS takes a millisecond per megabyte
+ *   to free them. A file that is held open here only loses its name then, and is freed in the background when it is
+ *   closed here.
+ * - LevelDB syncs an SSTable only once, at its end, and a Raft log sync would wait for all that data. Here tables are
+ *   synced as they grow.
  */
 
 import { type Disk, DiskError, type DiskFile, PeriodicTask, type Timers } from '../../base/index.ts';
@@ -12,7 +13,7 @@ export interface DeferredUnlinkOptions {
   readonly directory: string;
   readonly disk: Pick<Disk, 'list' | 'open'>;
   readonly timers: Timers;
-  /** A sync has failed, which some systems tell only once. */
+  /** Called if a sync fails, because some systems report that only once. */
   readonly failed: (error: unknown) => void;
 }
 
@@ -22,13 +23,13 @@ interface HeldFile {
 }
 
 const ROUND_MS = 150;
-/** Of writes: after fewer a new table is hardly due. */
+/** The amount of writes after which a new table may be due. */
 const WAKING_BYTES = 4 << 20;
-/** Without writes and without a change among the files; then all are closed. */
+/** All files are closed after this many rounds without writes or file changes. */
 const QUIET_ROUNDS = 20;
-/** The newest ones. */
+/** Only the newest files are held. */
 const MAX_HELD_FILES = 128;
-/** Among so many of the newest is the table that a compaction writes, and that of a full memtable in between. */
+/** The newest tables to sync, which include a compaction's output and a concurrent memtable flush. */
 const GROWING_TABLES = 3;
 const SYNCED_BYTES = 1 << 20;
 
@@ -37,7 +38,7 @@ export class DeferredUnlink {
   readonly #held = new Map<string, HeldFile>();
   #rounds: PeriodicTask | undefined;
   #quietRounds = 0;
-  /** While it was asleep. */
+  /** The bytes written while it was asleep. */
   #writtenBytes = 0;
 
   constructor(options: DeferredUnlinkOptions) {
@@ -78,7 +79,7 @@ export class DeferredUnlink {
     this.#rounds = undefined;
   }
 
-  /** Of tables and logs, which share their numbers; the newest first. */
+  /** Lists the tables and WAL files, which share one number sequence, newest first. */
   async #newestNames(): Promise<readonly string[]> {
     const names = await this.#options.disk.list(this.#options.directory);
     return names

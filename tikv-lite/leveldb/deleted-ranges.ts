@@ -1,17 +1,18 @@
 /**
- * Where many keys were deleted lately. LevelDB gives the space of deleted data back when it compacts their tables, which it
- * does by itself only as more is written there; and until then a scan passes over every one of them.
+ * Tracks ranges with many recent deletions, to trigger manual compactions. LevelDB reclaims deleted data only when it
+ * compacts those tables, which it does by itself only as more is written there. Until then scans step over every
+ * tombstone.
  */
 
 import { type Key, type KeyRange, nextKey } from '../../base/index.ts';
 
 /** Fewer are left to LevelDB. */
 const MANY_DELETIONS = 10_000;
-/** The same for what destroyed ranges held, all together: tables may be small and many. */
+/** The threshold for the total size of destroyed ranges, because SQL tables may be small and many. */
 const MANY_DESTROYED_BYTES = 8 << 20;
-/** Destroyed ranges that wait for a compaction; the first one is left to LevelDB beyond. */
+/** The limit on destroyed ranges that wait for compaction. Beyond it the oldest is left to LevelDB. */
 const MAX_DESTROYED = 1000;
-/** So many bytes may be rewritten for each deletion: what a large table loses now and then waits for more. */
+/** The bytes that a compaction may rewrite per deletion, so sparse deletions in a large table wait for more. */
 const REWRITTEN_PER_DELETION = 1024;
 
 export interface CompactedRange {
@@ -26,7 +27,7 @@ interface Stretch {
 }
 
 export class Deletions {
-  /** By the first byte of the keys: families are far apart. */
+  /** Keyed by the first byte of the keys, because column families are far apart. */
   readonly #stretches = new Map<string, Stretch>();
   #destroyed: CompactedRange[] = [];
   #destroyedBytes = 0;
@@ -48,7 +49,7 @@ export class Deletions {
     return false;
   }
 
-  /** Ranges that are worth a compaction, by what `sizeOf` tells of them; their deletions are forgotten. */
+  /** Returns and forgets the ranges that are worth compacting, given their size from `sizeOf`. */
   async take(sizeOf: (range: KeyRange) => Promise<number>): Promise<readonly CompactedRange[]> {
     const ranges: CompactedRange[] = [];
     for (const [family, { first, last, count }] of [...this.#stretches]) {
@@ -61,7 +62,7 @@ export class Deletions {
     return ranges;
   }
 
-  /** A whole range went that took `sizeBytes` in tables. */
+  /** Records a destroyed range that occupied `sizeBytes` in SSTables. */
   noteDestroyed(range: CompactedRange, sizeBytes: number): void {
     if (sizeBytes === 0) return;
     if (this.#destroyed.length >= MAX_DESTROYED) this.#destroyed.shift();

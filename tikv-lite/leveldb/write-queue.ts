@@ -77,7 +77,7 @@ export class WriteQueue {
 
   takeOff(): Generation {
     this.#isFlying = true;
-    return defined(this.#generations[0], 'something waits');
+    return defined(this.#generations[0], 'a batch is waiting');
   }
 
   landed(): void {

@@ -1,8 +1,8 @@
 /**
- * What goes into the next group of log items beside new entries. A group may be torn, so the order counts: first what
- * entries stand on, then the entries, then hard states, whose commit index must not lie beyond the log. A checkpoint that
- * goes with them repeats hard states as the log in memory has them, and that learns of a group when it is written: of two
- * of a replica in one group the last one counts, so it must not be the older one.
+ * The items that go into the next log group in addition to new entries. A group may be torn, so the order matters:
+ * first the items that entries depend on, then entries, then hard states, whose commit index must not exceed the log. A
+ * checkpoint in the same group repeats hard states from the in-memory log, which is updated only after the write. The
+ * last hard state of a replica in a group wins, so it must not be the older one.
  */
 
 import type { RegionId } from '../../base/index.ts';
@@ -49,7 +49,7 @@ export class PendingItems {
   }
 }
 
-/** `items`, which stand behind `hardStates` in a group, with nothing in them that is older than those. */
+/** Replaces the hard states in `items` by the newer ones in `hardStates`, which precede them in the group. */
 export function withNewest(items: readonly LogItem[], hardStates: readonly LogItem[]): readonly LogItem[] {
   if (hardStates.length === 0) return items;
   const newest = new Map<RegionId, LogItem>();

@@ -1,4 +1,4 @@
-/** Regions and their members in the store's binary formats: admin entries, log items. Written and read in one order. */
+/** The binary encoding of regions and peers in admin entries and log items. */
 
 import type { ByteReader, ByteWriter } from '../../base/index.ts';
 import { assert, type Key, type KeyRange, type PeerId, type RegionId, type StoreId } from '../../base/index.ts';
@@ -30,7 +30,7 @@ export function readPeer(reader: ByteReader): PeerDescriptor {
   return { peerId, storeId, role };
 }
 
-/** An absent end is written as the empty key, which is nobody's end. */
+/** An unbounded end is written as the empty key, which is never a real end. */
 function writeRange(writer: ByteWriter, { start, end }: KeyRange): void {
   writer.key(start);
   writer.key(end ?? ('' as Key));

@@ -1,6 +1,7 @@
 /**
- * Where user keys lie among region keys. A transactional key has its memcomparable form there (TiKV's API V1), so every
- * range of region keys, whatever bytes a split by somebody else has put at its ends, holds one range of user keys.
+ * Converts between user keys and region keys. The region key of a transactional key is its memcomparable form (TiKV's
+ * API V1), so every range of region keys corresponds to one range of user keys, even if another client has split it at
+ * arbitrary bytes.
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';

@@ -1,9 +1,9 @@
 /**
- * The key-value face of one region replica, as the transaction layer sees it: consistent local reads on the leader and
+ * The key-value interface of one region replica for the transaction layer: consistent local reads on the leader, and
  * replicated, durable, ordered writes.
- *
- * Keys in `regionRange` are user keys; the keys of operations are engine keys (one family byte in front of, or around,
- * a user key of the range, or a raw key). The caller routes; the epoch check at apply refuses what a split or merge overtook.
+ * \n`regionRange` holds user keys. Operations use engine keys: a column family byte plus a user key of the range
+ * (possibly escaped and suffixed) or a raw key. The caller does the routing, and the epoch check at apply rejects
+ * writes that a split or merge has overtaken.
  */
 
 import { ExpectedError, type Key, type KeyRange, type PeerId, type RegionId, type Ts } from '../../base/index.ts';
@@ -21,18 +21,18 @@ import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 export interface RegionKv {
   readonly regionId: RegionId;
   readonly epoch: RegionEpoch;
-  /** The user keys of the region: `region.range` is their place among the region keys. Changes with `epoch.version`. */
+  /** The region's range in user keys, while `region.range` is in region keys. It changes with `epoch.version`. */
   readonly regionRange: KeyRange;
   readonly region: Region;
   /** This replica. */
   readonly peer: PeerDescriptor;
   readonly isLeader: boolean;
   readonly term: number;
-  /** Who leads, as far as this replica knows. */
+  /** The leader, as far as this replica knows. */
   readonly leader: PeerDescriptor | undefined;
 
   /**
-   * The newest applied state, for use in this turn of the event loop. Throws RegionError 'not-leader' unless this
+   * Returns the newest applied state, valid until the caller yields. Throws RegionError 'not-leader' unless this
    * replica leads, has applied an entry of its own term and holds a valid lease.
    */
   read(): KvReader;
@@ -41,9 +41,9 @@ export interface RegionKv {
   confirmLeadership?(): Promise<void> | undefined;
 
   /**
-   * Like `read`, on any replica and without a lease: asks the leader for its commit index and waits until this replica
-   * has applied it. The leader's observers hear of `readTs` first (`beforeReplicaRead`). Rejects with RegionError
-   * 'read-index-not-ready' or 'not-leader' when there is no answer in time.
+   * Like `read`, on any replica and without a lease: gets the leader's commit index and waits until this replica has
+   * applied it. The leader's observers are notified of `readTs` first (`beforeReplicaRead`). Rejects with RegionError
+   * 'read-index-not-ready' or 'not-leader' on a timeout.
    */
   readIndex(readTs?: Ts): Promise<KvReader>;
 
@@ -59,40 +59,39 @@ export interface RegionKv {
    */
   propose(operations: readonly WriteOperation[], onApplied?: () => void): Promise<void>;
 
-  /** What a command of many keys waits for before it begins, while the engine is behind. Never rejects. */
+  /** Backpressure for commands with many keys: returns a promise to await while the engine lags. It never rejects. */
   untilRoomForMany?(): Promise<void> | undefined;
 
   /**
-   * A request has read `keys` pairs of `bytes` bytes, beginning at the user key, or raw key, `from`: for statistics and
-   * splits by load.
+   * Records a read of `keys` pairs and `bytes` bytes, starting at the user key or raw key `from`, for statistics and
+   * load-based splits.
    */
   noteRead?(from: Key, keys: number, bytes: number, isRaw?: boolean): void;
 
-  /** Removes a range of engine keys on all replicas; not atomic, for data that nobody can reach any more. */
+  /** Removes a range of engine keys on all replicas. It is not atomic, so it is only for unreachable data. */
   destroyRange(range: KeyRange): Promise<void>;
 }
 
-/** One replica, as those see it who read on any of them. */
+/** The interface of a replica for follower reads and stale reads. */
 export interface RegionReplica extends RegionKv {
   /** The last entry that was applied here. */
   readonly appliedIndex: number;
-  /** A snapshot is about to take the place of the data here: it cannot be read. */
+  /** A snapshot is replacing the data, which cannot be read meanwhile. */
   readonly isInstalling: boolean;
-  /**
-   * How often that began. What was read in several turns of the event loop counts only if
-   * this stood still.
-   */
+  /** The number of snapshot installations begun. An asynchronous read is valid only if this has not changed. */
   readonly replacements: number;
-  /** It is stopped, and about to become part of its neighbour; others may write there already. */
+  /** The region is stopped for a merge, and its target may already be writing to the range. */
   readonly isMerging: boolean;
-  /** Nobody else can lead while it lasts. */
+  /** No other replica can be leader while the lease lasts. */
   readonly hasLease: boolean;
-  /** What is applied here, whoever leads: of use to those who know that it suffices. Throws RegionError. */
+  /**
+   * Returns the applied state without any leadership check, for callers that know it to be recent enough. Throws
+   * RegionError.
+   */
   readApplied(): KvReader;
   /**
-   * On a leader that serves but may not `read`, because its lease ran out: asks the others whether it still leads, and
-   * resolves when it may; rejects with 'not-leader' when that does not come about in time. Undefined when there is
-   * nothing to wait for.
+   * Renews the expired lease of a serving leader, and resolves when it may `read` again. Rejects with 'not-leader' on a
+   * timeout. Returns undefined if there is nothing to wait for.
    */
   confirmLeadership(): Promise<void> | undefined;
 }
@@ -102,22 +101,22 @@ export interface RegionReplica extends RegionKv {
  * RegionError like `RegionKv.propose`; 'invalid-change' when the rules of raft or of the store forbid the change.
  */
 export interface RegionAdmin extends RegionReplica {
-  /** Reads and writes of this replica, so far. */
+  /** The total number of reads and writes on this replica. */
   readonly requests: number;
   /**
-   * Splits at region keys (ascending, inside the range); the original id keeps the rightmost part. Answers all resulting
+   * Splits at ascending region keys inside the range. The rightmost part keeps the original id. Returns all resulting
    * regions in key order.
    */
   split(splits: readonly RegionSplit[]): Promise<readonly Region[]>;
-  /** One change is made directly, several by joint consensus; none leaves a joint state. */
+  /** A single change is made directly, and several by joint consensus. An empty list leaves the joint state. */
   changePeers(changes: readonly PeerChange[]): Promise<Region>;
   /** Best effort; resolves when the transfer began, or when `to` is the leader already. */
   transferLeader(to: PeerId): Promise<void>;
   /** Merges this region into its neighbour `target`; resolves when the merge is prepared, the rest runs by itself. */
   merge(target: Region): Promise<void>;
-  /** What the leader tells the placement driver; the flow is what came since the last call. */
+  /** Returns the data for a region heartbeat to PD, with the flow since the last call. */
   report(): RegionReport;
-  /** What was read and written since the last call, for the heartbeat of the store; undefined for nothing. */
+  /** Returns the flow since the last call for the store heartbeat, or undefined if there was none. */
   takeFlow(): Flow | undefined;
 }
 
@@ -130,18 +129,18 @@ export interface RegionSplit extends SplitIds {
 /** Sees every region of a store; for lock tables, change feeds and statistics. Callbacks must not throw. */
 export interface RegionObserver {
   /**
-   * Before the log is replayed; `reader` has what was applied at the checkpoint of this name, and perhaps more. Without one the
-   * log tells the store's whole life.
+   * Called before log replay. `reader` has at least the state of the named checkpoint. Without a checkpoint, the log
+   * holds the store's whole history.
    */
   opening?(reader: KvReader, checkpoint: string | undefined): void;
   /**
-   * What is applied now becomes a checkpoint, unless that fails; what is answered is in the engine if it does. `isLast`: the
-   * store is closing.
+   * Called when a checkpoint of the applied state begins. The returned write is durable if the checkpoint succeeds.
+   * `isLast` means that the store is closing.
    */
   checkpoint?(name: string, isLast: boolean): WriteOperation | undefined;
   /**
-   * Every applied entry, on leaders and followers and while the log is replayed, in log order, once visible. `entry` is what
-   * the log has of it.
+   * Called in log order for every applied write once it is visible, on leaders and followers and during replay. `entry`
+   * is its encoded form.
    */
   applied?(regionId: RegionId, operations: readonly WriteOperation[], entry: Uint8Array): void;
   /** Called before the first `read()` succeeds in a term of leadership. */
@@ -164,25 +163,26 @@ export interface RegionObserver {
   /** The replica is no longer on this store; after `lostLeadership` and `merged`. */
   removed?(regionId: RegionId): void;
   /**
-   * On the leader, before it answers a request for its commit index with a read timestamp: resolves when everything that
-   * may be committed at or below is applied, and from then on nothing more is promised there.
+   * Called on the leader before it responds to a read index request. Resolves when everything that may commit at or
+   * below `readTs` is applied; no later commit_ts will be at or below it.
    */
   beforeReplicaRead?(region: RegionKv, readTs: Ts): Promise<void> | undefined;
-  /** On the leader, before leadership is given away or the region merged into another: what lives in memory is saved. */
+  /** Called on the leader before a leader transfer or a merge, to persist state that exists only in memory. */
   beforeHandover?(region: RegionKv): Promise<void> | undefined;
 }
 
 /**
- * What the caller does next (errorpb's cases):
+ * The kinds of region errors (errorpb's cases), by what the caller does next:
  * - 'not-leader', 'region-not-found', 'key-not-in-region', 'epoch-not-match', 'store-not-match', 'mismatch-peer-id',
- *   'region-not-initialized': route anew, with the help of `details`;
- * - 'server-is-busy', 'read-index-not-ready', 'proposal-in-merging-mode', 'max-timestamp-not-synced': back off, retry;
- * - 'data-is-not-ready': a stale read came too early for this replica; ask the leader;
+ *   'region-not-initialized': reroute, using `details`;
+ * - 'server-is-busy', 'read-index-not-ready', 'proposal-in-merging-mode', 'max-timestamp-not-synced': back off and
+ *   retry;
+ * - 'data-is-not-ready': a stale read is too recent for this replica, so ask the leader;
  * - 'disk-full': fail, or retry much later;
  * - 'raft-entry-too-large': split the proposal;
- * - 'invalid-change': the change of a region is not allowed;
- * - 'stale-command' and 'store-failed': the proposal may or may not be applied (leader changed, log device failed, store
- *   closed).
+ * - 'invalid-change': the region change is not allowed;
+ * - 'stale-command' and 'store-failed': the proposal may or may not be applied (the leader changed, the log device
+ *   failed, or the store closed).
  */
 export type RegionErrorKind =
   | 'not-leader'
@@ -203,15 +203,15 @@ export type RegionErrorKind =
   | 'stale-command'
   | 'store-failed';
 
-/** What helps the caller to route anew. */
+/** Hints for rerouting and retrying. */
 export interface RegionErrorDetails {
-  /** 'not-leader': who leads instead. */
+  /** 'not-leader': the current leader. */
   readonly leader?: PeerDescriptor | undefined;
   /** 'epoch-not-match': the region as it is now, and its known siblings. */
   readonly currentRegions?: readonly Region[];
-  /** 'server-is-busy': when to come back, and how long a request would wait until it is carried out. */
+  /** 'server-is-busy': the suggested backoff. */
   readonly backOffMs?: number;
-  /** 'data-is-not-ready': up to where the replica can be read. */
+  /** 'data-is-not-ready': the replica's safe_ts. */
   readonly safeTs?: Ts;
   readonly estimatedWaitMs?: number;
 }

@@ -1,17 +1,17 @@
-/** What a split makes of a region, and which splits are not allowed. Pure functions of the region. */
+/** Region split as pure functions: validates a split and computes the resulting regions. */
 
 import { defined, type KeyRange } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { RegionSplit } from './region-kv.ts';
 
-/** Why `region` cannot be split like that; undefined when it can. */
+/** Returns the reason why the split is invalid, or undefined. */
 export function refuseSplit(region: Region, splits: readonly RegionSplit[]): string | undefined {
   if (splits.length === 0) return 'a split needs a key';
   const { start, end } = region.range;
   let previous = start;
   for (const { splitKey, newPeerIds } of splits) {
-    if (splitKey <= previous) return 'split keys ascend, from behind the start of the region';
-    if (end !== undefined && splitKey >= end) return 'a split key lies behind the end of the region';
+    if (splitKey <= previous) return 'split keys must ascend and be above the start of the region';
+    if (end !== undefined && splitKey >= end) return 'a split key is not below the end of the region';
     if (newPeerIds.length !== region.peers.length) {
       return `${newPeerIds.length} peer ids for a region of ${region.peers.length} peers`;
     }
@@ -21,8 +21,8 @@ export function refuseSplit(region: Region, splits: readonly RegionSplit[]): str
 }
 
 /**
- * The resulting regions in key order; the last one keeps the id. The members of all are on the same stores. Only for
- * splits that `refuseSplit` lets pass: members may have changed since a split was proposed.
+ * Returns the resulting regions in key order, all with members on the same stores. The last one keeps the id. The split
+ * must pass `refuseSplit` again first, because members may have changed since it was proposed.
  */
 export function regionsAfterSplit(region: Region, splits: readonly RegionSplit[]): readonly Region[] {
   const epoch = { confVer: region.epoch.confVer, version: region.epoch.version + splits.length };

@@ -1,4 +1,7 @@
-/** What a region is, and the records about regions and the store that lie beside the data, under a prefix of their own. */
+/**
+ * Replica states, and the store's local metadata records (such as apply states), which the engine holds under their own
+ * prefix.
+ */
 
 import { defined, type Key, type KeyRange, type PeerId, type RegionId } from '../../base/index.ts';
 import type { PeerDescriptor, Region, RegionEpoch } from '../../pd/index.ts';
@@ -8,7 +11,9 @@ import { StoreError } from './store-error.ts';
 /** TiKV's states of a replica; only 'normal' ones work, 'merging' ones take no writes. */
 export type RegionState = 'normal' | 'applying' | 'tombstone' | 'merging';
 
-/** TiKV's: the log of a new region begins behind this point, as if every replica had started from a snapshot of it. */
+/**
+ * As in TiKV, the log of a new region begins after this point, as if every replica had started from a snapshot of it.
+ */
 export const INITIAL_INDEX = 5;
 export const INITIAL_TERM = 5;
 
@@ -18,7 +23,7 @@ export interface ApplyState {
   readonly term: number;
 }
 
-/** Everything of the store itself sorts below the data families. */
+/** The store's local records sort below all data column families. */
 const LOCAL_PREFIX = '\x01';
 export const LOCAL_RANGE: KeyRange = { start: LOCAL_PREFIX as Key, end: '\x02' as Key };
 export const REGION_STATE_RANGE: KeyRange = { start: `${LOCAL_PREFIX}r` as Key, end: `${LOCAL_PREFIX}s` as Key };
@@ -40,7 +45,7 @@ export function encodeApplyState(state: ApplyState): Buffer {
   return bytes;
 }
 
-/** Says in the engine how far a region is applied. */
+/** Returns the write that records a region's applied index in the engine. */
 export function applyStateWrite(regionId: RegionId, state: ApplyState): WriteOperation {
   return { kind: 'put', key: applyStateKey(regionId), value: encodeApplyState(state) };
 }

@@ -1,4 +1,4 @@
-/** The ticks of a store's replicas: who needs them, who sleeps, and what replicas tell each other about that. */
+/** Drives the Raft ticks of a store's replicas, and handles hibernation and the periodic stale peer checks. */
 
 import type { StoreId } from '../../base/index.ts';
 import { Hibernation } from './hibernation.ts';
@@ -18,15 +18,18 @@ export type TickedPeer = Resident &
 export interface ReplicaClockHost<P extends TickedPeer> {
   readonly peers: PeerDirectory<P>;
   monotonicMs(): number;
-  /** Calls `tick` once a `TICK_MS`, until that answers false. */
+  /** Calls `tick` every `TICK_MS` until it returns false. */
   startClock(): void;
   send(messages: readonly RegionMessage[]): void;
-  /** Followers have nothing to say to each other until their leader is gone; then it must not take time. */
+  /**
+   * Opens connections in advance. Followers exchange no messages until their leader dies, and the election must not
+   * wait for a connection.
+   */
   prepare(stores: Iterable<StoreId>): void;
   /** The replica may have something to do. */
   awaken(peer: P): void;
   driveMerge(source: P): void;
-  /** The replica hears no leader: it may be none of its region's any more. */
+  /** Starts a stale peer check for a replica that hears no leader. */
   doubt(peer: P): void;
 }
 
@@ -70,7 +73,7 @@ export class ReplicaClock<P extends TickedPeer> {
     this.#hibernation.rouse(peer);
   }
 
-  /** Something happened to a replica that may be asleep. */
+  /** Resumes ticks for a replica that was hibernated. */
   rouse(peer: P): void {
     if (!this.#hibernation.rouse(peer)) return;
     this.#host.awaken(peer);
@@ -81,12 +84,12 @@ export class ReplicaClock<P extends TickedPeer> {
     this.#hibernation.heard(storeId, this.attentiveMs);
   }
 
-  /** For how long nothing came from another store; 0 when that is not known. */
+  /** Returns the time since the last message from another store, or 0 if it is unknown. */
   silenceOf(storeId: StoreId): number {
     return this.#hibernation.silenceOf(storeId, this.attentiveMs) ?? 0;
   }
 
-  /** False when nobody needs the clock any more; it is started again when somebody does. */
+  /** Returns false when no replica needs ticks any more. The clock is restarted on demand. */
   tick(): boolean {
     this.#ticks++;
     this.#attention.tick();
@@ -125,7 +128,7 @@ export class ReplicaClock<P extends TickedPeer> {
     }
   }
 
-  /** A few of the replicas in each tick, so that every one has its turn once in `STALE_CHECK_MS`. */
+  /** Checks a few hibernated replicas per tick, so that each is checked once per `STALE_CHECK_MS`. */
   #doubtSome(): void {
     const { peers } = this.#host;
     const checkTicks = STALE_CHECK_MS / TICK_MS;
@@ -141,7 +144,7 @@ export class ReplicaClock<P extends TickedPeer> {
     }
   }
 
-  /** What another replica of the region says beside raft. */
+  /** Handles the hibernation signals of other replicas. */
   heed(peer: P, { from, signal }: RegionMessage): void {
     if (signal === 'wake-up') peer.stir();
     else if (signal === 'hibernate-request' && peer.sleep.isPossibleUnder(from.peerId)) {

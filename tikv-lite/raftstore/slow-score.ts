@@ -1,11 +1,11 @@
 /**
- * How slow a store's disk is, as TiKV tells the placement driver: from 1 (fine) to 100. In each round the score grows by
- * the share of log writes that took too long, at most twofold; without one it falls, from 100 to 1 in five minutes.
+ * The slow score of a store's disk, which TiKV reports to PD: from 1 (healthy) to 100. Each round raises it according
+ * to the share of slow log writes, at most twofold. Without slow writes it falls, from 100 to 1 in five minutes.
  */
 
 /** A log write that takes longer is slow. TiKV's inspect-interval, as its time limit. */
 export const SLOW_WRITE_MS = 500;
-/** A share of slow writes that counts fully. */
+/** The share of slow writes at which the score doubles. */
 const FULL_SHARE = 0.1;
 const RECOVERY_MS = 5 * 60_000;
 const LEAST = 1;
@@ -31,7 +31,7 @@ export class SlowScore {
     if (ms >= SLOW_WRITE_MS) this.#slowWrites++;
   }
 
-  /** Ends a round; a write under way for `currentMs` counts when that is too long already. Answers the score. */
+  /** Ends a round and returns the score. A write in progress counts if `currentMs` is already too long. */
   endRound(nowMs: number, currentMs: number): number {
     const isStuck = currentMs >= SLOW_WRITE_MS;
     const slow = this.#slowWrites + (isStuck ? 1 : 0);

@@ -1,8 +1,9 @@
 /**
- * Watches the regions that a store leads and asks for splits: of regions that have become too large or hold too many keys,
- * at the places where they divide evenly, and of regions that get too many requests, where the requests divide.
+ * The split checker. It requests splits of the regions that a store leads: by size or key count, into equal parts, and
+ * by load, where the requests divide evenly.
  *
- * A region is looked at again when a sixteenth of the size of a new region was written to it. One region at a time.
+ * A region's size is checked again after a sixteenth of the split size has been written to it. Regions are checked one
+ * at a time.
  */
 
 import { type Key, type Logger, PeriodicTask, type RegionId, type Timers } from '../../base/index.ts';
@@ -13,18 +14,18 @@ import type { FlowMeter } from './peer/region-report.ts';
 import type { RegionKv } from './region-kv.ts';
 import { estimateBytes, estimateKeys, findSplitKeys } from './split-keys.ts';
 
-/** Who gets ids from the placement driver and splits. May reject; the checker asks again after more writes. */
+/** Gets ids from PD and performs a split. If it rejects, the checker tries again after more writes. */
 export interface SplitRequests {
   requestSplit(region: Region, keys: readonly Key[]): Promise<unknown>;
 }
 
 export interface SplitLimits {
-  /** What a new region has; half as much again is too much. TiKV's region-split-size. */
+  /** The target size of a region. It is split at 1.5 times this size. TiKV's region-split-size. */
   readonly splitBytes: number;
   readonly splitKeys: number;
   /** False: regions are measured, and stay whole however large they are. */
   readonly splitsBySize: boolean;
-  /** In each of `busySeconds` seconds. TiKV's split.qps-threshold. */
+  /** The request rate that triggers a split if it lasts for `busySeconds`. TiKV's split.qps-threshold. */
   readonly requestsPerSecond: number;
   readonly busySeconds: number;
   /** TiKV's split-region-check-tick-interval. */
@@ -57,7 +58,7 @@ export interface SplitCheckerOptions {
 }
 
 const SECOND_MS = 1000;
-/** New regions from one split, the old one beside them. */
+/** The maximum number of new regions per split, in addition to the original. */
 const MAX_NEW_REGIONS = 10;
 
 export class SplitChecker {
@@ -85,7 +86,7 @@ export class SplitChecker {
     this.#rounds.close();
   }
 
-  /** Region keys in the middle of a region, for who wants it split without a reason of its own; none when it is too small. */
+  /** Returns the middle key of a region for a split without given keys, or no key if the region is too small. */
   async findMiddle(region: { readonly region: Region }): Promise<readonly Key[]> {
     return this.#store === undefined ? [] : await findSplitKeys(this.#store.engine, region.region.range, 2);
   }
@@ -118,7 +119,7 @@ export class SplitChecker {
         await this.#checkSize(store.engine, region);
       }
     } catch (error) {
-      this.#options.logger?.warn({ err: error }, 'the sizes of regions could not be checked');
+      this.#options.logger?.warn({ err: error }, 'failed to check region sizes; will retry');
     } finally {
       this.#isChecking = false;
     }

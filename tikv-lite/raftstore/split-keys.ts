@@ -1,8 +1,7 @@
 /**
- * Where a region divides into parts of equal size. No data is walked: the engine's estimate of the size below a key is
- * cheap, so the places are found by bisection between the first and the last key, and moved to the next key that exists.
- * All versions of a key are in one region, so every user key is a boundary, and so is every raw key; what is found is the
- * beginning of a row.
+ * Finds split keys that divide a region into parts of equal size, without scanning it. The engine's size estimate below
+ * a key is cheap, so each position is found by bisection between the first and last key, then moved to the next
+ * existing key. The result is always a whole user key or raw key, so all versions of a key stay in one region.
  */
 
 import type { Key, KeyRange, KvPair } from '../../base/index.ts';
@@ -12,9 +11,9 @@ import { DATA_FAMILY, familyRange, plainUserKey } from '../mvcc/keys.ts';
 import { engineRangesOf } from './clear-data.ts';
 import { regionKeyOf, userRangeOf } from './region-keys.ts';
 
-/** Good enough: the share of a part by which a place may be off. */
+/** The acceptable error, as a share of one part. */
 const TOLERANCE = 1 / 32;
-/** Each step halves what is left of the keys between two others: so many bits may tell them apart. */
+/** Each bisection step determines one bit of the key. */
 const BITS_PER_CHARACTER = 8;
 const SAMPLED_PAIRS = 128;
 
@@ -25,7 +24,7 @@ export async function estimateBytes(engine: KvEngine, range: KeyRange): Promise<
   return sum;
 }
 
-/** Where the rows of a range of region keys lie in the engine, and which region key an engine key there has. */
+/** The engine key range of the rows in a range of region keys, and the mapping back to region keys. */
 interface Rows {
   readonly range: KeyRange;
   regionKey(engineKey: Key): Key;
@@ -38,7 +37,7 @@ function rowsOf(range: KeyRange): readonly Rows[] {
   ];
 }
 
-/** About how many keys `bytes` in a range hold: by the size of some pairs at its ends. */
+/** Estimates the number of keys in a range of `bytes` bytes, from the size of sample pairs at both ends. */
 export async function estimateKeys(engine: KvEngine, range: KeyRange, bytes: number): Promise<number> {
   const sample: KvPair[] = [];
   let isWhole = true;
@@ -104,7 +103,7 @@ interface Search {
   /** Region keys. */
   readonly low: Key;
   readonly high: Key;
-  /** Bytes that shall lie below. */
+  /** The number of bytes that should be below the split key. */
   readonly target: number;
   readonly slack: number;
 }

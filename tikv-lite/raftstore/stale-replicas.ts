@@ -1,20 +1,17 @@
 /**
- * Replicas that are left over: their region removed them, or became part of another one, while they heard nothing. They
- * hold a range that others have by now, so they are in the way of new replicas, and they must go. But only when nobody can
- * need them any more:
+ * Garbage collection of stale peers: replicas that missed their removal or the merge of their region. They block new
+ * replicas in their range, but may be removed only when nothing can need them any more:
+ * - A removed replica never becomes a member again, because every new member gets a new id. Any peer that knows the
+ *   region at a later conf_ver without it can send it a 'tombstone'.
+ * - A replica of a region R that was merged into T is needed by T's local replica for as long as that may apply
+ *   CommitMerge, which catches R up and takes over its data. T's replica is past that entry if a snapshot has brought
+ *   it to `mergedInto`'s version or later. It never gets there if it was removed. That can happen to a replica that was
+ *   never created here, so the other members are asked on its behalf.
+ * - A snapshot of T from after the merge puts T's replica past it. R's replica is removed in the same log group in
+ *   which that snapshot replaces T's log, so T's log never exists here without R. If T was merged in turn, a snapshot
+ *   of the last region in the chain removes the whole chain.
  *
- * - A replica that its region removed never becomes a member again, since every new one gets an id of its own. Whoever knows
- *   the region at a later conf_ver without that replica can tell it so ('tombstone').
- * - A replica whose region R was merged into region T is still needed by T's replica on this store, for as long as that may
- *   apply CommitMerge: it brings R's replica up to the merge and takes its data over. T's version was `mergedInto`'s right
- *   after that entry, so T's replica has got past it, without R's, if it stands at that version or a later one (by a
- *   snapshot), and it never gets there if it was removed, which may happen to one that never came to life here: then the
- *   others are asked in its name.
- * - A snapshot of T from behind the merge puts T's replica past it. R's replica goes in the very group of log items in which
- *   that snapshot replaces T's log: either T's log or the snapshot is here, never T's log without R. If T was merged in
- *   its turn, the same snapshot may be the one of the last region of the chain, and all of the chain go with it.
- *
- * Nothing is concluded from epochs alone: a region may have moved away from its old range and live.
+ * Nothing is concluded from epochs alone, because a live region may have moved away from its old range.
  */
 
 import type { KeyRange, PeerId, RegionId, StoreId } from '../../base/index.ts';
@@ -23,7 +20,7 @@ import { ASK_STALE_AGAIN_MS } from './limits.ts';
 import type { Tombstone } from './message-routing.ts';
 import { type RegionMessage, signalOf } from './transport.ts';
 
-/** Merges of merges that are followed. */
+/** The longest chain of merges that is followed. */
 const MAX_CHAIN = 64;
 
 /** What has to be known of a replica here. */
@@ -34,13 +31,13 @@ export interface StaleSuspect {
   readonly region: Region;
   readonly epoch: RegionEpoch;
   readonly isLeader: boolean;
-  /** Stopped for a merge: then even a leader may be left over. */
+  /** It is stopped for a merge, in which case even a leader may be stale. */
   readonly isMerging: boolean;
   readonly isInitialised: boolean;
   readonly isInstalling: boolean;
-  /** It has applied what it knew to be committed when the store started: whatever its splits made is here. */
+  /** It has applied all entries known to be committed at startup, so all its split children exist. */
   readonly isReplayed: boolean;
-  /** Others that it has heard of. */
+  /** The non-members that it has heard from. */
   readonly published: { readonly cache: { readonly all: readonly PeerDescriptor[] } };
 }
 
@@ -51,7 +48,7 @@ export interface StaleReplicasHost<P extends StaleSuspect> {
   tombstone(regionId: RegionId): Tombstone | undefined;
   send(messages: readonly RegionMessage[]): void;
   monotonicMs(): number;
-  /** The replica goes, by itself. */
+  /** Removes the replica without a log entry. */
   remove(peer: P, mergedInto: Region): void;
 }
 
@@ -62,9 +59,9 @@ interface Rumour {
 
 export class StaleReplicas<P extends StaleSuspect> {
   readonly #host: StaleReplicasHost<P>;
-  /** Of replicas here: the region that theirs became part of, right after that. */
+  /** For each merged local replica, its target region right after the merge. */
   readonly #mergedInto = new Map<RegionId, Region>();
-  /** Of the regions those became part of: replicas here up to this one are gone, or never were. */
+  /** For each merge target, the peer id up to which its local replicas are gone or never existed. */
   readonly #goneUpTo = new Map<RegionId, PeerId>();
   readonly #askedAtMs = new WeakMap<P, number>();
   readonly #rumours = new WeakMap<P, Rumour>();
@@ -73,7 +70,7 @@ export class StaleReplicas<P extends StaleSuspect> {
     this.#host = host;
   }
 
-  /** Asks the other members whether the replica is one still; not more often than once in a while. */
+  /** Asks the other members whether the replica is still one of them. The requests are rate-limited. */
   ask(peer: P): void {
     if (peer.isLeader && !peer.isMerging) return;
     const nowMs = this.#host.monotonicMs();
@@ -82,7 +79,7 @@ export class StaleReplicas<P extends StaleSuspect> {
     this.#askAll(peer);
   }
 
-  /** Somebody else has a range, or a part of it, in a region of this epoch: older replicas that are in the way ask. */
+  /** Starts stale peer checks for older local replicas that overlap the range of a region with this epoch. */
   askWhoeverHolds(range: KeyRange, regionId: RegionId, { version }: RegionEpoch): void {
     for (const peer of this.#host.residentsIn(range)) {
       if (peer.regionId !== regionId && peer.epoch.version < version) this.ask(peer);
@@ -100,14 +97,14 @@ export class StaleReplicas<P extends StaleSuspect> {
     if (questions.length > 0) this.#host.send(questions);
   }
 
-  /** In the name of the replica here of a region that took another one over, while there is none. */
+  /** Builds stale peer checks on behalf of a merge target's local replica, while that does not exist. */
   #questionsFor(target: Region): readonly RegionMessage[] {
     const own = target.peers.find(({ storeId }) => storeId === this.#host.storeId);
     if (own === undefined || this.#host.resident(target.regionId) !== undefined) return [];
     return target.peers.filter((one) => one !== own).map((to) => signalOf(target, own, to, 'check-stale-peer'));
   }
 
-  /** A message came for a replica that is not here: it was removed, or it is a younger one than those that were. */
+  /** Handles a message for an absent replica, which shows that it was removed or that it supersedes earlier ones. */
   noteAbsent({ regionId, to, signal }: RegionMessage): void {
     if (this.#mergedInto.size === 0) return;
     const isAwaited = [...this.#mergedInto.values()].some((target) => target.regionId === regionId);
@@ -117,7 +114,7 @@ export class StaleReplicas<P extends StaleSuspect> {
     this.settle();
   }
 
-  /** Later members of the region than the replica knows of. */
+  /** Records a newer membership than the replica knows, and asks those members. */
   noteMembers(peer: P, { epoch, members = [] }: RegionMessage): void {
     if (epoch.confVer <= (this.#rumours.get(peer)?.confVer ?? peer.epoch.confVer)) return;
     this.#rumours.set(peer, { confVer: epoch.confVer, members });
@@ -125,8 +122,8 @@ export class StaleReplicas<P extends StaleSuspect> {
   }
 
   /**
-   * Whether the region of the replica is known to be part of region `regionId`, as it stands at `epoch`. Then it is no
-   * reason to wait with a replica of that one: no split of what is here makes it, and its snapshot takes the range over.
+   * Returns whether the replica's region is known to be merged into `regionId` as of this epoch. If so, it does not
+   * block creating a replica of that region: no local split will create it, and its snapshot takes over the range.
    */
   isPartOf({ regionId: merged }: P, regionId: RegionId, { version }: RegionEpoch): boolean {
     let target = this.#mergedInto.get(merged);
@@ -142,7 +139,7 @@ export class StaleReplicas<P extends StaleSuspect> {
     this.settle();
   }
 
-  /** Removes the replicas of merged regions that nobody can need any more. */
+  /** Removes the replicas of merged regions that are no longer needed. */
   settle(): void {
     for (const [regionId, mergedInto] of this.#mergedInto) {
       const peer = this.#host.resident(regionId);
@@ -153,7 +150,7 @@ export class StaleReplicas<P extends StaleSuspect> {
     }
   }
 
-  /** The replicas that go when a snapshot of `region` is applied, with the regions they are part of. */
+  /** Returns the replicas that a snapshot of `region` removes, each with its merge target. */
   replacedBy(region: Region): ReadonlyMap<P, Region> {
     const replaced = new Map<P, Region>();
     for (const [regionId, mergedInto] of this.#mergedInto) {
@@ -172,7 +169,7 @@ export class StaleReplicas<P extends StaleSuspect> {
     return between !== undefined && this.#endsWith(between, snapshot, depth + 1);
   }
 
-  /** Whether the replica here of the region that took another one over will never apply the entry by which it did. */
+  /** Returns whether the merge target's local replica will never apply the CommitMerge entry. */
   #isPast(target: Region): boolean {
     const own = target.peers.find(({ storeId }) => storeId === this.#host.storeId);
     if (own === undefined) return false;

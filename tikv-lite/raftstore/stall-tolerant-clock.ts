@@ -1,6 +1,6 @@
 /**
- * The time in which a store could have heard of others. One that gets little of a busy machine finds a second gone between two of its
- * turns, with what others said meanwhile still to be read: that second tells nothing about them.
+ * A clock for failure detection that excludes this store's own stalls. On a busy machine a second may pass between two
+ * ticks while messages wait unread, and that second says nothing about the other stores.
  */
 
 import { MAX_ATTENTION_MS } from './limits.ts';
@@ -19,7 +19,7 @@ export class StallTolerantClock {
     return this.#passedMs + Math.min(this.#monotonicMs() - this.#tickedAtMs, MAX_ATTENTION_MS);
   }
 
-  /** Between two calls the store reads what came. */
+  /** The store reads pending messages between two calls. */
   tick(): void {
     this.#passedMs = this.nowMs;
     this.#tickedAtMs = this.#monotonicMs();

@@ -1,16 +1,16 @@
 /**
- * Room on the disk for a start: LevelDB does not open without writing a few kilobytes, and others may have taken every byte by then.
- * It is a file that means nothing, and that LevelDB passes over.
+ * Reserves disk space for startup. LevelDB must write a few kilobytes to open, and other programs may have filled the
+ * disk by then. The reserve is a placeholder file that LevelDB ignores.
  */
 
 import { DiskError, type Env } from '../../base/index.ts';
 
 const NAME = 'RESERVE';
-/** A start that has needed it takes back what is left, for the next one. */
+/** After a start has used the reserve, it reserves as much as still fits. */
 const MOST_BYTES = 512 << 10;
 const LEAST_BYTES = 16 << 10;
 
-/** As much as there is room for. Its bytes are random, since some file systems compress. */
+/** Creates the largest reserve that fits. Its bytes are random, because some file systems compress. */
 export async function keepReserve({ disk, random }: Pick<Env, 'disk' | 'random'>, directory: string): Promise<void> {
   const path = `${directory}/${NAME}`;
   const keptBytes = (await disk.readFile(path))?.length ?? 0;
@@ -23,7 +23,7 @@ export async function keepReserve({ disk, random }: Pick<Env, 'disk' | 'random'>
   }
 }
 
-/** Also what an attempt without room has left of one. */
+/** Also matches the leftovers of a failed attempt. */
 export function isReserve(name: string): boolean {
   return name.startsWith(NAME);
 }

@@ -1,4 +1,4 @@
-/** Why a store cannot be opened or go on; for the operator. */
+/** The errors that keep a store from opening or running. Their messages are meant for the operator. */
 
 export type StoreErrorKind =
   /** Durable data does not read back as it was written. */

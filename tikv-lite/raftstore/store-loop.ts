@@ -1,12 +1,12 @@
 /**
- * The loop of a store, one over all its regions, batched.
+ * The store loop, which drives the Raft groups of all regions in batches (group commit).
  *
- * A turn moves waiting proposals into raft, takes every region's Ready, applies what is already durable in one engine
- * write, then makes the new entries and hard states of all regions durable with one log write and one sync. When that is
- * done the rounds end and the next turn begins; what arrived meanwhile shares the next sync. Answers go out as soon as a
- * write is in the log and visible: the log replays what the engine had not yet written.
+ * A round passes waiting proposals to Raft, takes every region's Ready, applies the entries that are already durable in
+ * one engine write, and makes the new entries and hard states of all regions durable with one log write and one sync.
+ * Proposals that arrive meanwhile share the next sync. A write is acknowledged as soon as it is in the log and visible,
+ * because replay restores what the engine has not persisted.
  *
- * Nothing in the loop survives a broken invariant or a failed log write: the store refuses everything but reads.
+ * After a broken invariant or a failed log write, the loop stops and the store rejects everything but reads.
  */
 
 import type { Env, Logger } from '../../base/index.ts';
@@ -45,9 +45,11 @@ export interface LoopHost<P extends LoopPeer> {
   receiver(): SnapshotReceiver<P>;
   peers(): Iterable<P>;
   isClosed(): boolean;
-  /** A snapshot takes the place of the peer's log: `items` is what the log is told. */
+  /** Starts to replace the peer's log by a snapshot, and appends the log record to `items`. */
   beginInstalling(peer: P, snapshot: Snapshot, items: LogItem[]): void;
-  /** The log knows it; `held` answers the leader once the engine has it. */
+  /**
+   * Installs a snapshot that the log has recorded. The `held` messages go to the leader once the engine has the data.
+   */
   install(peer: P, held: readonly Message[]): void;
   groupWritten(): void;
 }
@@ -68,10 +70,10 @@ export class StoreLoop<P extends LoopPeer> {
   readonly #space: DiskSpace;
   readonly #commitBroadcast: CommitBroadcast<P>;
   readonly #awake = new Set<P>();
-  /** Those that wait for another replica to come to life, while the log is replayed. */
+  /** The peers that wait for another replica to be created during log replay. */
   readonly #blocked = new Set<P>();
   readonly #pending = new PendingItems();
-  /** What goes into the next group behind everything else. */
+  /** The items that go at the end of the next log group. */
   #groupParts: GroupPart[] = [];
   #isScheduled = false;
   #isWriting = false;
@@ -100,7 +102,7 @@ export class StoreLoop<P extends LoopPeer> {
       unwrittenBytes: () => this.#unwrittenBytes,
       recovered: () => {
         this.#engineRefuses = false;
-        host.logger?.info({}, 'the engine takes writes again');
+        host.logger?.info({}, 'the storage engine has recovered and accepts writes again');
         this.#resume();
       },
       failed: (error) => this.#fail(String(error), error),
@@ -108,12 +110,12 @@ export class StoreLoop<P extends LoopPeer> {
     });
   }
 
-  /** Why nothing goes on, once that is so. */
+  /** The reason why the loop has stopped, if it has. */
   get failure(): string | undefined {
     return this.#failure;
   }
 
-  /** What the disk, or a broken invariant, said then. */
+  /** The disk error or assertion failure that stopped it. */
   get cause(): Error | undefined {
     return this.#cause;
   }
@@ -127,7 +129,7 @@ export class StoreLoop<P extends LoopPeer> {
     return this.#isWriting;
   }
 
-  /** Something is on its way into the log. */
+  /** Whether a log write is in progress or pending. */
   get hasWork(): boolean {
     return this.#isWriting || this.#groupParts.length > 0 || !this.#pending.isEmpty;
   }
@@ -137,7 +139,7 @@ export class StoreLoop<P extends LoopPeer> {
     return this.#resumeWith === undefined && this.#destroying.size === 0;
   }
 
-  /** Begins to look after a replica. */
+  /** Adds a replica to the loop. */
   add(peer: P): void {
     this.#awake.add(peer);
   }
@@ -147,12 +149,14 @@ export class StoreLoop<P extends LoopPeer> {
     this.#blocked.delete(peer);
   }
 
-  /** It is asked to go on applying in every round. */
+  /** Retries applying the peer's entries in every round. */
   block(peer: P): void {
     this.#blocked.add(peer);
   }
 
-  /** It waits in the next turn, unless it was removed: others may still be at work for it then. */
+  /**
+   * Schedules the peer for the next round. Removed peers are ignored, because pending work may still try to wake them.
+   */
   wake(peer: P): void {
     if (peer.isRemoved) return;
     this.#awake.add(peer);
@@ -181,12 +185,12 @@ export class StoreLoop<P extends LoopPeer> {
     this.schedule();
   }
 
-  /** The next turn looks after it, if it has anything to do. */
+  /** Includes the peer in the next round if it has work. */
   attend(peer: P): void {
     if (!peer.isRemoved && (peer.raft.hasReady || peer.proposals.areWaiting)) this.#awake.add(peer);
   }
 
-  /** Most messages and ticks leave nothing to do behind. */
+  /** Schedules a round only if there is work, which most messages and ticks do not cause. */
   scheduleIfNeeded(): void {
     const hasItems = !this.#pending.isEmpty || this.#groupParts.length > 0;
     if (this.#awake.size > 0 || hasItems || this.#host.sender().wantsTurn) this.schedule();
@@ -196,7 +200,7 @@ export class StoreLoop<P extends LoopPeer> {
     if (this.#isScheduled || this.#isWriting) return;
     this.#isScheduled = true;
     const { clock, timers } = this.#host.env;
-    // Other stores would wait for what a turn sends.
+    // Only a standalone store delays for group commit. In a cluster the delay would hold back Raft messages.
     if (this.#host.transport === noTransport) afterBusyTurns(clock, timers, this.#scheduled);
     else timers.nextTurn(this.#scheduled);
   }
@@ -206,7 +210,7 @@ export class StoreLoop<P extends LoopPeer> {
     this.guard(() => this.#turn());
   };
 
-  /** A broken invariant in the loop must not be survived: the store stops and says so. */
+  /** Runs a step, and stops the store if it throws. */
   guard(step: () => void): void {
     try {
       step();
@@ -303,7 +307,10 @@ export class StoreLoop<P extends LoopPeer> {
     for (const peer of peers) peer.applier.apply([], batch);
   }
 
-  /** Entries that an earlier round wrote can be applied at once; the others are handed back. */
+  /**
+   * Applies committed entries that an earlier round has made durable, and returns those that must wait for this round's
+   * write.
+   */
   #applyDurable(peer: P, ready: Ready, batch: ApplyBatch): readonly Entry[] {
     const last = ready.committedEntries.at(-1);
     const first = ready.entries[0];
@@ -313,7 +320,7 @@ export class StoreLoop<P extends LoopPeer> {
     return NO_ENTRIES;
   }
 
-  /** Makes a batch visible and answers those who waited for it. */
+  /** Makes a batch visible and resolves its proposals. */
   #commit(batch: ApplyBatch): void {
     if (batch.isEmpty) return;
     if (batch.operations.length > 0) this.writeToEngine(batch.operations);
@@ -361,7 +368,7 @@ export class StoreLoop<P extends LoopPeer> {
     );
   }
 
-  /** Answers first; what the answered ones propose next, in this turn of the event loop, still joins the next group. */
+  /** Resolves proposals first, so that follow-up proposals in this event-loop iteration still join the next group. */
   #written(rounds: readonly Round<P>[]): void {
     for (const { ready } of rounds) {
       for (const { data } of ready.entries) this.#unwrittenBytes -= writeLength(data.length);
@@ -445,7 +452,7 @@ export class StoreLoop<P extends LoopPeer> {
     );
   }
 
-  /** Sends messages of a replica to the stores of those they are for. */
+  /** Sends a replica's messages to the stores of their recipients. */
   send(peer: P, messages: readonly Message[]): void {
     const addressed: RegionMessage[] = [];
     this.#address(peer, messages, addressed);
@@ -457,20 +464,20 @@ export class StoreLoop<P extends LoopPeer> {
     await Promise.all(this.#destroying);
   }
 
-  /** Nothing is taken from now on; what was not answered fails. */
+  /** Stops the loop and fails all pending proposals. */
   close(): void {
     this.#failure ??= 'the store is closed';
     this.#abandon(this.#failure);
   }
 
-  /** Resolves at the end of a turn. */
+  /** Resolves at the end of a loop iteration. */
   nextIdle(): Promise<void> {
     return new Promise((resolve) => {
       this.#idleWaiters.push(resolve);
     });
   }
 
-  /** Called at the end of each turn. */
+  /** Called at the end of each loop iteration. */
   #announceIdle(): void {
     if (this.#idleWaiters.length === 0) return;
     const waiters = this.#idleWaiters;

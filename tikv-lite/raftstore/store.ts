@@ -1,10 +1,10 @@
 /**
- * A store: its replicas, what brings them to life, changes and ends them, and what they need of it. One loop drives all of
- * them (`store-loop.ts`).
+ * The raftstore: owns the replicas of a store, creates, changes and destroys them, and provides the services that they
+ * need. One loop drives all of them (`store-loop.ts`).
  *
- * On start every replica begins at the newest checkpoint (`checkpoint.ts`) and replays its log from there, whatever the
- * engine has already: entries are blind writes, so applying them again ends in the same state, and no order of writes
- * inside the engine needs to be trusted.
+ * At startup every replica begins at the newest checkpoint (`checkpoint.ts`) and replays its log from there, regardless
+ * of what the engine already has. Entries are blind writes, so applying them again gives the same state, and the
+ * engine's write order need not be trusted.
  */
 
 import {
@@ -76,9 +76,9 @@ export interface StoreParts {
   readonly clusterId: number;
   readonly engine: KvEngine;
   readonly log: RaftLog;
-  /** Snapshots that arrive. */
+  /** The staging files of incoming snapshots. */
   readonly staging: StagingArea;
-  /** As of the newest checkpoint; snapshots that were half applied then are applied. */
+  /** The replicas of the newest checkpoint, after interrupted snapshot installations were completed. */
   readonly replicas: readonly RegionCheckpoint[];
   readonly transport: StoreTransport;
   readonly observers: readonly RegionObserver[];
@@ -89,13 +89,13 @@ export interface StoreParts {
 
 export interface StoreStatistics {
   readonly regions: number;
-  /** Replicas that sleep, because nothing happens in their region. */
+  /** The number of hibernated replicas. */
   readonly hibernatedRegions: number;
   readonly logBytes: number;
   readonly enginePendingBytes: number;
-  /** Proposals that are not answered yet. */
+  /** The proposals in flight. */
   readonly proposals: ProposalLoad;
-  /** So far, because too much was under way. */
+  /** The total number of proposals that flow control has rejected. */
   readonly refusedProposals: number;
   /** Bytes of entries from other stores that are not in the log yet. */
   readonly arrivedBytes: number;
@@ -103,7 +103,7 @@ export interface StoreStatistics {
   readonly appliedEntries: number;
 }
 
-const DAMAGED = 'a table of the engine is damaged; the log says which';
+const DAMAGED = 'an SSTable of the engine is damaged; the log says which';
 
 export class Store implements PeerHost<Peer>, CheckpointHost {
   readonly storeId: StoreId;
@@ -116,7 +116,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
   readonly #clock: ReplicaClock<Peer>;
   readonly #stale: StaleReplicas<Peer>;
   readonly #destruction: PeerDestruction<Peer>;
-  /** For replicas that a split is about to make; the oldest go first. */
+  /** Messages held for replicas that a split is about to create. The oldest are dropped first. */
   #held: RegionMessage[] = [];
   readonly flow: FlowControl;
   readonly #loop: StoreLoop<Peer>;
@@ -124,7 +124,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
   readonly #sender: SnapshotSender<Peer>;
   readonly #receiver: SnapshotReceiver<Peer>;
   readonly #idleCheckpoint: IdleCheckpoint;
-  /** For when other stores are lost for good. */
+  /** Unsafe recovery after other stores are permanently lost. */
   readonly recovery: StoreRecovery<Peer>;
   #checkpointTriedIn = 0;
   #isClosed = false;
@@ -262,7 +262,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     });
   }
 
-  /** A replica of the checkpoint comes back to life, or is known to be gone. */
+  /** Restores a replica or a tombstone from the checkpoint. */
   #revive({ state, region, peerId, index, term, merge, mergedInto, installedVersion = 0 }: RegionCheckpoint): void {
     const { regionId } = region;
     if (state === 'tombstone') {
@@ -291,7 +291,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     return this.#peers.atUserKey(key);
   }
 
-  /** Those that know their range, in key order; the list changes with them. */
+  /** The initialized replicas in key order. The list is live. */
   get regions(): readonly RegionAdmin[] {
     return this.#peers.inKeyOrder;
   }
@@ -310,7 +310,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     return this.engine.state === 'damaged' ? new StoreError('corrupt', DAMAGED) : this.#loop.cause;
   }
 
-  /** Takes in nothing any more. */
+  /** Returns whether the store is closed or has failed. */
   #isOver(): boolean {
     return this.#isClosed || this.#loop.failure !== undefined;
   }
@@ -376,7 +376,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     }
   }
 
-  /** A replica of this name that knows nothing may come back: the next leader that speaks to it is right. */
+  /** Removes a stale replica. An uninitialized one leaves no tombstone, so a later leader can create it again. */
   #removeOutdated(resident: Peer, { to, committed }: RegionMessage): void {
     if (!resident.isReplayed) return;
     if (resident.isInitialised || to.peerId > resident.peerId) this.removePeer(resident, resident.region, committed);
@@ -400,7 +400,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     this.#loop.attend(peer);
   }
 
-  /** A replica that knows its name only; its leader will send it a snapshot. */
+  /** Creates an uninitialized replica, to which its leader will send a snapshot. */
   #createBlank({ regionId, to }: Pick<RegionMessage, 'regionId' | 'to'>): Peer {
     const log = this.#log.region(regionId);
     const region: Region = { regionId, range: { start: MIN_KEY }, epoch: { confVer: 0, version: 0 }, peers: [] };
@@ -428,7 +428,10 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     for (const observer of this.observers) observer.changed?.(peer);
   }
 
-  /** A replica that forgot after a crash that its members changed would need the votes of those who are gone. */
+  /**
+   * Persists the commit index. A replica that forgot a membership change in a crash would need the votes of removed
+   * members.
+   */
   #rememberCommit(peer: Peer): void {
     this.#loop.remember(peer);
   }
@@ -456,7 +459,10 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     }
   }
 
-  /** New regions have no leader before the others have made them, too. */
+  /**
+   * Broadcasts the commit index at once, because the new regions cannot elect leaders until the followers have split
+   * too.
+   */
   #tellOfCommit(parent: Peer): void {
     if (!parent.raft.hasUnsentCommit) return;
     parent.raft.announceCommit();
@@ -464,8 +470,8 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
   }
 
   /**
-   * The replica of a region that a split made, unless it was removed already. Its log begins behind a fixed point, as on
-   * every other store; what a vote of a replica that a message had made has promised holds on.
+   * Creates the replica of a region that a split produced, unless it was already removed. Its log begins at the same
+   * fixed point as on every store. A vote cast by an earlier uninitialized replica is preserved.
    */
   #createChild(region: Region): Peer | undefined {
     const { regionId } = region;
@@ -517,9 +523,9 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
   }
 
   /**
-   * Where the target leads, it takes the source over. Where the source leads and the target's log here has gone past the
-   * point at which it could have been taken over, it goes on by itself. Where that log was not seen to its end, some other
-   * store has to decide; or the merge is done, and the others know.
+   * Advances a merge. If the target leads here, it commits the merge. If the source leads here and the target's log has
+   * passed the point where it could have merged, the source rolls back. If that cannot be determined here, leadership
+   * moves to another store, and the other members are asked whether the merge is already done.
    */
   #driveMerge(source: Peer): void {
     const mergeState = source.merging.state;
@@ -544,8 +550,9 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
   }
 
   /**
-   * The target's leader goes by the source's replica beside it. That may have let go of entries that others lacked, and only
-   * a leader knows that they have them by now, or can send them; where it cannot, another may.
+   * Moves the source's leader to the store of the target's leader, which builds CommitMerge from the local source
+   * replica. That replica may have released entries that others lacked, and only a leader knows whether they have them
+   * by now. If the local leader cannot supply them, another member may.
    */
   #bringTogether(source: Peer, target: Peer): void {
     if (!source.isLeader || this.#clock.ticks % PASS_ON_TICKS !== 0) return;
@@ -585,8 +592,8 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
   }
 
   /**
-   * A snapshot from another store. Resolves when it is durable here and with raft; rejects with RegionError
-   * ('server-is-busy', 'store-failed') or DiskError when it is not taken, and the sender tries again later.
+   * Receives a snapshot from another store. Resolves when it is durable and has been passed to Raft. Otherwise it
+   * rejects with RegionError ('server-is-busy', 'store-failed') or DiskError, and the sender retries later.
    */
   receiveSnapshot(header: RegionMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const problem = this.#loop.failure ?? (this.#isClosed ? 'the store is closing' : this.#loop.spaceProblem);
@@ -635,7 +642,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     return this.#peers.overlapping(range).map(({ region }) => region);
   }
 
-  /** Resolves once every region that commits alone leads and has applied its whole log. Rejects when the store failed. */
+  /** Resolves once every single-voter region leads and has applied its whole log. Rejects if the store fails. */
   async untilServing(): Promise<void> {
     const isServing = (): boolean =>
       this.#peers.inKeyOrder.every((peer) => !peer.published.isSoleVoter || peer.isServing);
@@ -647,8 +654,8 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
   }
 
   /**
-   * Answers what is under way (a leader without a quorum gives up soon), makes the engine durable so that the next start
-   * replays nothing, and lets go of the files. Later proposals and reads are refused with 'store-failed'.
+   * Completes pending requests (a leader without a quorum gives up soon), makes a checkpoint so that the next start
+   * replays nothing, and closes the files. Later proposals and reads are rejected with 'store-failed'.
    */
   async close(): Promise<void> {
     if (this.#isClosed) return;
@@ -740,7 +747,10 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
   #checkpointNow(): void {
     if (this.#checkpointer.isRunning || this.#isClosed) return;
     this.#checkpointer.run().catch((error: unknown) => {
-      this.#parts.logger?.warn({ error: String(error) }, 'no checkpoint could be made');
+      this.#parts.logger?.warn(
+        { error: String(error) },
+        'failed to make a checkpoint; the raft log is kept until the next one',
+      );
     });
   }
 
@@ -774,7 +784,10 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     try {
       await this.#checkpointer.run();
     } catch (error) {
-      this.#parts.logger?.warn({ error: String(error) }, 'the store could not be flushed at its end');
+      this.#parts.logger?.warn(
+        { error: String(error) },
+        'failed to make a checkpoint at shutdown; the next start replays the raft log',
+      );
     }
     while (this.#loop.isWriting) await this.#loop.nextIdle();
   }

@@ -1,18 +1,18 @@
-/** How stores talk: raft messages of many regions to the stores that hold the other replicas, and snapshots in chunks. */
+/** The transport interface between stores: batched Raft messages of many regions, and snapshots in chunks. */
 
 import type { KeyRange, RegionId, StoreId } from '../../base/index.ts';
 import type { PeerDescriptor, Region, RegionEpoch } from '../../pd/index.ts';
 import type { EntryId, Message } from '../../raft/index.ts';
 
-/** What goes beside a raft message for the life of a replica (raft_serverpb's RaftMessage and ExtraMessage). */
+/** The life cycle signals that accompany Raft messages (raft_serverpb's RaftMessage and ExtraMessage). */
 export type PeerSignal =
-  /** The sender's replica is gone for good: the receiver, if it is older than the epoch, removes its own. */
+  /** The receiver is no longer a member, and removes its replica if that is older than the epoch. */
   | 'tombstone'
-  /** The sender's region is part of `mergeTarget` by now; the receiver knows what that means for its own replica. */
+  /** The region has been merged into `mergeTarget`. */
   | 'merged'
-  /** Is this replica still a member? Asked of the others by one that hears no leader for long. */
+  /** Asks whether the sender is still a member. Sent by a replica that has not heard a leader for long. */
   | 'check-stale-peer'
-  /** When the sender's replica went, `members` were the members: they may know more. */
+  /** `members` were the members when the sender's replica was removed, and may know more. */
   | 'check-stale-peer-response'
   | 'hibernate-request'
   | 'hibernate-response'
@@ -21,11 +21,11 @@ export type PeerSignal =
 
 export interface RegionMessage {
   readonly regionId: RegionId;
-  /** The sender's. */
+  /** The sender's epoch. */
   readonly epoch: RegionEpoch;
   readonly from: PeerDescriptor;
   readonly to: PeerDescriptor;
-  /** The range of the region, by which a receiver sees whether a replica it does not have yet would be in the way. */
+  /** The region's range, from which the receiver sees whether a new replica would overlap an existing one. */
   readonly range: KeyRange;
   /** Absent when only `signal` counts. */
   readonly message?: Message | undefined;
@@ -43,7 +43,7 @@ export function signalOf(region: Region, from: PeerDescriptor, to: PeerDescripto
   return { regionId: region.regionId, epoch: region.epoch, range: region.range, from, to, signal };
 }
 
-/** A snapshot on its way: a MsgSnap whose data describes the region, and the contents behind it. */
+/** An outgoing snapshot: a MsgSnap whose data describes the region, followed by the contents. */
 export interface OutgoingSnapshot {
   readonly header: RegionMessage;
   /** At most 1 MiB each; read one after the other as fast as the receiver and the rate limit allow. */
@@ -51,16 +51,19 @@ export interface OutgoingSnapshot {
 }
 
 export interface StoreTransport {
-  /** May lose, delay, repeat and reorder; never throws. One call per turn of the store with all that goes out. */
+  /**
+   * May lose, delay, duplicate and reorder messages, and never throws. The store loop calls it with all messages of a
+   * round.
+   */
   send(messages: readonly RegionMessage[]): void;
-  /** These stores may be sent something any time, and must not have to wait for a connection then. */
+  /** Connects in advance to stores that may be sent a message at any time. */
   prepare?(stores: Iterable<StoreId>): void;
   /** Resolves when the receiving store has everything on its disk; rejects when it did not get there. */
   sendSnapshot(snapshot: OutgoingSnapshot): Promise<void>;
 }
 
-/** For a store that is alone. */
+/** The transport of a standalone store. */
 export const noTransport: StoreTransport = {
   send: () => {},
-  sendSnapshot: () => Promise.reject(new Error('this store is alone')),
+  sendSnapshot: () => Promise.reject(new Error('a standalone store cannot send snapshots')),
 };

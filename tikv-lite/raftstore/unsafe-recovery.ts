@@ -1,8 +1,9 @@
 /**
- * What a store does after others were lost for good, as the placement driver orders it: tells what it holds, lets replicas lead
- * without the lost majority, ends those that others have replaced, and begins empty regions where nobody has anything left.
+ * The store's part of unsafe recovery after other stores are permanently lost. On PD's orders it reports its replicas,
+ * forces leaders without the lost majority, removes superseded replicas, and creates empty regions for ranges that have
+ * no replica left.
  *
- * An order that cannot be carried out in time is left: the next inventory shows it, and it is given again.
+ * An order that times out is abandoned. The next report shows that, and PD issues it again.
  */
 
 import type { Logger, PeerId, RegionId, StoreId } from '../../base/index.ts';
@@ -35,7 +36,7 @@ export interface RecoveringStore<P extends RecoveredPeer> {
   readonly logger: Logger | undefined;
   replicas(): Iterable<P>;
   replica(regionId: RegionId): P | undefined;
-  /** A replica that knows its name only. */
+  /** Creates an uninitialized replica. */
   createBlank(regionId: RegionId, own: Region['peers'][number]): P;
   /** See `Store.receiveSnapshot`. */
   install(header: RegionMessage, chunks: AsyncIterable<Uint8Array>): Promise<void>;
@@ -46,7 +47,7 @@ export interface RecoveringStore<P extends RecoveredPeer> {
   isOver(): boolean;
 }
 
-/** For elections, and for changes of members; the placement driver repeats what took longer. */
+/** The timeout for elections and membership changes. PD repeats orders that take longer. */
 const PATIENCE_MS = 10_000;
 const LOOK_MS = 20;
 const AGAIN_MS = 200;
@@ -75,13 +76,16 @@ export class StoreRecovery<P extends RecoveredPeer> {
       try {
         if (peer !== undefined) await act(peer);
       } catch (error) {
-        this.#store.logger?.warn({ regionId, error: String(error) }, 'a region cannot be recovered yet');
+        this.#store.logger?.warn(
+          { regionId, error: String(error) },
+          'unsafe recovery: failed to recover a region; PD will retry',
+        );
       }
     });
   }
 
   async #lead(peer: P, lost: ReadonlySet<StoreId>, untilMs: number): Promise<void> {
-    this.#store.logger?.warn({ regionId: peer.regionId, lost: [...lost] }, 'a region goes on without its majority');
+    this.#store.logger?.warn({ regionId: peer.regionId, lost: [...lost] }, 'unsafe recovery: forcing a leader');
     peer.stir();
     peer.forceLeader.leadWithout(lost);
     this.#store.wake(peer);
@@ -93,7 +97,7 @@ export class StoreRecovery<P extends RecoveredPeer> {
     return isDone();
   }
 
-  /** It comes as a snapshot without contents, by the way that survives a crash. */
+  /** Creates an empty region by installing an empty snapshot, which is crash-safe. */
   async #create(region: Region, untilMs: number): Promise<void> {
     const { regionId } = region;
     const own = region.peers.find(({ storeId }) => storeId === this.#store.storeId);
@@ -104,7 +108,10 @@ export class StoreRecovery<P extends RecoveredPeer> {
         await this.#store.install(snapshotOf(region, own.peerId), emptyContents());
         break;
       } catch (error) {
-        this.#store.logger?.warn({ regionId, error: String(error) }, 'an empty region has to wait');
+        this.#store.logger?.warn(
+          { regionId, error: String(error) },
+          'unsafe recovery: failed to create an empty region; retrying',
+        );
         if (this.#store.isOver() || this.#store.monotonicMs() >= untilMs) {
           this.#store.remove(peer);
           return;

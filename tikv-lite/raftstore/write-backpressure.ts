@@ -1,6 +1,7 @@
 /**
- * Keeps loads from filling the engine's queue. Once that is full the store's loop waits, and with it everybody who writes;
- * so commands of many keys wait earlier, and what is left of the queue belongs to small ones.
+ * Write backpressure for bulk loads. When the engine's write queue is full, the store loop stalls and so do all
+ * writers. Commands with many keys therefore wait at a lower threshold, which leaves the rest of the queue to small
+ * ones.
  */
 
 import { type Timers, within, yieldNow } from '../../base/index.ts';
@@ -10,7 +11,9 @@ import { MAX_ENGINE_PENDING_BYTES_FOR_MANY, STALL_MS } from './limits.ts';
 export class WriteBackpressure {
   readonly #engine: Pick<KvEngine, 'pendingBytes'>;
   readonly #timers: Timers;
-  /** Of the last one who waits. They go on one in each turn: together they would take long. */
+  /**
+   * The promise of the last waiter. Waiters resume one per event-loop iteration, because together they would take long.
+   */
   #waiting: Promise<void> | undefined;
   #freed: (() => void) | undefined;
 
@@ -19,7 +22,9 @@ export class WriteBackpressure {
     this.#timers = timers;
   }
 
-  /** Undefined while there is room. An engine that stands still is not waited for: flow control answers for it. */
+  /**
+   * Returns undefined while the queue has space. The wait is bounded, because flow control handles a stalled engine.
+   */
   untilFree(): Promise<void> | undefined {
     if (this.#isFree()) return undefined;
     this.#waiting = this.#waiting?.then(() => yieldNow(this.#timers)) ?? this.#wait();

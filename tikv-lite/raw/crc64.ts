@@ -1,4 +1,4 @@
-/** CRC-64/XZ (ECMA-182, reflected), by which RawChecksum sums up pairs; in two halves of 32 bits. */
+/** CRC-64/XZ (ECMA-182, reflected) for RawChecksum, computed in two 32-bit halves. */
 
 const POLY_HIGH = 0xc96c5795;
 const POLY_LOW = 0xd7870f42;
@@ -21,7 +21,7 @@ for (let byte = 0; byte < 256; byte++) {
   LOW[byte] = low;
 }
 
-/** The checksum of the bytes of `parts`, one behind the other. */
+/** Returns the checksum of the concatenated `parts`. */
 export function crc64(...parts: readonly Uint8Array[]): bigint {
   let high = 0xffffffff;
   let low = 0xffffffff;

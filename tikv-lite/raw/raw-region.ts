@@ -1,6 +1,6 @@
 /**
- * Raw commands on one region: single keys and ranges without transactions, linearisable on the leader. A compare-and-swap
- * is atomic against others and against writes that are marked for it (`forCas`).
+ * The RawKV commands on one region: non-transactional operations on keys and ranges, linearizable on the leader. A
+ * compare-and-swap is atomic with respect to other swaps and to writes that are marked `forCas`.
  */
 
 import { type Clock, type Key, type KeyRange, type KvPair, keyToBytes } from '../../base/index.ts';
@@ -14,19 +14,19 @@ import { decodeRawValue, encodeRawValue, type RawApiVersion, type RawValue } fro
 export interface RawOptions {
   readonly api: RawApiVersion;
   readonly clock: Clock;
-  /** Of the whole store. */
+  /** Shared by the whole store. */
   readonly latches: Latches;
 }
 
 export interface RawWrite {
   readonly key: Key;
   readonly value: Uint8Array;
-  /** Seconds; 0 for ever. */
+  /** The TTL in seconds, or 0 for none. */
   readonly ttlS: number;
 }
 
 export interface RawSwap extends Omit<RawWrite, 'value'> {
-  /** What has to be there; undefined: nothing. */
+  /** The expected value, or undefined if the key must be absent. */
   readonly expected: Uint8Array | undefined;
   /** undefined deletes. */
   readonly value: Uint8Array | undefined;
@@ -94,7 +94,7 @@ export class RawRegion {
     return this.#region.destroyRange(rawRange(this.#clip(range)));
   }
 
-  /** Answers what was there before; nothing is changed unless it was what was expected. */
+  /** Compare-and-swap. Returns the previous value, and writes only if it was the expected one. */
   swap({ key, expected, value, ttlS }: RawSwap): Promise<{
     readonly succeeded: boolean;
     readonly previous: Uint8Array | undefined;

@@ -1,6 +1,6 @@
 /**
- * Raw values as they are stored: by API V1 as the client gave them, by API V1TTL with the second of their expiry behind
- * (0: never).
+ * The storage format of raw values. API V1 stores the value as given. API V1TTL appends its expiry time in seconds,
+ * with 0 for never.
  */
 
 export type RawApiVersion = 'v1' | 'v1ttl';
@@ -8,7 +8,7 @@ export type RawApiVersion = 'v1' | 'v1ttl';
 const SUFFIX = 8;
 const NO_BYTES = new Uint8Array(0);
 
-/** `expiresAtS` 0 never. */
+/** An `expiresAtS` of 0 means no expiry. */
 export function encodeRawValue(api: RawApiVersion, value: Uint8Array, expiresAtS: number): Uint8Array {
   if (api === 'v1') return new Uint8Array(value);
   const bytes = Buffer.alloc(value.length + SUFFIX);

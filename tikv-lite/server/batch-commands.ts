@@ -1,7 +1,7 @@
 /**
- * BatchCommands on the store's side: many commands in a frame, each answered exactly once, in any order, with all answers
- * of one turn of the event loop in one frame. A client that does not read its answers, or has too many commands under
- * way, is read no further.
+ * The server side of BatchCommands. A frame carries many commands. Each gets exactly one response, in any order, and
+ * the responses of one event-loop iteration share a frame. As backpressure, the stream is paused if the client does not
+ * read its responses or has too many commands in flight.
  */
 
 import type { Timers, Ts } from '../../base/index.ts';
@@ -15,7 +15,7 @@ type Response = tikvpb.BatchCommandsResponse_Response;
 type Command = NonNullable<Request['cmd']>;
 type Stream = MessageStream<tikvpb.BatchCommandsRequest, tikvpb.BatchCommandsResponse>;
 
-/** Commands by case; a case without one is answered with nothing. */
+/** The handlers by command case. A case without a handler gets an empty response. */
 export type CommandTable = {
   readonly [Case in Command['$case']]?: (
     request: Extract<Command, { $case: Case }>['value'],
@@ -24,7 +24,7 @@ export type CommandTable = {
 
 const NOTHING: Response = { cmd: undefined };
 
-/** `owners` learns whose transactions came over the connection. */
+/** `owners` tracks which transactions use the connection. */
 export function serveBatchCommands(stream: Stream, commands: CommandTable, timers: Timers, owners?: TxnOwners): void {
   new BatchConnection(stream, commands, timers, owners);
 }

@@ -1,13 +1,14 @@
 /**
- * The client's way to one store: one BatchCommands stream, calls of one turn of the event loop in one frame, answers by
- * id. The stream is opened with the first call; when it breaks, what was sent may have run, what was not did not.
+ * The client's connection to one store: one BatchCommands stream, in which the calls of one event-loop iteration share
+ * a frame and responses are matched by id. The first call opens the stream. If it breaks, sent calls may have been
+ * executed, and unsent ones were not.
  *
- * A store that owes answers and says nothing for a while is asked for a sign of life, and given up without one: a cable
- * that was pulled tells nobody. From then on calls are refused until a connection stands again, so that whoever can asks
- * another replica at once.
+ * A store that stays silent with calls outstanding is pinged, and the connection is dropped if it does not reply,
+ * because a network failure gives no notice. Calls then fail immediately until it is reconnected, so that callers can
+ * try another replica.
  *
- * A store that is there, but lets one call after the other go without an answer, is left alone for a while, and then given a single
- * call: what it does with that decides.
+ * It also acts as a circuit breaker: a reachable store that lets several calls in a row time out gets no calls for a
+ * while, and then a single trial call.
  */
 
 import { GcFriendlyMap, type StoreId, type TimerHandle } from '../../base/index.ts';
@@ -34,7 +35,7 @@ import { StoreAddress, type StoreConnections } from './store-addresses.ts';
 
 type Stream = MessageStream<tikvpb.BatchCommandsResponse, tikvpb.BatchCommandsRequest>;
 
-/** Settles one call; made once and handed the answer or what went wrong. */
+/** The callbacks of one call, exactly one of which is invoked. */
 export interface PendingCall {
   answered(response: WireResponse): void;
   failed(error: StoreUnreachableError): void;
@@ -53,8 +54,8 @@ interface QueuedCall extends SentCall {
 const REFUSING: ReadonlySet<LinkState> = new Set(['waiting', 'doubtful', 'probing', 'closed']);
 
 /**
- * 'waiting': it broke a moment ago; 'doubtful': it broke and has not been tried since; 'probing': it is being tried; 'trial': it
- * stands, and has to answer one call before it gets others.
+ * 'waiting': the connection just broke. 'doubtful': it broke and has not been retried. 'probing': it is being retried.
+ * 'trial': it is up, but must complete one call before it gets more.
  */
 export type LinkState = 'idle' | 'connecting' | 'connected' | 'waiting' | 'doubtful' | 'probing' | 'trial' | 'closed';
 
@@ -71,14 +72,14 @@ export class CallLink {
   #isFlushing = false;
   #isBlocked = false;
   #nextCheck: TimerHandle | undefined;
-  /** When what is waited for in this state counts as over. */
+  /** The timeout of the current state. */
   #patience: TimerHandle | undefined;
-  /** Checks in a row that found nothing heard although answers were owed. */
+  /** The number of consecutive checks with calls outstanding and nothing received. */
   #quietChecks = 0;
   #lastFailure = '';
-  /** Calls that nobody answered in time since one was. */
+  /** The number of calls that timed out since the last response. */
   #overdue = 0;
-  /** How often it was left alone for that. */
+  /** How many times in a row the circuit breaker has opened. */
   #pauses = 0;
   /** Calls that were refused since the start. */
   refused = 0;
@@ -108,7 +109,7 @@ export class CallLink {
     else this.#flushSoon();
   }
 
-  /** The store hears that this client lives. Answers whether a connection broke since the last time. */
+  /** Sends a keep-alive. Returns whether the connection broke since the last call. */
   tellAlive(): boolean {
     if (this.#state === 'connected') this.#stream?.send(this.#ping());
     const broke = this.#hasBroken;
@@ -183,12 +184,12 @@ export class CallLink {
     }
   }
 
-  /** A process that was stopped takes connections, too: the system does that for it. */
+  /** Pings the store, because the OS accepts connections even for a stopped process. */
   #askForLife(stream: Stream): void {
     stream.send(this.#ping());
     this.#patience?.cancel();
     this.#patience = this.#options.timers.after(PROBE_TIMEOUT_MS, () => {
-      if (this.#state === 'probing') this.#broke(stream, 'it gives no sign of life');
+      if (this.#state === 'probing') this.#broke(stream, 'it does not respond to pings');
     });
   }
 
@@ -254,7 +255,10 @@ export class CallLink {
     this.#nextCheck ??= this.#options.timers.after(CHECK_MS, () => this.#check());
   }
 
-  /** Counts checks, not time, so that a process that stood still itself reads what came meanwhile before it judges. */
+  /**
+   * Counts checks, not time, so that a process that was stalled reads pending responses before it declares the store
+   * dead.
+   */
   #watchForSilence(): void {
     const stream = this.#stream;
     // A store with so many commands under way may not be reading.
@@ -264,7 +268,7 @@ export class CallLink {
     }
     this.#quietChecks++;
     if (this.#quietChecks === QUIET_CHECKS_BEFORE_PING) stream.send(this.#ping());
-    if (this.#quietChecks >= QUIET_CHECKS_BEFORE_GIVING_UP) this.#broke(stream, 'it gives no sign of life');
+    if (this.#quietChecks >= QUIET_CHECKS_BEFORE_GIVING_UP) this.#broke(stream, 'it does not respond to pings');
   }
 
   #ping(isLast = false): tikvpb.BatchCommandsRequest {
@@ -275,7 +279,7 @@ export class CallLink {
     return { requests: [{ cmd: empty }], requestIds: [this.#nextId++], clientSendTimeNs: 0n };
   }
 
-  /** Calls nobody answered in time: they may run yet. */
+  /** Fails the calls that timed out. They may still be executed. */
   #dropOverdue(): void {
     const nowMs = this.#options.clock.monotonicMs();
     for (const [id, { call, deadlineMs }] of this.#sent) {
@@ -286,7 +290,7 @@ export class CallLink {
     }
     if (this.#overdue >= MAX_OVERDUE_CALLS || (this.#state === 'trial' && this.#overdue > 0)) {
       this.#pauses++;
-      this.#broke(this.#stream, `${this.#overdue} calls got no answer in time, and none did`);
+      this.#broke(this.#stream, `${this.#overdue} calls in a row got no answer in time`);
     }
     const late = this.#queue.filter(({ deadlineMs }) => deadlineMs <= nowMs);
     if (late.length > 0) this.#queue = this.#queue.filter(({ deadlineMs }) => deadlineMs > nowMs);
@@ -307,7 +311,7 @@ export class CallLink {
     });
   }
 
-  /** The store learns that this client lives, if it can be reached. */
+  /** Closes the stream gracefully, so that a reachable store knows that this client is still alive. */
   #giveUp(stream: Stream | undefined, channel: GrpcChannel | undefined): void {
     stream?.send(this.#ping(true));
     stream?.end();

@@ -1,7 +1,7 @@
 /**
- * cdcpb.ChangeData: how a store is followed over the network. A stream may register many regions, several with one request id
- * and one region with several. What is committed comes as COMMITTED rows, whatever way it was committed; prewrites that may come
- * to nothing are told only to those who ask for them (`ahead_of_commit`).
+ * The gRPC service cdcpb.ChangeData, the store's CDC endpoint. A stream may register many regions; a request id may
+ * cover several regions, and a region may have several request ids. All commits are sent as COMMITTED rows, whatever
+ * their commit protocol. Uncommitted prewrites are sent only to subscribers that set `ahead_of_commit`.
  */
 
 import { NO_TS, type RegionId, type Ts } from '../../base/index.ts';

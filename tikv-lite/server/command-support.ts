@@ -1,4 +1,4 @@
-/** What the commands of the service share. */
+/** Helpers that the command handlers of the tikvpb.Tikv service share. */
 
 import { type Key, type KeyRange, keyToBytes, type Logger, type RegionId } from '../../base/index.ts';
 import type { errorpb, kvrpcpb } from '../../base/rpc/index.ts';
@@ -14,13 +14,13 @@ export interface RegionsOfStore {
   region(regionId: RegionId): RegionKv | undefined;
 }
 
-/** Makes a command of a function: whatever goes wrong is told in the reply, so that every request has one. */
+/** Wraps a function as a command handler that reports every error in the response, so that each request gets one. */
 export type Answering = <Request, Response>(
   type: { decode(bytes: Uint8Array): Response; create(base: never): unknown },
   run: (request: Request) => Promise<NoInfer<Response>>,
 ) => (request: Request) => Promise<Response>;
 
-/** Errors that are no region errors are bugs: they are logged, and the client asks again. */
+/** Errors other than region errors are bugs. They are logged, and the client retries. */
 export function answerer(logger: Logger | undefined): Answering {
   return (type, run) => {
     const create = type.create as (base: { regionError: errorpb.Error }) => Awaited<ReturnType<typeof run>>;
@@ -29,7 +29,7 @@ export function answerer(logger: Logger | undefined): Answering {
         return await run(request);
       } catch (error) {
         if (error instanceof RegionError) return create.call(type, { regionError: regionErrorToProto(error) });
-        logger?.error({ err: error }, 'a command failed');
+        logger?.error({ err: error }, 'a KV command failed unexpectedly; the client will retry');
         return create.call(type, { regionError: { message: error instanceof Error ? error.message : String(error) } });
       }
     };

@@ -1,4 +1,7 @@
-/** What a store tells of itself whoever else is there: enough to make a lost placement driver anew. */
+/**
+ * The debugpb service. A store reports its ids and timestamps without depending on other members, which is enough to
+ * rebuild a lost PD.
+ */
 
 import { type Timers, within } from '../../base/index.ts';
 import { debugpb, type GrpcServer } from '../../base/rpc/index.ts';
@@ -13,7 +16,7 @@ export interface DebugServiceOptions {
   readonly timers: Timers;
 }
 
-/** For the placement driver to answer; a leader that is being elected has time to. */
+/** The timeout for PD's response, long enough for a PD leader election. */
 const PATIENCE_MS = 4000;
 
 export function addDebugService(server: GrpcServer, { node, pd, address, timers }: DebugServiceOptions): void {

@@ -1,4 +1,4 @@
-/** Data directories of other databases, which a mistaken path may lead to. */
+/** Detects the data directory of another database, so that a wrong path does not damage it. */
 
 import { type Disk, DiskError } from '../../base/index.ts';
 import { StoreError } from '../raftstore/store-error.ts';

@@ -1,6 +1,5 @@
 /**
- * How many messages go into one frame of BatchCommands: as many as there are, unless their values are long. Whoever waits
- * for a frame hears nothing of the other side until all of it is there.
+ * Limits a BatchCommands frame by the size of its values. The receiver hears nothing until a whole frame has arrived.
  */
 
 import type { kvrpcpb, tikvpb } from '../../base/rpc/index.ts';
@@ -8,7 +7,7 @@ import { MAX_FRAME_BYTES } from './limits.ts';
 
 type Message = tikvpb.BatchCommandsRequest_Request['cmd'] | tikvpb.BatchCommandsResponse_Response['cmd'];
 
-/** Of the messages from `start` on, how many fill a frame; at least one. */
+/** Returns how many messages from `start` on fit into a frame, at least one. */
 export function fittingInFrame(messages: readonly { readonly cmd?: Message }[], start: number): number {
   let end = start + 1;
   for (let bytes = valueBytes(messages[start]?.cmd); end < messages.length; end++) {
@@ -18,7 +17,7 @@ export function fittingInFrame(messages: readonly { readonly cmd?: Message }[], 
   return end - start;
 }
 
-/** Bytes of the values in a command or an answer; what else there is in them stays small. */
+/** Returns the size of the values in a request or response. Its other fields are small. */
 function valueBytes(message: Message): number {
   if (message === undefined) return 0;
   const { value } = message;

@@ -1,6 +1,7 @@
 /**
- * How a store asks the cluster's deadlock detector: deadlock.Deadlock/Detect, one stream per detector. Unlike TiKV's, our
- * detector answers every question, with an empty chain where there is no cycle; answers come in the order of the questions.
+ * The gRPC client and service for the cluster's deadlock detector (deadlock.Deadlock/Detect), with one stream per
+ * detector. Unlike TiKV's, Shoal's detector responds to every detect request, in order, with an empty chain if there is
+ * no cycle.
  */
 
 import { keyFromBytes, keyToBytes, type StoreId, type Ts } from '../../base/index.ts';
@@ -99,7 +100,7 @@ function waitForEntry(txn: bigint, waitForTxn: bigint): deadlock.WaitForEntry {
 /** The detector's side. Throws when it is not the detector. */
 export type DeadlockHandler = (request: DeadlockRequest) => readonly Ts[] | undefined;
 
-/** Ends the conversation when this store is not the detector, so that the other one looks for it anew. */
+/** Closes the stream if this store is not the detector, so that the client looks up the detector again. */
 export function addDeadlockService(server: GrpcServer, handle: DeadlockHandler): void {
   server.add(deadlock.DeadlockDefinition, {
     getWaitForEntries: () => ({ entries: [] }),

@@ -1,4 +1,7 @@
-/** A store followed over gRPC: cdcpb.ChangeData/EventFeed of ours, or of a TiKV. */
+/**
+ * The gRPC client for a store's change feed (cdcpb.ChangeData/EventFeed), which works with both Shoal's stores and
+ * TiKV.
+ */
 
 import { keyToBytes, NO_TS, type RegionId, type StoreId, type Ts } from '../../base/index.ts';
 import { cdcpb, GrpcChannel, kvrpcpb, type MessageStream } from '../../base/rpc/index.ts';
@@ -16,7 +19,7 @@ import { addressOfStore, type StoreConnections } from './store-addresses.ts';
 
 export interface GrpcFeedOptions extends StoreConnections {
   readonly pd: Pick<PdClient, 'getStore' | 'scanRegions' | 'getGcState' | 'clusterId'>;
-  /** Of the same cluster. */
+  /** The storage of the same cluster. */
   readonly storage: Pick<ClusterStorage, 'settleLocks'>;
 }
 
@@ -62,7 +65,7 @@ class GrpcFeedStream implements FeedStream {
   readonly #asked = new Map<string, Asked>();
   #channel: GrpcChannel | undefined;
   #stream: Stream | undefined;
-  /** Until there is a connection. */
+  /** Requests queued until the connection is open. */
   #unsent: cdcpb.ChangeDataRequest[] = [];
   #isClosed = false;
 
@@ -103,7 +106,7 @@ class GrpcFeedStream implements FeedStream {
     }
   }
 
-  /** A TiKV hears of no transactions, and of nothing else. */
+  /** TiKV sees this as a notification with no transactions. */
   hurry(): void {
     this.#notify([]);
   }

@@ -1,4 +1,7 @@
-/** How leaders tell other stores who leads and up to where replicas may be read: tikvpb.Tikv/CheckLeader. */
+/**
+ * The gRPC client for tikvpb.Tikv/CheckLeader, through which leaders confirm their leadership and send safe timestamps
+ * to other stores.
+ */
 
 import { NO_TS, type RegionId, type StoreId } from '../../base/index.ts';
 import { GrpcChannel, tikvpb } from '../../base/rpc/index.ts';
@@ -24,7 +27,7 @@ export class GrpcLeaderCheckClient implements LeaderCheckClient {
       const { regions } = await channel.client(tikvpb.TikvDefinition).checkLeader(request, { timeoutMs });
       return regions.map((regionId) => Number(regionId) as RegionId);
     } catch (error) {
-      // The store may have moved: its address is asked for anew.
+      // The store may have moved, so resolve its address again next time.
       channel.close();
       if (this.#channels.get(storeId) === channel) this.#channels.delete(storeId);
       throw error;

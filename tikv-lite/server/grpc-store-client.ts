@@ -65,7 +65,9 @@ export class GrpcStoreClient implements StoreClient {
     return this.#links.get(storeId)?.isReachable() === true;
   }
 
-  /** What becomes of calls to each store that was called, and how many were refused at once since the start. */
+  /**
+   * Returns the state of the connection to each store, and the total number of calls that it has failed immediately.
+   */
   links(): ReadonlyMap<StoreId, { readonly state: LinkState; readonly isRefusing: boolean; readonly refused: number }> {
     return new Map(this.#links);
   }

@@ -1,4 +1,4 @@
-/** The second public face of `tikv-lite`: what speaks over the network. */
+/** The network entry point of `tikv-lite`: its gRPC services and clients. */
 export { addChangeDataService, type ChangeDataServiceOptions } from './change-data-service.ts';
 export { regionMessageFromProto, regionMessageToProto } from './convert/raft-message.ts';
 export { addDebugService, type DebugServiceOptions } from './debug-service.ts';

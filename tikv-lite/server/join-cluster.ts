@@ -1,8 +1,10 @@
 /**
- * Who a new store is: its id, and whether it is the one that makes the cluster and with which region.
+ * Joins a new store to a cluster: allocates its id, and bootstraps the cluster with the first region if it is the first
+ * store.
  *
- * What was decided lies in `JOIN` until the store itself holds it, so that a crash on the way goes on with the same ids:
- * a region that the placement driver was told of must come to life, and only one store may make a cluster.
+ * The decision is saved in the `JOIN` file until the store has its own identity, so that a restart after a crash
+ * continues with the same ids. A region that PD was told about must be created, and only one store may bootstrap a
+ * cluster.
  */
 
 import {
@@ -20,7 +22,7 @@ import { StoreError } from '../raftstore/store-error.ts';
 export interface JoinOptions {
   readonly disk: Disk;
   readonly timers: Timers;
-  /** The store's; made when absent. */
+  /** The store's directory, which is created if it does not exist. */
   readonly directory: string;
   readonly pd: PdClient;
   /** How the store can be reached; the id is found here. */
@@ -38,15 +40,15 @@ export interface StoreIdentity {
 interface JoinRecord {
   readonly clusterId: string;
   readonly storeId: StoreId;
-  /** Offered to the placement driver as the first one. */
+  /** The region with which the store tries to bootstrap the cluster. */
   readonly region?: Region;
 }
 
 const RETRY_MS = 500;
 
 /**
- * Asks until the placement driver answers. Rejects with DiskError, with StoreError 'mismatch' when the directory was made
- * for another cluster, and with every PdError other than 'unavailable'.
+ * Retries until PD responds. Rejects with DiskError, with StoreError 'mismatch' if the directory belongs to another
+ * cluster, and with any PdError other than 'unavailable'.
  */
 export async function joinCluster(options: JoinOptions): Promise<StoreIdentity> {
   const { disk, directory, pd } = options;
@@ -66,7 +68,7 @@ export async function joinCluster(options: JoinOptions): Promise<StoreIdentity> 
   return { clusterId: Number(pd.clusterId), storeId, region: isOurs ? region : undefined };
 }
 
-/** The record is of no use any more once the store holds its identity. */
+/** Deletes the `JOIN` file once the store holds its identity. */
 export async function joined(disk: Disk, directory: string): Promise<void> {
   const path = `${directory}/JOIN`;
   if ((await disk.readFile(path)) !== undefined) await disk.remove(path);
@@ -96,7 +98,7 @@ async function newRecord(options: JoinOptions, isMade: boolean): Promise<JoinRec
   return { ...identity, region };
 }
 
-/** Whether the cluster began with this region: just now, or in an earlier try whose answer was lost. */
+/** Returns whether this region bootstrapped the cluster, now or in an earlier attempt whose response was lost. */
 async function bootstrap(options: JoinOptions, storeId: StoreId, region: Region): Promise<boolean> {
   const { pd, store, logger } = options;
   try {
@@ -110,7 +112,7 @@ async function bootstrap(options: JoinOptions, storeId: StoreId, region: Region)
   return known !== undefined;
 }
 
-/** Repeats a request while the placement driver cannot be reached. */
+/** Repeats a request while PD is unreachable. */
 export async function untilAnswered<T>(
   { timers, logger }: Pick<JoinOptions, 'timers' | 'logger'>,
   request: () => Promise<T>,
@@ -120,7 +122,7 @@ export async function untilAnswered<T>(
       return await request();
     } catch (error) {
       if (!(error instanceof PdError) || error.kind !== 'unavailable') throw error;
-      if (tries === 0) logger?.warn({ err: error }, 'the placement driver does not answer; trying again');
+      if (tries === 0) logger?.warn({ err: error }, 'PD is not responding; retrying');
       await pause(timers, RETRY_MS);
     }
   }

@@ -1,10 +1,9 @@
 /**
- * A cluster of one store, in one process: the placement driver beside the store, nothing of it over a network. The same
- * store and the same driver as in a cluster of many, so regions can be split and merged here, too, and ids are the
- * driver's alone.
+ * A standalone store: one store and PD in the same process, with no network. Both are the same code as in a cluster, so
+ * regions can be split and merged here too, and PD allocates all ids.
  *
- * Nothing is split unasked: in one process the parts would be served by whom the whole is, and a transaction over two of
- * them takes two phases. The store splits what is large when it is started as a member of a cluster.
+ * Regions are not split automatically, because the same process would serve all parts and a transaction over two of
+ * them needs two phases. Large regions are split once the store is started as a cluster member.
  */
 
 import type { Env } from '../../base/index.ts';
@@ -19,21 +18,21 @@ import { takeReplacement } from './replacement.ts';
 import { descriptorOf, openStoreNode, type StoreNode, type StoreNodeOptions } from './store-node.ts';
 
 export interface LoneStoreOptions extends Omit<StoreNodeOptions, 'pd' | 'transport' | 'deadlocks'> {
-  /** Of the placement driver; made when absent. */
+  /** PD's directory, which is created if it does not exist. */
   readonly pdDirectory: string;
   readonly schedule?: Partial<ScheduleConfig> | undefined;
 }
 
 export interface LoneStore {
   readonly node: StoreNode;
-  /** Answers timestamps at once, as far as they are reserved. */
+  /** Returns timestamps synchronously while its reserved window lasts. */
   readonly pd: PdClient;
-  /** What is committed here, as it happens. */
+  /** The change feed of this store. */
   readonly feed: ChangeFeed;
   close(): Promise<void>;
 }
 
-/** Load splits nothing; size only where another one than the usual is asked for. */
+/** Disables load-based splits, and size-based splits unless a non-default size is configured. */
 function limitsAlone(wished: Partial<SplitLimits> = {}): SplitLimits {
   const limits = { ...DEFAULT_SPLIT_LIMITS, ...wished };
   const { splitBytes, splitKeys } = DEFAULT_SPLIT_LIMITS;
@@ -66,7 +65,7 @@ export async function openLoneStore(env: Env, options: LoneStoreOptions): Promis
   };
   try {
     if (identity !== undefined && !driver.isBootstrapped) {
-      // Made before there was a driver, or the driver's files are gone: the store tells of its regions and their ids.
+      // The store predates its PD or PD's files are lost, so bootstrap PD. The store then reports its regions and ids.
       const { storeId } = identity;
       await driver.bootstrap({ ...descriptorOf(env, options), storeId }, firstRegionAlone(storeId));
     }

@@ -1,4 +1,4 @@
-/** What a store holds, on its way between memory and a directory. */
+/** Copies the data of a store between memory and a directory. */
 
 import { type Env, type Key, type KvPair, nextKey, physicalMsOf, type Ts } from '../../base/index.ts';
 import type { KvEngine, KvReader, WriteOperation } from '../kv/kv-engine.ts';
@@ -7,24 +7,24 @@ import { LOCAL_RANGE } from '../raftstore/region.ts';
 import { type LoneStore, openLoneStore } from './lone-store.ts';
 import { makeReplacement } from './replacement.ts';
 
-/** In memory: all timestamps of the data lie below the milliseconds that stand here. */
+/** In a memory engine, this key holds an upper bound, in milliseconds, on all timestamps of the data. */
 const TIMESTAMPS_KEY = '\x01timestamps' as Key;
 const PAGE_PAIRS = 1024;
-/** Nobody reaches a store that is only filled. */
+/** A placeholder address for a store that is only being filled. */
 const NO_ADDRESS = '127.0.0.1:0';
 
-/** Where the timestamps of whoever goes on with the data begin, in milliseconds; 0 where there is no data. */
+/** Returns the time in milliseconds at which new timestamps must start, or 0 if there is no data. */
 export function timestampsOf(engine: MemoryEngine): number {
   const known = engine.get(TIMESTAMPS_KEY);
   return known === undefined ? 0 : Number(Buffer.from(known).toString());
 }
 
-/** `ts` was given out after everything in there. */
+/** Records that `ts` is above all timestamps in the engine. */
 export function noteTimestamps(engine: MemoryEngine, ts: Ts): void {
   engine.apply([{ kind: 'put', key: TIMESTAMPS_KEY, value: Buffer.from(String(physicalMsOf(ts) + 1)) }]);
 }
 
-/** What the store holds at the call, without what is proposed and not applied: nobody was told that it was done. */
+/** Copies the store's applied data into memory. Unapplied proposals are omitted, since they were never acknowledged. */
 export async function copyInMemory({ node, pd }: Pick<LoneStore, 'node' | 'pd'>): Promise<MemoryEngine> {
   const data = node.store.engine.snapshot();
   const copy = new MemoryEngine();
@@ -37,7 +37,7 @@ export async function copyInMemory({ node, pd }: Pick<LoneStore, 'node' | 'pd'>)
   return copy;
 }
 
-/** Puts a store with this data into the directory, in place of what is there; it counts when the directory is opened next. */
+/** Writes a store with this data into the directory. It replaces the existing one at the next open. */
 export async function copyToDirectory(env: Env, data: MemoryEngine, directory: string): Promise<void> {
   const leastMs = timestampsOf(data);
   const clock = { ...env.clock, nowMs: () => Math.max(leastMs, env.clock.nowMs()) };
@@ -54,13 +54,13 @@ export async function copyToDirectory(env: Env, data: MemoryEngine, directory: s
   });
 }
 
-/** All but what a store notes for itself. */
+/** Copies everything except the store's local metadata. */
 async function copyData(from: KvReader, to: KvEngine): Promise<void> {
   let page: readonly KvPair[];
   let start = LOCAL_RANGE.end as Key;
   do {
     page = await from.scan({ start }, PAGE_PAIRS, false);
-    // Bytes of their own: a page of LevelDB may be one large buffer.
+    // Copy the values, because a LevelDB page may be one large buffer.
     const operations = page.map(({ key, value }): WriteOperation => ({ kind: 'put', key, value: Buffer.from(value) }));
     await to.write(operations, { sync: false });
     const last = page.at(-1);

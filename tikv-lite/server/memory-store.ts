@@ -1,7 +1,6 @@
 /**
- * A store whose data lives and ends with its process: one region that nobody replicates, and no log. What is proposed is
- * applied in the same turn of the event loop. Everything above `RegionKv` is that of every store: versions, locks,
- * transactions, feeds.
+ * An in-memory store: one unreplicated region with no Raft log, whose data ends with the process. Proposals are applied
+ * synchronously. Everything above `RegionKv` (MVCC, locks, transactions, change feeds) is the same as in any store.
  */
 
 import { type Clock, defined, type KeyRange, NO_TS, type StoreId, type Timers, type Ts } from '../../base/index.ts';
@@ -21,13 +20,13 @@ import { noteTimestamps, timestampsOf } from './memory-copies.ts';
 import { descriptorOf } from './store-node.ts';
 
 export interface MemoryStoreOptions {
-  /** What it holds; changes with it. */
+  /** The engine that holds the data. The store modifies it. */
   readonly engine: MemoryEngine;
   readonly clock: Clock;
   readonly timers: Timers;
   /** False turns off all caches and shortcuts (see tikv-lite/README.md). The default is true. */
   readonly shortcuts?: boolean | undefined;
-  /** What a write waits for, if anything: for tests. */
+  /** Delays writes, for tests. */
   readonly delay?: (() => Promise<void> | undefined) | undefined;
 }
 
@@ -50,7 +49,7 @@ class MemoryRegion implements RegionReplica {
   readonly isInstalling = false;
   readonly isMerging = false;
   readonly replacements = 0;
-  /** Once somebody follows. */
+  /** Created for the first subscriber. */
   feeds: RegionFeeds | undefined;
   readonly #engine: MemoryEngine;
   readonly #delay: MemoryStoreOptions['delay'];
@@ -121,7 +120,7 @@ export class MemoryStore {
     });
   }
 
-  /** What it holds now, for another one. Takes no time: what neither changes is shared. */
+  /** Returns a copy-on-write clone of the current data, for another store. */
   copy(): MemoryEngine {
     const copy = this.#options.engine.copy();
     noteTimestamps(copy, this.oracle.getTs() as Ts);

@@ -1,10 +1,9 @@
 /**
- * A store's half of the conversation with the placement driver: tells of the store every ten seconds and of each region it
- * leads once a minute and whenever epoch, leadership or the health of a follower changed, carries out what it is told to do
- * with regions, and gets ids for regions that are to be split.
+ * The PD worker of a store. It sends a store heartbeat every ten seconds, and a region heartbeat once a minute and
+ * whenever a region's epoch, leadership or follower health changes. It executes PD's operators and gets ids for splits.
  *
- * Everything here may fail and is then simply told or asked again: heartbeats come around, instructions are repeated until
- * a heartbeat shows them done, and the split checker asks anew.
+ * Any of this may fail and is simply repeated: heartbeats are periodic, PD resends an operator until a heartbeat shows
+ * it done, and the split checker asks again.
  */
 
 import {
@@ -40,7 +39,7 @@ export interface ReportedStore {
   readonly storeId: StoreId;
   readonly regions: readonly RegionKv[];
   region(regionId: RegionId): RegionAdmin | undefined;
-  /** What is done when other stores are lost for good. */
+  /** Executes unsafe recovery orders. */
   readonly recovery: { carryOut(orders: RecoveryOrders): Promise<Inventory> };
 }
 
@@ -52,13 +51,13 @@ export interface PdWorkerOptions {
   readonly pd: PdClient;
   /** How others reach the store. */
   readonly descriptor: StoreDescriptor;
-  /** Space and work, as far as the store knows. */
+  /** Returns the store's space and load statistics. */
   readonly figures: () => Promise<StoreFigures>;
-  /** Where the placement driver leaves the choice of split keys to the store: region keys, none when it is too small. */
+  /** Chooses the split keys if PD gives none. Returns region keys, or none if the region is too small. */
   readonly findSplitKeys?: (region: RegionKv) => Promise<readonly Key[]>;
-  /** Every region is told of once in so many seconds; by default 60. */
+  /** The interval of region heartbeats. The default is 60. */
   readonly regionHeartbeatSeconds?: number | undefined;
-  /** The placement driver gave the store up while it was away: it must not go on. */
+  /** Called if PD has made the store a tombstone while it was down. The store must stop. */
   readonly expelled?: ((reason: PdError) => void) | undefined;
   readonly logger?: Logger | undefined;
 }
@@ -97,7 +96,7 @@ export class PdWorker implements RegionObserver {
     this.#pd.onReconnect(() => this.#tellAll());
   }
 
-  /** Registers the store, waiting for the placement driver, and begins to tell of it. Rejects with PdError. */
+  /** Registers the store, waiting for PD if necessary, and starts the heartbeats. Rejects with PdError. */
   async start(store: ReportedStore): Promise<void> {
     const { descriptor } = this.#options;
     await untilAnswered(this.#options, async () => {
@@ -135,8 +134,8 @@ export class PdWorker implements RegionObserver {
   }
 
   /**
-   * Splits a region led here at region keys, a few in a step, with ids of the placement driver. Rejects with RegionError or PdError; the
-   * one who wants the split asks again.
+   * Splits a local leader region at region keys, a few per step, with ids from PD. Rejects with RegionError or PdError,
+   * and the caller retries.
    */
   requestSplit(region: Region, keys: readonly Key[]): Promise<readonly Region[]> {
     const { clock, timers } = this.#options;
@@ -172,7 +171,7 @@ export class PdWorker implements RegionObserver {
     this.#tellOfShare();
   }
 
-  /** A share of the regions at each tick, so that a store with many of them never tells of all at once. */
+  /** Reports a share of the regions at each tick, which spreads the heartbeats over the interval. */
   #tellOfShare(): void {
     const regions = this.#store?.regions ?? [];
     const { regionHeartbeatSeconds: ticks = REGION_HEARTBEAT_SECONDS } = this.#options;
@@ -225,13 +224,13 @@ export class PdWorker implements RegionObserver {
       });
     } catch (error) {
       if (error instanceof PdError && error.kind === 'store-tombstone') this.#options.expelled?.(error);
-      this.#options.logger?.warn({ err: error }, 'a heartbeat of the store did not reach the placement driver');
+      this.#options.logger?.warn({ err: error }, 'failed to send a store heartbeat to PD');
     } finally {
       this.#isReporting = false;
     }
   }
 
-  /** A placement driver that was made anew, or put back from a backup, may not know the store. */
+  /** Registers the store again if a rebuilt or restored PD does not know it. */
   async #registered(tell: () => Promise<void>): Promise<void> {
     try {
       await tell();
@@ -258,7 +257,7 @@ export class PdWorker implements RegionObserver {
       if (!(error instanceof RegionError) && !(error instanceof PdError)) throw error;
       this.#options.logger?.info(
         { err: error, regionId, kind: instruction.kind },
-        'an instruction could not be obeyed',
+        'failed to execute a PD operator; PD will retry',
       );
     } finally {
       this.#busy.delete(regionId);

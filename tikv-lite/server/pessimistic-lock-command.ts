@@ -1,6 +1,6 @@
 /**
- * KvPessimisticLock. A request with several keys takes all or none while nobody is in the way. When somebody is, and the
- * request may wait or lock in spite of conflicts, they are locked one after the other; the first that fails ends it.
+ * The KvPessimisticLock command. A request with several keys first tries to lock all or none. If a key is locked and
+ * the request may wait, or if it allows locking with conflicts, the keys are locked one by one until the first failure.
  */
 
 import { keyFromBytes, NO_TS, type Ts } from '../../base/index.ts';
@@ -11,7 +11,7 @@ import type { PessimisticLockReply } from '../txn/region-service.ts';
 import { atMostUint32, contextFromProto, NO_BYTES } from './convert/basics.ts';
 import { keyErrorToProto } from './convert/key-error.ts';
 
-/** What a request that names no time waits at most. */
+/** The wait timeout of a request that specifies none. */
 const DEFAULT_WAIT_MS = 1000;
 
 type Locked = Extract<PessimisticLockReply, { kind: 'locked' }>;
@@ -51,7 +51,7 @@ export async function lockPessimistically(
   return allowLockWithConflict ? response({ results: taken.map(resultOf) }) : response(valuesOf(request, taken));
 }
 
-/** Several keys that are all to be locked in the same way, and of which nothing is to be told. */
+/** Returns whether the request has several keys with the same options and needs no per-key results. */
 function takesAllOrNone(request: kvrpcpb.PessimisticLockRequest): boolean {
   const { mutations, returnValues, checkExistence, lockOnlyIfExists, wakeUpMode } = request;
   const [first] = mutations;

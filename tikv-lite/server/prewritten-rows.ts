@@ -1,6 +1,7 @@
 /**
- * Rows of a region as TiKV tells them: PREWRITE with the value, later COMMIT without it or ROLLBACK; COMMITTED with everything.
- * While TiKV still reads what was there before, a COMMIT may come ahead of the PREWRITE that the reading finds.
+ * Assembles committed changes from TiKV's CDC rows: a PREWRITE has the value and is followed by a COMMIT without it or
+ * by a ROLLBACK, while a COMMITTED row is complete. During TiKV's incremental scan, a COMMIT may arrive before its
+ * PREWRITE.
  */
 
 import { cdcpb } from '../../base/rpc/index.ts';
@@ -14,7 +15,7 @@ export class PrewrittenRows {
   readonly #early = new Map<string, cdcpb.Event_Row>();
   #isInitialized = false;
 
-  /** Adds what is committed to `changes`; answers whether everything from before was told with these. */
+  /** Appends the committed changes to `changes`, and returns whether these rows completed the initial scan. */
   take(rows: readonly cdcpb.Event_Row[], changes: CommittedChange[]): boolean {
     const wasInitialized = this.#isInitialized;
     for (const row of rows) {

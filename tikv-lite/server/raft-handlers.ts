@@ -1,4 +1,4 @@
-/** The receiving end of what other stores send: raft messages, one by one or in frames, and snapshots. */
+/** The gRPC handlers for Raft messages, single or batched, and for snapshots from other stores. */
 
 import type { Logger, StoreId } from '../../base/index.ts';
 import { type Handlers, messagesOf, RpcError, type raft_serverpb, type tikvpb } from '../../base/rpc/index.ts';
@@ -9,7 +9,7 @@ import { regionMessageFromProto } from './convert/raft-message.ts';
 export interface RaftReceiver {
   readonly storeId: StoreId;
   receive(messages: readonly RegionMessage[]): void;
-  /** Resolves when the snapshot is safely here; rejects when it is refused. Chunks are read as fast as they are asked for. */
+  /** Resolves when the snapshot is durable, and rejects if it is refused. Chunks are read on demand. */
   receiveSnapshot(header: RegionMessage, chunks: AsyncIterable<Uint8Array>): Promise<void>;
 }
 
@@ -39,7 +39,7 @@ export function raftHandlers(store: RaftReceiver, logger?: Logger): RaftHandlers
         () => reply({}),
         (error: unknown) => {
           const message = error instanceof Error ? error.message : String(error);
-          logger?.warn({ from: stream.peer, reason: message }, 'a snapshot did not arrive');
+          logger?.warn({ from: stream.peer, reason: message }, 'failed to receive a snapshot; the sender will retry');
           stream.cancel(error instanceof RpcError ? error : new RpcError('aborted', message));
         },
       );

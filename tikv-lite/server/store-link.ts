@@ -75,7 +75,7 @@ export class StoreLink {
         if (stream.send(chunk)) return;
         const isDrained = new Promise<false>((resolve) => (drained = () => resolve(false)));
         if (await Promise.race([isDrained, answered]))
-          throw new Error('the receiver responded before the snapshot was sent completely');
+          throw new Error('the receiver answered before the snapshot was complete');
       };
       await send({ message: regionMessageToProto(header), data: NO_BYTES });
       for await (const data of chunks) await send({ message: undefined, data });

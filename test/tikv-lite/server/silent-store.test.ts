@@ -21,7 +21,7 @@ import { aStore } from '../../pd/support/fixtures.ts';
 import { HandTimers } from '../../support/hand-timers.ts';
 
 const STORE = 1 as StoreId;
-const SILENT = /no sign of life/;
+const SILENT = /does not respond to pings/;
 const CONTEXT: RequestContext = {
   regionId: 2 as RegionId,
   epoch: { confVer: 1, version: 1 },
@@ -154,7 +154,7 @@ test('a store that answers nothing but signs of life is left alone, and has to a
   await get('a');
   const overdue = [1, 2, 3].map(() => assert.rejects(get('slow', 50), { mayHaveRun: true }));
   await Promise.all(overdue);
-  await assert.rejects(get('a'), { mayHaveRun: false, message: /3 calls got no answer in time/ });
+  await assert.rejects(get('a'), { mayHaveRun: false, message: /3 calls in a row got no answer in time/ });
   assert.equal(client.links().get(STORE)?.isRefusing, true);
   while (!client.isReachable(STORE)) await yieldNow(realEnv.timers);
   const trial = get('slow');

@@ -1,4 +1,4 @@
-/** DAGs with their parameters and settings as tipb.DAGRequest, both ways. */
+/** Converts DAGs with their parameters and settings to and from tipb.DAGRequest. */
 
 import { tipb } from '../../../base/rpc/index.ts';
 import {

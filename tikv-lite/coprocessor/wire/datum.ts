@@ -1,6 +1,7 @@
 /**
- * One value of a row in a reply: a flag and a payload that does not sort (TiDB's default encoding of rows and constants).
- * Integers are LEB128, texts and bytes have a length in front; the reader knows the type, the flag tells NULL.
+ * The encoding of one value in a coprocessor response: a flag and a payload that is not memcomparable (TiDB's default
+ * encoding of rows and constants). Integers are LEB128, and strings and bytes are length-prefixed. The reader knows the
+ * type, and the flag marks NULL.
  */
 
 import {
@@ -78,7 +79,7 @@ export function writeDatum(writer: ByteWriter, value: Datum, type: FieldType): v
   }
 }
 
-/** Like a double in a key, but for the negative zero, which keys hold for zero. */
+/** Encodes a double as in a key, except that negative zero is preserved. */
 export function doubleBytes(value: number): string {
   return Object.is(value, -0) ? `\x7f${'\xff'.repeat(7)}` : encodeDouble(value);
 }

@@ -1,9 +1,9 @@
 /**
- * Expressions as tipb's, both ways. Parameters travel as the constants that they are in one execution; AND and OR of many
- * operands as nested pairs; IS NOT and other negations as NOT. Names of columns, which messages about values quote, stand
- * behind the column's position, where other stores do not look.
+ * Converts expressions to and from tipb.Expr. Parameters are sent as constants, n-ary AND and OR as nested pairs, and
+ * IS NOT and other negations as NOT. Column names, which error messages quote, are appended to the column position,
+ * where TiKV ignores them.
  *
- * What comes from the wire is checked: unknown signatures and shapes throw WireError.
+ * Incoming expressions are validated: unknown signatures and shapes throw WireError.
  */
 
 import {
@@ -89,7 +89,7 @@ function callOf(sig: number, type: FieldType, children: tipb.Expr[]): tipb.Expr 
   return { ...expr(ExprType.ScalarFunc, type, undefined, children), sig };
 }
 
-/** LIKE has its escape as a character's number. */
+/** In tipb, the escape character of LIKE is passed as its code. */
 function likeChildren(call: CallExpression, children: readonly tipb.Expr[]): tipb.Expr[] {
   const mark = call.args[2];
   const code = mark?.kind === 'constant' ? String(mark.value).charCodeAt(0) : BACKSLASH;

@@ -1,6 +1,6 @@
 /**
- * Field types as tipb's, both ways. Collation numbers are negative, which says that texts compare by their collation and
- * not by their bytes. Nothing of a type is lost: the character set is the collation's.
+ * Converts field types to and from tipb.FieldType. Collation ids are negative, which means that strings compare by
+ * collation and not by bytes. The conversion is lossless, because the collation implies the character set.
  */
 
 import { defined } from '../../../base/index.ts';
@@ -27,7 +27,7 @@ interface WireName {
   readonly class: TypeClass;
 }
 
-/** MySQL's type codes. Texts and byte strings share them; the collation tells which. */
+/** MySQL's type codes. Character and binary strings share them and are distinguished by collation. */
 const TYPES: Readonly<Record<TypeName, WireName>> = {
   tinyint: { code: 1, class: 'int' },
   smallint: { code: 2, class: 'int' },

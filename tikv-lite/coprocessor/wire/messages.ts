@@ -1,6 +1,6 @@
 /**
- * Coprocessor calls as coprocessor.Request (type 103, a tipb.DAGRequest) and coprocessor.Response (a tipb.SelectResponse
- * in the default encoding), both ways. Who is asked, and a lock in the way, are the transport's business.
+ * Converts coprocessor calls to and from coprocessor.Request (type 103, a tipb.DAGRequest) and coprocessor.Response (a
+ * tipb.SelectResponse in the default encoding). The transport adds the request context and handles locks.
  */
 
 import {
@@ -34,7 +34,7 @@ import { WireError } from './expression.ts';
 const DAG_REQUEST = 103n;
 const NO_BYTES = new Uint8Array(0);
 
-/** The request but for its context, in which `bypass` belongs (resolved_locks). */
+/** Builds the request without its context, which is where `bypass` belongs (resolved_locks). */
 export function requestToProto(request: CoprocessorRequest): coprocessor.Request {
   return coprocessor.Request.create({
     tp: DAG_REQUEST,
@@ -45,7 +45,7 @@ export function requestToProto(request: CoprocessorRequest): coprocessor.Request
   });
 }
 
-/** A text says why the request cannot be computed here. */
+/** Returns an error message if the request is not supported. */
 export function requestFromProto(
   message: coprocessor.Request,
   bypass: ReadonlySet<Ts> | undefined,
@@ -67,7 +67,7 @@ export function requestFromProto(
 }
 
 type DecodedDag = Pick<CoprocessorRequest, 'dag' | 'settings'>;
-/** By their bytes, the least recently used first. */
+/** An LRU cache of decoded DAGs, keyed by their bytes. */
 const kept = new LruCache<string, DecodedDag>(KEPT_DAGS);
 
 function decoded(data: Uint8Array): DecodedDag {
@@ -148,7 +148,7 @@ function rowsToBytes(batch: Batch, types: readonly FieldType[]): Uint8Array {
   return writer.toBytes();
 }
 
-/** `count` −1: as many rows as there are. */
+/** A `count` of −1 means that the row count is not given. */
 function rowsFromBytes(bytes: Uint8Array, types: readonly FieldType[], count: number): Batch {
   const reader = new ByteReader(bytes);
   const vectors: Datum[][] = types.map(() => []);
@@ -192,7 +192,7 @@ function remaining({ dag, ranges }: CoprocessorRequest, range: coprocessor.KeyRa
 const LEVEL = /^#(Note|Error):/;
 const STATE = /^#([0-9A-Z]{5})/;
 
-/** Warnings have no level on the wire; other levels stand in front of the text. */
+/** Warnings have no level on the wire, so any other level is prefixed to the text. */
 function warningToProto({ level, errno, message }: SqlWarning): tipb.Error {
   return { code: errno, msg: level === 'Warning' ? message : `#${level}:${message}` };
 }

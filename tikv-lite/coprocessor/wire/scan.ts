@@ -1,8 +1,7 @@
 /**
- * Scans as tipb's TableScan and IndexScan, both ways. A scan on the wire lists whole columns in an order of its own: those
- * of an index come first and in the index's order, then what its handle adds; columns of the primary key that no
- * expression asks for are listed too, because they tell how handles are read. `positions` says where the columns of our
- * scan stand among them.
+ * Converts scans to and from tipb's TableScan and IndexScan. A wire scan lists its columns in its own order: the index
+ * columns first, in index order, then the handle columns. Primary key columns are listed even if unused, because they
+ * determine how handles are decoded. `positions` maps the columns of the DAG scan to that list.
  */
 
 import {
@@ -34,7 +33,7 @@ const MAX_COLUMNS = 4096 * 2;
 
 export interface WireScan {
   readonly executor: tipb.Executor;
-  /** Per column of the scan: its place among those of the wire. */
+  /** For each column of the scan, its position among the wire columns. */
   readonly positions: readonly number[];
 }
 

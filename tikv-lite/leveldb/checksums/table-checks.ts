@@ -6,9 +6,9 @@
 import { type Disk, DiskError, type TimerHandle, type Timers, yieldNow } from '../../../base/index.ts';
 import { DamagedTableError, damageOf } from '../sstable/sstable.ts';
 
-/** Looked at before the engine opens: a gigabyte takes about a second. */
+/** The amount verified before the engine opens. A gigabyte takes about a second. */
 const MAX_BYTES_AT_START = 256 << 20;
-/** Between two tables, each some 20 ms of work. */
+/** The pause between two tables, each of which takes about 20 ms. */
 const BETWEEN_TABLES_MS = 1_000;
 const BETWEEN_ROUNDS_MS = 24 * 3600 * 1000;
 
@@ -16,7 +16,7 @@ export interface TableChecksOptions {
   readonly directory: string;
   readonly disk: Pick<Disk, 'open'>;
   readonly timers: Timers;
-  /** File names of the tables in use; undefined while nobody can tell. */
+  /** Returns the file names of the live tables, or undefined while LevelDB is not open. */
   readonly tables: () => readonly string[] | undefined;
   /** Called at most once, with the file and what is wrong with it. */
   readonly onDamage: (error: DamagedTableError) => void;
@@ -24,7 +24,7 @@ export interface TableChecksOptions {
 
 export class TableChecks {
   readonly #options: TableChecksOptions;
-  /** In this round. */
+  /** The tables verified in this round. */
   readonly #seen = new Set<string>();
   #next: TimerHandle | undefined;
   #step: Promise<void> = Promise.resolve();

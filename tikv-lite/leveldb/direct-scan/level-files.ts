@@ -1,9 +1,9 @@
 /**
- * What LevelDB holds, as files: its tables by level, and the part of its log that no table has yet. Scans of many pairs read
- * them without LevelDB, which hands out each pair in buffers of its own.
+ * A view of LevelDB's files for direct scans: its SSTables by level, and the part of its WAL that is not in a table
+ * yet. Large scans read them directly, because LevelDB allocates separate buffers for each pair.
  *
- * A view is taken between two batches. It stays valid for as long as whoever reads lays over it what was written since.
- * Tables never change; one that compaction has removed can be read while it is open, and fails the read else.
+ * A view is taken between two write batches, and stays valid as long as the reader overlays the writes made since.
+ * Tables are immutable. One that a compaction has removed stays readable while it is open; otherwise the read fails.
  */
 
 import {
@@ -24,7 +24,7 @@ import { WalReader } from './wal-reader.ts';
 /** Both lists: the newest first. */
 export interface LevelView {
   readonly logs: readonly WalReader[];
-  /** Tables of one level follow each other; those of the first overlap, so each is a level of its own. */
+  /** The tables of a level are sorted and disjoint. Those of level 0 overlap, so each counts as its own level. */
   readonly levels: readonly (readonly OpenTable[])[];
 }
 
@@ -34,11 +34,11 @@ export interface LevelFilesOptions {
   readonly timers: Timers;
   /** LevelDB's property `sstables`. */
   readonly listing: () => string;
-  /** Runs it while no batch is on its way; what is written later is kept for those who read. */
+  /** Runs the function while no batch is in flight, and retains later writes for readers. */
   readonly betweenBatches: (look: () => Promise<void>) => Promise<void>;
   /** Resolves when the tables from which the listed ones were compacted have been verified. */
   readonly verifyInputs: () => Promise<void>;
-  /** Nobody reads any more. */
+  /** Called when there are no readers any more. */
   readonly onIdle: () => void;
 }
 
@@ -55,12 +55,12 @@ interface OpenLog {
   runs: readonly WalReader[];
 }
 
-/** Without readers for so long: what is written is not kept for them any more. */
+/** After this time without readers, writes are no longer retained for them. */
 const IDLE_MS = 2000;
-/** And after so many of these times what is known of the files goes, too. */
+/** After this many idle periods, the open files and cached data are released too. */
 const IDLE_TIMES = 15;
 const MAX_OPEN_TABLES = 256;
-/** What scans have read, for as long as somebody reads. */
+/** The size of the segment cache. */
 const SEGMENTS_BYTES = 64 << 20;
 const LOG_ALIGNMENT = 32 << 10;
 const READ_ONLY = { create: false, isReadOnly: true } as const;
@@ -69,7 +69,7 @@ export class LevelFiles {
   readonly #options: LevelFilesOptions;
   #view: Promise<LevelView> | undefined;
   readonly #segments = new Segments(SEGMENTS_BYTES);
-  /** By number; those used last at the end. */
+  /** An LRU cache of open tables, by file number. */
   readonly #tables = new LruCache<number, Promise<Table>>(MAX_OPEN_TABLES, {
     onEvict: (table) => void closed(table).catch(() => {}),
   });
@@ -82,7 +82,7 @@ export class LevelFiles {
     this.#options = options;
   }
 
-  /** The log has been read lately: a view takes no time. */
+  /** Whether the WAL was read recently, so that a view is cheap. */
   get isAtHand(): boolean {
     return this.#view !== undefined || this.#logs.size > 0;
   }
@@ -95,7 +95,7 @@ export class LevelFiles {
     return this.#view;
   }
 
-  /** Too much has been written since: the next reader gets another view. */
+  /** Discards the view, so that the next reader takes a new one. */
   renew(): void {
     this.#view = undefined;
   }
@@ -156,7 +156,7 @@ export class LevelFiles {
     let failure: unknown = new DiskError('EIO', `${directory} is not open`);
     await betweenBatches(async () => {
       try {
-        // Logs first: what one of them held until now is in a table that is listed.
+        // Open the WAL files first: the contents of any that has just been removed are then in a listed table.
         for (const name of await disk.list(directory)) {
           const file = name.endsWith('.log') ? await openIfThere(disk, `${directory}/${name}`) : undefined;
           if (file !== undefined) logs.push({ name, file, size: 0 });

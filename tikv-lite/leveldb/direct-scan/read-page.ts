@@ -1,4 +1,7 @@
-/** One page out of everything that knows something of a range: of each key the newest word counts. */
+/**
+ * Reads one page of a direct scan by merging the pending writes, the WAL and all SSTable levels. The newest entry of
+ * each key wins.
+ */
 
 import { type Key, type KeyRange, keyToBytes, viewOf } from '../../../base/index.ts';
 import { compareKeys, type KeyPlace } from '../../kv/entries.ts';
@@ -9,7 +12,7 @@ import { PendingSource, type Source, type Stretch, TableSource } from './sources
 
 export interface PageLimits {
   readonly pairs: number;
-  /** The page ends once reading on from its first entry has taken so much. */
+  /** The page ends once its entries reach this size. */
   readonly bytes: number;
 }
 
@@ -46,21 +49,21 @@ function placeOf(key: Key): KeyPlace {
 }
 
 /**
- * Keeps the sources in the order of their keys. Entries of an index lie scattered over tables and logs, so the source that
- * gave the last entry mostly has to find its place anew; those with many entries do not go far.
+ * A k-way merge that keeps its sources in a sorted array. Index entries are scattered over tables and WALs, so the
+ * leading source usually has to be reinserted, but sources with many entries do not move far.
  */
 class Merge {
   next: Key | undefined;
   readonly #page: PackedPairs;
-  /** The newest first. */
+  /** The rank of each source, with 0 for the newest. */
   readonly #ages: ReadonlyMap<Source, number>;
-  /** Those that stand at an entry, by key. */
+  /** The sources that are positioned at an entry, sorted by key. */
   readonly #order: Source[] = [];
-  /** Those that have no place yet. */
+  /** The sources that are not in `#order` yet. */
   readonly #outside: Source[];
   readonly #shared: number;
   readonly #limits: PageLimits;
-  /** Of the entries so far, deletions included. */
+  /** The size of the entries so far, including deletions. */
   #bytes = 0;
 
   constructor(page: PackedPairs, sources: readonly Source[], shared: number, limits: PageLimits) {
@@ -71,7 +74,7 @@ class Merge {
     this.#limits = limits;
   }
 
-  /** Fills the page. Answers a source that has to be loaded before it can go on, undefined once the page is done. */
+  /** Fills the page. Returns a source that must be loaded first, or undefined once the page is complete. */
   run(): Source | undefined {
     const page = this.#page;
     const order = this.#order;
@@ -85,7 +88,7 @@ class Merge {
       }
       const first = order[0];
       if (first === undefined) return undefined;
-      // At least one entry is left behind, or whoever asks for the next page would get this one again.
+      // At least one entry has been consumed, so the next page makes progress.
       if (page.count >= pairs || this.#bytes >= bytes) {
         this.next = first.bytes.toString('latin1', first.keyStart, first.keyEnd) as Key;
         return undefined;
@@ -95,7 +98,7 @@ class Merge {
     }
   }
 
-  /** The first source has gone on: puts it where it belongs now. */
+  /** Reinserts the first source after it has advanced. */
   #settleFirst(): void {
     const order = this.#order;
     let moving = order[0]!;
@@ -109,7 +112,7 @@ class Merge {
       }
       order[at] = other!;
       if (difference > 0) continue;
-      // What an older one says of the same key does not count.
+      // Skip the older entry of the same key.
       if (this.#ages.get(moving)! < this.#ages.get(other!)!) {
         order[at] = moving;
         moving = other!;

@@ -1,16 +1,16 @@
 /**
- * Segments that scans read lately, of all tables. A scan of more than fits leaves those that are there in their place, or the
- * next one like it would find none; what nobody reads any more goes first.
+ * A scan-resistant cache of decompressed SSTable segments. A scan that exceeds the quota does not evict the cached
+ * segments, because a repeat of it would then find none. Segments that are no longer read are evicted first.
  */
 
 import type { Segment } from './segment.ts';
 
-/** The newest ones stay until the scan that wants them has gone on. */
+/** The newest segments are kept until the scan that needs them has moved on. */
 const NEWEST = 16;
 const NEWEST_BYTES = 8 << 20;
-/** Passing ones stay only while less of the quota is taken. */
+/** Rarely read segments are kept only while less than this share of the quota is used. */
 const PASSING_SHARE = 1 / 8;
-/** Ages without a read after which a segment makes room. */
+/** The number of aging periods without a read after which a segment may be evicted. */
 const LONG_AGES = 2;
 
 /** Segments of a table by their number. */
@@ -18,7 +18,7 @@ export type Shelf = (Segment | undefined)[];
 
 export class Segments {
   readonly #quotaBytes: number;
-  /** Those read last at the end. */
+  /** Ordered from least to most recently read. */
   readonly #all = new Set<Segment>();
   readonly #newest: Segment[] = [];
   #newestBytes = 0;
@@ -29,7 +29,7 @@ export class Segments {
     this.#quotaBytes = quotaBytes;
   }
 
-  /** It was read again. */
+  /** Records a cache hit. */
   touch(segment: Segment): void {
     if (segment.usedAt === this.#age) return;
     segment.usedAt = this.#age;
@@ -37,7 +37,7 @@ export class Segments {
     this.#all.add(segment);
   }
 
-  /** It stands at `number` of `shelf` for as long as it is kept. */
+  /** Adds a segment, which stays in `shelf[number]` until it is evicted. */
   keep(segment: Segment, shelf: Shelf, number: number, isPassing = false): void {
     segment.isPassing = isPassing;
     shelf[number] = segment;
@@ -58,7 +58,7 @@ export class Segments {
     }
   }
 
-  /** Called now and then: what is not read meanwhile grows old. */
+  /** Called periodically to age the segments. */
   growOlder(): void {
     this.#age++;
   }
@@ -81,7 +81,7 @@ export class Segments {
     }
   }
 
-  /** False where it has gone already. */
+  /** Returns false if the segment was already evicted. */
   #drop(segment: Segment): boolean {
     if (!this.#all.delete(segment)) return false;
     this.#sizeBytes -= segment.sizeBytes;

@@ -1,6 +1,6 @@
 /**
- * Entries of consecutive blocks, uncompressed and with whole keys: what scans read, hundreds at a time. A key stands in front of
- * its value, and in front of the next key.
+ * A segment: the entries of consecutive SSTable blocks, decompressed and with full keys, which scans read hundreds at a
+ * time. Each key is followed by its value and then by the next key.
  */
 
 import { bufferOver, readUvarint, uvarintLength, viewOf } from '../../../base/index.ts';
@@ -11,7 +11,7 @@ import { KEY_SUFFIX_BYTES } from '../sstable/sstable.ts';
 const PUT = 1;
 /** Longer runs are worth a native call. */
 const LONG_RUN = 96;
-/** How far behind its end a run may be read and written. */
+/** A copy may read and write this many bytes past its end. */
 export const COPY_SLACK = 8;
 const FIRST_BYTES = 512 << 10;
 const FIRST_ENTRIES = 4096;
@@ -21,14 +21,14 @@ export class Segment implements Entries {
   readonly view: DataView;
   readonly places: Int32Array;
   readonly count: number;
-  /** For whoever keeps it: when it was read last, what to do when it goes, and whether hardly anybody has wanted it before. */
+  /** Cache state: the time of the last read, the eviction callback, and whether the segment was rarely read. */
   usedAt = 0;
   leave: () => void = () => {};
   isPassing = false;
   readonly #memory: ArrayBuffer;
   #holders = 0;
 
-  /** A copy of both. */
+  /** Copies both arguments. */
   constructor(bytes: Buffer, places: Int32Array) {
     this.#memory = takeMemory(places.byteLength + bytes.length);
     this.places = new Int32Array(this.#memory, 0, places.length);
@@ -43,7 +43,7 @@ export class Segment implements Entries {
     return this.#memory.byteLength;
   }
 
-  /** Its bytes stay as they are until `release`, which need not be called. */
+  /** Keeps the bytes valid until `release`, which is optional. */
   hold(): void {
     this.#holders++;
   }
@@ -52,14 +52,14 @@ export class Segment implements Entries {
     if (--this.#holders === 0) giveBackMemory(this.#memory);
   }
 
-  /** The last entry of `before` and the first one here are words on the same key, of which the first counts. */
+  /** Returns whether the first entry has the same key as the last entry of `before`, which supersedes it. */
   beginsLike({ bytes, places, count }: Entries): boolean {
     const last = PLACES * (count - 1);
     return isSame(this.bytes, this.places[0]!, this.places[1]!, bytes, places[last]!, places[last + 1]!);
   }
 }
 
-/** Makes one segment after the other; what it works with stays. */
+/** Builds segments one after another, reusing its buffers. */
 export class SegmentBuilder {
   #bytes = Buffer.allocUnsafeSlow(FIRST_BYTES);
   #view = viewOf(this.#bytes);
@@ -69,11 +69,11 @@ export class SegmentBuilder {
   /** Where the block is being read. */
   #at = 0;
 
-  /** Adds the entries of one block, which lie in `source` from `start` to `end`; there are some bytes behind them. */
+  /** Adds the entries of one block, from `start` to `end` in `source`, which must have slack after them. */
   add(source: Uint8Array, view: DataView, start: number, end: number): void {
     const { buffer, byteOffset } = source;
     this.#at = start;
-    // A key begins like the one before, whose suffix may belong to what they share.
+    // Keys are prefix-compressed, and the shared prefix may include the previous key's suffix.
     let before = 0;
     let beforeLength = 0;
     while (this.#at < end) {
@@ -82,8 +82,9 @@ export class SegmentBuilder {
       const rest = own + this.#number(source);
       const restAt = this.#at;
       this.#at += rest;
-      if (this.#at > end) throw new RangeError('an entry beyond its block');
-      if (shared > beforeLength || shared + own < KEY_SUFFIX_BYTES) throw new RangeError('a key without a beginning');
+      if (this.#at > end) throw new RangeError('corrupt SSTable block: an entry exceeds it');
+      if (shared > beforeLength || shared + own < KEY_SUFFIX_BYTES)
+        throw new RangeError('corrupt SSTable block: invalid key prefix');
       this.#reserve(shared + rest + COPY_SLACK);
       const keyStart = this.#filled;
       copyWords(this.#view, before, this.#view, keyStart, shared);
@@ -112,7 +113,7 @@ export class SegmentBuilder {
     places[at] = end;
   }
 
-  /** An older word on the same key does not count. */
+  /** Returns whether the key equals the previous one, in which case the entry is older and is skipped. */
   #isLast(start: number, end: number): boolean {
     if (this.#count === 0) return false;
     const at = PLACES * (this.#count - 1);
@@ -140,7 +141,7 @@ export class SegmentBuilder {
     return segment;
   }
 
-  /** For the next one, also after a damaged block. */
+  /** Resets the builder, also after a corrupt block. */
   clear(): void {
     this.#filled = 0;
     this.#count = 0;
@@ -158,7 +159,7 @@ function copyWords(source: DataView, from: number, target: DataView, to: number,
   }
 }
 
-/** Neighbours differ at their ends. */
+/** Compares from the end, where adjacent keys differ. */
 function isSame(
   bytes: Uint8Array,
   start: number,

@@ -1,6 +1,6 @@
 /**
- * Where a page's pairs come from: tables, logs, writes under way. Each gives its entries in key order, one at a time, as
- * places in the bytes of the page.
+ * The inputs of a direct scan: SSTables, the WAL and pending writes. Each source returns its entries in key order and
+ * adds them to the page as offsets.
  */
 
 import { bytesOfPairs, viewOf } from '../../../base/index.ts';
@@ -10,7 +10,7 @@ import type { PackedPairs } from '../../kv/packed-pairs.ts';
 import type { Segment } from './segment.ts';
 import type { OpenTable, Table } from './table-segments.ts';
 
-/** What a page is read for: the entries from `start` to below `end`, whose keys all begin with the same `shared` bytes. */
+/** The range of a page: the keys from `start` up to but excluding `end`, which all share their first `shared` bytes. */
 export interface Stretch {
   readonly start: KeyPlace;
   /** Undefined where there is none. */
@@ -31,19 +31,19 @@ export abstract class Source implements KeyPlace {
     this.stretch = stretch;
   }
 
-  /** Where the key of the entry lies. */
+  /** The buffer that holds the current key. */
   abstract get bytes(): Buffer;
 
   /** Goes to the entry of the next key. */
   abstract next(): void;
 
   /**
-   * Puts entries below `second` into the page, at least one, at most `pairs`, and none more once they have taken `length` bytes.
-   * Answers the bytes that they took, deletions included.
+   * Adds entries below `second` to the page: at least one, at most `pairs`, and no more once they reach `length` bytes.
+   * Returns their size, including deletions.
    */
   abstract take(second: KeyPlace | undefined, pairs: number, length: number): number;
 
-  /** While it is waiting: reads what it needs, and goes on to an entry or the end. */
+  /** Called in state 'waiting'. Loads data and advances to an entry or the end. */
   load(): Promise<void> {
     return Promise.resolve();
   }
@@ -53,7 +53,7 @@ export abstract class Source implements KeyPlace {
 export abstract class EntriesSource extends Source {
   protected entries: Entries | undefined;
   protected entry = 0;
-  /** Of the list: the first entry that does not belong to the stretch, or their number. */
+  /** The index of the first entry of the list that is beyond the range, or the list's length. */
   #listEnd = 0;
   #isLastList = false;
 
@@ -102,7 +102,7 @@ export abstract class EntriesSource extends Source {
     return true;
   }
 
-  /** Puts the next list into `entries`, and `entry` where it begins. Else false, and `state` tells why. */
+  /** Loads the next list into `entries` and sets `entry`. Otherwise it returns false, with the reason in `state`. */
   protected abstract openNext(): boolean;
 }
 
@@ -114,7 +114,7 @@ export class TableSource extends EntriesSource {
   #table: Table | undefined;
   /** The one to open next. */
   #segmentAt = 0;
-  /** Entries in front of `start` are passed over. */
+  /** Whether entries before `start` are still being skipped. */
   #isPassing = true;
 
   constructor(page: PackedPairs, tables: readonly OpenTable[], stretch: Stretch) {
@@ -180,7 +180,7 @@ export class TableSource extends EntriesSource {
   }
 }
 
-/** Writes that have not reached LevelDB, or did so after it was looked at. */
+/** Writes that have not reached LevelDB, or did so after the view was taken. */
 export class PendingSource extends EntriesSource {
   #pairs: readonly PendingPair[];
 

@@ -118,7 +118,7 @@ export class Table {
     const length = this.#offsetOf(last) - start;
     const memory = takeMemory(length);
     const bytes = await this.#file.read(start, length, Buffer.from(memory));
-    if (bytes.length < length) throw new RangeError('a table that is cut off');
+    if (bytes.length < length) throw new RangeError('corrupt SSTable: the file is truncated');
     this.#setChunk({ start, memory, bytes });
   }
 

@@ -49,7 +49,7 @@ export class WalReader {
       left--;
       if (++operations % SLICE === 0) await yieldPoint();
     }
-    if (left > 0) throw new RangeError('a batch that is cut off');
+    if (left > 0) throw new RangeError('corrupt LevelDB WAL: truncated batch');
     run.#sorted = [...run.#groups.keys()].sort();
     return run;
   }
@@ -75,7 +75,7 @@ export class WalReader {
       valueStart = keyEnd + uvarintLength(valueLength);
       end = valueStart + valueLength;
     }
-    if (end > bytes.length) throw new RangeError('an operation beyond the end');
+    if (end > bytes.length) throw new RangeError('corrupt LevelDB WAL: truncated operation');
     this.#groupOf(keyStart, keyEnd).add(keyStart, keyEnd, valueStart, end);
     return end;
   }
@@ -158,10 +158,10 @@ async function joinFragments(bytes: Buffer, from: number, yieldPoint: YieldPoint
     const length = bytes[at + 4]! | (bytes[at + 5]! << 8);
     const start = at + HEADER_BYTES;
     at = start + length;
-    if (at > bytes.length) throw new RangeError('a fragment beyond the end');
+    if (at > bytes.length) throw new RangeError('corrupt LevelDB WAL: truncated record');
     // The checksum covers the last byte of the header, too.
     if (crc32c(bytes, start - 1, at) !== storedCrc32c(bytes, start - HEADER_BYTES))
-      throw new RangeError('a log record with a wrong checksum');
+      throw new RangeError('corrupt LevelDB WAL: wrong checksum');
     bytes.copyWithin(filled, start, at);
     filled += length;
     if (filled < yieldAt) continue;

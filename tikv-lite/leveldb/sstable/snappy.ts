@@ -53,7 +53,7 @@ export function uncompress(
     from += uncompressFragment(end - from, OUTPUT_AT + fragment);
     target.set(bufferOver(memory, OUTPUT_AT, fragment), at);
   }
-  if (from !== source.length) throw new RangeError('another length than it says');
+  if (from !== source.length) throw new RangeError('corrupt Snappy block: length mismatch');
   return target;
 }
 
@@ -75,9 +75,10 @@ function uncompressFragment(end: number, last: number): number {
       if (kind === NEAR_COPY) length = 4 + ((word >>> 2) & 7);
       run = filled - (kind === NEAR_COPY ? ((word & 0xe0) << 3) | ((word >>> 8) & 255) : (word >>> 8) & 0xffff);
       from += 1 + kind;
-      if (run < OUTPUT_AT || run === filled || kind > COPY) throw new RangeError('a copy of nothing');
+      if (run < OUTPUT_AT || run === filled || kind > COPY)
+        throw new RangeError('corrupt Snappy block: invalid copy offset');
     }
-    if (from > end || filled + length > last) throw new RangeError('a run beyond the end');
+    if (from > end || filled + length > last) throw new RangeError('corrupt Snappy block: data exceeds the block');
     copyRun(run, filled, length);
     filled += length;
   }

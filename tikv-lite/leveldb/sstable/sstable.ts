@@ -70,7 +70,8 @@ function* blocksOf(table: Uint8Array): Generator<Block> {
 /** `tail` is the end of a table of `tableBytes` bytes. */
 export function footerOf(tail: Uint8Array, tableBytes: number): { readonly metaIndex: Block; readonly index: Block } {
   const footer = new Cursor(tail, tail.length - FOOTER_BYTES, tail.length);
-  if (footer.at < 0 || !MAGIC.equals(tail.subarray(-MAGIC.length))) throw new DamagedTableError('it has no end');
+  if (footer.at < 0 || !MAGIC.equals(tail.subarray(-MAGIC.length)))
+    throw new DamagedTableError('its footer is missing');
   const [metaIndex, index] = [footer.block(), footer.block()];
   if (Math.max(metaIndex.end, index.end) > tableBytes) throw new DamagedTableError('its footer points outside of it');
   return { metaIndex, index };

@@ -1,6 +1,6 @@
 /**
- * What one turn of the store applies: the writes of all regions, which go to the engine in one call, and the effects that
- * follow once they are visible, in log order.
+ * The work that one round of the store loop applies: the writes of all regions, which go to the engine in one call, and
+ * the effects that run in log order once they are visible.
  */
 
 import type { KeyRange } from '../../../base/index.ts';

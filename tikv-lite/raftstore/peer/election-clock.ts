@@ -1,18 +1,18 @@
 /**
- * Raft's time as one replica counts it. It follows the real time since the leader was heard, so that stores on busy machines, whose
- * timers come late, agree about how long a leader was silent. Who would not be elected yet asks again soon, since another store may
- * have heard of the leader a moment longer.
+ * The election timer of one replica. It derives Raft ticks from the real time since the leader was last heard, so that
+ * stores whose timers fire late still agree on how long the leader was silent. A failed pre-vote is retried soon,
+ * because another store may have heard the leader a moment later.
  */
 
 import { ASK_AGAIN_TICKS, LATE_LEADER_MS, MAX_TICKS_AT_ONCE, TICK_MS } from '../limits.ts';
 
-/** Questions after which the time between them grows no longer. */
+/** The number of pre-vote retries after which the backoff stops growing. */
 const MAX_DOUBLINGS = 4;
 
 export class ElectionClock {
   readonly #randomBelow: (bound: number) => number;
   #heardAtMs: number;
-  /** Counted since then. */
+  /** The ticks counted since then. */
   #ticks = 0;
   #questions = 0;
   #ticksUntilQuestion = 0;
@@ -28,9 +28,9 @@ export class ElectionClock {
   }
 
   /**
-   * How many ticks raft gets now. Who stood still for longer first reads what came meanwhile: the rest is forgotten.
-   * `isStoreAlive`: something came from the leader's store a moment ago, so the leader is rather late than gone, and an election would
-   * only make a busy store busier. The time counts later on if nothing comes any more.
+   * Returns the number of ticks that Raft gets now. After a long stall the excess is dropped, so that pending messages
+   * are read first. With `isStoreAlive`, the leader's store was heard a moment ago: the leader is probably late rather
+   * than dead, and an election would only add load. That time still counts later if the silence continues.
    */
   dueTicks(nowMs: number, isStoreAlive: boolean): number {
     const silentMs = nowMs - this.#heardAtMs;
@@ -41,7 +41,7 @@ export class ElectionClock {
     return due;
   }
 
-  /** At every tick: whether somebody who asked for the others' consent to an election asks once more. */
+  /** Called at every tick. Returns whether a pre-candidate should repeat its pre-vote. */
   asksAgain(isAsking: boolean): boolean {
     if (!isAsking) {
       this.#questions = 0;

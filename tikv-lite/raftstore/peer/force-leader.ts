@@ -1,9 +1,10 @@
 /**
- * A replica whose region lost its majority for good. It leads without the members on stores that are given up, and removes them;
- * from then on the region is an ordinary one again. What only the lost members had is lost.
+ * The force leader of unsafe recovery: a replica whose region has permanently lost its majority. It leads without the
+ * members on the failed stores and removes them, after which the region is normal again. Data that only those members
+ * had is lost.
  *
- * Invariants: nothing that a lost member still says counts; which members are lost follows the region as it changes, since
- * entries that nobody had committed yet may do that.
+ * Invariants: messages from lost members are ignored, and the set of lost members follows the region, because entries
+ * that were uncommitted may still change the membership.
  */
 
 import type { StoreId } from '../../../base/index.ts';
@@ -31,12 +32,12 @@ export class ForceLeader {
     this.#node = node;
   }
 
-  /** Goes on without members that are lost. */
+  /** Whether it is operating without lost members. */
   get isActive(): boolean {
     return this.#lost.size > 0;
   }
 
-  /** What this member says does not count. */
+  /** Returns whether messages from this member are ignored. */
   isLost(peerId: number): boolean {
     return this.#lost.size > 0 && this.#lost.has(peerId);
   }
@@ -59,7 +60,10 @@ export class ForceLeader {
     return this.#replica.region.peers.filter(({ storeId }) => this.#givenUp.has(storeId));
   }
 
-  /** On the leader. Rejects with RegionError when a step has to wait; what is done by then stays done. */
+  /**
+   * Removes the lost members; runs on the leader. Rejects with RegionError if a step has to wait, and completed steps
+   * stay.
+   */
   async removeLost(): Promise<void> {
     if (isJoint(this.#replica.region)) await this.#replica.changePeers([]);
     const voters = this.#lostMembers().filter(({ role }) => role === 'voter');

@@ -1,17 +1,17 @@
 /**
- * The lease under which a leader reads without asking anybody. It lasts from the moment a round of heartbeats was sent
- * that a quorum then answered, and ends before anyone else can be elected. The first one of a term begins with the entry that
- * a new leader appends.
+ * The leader lease, under which a leader serves reads without a quorum round. It starts when a round of heartbeats is
+ * sent that a quorum then acknowledges, and ends before another leader can be elected. The first lease of a term starts
+ * with the new leader's first entry.
  *
- * There is none in a term in which leadership was given away (whom the leader asked may stand at any time), and none is
- * renewed between the proposal of a change of the region and its effect here: others may have applied the change and
- * serve a part of the old range already.
+ * There is no lease in a term in which a leader transfer began, because the target may campaign at any time. It is also
+ * not renewed between proposing a region change and applying it here, because other peers may have applied it and
+ * already serve part of the old range.
  */
 
 import type { RawNode } from '../../../raft/index.ts';
 import { LEASE_MS, MAX_WAITING_READS, READ_TIMEOUT_MS } from '../limits.ts';
 
-/** First byte of the context of a round: what it confirms. */
+/** The first byte of a read index context that renews the lease. */
 export const LEASE_ROUND = 0;
 const CONTEXT_BYTES = 17;
 
@@ -23,9 +23,9 @@ export class LeaderLease {
   #round = 0;
   #askedAtMs = Number.NEGATIVE_INFINITY;
   #handoverTerm = 0;
-  /** Where this leader proposed to change the region last. */
+  /** The index of this leader's last proposed region change. */
   #reorganisedAt = 0;
-  /** Those who wait until it is held, each with the end of its patience. */
+  /** The callers that wait for the lease, each with its deadline. */
   #waiters: { readonly settle: (isHeld: boolean) => void; readonly untilMs: number }[] = [];
 
   constructor(node: RawNode, nowMs: () => number) {
@@ -37,12 +37,12 @@ export class LeaderLease {
     return this.#node.isLeader && !this.isHandedOver && this.#nowMs() < this.#untilMs;
   }
 
-  /** Leadership was to go to another in this term. */
+  /** Whether a leader transfer began in this term. */
   get isHandedOver(): boolean {
     return this.#handoverTerm === this.#node.term;
   }
 
-  /** The end of the lease in this term, whatever becomes of the handover. */
+  /** Ends the lease for the rest of the term, whatever the outcome of the transfer. */
   handOver(): void {
     this.#handoverTerm = this.#node.term;
     this.revoke();
@@ -63,27 +63,24 @@ export class LeaderLease {
     this.revoke();
   }
 
-  /** The node leads, and is about to tell the others. */
+  /** Called when the node has won the election, before it notifies the others. */
   elected(): void {
     this.#electedAtMs = this.#nowMs();
   }
 
-  /** The first entry of the term is committed, and applied: a quorum heard of the new leader after it was elected. */
+  /** Called when the first entry of the term is applied, which proves that a quorum acknowledged the new leader. */
   began(appliedIndex: number): void {
     if (this.isHandedOver || appliedIndex < this.#reorganisedAt) return;
     this.#untilMs = Math.max(this.#untilMs, this.#electedAtMs + LEASE_MS);
     if (this.isHeld) this.settle(true);
   }
 
-  /** Begins a round when the last one is old. */
+  /** Starts a renewal round unless one started recently. */
   renew(): void {
     if (this.#nowMs() - this.#askedAtMs >= LEASE_MS / 4) this.#node.readIndex(this.#newRound());
   }
 
-  /**
-   * Resolves when the lease is held, with false when that did not come about in time. A round that is under way counts:
-   * however many wait, the members are asked once.
-   */
+  /** Resolves with true when the lease is held, or with false after a timeout. All waiters share one renewal round. */
   whenHeld(): Promise<boolean> {
     if (this.isHeld) return Promise.resolve(true);
     if (this.isHandedOver || this.#waiters.length >= MAX_WAITING_READS) return Promise.resolve(false);
@@ -93,7 +90,9 @@ export class LeaderLease {
     });
   }
 
-  /** Before raft's own tick: the heartbeats that are due with it renew the lease; only who has none asks in between. */
+  /**
+   * Called before Raft's own tick. Regular heartbeats renew the lease; an extra round is sent only if it is not held.
+   */
   tick(): void {
     if (this.#waiters.length > 0) {
       const nowMs = this.#nowMs();
@@ -104,7 +103,7 @@ export class LeaderLease {
     else if (!this.isHeld) this.renew();
   }
 
-  /** A quorum answered a round. */
+  /** Called when a quorum has acknowledged a round. */
   confirmed(context: Uint8Array, appliedIndex: number): void {
     if (appliedIndex < this.#reorganisedAt) {
       this.#askedAtMs = Number.NEGATIVE_INFINITY;
@@ -115,7 +114,7 @@ export class LeaderLease {
     if (this.isHeld) this.settle(true);
   }
 
-  /** Tells those who wait how it ended. */
+  /** Resolves all waiters with the result. */
   settle(isHeld: boolean): void {
     if (this.#waiters.length === 0) return;
     const waiters = this.#waiters;

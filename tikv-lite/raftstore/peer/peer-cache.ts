@@ -1,10 +1,13 @@
-/** Senders that a replica's region does not name as members, or not yet: answers to them need an address. */
+/**
+ * The peer cache: the addresses of senders that are not (or not yet) members of the region, which are needed to reply
+ * to them.
+ */
 
 import type { PeerId } from '../../../base/index.ts';
 import { LruCache } from '../../../base/index.ts';
 import type { PeerDescriptor } from '../../../pd/index.ts';
 
-/** More are forgotten, the oldest first. */
+/** Beyond this limit the oldest entry is evicted. */
 const MAX_ACQUAINTANCES = 16;
 
 export class PeerCache {
@@ -23,7 +26,7 @@ export class PeerCache {
     this.#strangers.set(sender.peerId, sender);
   }
 
-  /** They are members now. */
+  /** Drops peers that have become members. */
   forget(members: readonly PeerDescriptor[]): void {
     for (const { peerId } of members) this.#strangers.delete(peerId);
   }

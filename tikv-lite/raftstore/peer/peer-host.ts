@@ -1,4 +1,4 @@
-/** What a replica and its store are to each other. */
+/** The interface between a replica and its store. */
 
 import type { KeyRange, RegionId, StoreId, Tracer } from '../../../base/index.ts';
 import type { PeerDescriptor, Region } from '../../../pd/index.ts';
@@ -18,57 +18,57 @@ export interface PeerHost<P> {
   readonly observers: readonly RegionObserver[];
   readonly flow: FlowControl;
   readonly tracer?: Tracer | undefined;
-  /** Why the store does not take a proposal of a region with `load` under way; undefined when it does. */
+  /** Returns the reason why the store rejects a proposal from a region with `load` in flight, or undefined. */
   refusal(entryBytes: number, load: ProposalLoad, command: RegionCommand): Refusal | undefined;
   /** See `RegionKv.untilRoomForMany`. */
   untilRoomForMany(): Promise<void> | undefined;
-  /** Why the store answers no reads. */
+  /** Returns the reason why the store rejects reads, if it does. */
   readRefusal(): { readonly kind: RegionErrorKind; readonly message: string } | undefined;
-  /** The peer has work: it waits in the store's next turn. */
+  /** Schedules the peer for the next round of the store loop. */
   wake(peer: P): void;
-  /** Hands a raft message to another replica, past raft's own queue. */
+  /** Sends a Raft message directly, bypassing Raft's own queue. */
   send(peer: P, message: Message): void;
   monotonicMs(): number;
-  /** The time in which the store could have heard of others, see `StallTolerantClock`. */
+  /** Returns the time excluding stalls of this store; see `StallTolerantClock`. */
   attentiveMs(): number;
-  /** For how long nothing came from another store. */
+  /** Returns the time since the last message from another store. */
   silenceOf(storeId: StoreId): number;
   randomBelow(bound: number): number;
   /** Resolves after a while. */
   pause(ms: number): Promise<void>;
   /** Publishes the members of `peer`'s region. */
   membersChanged(peer: P, region: Region): void;
-  /** Makes the replicas of `parts`, in key order, of which `parent` keeps the last. */
+  /** Creates the replicas of `parts`, which are in key order. `parent` keeps the last. */
   regionSplit(parent: P, parts: readonly Region[]): void;
-  /** Something happened to a replica that may be asleep. */
+  /** Wakes a replica if it is hibernated. */
   rouse(peer: P): void;
   /** Another replica of the store. */
   neighbour(regionId: RegionId): P | undefined;
-  /** The peer cannot apply what is committed before another replica is there: it is asked again in every turn. */
+  /** Marks a peer whose committed entries wait for another replica. It is retried in every round. */
   block(peer: P): void;
   mergePrepared(source: P): void;
   /** `source` ends, and `target` becomes `region`. */
   regionMerged(source: P, target: P, region: Region): void;
   /** A snapshot of the region for raft, if one is ready. */
   takeSnapshot(peer: P): Snapshot | undefined;
-  /** The replica is no member any more; `region` is the last it knows. */
+  /** Removes a replica that is no longer a member. `region` is its last known state. */
   removePeer(peer: P, region: Region): void;
-  /** The regions that lie in a range of region keys, for callers that have to route anew. */
+  /** Returns the regions in a range of region keys, for clients that have to reroute. */
   regionsIn(range: KeyRange): readonly Region[];
 }
 
-/** What a replica begins with. */
+/** The initial state of a replica. */
 export interface PeerBirth {
   readonly own: PeerDescriptor;
-  /** Without members while the replica knows nothing but its own name. */
+  /** Has no members while the replica is uninitialized. */
   readonly region: Region;
   readonly log: RegionLog;
   /** The last entry whose effect is in the engine. */
   readonly applied: ApplyState;
-  /** When it was stopped for a merge. */
+  /** Set if it has applied PrepareMerge. */
   readonly merge?: MergeState | undefined;
   /** See `Witness`; 0 by default. */
   readonly installedVersion?: number | undefined;
-  /** It has no earlier life in which it may have granted a lease. */
+  /** The replica did not exist before, so it cannot have granted a lease. */
   readonly isNewborn: boolean;
 }

@@ -1,7 +1,7 @@
 /**
- * Whether a replica may sleep. A leader that has been idle for a while asks its followers; when all of them know that
- * everything in their logs is committed and agree, all sleep. Anything but a heartbeat wakes a replica up. A leader that
- * is only read stays awake for its lease, while its followers sleep.
+ * Decides when a replica hibernates. A leader that has been idle for a while asks its followers. If all agree and know
+ * that their whole log is committed, the group hibernates. Any message other than a heartbeat wakes a replica. A leader
+ * that only serves reads stays awake for its lease while its followers hibernate.
  */
 
 import type { PeerId } from '../../../base/index.ts';
@@ -10,7 +10,7 @@ import type { RawNode } from '../../../raft/index.ts';
 import { HEARTBEAT_TICKS, HIBERNATE_TICKS, UNLED_TICKS } from '../limits.ts';
 import { isJoint } from '../membership.ts';
 
-/** What the decision depends on beside raft. */
+/** The replica state, other than Raft's, that the decision depends on. */
 export interface Sleeper {
   readonly peerId: PeerId;
   readonly region: Region;
@@ -31,7 +31,7 @@ export class PeerSleep {
   /** Ticks since a leader was heard. */
   #unledTicks = 0;
   #isAsleep = false;
-  /** Followers that are ready to sleep, since the leader last stirred. */
+  /** The followers that have agreed to hibernate since the leader's last activity. */
   readonly #consents = new Set<PeerId>();
   #areOthersAsleep = false;
 
@@ -44,7 +44,7 @@ export class PeerSleep {
     return this.#isAsleep;
   }
 
-  /** A leader that is awake for its readers alone gets every other tick: nobody but its lease depends on its heartbeats. */
+  /** A leader that is awake only for reads skips every other tick, because only its lease depends on its heartbeats. */
   get skipsTick(): boolean {
     return this.#areOthersAsleep && this.#node.isLeader && this.#quietTicks % 2 === 0;
   }
@@ -59,12 +59,12 @@ export class PeerSleep {
     this.#unledTicks = 0;
   }
 
-  /** Whether it is time, again and again, to doubt that a replica that hears no leader is still a member. */
+  /** Whether a replica without a leader is due for its periodic stale peer check. */
   get isUnled(): boolean {
     return this.#unledTicks > 0 && this.#unledTicks % UNLED_TICKS === 0 && !this.#node.isLeader;
   }
 
-  /** Something happened; true when the replica was asleep. */
+  /** Records activity. Returns true if the replica was hibernated. */
   stir(): boolean {
     this.#quietTicks = 0;
     this.#areOthersAsleep = false;
@@ -74,7 +74,7 @@ export class PeerSleep {
     return wasAsleep;
   }
 
-  /** The leader is read, which its followers need not know; true when it was asleep. */
+  /** Records a read, which does not wake the followers. Returns true if the leader was hibernated. */
   noteRead(): boolean {
     this.#unreadTicks = 0;
     const wasAsleep = this.#isAsleep;
@@ -86,7 +86,7 @@ export class PeerSleep {
     this.#isAsleep = true;
   }
 
-  /** Whether this leader asks its followers now whether all can sleep. */
+  /** Whether this leader should send a hibernate request now. */
   get asks(): boolean {
     const isTime = this.#quietTicks >= HIBERNATE_TICKS && this.#quietTicks % HEARTBEAT_TICKS === 0;
     if (!isTime || (this.#areOthersAsleep && this.#isRead())) return false;
@@ -97,18 +97,24 @@ export class PeerSleep {
     return this.#unreadTicks < HIBERNATE_TICKS;
   }
 
-  /** Whether this follower has waited long to be asked: its leader may be asleep and has to find that it is not. */
+  /**
+   * Whether this follower has long been idle without a hibernate request. Its leader may be hibernated and must be
+   * woken.
+   */
   get isForgotten(): boolean {
     return this.#quietTicks > 0 && this.#quietTicks % (2 * HIBERNATE_TICKS) === 0 && !this.#node.isLeader;
   }
 
-  /** Whether a follower can sleep while `leader` leads: it knows of everything in its log that it is committed. */
+  /**
+   * Returns whether a follower can hibernate under `leader`, which requires that its whole log is known to be
+   * committed.
+   */
   isPossibleUnder(leader: PeerId): boolean {
     const { isInitialised, isMerging } = this.#sleeper;
     return isInitialised && !isMerging && this.#node.lead === leader && this.#hasNothingOpen();
   }
 
-  /** A follower is ready to sleep; true when all are, and the leader still is. */
+  /** Records a follower's consent. Returns true if all have consented and the leader can still hibernate. */
   consent(follower: PeerId): boolean {
     if (!this.#node.isLeader || this.#quietTicks < HIBERNATE_TICKS) return false;
     this.#consents.add(follower);

@@ -1,4 +1,4 @@
-/** Proposals of one region between `propose` and their answer, first in first out, with the sum of them. */
+/** A FIFO queue of one region's pending proposals, which also tracks their total size. */
 
 import type { RegionCommand } from '../command-codec.ts';
 import type { ProposalSum } from '../flow-control.ts';
@@ -7,10 +7,10 @@ import type { RegionError } from '../region-kv.ts';
 export interface Proposal {
   /** The entry's contents, or the context of its conf change. */
   readonly data: Uint8Array;
-  /** Where it stands in the log, once it does: with the term the entry by which a proposal is recognised. */
+  /** The log index, once it is appended. Index and term identify the proposal's entry. */
   index: number;
   term: number;
-  /** Completed where it is handed to raft, for what only shows there. */
+  /** Completed when it is passed to Raft, with fields that are only known then. */
   command: RegionCommand;
   readonly onApplied: (() => void) | undefined;
   readonly resolve: () => void;

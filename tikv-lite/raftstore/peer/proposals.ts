@@ -1,10 +1,10 @@
 /**
- * The proposals of one replica, from whoever makes them to the entry that answers them: they wait for room in the log, are
- * handed to raft, and are known again when their entry is applied. Part of Peer, which says what may be proposed.
+ * The proposals of one replica. They wait for log space, are passed to Raft, and are matched with their entries when
+ * those are applied.
  *
- * Invariants: every proposal is answered once, by the applier or here; proposals enter the log in the order in which they
- * were made; what may be proposed is asked when a proposal is made and again when it is handed to raft, since the region
- * and its leader may have changed in between; behind a PrepareMerge only the RollbackMerge that takes it back is proposed.
+ * Invariants: every proposal gets exactly one response, from the applier or from here; proposals enter the log in the
+ * order in which they were made; a proposal is validated when it is made and again when it is passed to Raft, because
+ * the region or its leader may have changed; after a PrepareMerge only its RollbackMerge may be proposed.
  */
 
 import type { KeyRange, PeerId } from '../../../base/index.ts';
@@ -31,24 +31,24 @@ export interface ProposingReplica {
   readonly published: { readonly isSoleVoter: boolean };
   readonly isRemoved: boolean;
   readonly isMerging: boolean;
-  /** Has committed entries that it cannot apply before a neighbour is there. */
+  /** `isBlocked` is true while committed entries wait for the source replica of a merge. */
   readonly applier: { readonly isBlocked: boolean };
-  /** While it is active there is no majority whose logs could be looked at. */
+  /** While it is active, there is no majority whose logs could be checked. */
   readonly forceLeader: { readonly isActive: boolean };
-  /** Something happens: a sleeping replica wakes up. */
+  /** Records activity, which wakes a hibernated replica. */
   stir(): void;
   readonly errors: PeerErrors;
 }
 
-/** What they need of the store. */
+/** What proposals need from the store. */
 export interface ProposalHost<R> {
   readonly flow: FlowControl;
-  /** Why the store does not take a proposal of a region with `load` under way; undefined when it does. */
+  /** Returns the reason why the store rejects a proposal from a region with `load` in flight, or undefined. */
   refusal(entryBytes: number, load: ProposalLoad, command: RegionCommand): Refusal | undefined;
   wake(replica: R): void;
 }
 
-/** The raft group they go to. */
+/** The Raft group that receives the proposals. */
 export interface ProposalTarget {
   readonly node: RawNode;
   readonly log: RegionLog;
@@ -61,14 +61,14 @@ export class Proposals<R extends ProposingReplica> {
   readonly #node: RawNode;
   readonly #log: RegionLog;
   readonly #lease: LeaderLease;
-  /** Those that are not answered yet. */
+  /** The total of the proposals in flight. */
   readonly #underWay: ProposalSum;
   /** Not in the log yet. */
   readonly #waiting: ProposalQueue;
   /** In the log, not applied yet. */
   readonly #proposed: ProposalQueue;
   #stoppingFrom: number | undefined;
-  /** What the change whose effect runs now made of the region. */
+  /** The resulting regions of the change whose effect is running. */
   #outcome: readonly Region[] = [];
 
   constructor(replica: R, host: ProposalHost<R>, { node, log, lease }: ProposalTarget) {
@@ -82,12 +82,12 @@ export class Proposals<R extends ProposingReplica> {
     this.#proposed = new ProposalQueue(this.#underWay);
   }
 
-  /** Whether there are some that are not in the log yet. */
+  /** Whether any proposals are not in the log yet. */
   get areWaiting(): boolean {
     return this.#waiting.length > 0;
   }
 
-  /** What the next of them takes in the log. */
+  /** The size of the next waiting proposal. */
   get nextBytes(): number {
     return this.#waiting.first?.data.length ?? 0;
   }
@@ -114,7 +114,7 @@ export class Proposals<R extends ProposingReplica> {
     return this.#enqueue(data, { kind: 'destroy-range', epochVersion, range }, undefined);
   }
 
-  /** Resolves with what the change makes of the region, once it is applied. Rejects with RegionError. */
+  /** Resolves with the resulting regions once the change is applied. Rejects with RegionError. */
   async change(command: AdminCommand): Promise<readonly Region[]> {
     let outcome: readonly Region[] = [];
     await this.#enqueue(encodeAdmin(command), command, () => {
@@ -139,7 +139,7 @@ export class Proposals<R extends ProposingReplica> {
     });
   }
 
-  /** Hands those that wait to raft for as long as `admits` has room for the next. */
+  /** Passes waiting proposals to Raft for as long as `admits` accepts the next. */
   admit(admits: (entryBytes: number) => boolean): void {
     for (let next = this.#waiting.first; next !== undefined; next = this.#waiting.first) {
       if (this.#node.isLeader && !admits(next.data.length)) break;
@@ -156,13 +156,14 @@ export class Proposals<R extends ProposingReplica> {
     }
   }
 
-  /** Hands a proposal to raft, or tells why it cannot be. */
+  /** Passes a proposal to Raft, or returns the error that prevents it. */
   #hand(proposal: Proposal): RegionError | undefined {
     const { data, command } = proposal;
     const replica = this.#replica;
     if (!this.#node.isLeader) return replica.errors.notLeader();
     if (replica.isMerging && command.kind !== 'rollback-merge') return replica.errors.proposalInMergingMode();
-    if (replica.applier.isBlocked) return replica.errors.refuse('server-is-busy', 'the log is still replayed');
+    if (replica.applier.isBlocked)
+      return replica.errors.refuse('server-is-busy', 'the raft log is still being replayed');
     if (command.kind === 'prepare-merge') return this.#handPrepareMerge(proposal, command);
     if (command.kind !== 'write' && command.epochVersion !== replica.epoch.version)
       return replica.errors.epochNotMatch();
@@ -175,7 +176,7 @@ export class Proposals<R extends ProposingReplica> {
     return this.#node.propose(data) === 'ok' ? undefined : this.#dropped();
   }
 
-  /** Raft takes no proposal: leadership is on its way to somebody else, or no quorum has what was proposed before. */
+  /** The error for a proposal that Raft dropped, because of a leader transfer or too many uncommitted entries. */
   #dropped(): RegionError {
     if (this.#node.leadTransferee !== 0) return this.#replica.errors.notLeader();
     return this.#replica.errors.refuse(
@@ -184,7 +185,7 @@ export class Proposals<R extends ProposingReplica> {
     );
   }
 
-  /** Only now is known what of the log some member may lack: `minIndex` completes the command. */
+  /** Fills in `minIndex`, because only now is it known which entries some member may lack. */
   #handPrepareMerge(proposal: Proposal, command: PrepareMergeCommand): RegionError | undefined {
     const replica = this.#replica;
     const { version, confVer } = replica.epoch;
@@ -215,7 +216,7 @@ export class Proposals<R extends ProposingReplica> {
       : replica.errors.refuse('invalid-change', 'too few of the voters would have the log: add them as learners first');
   }
 
-  /** The proposal made here that `entry`, which is applied now, is, if any. */
+  /** Removes and returns the local proposal that an applied entry belongs to, if any. */
   take(entry: Entry): Proposal | undefined {
     const { first } = this.#proposed;
     return first !== undefined && first.index === entry.index && first.term === entry.term
@@ -223,31 +224,31 @@ export class Proposals<R extends ProposingReplica> {
       : undefined;
   }
 
-  /** Answers the proposal of a change with the regions that came of it. */
+  /** Resolves the proposal of a change with the resulting regions. */
   settle(proposal: Proposal | undefined, outcome: readonly Region[]): void {
     this.#outcome = outcome;
     proposal?.onApplied?.();
     proposal?.resolve();
   }
 
-  /** A PrepareMerge came through the log, to whatever end. */
+  /** Called when a PrepareMerge entry has been applied or rejected. */
   mergeDecided(): void {
     this.#stoppingFrom = undefined;
   }
 
-  /** Refuses what waits to enter the log: all, or `count` of the oldest. */
+  /** Rejects the waiting proposals, or the oldest `count` of them. */
   refuseWaiting(kind: RegionErrorKind, message: string, count?: number): void {
     for (const proposal of this.#waiting.takeAll(count)) proposal.reject(this.#replica.errors.refuse(kind, message));
   }
 
-  /** Gives up on everything unanswered: what already entered the log may or may not be applied. */
+  /** Rejects all pending proposals. Those already in the log may or may not be applied. */
   abandon(kind: 'stale-command' | 'store-failed', message: string): void {
     for (const proposal of [...this.#proposed.takeAll(), ...this.#waiting.takeAll()]) {
       proposal.reject(this.#replica.errors.refuse(kind, message));
     }
   }
 
-  /** Somebody else may lead, and decides what becomes of all of them. */
+  /** Abandons all proposals, whose outcome the next leader decides. */
   steppedDown(): void {
     this.abandon('stale-command', 'leadership was lost while the proposal was under way');
     this.#stoppingFrom = undefined;

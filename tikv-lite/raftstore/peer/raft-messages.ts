@@ -1,18 +1,20 @@
-/** What a replica tells apart among raft's messages before raft sees them. */
+/** Predicates that classify Raft messages before a replica passes them to Raft. */
 
 import type { Message } from '../../../raft/index.ts';
 
-/** What a replica cannot use while a snapshot is being applied: its log would run ahead of its data. */
+/**
+ * Returns whether a message must be dropped while a snapshot is applied, because the log would run ahead of the data.
+ */
 export function bringsEntries({ type }: Message): boolean {
   return type === 'MsgApp' || type === 'MsgSnap' || type === 'MsgTimeoutNow';
 }
 
-/** What keeps nobody awake. */
+/** Heartbeats do not wake a hibernated replica. */
 export function isHeartbeat({ type }: Message): boolean {
   return type === 'MsgHeartbeat' || type === 'MsgHeartbeatResp';
 }
 
-/** What only a leader sends: after it nobody stands for election for a while. */
+/** Returns whether only a leader sends this message, so that it resets the election timer. */
 export function isFromLeader({ type }: Message): boolean {
   return type === 'MsgHeartbeat' || type === 'MsgApp' || type === 'MsgSnap';
 }

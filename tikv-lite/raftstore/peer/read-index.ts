@@ -1,13 +1,13 @@
 /**
- * Reads on any replica: the leader is asked for its commit index, and the replica reads once it has applied that (Ongaro's
- * dissertation, section 6.4). Raft's own MsgReadIndex carries the question; its context names the question, who asks and
- * the read timestamp.
+ * ReadIndex, for reads on any replica: the replica asks the leader for its commit index and reads once it has applied
+ * that far (Ongaro's dissertation, section 6.4). The request is Raft's MsgReadIndex, whose context holds a request
+ * number, the sender and the read timestamp.
  *
- * The leader lets its observers prepare first: nothing may be committed at or below the timestamp any more except what
- * the index covers. Then it answers under its lease, or once a quorum has confirmed that it still leads.
+ * The leader first lets its observers ensure that nothing beyond the index can commit at or below the timestamp. It
+ * then responds under its lease, or after a quorum has confirmed its leadership.
  *
- * A question may get lost: it is repeated until the reads that wait for it run out of time. An answer that comes late or
- * twice is of no harm, since an index is never too large.
+ * A request may be lost, so it is repeated until its reads time out. A late or duplicate response is harmless, because
+ * an index is never too large.
  */
 
 import { MAX_TS, NO_TS, type Ts } from '../../../base/index.ts';
@@ -17,10 +17,10 @@ import { MAX_ASKED_READS, MAX_READ_ROUNDS, MAX_WAITING_READS, READ_RETRY_MS, REA
 import type { RegionError, RegionErrorKind, RegionObserver, RegionReplica } from '../region-kv.ts';
 import type { PeerErrors } from './peer-errors.ts';
 
-/** First byte of the context of a question. */
+/** The first byte of the context of a read index request. */
 export const INDEX_ROUND = 1;
 const CONTEXT_BYTES = 25;
-/** Question numbers of one life of a replica; the next life begins elsewhere. */
+/** Each incarnation of a replica numbers its requests from a random multiple of this. */
 const NUMBERS_PER_LIFE = 2 ** 22;
 const LIVES = 2 ** 30;
 
@@ -29,7 +29,7 @@ export interface ReadingReplica extends RegionReplica {
   readonly isServing: boolean;
   readonly isRemoved: boolean;
   readonly isInitialised: boolean;
-  /** Something happens: a sleeping replica wakes up. */
+  /** Records activity, which wakes a hibernated replica. */
   stir(): void;
   readonly errors: PeerErrors;
 }
@@ -38,10 +38,10 @@ export interface ReadingReplica extends RegionReplica {
 export interface ReadingHost<R> {
   readonly reader: KvReader;
   readonly observers: readonly RegionObserver[];
-  /** Why the store answers no reads. */
+  /** Returns the reason why the store rejects reads, if it does. */
   readRefusal(): { readonly kind: RegionErrorKind; readonly message: string } | undefined;
   wake(replica: R): void;
-  /** Hands a message to another replica, past raft. */
+  /** Sends a message directly, bypassing Raft's own queue. */
   send(replica: R, message: Message): void;
   monotonicMs(): number;
   randomBelow(bound: number): number;
@@ -57,7 +57,7 @@ interface WaitingRead {
   index: number;
 }
 
-/** A question under way, for all reads that came before it. */
+/** A request in flight, shared by all reads that arrived before it. */
 interface Round {
   readonly context: Uint8Array;
   readonly readTs: Ts;
@@ -69,7 +69,7 @@ function keyOf(context: Uint8Array): string {
   return Buffer.from(context.buffer, context.byteOffset, context.byteLength).toString('latin1');
 }
 
-/** The timestamp in the context of a question; NO_TS when it has none. */
+/** Returns the read timestamp in a request context, or NO_TS. */
 function readTsOf(context: Uint8Array | undefined): Ts {
   if (context === undefined || context.length !== CONTEXT_BYTES) return NO_TS;
   return Buffer.from(context.buffer, context.byteOffset, context.byteLength).readBigUInt64BE(17) as Ts;
@@ -80,12 +80,12 @@ export class ReadIndex<R extends ReadingReplica> {
   readonly #node: RawNode;
   readonly #host: ReadingHost<R>;
   #nextNumber: number | undefined;
-  /** Not asked for yet. */
+  /** Reads whose index has not been requested yet. */
   #queued: WaitingRead[] = [];
   readonly #rounds = new Map<string, Round>();
-  /** Know their index, which is not applied yet. */
+  /** Reads that wait for their index to be applied. */
   #behind: WaitingRead[] = [];
-  /** Questions of others that the observers prepare for. */
+  /** The number of requests that wait for the observers. */
   #asked = 0;
   #waiting = 0;
 
@@ -116,7 +116,7 @@ export class ReadIndex<R extends ReadingReplica> {
     return this.#wait(readTs).then(() => this.#host.reader);
   }
 
-  /** Why a read that began at this version of the region is not served. */
+  /** Returns the error, if any, for a read that began at this region version. */
   #refusal(version: number): RegionError | undefined {
     const replica = this.#replica;
     const refusal = this.#host.readRefusal();
@@ -180,7 +180,7 @@ export class ReadIndex<R extends ReadingReplica> {
     }
   }
 
-  /** Another replica asks this one, which may lead. */
+  /** Handles a read index request from another replica. */
   asked(question: Message): void {
     const context = question.entries[0]?.data;
     if (!this.#node.isLeader || !this.#replica.isServing || this.#asked >= MAX_ASKED_READS) return;
@@ -196,7 +196,7 @@ export class ReadIndex<R extends ReadingReplica> {
     this.#host.send(this.#replica, newMessage('MsgReadIndexResp', from, { from: id, term, index: committed, entries }));
   }
 
-  /** Goes on when the observers are done, if this replica leads on. Whoever asked in vain asks again. */
+  /** Calls `answer` when the observers are done, if this replica is still the leader. Otherwise the sender retries. */
   #prepared(readTs: Ts, answer: () => void): void {
     const { term } = this.#node;
     const preparing = this.#prepare(readTs);
@@ -224,7 +224,7 @@ export class ReadIndex<R extends ReadingReplica> {
     return preparing.length === 0 ? undefined : Promise.all(preparing);
   }
 
-  /** The leader answered a question of this replica, or this replica itself did. */
+  /** Handles the read index for one of this replica's requests. */
   confirmed(context: Uint8Array, index: number): void {
     const key = keyOf(context);
     const round = this.#rounds.get(key);
@@ -238,7 +238,7 @@ export class ReadIndex<R extends ReadingReplica> {
     this.#askForQueued();
   }
 
-  /** More was applied, or a snapshot is in the engine. */
+  /** Completes the reads whose index is now applied. */
   applied(): void {
     if (this.#behind.length === 0 || this.#replica.isInstalling) return;
     const { appliedIndex } = this.#replica;
@@ -253,7 +253,7 @@ export class ReadIndex<R extends ReadingReplica> {
     }
   }
 
-  /** This replica began to serve as the leader: it answers its own questions. */
+  /** Called when this replica starts to serve as leader, so that it resolves its own pending requests. */
   serving(): void {
     for (const round of [...this.#rounds.values()]) this.#ask(round);
   }
@@ -284,7 +284,7 @@ export class ReadIndex<R extends ReadingReplica> {
     }
   }
 
-  /** Refuses all that waits. */
+  /** Rejects all waiting reads. */
   abandon(kind: RegionErrorKind, message: string): void {
     if (this.#waiting === 0) return;
     const reads = [...this.#queued, ...this.#behind, ...[...this.#rounds.values()].flatMap((round) => round.reads)];
@@ -296,7 +296,7 @@ export class ReadIndex<R extends ReadingReplica> {
   }
 }
 
-/** What a read at `ts` asks of the leader: a read of the newest versions promises nothing about later ones. */
+/** Returns the timestamp to send to the leader. A read of the latest version places no bound on later commits. */
 export function preparedTs(ts: Ts | undefined): Ts {
   return ts === undefined || ts === MAX_TS ? NO_TS : ts;
 }

@@ -1,4 +1,7 @@
-/** What a replica counts for the placement driver's heartbeats: the flow of the region, and who has fallen silent. */
+/**
+ * The statistics that a replica collects for PD heartbeats: the region's read and write flow, and its down and pending
+ * peers.
+ */
 
 import type { PeerId } from '../../../base/index.ts';
 import type { Flow, PeerDescriptor } from '../../../pd/index.ts';
@@ -24,7 +27,7 @@ export class FlowMeter {
   #approximateKeys = 0;
   #isMeasured = false;
   #uncheckedBytes = 0;
-  /** All there ever was: two heartbeats tell of it, each what came since its last one. */
+  /** The cumulative flow. Region and store heartbeats each report the difference since their last report. */
   readonly #flow = { ...NO_FLOW };
   #toldOfRegion = NO_FLOW;
   #toldOfStore = NO_FLOW;
@@ -55,7 +58,7 @@ export class FlowMeter {
     this.#uncheckedBytes = 0;
   }
 
-  /** The range changed: what was measured is worth nothing any more. */
+  /** Discards the measured size after the range has changed. */
   forgetSize(): void {
     this.#isMeasured = false;
     this.#uncheckedBytes = 0;
@@ -79,7 +82,7 @@ export class FlowMeter {
     this.#flow.bytesRead += bytes;
   }
 
-  /** For the heartbeat of the store: what came since the last call; undefined for nothing. */
+  /** Returns the flow since the last store heartbeat, or undefined if there was none. */
   takeForStore(): Flow | undefined {
     const { readRequests, writeRequests } = this.#toldOfStore;
     if (this.#flow.readRequests === readRequests && this.#flow.writeRequests === writeRequests) return undefined;
@@ -88,7 +91,7 @@ export class FlowMeter {
     return flow;
   }
 
-  /** The flow since the last call; a region that was never measured has 0 bytes, and no other. */
+  /** Returns the flow since the last call. Only a region that was never measured reports a size of 0. */
   take(): ReportedFlow {
     const { bytesWritten, keysWritten, bytesRead, keysRead } = since(this.#flow, this.#toldOfRegion);
     this.#toldOfRegion = { ...this.#flow };
@@ -116,15 +119,18 @@ function since(now: Flow, before: Flow): Flow {
 
 /** What a leader knows of its followers at an instant. */
 export interface FollowerView extends Pick<Status, 'id' | 'progress'> {
-  /** Of the leader's log: whoever lacks what is before it needs a snapshot. */
+  /** The first index of the leader's log. A follower that lacks earlier entries needs a snapshot. */
   readonly firstIndex: number;
   readonly nowMs: number;
 }
 
-/** Which followers are silent, which lack so much that only a snapshot helps, and who has recovered since that was told. */
+/**
+ * Tracks which followers are down (silent) or pending (in need of a snapshot), and which have recovered since the last
+ * report.
+ */
 export class FollowerMeter {
   readonly #heardAtMs = new Map<PeerId, number>();
-  /** Told of as down or pending. */
+  /** The peers last reported as down or pending. */
   #ailing = new Set<PeerId>();
 
   heard(peerId: PeerId, nowMs: number): void {
@@ -148,7 +154,7 @@ export class FollowerMeter {
     return this.#ailing.size > 0;
   }
 
-  /** Whether a follower that was just heard of is well, although the last report says otherwise. */
+  /** Returns whether a follower that has just responded is healthy, although the last report said otherwise. */
   hasRecovered(peerId: PeerId, view: FollowerView): boolean {
     return this.#ailing.has(peerId) && !isPending(peerId, view) && this.#ailing.delete(peerId);
   }
@@ -158,7 +164,7 @@ export class FollowerMeter {
     this.#ailing.clear();
   }
 
-  /** It begins to count with the first question about a peer never heard of. */
+  /** For a peer that was never heard, the silence is counted from the first call. */
   #silenceOf(peerId: PeerId, nowMs: number): number {
     const heardAtMs = this.#heardAtMs.get(peerId);
     if (heardAtMs === undefined) this.#heardAtMs.set(peerId, nowMs);

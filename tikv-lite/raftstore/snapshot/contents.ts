@@ -1,4 +1,4 @@
-/** What belongs to a region among the engine keys, out of an engine and into it. */
+/** Reads the data of a region from the engine for a Raft snapshot, and writes a received snapshot into the engine. */
 
 import type { Key, KeyRange } from '../../../base/index.ts';
 import type { KvEngine, KvReader, WriteOperation } from '../../kv/kv-engine.ts';
@@ -6,7 +6,7 @@ import { engineRangesOf } from '../clear-data.ts';
 import { BlockWriter } from './format.ts';
 import type { SnapshotPoint, StagingArea } from './staging.ts';
 
-/** Chunks on the wire. */
+/** The maximum size of a chunk on the wire. */
 const MAX_CHUNK_BYTES = 1 << 20;
 const PAGE_BYTES = 1 << 20;
 const FIRST_PAGE_PAIRS = 16;

@@ -1,10 +1,10 @@
 /**
- * A snapshot as bytes: the description that travels in the MsgSnap, and the contents behind it, the same on the wire and in
- * the staging file.
+ * The format of a Raft snapshot: the description in the MsgSnap, followed by the contents, which are the same on the
+ * wire and in the staging file.
  *
- * Description: version u8, the region as of the snapshot's index. Contents: blocks of length u32, CRC-32 of the payload u32,
- * payload; a payload is pairs of key and value, each behind its length, in key order of each family. The last block is
- * empty and carries the number of pairs in place of the checksum. All little endian.
+ * Description: version u8, then the region as of the snapshot's index. Contents: blocks of length u32, CRC-32 of the
+ * payload u32, and payload. A payload is length-prefixed keys and values, in key order within each column family. The
+ * last block is empty and carries the number of pairs instead of a checksum. All fields are little-endian.
  */
 
 import { crc32 } from 'node:zlib';
@@ -16,7 +16,7 @@ export const FORMAT_VERSION = 1;
 const HEADER_BYTES = 8;
 /** A block is closed once it has this much; only a single large pair makes a longer one. */
 const BLOCK_BYTES = 256 << 10;
-/** Nothing longer can come from a store of ours. */
+/** An upper bound on valid blocks. */
 const MAX_BLOCK_BYTES = 64 << 20;
 
 export function encodeDescription(region: Region): Buffer {
@@ -26,7 +26,7 @@ export function encodeDescription(region: Region): Buffer {
   return Buffer.from(writer.written);
 }
 
-/** Undefined when it is none of ours. */
+/** Returns undefined for an unknown format. */
 export function decodeDescription(data: Uint8Array): Region | undefined {
   if (data[0] !== FORMAT_VERSION) return undefined;
   return readRegion(new ByteReader(Buffer.from(data.buffer, data.byteOffset, data.byteLength), 1));
@@ -41,7 +41,7 @@ export class BlockWriter {
     this.#writer.skip(HEADER_BYTES);
   }
 
-  /** A block when one is full. */
+  /** Returns a block when one is full. */
   add({ key, value }: KvPair): Buffer | undefined {
     this.#writer.key(key);
     this.#writer.sizedBytes(value);
@@ -49,7 +49,7 @@ export class BlockWriter {
     return this.#writer.length >= BLOCK_BYTES ? this.#close() : undefined;
   }
 
-  /** The rest and the end of the contents. */
+  /** Returns the last partial block and the end marker. */
   end(): Buffer {
     const end = Buffer.alloc(HEADER_BYTES);
     end.writeUInt32LE(this.#pairs % 2 ** 32, 4);
@@ -87,7 +87,7 @@ export function readBlockHeader(bytes: Buffer, at: number): BlockHeader {
 
 export { HEADER_BYTES as BLOCK_HEADER_BYTES };
 
-/** Checks contents as they come in, in pieces of any size. */
+/** Verifies snapshot contents incrementally, in chunks of any size. */
 export class ContentsVerifier {
   readonly #header = Buffer.alloc(HEADER_BYTES);
   #headerBytes = 0;
@@ -103,7 +103,7 @@ export class ContentsVerifier {
   /** Throws when the bytes are not what was sent. */
   take(bytes: Uint8Array): void {
     for (let at = 0; at < bytes.byteLength; ) {
-      if (this.#isComplete) throw new Error('bytes behind the end of a snapshot');
+      if (this.#isComplete) throw new Error('corrupt snapshot: data after the end marker');
       at += this.#payloadLeft > 0 ? this.#takePayload(bytes.subarray(at)) : this.#takeHeader(bytes.subarray(at));
     }
   }

@@ -1,23 +1,23 @@
 /**
- * A snapshot whose sender has died, frozen or been cut off may leave the receiver with a connection that never ends. While
- * the receiver waits on it, it refuses every other snapshot of the region, so it must not wait for ever.
+ * An idle timeout for incoming snapshots. A dead, frozen or partitioned sender may leave a connection open for ever,
+ * and the receiver rejects all other snapshots of the region while it waits.
  */
 
 import { type Timers, within } from '../../../base/index.ts';
 import { SNAPSHOT_STALL_MS } from '../limits.ts';
 
-/** The chunks as they come; throws when the next one has not come `SNAPSHOT_STALL_MS` after it was asked for. */
+/** Yields the chunks, and throws if the next one takes longer than `SNAPSHOT_STALL_MS`. */
 export async function* untilSilent(chunks: AsyncIterable<Uint8Array>, timers: Timers): AsyncGenerator<Uint8Array> {
   const iterator = chunks[Symbol.asyncIterator]();
   try {
     for (;;) {
       const next = await within(timers, SNAPSHOT_STALL_MS, iterator.next());
-      if (next === undefined) throw new Error('the sender is silent');
+      if (next === undefined) throw new Error('timed out waiting for the snapshot sender');
       if (next.done === true) return;
       yield next.value;
     }
   } finally {
-    // Nobody waits for it: what still waits for its sender does not end either.
+    // Do not await this: it would not resolve while a read is still waiting for the sender.
     iterator.return?.().catch(() => {});
   }
 }

@@ -1,4 +1,4 @@
-/** A limit on bytes per second: whoever wants to send asks first and waits its turn. */
+/** A rate limiter in bytes per second. Senders request their bytes first and are served in order. */
 
 import { type Clock, pause, type Timers } from '../../../base/index.ts';
 

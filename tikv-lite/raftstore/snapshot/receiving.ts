@@ -1,16 +1,13 @@
 /**
- * Snapshots that come in, in these steps:
- *
- * 1. the contents are written to a staging file, which is durable before raft hears of the snapshot;
- * 2. the newest checkpoint is one that no entry of which, replayed, could write into the snapshot's range, and that knows
- *    every region split off from the replica so far; otherwise a new one is made first;
- * 3. one log item replaces the replica's log and marks it 'applying'; with it end the replicas here whose regions had become
- *    part of the snapshot's (stale-replicas.ts). From here on a start finishes the work;
- * 4. the data of the range, old and new, is removed, and the file written into the engine. Meanwhile the replica answers
- *    votes and heartbeats but takes no entries and serves no reads;
- * 5. the replica works; the next checkpoint says so, and the file goes.
- *
- * Installations run one at a time.
+ * Receives and installs Raft snapshots, one installation at a time:
+ * 1. The contents are written to a staging file, which is durable before Raft sees the snapshot.
+ * 2. A new checkpoint is made unless the newest one already includes every region split off the replica and no entry
+ *    replayed from it could write into the snapshot's range.
+ * 3. One log item replaces the replica's log, marks it 'applying', and removes the local replicas of regions merged
+ *    into it (stale-replicas.ts). From here on, a restart finishes the installation.
+ * 4. The data of the old and new range is deleted, and the file is written into the engine. Meanwhile the replica
+ *    responds to votes and heartbeats, but takes no entries and serves no reads.
+ * 5. The replica resumes. The next checkpoint records that, and the file is deleted.
  */
 
 import type { KeyRange, Logger, RegionId, Timers } from '../../../base/index.ts';
@@ -43,7 +40,7 @@ export interface ReceivingHost<P extends ReceivingPeer> {
   replicasIn(range: KeyRange): readonly P[];
   /** Whether a removed replica's data in the range is not gone yet. */
   isBeingCleared(range: KeyRange): boolean;
-  /** Replicas of merged regions that end with a snapshot of `region`, each with the region that took its own over. */
+  /** Returns the replicas of merged regions that a snapshot of `region` removes, each with its merge target. */
   replacedBy(region: Region): ReadonlyMap<P, Region>;
   /** A snapshot of the region is refused because of a replica in its range. */
   refused(region: Region): void;
@@ -62,17 +59,17 @@ const RETRY_MS = 1000;
 interface Arrival {
   readonly point: SnapshotPoint;
   readonly region: Region;
-  /** The log is told that it is applied, so that a start may need the file. */
+  /** The log records it as being applied, so a restart may need the file. */
   hasBegun: boolean;
 }
 
 export class SnapshotReceiver<P extends ReceivingPeer> {
   readonly #host: ReceivingHost<P>;
-  /** Regions whose contents are on their way into a file. */
+  /** The regions whose snapshots are being written to staging files. */
   readonly #receiving = new Set<RegionId>();
-  /** In their files, given to raft. */
+  /** The snapshots that are staged and have been passed to Raft. */
   readonly #arrived = new Map<RegionId, Arrival>();
-  /** Regions for which a checkpoint is made. */
+  /** The regions that wait for a checkpoint before their snapshot is applied. */
   readonly #preparing = new Set<RegionId>();
   #installing: Promise<void> = Promise.resolve();
 
@@ -80,12 +77,14 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     this.#host = host;
   }
 
-  /** Resolves when the snapshot is durable here and with raft. Rejects with RegionError or DiskError when it is not taken. */
+  /**
+   * Resolves when the snapshot is durable and has been passed to Raft. Rejects with RegionError or DiskError otherwise.
+   */
   async receive(header: RegionMessage, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const arrival = this.#admit(header);
     const { point } = arrival;
     const { regionId } = point;
-    if (this.#receiving.size >= MAX_INCOMING_SNAPSHOTS) throw refusal(regionId, 'too many snapshots arrive here');
+    if (this.#receiving.size >= MAX_INCOMING_SNAPSHOTS) throw refusal(regionId, 'too many incoming snapshots');
     this.#receiving.add(regionId);
     try {
       await this.#host.staging.receive(point, untilSilent(chunks, this.#host.timers));
@@ -102,7 +101,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     this.#host.deliver(header);
   }
 
-  /** Whether raft may hand out the snapshot that it holds for `peer`; when not, it may later, and the store is woken then. */
+  /** Returns whether Raft may apply the pending snapshot of `peer` now. If not, the peer is woken later. */
   mayApply(peer: P): boolean {
     const arrival = this.#arrived.get(peer.regionId);
     if (arrival === undefined) return true;
@@ -123,7 +122,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     return false;
   }
 
-  /** What the log has to say of the replica once raft handed out `snapshot`, and the replicas that end with that. */
+  /** Returns the log record for a snapshot that Raft has accepted, and the replicas that it removes. */
   begin(
     peer: P,
     { index, term }: Snapshot,
@@ -138,7 +137,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     return { replica, replacing: this.#host.replacedBy(region) };
   }
 
-  /** Raft had no use for what arrived, or its replica is gone. */
+  /** Discards a received snapshot that Raft ignored or whose replica is gone. */
   forget(peer: P): void {
     const arrival = this.#arrived.get(peer.regionId);
     if (arrival === undefined) return;
@@ -150,7 +149,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     return this.#arrived.size > 0;
   }
 
-  /** The log says 'applying': what follows. `formerRange` is what the replica held before. */
+  /** Runs steps 4 and 5 once the log records 'applying'. `formerRange` is the replica's previous range. */
   install(peer: P, formerRange: KeyRange | undefined): void {
     const arrival = this.#arrived.get(peer.regionId);
     if (arrival === undefined) return;
@@ -171,7 +170,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
         await this.#host.makeCheckpoint();
         break;
       } catch (error) {
-        logger?.warn({ regionId: point.regionId, error: String(error) }, 'a snapshot could not be applied');
+        logger?.warn({ regionId: point.regionId, error: String(error) }, 'failed to apply a snapshot');
         if (!peer.isInstalling) break;
         await this.#host.pause(RETRY_MS);
       }
@@ -179,7 +178,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     if (!this.#host.isOver()) await this.#discardCovered(point);
   }
 
-  /** The file stays for as long as a start might need it. */
+  /** Deletes the staging file unless a restart might still need it. */
   async #discardCovered(point: SnapshotPoint): Promise<void> {
     const replica = this.#host.checkpoint()?.get(point.regionId);
     if (replica?.state === 'applying' && replica.index === point.index) return;
@@ -213,7 +212,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     if (this.#host.isBeingCleared(range)) throw refusal(regionId, 'its range is being cleared');
   }
 
-  /** A region in the range of a snapshot whose replica here does not end with it. */
+  /** Returns a region that overlaps the snapshot and would not be removed by it. */
   #obstacle({ regionId, range, ...rest }: Region): RegionId | undefined {
     const others = this.#host.replicasIn(range).filter((other) => other.regionId !== regionId);
     if (others.length === 0) return undefined;
@@ -221,7 +220,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     return others.find((other) => !replaced.has(other))?.regionId;
   }
 
-  /** Step 2 of the above. */
+  /** Checks the condition of step 2 in the file header. */
   #isCovered(peer: P, region: Region): boolean {
     const checkpoint = this.#host.checkpoint();
     if (checkpoint === undefined) return false;

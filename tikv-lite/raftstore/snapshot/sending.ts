@@ -1,6 +1,7 @@
 /**
- * Snapshots that go out. Raft asks for one in the middle of a round, when the engine may not hold yet what counts as applied;
- * so the view of the engine is taken at the beginning of a turn, where both agree, and raft gets it when it asks again.
+ * Prepares and sends Raft snapshots. Raft requests one in the middle of a round, when the engine may not yet hold all
+ * applied entries. The engine snapshot is therefore taken at the start of the next loop iteration, when both agree, and
+ * Raft gets it when it asks again.
  */
 
 import { defined, type Logger, type PeerId, type RegionId, type Timers } from '../../../base/index.ts';
@@ -23,7 +24,7 @@ export interface SendingHost<P extends SendingPeer> {
   readonly transport: StoreTransport;
   readonly pacer: Pacer;
   readonly logger: Logger | undefined;
-  /** Nothing that counts as applied is still on its way into the engine. */
+  /** Returns whether the engine holds all applied entries. */
   isSettled(): boolean;
   wake(peer: P): void;
 }
@@ -46,12 +47,12 @@ export class SnapshotSender<P extends SendingPeer> {
     this.#host = host;
   }
 
-  /** Views of the engine that are held. */
+  /** The number of engine snapshots held. */
   get count(): number {
     return this.#prepared.size + this.#handedOut.size + this.#sending;
   }
 
-  /** The region's snapshot for raft; undefined when there is none yet: then one will be prepared. */
+  /** Returns the region's snapshot for Raft, or returns undefined and schedules its preparation. */
   take(peer: P): Snapshot | undefined {
     const prepared = this.#prepared.get(peer.regionId);
     if (prepared === undefined) {
@@ -64,12 +65,12 @@ export class SnapshotSender<P extends SendingPeer> {
     return prepared.snapshot;
   }
 
-  /** Waits for a turn in which it can prepare. */
+  /** Whether a snapshot is waiting to be prepared. */
   get wantsTurn(): boolean {
     return this.#wanted.size > 0;
   }
 
-  /** Called at the beginning of a turn. */
+  /** Called at the start of a loop iteration. */
   prepare(): void {
     if (this.#wanted.size === 0 || !this.#host.isSettled()) return;
     for (const peer of this.#wanted) {
@@ -87,28 +88,31 @@ export class SnapshotSender<P extends SendingPeer> {
     }
   }
 
-  /** Sends a MsgSnap and the contents; raft hears how it went. */
+  /** Sends a MsgSnap with its contents, and reports the outcome to Raft. */
   dispatch(peer: P, header: RegionMessage): void {
     const snapshot = defined(header.message?.snapshot, 'a MsgSnap carries a snapshot');
     const view = this.#handedOut.get(snapshot)?.view;
     this.#handedOut.delete(snapshot);
     this.#sending++;
     const described = defined(decodeDescription(snapshot.data), 'a snapshot of our own describes its region');
-    const sent = view === undefined ? Promise.reject(new Error('it has expired')) : this.#send(header, described, view);
+    const sent =
+      view === undefined
+        ? Promise.reject(new Error('the prepared snapshot has expired'))
+        : this.#send(header, described, view);
     const { peerId } = header.to;
     sent.then(
       () => this.#report(peer, peerId, 'finished'),
       (error: unknown) => {
         this.#host.logger?.warn(
           { regionId: peer.regionId, peerId, error: String(error) },
-          'a snapshot was not delivered',
+          'failed to send a snapshot; raft will retry',
         );
         this.#report(peer, peerId, 'failed');
       },
     );
   }
 
-  /** The replica is gone: lets go of what is held for it and not on its way. */
+  /** Releases the unsent snapshots of a removed replica. */
   forget(peer: P): void {
     this.#wanted.delete(peer);
     this.#prepared.get(peer.regionId)?.view.release();
@@ -120,7 +124,7 @@ export class SnapshotSender<P extends SendingPeer> {
     }
   }
 
-  /** Lets go of everything that is held. */
+  /** Releases all unsent snapshots. */
   close(): void {
     this.#wanted.clear();
     for (const { view } of this.#prepared.values()) view.release();
@@ -136,7 +140,7 @@ export class SnapshotSender<P extends SendingPeer> {
     this.#host.wake(peer);
   }
 
-  /** The contents are those of the region as it was described, whatever has become of it since. */
+  /** Sends the contents of the region as described, even if it has changed since. */
   async #send(header: RegionMessage, described: Region, view: KvSnapshot): Promise<void> {
     const progress = { chunks: 0, isOver: false };
     try {
@@ -154,19 +158,19 @@ export class SnapshotSender<P extends SendingPeer> {
   ): AsyncGenerator<Uint8Array> {
     for await (const chunk of contents) {
       await this.#host.pacer.take(chunk.byteLength);
-      if (progress.isOver) throw new Error('nobody waits for the snapshot any more');
+      if (progress.isOver) throw new Error('the snapshot transfer was aborted');
       progress.chunks++;
       yield chunk;
     }
   }
 
-  /** Rejects when nothing was asked for during `SNAPSHOT_STALL_MS`. */
+  /** Rejects if no chunk is consumed within `SNAPSHOT_STALL_MS`. */
   #stalled(progress: { readonly chunks: number; readonly isOver: boolean }): Promise<never> {
     return new Promise((_, reject) => {
       const watch = (seen: number): void => {
         this.#host.timers.after(SNAPSHOT_STALL_MS, () => {
           if (progress.isOver) return;
-          if (progress.chunks === seen) reject(new Error('the receiver is silent'));
+          if (progress.chunks === seen) reject(new Error('timed out waiting for the snapshot receiver'));
           else watch(progress.chunks);
         });
       };

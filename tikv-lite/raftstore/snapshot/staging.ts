@@ -1,6 +1,7 @@
 /**
- * The files in which snapshots arrive: `snapshot/<region>-<term>-<index>` below the store's directory. A file has its name
- * only when it is complete, verified and durable; it stays until a checkpoint covers what was made of it.
+ * The staging files of incoming Raft snapshots: `snapshot/<region>-<term>-<index>` under the store's directory. A file
+ * gets its final name only when it is complete, verified and durable. It stays until a checkpoint covers its
+ * installation.
  */
 
 import { assert, type Disk, type DiskFile, type KvPair, type RegionId } from '../../../base/index.ts';

@@ -1,4 +1,4 @@
-/** What every command carries: whom it is for, keys, timestamps. */
+/** Protobuf conversions for what every command carries: the request context, keys and timestamps. */
 
 import { type Key, type KeyRange, keyFromBytes, type RegionId, type Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
@@ -8,7 +8,7 @@ import type { RequestContext } from '../../txn/kv-service.ts';
 export const NO_BYTES = new Uint8Array(0);
 const NO_IDS: readonly bigint[] = [];
 
-/** What is kept must not hold the frame it came in. */
+/** Copies bytes that are retained, so that they do not pin their network frame. */
 export function ownBytes(bytes: Uint8Array): Uint8Array {
   return bytes.length === 0 ? NO_BYTES : new Uint8Array(bytes);
 }
@@ -19,7 +19,7 @@ export function keysFromBytes(keys: readonly Uint8Array[]): Key[] {
 
 const MAX_UINT32 = 0xff_ff_ff_ffn;
 
-/** Times to live in ms, and sizes of transactions in keys, for which clients write 2^64 - 1 for "whatever there may be". */
+/** Clamps a TTL in ms or a transaction size in keys, for which clients send 2^64 - 1 to mean unbounded. */
 export function atMostUint32(value: bigint): number {
   return Number(value < MAX_UINT32 ? value : MAX_UINT32);
 }
@@ -83,7 +83,7 @@ export function contextToProto(context: RequestContext, flags?: CallFlags): kvrp
   };
 }
 
-/** Transactions the reader knows to be no obstacle. */
+/** Returns the transactions whose locks the reader may ignore. */
 export function bypassOf(context: kvrpcpb.Context | undefined): ReadonlySet<Ts> | undefined {
   const locks = context?.resolvedLocks;
   return locks === undefined || locks.length === 0 ? undefined : new Set(locks as Ts[]);

@@ -1,6 +1,6 @@
 /**
- * The calls of a region as commands of BatchCommands, for our own client: arguments to requests, replies to results. What
- * the wire says about the region is thrown as RegionError.
+ * The client-side mapping of region calls to BatchCommands: arguments to requests, and responses to results. A region
+ * error in a response is thrown as RegionError.
  */
 
 import {
@@ -31,7 +31,7 @@ import { flushToProto, prewriteToProto } from './prewrite.ts';
 import { regionErrorFromProto } from './region-error.ts';
 import { txnStatusFromProto } from './txn-status.ts';
 
-/** Of a pessimistic lock: whoever holds the key is not waited for. */
+/** The wait timeout of a pessimistic lock request that does not wait. */
 const NO_WAIT = -1n;
 
 export type WireRequest = NonNullable<tikvpb.BatchCommandsRequest_Request['cmd']>;
@@ -63,7 +63,7 @@ function call<M extends RegionMethod, C extends Case>(
   };
 }
 
-/** The lock that a read met. Any other error is not for the eyes of readers: throws RegionError, to be waited out. */
+/** Returns the lock that a read met. Any other key error is thrown as a retryable RegionError. */
 function lockIn(error: kvrpcpb.KeyError, regionId: RegionId): LockInfo {
   if (error.locked !== undefined) return lockInfoFromProto(error.locked);
   throw notAnswered(JSON.stringify(keyErrorFromProto(error), textOfTs), regionId);
@@ -255,8 +255,8 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
       startVersion: startTs ?? NO_TS,
     }),
     ({ locks, error }, _args, regionId) => {
-      // A lock that stands in memory alone yet: the others are not told.
-      if (error !== undefined) throw notAnswered('a lock is on its way', regionId);
+      // TiKV reports an in-memory lock as an error and omits the other locks, so retry.
+      if (error !== undefined) throw notAnswered('a lock is still being written', regionId);
       return locks.map(lockInfoFromProto);
     },
   ),
@@ -304,7 +304,7 @@ export function requestOf<M extends RegionMethod>(
   return (calls[method] as WireCall<M>).request(context, args);
 }
 
-/** Throws RegionError as the store answered. */
+/** Throws RegionError if the response has a region error. */
 export function replyOf<M extends RegionMethod>(
   method: M,
   response: WireResponse,
@@ -323,7 +323,7 @@ function getToProto(context: RequestContext, key: Key, version: Ts, bypass: Bypa
   };
 }
 
-/** As for client-go, an empty value is none: no transaction writes one, and not every store says `not_found`. */
+/** As in client-go, an empty value means absent: no transaction writes one, and not every store sets `not_found`. */
 function readOf(
   { error, notFound, value }: kvrpcpb.GetResponse,
   _args: unknown,
@@ -354,7 +354,10 @@ function scanToProto(
   };
 }
 
-/** Stores other than ours fill the page, and have nothing left when they cannot; a page of ours ends before a lock. */
+/**
+ * TiKV fills the page unless the range is exhausted. A page of Shoal's stores has an explicit `rest`, and ends before a
+ * lock.
+ */
 function pageOf(
   { pairs, rest, ...reply }: kvrpcpb.ScanResponse,
   [range, , limit, reverse]: RegionArguments<'scan'>,
@@ -424,7 +427,10 @@ function lockAllToProto(
   };
 }
 
-/** TiKV does not look whether a key exists that the transaction has locked before: it is asked to tell, too. */
+/**
+ * TiKV skips the existence check for a key that the transaction has already locked, so the client checks the returned
+ * existence.
+ */
 function lockedOf(
   { errors, results, values, notFounds }: kvrpcpb.PessimisticLockResponse,
   [request]: RegionArguments<'pessimisticLock'>,

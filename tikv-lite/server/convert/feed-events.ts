@@ -1,4 +1,4 @@
-/** What a store tells its followers as cdcpb, both ways. */
+/** Converts change feed events to and from cdcpb messages. */
 
 import { type Key, keyFromBytes, keyToBytes, NO_TS, type RegionId, type Ts } from '../../../base/index.ts';
 import { cdcpb, errorpb } from '../../../base/rpc/index.ts';
@@ -18,7 +18,7 @@ export interface WireRegistration {
 
 const { COMMITTED, INITIALIZED, PREWRITE } = cdcpb.Event_LogType;
 const { PUT, DELETE, UNKNOWN } = cdcpb.Event_Row_OpType;
-/** Messages are sent once they hold so much. */
+/** A message is sent once it reaches this size. */
 const MESSAGE_BYTES = 1 << 20;
 const ROW_OVERHEAD = 64;
 
@@ -69,7 +69,7 @@ export function changeFromProto(row: cdcpb.Event_Row): CommittedChange {
   };
 }
 
-/** The messages that tell `events`, in order; those of registrations without a name are left out. */
+/** Yields the messages for `events` in order, skipping the events of unknown registrations. */
 export function* messagesOf(
   events: readonly FeedEvent[],
   nameOf: (requestId: number) => WireRegistration | undefined,
@@ -148,7 +148,7 @@ function* timestampsOf(
   for (const [requestId, own] of regions) yield { events: [], resolvedTs: { regions: own, ts, requestId } };
 }
 
-/** A follower that does not keep up is congested; what else has to be waited out is the store's. */
+/** A subscriber that lags is reported as congested. Other retryable errors are reported as server-is-busy. */
 function errorToProto(error: RegionError): cdcpb.Error {
   const { regionId } = error;
   if (error.kind === 'server-is-busy') return { congested: { regionId: BigInt(regionId) } };
@@ -159,12 +159,12 @@ function errorToProto(error: RegionError): cdcpb.Error {
   return { serverIsBusy: { reason: error.message, backoffMs: 0n, estimatedWaitMs: 0, appliedIndex: 0n } };
 }
 
-/** Throws what no other region of the store would do better with. */
+/** Throws for errors that apply to the whole store and cannot be retried. */
 export function errorFromProto(error: cdcpb.Error, regionId: RegionId): RegionError {
   const { notLeader, regionNotFound, epochNotMatch, serverIsBusy, congested, clusterIdMismatch, compatibility } = error;
   if (clusterIdMismatch !== undefined) throw new Error(`the store belongs to cluster ${clusterIdMismatch.current}`);
   if (compatibility !== undefined) throw new Error(`the store wants version ${compatibility.requiredVersion}`);
-  if (congested !== undefined) return new RegionError('server-is-busy', regionId, 'too much was not taken');
+  if (congested !== undefined) return new RegionError('server-is-busy', regionId, 'the change feed is congested');
   const known = errorpb.Error.create({ notLeader, regionNotFound, epochNotMatch, serverIsBusy });
   return regionErrorFromProto(known, regionId);
 }

@@ -1,6 +1,7 @@
 /**
- * Errors of transactions and locks as kvrpcpb's KeyError and LockInfo, both ways. Errors that share `abort` carry a detail
- * of ours beside the text, from which our own client restores them; from other stores an abort is an invalid request.
+ * Converts key errors and locks to and from kvrpcpb's KeyError and LockInfo. Errors that share the `abort` field carry
+ * a Shoal-specific detail, from which Shoal's client restores them. An abort from another kind of store counts as an
+ * invalid request.
  */
 
 import { type Key, keyFromBytes, keyToBytes, NO_TS, type Ts } from '../../../base/index.ts';
@@ -211,7 +212,7 @@ function rarerError(error: kvrpcpb.KeyError): KeyError {
 
 type LockNotFoundReason = Extract<KeyError, { kind: 'pessimistic-lock-not-found' }>['reason'];
 
-/** What others tell of a transaction that may begin again: somebody has rolled it back. */
+/** The error for a `retryable` response without details: the transaction was rolled back and may be restarted. */
 const ROLLED_BACK: KeyError = {
   kind: 'write-conflict',
   key: '' as Key,

@@ -1,4 +1,4 @@
-/** What leaders say of themselves as kvrpcpb.LeaderInfo, both ways. */
+/** Converts the leader claims of CheckLeader to and from kvrpcpb.LeaderInfo. */
 
 import type { PeerId, RegionId, Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';

@@ -1,4 +1,4 @@
-/** Prewrite and flush requests, both ways. */
+/** Converts prewrite and flush requests to and from their kvrpcpb messages. */
 
 import { keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
 import { kvrpcpb } from '../../../base/rpc/index.ts';
@@ -20,7 +20,7 @@ const ACTIONS: readonly PessimisticAction[] = ['skip-check', 'pessimistic-check'
 const ASSERTIONS = [undefined, 'exist', 'not-exist'] as const;
 const LEVELS = ['off', 'fast', 'strict'] as const;
 
-/** A text says what is wrong with the request. */
+/** Returns an error message if the request is invalid. */
 export function prewriteFromProto(request: kvrpcpb.PrewriteRequest): PrewriteRequest | string {
   const expected = new Map<number, Ts>();
   for (const { index, expectedForUpdateTs } of request.forUpdateTsConstraints) {
@@ -30,7 +30,7 @@ export function prewriteFromProto(request: kvrpcpb.PrewriteRequest): PrewriteReq
   const mutations: Mutation[] = [];
   for (const [at, mutation] of request.mutations.entries()) {
     const op = OP_WORDS.get(mutation.op);
-    if (op === undefined) return `operation ${mutation.op} in a prewrite`;
+    if (op === undefined) return `unsupported operation ${mutation.op} in a prewrite`;
     // The spread comes last: V8 is slow to add properties behind one.
     mutations.push({
       action: ACTIONS[request.pessimisticActions[at] ?? 0],
@@ -58,14 +58,14 @@ export function prewriteFromProto(request: kvrpcpb.PrewriteRequest): PrewriteReq
 /** Generations take four bytes in a lock. */
 const MAX_GENERATION = 0xffff_ffffn;
 
-/** A text says what is wrong with the request. */
+/** Returns an error message if the request is invalid. */
 export function flushFromProto(request: kvrpcpb.FlushRequest): FlushRequest | string {
   const { generation } = request;
-  if (generation === 0n || generation > MAX_GENERATION) return `generation ${generation} in a flush`;
+  if (generation === 0n || generation > MAX_GENERATION) return `invalid generation ${generation} in a flush`;
   const mutations: Mutation[] = [];
   for (const mutation of request.mutations) {
     const op = OP_WORDS.get(mutation.op);
-    if (op === undefined) return `operation ${mutation.op} in a flush`;
+    if (op === undefined) return `unsupported operation ${mutation.op} in a flush`;
     mutations.push(mutationFromProto(op, mutation));
   }
   return {

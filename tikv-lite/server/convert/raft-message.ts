@@ -1,6 +1,6 @@
 /**
- * Messages between stores as raft_serverpb.RaftMessage with eraftpb inside. What travels is what TiKV's own messages have
- * fields for; of ours nothing is lost, since messages to a node's own storage threads never leave it.
+ * Converts messages between stores to and from raft_serverpb.RaftMessage, with eraftpb inside. Only the fields of
+ * TiKV's messages are sent. Nothing is lost, because messages to a node's own storage threads never leave it.
  */
 
 import { keyToBytes, type RegionId } from '../../../base/index.ts';
@@ -54,7 +54,7 @@ export function regionMessageToProto(message: RegionMessage): raft_serverpb.Raft
   };
 }
 
-/** undefined when nothing in it is for us. */
+/** Returns undefined if the message has nothing that Shoal handles. */
 export function regionMessageFromProto(message: raft_serverpb.RaftMessage): RegionMessage | undefined {
   const inner = message.message === undefined ? undefined : messageFromProto(message.message);
   const signal = signalFromProto(message);
@@ -75,7 +75,7 @@ export function regionMessageFromProto(message: raft_serverpb.RaftMessage): Regi
   };
 }
 
-/** An addition of ours, of which TiKV's message has no field: index and term, as big-endian numbers. */
+/** A Shoal extension for which TiKV's message has no field: index and term as big-endian numbers. */
 const COMMITTED_BYTES = 16;
 
 function committedToBytes({ index, term }: EntryId): Buffer {

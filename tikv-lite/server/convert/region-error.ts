@@ -1,4 +1,4 @@
-/** Region errors as errorpb.Error, both ways. */
+/** Converts region errors to and from errorpb.Error. */
 
 import { assertNever, NO_TS, type RegionId, type Ts } from '../../../base/index.ts';
 import type { errorpb } from '../../../base/rpc/index.ts';
@@ -77,7 +77,7 @@ const FIELDS: readonly (readonly [keyof errorpb.Error, RegionErrorKind])[] = [
   ['undeterminedResult', 'store-failed'],
 ];
 
-/** What no field stands for is something to wait out. */
+/** An unknown error is treated as 'server-is-busy'. */
 export function regionErrorFromProto(error: errorpb.Error, regionId: RegionId): RegionError {
   const kind = FIELDS.find(([field]) => error[field] !== undefined)?.[1] ?? 'server-is-busy';
   return new RegionError(kind, regionId, error.message === '' ? kind : error.message, detailsFromProto(error));

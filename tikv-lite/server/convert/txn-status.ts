@@ -1,4 +1,4 @@
-/** The fate of a transaction as CheckTxnStatus tells it, both ways. */
+/** Converts a transaction status to and from the response of CheckTxnStatus. */
 
 import { type Key, NO_TS, type Ts } from '../../../base/index.ts';
 import { kvrpcpb } from '../../../base/rpc/index.ts';
