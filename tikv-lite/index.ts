@@ -120,7 +120,7 @@ export { type JoinOptions, joinCluster, joined, type StoreIdentity } from './ser
 export { type LoneStore, type LoneStoreOptions, openLoneStore } from './server/lone-store.ts';
 export { copyInMemory, copyToDirectory } from './server/memory-copies.ts';
 export { MemoryStore, type MemoryStoreOptions } from './server/memory-store.ts';
-export { PdWorker, type PdWorkerOptions, type ReportedStore, type StoreFigures } from './server/pd-worker.ts';
+export { PdWorker, type PdWorkerOptions, type ReportedStore, type StoreUsage } from './server/pd-worker.ts';
 export { openStoreNode, type StoreNode, type StoreNodeOptions } from './server/store-node.ts';
 export type { DeadlockClient, DeadlockRequest, WaitForEdge } from './txn/deadlock-service.ts';
 export {

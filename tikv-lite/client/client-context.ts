@@ -4,11 +4,11 @@ import type { Clock, InterruptibleWaits, Random, Timers, ValueOrPromise } from '
 import type { TimestampOracle } from '../../pd/index.ts';
 import type { ActiveReads } from './active-reads.ts';
 import { BackOff } from './back-off.ts';
-import { GarbageBound } from './garbage-bound.ts';
 import type { HeartBeats } from './heart-beats.ts';
 import type { LockResolver } from './lock-resolver.ts';
 import type { RegionRouter } from './region-router.ts';
 import type { RetryBudget } from './retry-budget.ts';
+import { SafePointLease } from './safe-point-lease.ts';
 import type { ReadOptions } from './storage.ts';
 
 export interface ClientContext {
@@ -23,7 +23,7 @@ export interface ClientContext {
   readonly resolver: LockResolver;
   readonly background: BackgroundWork;
   readonly heartBeats: HeartBeats;
-  readonly garbage: GarbageBound;
+  readonly garbage: SafePointLease;
   readonly active: ActiveReads;
   readonly retries: RetryBudget;
   /** Waits that KILL can interrupt. */
@@ -32,7 +32,7 @@ export interface ClientContext {
 
 /** Returns a context that routes the reads of one snapshot according to the read options. */
 export function contextForReads(context: ClientContext, reads: ReadOptions | undefined): ClientContext {
-  if (reads?.isWaitedFor === true) return { ...context, garbage: new GarbageBound() };
+  if (reads?.isWaitedFor === true) return { ...context, garbage: new SafePointLease() };
   if (reads === undefined || (reads.isStale !== true && (reads.replicaRead ?? 'leader') === 'leader')) return context;
   const router = context.router.forReads?.(reads);
   return router === undefined ? context : { ...context, router };

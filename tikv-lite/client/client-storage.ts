@@ -18,13 +18,13 @@ import { ActiveReads } from './active-reads.ts';
 import { IngestedBulkWrite, TransactionalBulkWrite } from './bulk-write.ts';
 import { BackgroundWork, type ClientContext, contextForReads } from './client-context.ts';
 import { destroyRange } from './destroy-range.ts';
-import { GarbageBound } from './garbage-bound.ts';
 import { GarbageCollector, type GcOptions, type SafePointAuthority } from './garbage-collector.ts';
 import { HeartBeats } from './heart-beats.ts';
 import { LockResolver } from './lock-resolver.ts';
 import type { RegionRouter } from './region-router.ts';
 import { readRetention } from './retention.ts';
 import { RetryBudget } from './retry-budget.ts';
+import { SafePointLease } from './safe-point-lease.ts';
 import { type IsWanted, settleLocksIn } from './settle-locks.ts';
 import { getLatestSlowly, SnapshotReader } from './snapshot.ts';
 import type { BulkWrite, BulkWriteOptions } from './storage.ts';
@@ -49,19 +49,19 @@ export interface ClientParts {
   readonly gc?: GcOptions | undefined;
   readonly authority?: SafePointAuthority | undefined;
   /** The known safe point, if other processes may advance it. */
-  readonly garbage?: GarbageBound | undefined;
+  readonly garbage?: SafePointLease | undefined;
   /** See `StoreClient.tellAlive`. */
   readonly tellAlive?: (() => boolean) | undefined;
 }
 
 export class ClientStorage implements Storage {
   readonly #context: ClientContext;
-  readonly #garbage: GarbageBound;
+  readonly #garbage: SafePointLease;
   readonly garbage: GarbageCollector;
   #isClosed = false;
 
   constructor(parts: ClientParts) {
-    const { router, oracle, clock, timers, random, gc, authority, garbage = new GarbageBound() } = parts;
+    const { router, oracle, clock, timers, random, gc, authority, garbage = new SafePointLease() } = parts;
     const { isTikv = false } = parts;
     this.#garbage = garbage;
     const resolver = new LockResolver({ router, oracle, timers, random });

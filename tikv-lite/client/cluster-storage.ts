@@ -6,11 +6,11 @@ import type { StoreClient } from '../txn/kv-service.ts';
 import { BackOff } from './back-off.ts';
 import { ClientStorage } from './client-storage.ts';
 import { ClusterOracle } from './cluster-oracle.ts';
-import { GarbageBound } from './garbage-bound.ts';
 import type { GcOptions } from './garbage-collector.ts';
 import { NearStores } from './near-stores.ts';
 import { ReaderBarrier } from './reader-barrier.ts';
 import { RegionCache } from './region-cache.ts';
+import { SafePointLease } from './safe-point-lease.ts';
 
 export interface ClusterStorageOptions {
   readonly pd: PdClient;
@@ -59,7 +59,7 @@ export class ClusterStorage extends ClientStorage {
   readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #random: Random;
-  readonly #garbage: GarbageBound;
+  readonly #garbage: SafePointLease;
   readonly #times: SafePointTimes;
   readonly #near: NearStores | undefined;
   readonly #polls: PeriodicTask;
@@ -71,7 +71,7 @@ export class ClusterStorage extends ClientStorage {
     const near = options.zone === undefined ? undefined : new NearStores(pd, timers, options.zone);
     const regions = new RegionCache({ ...options, isNear: (storeId) => near?.has(storeId) === true });
     const oracle = new ClusterOracle(pd, timers, random);
-    const garbage = new GarbageBound(clock);
+    const garbage = new SafePointLease(clock);
     const authority = {
       advanceTxnSafePoint: (target: Ts) => pd.advanceTxnSafePoint(target),
       advanceGcSafePoint: (target: Ts) => pd.advanceGcSafePoint(target),

@@ -25,10 +25,10 @@ import {
 } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { isRetryable, keyFailure, mayHaveRun, regionFailure, waitAfter } from './failures.ts';
-import { ageMsOf, type Beating, keepAlive, MANAGED_TTL_MS } from './heart-beats.ts';
+import { ageMsOf, type HeartBeatSender, keepAlive, MANAGED_TTL_MS } from './heart-beats.ts';
 import { MAX_NEW_KEYS } from './membuffer.ts';
 import { lockingKeys, type ManyMutations, manyMutationsOf, mutationsOf, type Writes } from './mutations.ts';
-import { forEachRegion, inParallel, inPieces, runYielding } from './region-groups.ts';
+import { forEachRegion, inKeyBatches, inParallel, runYielding } from './region-groups.ts';
 import { type CommitBound, MAX_REMOTE_VALUE_BYTES, TransactionError } from './storage.ts';
 
 export interface Committing extends Writes {
@@ -149,7 +149,7 @@ async function commitNewKeys(
   return { commitTs };
 }
 
-class Committer implements Beating {
+class Committer implements HeartBeatSender {
   readonly #context: ClientContext;
   readonly #committing: Committing;
   /** The mutations of a small transaction. A large one uses `#many` instead. */
@@ -420,7 +420,7 @@ class Committer implements Beating {
         region.commit({ keys: group, startTs, commitTs, ...told }),
       );
     const many = this.#many;
-    if (many === undefined) return this.#lastOfAll(inPieces(this.#context, this.#keys(), commit));
+    if (many === undefined) return this.#lastOfAll(inKeyBatches(this.#context, this.#keys(), commit));
     const { garbage, router } = this.#context;
     const commitPiece = ({ start, end, from }: Piece): Promise<void> => {
       if (router.hasShortcuts !== true || garbage.safePoint >= commitTs) return commit(many.keys(start, end));
@@ -511,7 +511,7 @@ class Committer implements Beating {
     const many = this.#many;
     await this.#lastOfAll(
       many === undefined
-        ? inPieces(this.#context, this.#prewritten, rollBack)
+        ? inKeyBatches(this.#context, this.#prewritten, rollBack)
         : rollBack([this.#primary]).then(() => this.#removeLocks(many, backOff)),
     );
     await unlock(this.#context, this.#committing, backOff);
@@ -609,7 +609,7 @@ class Committer implements Beating {
 async function unlock(context: ClientContext, committing: Committing, backOff: BackOff): Promise<void> {
   const { startTs, locked, isPessimistic } = committing;
   if (!isPessimistic || locked === undefined) return;
-  await inPieces(context, [...locked.keys()], (piece) =>
+  await inKeyBatches(context, [...locked.keys()], (piece) =>
     forEachRegion(context, piece, backOff, (region, keys) =>
       region.pessimisticRollback({ keys, startTs, forUpdateTs: MAX_TS }),
     ),

@@ -25,10 +25,10 @@ import type { GcCursor, RegionService } from '../txn/region-service.ts';
 import type { ActiveReads } from './active-reads.ts';
 import { BackOff } from './back-off.ts';
 import { isRetryable, mayTryAgain } from './failures.ts';
-import type { GarbageBound } from './garbage-bound.ts';
 import type { LockResolver } from './lock-resolver.ts';
 import type { RegionRouter } from './region-router.ts';
 import type { Retention } from './retention.ts';
+import type { SafePointLease } from './safe-point-lease.ts';
 import { settleLocks } from './settle-locks.ts';
 import type { GarbageCollection } from './storage.ts';
 
@@ -63,7 +63,7 @@ export class GarbageCollector implements GarbageCollection {
   readonly #resolver: LockResolver;
   readonly #oracle: TimestampOracle;
   readonly #timers: Timers;
-  readonly #bound: GarbageBound;
+  readonly #bound: SafePointLease;
   readonly #active: ActiveReads;
   readonly #options: GcOptions | undefined;
   readonly #retention: () => Promise<Retention>;
@@ -84,7 +84,7 @@ export class GarbageCollector implements GarbageCollection {
     readonly oracle: TimestampOracle;
     readonly timers: Timers;
     readonly options: GcOptions | undefined;
-    readonly bound: GarbageBound;
+    readonly bound: SafePointLease;
     readonly active: ActiveReads;
     readonly retention: () => Promise<Retention>;
   }) {

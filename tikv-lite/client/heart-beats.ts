@@ -20,13 +20,13 @@ export interface TransactionStart {
   readonly startedMs: number;
 }
 
-export interface Beating {
+export interface HeartBeatSender {
   heartBeat(): Promise<void>;
 }
 
 export class HeartBeats {
   readonly #timers: Timers;
-  readonly #members = new GcFriendlySet<Beating>();
+  readonly #members = new GcFriendlySet<HeartBeatSender>();
   readonly #tellAlive: () => boolean;
   #timer: TimerHandle | undefined;
   #ticks = 0;
@@ -37,12 +37,12 @@ export class HeartBeats {
     this.#tellAlive = tellAlive;
   }
 
-  add(member: Beating): void {
+  add(member: HeartBeatSender): void {
     this.#members.add(member);
     this.#timer ??= this.#timers.after(TELL_MS, () => this.#tick());
   }
 
-  delete(member: Beating): void {
+  delete(member: HeartBeatSender): void {
     this.#members.delete(member);
   }
 

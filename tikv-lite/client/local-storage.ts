@@ -6,10 +6,10 @@ import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { LockTable } from '../txn/lock-table.ts';
 import { RegionHost } from '../txn/region-host.ts';
 import { ClientStorage } from './client-storage.ts';
-import { GarbageBound } from './garbage-bound.ts';
 import type { GcOptions } from './garbage-collector.ts';
 import { LocalRouter } from './region-router.ts';
 import { DEFAULT_RETENTION, mayBeCollected, readRetention } from './retention.ts';
+import { SafePointLease } from './safe-point-lease.ts';
 
 export interface StorageOptions {
   /** The transactional side of the store of this process; it observes the store and knows its regions. */
@@ -35,7 +35,7 @@ export async function openStorage(options: StorageOptions): Promise<LocalStorage
   host.adopt(options.regions ?? []);
   await Promise.resolve();
   await host.untilServing();
-  const garbage = new GarbageBound();
+  const garbage = new SafePointLease();
   const storage = new LocalStorage(options, host, garbage);
   if (gc !== undefined) {
     const defaults = { ...DEFAULT_RETENTION, ...gc, floorTs: NO_TS };
@@ -49,7 +49,7 @@ export async function openStorage(options: StorageOptions): Promise<LocalStorage
 export class LocalStorage extends ClientStorage {
   readonly #host: RegionHost;
 
-  constructor(options: StorageOptions, host: RegionHost, garbage: GarbageBound) {
+  constructor(options: StorageOptions, host: RegionHost, garbage: SafePointLease) {
     const { oracle, clock, timers, gc } = options;
     super({ router: new LocalRouter(host, timers), oracle, clock, timers, gc, garbage });
     this.#host = host;

@@ -35,7 +35,7 @@ export async function groupByRegion(router: RegionRouter, keys: readonly Key[]):
 }
 
 /** Processes the keys batch by batch, yielding between batches. */
-export async function inPieces(
+export async function inKeyBatches(
   { router, timers }: ClientContext,
   keys: readonly Key[],
   work: (piece: readonly Key[]) => Promise<void>,

@@ -3,7 +3,7 @@
 import { BLOCK_ROWS } from './limits.ts';
 
 /** Returns the array, or a larger copy that has at least `length` elements. New elements are set to `rest`. */
-export function roomFor<T extends Int32Array | Float64Array | Uint32Array | Uint8Array>(
+export function ensureCapacity<T extends Int32Array | Float64Array | Uint32Array | Uint8Array>(
   array: T,
   length: number,
   rest = 0,

@@ -6,7 +6,7 @@
 
 import type { ColumnId } from '../../base/index.ts';
 import type { Datum } from '../../engine/index.ts';
-import { roomFor } from './array-growth.ts';
+import { ensureCapacity } from './array-growth.ts';
 import type { Column, ColumnPart } from './column.ts';
 import { BLOCK_ROWS } from './limits.ts';
 import type { SavedBlock } from './saved-table.ts';
@@ -100,8 +100,8 @@ export class Block {
     let at = 0;
     for (const column of this.columns.values()) column.append(values[at++]!);
     this.length += count;
-    if (this.#added !== undefined) this.#added = roomFor(this.#added, this.length);
-    if (this.#removed !== undefined) this.#removed = roomFor(this.#removed, this.length, NEVER);
+    if (this.#added !== undefined) this.#added = ensureCapacity(this.#added, this.length);
+    if (this.#removed !== undefined) this.#removed = ensureCapacity(this.#removed, this.length, NEVER);
   }
 
   addedAt(place: number): number {
@@ -113,13 +113,13 @@ export class Block {
   }
 
   setAdded(place: number, time: number): void {
-    this.#added ??= roomFor(new Float64Array(FIRST_ROWS), this.length);
+    this.#added ??= ensureCapacity(new Float64Array(FIRST_ROWS), this.length);
     this.#added[place] = time;
     this.#lastAdded = Math.max(this.#lastAdded, time);
   }
 
   setRemoved(place: number, time: number): void {
-    this.#removed ??= roomFor(new Float64Array(FIRST_ROWS).fill(NEVER), this.length, NEVER);
+    this.#removed ??= ensureCapacity(new Float64Array(FIRST_ROWS).fill(NEVER), this.length, NEVER);
     if (this.#removed[place] === NEVER) this.#removedCount++;
     this.#removed[place] = time;
   }

@@ -1,7 +1,7 @@
 /** Row keys for tables with a common (non-integer) handle. The handles are stored as concatenated bytes. */
 
 import { type Datum, HANDLE_START, type PackedRows } from '../../engine/index.ts';
-import { largerBytes, roomFor } from './array-growth.ts';
+import { ensureCapacity, largerBytes } from './array-growth.ts';
 import { BLOCK_BITS, BLOCK_ROWS } from './limits.ts';
 import { mixed, RowKeys } from './row-keys.ts';
 import type { SavedKeys } from './saved-table.ts';
@@ -33,8 +33,8 @@ export class ByteKeys extends RowKeys {
     const place = row & PLACE;
     this.#blocks[row >>> BLOCK_BITS] ??= { bytes: Buffer.alloc(0), ends: new Int32Array(1), hashes: new Int32Array(1) };
     const keys = this.#keysOf(row);
-    keys.ends = roomFor(keys.ends, place + 2);
-    keys.hashes = roomFor(keys.hashes, place + 1);
+    keys.ends = ensureCapacity(keys.ends, place + 2);
+    keys.hashes = ensureCapacity(keys.hashes, place + 1);
     let to = keys.ends[place]!;
     if (to + end - start > keys.bytes.length) keys.bytes = largerBytes(keys.bytes, to, end - start);
     const { bytes } = keys;

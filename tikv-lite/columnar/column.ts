@@ -4,7 +4,7 @@
  */
 
 import type { Datum, FieldType } from '../../engine/index.ts';
-import { largerBytes, roomFor } from './array-growth.ts';
+import { ensureCapacity, largerBytes } from './array-growth.ts';
 import type { Dictionary } from './dictionary.ts';
 import { BLOCK_ROWS, PACK_ROWS } from './limits.ts';
 import { fromNumber, type NumberForm, numberFormOf, toNumber } from './number-form.ts';
@@ -153,8 +153,8 @@ export class Column {
 
   #takeNumbers(part: NumbersPart, added: readonly Datum[]): number {
     const start = this.#length;
-    const values = roomFor(part.values, start + added.length);
-    let nulls = part.nulls && roomFor(part.nulls, start + added.length);
+    const values = ensureCapacity(part.values, start + added.length);
+    let nulls = part.nulls && ensureCapacity(part.nulls, start + added.length);
     const { form, packs } = part;
     let { least, greatest } = part;
     const isNarrow = values instanceof Int32Array;
@@ -179,7 +179,7 @@ export class Column {
 
   #takeCodes(part: CodesPart, added: readonly Datum[]): number {
     const start = this.#length;
-    const codes = roomFor(part.codes, start + added.length);
+    const codes = ensureCapacity(part.codes, start + added.length);
     this.#part = { ...part, codes };
     for (let i = 0; i < added.length; i++) {
       const text = added[i]!;
@@ -192,9 +192,9 @@ export class Column {
 
   #takeTexts(part: TextsPart, added: readonly Datum[]): void {
     const start = this.#length;
-    const ends = roomFor(part.ends, start + added.length + 1);
+    const ends = ensureCapacity(part.ends, start + added.length + 1);
     let { bytes, nulls, isAscii } = part;
-    nulls &&= roomFor(nulls, start + added.length);
+    nulls &&= ensureCapacity(nulls, start + added.length);
     let at = ends[start]!;
     for (let i = 0; i < added.length; i++) {
       const text = added[i] as string | null;

@@ -1,7 +1,7 @@
 /** Row keys for tables with an integer handle, stored as two 32-bit halves. */
 
 import { canonicalInt, type Datum, HANDLE_START, type PackedRows } from '../../engine/index.ts';
-import { roomFor } from './array-growth.ts';
+import { ensureCapacity } from './array-growth.ts';
 import { BLOCK_BITS, BLOCK_ROWS } from './limits.ts';
 import { mixed, RowKeys } from './row-keys.ts';
 import type { SavedKeys } from './saved-table.ts';
@@ -33,8 +33,8 @@ export class IntegerKeys extends RowKeys {
   #room(first: number, count: number): readonly [Int32Array, Int32Array] {
     const block = first >>> BLOCK_BITS;
     const length = (first & PLACE) + count;
-    const highs = roomFor(this.#highs[block] ?? new Int32Array(FIRST_ROWS), length);
-    const lows = roomFor(this.#lows[block] ?? new Int32Array(FIRST_ROWS), length);
+    const highs = ensureCapacity(this.#highs[block] ?? new Int32Array(FIRST_ROWS), length);
+    const lows = ensureCapacity(this.#lows[block] ?? new Int32Array(FIRST_ROWS), length);
     this.#highs[block] = highs;
     this.#lows[block] = lows;
     return [highs, lows];

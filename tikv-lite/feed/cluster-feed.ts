@@ -4,14 +4,14 @@ import type { KeyRange, StoreId, Timers } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import { regionRangeOf, userRangeOf } from '../raftstore/region-keys.ts';
 import type { ChangeFeed } from './change-feed.ts';
-import type { FeedFollower, FeedStream } from './region-feed.ts';
-import { type FollowedStores, type LedRegion, Subscription } from './subscription.ts';
+import type { FeedStream, FeedSubscriber } from './region-feed.ts';
+import { type FeedStores, type LedRegion, Subscription } from './subscription.ts';
 
 export interface ClusterFeedParts {
   readonly pd: Pick<PdClient, 'scanRegions' | 'getGcState'>;
   readonly timers: Timers;
-  connect(storeId: StoreId, follower: FeedFollower): FeedStream;
-  readonly settleLocks: FollowedStores['settleLocks'];
+  connect(storeId: StoreId, follower: FeedSubscriber): FeedStream;
+  readonly settleLocks: FeedStores['settleLocks'];
 }
 
 const REGIONS_PER_LOOKUP = 1024;
@@ -29,6 +29,6 @@ export function feedOfCluster({ pd, timers, connect, settleLocks }: ClusterFeedP
     }
   };
   const gcSafePoint = async () => (await pd.getGcState()).gcSafePoint;
-  const stores: FollowedStores = { regionsIn, connect, gcSafePoint, settleLocks };
+  const stores: FeedStores = { regionsIn, connect, gcSafePoint, settleLocks };
   return { subscribe: (request) => new Subscription(request, stores, timers) };
 }

@@ -9,7 +9,7 @@ import type { Key, Ts } from '../../base/index.ts';
 import { PLACES } from '../kv/entries.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { keyCountOf, type SortedBatch } from '../kv/sorted-batch.ts';
-import { isBehindNewest } from '../mvcc/cached-versions.ts';
+import { isOutOfOrderVersion } from '../mvcc/cached-versions.ts';
 import {
   DATA_FAMILY,
   HISTORY_FAMILY,
@@ -72,7 +72,7 @@ export function committedVersions(
     const family = operation.key.charCodeAt(0);
     if (withoutIndexes && family === DATA && isIndexKey(operation.key, DATA_FAMILY.length)) continue;
     const record = operation.value;
-    if (family === DATA ? !isNews(record) : !isBehindNewest(operation, operations[i + 1])) continue;
+    if (family === DATA ? !isNews(record) : !isOutOfOrderVersion(operation, operations[i + 1])) continue;
     const before = family === DATA ? operations[i - 1] : undefined;
     if (isStatusOf(before, operation.key)) continue;
     if (last === undefined || !hasSameTimestamps(record, last)) {

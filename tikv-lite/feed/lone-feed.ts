@@ -10,7 +10,7 @@ import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { RegionHost } from '../txn/region-host.ts';
 import type { ChangeFeed } from './change-feed.ts';
 import type { RegionFeeds } from './region-feeds.ts';
-import { type FollowedStores, type LedRegion, Subscription } from './subscription.ts';
+import { type FeedStores, type LedRegion, Subscription } from './subscription.ts';
 
 export interface LoneFeedParts {
   readonly store: { readonly storeId: StoreId; readonly regions: readonly RegionKv[] };
@@ -28,7 +28,7 @@ export function feedOfLoneStore({ store, host, feeds, pd, timers }: LoneFeedPart
       .filter(({ range }) => range.start < endOf(wanted) && wanted.start < endOf(range));
   const router = new LocalRouter(host, timers);
   const clients = { router, oracle: pd, resolver: new LockResolver({ router, oracle: pd, timers, random: undefined }) };
-  const stores: FollowedStores = {
+  const stores: FeedStores = {
     regionsIn,
     connect: (_, follower) => feeds.connect(follower),
     // A lone store is cleaned by its storage, which records only the transaction safe point.

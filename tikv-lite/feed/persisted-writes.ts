@@ -9,9 +9,9 @@
 import { ByteReader, ByteWriter, decodeUint64, encodeUint64, type Key, type Ts } from '../../base/index.ts';
 import type { SpanSummary, WrittenSpan } from './written-spans.ts';
 
-export const keptWritesKey = '\x01feed' as Key;
+export const persistedWritesKey = '\x01feed' as Key;
 
-export interface KeptWrites {
+export interface PersistedWrites {
   /** The checkpoint that it belongs to. */
   readonly checkpoint: string;
   /** Everything committed above this timestamp is in `entries`. */
@@ -23,7 +23,7 @@ export interface KeptWrites {
 
 export const FORMAT = 1;
 
-export function encodeKeptWrites(all: readonly KeptWrites[]): Uint8Array {
+export function encodePersistedWrites(all: readonly PersistedWrites[]): Uint8Array {
   const writer = new ByteWriter(1024);
   writer.u8(FORMAT);
   writer.uvarint(all.length);
@@ -57,7 +57,7 @@ function readSummary(reader: ByteReader): SpanSummary {
   return { wholeAbove, spans: Array.from({ length: reader.uvarintNumber() }, readSpan) };
 }
 
-export function decodeKeptWrites(record: Uint8Array): readonly KeptWrites[] {
+export function decodePersistedWrites(record: Uint8Array): readonly PersistedWrites[] {
   const reader = new ByteReader(Buffer.from(record.buffer, record.byteOffset, record.byteLength));
   if (reader.u8() !== FORMAT) return [];
   const all = Array.from({ length: reader.uvarintNumber() }, () => {

@@ -15,7 +15,7 @@ import { commitHighOf, commitLowOf, isCommittedAfter } from '../mvcc/version.ts'
 import { decodeCommand } from '../raftstore/command-codec.ts';
 import { newRecordOf } from './committed-versions.ts';
 import { MAX_RECENT_BYTES } from './limits.ts';
-import type { KeptWrites } from './persisted-writes.ts';
+import type { PersistedWrites } from './persisted-writes.ts';
 import type { FeedRegistration } from './region-feed.ts';
 import { WrittenSpans } from './written-spans.ts';
 
@@ -124,7 +124,7 @@ export class RecentWrites {
   }
 
   /** Must be called before anything is added. */
-  restore({ wholeAbove, entries, summary }: Omit<KeptWrites, 'checkpoint'>): void {
+  restore({ wholeAbove, entries, summary }: Omit<PersistedWrites, 'checkpoint'>): void {
     this.#spans.begin(summary ?? { wholeAbove, spans: [] });
     this.#beganAt = wholeAbove;
     this.#high = tsHigh(wholeAbove);
@@ -138,7 +138,7 @@ export class RecentWrites {
   /**
    * Returns the state for `restore`, with at most `maxBytes` of the newest entries, or undefined while it is unknown.
    */
-  keep(maxBytes: number): Omit<KeptWrites, 'checkpoint'> | undefined {
+  keep(maxBytes: number): Omit<PersistedWrites, 'checkpoint'> | undefined {
     if (this.#entries.length > 0) this.#closeBlock();
     const replacedTs = [...this.#replacedAt.values()].reduce(greater, NO_TS);
     let wholeAbove = greater(greater(this.#beganAt, this.#droppedTs), replacedTs);

@@ -52,7 +52,7 @@ export type FeedEvent =
   /** Nothing more comes for the registration. */
   | { readonly kind: 'failed'; readonly requestId: number; readonly error: RegionError };
 
-export interface FeedFollower {
+export interface FeedSubscriber {
   /** Receives events in order. If it returns a promise, no more are sent until that resolves. */
   take(events: readonly FeedEvent[]): ValueOrPromise<void>;
   /** The connection is gone, and all registrations with it. */

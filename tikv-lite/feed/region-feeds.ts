@@ -29,10 +29,15 @@ import type { CommittedChange } from './change-feed.ts';
 import { AppliedWrite, committedVersions } from './committed-versions.ts';
 import { DecidedTransactions } from './decided-transactions.ts';
 import { GATHER_MS, IDLE_MS, MAX_CHECKPOINTED_BYTES, MAX_KEPT_BYTES, MAX_SCANS, MAX_WAITING_BYTES } from './limits.ts';
-import { decodeKeptWrites, encodeKeptWrites, type KeptWrites, keptWritesKey } from './persisted-writes.ts';
+import {
+  decodePersistedWrites,
+  encodePersistedWrites,
+  type PersistedWrites,
+  persistedWritesKey,
+} from './persisted-writes.ts';
 import { largeLockIn, PrewrittenKeys } from './prewritten-versions.ts';
 import { RecentWrites } from './recent-writes.ts';
-import type { FeedFollower, FeedRegistration, FeedStream } from './region-feed.ts';
+import type { FeedRegistration, FeedStream, FeedSubscriber } from './region-feed.ts';
 import { type Backlog, Registration, type ResolvedState, StoreStream } from './store-stream.ts';
 import { versionsAbove } from './version-scan.ts';
 
@@ -43,13 +48,13 @@ const RETRY_MS = 100;
 const PROOF_PAUSE_MS = 0.04;
 
 /** What feeds need of a store. */
-export interface FedStore {
+export interface FeedSourceStore {
   readonly engine: KvEngine;
   region(regionId: RegionId): RegionReplica | undefined;
 }
 
 /** The resolved ts of hibernated regions, whose leaders have no lease and need a quorum to confirm their leadership. */
-export interface Sleepers {
+export interface HibernatedRegions {
   readonly safe: SafeTimestamps;
   /** Starts the leadership check. `RegionFeeds.proved` is called on success. */
   prove(regionIds: readonly RegionId[]): Promise<void>;
@@ -81,9 +86,9 @@ export class RegionFeeds implements RegionObserver {
   /** The total number of registrations dropped because their subscriber lagged. */
   refusals = 0;
   /** The record of the last checkpoint, without its entries. */
-  #kept: KeptWrites | undefined;
-  #store: FedStore | undefined;
-  #sleepers: Sleepers | undefined;
+  #kept: PersistedWrites | undefined;
+  #store: FeedSourceStore | undefined;
+  #sleepers: HibernatedRegions | undefined;
   /** The subscribed regions that had no lease at the last check. */
   #asleep: RegionId[] = [];
   #isProving = false;
@@ -102,7 +107,7 @@ export class RegionFeeds implements RegionObserver {
   }
 
   /** Starts to serve subscribers. Before this call, changes are only recorded. */
-  start(store: FedStore, sleepers?: Sleepers): void {
+  start(store: FeedSourceStore, sleepers?: HibernatedRegions): void {
     this.#store = store;
     this.#sleepers = sleepers;
     this.#advance();
@@ -114,7 +119,7 @@ export class RegionFeeds implements RegionObserver {
     for (const stream of [...this.#streams]) stream.close();
   }
 
-  connect(follower: FeedFollower): FeedStream {
+  connect(follower: FeedSubscriber): FeedStream {
     const stream = new StoreStream(
       {
         timers: this.#options.timers,
@@ -148,7 +153,7 @@ export class RegionFeeds implements RegionObserver {
     return stream;
   }
 
-  #openStore(): FedStore {
+  #openStore(): FeedSourceStore {
     if (this.#store === undefined) throw new Error('the store is not open yet');
     return this.#store;
   }
@@ -160,14 +165,14 @@ export class RegionFeeds implements RegionObserver {
       this.#recent.restore({ wholeAbove: NO_TS, entries: [] });
       return;
     }
-    const record = reader.get(keptWritesKey);
-    const kept = record && decodeKeptWrites(record).find((one) => one.checkpoint === checkpoint);
+    const record = reader.get(persistedWritesKey);
+    const kept = record && decodePersistedWrites(record).find((one) => one.checkpoint === checkpoint);
     if (kept === undefined) return;
     this.#recent.restore(kept);
     this.#kept = this.#keep(checkpoint, 0);
   }
 
-  #keep(checkpoint: string, maxBytes: number): KeptWrites | undefined {
+  #keep(checkpoint: string, maxBytes: number): PersistedWrites | undefined {
     const recent = this.#recent.keep(maxBytes);
     return recent && { checkpoint, ...recent };
   }
@@ -176,9 +181,9 @@ export class RegionFeeds implements RegionObserver {
   checkpoint(name: string, isLast: boolean): WriteOperation | undefined {
     const kept = this.#keep(name, isLast ? MAX_KEPT_BYTES : MAX_CHECKPOINTED_BYTES);
     if (kept === undefined) return undefined;
-    const value = encodeKeptWrites(this.#kept === undefined ? [kept] : [kept, this.#kept]);
+    const value = encodePersistedWrites(this.#kept === undefined ? [kept] : [kept, this.#kept]);
     this.#kept = this.#keep(name, 0);
-    return { kind: 'put', key: keptWritesKey, value };
+    return { kind: 'put', key: persistedWritesKey, value };
   }
 
   applied(regionId: RegionId, operations: readonly WriteOperation[], entry: Uint8Array): void {

@@ -21,9 +21,9 @@ import { MAX_BYTES_AT_ONCE, MAX_CHANGES_AT_ONCE, PREWRITE_WEIGHT } from './limit
 import type {
   DecidedTransaction,
   FeedEvent,
-  FeedFollower,
   FeedRegistration,
   FeedStream,
+  FeedSubscriber,
   OpenTransaction,
 } from './region-feed.ts';
 
@@ -106,7 +106,7 @@ export interface StoreStreamHost {
 
 export class StoreStream implements FeedStream {
   readonly #host: StoreStreamHost;
-  readonly #follower: FeedFollower;
+  readonly #follower: FeedSubscriber;
   readonly registrations = new Map<number, Registration>();
   #waiting: (WaitingWrite | FeedEvent)[] = [];
   #waitingBytes = 0;
@@ -117,7 +117,7 @@ export class StoreStream implements FeedStream {
   #isFlushing = false;
   #isClosed = false;
 
-  constructor(host: StoreStreamHost, follower: FeedFollower) {
+  constructor(host: StoreStreamHost, follower: FeedSubscriber) {
     this.#host = host;
     this.#follower = follower;
   }

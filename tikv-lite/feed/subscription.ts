@@ -28,7 +28,7 @@ import {
 import { DecidedTransactions } from './decided-transactions.ts';
 import { GATHER_MS, MAX_RETRY_MS, SETTLE_MS } from './limits.ts';
 import type { PrewrittenChanges } from './prewritten-changes.ts';
-import type { DecidedTransaction, FeedEvent, FeedFollower, FeedStream, OpenTransaction } from './region-feed.ts';
+import type { DecidedTransaction, FeedEvent, FeedStream, FeedSubscriber, OpenTransaction } from './region-feed.ts';
 import { Registered, SubscribedRange } from './subscribed-range.ts';
 
 /** A region with the store that is believed to lead it. */
@@ -40,10 +40,10 @@ export interface LedRegion {
 }
 
 /** Where regions are, and how their stores are reached. */
-export interface FollowedStores {
+export interface FeedStores {
   /** Returns the regions that overlap the range and have a leader, in key order. */
   regionsIn(range: KeyRange): ValueOrPromise<readonly LedRegion[]>;
-  connect(storeId: StoreId, follower: FeedFollower): FeedStream;
+  connect(storeId: StoreId, follower: FeedSubscriber): FeedStream;
   /** Versions at or below it may be gone. */
   gcSafePoint(): ValueOrPromise<Ts>;
   /**
@@ -72,7 +72,7 @@ const NO_REGION = 0 as RegionId;
 
 export class Subscription implements FeedSubscription {
   readonly #request: FeedRequest;
-  readonly #stores: FollowedStores;
+  readonly #stores: FeedStores;
   readonly #timers: Timers;
   readonly #streams = new Map<StoreId, FeedStream>();
   readonly #registered = new Map<number, Registered>();
@@ -93,7 +93,7 @@ export class Subscription implements FeedSubscription {
   #taking: Promise<void> | undefined;
   #end: Error | undefined;
 
-  constructor(request: FeedRequest, stores: FollowedStores, timers: Timers) {
+  constructor(request: FeedRequest, stores: FeedStores, timers: Timers) {
     this.#request = request;
     this.#stores = stores;
     this.#timers = timers;

@@ -10,7 +10,7 @@ import { endOf } from '../kv/key-tree.ts';
  * The key bytes that hold the column family, the low bytes of the table id, and the row or index marker. Any other
  * bytes would be correct, but less selective.
  */
-const TELLING_PLACES = [0, 8, 9, 11];
+const BUCKET_BYTES = [0, 8, 9, 11];
 const KINDS = 251;
 
 export class KeySpans {
@@ -22,7 +22,7 @@ export class KeySpans {
 
   add(key: Key): void {
     let kind = 0;
-    for (const at of TELLING_PLACES) if (at < key.length) kind = (kind * 31 + key.charCodeAt(at)) % KINDS;
+    for (const at of BUCKET_BYTES) if (at < key.length) kind = (kind * 31 + key.charCodeAt(at)) % KINDS;
     const span = this.#spans.get(kind);
     if (span === undefined) this.#spans.set(kind, { first: key, last: key });
     else if (key > span.last) span.last = key;

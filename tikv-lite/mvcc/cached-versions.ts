@@ -37,12 +37,12 @@ export function cachedRecord(kv: KvReader, key: Key, high: number, low: number):
  * followed directly by the removal of its lock, while a replaced version is followed by its replacement or stands
  * alone.
  */
-export function isBehindNewest(operation: WriteOperation, next: WriteOperation | undefined): boolean {
+export function isOutOfOrderVersion(operation: WriteOperation, next: WriteOperation | undefined): boolean {
   if (operation.kind !== 'put' || operation.key.charCodeAt(0) !== HISTORY) return false;
   return next?.kind === 'delete' && next.key.charCodeAt(0) === LOCK;
 }
 
 /** Returns the `d` key whose cached version chain the operation makes incomplete. */
 export function rewrittenBy(operation: WriteOperation, next: WriteOperation | undefined): Key | undefined {
-  return isBehindNewest(operation, next) ? dataKey(versionedUserKey(operation.key)) : undefined;
+  return isOutOfOrderVersion(operation, next) ? dataKey(versionedUserKey(operation.key)) : undefined;
 }

@@ -13,7 +13,7 @@ import { RecordAllocator } from '../kv/record-allocator.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
 import { dataKey, escapeKey, lockKey, movedCopyKey, STATUS_FAMILY } from './keys.ts';
 import { encodeLock, hasRecord, type Lock } from './lock.ts';
-import { type AlikeLocks, entryBatch, type KeyedValue, lockBatch, versionBatch } from './sorted-batches.ts';
+import { entryBatch, type KeyedValue, type LockGroup, lockBatch, versionBatch } from './sorted-batches.ts';
 import { descendingTs } from './timestamp.ts';
 import {
   commitTsOf,
@@ -65,7 +65,7 @@ export class Changes {
   readonly operations: WriteOperation[] = [];
   readonly locks: LockChange[] = [];
   /** The prewrite locks of a large transaction, in addition to `locks`. They replace at most its pessimistic locks. */
-  storedLocks: readonly AlikeLocks[] | undefined;
+  storedLocks: readonly LockGroup[] | undefined;
   readonly growths: Growth[] = [];
   /** Bytes the operations will take in the log, roughly. */
   sizeBytes = 0;
@@ -88,7 +88,7 @@ export class Changes {
   }
 
   /** May be called only once, with ascending keys. */
-  putStoredLocks(groups: readonly AlikeLocks[]): void {
+  putStoredLocks(groups: readonly LockGroup[]): void {
     this.storedLocks = groups;
     this.#putRun(lockBatch(groups));
   }

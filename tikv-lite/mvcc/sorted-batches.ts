@@ -58,13 +58,13 @@ export function entryBatch(entries: FixedWidthPairs): SortedBatch {
 }
 
 /** Consecutive locks of one transaction that differ only in kind, value and order. */
-export interface AlikeLocks {
+export interface LockGroup {
   readonly model: Lock;
   readonly mutations: readonly LockedWrite[];
 }
 
-export function lockBatch(groups: readonly AlikeLocks[]): SortedBatch {
-  const headOf = ({ model }: AlikeLocks, order?: number): Uint8Array =>
+export function lockBatch(groups: readonly LockGroup[]): SortedBatch {
+  const headOf = ({ model }: LockGroup, order?: number): Uint8Array =>
     encodeLock({ ...model, value: undefined, order });
   const heads = groups.map((group) => ({ plain: headOf(group), ordered: headOf(group, 0) }));
   const room = { pairs: 0, bytes: 0 };

@@ -118,7 +118,7 @@ export function checkpointItems(replicas: readonly RegionCheckpoint[]): LogItem[
 }
 
 /** The newest complete checkpoint in the log, and the parts of the one that is being read or written. */
-export class CheckpointBook {
+export class CheckpointTracker {
   #replicas: Map<RegionId, RegionCheckpoint> | undefined;
   #parts: RegionCheckpoint[] | undefined;
   #partsSegment = 0;

@@ -7,7 +7,7 @@
 import type { Timers } from '../../base/index.ts';
 
 /** How long a new commit index waits for an append message to carry it. */
-const COMMIT_NEWS_MS = 4;
+const BROADCAST_DELAY_MS = 4;
 
 /** The part of a replica that the broadcast uses. */
 export interface Committer {
@@ -32,7 +32,7 @@ export class CommitBroadcast<Peer extends Committer> {
     if (hadEntries && this.#peers.has(peer)) this.#talking.add(peer);
     if (!peer.raft.hasUnsentCommit || this.#peers.has(peer)) return;
     this.#peers.add(peer);
-    if (this.#peers.size === 1) this.#timers.after(COMMIT_NEWS_MS, () => this.#tell());
+    if (this.#peers.size === 1) this.#timers.after(BROADCAST_DELAY_MS, () => this.#tell());
   }
 
   #tell(): void {

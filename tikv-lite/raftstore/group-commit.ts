@@ -10,7 +10,7 @@ const BUSY_TURN_MS = 0.03;
 const MAX_DELAY_MS = 1.5;
 
 /** Calls `begin` in the first event-loop iteration that follows an idle one, or after the maximum delay. */
-export function afterBusyTurns(
+export function afterGroupCommitDelay(
   clock: Pick<Clock, 'monotonicMs'>,
   timers: Pick<Timers, 'nextTurn'>,
   begin: () => void,

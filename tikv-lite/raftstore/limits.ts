@@ -96,7 +96,7 @@ export const MAX_TICKS_AT_ONCE = 5;
 /** A store counts as alive if it was heard within this time, which is less than late ticks can catch up. */
 export const ALIVE_MS = 4 * TICK_MS;
 /** The most time between two ticks that counts towards the silence of other stores. */
-export const MAX_ATTENTION_MS = 2 * TICK_MS;
+export const MAX_COUNTED_TICK_GAP_MS = 2 * TICK_MS;
 /** How long a leader may be silent while its store is alive. */
 export const LATE_LEADER_MS = 3000;
 /** The minimum delay before a candidate that would lose asks for votes again. */
@@ -114,7 +114,7 @@ export const MAX_WAITING_READS = 8192;
 /** The limit on a replica's concurrent read index requests. Reads that arrive meanwhile share the next one. */
 export const MAX_READ_ROUNDS = 4;
 /** The limit on pending read index requests at a leader. Further ones are dropped and retried. */
-export const MAX_ASKED_READS = 1024;
+export const MAX_PENDING_READ_INDEXES = 1024;
 
 /** A peer that a leader has not heard of for so long is reported as down. */
 export const DOWN_AFTER_MS = 10_000;
@@ -126,7 +126,7 @@ export const HIBERNATE_TICKS = 3 * ELECTION_TICKS;
 /** How often a sleeping follower asks the others whether it is still a member. */
 export const STALE_CHECK_MS = 10 * 60_000;
 /** How often an awake follower without a leader makes the same check. */
-export const UNLED_TICKS = 10 * ELECTION_TICKS;
+export const LEADERLESS_TICKS = 10 * ELECTION_TICKS;
 /** The number of tombstones kept. Once one is evicted, this store no longer notifies the stale peers of that region. */
 export const MAX_TOMBSTONES = 16_384;
 /** The minimum interval between a replica's stale peer checks. */
@@ -151,4 +151,4 @@ export const SNAPSHOT_STALL_MS = 30_000;
  * How often the leader of a merge source that cannot determine its target's state transfers leadership to another
  * member.
  */
-export const PASS_ON_TICKS = 5 * ELECTION_TICKS;
+export const MERGE_TRANSFER_TICKS = 5 * ELECTION_TICKS;

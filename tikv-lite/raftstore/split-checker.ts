@@ -154,7 +154,7 @@ export class SplitChecker {
       await this.#requests?.requestSplit(region, keys);
       this.#options.logger?.info({ regionId, parts: keys.length + 1, reason }, 'a region was split');
     } catch (error) {
-      this.#options.logger?.info({ regionId, reason, err: error }, 'a region could not be split');
+      this.#options.logger?.info({ regionId, reason, err: error }, 'failed to split a region');
     }
   }
 }

@@ -3,7 +3,7 @@
  * ticks while messages wait unread, and that second says nothing about the other stores.
  */
 
-import { MAX_ATTENTION_MS } from './limits.ts';
+import { MAX_COUNTED_TICK_GAP_MS } from './limits.ts';
 
 export class StallTolerantClock {
   readonly #monotonicMs: () => number;
@@ -16,7 +16,7 @@ export class StallTolerantClock {
   }
 
   get nowMs(): number {
-    return this.#passedMs + Math.min(this.#monotonicMs() - this.#tickedAtMs, MAX_ATTENTION_MS);
+    return this.#passedMs + Math.min(this.#monotonicMs() - this.#tickedAtMs, MAX_COUNTED_TICK_GAP_MS);
   }
 
   /** The store reads pending messages between two calls. */

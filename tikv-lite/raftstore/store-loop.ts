@@ -16,7 +16,7 @@ import type { GroupPart } from './checkpointer.ts';
 import { CommitBroadcast } from './commit-broadcast.ts';
 import { DiskSpace } from './disk-space.ts';
 import type { FlowControl } from './flow-control.ts';
-import { afterBusyTurns } from './group-commit.ts';
+import { afterGroupCommitDelay } from './group-commit.ts';
 import { MAX_ENGINE_PENDING_BYTES, MAX_ROUNDS_PER_ITERATION } from './limits.ts';
 import { type LogItem, writeLength } from './log/log-items.ts';
 import type { RaftLog } from './log/raft-log.ts';
@@ -201,7 +201,7 @@ export class StoreLoop<P extends LoopPeer> {
     this.#isScheduled = true;
     const { clock, timers } = this.#host.env;
     // Only a standalone store delays for group commit. In a cluster the delay would hold back Raft messages.
-    if (this.#host.transport === noTransport) afterBusyTurns(clock, timers, this.#scheduled);
+    if (this.#host.transport === noTransport) afterGroupCommitDelay(clock, timers, this.#scheduled);
     else timers.nextTurn(this.#scheduled);
   }
 

@@ -42,7 +42,7 @@ import {
   MAX_HELD_MESSAGES,
   MAX_LOG_SEGMENTS,
   MAX_LONE_ENTRY_BYTES,
-  PASS_ON_TICKS,
+  MERGE_TRANSFER_TICKS,
   SNAPSHOT_BYTES_PER_SECOND,
   TICK_MS,
 } from './limits.ts';
@@ -57,7 +57,7 @@ import { PeerDirectory } from './peer-directory.ts';
 import { applyStateWrite, INITIAL_INDEX, INITIAL_TERM } from './region.ts';
 import { type RegionAdmin, RegionError, type RegionErrorKind, type RegionObserver } from './region-kv.ts';
 import { ReplicaClock } from './replica-clock.ts';
-import { Pacer } from './snapshot/rate-limiter.ts';
+import { ByteRateLimiter } from './snapshot/rate-limiter.ts';
 import { SnapshotReceiver } from './snapshot/receiving.ts';
 import { SnapshotSender } from './snapshot/sending.ts';
 import type { StagingArea } from './snapshot/staging.ts';
@@ -215,7 +215,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
       engine,
       timers: env.timers,
       transport,
-      pacer: new Pacer(env.clock, env.timers, SNAPSHOT_BYTES_PER_SECOND),
+      pacer: new ByteRateLimiter(env.clock, env.timers, SNAPSHOT_BYTES_PER_SECOND),
       logger,
       isSettled: () => this.#loop.isSettled,
       wake: (peer) => this.wake(peer),
@@ -543,7 +543,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
         ? end && { epoch: end.region.epoch, installedVersion: end.installedVersion }
         : { epoch: target.epoch, installedVersion: target.installation.version };
     if (witness !== undefined && hasPassed(expected.epoch, source.epoch, witness)) source.merging.rollBack();
-    else if (this.#clock.ticks % PASS_ON_TICKS === 0) {
+    else if (this.#clock.ticks % MERGE_TRANSFER_TICKS === 0) {
       this.#stale.ask(source);
       source.leadership.transferToAny();
     }
@@ -555,7 +555,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
    * by now. If the local leader cannot supply them, another member may.
    */
   #bringTogether(source: Peer, target: Peer): void {
-    if (!source.isLeader || this.#clock.ticks % PASS_ON_TICKS !== 0) return;
+    if (!source.isLeader || this.#clock.ticks % MERGE_TRANSFER_TICKS !== 0) return;
     const leaderStore = target.leader?.storeId;
     if (leaderStore !== this.storeId || source.merging.missingEntries() === undefined)
       source.leadership.transferToAny(leaderStore);

@@ -6,7 +6,7 @@
 
 import { NO_TS, type RegionId, type Ts } from '../../base/index.ts';
 import { cdcpb, type GrpcServer, kvrpcpb, type MessageStream } from '../../base/rpc/index.ts';
-import type { FeedEvent, FeedFollower, FeedStream } from '../feed/region-feed.ts';
+import type { FeedEvent, FeedStream, FeedSubscriber } from '../feed/region-feed.ts';
 import type { RegionFeeds } from '../feed/region-feeds.ts';
 import { userRangeOf } from '../raftstore/region-keys.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
@@ -27,7 +27,7 @@ export function addChangeDataService(server: GrpcServer, options: ChangeDataServ
   server.add(cdcpb.ChangeDataDefinition, { eventFeed: serve });
 }
 
-class Conversation implements FeedFollower {
+class Conversation implements FeedSubscriber {
   readonly #stream: Stream;
   readonly #clusterId: bigint;
   readonly #feed: FeedStream;

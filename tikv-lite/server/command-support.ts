@@ -15,13 +15,13 @@ export interface RegionsOfStore {
 }
 
 /** Wraps a function as a command handler that reports every error in the response, so that each request gets one. */
-export type Answering = <Request, Response>(
+export type CommandWrapper = <Request, Response>(
   type: { decode(bytes: Uint8Array): Response; create(base: never): unknown },
   run: (request: Request) => Promise<NoInfer<Response>>,
 ) => (request: Request) => Promise<Response>;
 
 /** Errors other than region errors are bugs. They are logged, and the client retries. */
-export function answerer(logger: Logger | undefined): Answering {
+export function answerer(logger: Logger | undefined): CommandWrapper {
   return (type, run) => {
     const create = type.create as (base: { regionError: errorpb.Error }) => Awaited<ReturnType<typeof run>>;
     return async (request) => {

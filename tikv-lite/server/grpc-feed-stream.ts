@@ -9,7 +9,13 @@ import type { PdClient } from '../../pd/index.ts';
 import type { ClusterStorage } from '../client/cluster-storage.ts';
 import type { ChangeFeed, CommittedChange } from '../feed/change-feed.ts';
 import { feedOfCluster } from '../feed/cluster-feed.ts';
-import type { DecidedTransaction, FeedEvent, FeedFollower, FeedRegistration, FeedStream } from '../feed/region-feed.ts';
+import type {
+  DecidedTransaction,
+  FeedEvent,
+  FeedRegistration,
+  FeedStream,
+  FeedSubscriber,
+} from '../feed/region-feed.ts';
 import { regionRangeOf } from '../raftstore/region-keys.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import { NO_BYTES } from './convert/basics.ts';
@@ -26,7 +32,7 @@ export interface GrpcFeedOptions extends StoreConnections {
 /** The change feed of a cluster, with a connection to each store for each subscription. */
 export function openGrpcFeed(options: GrpcFeedOptions): ChangeFeed {
   const { pd, timers, storage } = options;
-  const connect = (storeId: StoreId, follower: FeedFollower): FeedStream =>
+  const connect = (storeId: StoreId, follower: FeedSubscriber): FeedStream =>
     new GrpcFeedStream(options, pd.clusterId, storeId, follower);
   return feedOfCluster({
     pd,
@@ -60,7 +66,7 @@ const NO_REQUEST: Omit<cdcpb.ChangeDataRequest, 'header'> = {
 
 class GrpcFeedStream implements FeedStream {
   readonly #header: cdcpb.Header;
-  readonly #follower: FeedFollower;
+  readonly #follower: FeedSubscriber;
   /** By request id and region on the wire. */
   readonly #asked = new Map<string, Asked>();
   #channel: GrpcChannel | undefined;
@@ -69,7 +75,7 @@ class GrpcFeedStream implements FeedStream {
   #unsent: cdcpb.ChangeDataRequest[] = [];
   #isClosed = false;
 
-  constructor(options: StoreConnections, clusterId: bigint, storeId: StoreId, follower: FeedFollower) {
+  constructor(options: StoreConnections, clusterId: bigint, storeId: StoreId, follower: FeedSubscriber) {
     this.#header = { clusterId, ticdcVersion: '8.5.0' };
     this.#follower = follower;
     this.#open(options, storeId).catch((error: unknown) => this.#lose(error));

@@ -58,7 +58,7 @@ export async function joinCluster(options: JoinOptions): Promise<StoreIdentity> 
   if (record !== undefined && record.clusterId !== String(pd.clusterId)) {
     throw new StoreError('mismatch', `${directory} belongs to cluster ${record.clusterId}, not ${pd.clusterId}`);
   }
-  const isMade = await untilAnswered(options, () => pd.isBootstrapped());
+  const isMade = await retryUntilPdResponds(options, () => pd.isBootstrapped());
   if (record === undefined) {
     record = await newRecord(options, isMade);
     await disk.replaceFile(path, Buffer.from(`${JSON.stringify(record)}\n`));
@@ -86,7 +86,7 @@ async function readRecord(disk: Disk, path: string): Promise<JoinRecord | undefi
 
 async function newRecord(options: JoinOptions, isMade: boolean): Promise<JoinRecord> {
   const { pd } = options;
-  const firstId = await untilAnswered(options, () => pd.allocateIds(isMade ? 1 : 3));
+  const firstId = await retryUntilPdResponds(options, () => pd.allocateIds(isMade ? 1 : 3));
   const identity = { clusterId: String(pd.clusterId), storeId: firstId as StoreId };
   if (isMade) return identity;
   const region: Region = {
@@ -102,18 +102,18 @@ async function newRecord(options: JoinOptions, isMade: boolean): Promise<JoinRec
 async function bootstrap(options: JoinOptions, storeId: StoreId, region: Region): Promise<boolean> {
   const { pd, store, logger } = options;
   try {
-    await untilAnswered(options, () => pd.bootstrap({ ...store, storeId }, region));
+    await retryUntilPdResponds(options, () => pd.bootstrap({ ...store, storeId }, region));
     return true;
   } catch (error) {
     if (!(error instanceof PdError) || error.kind !== 'already-bootstrapped') throw error;
   }
-  const known = await untilAnswered(options, () => pd.getRegionById(region.regionId));
+  const known = await retryUntilPdResponds(options, () => pd.getRegionById(region.regionId));
   logger?.info({ storeId, isFirst: known !== undefined }, 'the cluster is bootstrapped already');
   return known !== undefined;
 }
 
 /** Repeats a request while PD is unreachable. */
-export async function untilAnswered<T>(
+export async function retryUntilPdResponds<T>(
   { timers, logger }: Pick<JoinOptions, 'timers' | 'logger'>,
   request: () => Promise<T>,
 ): Promise<T> {

@@ -10,16 +10,16 @@ export const RAFT_RECONNECT_MS = 200;
 /** The cap on the backoff for connecting in advance to an idle store, in skipped attempts. */
 export const MAX_SKIPPED_ATTEMPTS = 15;
 /** How long to wait for PD to resolve a store's address before the cached one is used. */
-export const ADDRESS_PATIENCE_MS = 100;
+export const ADDRESS_LOOKUP_TIMEOUT_MS = 100;
 /** The timeout for sending a snapshot. */
 export const SNAPSHOT_TIMEOUT_MS = 15 * 60 * 1000;
 
 /** Regions that are split off in one step, which is one entry of the log. */
 export const SPLITS_PER_STEP = 8;
 /** The pause between two split steps, as a multiple of the step's duration, for an idle region and for one in use. */
-export const RESTS_PER_STEP = 2;
-export const RESTS_PER_STEP_IN_USE = 32;
-export const MAX_SPLIT_REST_MS = 1000;
+export const SPLIT_PAUSE_FACTOR = 2;
+export const SPLIT_PAUSE_FACTOR_IN_USE = 32;
+export const MAX_SPLIT_PAUSE_MS = 1000;
 
 /** The limit on commands in flight on one BatchCommands stream. Beyond it the stream is paused. */
 export const MAX_COMMANDS_IN_FLIGHT = 8192;

@@ -29,7 +29,7 @@ import {
   type StoreHeartbeat,
 } from '../../pd/index.ts';
 import { type RegionAdmin, RegionError, type RegionKv, type RegionObserver } from '../raftstore/region-kv.ts';
-import { untilAnswered } from './join-cluster.ts';
+import { retryUntilPdResponds } from './join-cluster.ts';
 import { RecoveryWorker } from './recovery-worker.ts';
 import { splitInSteps } from './split-in-steps.ts';
 import { StoreFlowMeter } from './store-flow.ts';
@@ -43,7 +43,7 @@ export interface ReportedStore {
   readonly recovery: { carryOut(orders: RecoveryOrders): Promise<Inventory> };
 }
 
-export type StoreFigures = Omit<StoreHeartbeat, 'storeId' | 'regionCount' | 'leaderCount' | 'flow'>;
+export type StoreUsage = Omit<StoreHeartbeat, 'storeId' | 'regionCount' | 'leaderCount' | 'flow'>;
 
 export interface PdWorkerOptions {
   readonly clock: Clock;
@@ -52,7 +52,7 @@ export interface PdWorkerOptions {
   /** How others reach the store. */
   readonly descriptor: StoreDescriptor;
   /** Returns the store's space and load statistics. */
-  readonly figures: () => Promise<StoreFigures>;
+  readonly figures: () => Promise<StoreUsage>;
   /** Chooses the split keys if PD gives none. Returns region keys, or none if the region is too small. */
   readonly findSplitKeys?: (region: RegionKv) => Promise<readonly Key[]>;
   /** The interval of region heartbeats. The default is 60. */
@@ -99,7 +99,7 @@ export class PdWorker implements RegionObserver {
   /** Registers the store, waiting for PD if necessary, and starts the heartbeats. Rejects with PdError. */
   async start(store: ReportedStore): Promise<void> {
     const { descriptor } = this.#options;
-    await untilAnswered(this.#options, async () => {
+    await retryUntilPdResponds(this.#options, async () => {
       if (!this.#rounds.isClosed) await this.#pd.putStore(descriptor);
     });
     if (this.#rounds.isClosed) return;

@@ -7,7 +7,7 @@
 
 import { type Clock, type Key, pause, type Timers } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
-import { MAX_SPLIT_REST_MS, RESTS_PER_STEP, RESTS_PER_STEP_IN_USE, SPLITS_PER_STEP } from './limits.ts';
+import { MAX_SPLIT_PAUSE_MS, SPLIT_PAUSE_FACTOR, SPLIT_PAUSE_FACTOR_IN_USE, SPLITS_PER_STEP } from './limits.ts';
 
 /** Splits a region at ascending keys and returns the parts in key order. The last part keeps the region id. */
 type Split = (region: Region, keys: readonly Key[]) => Promise<readonly Region[]>;
@@ -35,9 +35,9 @@ export async function splitInSteps(
     done.push(...parts.slice(0, -1));
     rest = parts.at(-1) ?? rest;
     if (at + SPLITS_PER_STEP >= keys.length) break;
-    const rests = requests() > requestsBefore ? RESTS_PER_STEP_IN_USE : RESTS_PER_STEP;
+    const rests = requests() > requestsBefore ? SPLIT_PAUSE_FACTOR_IN_USE : SPLIT_PAUSE_FACTOR;
     requestsBefore = requests();
-    await pause(timers, Math.min(rests * (clock.monotonicMs() - beganMs), MAX_SPLIT_REST_MS));
+    await pause(timers, Math.min(rests * (clock.monotonicMs() - beganMs), MAX_SPLIT_PAUSE_MS));
   }
   return [...done, rest];
 }

@@ -3,7 +3,7 @@
 import { type Clock, type Logger, type StoreId, type Timers, type Tracer, within } from '../../base/index.ts';
 import type { RpcSecurity } from '../../base/rpc/index.ts';
 import { type PdClient, PdError } from '../../pd/index.ts';
-import { ADDRESS_PATIENCE_MS } from './limits.ts';
+import { ADDRESS_LOOKUP_TIMEOUT_MS } from './limits.ts';
 
 /** The dependencies of all code that connects to other stores. */
 export interface StoreConnections {
@@ -45,7 +45,7 @@ export class StoreAddress {
       if (error instanceof PdError && error.kind === 'unavailable') return undefined;
       throw error;
     });
-    const address = await within(this.#options.timers, ADDRESS_PATIENCE_MS, answered);
+    const address = await within(this.#options.timers, ADDRESS_LOOKUP_TIMEOUT_MS, answered);
     if (address !== undefined) return address;
     answered.then(
       (found) => {

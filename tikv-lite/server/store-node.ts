@@ -37,7 +37,7 @@ import { SafeTimestamps } from '../txn/safe-timestamps.ts';
 import { StoreKvService } from '../txn/store-kv-service.ts';
 import { WriteQuota } from '../txn/write-quota.ts';
 import { joinCluster, joined } from './join-cluster.ts';
-import { PdWorker, type StoreFigures } from './pd-worker.ts';
+import { PdWorker, type StoreUsage } from './pd-worker.ts';
 
 export interface StoreNodeOptions {
   /** Created if it does not exist. */
@@ -217,7 +217,7 @@ function open(
   });
 }
 
-async function figuresOf(env: Env, directory: string, store: Store | undefined): Promise<StoreFigures> {
+async function figuresOf(env: Env, directory: string, store: Store | undefined): Promise<StoreUsage> {
   const availableBytes = await env.disk.freeBytes(directory);
   const usedBytes = store?.statistics.logBytes ?? 0;
   return {

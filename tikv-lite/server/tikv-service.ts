@@ -22,7 +22,7 @@ import { regionKeyOf } from '../raftstore/region-keys.ts';
 import type { RegionAdmin } from '../raftstore/region-kv.ts';
 import type { RawApiVersion } from '../raw/raw-value.ts';
 import type { KvService } from '../txn/kv-service.ts';
-import { judgeClaims } from '../txn/leader-check.ts';
+import { confirmLeaderClaims } from '../txn/leader-check.ts';
 import type { LockWait } from '../txn/lock-waits.ts';
 import type { SafeTimestamps } from '../txn/safe-timestamps.ts';
 import { type CommandTable, serveBatchCommands } from './batch-commands.ts';
@@ -160,7 +160,7 @@ function storeMethods(
     }),
 
     checkLeader: ({ regions, ts }) => ({
-      regions: judgeClaims(store, safe, regions.map(claimFromProto)).map(BigInt),
+      regions: confirmLeaderClaims(store, safe, regions.map(claimFromProto)).map(BigInt),
       ts,
     }),
 

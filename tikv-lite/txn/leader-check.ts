@@ -36,13 +36,13 @@ export interface LeaderCheckClient {
 }
 
 /** The store that receives the request. */
-export interface JudgingStore {
+export interface LeaderCheckStore {
   region(regionId: RegionId): RegionReplica | undefined;
 }
 
 /** The receiver's side: records the read states and returns the regions for which it agrees about the leader. */
-export function judgeClaims(
-  store: JudgingStore,
+export function confirmLeaderClaims(
+  store: LeaderCheckStore,
   safe: SafeTimestamps,
   claims: readonly LeaderClaim[],
 ): readonly RegionId[] {

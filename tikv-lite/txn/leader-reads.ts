@@ -44,7 +44,7 @@ import type { Latches } from './latches.ts';
 import type { LockedKey, LockTable } from './lock-table.ts';
 import { checkKey, checkKeys, checkRange, epochNotMatch } from './region-checks.ts';
 import type { RegionService } from './region-service.ts';
-import { readInFrontOf } from './scan-before-lock.ts';
+import { readBeforeLock } from './scan-before-lock.ts';
 
 export interface LeaderReadsParts {
   readonly kv: RegionKv;
@@ -213,7 +213,7 @@ export class LeaderReads
     const found = other === undefined || (stored && stored.key < other.key !== reverse) ? stored : other;
     if (found === undefined) return this.#stillHere(readPage(this.#read(), range, at, limit, reverse));
     const { key, lock } = found;
-    const clearPage = this.#stillHere(readInFrontOf(key, this.#read(), range, at, limit, reverse));
+    const clearPage = this.#stillHere(readBeforeLock(key, this.#read(), range, at, limit, reverse));
     return chain(clearPage, (page): ValueOrPromise<ScanPage | LockedRead> => {
       if (page !== undefined) return page;
       if (this.#latches.isFree(key)) return new LockedRead(lockInfo(key, lock));

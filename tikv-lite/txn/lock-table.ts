@@ -14,7 +14,7 @@ import type { Lock, LockInfo } from '../mvcc/lock.ts';
 import { lockInfo } from '../mvcc/lock.ts';
 import { blocksRead } from '../mvcc/read.ts';
 import type { LockView } from '../mvcc/reader.ts';
-import type { AlikeLocks } from '../mvcc/sorted-batches.ts';
+import type { LockGroup } from '../mvcc/sorted-batches.ts';
 import { OnePhaseLocks } from './one-phase-locks.ts';
 import { StoredLocks } from './stored-locks.ts';
 
@@ -87,7 +87,7 @@ export class LockTable implements LockView {
     } else this.publish(key, lock);
   }
 
-  applyStored({ model, mutations }: AlikeLocks): void {
+  applyStored({ model, mutations }: LockGroup): void {
     assert(this.stored.takes(model), 'the locks are of a large transaction');
     const pessimistic = this.#pessimistic;
     for (let i = 0; i < mutations.length; i++) pessimistic.delete(mutations[i]!.key);

@@ -9,7 +9,7 @@ import type { KvReader } from '../kv/kv-engine.ts';
 import { familyRange, LOCK_FAMILY, lockKey, plainUserKey } from '../mvcc/keys.ts';
 import { decodeLock, type LockInfo, lockInfo } from '../mvcc/lock.ts';
 import { blocksRead, LockedRead, type ReadTs, readPage, readValue, type ScanPage } from '../mvcc/read.ts';
-import { readInFrontOf } from './scan-before-lock.ts';
+import { readBeforeLock } from './scan-before-lock.ts';
 
 const LOCK_PAGE = 256;
 
@@ -38,7 +38,7 @@ export async function replicaScan(
 ): Promise<ScanPage | LockedRead> {
   const blocking = await firstBlocking(reader, range, at.ts, reverse, bypass);
   if (blocking === undefined) return readPage(reader, range, at, limit, reverse);
-  const page = await readInFrontOf(blocking.key, reader, range, at, limit, reverse);
+  const page = await readBeforeLock(blocking.key, reader, range, at, limit, reverse);
   return page ?? new LockedRead(blocking);
 }
 

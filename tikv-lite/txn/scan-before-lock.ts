@@ -8,7 +8,7 @@ import { type ReadTs, readPage, type ScanPage } from '../mvcc/read.ts';
  * Reads a page of `range` before the `blocking` key. Its `rest` covers the remainder of the whole range. Returns
  * undefined if no pair precedes the key.
  */
-export function readInFrontOf(
+export function readBeforeLock(
   blocking: Key,
   reader: KvReader,
   range: KeyRange,

@@ -27,7 +27,7 @@ export interface ServedStore {
 }
 
 /** The maximum number of regions in an epoch-not-match error. */
-const MAX_TOLD_REGIONS = 128;
+const MAX_REPORTED_REGIONS = 128;
 /** Bytes of one page of a scan; the caller asks for the rest. */
 const MAX_PAGE_BYTES = 4 << 20;
 
@@ -135,7 +135,7 @@ export class StoreKvService implements KvService {
     const own = regions.findIndex(({ regionId }) => regionId === kv.regionId);
     const found = [kv.region];
     for (const step of [-1, 1]) {
-      for (let at = own + step; found.length < MAX_TOLD_REGIONS; at += step) {
+      for (let at = own + step; found.length < MAX_REPORTED_REGIONS; at += step) {
         const region = regions[at]?.region;
         if (region === undefined || region.peers.length === 0) break;
         found.push(region);

@@ -12,10 +12,10 @@ import { type Key, MAX_TS, NO_TS, type Ts } from '../../base/index.ts';
  * Byte 8 is the low byte of the table id. It only selects a bucket, so any other byte would be correct, but less
  * selective.
  */
-const TELLING_PLACE = 8;
+const BUCKET_BYTE = 8;
 
 function groupOf(key: Key): number {
-  return key.length <= TELLING_PLACE ? 0 : ((key.charCodeAt(0) & 3) << 8) | key.charCodeAt(TELLING_PLACE);
+  return key.length <= BUCKET_BYTE ? 0 : ((key.charCodeAt(0) & 3) << 8) | key.charCodeAt(BUCKET_BYTE);
 }
 
 export class TableWriteTimes {

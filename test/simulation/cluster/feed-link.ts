@@ -4,7 +4,7 @@
  */
 
 import { feedOfCluster } from '../../../tikv-lite/feed/cluster-feed.ts';
-import type { FeedEvent, FeedFollower, FeedStream } from '../../../tikv-lite/feed/region-feed.ts';
+import type { FeedEvent, FeedStream, FeedSubscriber } from '../../../tikv-lite/feed/region-feed.ts';
 import type { ChangeFeed, ClusterStorage } from '../../../tikv-lite/index.ts';
 import type { Host } from './host.ts';
 import type { RemotePd } from './remote-pd.ts';
@@ -28,16 +28,16 @@ export function feedFor(
   });
 }
 
-class Connection implements FeedStream, FeedFollower {
+class Connection implements FeedStream, FeedSubscriber {
   readonly #cluster: ClusterWorld;
   readonly #host: Host;
   readonly #store: StoreProcess | undefined;
   readonly #life: number;
-  readonly #follower: FeedFollower;
+  readonly #follower: FeedSubscriber;
   readonly #stream: FeedStream | undefined;
   #isOpen = true;
 
-  constructor(cluster: ClusterWorld, host: Host, store: StoreProcess | undefined, follower: FeedFollower) {
+  constructor(cluster: ClusterWorld, host: Host, store: StoreProcess | undefined, follower: FeedSubscriber) {
     this.#cluster = cluster;
     this.#host = host;
     this.#store = store;

@@ -4,7 +4,7 @@ import { DiskError, type RegionId, type SeededRandom, type StoreId, type Ts } fr
 import { PdError } from '../../../pd/index.ts';
 import type { SplitLimits } from '../../../tikv-lite/raftstore/split-checker.ts';
 import type { DeadlockRequest } from '../../../tikv-lite/txn/deadlock-service.ts';
-import { judgeClaims, type LeaderClaim } from '../../../tikv-lite/txn/leader-check.ts';
+import { confirmLeaderClaims, type LeaderClaim } from '../../../tikv-lite/txn/leader-check.ts';
 import { TimestampOrder } from '../check/timestamps.ts';
 import type { DriverComponents } from '../drivers/driver-process.ts';
 import { SimulatedWorld } from '../env/index.ts';
@@ -157,7 +157,7 @@ export class ClusterWorld {
     if (store === undefined) throw new Error(`store ${storeId} is not known`);
     return await this.fabric.call(from, store.host, LEADER_CHECK_TIMEOUT_MS, async () => {
       const { node } = store.running;
-      return judgeClaims(node.store, node.safe, claims);
+      return confirmLeaderClaims(node.store, node.safe, claims);
     });
   }
 

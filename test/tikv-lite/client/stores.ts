@@ -28,7 +28,7 @@ import {
   type StoreClient,
   StoreUnreachableError,
 } from '../../../tikv-lite/txn/kv-service.ts';
-import { judgeClaims, type LeaderClaim } from '../../../tikv-lite/txn/leader-check.ts';
+import { confirmLeaderClaims, type LeaderClaim } from '../../../tikv-lite/txn/leader-check.ts';
 import { RegionHost } from '../../../tikv-lite/txn/region-host.ts';
 import { type ResolvedTsOptions, ResolvedTsWorker } from '../../../tikv-lite/txn/resolved-ts-worker.ts';
 import { SafeTimestamps } from '../../../tikv-lite/txn/safe-timestamps.ts';
@@ -239,7 +239,7 @@ export class Stores {
     await travels();
     if (this.isCut(from, to)) throw new Error('the message is lost');
     const { store } = this.cluster.node(to);
-    const agreed = judgeClaims(store, this.safe(to), claims);
+    const agreed = confirmLeaderClaims(store, this.safe(to), claims);
     await travels();
     return agreed;
   }

@@ -5,7 +5,7 @@
 
 import type { SeededRandom, StoreId } from '../../../base/index.ts';
 import { feedOfCluster } from '../../../tikv-lite/feed/cluster-feed.ts';
-import type { FeedFollower, FeedStream } from '../../../tikv-lite/feed/region-feed.ts';
+import type { FeedStream, FeedSubscriber } from '../../../tikv-lite/feed/region-feed.ts';
 import type { ChangeFeed, ClusterStorage } from '../../../tikv-lite/index.ts';
 import type { Stores } from '../client/stores.ts';
 
@@ -22,7 +22,7 @@ export class WireFeeds {
     this.#stores = stores;
     this.#random = random;
     const { timers } = stores.world.machine('follower');
-    const connect = (storeId: StoreId, follower: FeedFollower): FeedStream => this.#connect(storeId, follower);
+    const connect = (storeId: StoreId, follower: FeedSubscriber): FeedStream => this.#connect(storeId, follower);
     this.feed = feedOfCluster({
       pd: stores.pd,
       timers,
@@ -37,7 +37,7 @@ export class WireFeeds {
       if (storeId === undefined || connection.storeId === storeId) connection.cut();
   }
 
-  #connect(storeId: StoreId, follower: FeedFollower): FeedStream {
+  #connect(storeId: StoreId, follower: FeedSubscriber): FeedStream {
     const { queue } = this.#stores.world;
     let isOpen = true;
     const later = (work: () => void): void => {

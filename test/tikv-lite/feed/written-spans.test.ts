@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, MIN_KEY, NO_TS, type RegionId, type TableId, type Ts } from '../../../base/index.ts';
 import { encodeIntHandle, recordKey } from '../../../engine/index.ts';
-import { decodeKeptWrites, encodeKeptWrites } from '../../../tikv-lite/feed/persisted-writes.ts';
+import { decodePersistedWrites, encodePersistedWrites } from '../../../tikv-lite/feed/persisted-writes.ts';
 import { RecentWrites } from '../../../tikv-lite/feed/recent-writes.ts';
 import { rangeContains } from '../../../tikv-lite/kv/key-tree.ts';
 import { versionBatch } from '../../../tikv-lite/mvcc/sorted-batches.ts';
@@ -21,7 +21,7 @@ function restored(kept: Parameters<RecentWrites['restore']>[0] = { wholeAbove: N
 }
 
 function restarted(recent: RecentWrites): RecentWrites {
-  return restored(decodeKeptWrites(encodeKeptWrites([{ checkpoint: 'c', ...recent.keep(0)! }]))[0]);
+  return restored(decodePersistedWrites(encodePersistedWrites([{ checkpoint: 'c', ...recent.keep(0)! }]))[0]);
 }
 
 function commit(recent: RecentWrites, keys: readonly Key[], ts: number, asRun = false): void {
@@ -84,9 +84,9 @@ test('what a snapshot has brought may lie anywhere, also when the entries of tha
 
 test('a record without a summary tells nothing of where its writes lie, and is the beginning of one that has it', () => {
   const without = Buffer.from('0101016308000000000000003200', 'hex');
-  const all = decodeKeptWrites(without);
+  const all = decodePersistedWrites(without);
   assert.deepEqual(scanned(restored(all[0]), 49), [EVERYTHING]);
-  assert.deepEqual(Buffer.from(encodeKeptWrites(all).subarray(0, without.length)), without);
+  assert.deepEqual(Buffer.from(encodePersistedWrites(all).subarray(0, without.length)), without);
 });
 
 test('a follower that is behind a checkpoint hears of its rows after a crash', async () => {

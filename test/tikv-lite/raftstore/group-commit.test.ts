@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { afterBusyTurns } from '../../../tikv-lite/raftstore/group-commit.ts';
+import { afterGroupCommitDelay } from '../../../tikv-lite/raftstore/group-commit.ts';
 
 /** Returns the number of event-loop iterations, with the given durations, after which the group commit starts. */
 function turnsWaited(turnsMs: readonly number[]): number {
   let nowMs = 0;
   let hasBegun = false;
   const due: (() => void)[] = [];
-  afterBusyTurns({ monotonicMs: () => nowMs }, { nextTurn: (callback) => void due.push(callback) }, () => {
+  afterGroupCommitDelay({ monotonicMs: () => nowMs }, { nextTurn: (callback) => void due.push(callback) }, () => {
     hasBegun = true;
   });
   return (

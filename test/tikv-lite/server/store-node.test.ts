@@ -111,8 +111,5 @@ test('a store of another cluster is refused', async () => {
   const world = new SimulatedWorld(3);
   const open = storeMachine(world, 'store');
   await world.settle((await open(await openDriver(world, 'pd-1'))).close());
-  await assert.rejects(
-    open(await openDriver(world, 'pd-2')),
-    /belongs to cluster \d+, but PD belongs to cluster/,
-  );
+  await assert.rejects(open(await openDriver(world, 'pd-2')), /belongs to cluster \d+, but PD belongs to cluster/);
 });

@@ -18,7 +18,7 @@ import { dataKey } from '../keys.ts';
 import { type Lock, lockInfo, lockKindOf, MANY_LOCKS, type MutationOp, usesAsyncCommit } from '../lock.ts';
 import type { MaxTs } from '../max-ts.ts';
 import type { MvccReader } from '../reader.ts';
-import type { AlikeLocks } from '../sorted-batches.ts';
+import type { LockGroup } from '../sorted-batches.ts';
 import { commitTsOf, isPut, newestStatusOf, newestTsOf, startTsOf } from '../version.ts';
 
 /** What a pessimistic transaction knows about the key: nothing to check, its lock must be there, or check at commit. */
@@ -347,7 +347,7 @@ class Prewrite {
     const { mutations, txnSize, generation = 0 } = this.#request;
     if (txnSize <= MANY_LOCKS || generation > 0 || this.#promisesCommitTs) return undefined;
     if (mutations.length < RUN_MUTATIONS || !areRisingWrites(mutations, checked)) return undefined;
-    const groups: AlikeLocks[] = [];
+    const groups: LockGroup[] = [];
     for (let from = 0, end = 0; from < mutations.length; from = end) {
       end = endOfAlike(checked, from);
       // Keys that were locked individually have no common lock to share.

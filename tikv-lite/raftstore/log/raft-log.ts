@@ -11,7 +11,7 @@
  */
 
 import { assert, ByteWriter, type Disk, DiskError, type RegionId } from '../../../base/index.ts';
-import type { CheckpointBook, RegionCheckpoint } from '../checkpoint.ts';
+import type { CheckpointTracker, RegionCheckpoint } from '../checkpoint.ts';
 import { entryLength, itemLength, type LogItem, writeItem } from './log-items.ts';
 import { RegionLog } from './region-log.ts';
 import type { ReplayedLog } from './replay.ts';
@@ -44,7 +44,7 @@ export class RaftLog {
   /** The segment with the newest hard state and truncation point of each region. */
   readonly #hardStateAt: Map<RegionId, number>;
   readonly #truncatedAt: Map<RegionId, number>;
-  readonly #checkpoint: CheckpointBook;
+  readonly #checkpoint: CheckpointTracker;
   /** The size of the newest checkpoint, as an estimate for the next. */
   #checkpointBytes = 0;
   readonly #recycled: string[] = [];

@@ -4,7 +4,7 @@
  */
 
 import type { Disk, RegionId } from '../../../base/index.ts';
-import { CheckpointBook } from '../checkpoint.ts';
+import { CheckpointTracker } from '../checkpoint.ts';
 import { StoreError } from '../store-error.ts';
 import { type LogItem, readItems } from './log-items.ts';
 import { applyItem, RaftLog, type RaftLogOptions } from './raft-log.ts';
@@ -20,7 +20,7 @@ export interface ReplayedLog {
   readonly spare: Segment | undefined;
   readonly hardStateAt: Map<RegionId, number>;
   readonly truncatedAt: Map<RegionId, number>;
-  readonly checkpoint: CheckpointBook;
+  readonly checkpoint: CheckpointTracker;
   readonly lastGroup: number;
 }
 
@@ -156,7 +156,7 @@ function replay(
   const regions = new Map<RegionId, RegionLog>();
   const hardStateAt = new Map<RegionId, number>();
   const truncatedAt = new Map<RegionId, number>();
-  const checkpoint = new CheckpointBook();
+  const checkpoint = new CheckpointTracker();
   const unfounded = new Map<RegionId, number>();
   for (const [position, { id, scan }] of loaded.entries()) {
     for (const { payload } of scan.records) {

@@ -25,7 +25,7 @@ import { refuseSplit, regionsAfterSplit } from '../region-split.ts';
 import type { ApplyBatch } from './apply-batch.ts';
 import type { LeaderLease } from './leader-lease.ts';
 import type { PeerErrors } from './peer-errors.ts';
-import type { PeerBirth, PeerHost } from './peer-host.ts';
+import type { PeerHost, PeerInitialState } from './peer-host.ts';
 import type { PeerStatistics } from './peer-statistics.ts';
 import type { Proposal } from './proposal-queue.ts';
 import type { Proposals, ProposingReplica } from './proposals.ts';
@@ -80,7 +80,7 @@ export class Applier<R extends ApplyingReplica> {
   constructor(
     peer: R,
     host: ApplyHost<R>,
-    { region, applied, merge }: Pick<PeerBirth, 'region' | 'applied' | 'merge'>,
+    { region, applied, merge }: Pick<PeerInitialState, 'region' | 'applied' | 'merge'>,
     parts: ApplierParts,
   ) {
     this.#peer = peer;

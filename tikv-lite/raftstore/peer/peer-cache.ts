@@ -8,26 +8,26 @@ import { LruCache } from '../../../base/index.ts';
 import type { PeerDescriptor } from '../../../pd/index.ts';
 
 /** Beyond this limit the oldest entry is evicted. */
-const MAX_ACQUAINTANCES = 16;
+const MAX_CACHED_PEERS = 16;
 
 export class PeerCache {
-  readonly #strangers = new LruCache<PeerId, PeerDescriptor>(MAX_ACQUAINTANCES);
+  readonly #peers = new LruCache<PeerId, PeerDescriptor>(MAX_CACHED_PEERS);
 
   find(peerId: PeerId): PeerDescriptor | undefined {
-    return this.#strangers.entries.get(peerId);
+    return this.#peers.entries.get(peerId);
   }
 
   get all(): readonly PeerDescriptor[] {
-    return [...this.#strangers.entries.values()];
+    return [...this.#peers.entries.values()];
   }
 
   meet(sender: PeerDescriptor, members: readonly PeerDescriptor[]): void {
-    if (this.#strangers.entries.has(sender.peerId) || members.some(({ peerId }) => peerId === sender.peerId)) return;
-    this.#strangers.set(sender.peerId, sender);
+    if (this.#peers.entries.has(sender.peerId) || members.some(({ peerId }) => peerId === sender.peerId)) return;
+    this.#peers.set(sender.peerId, sender);
   }
 
   /** Drops peers that have become members. */
   forget(members: readonly PeerDescriptor[]): void {
-    for (const { peerId } of members) this.#strangers.delete(peerId);
+    for (const { peerId } of members) this.#peers.delete(peerId);
   }
 }

@@ -58,7 +58,7 @@ export interface PeerHost<P> {
 }
 
 /** The initial state of a replica. */
-export interface PeerBirth {
+export interface PeerInitialState {
   readonly own: PeerDescriptor;
   /** Has no members while the replica is uninitialized. */
   readonly region: Region;

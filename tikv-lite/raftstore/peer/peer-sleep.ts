@@ -7,7 +7,7 @@
 import type { PeerId } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
 import type { RawNode } from '../../../raft/index.ts';
-import { HEARTBEAT_TICKS, HIBERNATE_TICKS, UNLED_TICKS } from '../limits.ts';
+import { HEARTBEAT_TICKS, HIBERNATE_TICKS, LEADERLESS_TICKS } from '../limits.ts';
 import { isJoint } from '../membership.ts';
 
 /** The replica state, other than Raft's, that the decision depends on. */
@@ -61,7 +61,7 @@ export class PeerSleep {
 
   /** Whether a replica without a leader is due for its periodic stale peer check. */
   get isUnled(): boolean {
-    return this.#unledTicks > 0 && this.#unledTicks % UNLED_TICKS === 0 && !this.#node.isLeader;
+    return this.#unledTicks > 0 && this.#unledTicks % LEADERLESS_TICKS === 0 && !this.#node.isLeader;
   }
 
   /** Records activity. Returns true if the replica was hibernated. */

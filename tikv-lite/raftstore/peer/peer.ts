@@ -22,7 +22,7 @@ import { ForceLeader } from './force-leader.ts';
 import { Leadership } from './leadership.ts';
 import { LogRetention } from './log-retention.ts';
 import { PeerErrors } from './peer-errors.ts';
-import type { PeerBirth, PeerHost } from './peer-host.ts';
+import type { PeerHost, PeerInitialState } from './peer-host.ts';
 import { PeerMerge } from './peer-merge.ts';
 import { PeerRegion } from './peer-region.ts';
 import { PeerSleep } from './peer-sleep.ts';
@@ -55,7 +55,7 @@ export class Peer implements RegionAdmin {
   readonly #firstCommit: number;
   #isRemoved = false;
 
-  constructor(host: PeerHost<Peer>, birth: PeerBirth) {
+  constructor(host: PeerHost<Peer>, birth: PeerInitialState) {
     const { own, region, log, applied, installedVersion = 0, isNewborn } = birth;
     this.#host = host;
     this.peerId = own.peerId;

@@ -13,7 +13,13 @@
 import { MAX_TS, NO_TS, type Ts } from '../../../base/index.ts';
 import { type Message, newMessage, type RawNode } from '../../../raft/index.ts';
 import type { KvReader } from '../../kv/kv-engine.ts';
-import { MAX_ASKED_READS, MAX_READ_ROUNDS, MAX_WAITING_READS, READ_RETRY_MS, READ_TIMEOUT_MS } from '../limits.ts';
+import {
+  MAX_PENDING_READ_INDEXES,
+  MAX_READ_ROUNDS,
+  MAX_WAITING_READS,
+  READ_RETRY_MS,
+  READ_TIMEOUT_MS,
+} from '../limits.ts';
 import type { RegionError, RegionErrorKind, RegionObserver, RegionReplica } from '../region-kv.ts';
 import type { PeerErrors } from './peer-errors.ts';
 
@@ -183,7 +189,7 @@ export class ReadIndex<R extends ReadingReplica> {
   /** Handles a read index request from another replica. */
   asked(question: Message): void {
     const context = question.entries[0]?.data;
-    if (!this.#node.isLeader || !this.#replica.isServing || this.#asked >= MAX_ASKED_READS) return;
+    if (!this.#node.isLeader || !this.#replica.isServing || this.#asked >= MAX_PENDING_READ_INDEXES) return;
     this.#prepared(readTsOf(context), () => {
       if (this.#replica.hasLease) this.#answer(question);
       else this.#node.step(question);

@@ -7,7 +7,7 @@ import { type Timers, within } from '../../../base/index.ts';
 import { SNAPSHOT_STALL_MS } from '../limits.ts';
 
 /** Yields the chunks, and throws if the next one takes longer than `SNAPSHOT_STALL_MS`. */
-export async function* untilSilent(chunks: AsyncIterable<Uint8Array>, timers: Timers): AsyncGenerator<Uint8Array> {
+export async function* withIdleTimeout(chunks: AsyncIterable<Uint8Array>, timers: Timers): AsyncGenerator<Uint8Array> {
   const iterator = chunks[Symbol.asyncIterator]();
   try {
     for (;;) {

@@ -2,7 +2,7 @@
 
 import { type Clock, pause, type Timers } from '../../../base/index.ts';
 
-export class Pacer {
+export class ByteRateLimiter {
   readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #bytesPerSecond: number;

@@ -22,7 +22,7 @@ import { RegionError } from '../region-kv.ts';
 import type { RegionMessage } from '../transport.ts';
 import { writeContents } from './contents.ts';
 import { decodeDescription } from './format.ts';
-import { untilSilent } from './idle-timeout.ts';
+import { withIdleTimeout } from './idle-timeout.ts';
 import type { SnapshotPoint, StagingArea } from './staging.ts';
 
 export type ReceivingPeer = Pick<
@@ -87,7 +87,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     if (this.#receiving.size >= MAX_INCOMING_SNAPSHOTS) throw refusal(regionId, 'too many incoming snapshots');
     this.#receiving.add(regionId);
     try {
-      await this.#host.staging.receive(point, untilSilent(chunks, this.#host.timers));
+      await this.#host.staging.receive(point, withIdleTimeout(chunks, this.#host.timers));
     } finally {
       this.#receiving.delete(regionId);
     }

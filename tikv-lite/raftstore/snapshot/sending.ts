@@ -14,7 +14,7 @@ import type { Peer } from '../peer/peer.ts';
 import type { RegionMessage, StoreTransport } from '../transport.ts';
 import { contentsOf } from './contents.ts';
 import { decodeDescription, encodeDescription } from './format.ts';
-import type { Pacer } from './rate-limiter.ts';
+import type { ByteRateLimiter } from './rate-limiter.ts';
 
 export type SendingPeer = Pick<Peer, 'regionId' | 'isLeader' | 'isRemoved' | 'isMerging' | 'checkpoint' | 'raft'>;
 
@@ -22,7 +22,7 @@ export interface SendingHost<P extends SendingPeer> {
   readonly engine: KvEngine;
   readonly timers: Timers;
   readonly transport: StoreTransport;
-  readonly pacer: Pacer;
+  readonly pacer: ByteRateLimiter;
   readonly logger: Logger | undefined;
   /** Returns whether the engine holds all applied entries. */
   isSettled(): boolean;

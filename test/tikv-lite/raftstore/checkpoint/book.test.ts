@@ -2,7 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key, PeerId, RegionId, StoreId } from '../../../../base/index.ts';
 import { ByteWriter } from '../../../../base/index.ts';
-import { CheckpointBook, checkpointItems, type RegionCheckpoint } from '../../../../tikv-lite/raftstore/checkpoint.ts';
+import {
+  CheckpointTracker,
+  checkpointItems,
+  type RegionCheckpoint,
+} from '../../../../tikv-lite/raftstore/checkpoint.ts';
 import { type LogItem, readItems, writeItem } from '../../../../tikv-lite/raftstore/log/log-items.ts';
 
 function replica(id: number, index: number, state: RegionCheckpoint['state'] = 'normal'): RegionCheckpoint {
@@ -30,7 +34,7 @@ test('a checkpoint reads back as it was written, in parts of bounded size', () =
   const all = [...replicas(2000, 7), replica(3000, 9, 'applying'), replica(3001, 0, 'tombstone')];
   const items = checkpointItems(all);
   assert.ok(items.length > 5);
-  const book = new CheckpointBook();
+  const book = new CheckpointTracker();
   for (const [i, item] of written(items).entries()) book.note(item, 10 + i);
   assert.deepEqual([...(book.replicas?.values() ?? [])], all);
   assert.equal(book.segmentId, 10);
@@ -52,15 +56,15 @@ test('what a replica was merged into, and its last snapshot, read back with it',
   assert.deepEqual(only?.kind === 'checkpoint' ? only.replicas : [], all);
   const applying: LogItem = { kind: 'applying', replica: replica(5, 80, 'applying'), replaced: all.slice(1, 3) };
   assert.deepEqual(written([applying]), [applying]);
-  const book = new CheckpointBook();
+  const book = new CheckpointTracker();
   for (const item of [...checkpointItems(replicas(5, 5)), applying]) book.note(item, 1);
   const states = [...(book.replicas?.values() ?? [])].map(({ state }) => state);
   assert.deepEqual(states, ['normal', 'tombstone', 'tombstone', 'normal', 'applying']);
 });
 
 test('an empty store has a checkpoint, too', () => {
-  assert.equal(new CheckpointBook().replicas, undefined);
-  const book = new CheckpointBook();
+  assert.equal(new CheckpointTracker().replicas, undefined);
+  const book = new CheckpointTracker();
   for (const item of written(checkpointItems([]))) book.note(item, 1);
   assert.equal(book.replicas?.size, 0);
 });
@@ -70,7 +74,7 @@ test('a checkpoint that is cut off anywhere leaves the one before in force', () 
   const after = checkpointItems(replicas(400, 50));
   assert.ok(after.length > 2);
   for (let kept = 0; kept <= after.length; kept++) {
-    const book = new CheckpointBook();
+    const book = new CheckpointTracker();
     for (const item of before) book.note(item, 1);
     for (const item of after.slice(0, kept)) book.note(item, 2);
     const index = kept === after.length ? 50 : 5;
@@ -83,14 +87,14 @@ test('a checkpoint that is cut off anywhere leaves the one before in force', () 
 
 test('the rest of a checkpoint whose beginning is gone has no effect', () => {
   const [, ...rest] = checkpointItems(replicas(400, 5));
-  const book = new CheckpointBook();
+  const book = new CheckpointTracker();
   for (const item of rest) book.note(item, 1);
   book.note({ kind: 'applying', replica: replica(1, 8, 'applying'), replaced: [] }, 1);
   assert.equal(book.replicas, undefined);
 });
 
 test('a snapshot that is being applied stands in the checkpoint until the next one', () => {
-  const book = new CheckpointBook();
+  const book = new CheckpointTracker();
   for (const item of checkpointItems(replicas(3, 5))) book.note(item, 1);
   book.note({ kind: 'applying', replica: replica(2, 80, 'applying'), replaced: [] }, 1);
   assert.deepEqual(

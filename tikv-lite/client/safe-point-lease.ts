@@ -9,7 +9,7 @@
 import { type Clock, NO_TS, type Ts } from '../../base/index.ts';
 import { TransactionError } from './storage.ts';
 
-export class GarbageBound {
+export class SafePointLease {
   #safePoint: Ts = NO_TS;
   readonly #clock: Clock | undefined;
   /** The end of the lease on the monotonic clock. */
