@@ -68,11 +68,11 @@ export class ColumnarRouter implements ColumnarStatus {
   }
 
   statusOf(table: TableInfo): ColumnarReplicaStatus {
-    const shares = this.#others()?.sharesOf(table.id);
-    if (shares === undefined) return this.#replicas.statusOf(table);
-    const isAvailable = shares.every((shard) => shard?.isAvailable === true);
+    const shards = this.#others()?.shardsOf(table.id);
+    if (shards === undefined) return this.#replicas.statusOf(table);
+    const isAvailable = shards.every((shard) => shard?.isAvailable === true);
     const rows = Math.max(1, this.#tableRows(table.id));
-    const progress = shares.map((shard) =>
+    const progress = shards.map((shard) =>
       shard?.isAvailable === true ? 1 : Math.min(0.99, (shard?.loadedRows ?? 0) / rows),
     );
     const sum = (sizes: readonly number[]): number => sizes.reduce((one, other) => one + other, 0);
@@ -81,8 +81,8 @@ export class ColumnarRouter implements ColumnarStatus {
       progress: sum(progress) / progress.length,
       isAutomatic: false,
       reason: undefined,
-      memoryBytes: sum(shares.map((shard) => shard?.memoryBytes ?? 0)),
-      diskBytes: sum(shares.map((shard) => shard?.diskBytes ?? 0)),
+      memoryBytes: sum(shards.map((shard) => shard?.memoryBytes ?? 0)),
+      diskBytes: sum(shards.map((shard) => shard?.diskBytes ?? 0)),
     };
   }
 }

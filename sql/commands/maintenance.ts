@@ -56,7 +56,7 @@ async function mayKill(session: Session, connectionId: number, target: Process |
   const isAdministrator = access.holdsGlobally('SUPER', 'CONNECTION_ADMIN');
   if (isAdministrator && access.holdsGlobally('SYSTEM_USER')) return true;
   const found = target ?? (await server.gateways?.processes())?.find(({ id }) => id === connectionId);
-  // A connection that no gateway has listed is not killed: its gateway may only have failed to answer.
+  // A connection that no gateway has listed is not killed: its gateway may only have failed to respond.
   if (found === undefined) throw sqlErrors.noSuchThread(connectionId);
   if (session.process.ownsConnectionsOf(found.user)) return true;
   if (!isAdministrator) return false;

@@ -154,15 +154,15 @@ export class ImageFunctions implements SessionFunctions {
   readonly statementDigestText = statementDigestText;
 
   sleep(): number {
-    throw new Error('SLEEP runs in the server');
+    throw new Error('SLEEP is not available in a helper process');
   }
 
   getLock(): number | null {
-    throw new Error('user-level locks are in the server');
+    throw new Error('user-level locks are not available in a helper process');
   }
 
   waitForGtids(): number {
-    throw new Error('the binary log is in the server');
+    throw new Error('waiting for GTIDs is not available in a helper process');
   }
 
   releaseLock(): number | null {

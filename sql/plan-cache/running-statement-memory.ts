@@ -1,4 +1,4 @@
-/** Bounds the server-wide memory of the ASTs and plans of long running statements. */
+/** Bounds the server-wide memory of the ASTs and plans of large statements while they run. */
 
 import { type Host, type ValueOrPromise, withFinally } from '../../base/index.ts';
 import type { TypedValue } from '../../engine/index.ts';

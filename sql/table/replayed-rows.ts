@@ -170,6 +170,6 @@ export function replicatedColumns({ columns }: TableInfo): readonly ColumnInfo[]
 /** Rearranges an image from the event's column order to the table's column offsets. */
 export function placeImage(image: RowImage, columns: readonly ColumnInfo[], table: TableInfo): RowImage {
   const placed = new Array<Datum | undefined>(table.columns.length).fill(undefined);
-  for (let i = 0; i < columns.length; i++) placed[defined(columns[i], 'a column').offset] = image[i];
+  for (let i = 0; i < columns.length; i++) placed[defined(columns[i], 'the column exists').offset] = image[i];
   return placed;
 }

@@ -88,7 +88,7 @@ export class ColumnarNodes {
   /**
    * Returns each node's status for a table. An entry is undefined if the node is unreachable or has no shard of it yet.
    */
-  sharesOf(tableId: number): readonly (NodeTable | undefined)[] {
+  shardsOf(tableId: number): readonly (NodeTable | undefined)[] {
     return this.#statuses.map((status) => status?.tables.find(({ id }) => id === tableId));
   }
 
