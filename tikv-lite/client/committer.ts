@@ -186,7 +186,7 @@ class Committer implements HeartBeatSender {
     const maxBytes = this.#context.router.isRemote ? MAX_REMOTE_VALUE_BYTES : MAX_LOCAL_VALUE_BYTES;
     const tooLong = buffer.keyOfValueAbove(maxBytes);
     if (tooLong !== undefined)
-      return this.#giveUp(new TransactionError('too-large', `a value may have ${maxBytes} bytes`, tooLong));
+      return this.#giveUp(new TransactionError('too-large', `a value may have at most ${maxBytes} bytes`, tooLong));
     const few = this.#few;
     const bytes = hasUnlockedInserts === true ? buffer.contentBytes : sizeBytes;
     if (few === undefined || bytes > ONE_PC_MAX_BYTES) return this.#runInBatches();

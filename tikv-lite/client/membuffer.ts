@@ -127,7 +127,7 @@ export class Membuffer {
     const sizeBytes = this.#sizeBytes + entryBytes(key, value) - replacedBytes;
     const undoBytes = this.#undoBytes + (isRecorded ? replacedBytes : 0);
     if (sizeBytes + undoBytes > this.#maxBytes)
-      throw new TransactionError('too-large', `a transaction may buffer ${this.#maxBytes} bytes`);
+      throw new TransactionError('too-large', `a transaction may buffer at most ${this.#maxBytes} bytes`);
     if (isRecorded) {
       recordedAt = this.#undoForgotten + this.#undo.length;
       this.#undo.push({ key, before });
@@ -172,7 +172,8 @@ export class Membuffer {
   #admit(packed: PackedWrites, sizeBytes: number): void {
     const maxBytes = this.#spill?.memoryBytes ?? this.#maxBytes;
     const roomBytes = maxBytes - (this.#spill === undefined ? sizeBytes : packed.memoryBytes);
-    if (roomBytes < 0) throw new TransactionError('too-large', `a transaction may keep ${maxBytes} bytes in memory`);
+    if (roomBytes < 0)
+      throw new TransactionError('too-large', `a transaction may keep at most ${maxBytes} bytes in memory`);
     this.#admittedBytes = sizeBytes + Math.min(roomBytes, ADMITTED_BYTES);
   }
 

@@ -93,5 +93,5 @@ export class DagEvaluation implements EvaluationContext, MemoryTracker {
 }
 
 function unavailable(): never {
-  throw new AssertionError('what depends on a session is not pushed down');
+  throw new AssertionError('session-dependent functions are never pushed down');
 }

@@ -21,7 +21,7 @@ export const REPLY_WARNINGS = 1024;
 /** The scanned rows per page of a stream. Pages grow fourfold from the first size up to the maximum. */
 export const FIRST_PAGE_ROWS = 256;
 export const MAX_PAGE_ROWS = 8192;
-/** The same for DAGs whose replies are smaller than what they read. */
+/** The page sizes for DAGs whose responses are smaller than their input. */
 export const FIRST_REDUCING_PAGE_ROWS = 4096;
 export const MAX_REDUCING_PAGE_ROWS = 131_072;
 /** The size of a store's cache of compiled DAGs. The pages of one execution share an entry. */

@@ -94,7 +94,7 @@ export interface KvEngine extends KvReader {
   recover(): Promise<boolean>;
   /** Removes a range. It is not atomic, so it is only for unreachable data. Rejects with DiskError. */
   destroyRange(range: KeyRange): Promise<void>;
-  /** What the range takes on disk, roughly; recent writes may be missing. */
+  /** Returns the approximate size of the range on disk, which may not include recent writes. */
   approximateSizeBytes(range: KeyRange): ValueOrPromise<number>;
   /** Writes what is pending and releases the files. Reads and writes after it throw. */
   close(): Promise<void>;

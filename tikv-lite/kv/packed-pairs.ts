@@ -41,7 +41,7 @@ export class PackedPairs {
     this.places = new Int32Array(PLACES * expectedPairs);
   }
 
-  /** What the page takes, roughly what its pairs do. */
+  /** The bytes in use, roughly the size of the pairs. */
   get size(): number {
     return this.#filled;
   }

@@ -67,7 +67,7 @@ export class TombstoneRanges {
 
   /** Must be called synchronously with the start of the scan. */
   survey({ start, end }: KeyRange, reverse: boolean): Survey {
-    const span = { start, end: defined(end, 'stretches have ends'), reverse };
+    const span = { start, end: defined(end, 'a tombstone range has an end'), reverse };
     this.#surveys.add(span);
     return {
       end: (passed) => {

@@ -118,7 +118,7 @@ export class MvccReader {
     return this.page(historyRange(key, ts), 1)[0]?.value;
   }
 
-  /** What the transaction that started at `startTs` did to `key`. */
+  /** Returns the outcome on `key` of the transaction that started at `startTs`. */
   transactionRecord(key: Key, startTs: Ts): TransactionRecord {
     const newest = this.newest(key);
     if (newest === undefined) return NONE;

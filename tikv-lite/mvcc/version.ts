@@ -178,7 +178,7 @@ export function statusOnly(status: NewestStatus): Uint8Array {
   return encodeVersion({ kind: 'none', commitTs: NO_TS, startTs: NO_TS, status });
 }
 
-/** What the `s` family says about one transaction on one key. */
+/** The status record of one transaction on one key in the `s` family. */
 export interface TransactionStatus {
   /** 'delete' marks a deletion of a key that had no older version, so that garbage collection finds it. */
   readonly kind: StatusKind;

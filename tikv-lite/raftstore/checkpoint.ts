@@ -40,7 +40,7 @@ const STATES: readonly RegionState[] = ['normal', 'applying', 'tombstone', 'merg
 const HAS_MERGED_INTO = 1 << 4;
 const HAS_INSTALLED_VERSION = 1 << 5;
 const STATE_MASK = HAS_MERGED_INTO - 1;
-/** What goes into one log item at most, unless a single replica takes more. */
+/** The maximum size of one log item, unless a single replica is larger. */
 const PART_BYTES = 16 << 10;
 
 export function writeCheckpoint(writer: ByteWriter, replica: RegionCheckpoint): void {

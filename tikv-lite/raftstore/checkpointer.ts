@@ -47,7 +47,7 @@ export class Checkpointer {
     return queued;
   }
 
-  /** Resolves when nothing is under way. */
+  /** Resolves when no checkpoint is running or queued. */
   async settled(): Promise<void> {
     while (this.isRunning) await (this.#queued ?? this.#running)?.catch(() => {});
   }

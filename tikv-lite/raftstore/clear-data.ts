@@ -20,7 +20,7 @@ export function engineRangesOf(range: KeyRange): readonly KeyRange[] {
   return [...families.map((family) => familyRange(family, userRange)), rawRange(range)];
 }
 
-/** What is left of `range` outside `regions`, which are in key order. */
+/** Returns the parts of `range` that are outside `regions`, which must be in key order. */
 export function uncovered(range: KeyRange, regions: readonly Region[]): readonly KeyRange[] {
   const gaps: KeyRange[] = [];
   let at: Key | undefined = range.start;

@@ -112,7 +112,7 @@ export interface FlowHost {
 }
 
 export class FlowControl {
-  /** Proposals under way in all regions. */
+  /** The proposals in flight in all regions. */
   readonly underWay = new ProposalSum();
   /** Proposals refused so far. */
   refusals = 0;
@@ -124,7 +124,7 @@ export class FlowControl {
   #writeBeganMs: number | undefined;
   #bytesBeforeWrite = 0;
   #engineWaitBeganMs: number | undefined;
-  /** Bytes of entries from other stores: before the log write under way began, and since. */
+  /** The bytes of entries received from other stores before and since the start of the current log write. */
   #arrivedInWrite = 0;
   #arrivedSince = 0;
 

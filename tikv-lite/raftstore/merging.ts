@@ -39,7 +39,8 @@ export function refuseMerge(source: Region, target: Region, replica: Neighbour |
   if (local === undefined) return `region ${target.regionId} has no replica on this store`;
   if (replica?.isMerging === true) return `region ${target.regionId} is about to become part of another one`;
   if (!sameEpoch(local.epoch, target.epoch)) return `region ${target.regionId} does not have the expected epoch`;
-  if (source.regionId === target.regionId || !areNeighbours(source.range, local.range)) return 'only neighbours merge';
+  if (source.regionId === target.regionId || !areNeighbours(source.range, local.range))
+    return 'only adjacent regions can be merged';
   if (isJoint(source) || isJoint(local)) return 'no merge in a joint state';
   if (source.peers.length !== local.peers.length) return 'the members are on different stores';
   for (const { storeId, role } of source.peers) {

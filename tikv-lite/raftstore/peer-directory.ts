@@ -42,7 +42,7 @@ export class PeerDirectory<P extends Resident> {
     return this.#byId.values();
   }
 
-  /** Those with a range, in key order. Changes with the directory. */
+  /** The initialized replicas in key order. The list is live. */
   get inKeyOrder(): readonly P[] {
     return this.#byKey;
   }

@@ -261,7 +261,7 @@ export class CallLink {
    */
   #watchForSilence(): void {
     const stream = this.#stream;
-    // A store with so many commands under way may not be reading.
+    // A store with this many commands in flight may have paused the stream.
     if (stream === undefined || this.#sent.size === 0 || this.#sent.size >= MAX_COMMANDS_IN_FLIGHT) {
       this.#quietChecks = 0;
       return;

@@ -72,7 +72,7 @@ export class GrpcDeadlockClient implements DeadlockClient {
     stream.onClose((error) => {
       this.#conversations.delete(storeId);
       channel.close();
-      const reason = error ?? new RpcError('unavailable', 'the detector ended the conversation');
+      const reason = error ?? new RpcError('unavailable', 'the deadlock detector closed the stream');
       for (const { reject } of questions.splice(0)) reject(reason);
     });
     return { channel, stream, questions };

@@ -105,7 +105,7 @@ export class MemoryStore {
     this.#options = options;
     const state = new TimestampState(timestampsOf(engine), clock.nowMs());
     state.boundSaved(Number.MAX_SAFE_INTEGER);
-    const getTs = (): Ts => defined(state.take(state.nowMs(clock)), 'there is no bound');
+    const getTs = (): Ts => defined(state.take(state.nowMs(clock)), 'in-memory timestamps are always available');
     this.oracle = { getTs };
     this.host = new RegionHost({ timers, clock, oracle: this.oracle, shortcuts });
     this.#region = new MemoryRegion(options);

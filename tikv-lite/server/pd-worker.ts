@@ -75,7 +75,7 @@ export class PdWorker implements RegionObserver {
   #isReporting = false;
   /** Led regions whose next heartbeat goes out at once. */
   readonly #changed = new Set<RegionId>();
-  /** Regions with an instruction under way. */
+  /** The regions with an operator in progress. */
   readonly #busy = new Set<RegionId>();
   readonly #flow: StoreFlowMeter;
   #isFlushing = false;

@@ -31,7 +31,7 @@ export async function lockPessimistically(
       return response({ errors: [keyErrorToProto(reply.error)] });
   }
   for (const { key, assertion } of request.mutations) {
-    // The spread comes last: V8 is slow to add properties behind one.
+    // The spread comes last, because V8 is slow to add properties after one.
     const command = {
       key: keyFromBytes(key),
       shouldNotExist: assertion === kvrpcpb.Assertion.NotExist,

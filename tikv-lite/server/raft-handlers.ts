@@ -5,7 +5,7 @@ import { type Handlers, messagesOf, RpcError, type raft_serverpb, type tikvpb } 
 import type { RegionMessage } from '../raftstore/transport.ts';
 import { regionMessageFromProto } from './convert/raft-message.ts';
 
-/** What a store takes from others. */
+/** The part of a store that receives messages from other stores. */
 export interface RaftReceiver {
   readonly storeId: StoreId;
   receive(messages: readonly RegionMessage[]): void;

@@ -127,7 +127,7 @@ export function replyFromProto(request: CoprocessorRequest, response: coprocesso
   const warnings = select.warnings.map(warningFromProto);
   if (select.error !== undefined) return { kind: 'failed', error: errorFromProto(select.error), warnings };
   if ((select.encodeType ?? 0) !== tipb.EncodeType.TypeDefault)
-    throw new WireError('rows in an encoding not asked for');
+    throw new WireError('the response has an unsupported row encoding');
   const types = outputTypes(request.dag);
   const batches = select.chunks
     .map((chunk, i) => rowsFromBytes(chunk.rowsData ?? NO_BYTES, types, Number(select.outputCounts[i] ?? -1n)))

@@ -368,7 +368,7 @@ export class RaftLog {
   }
 }
 
-/** What an item does to the logs in memory. */
+/** Applies an item to the in-memory logs. */
 export function applyItem(regions: Map<RegionId, RegionLog>, item: LogItem): void {
   if (item.kind === 'link' || item.kind === 'checkpoint') return;
   if (item.kind === 'purge') {

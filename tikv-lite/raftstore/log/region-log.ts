@@ -48,7 +48,7 @@ export class RegionLog {
     return this.#releasedIndex + this.#entries.length;
   }
 
-  /** What the entries in memory take, roughly. */
+  /** The approximate memory size of the entries. */
   get cachedBytes(): number {
     return this.#cachedBytes;
   }
@@ -72,7 +72,7 @@ export class RegionLog {
   append(entries: readonly Entry[]): void {
     const first = entries[0];
     if (first === undefined) return;
-    assert(first.index <= this.lastIndex + 1, () => `entry ${first.index} leaves a hole behind ${this.lastIndex}`);
+    assert(first.index <= this.lastIndex + 1, () => `entry ${first.index} leaves a gap after ${this.lastIndex}`);
     assert(first.index > this.#releasedIndex, () => `entry ${first.index} would replace an applied one`);
     // Setting an array's length is slow, and drops its storage when it empties.
     const kept = first.index - this.firstIndex;

@@ -105,12 +105,12 @@ export class ReadIndex<R extends ReadingReplica> {
     return this.#waiting > 0;
   }
 
-  /** What is applied here now. Throws RegionError. */
+  /** Returns a reader of the applied state. Throws RegionError. */
   readApplied(): KvReader {
     const refusal = this.#refusal(this.#replica.epoch.version);
     if (refusal !== undefined) throw refusal;
     if (this.#replica.isInstalling)
-      throw this.#replica.errors.refuse('read-index-not-ready', 'a snapshot takes the place of the data here');
+      throw this.#replica.errors.refuse('read-index-not-ready', 'the replica is applying a snapshot');
     return this.#host.reader;
   }
 

@@ -81,7 +81,7 @@ export type BlockHeader =
 export function readBlockHeader(bytes: Buffer, at: number): BlockHeader {
   const payloadLength = bytes.readUInt32LE(at);
   if (payloadLength === 0) return { kind: 'end' };
-  if (payloadLength > MAX_BLOCK_BYTES) throw new Error(`a snapshot block of ${payloadLength} bytes`);
+  if (payloadLength > MAX_BLOCK_BYTES) throw new Error(`corrupt snapshot: a block of ${payloadLength} bytes`);
   return { kind: 'block', payloadLength, checksum: bytes.readUInt32LE(at + 4) };
 }
 

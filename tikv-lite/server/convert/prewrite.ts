@@ -31,7 +31,7 @@ export function prewriteFromProto(request: kvrpcpb.PrewriteRequest): PrewriteReq
   for (const [at, mutation] of request.mutations.entries()) {
     const op = OP_WORDS.get(mutation.op);
     if (op === undefined) return `unsupported operation ${mutation.op} in a prewrite`;
-    // The spread comes last: V8 is slow to add properties behind one.
+    // The spread comes last, because V8 is slow to add properties after one.
     mutations.push({
       action: ACTIONS[request.pessimisticActions[at] ?? 0],
       expectedForUpdateTs: expected.get(at),

@@ -57,7 +57,7 @@ function detailOf({ kind, regionId: id, details, message }: RegionError): Partia
   }
 }
 
-/** Which field stands for which kind. */
+/** The region error kind of each errorpb field. */
 const FIELDS: readonly (readonly [keyof errorpb.Error, RegionErrorKind])[] = [
   ['notLeader', 'not-leader'],
   ['epochNotMatch', 'epoch-not-match'],
