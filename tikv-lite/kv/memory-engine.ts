@@ -1,10 +1,4 @@
-/**
- * An in-memory KvEngine with realistic crash semantics: `crash` keeps what was synced or flushed plus some prefix of
- * the later batches, never part of a batch. The object stands in for the disk: it outlives its store, and `open` makes
- * it available to the next one.
- *
- * A `lasting` engine never crashes and keeps no journal. In-memory databases use it.
- */
+/** A `KvEngine` that keeps everything in a B+ tree in memory. */
 
 import { DiskError, type Key, type KeyRange, type KvPair } from '../../base/index.ts';
 import { endOf, type KeyTree, newKeyTree, rangeContains } from './key-tree.ts';
@@ -38,7 +32,7 @@ export class MemoryEngine implements KvEngine {
     for (const { key, value } of pairs) this.#tree.set(key, value);
   }
 
-  /** Returns a lasting copy-on-write clone. */
+  /** Takes constant time, because both engines share the nodes that neither changes. */
   copy(): MemoryEngine {
     const copy = new MemoryEngine();
     copy.#tree = this.#tree.clone();
@@ -74,7 +68,7 @@ export class MemoryEngine implements KvEngine {
     };
   }
 
-  /** A synchronous `write`, for lasting engines. */
+  /** A synchronous `write`. */
   apply(operations: readonly WriteOperation[]): void {
     this.#assertOpen();
     for (const operation of keyByKey(operations)) {
