@@ -1,7 +1,9 @@
 /**
  * Binds AST expressions to typed engine expressions. One binder serves one clause of one query block. The clause
- * determines which names are visible and whether aggregates and window functions are allowed. Correlated subqueries
- * become pending Apply operators of the block, and uncorrelated ones become initial subqueries.
+ * determines which names are visible and whether aggregates and window functions are allowed.
+ *
+ * A correlated subquery becomes an Apply operator, which runs it for each outer row. An uncorrelated one becomes an
+ * "initial subquery", which runs once before the main plan.
  */
 
 import {

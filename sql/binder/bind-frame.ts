@@ -1,5 +1,6 @@
 /**
- * Binds ROWS and RANGE window frames. As in MySQL, a frame whose end is of an earlier kind than its start is rejected.
+ * Binds ROWS and RANGE window frames. As in MySQL, a frame is rejected if the type of its end bound comes before that
+ * of its start bound, as in BETWEEN CURRENT ROW AND 1 PRECEDING.
  */
 
 import { Decimal, type Expression, type FieldType, resolveRangeBound, sqlErrors } from '../../engine/index.ts';

@@ -1,7 +1,7 @@
 /**
  * Binds literals and placeholders. A literal that the plan cache extracted from the SQL text becomes a parameter, so
- * that one plan serves all values. If its value affects the plan (select list, ordinals), it stays a constant and its
- * slot is recorded as fixed.
+ * that one plan serves all values. A literal whose value affects the plan, such as one in the select list or the 1 of
+ * ORDER BY 1, stays a constant. The cached plan is then reused only for the same value.
  */
 
 import {

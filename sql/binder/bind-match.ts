@@ -1,6 +1,6 @@
 /**
- * Binds MATCH … AGAINST. The full-text search runs once, as an initial subquery that returns the table-wide statistics
- * needed for ranking. The expression itself is a function of that value and of the row's columns.
+ * Binds MATCH … AGAINST. The full-text search runs once, before the main plan, and returns the table-wide word
+ * statistics that ranking needs. Each row's relevance is then computed from those statistics and the row's columns.
  */
 
 import { type Expression, fieldTypes, type IndexInfo, MATCH, sqlErrors, type TableInfo } from '../../engine/index.ts';

@@ -1,7 +1,7 @@
 /**
- * Binds subqueries in expressions. An uncorrelated subquery becomes an initial subquery, which is evaluated once per
- * execution and read as a parameter. A correlated one becomes a pending Apply, whose output column replaces it in the
- * expression.
+ * Binds subqueries in expressions. An uncorrelated subquery becomes an "initial subquery": it runs once before the main
+ * plan, which reads its result as a parameter. A correlated one becomes an Apply operator, which runs it for each outer
+ * row. The expression then reads that operator's output column.
  */
 
 import { booleanType, type Expression, sqlErrors } from '../../engine/index.ts';

@@ -1,4 +1,7 @@
-/** The bound expressions of one query block, as they are passed from stage to stage. */
+/**
+ * The types that hold the bound expressions of one SELECT, such as its select list and ORDER BY, while its plan is
+ * built.
+ */
 
 import type { Expression } from '../../engine/index.ts';
 import { columnUids } from '../plan/expressions.ts';

@@ -1,4 +1,7 @@
-/** A query block during binding, and the collectors for its aggregates and window functions. */
+/**
+ * The binder's state for one query block (one SELECT), and the classes that collect the block's aggregates and window
+ * functions.
+ */
 
 import type { Expression } from '../../engine/index.ts';
 import type { AggregateFunction, ColumnReference, LockingClause, WindowSpecification } from '../../parser/index.ts';

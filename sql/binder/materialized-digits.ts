@@ -1,6 +1,7 @@
 /**
- * The places where MySQL stores intermediate results in a temporary table, and so rounds quotients to their declared scale (see
- * `engine/expression/computed-scale.ts`). Shoal rounds in the same places, whatever plan it chooses itself.
+ * Rounds the results of decimal division where MySQL does. MySQL keeps extra digits in a quotient until it stores the
+ * value in a temporary table, which rounds it to its declared scale (see `engine/expression/computed-scale.ts`). Shoal
+ * rounds wherever MySQL would use such a table, even if its own plan has none.
  */
 
 import { type Expression, hasComputedScale, isOrderedIndex, roundedToDeclaredScale } from '../../engine/index.ts';

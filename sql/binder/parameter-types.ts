@@ -1,7 +1,7 @@
 /**
- * Infers the types of `?` placeholders for the PREPARE response, from which client libraries take the signedness and
- * class of their parameters. A placeholder gets the type of the other operand or of its target column, and its first
- * use wins. At execution, values keep the types that they are sent with.
+ * Infers the types of `?` placeholders for the PREPARE response, which client libraries use to choose how to send their
+ * parameters. A placeholder gets the type of the other operand or of its target column. If it is used several times,
+ * the first use decides. At execution, values keep the types that the client sends.
  */
 
 import { asNullable, type Expression, type FieldType, fieldTypes, resolveCast } from '../../engine/index.ts';

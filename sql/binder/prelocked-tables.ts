@@ -1,7 +1,7 @@
 /**
  * Computes MySQL's prelocking set: the tables that a statement may write, including through its triggers and stored
- * functions. The order is MySQL's: first the statement's own tables, then those of each program, whether or not it ends
- * up running. The binlog has a table map event for each.
+ * functions. The binlog has a table map event for each of them. As in MySQL, the statement's own tables come first. The
+ * tables of each trigger and function follow, even if that program never runs.
  */
 
 import type { TableInfo } from '../../engine/index.ts';

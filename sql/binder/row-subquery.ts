@@ -1,6 +1,7 @@
 /**
- * Binds ON DUPLICATE KEY UPDATE values that contain subqueries correlated with the row. Each value becomes a separate
- * query whose parameters are set from the row before it runs, and whose result is read as a parameter.
+ * Binds the ON DUPLICATE KEY UPDATE values that contain correlated subqueries. Each such value is planned as a separate
+ * query. The query receives the current row's columns as parameters, and stores its result in another parameter, which
+ * the assignment reads.
  */
 
 import type { Expression } from '../../engine/index.ts';

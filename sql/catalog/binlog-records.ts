@@ -1,6 +1,7 @@
 /**
- * The binlog's metadata records in the KV store: the start of the log, its settings, and per-transaction records
- * (`BinlogNote`). They are committed like rows, so each has a definite position in the log.
+ * The KV records that the binlog is generated from, in addition to the row changes: where the log starts, its settings,
+ * and extra information about single transactions (`BinlogNote`). They are committed like rows, so their commit
+ * timestamps order them among the logged transactions.
  */
 
 import { encodeUint64, type Key, type KeyRange, keyOf, prefixRange, type Ts } from '../../base/index.ts';

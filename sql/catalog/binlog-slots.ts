@@ -1,6 +1,7 @@
 /**
- * Binlog replication slots. A slot is a KV record with a consumer's position, and binlog files are retained until the
- * consumer has read them. It is named after the account that the consumer logs in as.
+ * Binlog replication slots, similar to PostgreSQL's. A slot is a KV record that holds the position of a binlog
+ * consumer, so that binlog files are retained until that consumer has read them. Each slot is named after the account
+ * that its consumer logs in as.
  */
 
 import { type Key, type KeyRange, keyOf, prefixRange } from '../../base/index.ts';

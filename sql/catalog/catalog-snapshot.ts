@@ -1,6 +1,7 @@
 /**
- * The schema at one version: immutable, shared by all statements bound to it. Database and table names are compared
- * byte by byte (lower_case_table_names = 0), except those of virtual schemas, which MySQL compares case-insensitively.
+ * An immutable snapshot of the schema at one version, shared by all statements that use that version. Database and
+ * table names are case-sensitive (lower_case_table_names = 0). The exceptions are the system schemas whose names MySQL
+ * compares case-insensitively, such as information_schema.
  */
 
 import type { Ts } from '../../base/index.ts';

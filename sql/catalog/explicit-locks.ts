@@ -1,7 +1,8 @@
 /**
  * Explicit session locks: LOCK TABLES, FLUSH TABLES … WITH READ LOCK and LOCK INSTANCE FOR BACKUP. They apply on all
- * gateways. A gateway lists its locks in its gateway record. The others acquire them locally and then acknowledge them
- * in their own records. A lock is granted once all have acknowledged it, and it expires with the gateway's lease.
+ * SQL gateways. Each gateway has a record in the KV store, in which it lists the locks that it requests. The other
+ * gateways acquire those locks locally and then acknowledge them in their own records. A lock is granted once all have
+ * acknowledged it, and it expires with the requesting gateway's lease.
  *
  * Like DDL, a waiting table lock blocks new writers only for short periods, so that transactions that wrote one table
  * and need another can finish.

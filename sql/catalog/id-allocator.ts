@@ -1,11 +1,12 @@
 /**
- * Allocates AUTO_INCREMENT values and hidden row ids. For each table, the KV holds the highest value that may have been
- * allocated. A node reserves ranges, so its ids are consecutive while it runs and never repeat after a crash. A clean
- * shutdown returns the unused part.
+ * Allocates AUTO_INCREMENT values and hidden row ids. For each table, a counter in the KV store holds the highest value
+ * that may have been allocated. A server reserves ids in ranges, so they are consecutive while it runs and never repeat
+ * after a crash. A clean shutdown returns the unused part of the range.
  *
- * If no other node shares the counters, unused ids are also recovered after a crash. A mark (`openFrom`) stored with
- * the counter guarantees that no committed row with an id at or above it has been deleted, so allocation can resume
- * after the largest id in the table (`sql/table/resume-ids.ts`). Deleting such a row advances the mark first.
+ * If no other server shares the counters, unused ids are also recovered after a crash: allocation resumes after the
+ * largest id in the table (`sql/table/resume-ids.ts`). That must not reuse the id of a deleted row, so a watermark
+ * (`openFrom`) is stored with the counter. No committed row with an id at or above the watermark has been deleted,
+ * because the watermark is raised before such a delete.
  */
 
 import type { Key, ValueOrPromise } from '../../base/index.ts';

@@ -1,7 +1,7 @@
 /**
- * Interns the session settings that the binlog logs with each transaction. A cluster has few distinct combinations
- * ("kinds"). Each gets a number and an immutable KV record, and a transaction's changes carry only the number
- * (`Transaction.beginStatement`).
+ * Assigns numbers to the combinations of session settings (sql_mode, character sets, ...) that the binlog logs with
+ * each transaction. A cluster has few distinct combinations, which the code calls "kinds". Each is stored once in an
+ * immutable KV record, and a transaction's changes carry only its number (`Transaction.beginStatement`).
  */
 
 import { type Key, type KeyRange, keyOf, prefixRange } from '../../base/index.ts';

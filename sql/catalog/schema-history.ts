@@ -1,9 +1,10 @@
 /**
- * The schema history. Each version stores a diff with the previous definitions of the objects it changed, and the id of
- * its DDL job. Undoing diffs from the latest schema gives the definitions as of any commit timestamp.
+ * The history of schema versions. Each version stores the id of its DDL job and a diff with the previous definitions of
+ * the objects that it changed. Undoing these diffs, starting from the latest schema, gives the schema as of an earlier
+ * commit timestamp.
  *
- * The last `KEPT_VERSIONS` versions are retained, plus any that a consumer has pinned with `need`. The binlog pins what
- * it has not read yet.
+ * The last `KEPT_VERSIONS` versions are retained, plus any that a reader of the history has pinned by calling `need`.
+ * The binlog writer pins the versions that it has not read yet.
  */
 
 import { defined, type Key, type KvPair, NO_TS, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';

@@ -1,6 +1,8 @@
 /**
- * The KV records through which SQL gateways coordinate schema changes. There is one per gateway (its lease, its schema
- * version and the claims it has acknowledged), one per table that DDL has claimed, and one per pending gateway RPC.
+ * The KV records through which SQL gateways coordinate schema changes:
+ * - One per gateway, with its lease, its schema version and the table claims that it has acknowledged.
+ * - One per table claim, which is a DDL statement's request for exclusive access to that table.
+ * - One per pending RPC between gateways.
  */
 
 import { type Key, type KeyRange, keyOf, keyToBytes, prefixRange, type Ts } from '../../base/index.ts';

@@ -1,4 +1,7 @@
-/** Configures the side logs, which are binlogs in addition to the main one: the MariaDB log and the sharded streams. */
+/**
+ * Configures the optional binlogs that are written in addition to the main one, which the code calls "side logs". They
+ * are a binlog in MariaDB's format, and the streams `stream1` to `streamN`, which each hold a part of the changes.
+ */
 
 import { createHash } from 'node:crypto';
 import type { Ts } from '../../base/index.ts';

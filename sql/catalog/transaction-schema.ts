@@ -1,10 +1,11 @@
 /**
- * The schema for the consistent reads of a transaction whose snapshot is older than the latest schema. Names resolve in
- * the latest schema, but the objects must be readable at the snapshot:
- * - An index that was not public at the snapshot has no entries in it, so it is treated as absent ('none').
- * - A table that was created since, or whose columns or partitions have changed, raises error 1412, as in InnoDB.
- * - The exception is a table that the transaction has already read. MySQL would have blocked the DDL. Here the
- *   transaction keeps reading the old definition, until it writes the changed table.
+ * Chooses the schema for the consistent (non-locking) reads of a transaction that took its snapshot before the latest
+ * schema change. Names resolve in the latest schema, but the data is read at the snapshot, so:
+ * - An index that was not yet public at the snapshot may lack entries there, and is treated as absent (state 'none').
+ * - A table that was created after the snapshot, or whose columns or partitions changed after it, raises error 1412, as
+ *   in InnoDB.
+ * - The exception is a table that the transaction has already read, where MySQL would have blocked the DDL. The
+ *   transaction keeps reading that table with its old definition until it writes to it.
  *
  * Locking reads and writes use the latest data and the latest schema.
  */

@@ -1,7 +1,8 @@
 /**
- * Cleans up after a process that crashed during a blocking ALTER TABLE: an index that is maintained but not backfilled,
- * or a shadow table that was never swapped in. Such DDL holds the table exclusively (`Catalog.withTables`), so anything
- * unfinished that is found while holding that lock is left over.
+ * Cleans up after a process that crashed during a blocking ALTER TABLE. A crash can leave an index that writers
+ * maintain but that was never backfilled, or a new copy of the table that never replaced the original. A running ALTER
+ * TABLE holds an exclusive lock on the table (`Catalog.withTables`). So once the cleanup has that lock, any such index
+ * or copy must be abandoned.
  */
 
 import { type KeyRange, PeriodicTask, type TableId, type Timers, type ValueOrPromise } from '../../base/index.ts';

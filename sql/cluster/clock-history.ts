@@ -1,6 +1,7 @@
 /**
- * The periods in which timestamps and the wall clock disagreed. They are stored in the cluster and shipped with the binlog
- * backup, so that AS OF TIMESTAMP and a restore to a time can refuse a time in one of them.
+ * Records the periods in which PD timestamps differed from the wall clock. A wall-clock time in such a period does not
+ * identify which commits preceded it, so AS OF TIMESTAMP and point-in-time restore can refuse it. The periods are
+ * stored in the cluster and included in the binlog backup.
  */
 
 import { type Clock, composeTs, type Key, keyOf, type Ts } from '../../base/index.ts';

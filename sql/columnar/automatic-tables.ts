@@ -1,7 +1,7 @@
 /**
- * The policy for automatic columnar replicas. A table gets a replica without ALTER TABLE if large queries read it
- * repeatedly, as long as all such replicas stay within a budget. This class only decides, from the calls it receives;
- * `ColumnarReplicas` creates and drops the replicas.
+ * Decides which tables get a columnar replica automatically, without ALTER TABLE. A table gets one if large queries
+ * read it repeatedly and all automatic replicas together stay within a memory and disk budget. This class only makes
+ * the decisions; `ColumnarReplicas` creates and drops the replicas.
  */
 
 import {

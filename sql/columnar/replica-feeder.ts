@@ -1,6 +1,7 @@
 /**
- * The server's side of one columnar replica. It loads a snapshot of the table and then replicates committed changes
- * from the CDC feed. Any error ends the replica, and its owner creates a new one.
+ * Feeds one columnar replica from the SQL server. It sends a snapshot of the table to the child process that holds the
+ * replica, and then the committed changes from the CDC feed. After any error the replica is abandoned, and a new one
+ * must be created.
  */
 
 import { type Env, type TemporaryFiles, type Ts, yieldNow } from '../../base/index.ts';

@@ -1,4 +1,6 @@
-/** The messages that a server and its replica process exchange about one columnar replica. */
+/**
+ * The messages about one columnar replica that a SQL server exchanges with the child process that holds its replicas.
+ */
 
 import { NO_TS, type Ts } from '../../base/index.ts';
 

@@ -1,4 +1,7 @@
-/** A command is a statement that needs no plan. A family of commands exports its handlers as one table. */
+/**
+ * The types of command handlers. A command is a statement that runs without a query plan, such as SET, SHOW or COMMIT.
+ * A module with several related commands exports one object that maps their statement kinds to handlers.
+ */
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { Statement } from '../../parser/index.ts';

@@ -1,6 +1,7 @@
 /**
- * CREATE TABLE … START TRANSACTION, the form in which MySQL's binlog records CREATE TABLE … SELECT, followed by its
- * rows. The table is created immediately. The rows are a separate transaction, with which Shoal's binlog logs both.
+ * CREATE TABLE … START TRANSACTION. MySQL's binlog records a CREATE TABLE … SELECT as this statement, followed by the
+ * inserted rows. Shoal creates the table immediately and inserts the rows in a separate transaction. Its own binlog
+ * logs the CREATE TABLE as part of that transaction.
  */
 
 import { type CreateTable, type Statement, statementSource } from '../../parser/index.ts';

@@ -1,4 +1,6 @@
-/** Writes statements to the binlog as text, although they change neither rows nor the schema. */
+/**
+ * Logs statements that change neither rows nor the schema, such as FLUSH and ANALYZE TABLE, to the binlog as SQL text.
+ */
 
 import { DefinitionEditor, type Statement, statementSource } from '../../parser/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';

@@ -1,7 +1,8 @@
 /**
  * Applies the actions of ALTER TABLE to a draft of the table definition. No data is touched. MySQL treats all actions
- * as one change: a reference to an existing object means the old table, and a new object is resolved against the new
- * table. So actions are applied by kind: drops, then changes, then new columns, then new indexes and constraints.
+ * as one change: a name of an existing column or index refers to the old table, while the definition of a new one
+ * refers to the new table. Actions are therefore applied in this order: drops, modifications, new columns, and then new
+ * indexes and constraints.
  */
 
 import {

@@ -1,11 +1,13 @@
 /**
- * Index backfill: writes the entries of a new index for the rows that already exist, without locking any row. Writers of the table
- * have maintained the index since it became write-only.
+ * Index backfill: writes the entries of a new index for the existing rows, without locking any row. The index is
+ * already in the write-only state, so concurrent writers maintain it too.
  *
- * The rows are read in windows, whose size the storage suggests. Each window is read at one timestamp, sorted in index order and
- * written as one `BulkWrite`. If a row has changed since, its writer has also written or deleted the entry, and the bulk write either
- * leaves that entry alone or fails with a conflict; then the window is read again. A writer that comes later commits later
- * (`Transaction.shareKeys`). An entry that the bulk write rejects is checked and written by a transaction of its own.
+ * The rows are processed in batches ("windows") of a size that the storage suggests. Each window is read at one
+ * timestamp, sorted in index order and written as one `BulkWrite`.
+ * - If a transaction changed a row after that read, it also wrote or deleted the row's entry. The bulk write then
+ *   either leaves that entry alone, or fails with a conflict and the window is read again.
+ * - A transaction that changes the row after the bulk write gets a later commit timestamp (`Transaction.shareKeys`).
+ * - An entry that the bulk write rejects is checked and written in a separate transaction.
  */
 
 import { type Key, type KeyRange, type KvPair, nextKey, readBinary, type ValueOrPromise } from '../../base/index.ts';

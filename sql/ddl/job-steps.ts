@@ -1,7 +1,8 @@
 /**
- * The state machine of online schema changes (F1; Rae et al., VLDB 2013). Between two steps, every gateway has loaded
- * the latest schema and has no older open transaction, so at most two adjacent versions are in use. One writer may not
- * know an index from which another already deletes entries, but never one into which another inserts them.
+ * The state machine of online schema changes (F1; Rae et al., VLDB 2013). Before each step, every gateway must have
+ * loaded the latest schema and ended its transactions that write under an older one. At most two adjacent schema
+ * versions are therefore in use. A new index passes through the delete-only state first, so no gateway inserts entries
+ * while another is still unaware of the index.
  */
 
 import type { SchemaState } from '../../engine/index.ts';

@@ -1,4 +1,7 @@
-/** Decides whether an ALTER TABLE runs online, and whether as an index backfill or a table copy. */
+/**
+ * Decides whether an ALTER TABLE can run without blocking writers. If it can, chooses between backfilling an index in
+ * place and copying the table.
+ */
 
 import type { JobWork } from '../catalog/ddl-job.ts';
 import type { JobRecorder } from '../catalog/job-recorder.ts';

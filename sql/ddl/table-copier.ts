@@ -1,11 +1,11 @@
 /**
- * Copies a table into a shadow table while it is being written. Writers only record the handles of changed rows in a
- * change log (`notesId`), from which the copier catches up. A row that does not fit the new definition therefore fails
- * the copy, never the writer.
+ * Copies a table into a hidden new table (the shadow table) for an online ALTER TABLE. Concurrent writers do not write
+ * to the copy. They only record the handles of the rows that they change in a change log (`notesId`). A row that does
+ * not fit the new definition therefore fails the ALTER TABLE, never the writer.
  *
- * Each page of rows is read at a fresh timestamp, so it includes all changes logged before. To catch up, all logged
- * rows that were already copied are deleted from the copy and then reinserted as of the timestamp at which the log was
- * read. The copy then equals the table at that time, so two rows with the same key are real duplicates.
+ * Each page of rows is read at a new timestamp, so it includes all changes logged before that. To catch up, the copier
+ * reads the log at some timestamp, deletes the logged rows that it has already copied, and reinserts them as of that
+ * timestamp. The copy then equals the table at that timestamp, so a duplicate key in the copy is a real duplicate.
  */
 
 import {

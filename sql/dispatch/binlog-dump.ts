@@ -1,4 +1,7 @@
-/** COM_REGISTER_SLAVE, COM_BINLOG_DUMP and COM_BINLOG_DUMP_GTID for one session, whose user variables shape the request. */
+/**
+ * Handles the replication commands COM_REGISTER_SLAVE, COM_BINLOG_DUMP and COM_BINLOG_DUMP_GTID. As in MySQL, a replica
+ * passes further options in user variables, such as @source_heartbeat_period.
+ */
 
 import { type Datum, SqlError, sqlErrors } from '../../engine/index.ts';
 import { LogReader } from '../replication/binlog-reader.ts';

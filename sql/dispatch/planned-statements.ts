@@ -1,7 +1,7 @@
 /**
  * Finds or builds the plan for a statement and runs it. The plan comes from the plan cache, from the prepared
- * statement, or from the planner, for the timestamp that the session reads. If the schema changes before the statement
- * has read anything, it is planned again.
+ * statement, or from the planner, and uses the schema as of the session's read timestamp. If the schema changes before
+ * the statement has read anything, the statement is planned again.
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';

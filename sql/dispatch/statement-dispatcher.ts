@@ -1,7 +1,8 @@
 /**
  * Runs the statements of one session. Every statement takes the same path, whether it comes from a client, a prepared
- * statement or a stored program: the checks that its traits require, the implicit commit, and then its plan or its
- * command handler. Only a plan cache hit skips the checks, and only while none of them can apply.
+ * statement or a stored program: the checks for its kind of statement (`statement/traits.ts`), the implicit commit, and
+ * then its plan or its command handler. A plan cache hit skips the checks, but only if the session is in a state in
+ * which none of them applies.
  */
 
 import { chain, isPromise, type ValueOrPromise, withFinally, yieldNow, yieldToSockets } from '../../base/index.ts';

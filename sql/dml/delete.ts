@@ -1,6 +1,6 @@
 /**
- * Executes DELETE. It reads and locks the rows, and deletes them with their cascades and triggers. With a single table
- * and neither of those, each batch is deleted before the next is read.
+ * Executes DELETE. It reads and locks the rows, and deletes them with their foreign key cascades and triggers. A
+ * single-table DELETE without cascades or triggers deletes each batch of rows before it reads the next batch.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';

@@ -1,7 +1,7 @@
 /**
- * Generates one statement's AUTO_INCREMENT values and its last insert id. A row that is not inserted returns its id for
- * the next row, as with MySQL's innodb_autoinc_lock_mode = 0. Only an upsert that updates an existing row consumes an
- * id, which leaves the same gaps as MySQL's default mode.
+ * Generates one statement's AUTO_INCREMENT values and its last insert id. If a row is not inserted, its id is reused
+ * for the next row, as with MySQL's innodb_autoinc_lock_mode = 0. The exception is a row that ON DUPLICATE KEY UPDATE
+ * turns into an update. Its id is lost, which leaves the same gaps as MySQL's default mode.
  */
 
 import { chain, isPromise, type Key, type ValueOrPromise } from '../../base/index.ts';

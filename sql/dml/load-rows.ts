@@ -1,6 +1,6 @@
 /**
- * Inserts the rows of LOAD DATA. Each batch runs like a separate statement, with its own locks, retry after a write
- * conflict, and rollback. The state that batches share is in `LoadTotals`.
+ * Inserts the rows of LOAD DATA. Each batch runs like a separate statement: it takes its own locks, is retried after a
+ * write conflict, and can be rolled back. `LoadTotals` holds the state that the batches share.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';

@@ -1,9 +1,12 @@
 /**
- * Inserts rows into one table for INSERT, REPLACE and LOAD DATA. It builds each row from the given values, defaults and ids, and
- * skips, replaces or updates the rows that have the same unique keys.
+ * Inserts rows into one table for INSERT, REPLACE and LOAD DATA. It builds each row from the given values, defaults and
+ * ids, and skips, replaces or updates the rows that have the same unique keys.
  *
- * Uniqueness is checked in one of three ways. The first attempt of an autocommit INSERT leaves the check to the commit. Other
- * statements that need nothing but free keys build a batch of rows and lock their keys together. All others lock row by row.
+ * Uniqueness is checked in one of three ways:
+ * - The first attempt of an autocommit INSERT defers the check to the commit.
+ * - Other statements that only need to know that their keys are unused build a batch of rows and lock all its keys at
+ *   once.
+ * - All remaining statements lock the keys row by row.
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';

@@ -1,7 +1,7 @@
 /**
- * Executes UPDATE. It reads and locks the rows, and changes them one by one. Batches are streamed, unless a change
- * could affect later reads, in which case all rows are read first. Later assignments see the results of earlier ones.
- * In a multi-table update, only the first table's changes are visible in this way.
+ * Executes UPDATE. It reads and locks the rows, and changes them one by one. If a change could affect which rows are
+ * read later, all rows are read before the first is changed. An assignment in SET sees the values of the assignments
+ * before it. In a multi-table UPDATE, that holds only for the columns of the first table.
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';

@@ -1,4 +1,7 @@
-/** A compiled query: its operator factory, its initial subqueries, and the kind of reader that it needs. */
+/**
+ * A query that is compiled for execution: the factory of its operators, the uncorrelated subqueries that run before
+ * them, and how it reads from storage.
+ */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { FieldType, Operator } from '../../engine/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Finds the plan nodes that call functions which may be slow for a single row. Such nodes get their input in smaller
- * batches, so that they can yield (`Pace`).
+ * Finds the plan nodes that call functions which may be slow even for a single row. Such nodes get their input in
+ * smaller batches, so that the statement can yield to the event loop more often (`Pace`).
  */
 
 import { type Expression, mayTakeLong, Paced } from '../../engine/index.ts';

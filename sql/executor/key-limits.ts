@@ -1,4 +1,7 @@
-/** Evaluates a plan's range bounds to start and end encodings of one key part, for each execution. */
+/**
+ * Evaluates the lower and upper bound that a plan has for one index column, and encodes them as the start and end of a
+ * byte range. This runs for each execution, because bounds may depend on parameters.
+ */
 
 import { decodeBytes, encodeBytes, invertBytes, type Key, prefixNextKey } from '../../base/index.ts';
 import {

@@ -1,6 +1,7 @@
 /**
- * Decodes packed rows with late materialization. The first condition's columns are decoded for all rows, and every
- * other column only for the rows that have passed so far.
+ * Decodes batches of rows that the storage returns in their encoded form (`PackedRows`), with late materialization. The
+ * columns of the first condition are decoded for all rows. Every other column is decoded only for the rows that have
+ * passed the conditions so far.
  */
 
 import {

@@ -1,7 +1,8 @@
 /**
- * Table and index scans. Rows are decoded from key-value pairs straight into vectors. Batches start small, so that
- * short queries read little, and then grow. A non-covering index is followed by a batched read of the records, in index
- * order. A locking scan locks only the rows that pass its conditions, and no more than the plan above will take.
+ * Table and index scans. Rows are decoded from key-value pairs straight into column vectors. Batches start small, so
+ * that short queries read little, and then grow. A scan of a non-covering index fetches the table rows in batches and
+ * returns them in index order. A locking scan locks only the rows that pass its conditions, and no more of them than a
+ * LIMIT above it needs.
  */
 
 import {

@@ -1,7 +1,7 @@
 /**
- * The full-text search that precedes a statement with MATCH. It counts the rows that contain each word, from the index
- * or, if the index stores no entries, from the table. It returns these statistics as JSON, and sets the candidate
- * records as the ranges of the following scan.
+ * The full-text search that runs before the main plan of a statement with MATCH. It counts the rows that contain each
+ * search word, using the FULLTEXT index, or the table if the index stores no entries. It returns these counts as JSON
+ * for ranking, and passes the keys of the candidate rows to the plan's table scan.
  */
 
 import { type Key, type KeyRange, nextKey, type ValueOrPromise } from '../../base/index.ts';

@@ -1,5 +1,6 @@
 /**
- * EXPLAIN output for a reader: a root line, followed by the operators pushed down to the stores, with the scan last.
+ * EXPLAIN output for a table read with coprocessor pushdown. As in TiDB, the reader's line (task `root`) is followed by
+ * the operators that run in the stores (task `cop[tikv]`), with the scan last.
  */
 
 import { type Expression, printExpression } from '../../engine/index.ts';

@@ -1,4 +1,7 @@
-/** Table statistics as MySQL shows them: histograms, and InnoDB's statistics in pages. */
+/**
+ * The rows of the system tables that show optimizer statistics: information_schema.column_statistics,
+ * mysql.innodb_table_stats and mysql.innodb_index_stats. As in InnoDB, sizes are given as numbers of 16 KB pages.
+ */
 
 import { DateTime, type IndexInfo, isOrderedIndex, type TableInfo } from '../../engine/index.ts';
 import { histogramJson } from '../statistics/histogram.ts';

@@ -1,5 +1,6 @@
 /**
- * Status variables. Some are counters of this server. Others exist only because tools expect them, and count nothing.
+ * The variables of SHOW STATUS. Some report this server's counters and state. The others exist only because MySQL tools
+ * expect them, and are always 0 or empty.
  */
 
 import type { VirtualContext } from './virtual-rows.ts';

@@ -1,4 +1,7 @@
-/** Serializes errors between a server and its helper processes. SQL errors and transaction errors keep their type. */
+/**
+ * Serializes errors between a server and the child processes (helpers) that run its expensive queries. SQL errors and
+ * transaction errors keep their type.
+ */
 
 import { ExpectedError } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';

@@ -1,6 +1,6 @@
 /**
- * The server's handle for one helper process. It tracks the queries that run there, cancels them, and detects when the
- * process hangs or exits.
+ * The server's handle for one helper, a child process that runs expensive queries. It tracks the queries that run
+ * there, cancels them, and detects when the process hangs or exits.
  */
 
 import {

@@ -1,4 +1,7 @@
-/** The pool of a server's helper processes. They start on demand, are replaced when they die, and stop when idle. */
+/**
+ * The pool of helpers, the child processes that run a server's expensive queries. They start on demand, are replaced
+ * when they die, and stop when idle.
+ */
 
 import { type Env, PeriodicTask, type Processes } from '../../base/index.ts';
 import type { SqlError } from '../../engine/index.ts';

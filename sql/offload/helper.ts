@@ -1,6 +1,7 @@
 /**
- * The query executor inside a helper process. It runs the queries that the server sends concurrently, each with a
- * snapshot of its session. It has no data or schema of its own, because plans are self-contained.
+ * The query executor inside a helper, a child process that runs a server's expensive queries. It runs several queries
+ * concurrently, each with a snapshot of its session's state. It needs no copy of the schema, because plans are
+ * self-contained, and it reads table rows through the server.
  */
 
 import {

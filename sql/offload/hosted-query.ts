@@ -1,4 +1,4 @@
-/** The interfaces, on the server's side, between an offloaded query and the helper process that runs it. */
+/** The interfaces through which the server connects a query to the child process (helper) that runs it. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { Frame } from './link.ts';

@@ -1,4 +1,4 @@
-/** Limits for helper processes and for the link between them and the server. */
+/** Limits for the child processes (helpers) that run expensive queries, and for their connection to the server. */
 
 /** The number of pairs in a scan page, which the server reads without yielding. Pages start small and grow. */
 export const FIRST_PAGE_PAIRS = 128;

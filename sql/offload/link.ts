@@ -1,7 +1,7 @@
 /**
- * The framing protocol between a server and a helper process. A frame consists of its length, kind, statement number
- * and body. The link itself never blocks: its users bound the data in flight, with one page per scan request and a
- * window for rows.
+ * The framing protocol between a server and a child process (helper) that runs its queries. A frame consists of its
+ * length, kind, statement number and body. Sending never blocks, so callers must bound the data in flight: a scan
+ * returns one page per request, and result rows have a flow control window.
  */
 
 import { assert, type Connection } from '../../base/index.ts';

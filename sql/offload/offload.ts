@@ -1,4 +1,7 @@
-/** Decides which queries are offloaded to a helper process, and starts them there. */
+/**
+ * Decides which queries are expensive enough to run in a child process (helper) instead of on the server's event loop,
+ * and starts them there.
+ */
 
 import { chain, type Env, type ValueOrPromise } from '../../base/index.ts';
 import type { Datum } from '../../engine/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Relays plan fragments between a helper process and the columnar nodes. The server forwards their bytes without
- * decoding them.
+ * Relays the plan fragments of a distributed query, and their results, between the child process (helper) that runs the
+ * query and the columnar nodes. The server forwards the bytes without decoding them.
  */
 
 import type { Ts, ValueOrPromise } from '../../base/index.ts';

@@ -1,4 +1,4 @@
-/** Estimates how much of the server's CPU time a query would save by running in a helper process. */
+/** Estimates how much of the server's CPU time would be saved by running a query in a child process. */
 
 import type { Datum, Expression } from '../../engine/index.ts';
 import type { PreparedPlan } from '../binder/prepare-query.ts';

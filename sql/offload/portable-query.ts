@@ -1,4 +1,7 @@
-/** Serializes query plans for helper processes. A plan is serialized once, however often it runs. */
+/**
+ * Serializes query plans for the child processes that run expensive queries. A plan is serialized once, however often
+ * it runs.
+ */
 
 import { functionTraits } from '../../engine/index.ts';
 import { callsPrograms, type SelectPlan } from '../executor/select-plan.ts';

@@ -1,6 +1,7 @@
 /**
- * The read proxy, which serves helpers' reads in the server. Reads of all queries share one queue, which yields to the
- * event loop after each short time slice, so a large scan does not block other connections.
+ * Performs storage reads in the server on behalf of the child processes (helpers) that run its expensive queries. The
+ * reads of all queries share one queue, which yields to the event loop after each short time slice, so a large scan
+ * does not block other connections.
  */
 
 import {

@@ -1,4 +1,7 @@
-/** The operator that represents an offloaded query in its session. Its batches come from the helper process. */
+/**
+ * The operator that stands in for a query that runs in a child process (helper). It returns the batches that arrive
+ * from that process.
+ */
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type FieldType, type Operator, sqlErrors } from '../../engine/index.ts';

@@ -1,6 +1,6 @@
 /**
- * The storage reader inside a helper process. Each read is a call to the server, which performs it in the session's
- * transaction.
+ * The storage reader of a query that runs in a child process (helper). Each read is a call to the server, which
+ * performs it in the session's transaction.
  */
 
 import { chain, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';

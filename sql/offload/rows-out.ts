@@ -1,4 +1,4 @@
-/** Encodes an offloaded query's rows in the client's protocol and sends them to the server. */
+/** Encodes the rows of a query that runs in a child process in the client's protocol, and sends them to the server. */
 
 import type { Batch } from '../../engine/index.ts';
 import { binaryWriter, writeBinaryRow } from '../server/protocol/binary-row.ts';

@@ -1,4 +1,7 @@
-/** Flow control for the rows that a helper sends. It applies backpressure when the server falls behind. */
+/**
+ * Flow control for the result rows that a child process (helper) sends to the server. The query pauses when the server
+ * falls behind.
+ */
 
 import { ROWS_WINDOW_BYTES } from './limits.ts';
 

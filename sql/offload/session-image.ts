@@ -1,5 +1,6 @@
 /**
- * A snapshot of the session state that queries can read. It is taken in the server and restored in the helper process.
+ * A snapshot of the session state that queries can read. The server takes it, and the child process (helper) that runs
+ * the query restores it.
  */
 
 import { type Datum, type SessionFunctions, sqlErrors, type TypedValue } from '../../engine/index.ts';

@@ -1,4 +1,7 @@
-/** The messages that describe a statement to a helper process, its result, and its read requests. */
+/**
+ * The messages between the server and a child process (helper) that runs a query: the query itself, its result, and its
+ * storage reads.
+ */
 
 import type { Key, Ts } from '../../base/index.ts';
 import type { Datum, Expression, SqlWarning, TypedValue } from '../../engine/index.ts';

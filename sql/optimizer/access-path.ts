@@ -1,8 +1,8 @@
 /**
- * Access path selection: finds the index ranges that a table's conditions allow. For each index, leading key parts with
- * an equality or IN list become points. Conditions on the following parts become bounds, or a condition that each
- * execution expands to ranges. Ranges may be wider than the conditions (type conversions, prefix indexes), so every
- * condition that they do not cover exactly remains as a filter.
+ * Access path selection: finds the index ranges that a table's conditions allow. For each index, the leading columns
+ * that have an equality or IN list form a set of key prefixes. Conditions on the following columns become a lower and
+ * upper bound, or are expanded to ranges at execution. A range may be wider than its conditions (type conversions,
+ * prefix indexes), so every condition that the ranges do not cover exactly remains as a filter.
  */
 
 import {

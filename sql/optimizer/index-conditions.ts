@@ -1,7 +1,7 @@
 /**
- * Builds the part of an index range that follows the equality prefix: bounds on the next key part, or a condition over
- * several parts. The condition must restrict the next part to be usable. The number of resulting ranges is bounded, and
- * anything beyond the bound remains a filter.
+ * Builds the part of an index range that follows the columns with equality conditions. It is either a lower and upper
+ * bound on the next index column, or a condition over several columns that restricts at least the next one. The number
+ * of resulting ranges is limited, and conditions that would exceed the limit remain filters.
  */
 
 import type { KeyCondition, RangeBound } from '../plan/physical-plan.ts';

@@ -1,4 +1,7 @@
-/** Builds the physical Apply for subqueries that were not converted to joins. */
+/**
+ * Builds the physical Apply operator, which runs a correlated subquery for each outer row. It is used for subqueries
+ * that were not converted to joins.
+ */
 
 import type { Expression } from '../../engine/index.ts';
 import { conjuncts } from '../plan/expressions.ts';

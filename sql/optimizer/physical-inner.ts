@@ -1,4 +1,7 @@
-/** Builds the inner side of an Apply. The left columns that it references become parameters. */
+/**
+ * Builds the plan of the subquery that an Apply operator runs for each outer row. The outer columns that the subquery
+ * references become parameters.
+ */
 
 import type { CteDefinition, DataSource, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';

@@ -1,7 +1,8 @@
 /**
- * Pushdown for index lookups (TiDB's IndexLookUp). Conditions on indexed columns are evaluated in the index scan, and
- * other conditions and projections in the table lookup. Both halves output the handle last, which restores the index
- * order, so only row-by-row operators are pushed to the table half.
+ * Coprocessor pushdown for index lookups (TiDB's IndexLookUp). Conditions on indexed columns are pushed into the index
+ * scan, and other conditions and projections into the table read. Both output the row handle as their last column, by
+ * which the rows are put back into index order. Only operators that work on one row at a time can therefore be pushed
+ * into the table read.
  */
 
 import type { ColumnExpression, Expression, FieldType } from '../../engine/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Resolves column uids to positions, as the last step of planning. Outer columns become the parameters that their Apply
- * sets.
+ * The last step of planning, which replaces each column's statement-wide id (uid) by its position in the operator's
+ * input. A column of an outer query becomes a parameter, which the enclosing Apply operator sets for each outer row.
  */
 
 import { assert } from '../../base/index.ts';

@@ -1,10 +1,11 @@
 /**
  * The plan cache for text queries. Plans are found by normalized text, so a cache hit in COM_QUERY needs no parsing.
  * The key consists of the text without its literals, the session's `PlanSettings`, the schema version and the literals'
- * types. It includes the values of literals that shaped the plan (`fixedSlots`).
+ * types. It also includes the values of any literals that the plan depends on (`fixedSlots`).
  *
- * A plan is cached the second time its text is seen, so one-off texts cost no memory. Two generations approximate LRU
- * eviction and bound the count and bytes: a plan that is unused while the young generation fills up is dropped.
+ * A plan is cached the second time its text is seen, so one-off texts cost no memory. Eviction approximates LRU with a
+ * young and an old generation, each bounded in entries and bytes. A plan is dropped if it goes unused for as long as
+ * the young generation takes to fill up.
  */
 
 import { registerHeapCache } from '../../base/index.ts';

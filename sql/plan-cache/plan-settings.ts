@@ -1,9 +1,10 @@
 /**
- * The session settings that can affect a plan, interned in one object that both plan caches compare by identity.
- * Sessions with equal settings share the object, and changing a setting gives the session a different one.
+ * The session settings that can affect a plan. Sessions with equal settings share one immutable object, so the plan
+ * caches for text queries and for prepared statements compare settings by identity. Changing a setting gives the
+ * session a different object.
  *
- * The planner sees the session only through a `PlanRequest`, which serves values from these settings. Reading anything
- * else makes the plan uncacheable, so nothing can affect a cached plan without being part of its key.
+ * The planner sees the session only through a `PlanRequest`, which serves values from these settings. Reading any other
+ * session state makes the plan uncacheable, so nothing can affect a cached plan without being part of its key.
  */
 
 import type { Collation, Datum, FieldType, SessionFunctions, SqlMode, TypedValue } from '../../engine/index.ts';

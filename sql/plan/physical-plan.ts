@@ -1,6 +1,7 @@
 /**
- * Physical plans: how a query is computed. Expressions refer to positions of the child's output (joins: left columns,
- * then right); free columns have become parameters. A plan is immutable and shared by all executions.
+ * Physical plans, which describe how a query is computed. Expressions refer to columns by their position in the child's
+ * output; for a join, the left columns come before the right ones. Columns of an outer query are parameters. A plan is
+ * immutable and shared by all executions.
  */
 
 import type { TableId } from '../../base/index.ts';

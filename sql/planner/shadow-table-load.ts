@@ -1,8 +1,8 @@
 /**
- * Bulk load of a large file into an empty table, through a shadow table. One transaction would buffer all rows in
- * memory and write them twice, which invisible rows do not need. So the rows are written under a private table id in
- * many small transactions, and one schema change then swaps the full table for the empty one. The load is therefore
- * still atomic. Meanwhile, writers wait and readers see an empty table. A failed load's data is destroyed.
+ * Bulk load of a large file into an empty table. A single transaction would buffer all rows in memory and write them
+ * twice. Instead, the rows are written in many small transactions to a shadow table, whose id no other session can see.
+ * One schema change then swaps the shadow table for the empty one, so the load is still atomic. Meanwhile, writers wait
+ * and readers see an empty table. If the load fails, its data is deleted.
  */
 
 import type { TableId } from '../../base/index.ts';

@@ -1,4 +1,7 @@
-/** Recognizes ALTER INSTANCE RELOAD TLS, the only statement of kind 'other' that is not refused. */
+/**
+ * Recognizes ALTER INSTANCE RELOAD TLS. The parser gives it the catch-all kind 'other', and all other statements of
+ * that kind are rejected as unsupported.
+ */
 
 import type { OtherStatement } from '../../parser/index.ts';
 

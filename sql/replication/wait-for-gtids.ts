@@ -1,4 +1,4 @@
-/** WAIT_FOR_EXECUTED_GTID_SET on the server that writes the log itself. */
+/** Implements WAIT_FOR_EXECUTED_GTID_SET(), which polls this server's binlog until it contains the given GTIDs. */
 
 import type { Env } from '../../base/index.ts';
 import { type GtidSet, sqlErrors } from '../../engine/index.ts';

@@ -1,6 +1,7 @@
 /**
- * Enforces resource groups. It maps statements to their group's share of the event loop, and handles runaway queries.
- * While no group or concurrency limit exists, `isOn` is false and statements bypass it.
+ * Enforces resource groups. It schedules each statement within its group's share of the event loop's time, and handles
+ * runaway queries (those that exceed the group's QUERY_LIMIT). While no group or concurrency limit exists, `isOn` is
+ * false and statements bypass it.
  */
 
 import { type Env, PeriodicTask } from '../../base/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Decodes commands and calls the session. Everything the protocol keeps per statement (bound types, long data, cursors)
- * lives here; everything SQL lives in the session.
+ * Decodes the client's commands and calls the session. Protocol state (parameter types, long data, cursors) is kept in
+ * this layer, and SQL state in the session.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';

@@ -1,9 +1,9 @@
 /**
  * One client connection: the greeting, TLS, authentication, and then commands in sequence.
  *
- * At most one command runs at a time. Packets that arrive meanwhile wait in the splitter, and the socket is paused if
- * they pile up. The output of all commands in one input chunk is sent in one write. Invalid input can affect only this
- * connection.
+ * At most one command runs at a time. Packets that arrive meanwhile are buffered, and the socket is paused if too many
+ * accumulate. The responses to all commands that arrived in one socket read are sent in one write. Invalid input can
+ * affect only this connection.
  */
 
 import type { Clock, Random, Timers, ValueOrPromise } from '../../base/index.ts';

@@ -1,6 +1,7 @@
 /**
- * Reads and writes small packets without Node's streams, whose overhead exceeds the cost of a point select: a 64 KB
- * buffer per read and a request object per write. If a socket's internals are not as expected, the stream is used.
+ * Reads and writes small packets directly on the socket's handle, bypassing Node's streams. Those allocate a 64 KB
+ * buffer per read and a request object per write, which costs more than a point select. If the socket's undocumented
+ * internals are not as expected, the stream is used after all.
  */
 
 import { writeSync } from 'node:fs';

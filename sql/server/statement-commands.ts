@@ -1,4 +1,7 @@
-/** COM_STMT_*: prepared statements as the protocol sees them. */
+/**
+ * Handles the COM_STMT_* commands of prepared statements, and keeps their protocol state, such as parameter types and
+ * long data.
+ */
 
 import { chain, defined, type ValueOrPromise } from '../../base/index.ts';
 import { forEachSequentially, type SqlError, sqlErrors } from '../../engine/index.ts';

@@ -1,4 +1,7 @@
-/** Builds the parts of a session that read its settings through callbacks. */
+/**
+ * Constructs the components of a session, such as its state, its explicit locks and its transaction control, and
+ * connects them to the session's variables.
+ */
 
 import { InterruptibleWaits } from '../../base/index.ts';
 import { findCollation, sqlErrors } from '../../engine/index.ts';

@@ -1,5 +1,5 @@
 /**
- * The command that a session is running, as others see it: the process list, KILL, resource groups, tracing, statement
+ * Tracks the command that a session is running, for the process list, KILL, resource groups, tracing, statement
  * summaries and the server's logs.
  */
 

@@ -1,6 +1,7 @@
 /**
- * A session: the state of one connection, divided into parts that each have one responsibility. Commands and stored
- * programs work on this object. `sql/dispatch` decodes the client's requests and runs statements in it.
+ * A session holds the state of one connection: its variables, transaction, locks and prepared statements, each in a
+ * separate component. Commands and stored programs work on this object. `sql/dispatch` runs the client's statements in
+ * it.
  */
 
 import { chain, type Env, type SchedulingGroup, type ValueOrPromise } from '../../base/index.ts';

@@ -1,8 +1,9 @@
 /**
- * Implements waits inside expressions by suspending and restarting the statement. Expressions are evaluated
- * synchronously, so they cannot resume in the middle. A call that waits (SLEEP, GET_LOCK, cluster locks) or takes long
- * (BENCHMARK) therefore suspends the statement. When the wait ends, the statement's effects on the session are undone
- * and it runs again from the start. Each call then finds its recorded result by its sequence number.
+ * Implements waits inside expressions by restarting the statement. Expressions are evaluated synchronously, so they
+ * cannot pause and resume. A call that waits (SLEEP, GET_LOCK) or takes long (BENCHMARK) therefore interrupts the
+ * statement. When the wait ends, its result is recorded, the statement's effects on the session are undone, and the
+ * statement runs again from the start. In that run, the n-th such call returns the n-th recorded result instead of
+ * waiting.
  */
 
 import { type Env, Task, type TaskOwner } from '../../base/index.ts';

@@ -1,7 +1,7 @@
 /**
- * Logs an XA transaction that is rolled back after XA PREPARE. MySQL's binlog contains all its rows, but the store
- * discards rolled-back writes. So a separate transaction commits the binlog metadata records of the XA transaction,
- * with the before and after image of each row.
+ * Writes an XA transaction to the binlog when it is rolled back after XA PREPARE. MySQL's binlog contains the rows of
+ * such a transaction. Shoal's binlog is generated from committed writes, so it would miss them. A separate transaction
+ * therefore commits binlog metadata records that hold the before and after image of each row.
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';

@@ -1,6 +1,7 @@
 /**
- * The frame of a running statement: its parameters, deadline, memory and scheduling. A nested statement's frame has the
- * outer frame as its parent. Its memory counts for both, and it is interrupted when the outer statement is.
+ * The execution state (frame) of a running statement: its parameters, deadline, memory and scheduling. A statement
+ * inside a trigger or function has the calling statement's frame as its parent. Its memory is charged to both, and it
+ * is interrupted when the calling statement is.
  */
 
 import { type Deadline, type Env, Task, type TaskOwner } from '../../base/index.ts';

@@ -1,7 +1,7 @@
 /**
- * Nested statements, which make up the bodies of triggers and functions. Each has its own frame below the outer
- * statement's and is part of its transaction. It sees earlier writes, commits nothing, and on failure undoes only its
- * own changes. Nested statements share a diagnostics area that the outer statement never sees.
+ * Nested statements, which make up the bodies of triggers and stored functions. Each is part of the calling statement's
+ * transaction. It sees earlier writes, commits nothing, and on failure undoes only its own changes. Nested statements
+ * share a diagnostics area that is separate from the calling statement's.
  */
 
 import type { Datum, TypedValue } from '../../engine/index.ts';

@@ -1,6 +1,7 @@
 /**
- * The values of a statement during planning. Parameters have the values of the first execution. The plan is reused for
- * other values while the estimates that depend on parameters keep their magnitude and the tables have not changed much.
+ * Supplies the optimizer with a statement's parameter values, and decides when the cached plan no longer fits. A plan
+ * is made with the values of the first execution. It is reused for other values as long as they give similar row
+ * estimates and the tables have not changed much.
  */
 
 import {

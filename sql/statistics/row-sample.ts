@@ -1,9 +1,10 @@
 /**
- * Samples a table's records. A small table is read completely. From a large one, pages are chosen so that each row has
- * the same probability.
- * The storage cannot seek to the n-th record. With integer keys, probes first estimate the density of the key space,
- * always in the most uncertain gap, and the pages are then spread over the estimated rows. Other keys give no such
- * estimate, so the table is scanned once.
+ * Samples a table's rows for statistics. A small table is read completely. From a large one, runs of adjacent rows
+ * ("pages") are chosen so that each row has the same probability.
+ *
+ * The storage cannot seek to the n-th row. For integer keys, short reads therefore first estimate how the rows are
+ * distributed over the key range, each read probing the part whose row count is least certain. The pages are then
+ * spread evenly over the estimated rows. With other keys, the table is scanned once.
  */
 
 import {

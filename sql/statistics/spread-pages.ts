@@ -1,4 +1,7 @@
-/** Keeps every n-th page of a full table scan, and doubles n whenever the sample is full. */
+/**
+ * Samples a table during a full scan. It keeps every n-th page of rows, and doubles n whenever the sample reaches its
+ * size limit.
+ */
 
 import { bytesOfPairs, type Key, type KvPair } from '../../base/index.ts';
 import { bytesOfPacked, type PackedRows } from '../../engine/index.ts';

@@ -1,4 +1,7 @@
-/** The statistics that users see. They are small enough to keep in memory for all tables. */
+/**
+ * The per-table summary of statistics that system tables show, such as row counts and sizes. It is small enough to keep
+ * in memory for all tables.
+ */
 
 import type { IndexInfo, TableInfo } from '../../engine/index.ts';
 import type { CollectedTable, IndexStatistics } from './collected-table.ts';

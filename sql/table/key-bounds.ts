@@ -1,6 +1,7 @@
 /**
- * Maps a value of another type into a key column's order. `floor` is the largest value of the column's type that is not
- * greater than the given one, and `exact` says whether they are equal. A value outside the type's range has no floor.
+ * Converts a value to the type of the index column that it is compared with, so that it can serve as a range bound.
+ * `floor` is the largest value of the column's type that is not greater than the given value, and `exact` says whether
+ * the two are equal. A value outside the type's range is reported as 'below' or 'above'.
  */
 
 import { type DateTime, type Datum, Decimal, type FieldType } from '../../engine/index.ts';

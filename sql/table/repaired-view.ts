@@ -1,10 +1,13 @@
 /**
  * Keeps the index reads of a REPEATABLE READ transaction consistent with its own writes.
  *
- * A write changes the newest version of a row, and buffers only the index entries that differ from that version. If the
- * snapshot has an older version, or none, the snapshot with the buffer on top shows entries of the old row and lacks entries
- * of the new one. Before an index of a written table is read, this reader compares the rows written since its last such read
- * with the snapshot and records the difference. The repairs lie between the snapshot and the buffer, and are never committed.
+ * A write changes the latest version of a row, and buffers only the index entries that differ from that version. The
+ * transaction's snapshot may have an older version of the row, or none. An index read, which merges the snapshot with
+ * the write buffer, could then show entries of the old row and miss entries of the new one.
+ *
+ * So before an index of a written table is read, this reader compares the newly written rows with the snapshot and
+ * computes the entries to add or hide. These corrections override the snapshot, are overridden by the write buffer, and
+ * are never committed.
  */
 
 import { chain, type Key, type KeyRange, type KvPair, type TableId, type ValueOrPromise } from '../../base/index.ts';

@@ -1,9 +1,9 @@
 /**
  * Translates row changes to key-value writes: the record, all index entries, and the duplicate checks for unique keys.
- * Every unique key that a row takes is locked ("claimed") on its latest version before it is written, so a duplicate is
- * found by the lock, unless the check is deferred with `putUnclaimed`. Every unique key that a row gives up is locked
- * too. Other transactions that want the key then wait for the outcome, and the commit never meets another transaction's
- * lock.
+ *
+ * Before a unique key is written, its latest version is locked ("claimed"), which also detects a duplicate.
+ * `putUnclaimed` instead defers that check to the commit. A unique key that is removed is locked too. Other
+ * transactions that want the key then wait until this one ends, and the commit never meets another transaction's lock.
  */
 
 import { chain, isPromise, type Key, type ValueOrPromise } from '../../base/index.ts';

@@ -1,6 +1,7 @@
 /**
- * The constant default of a TIMESTAMP column is a point in time, which each session sees in its own time zone. Columns of
- * earlier versions have only the text of their default, which stands for that local time in every zone.
+ * Handles the constant default of a TIMESTAMP column. It is stored as a point in time, which each session sees in its
+ * own time zone. Columns created by earlier Shoal versions store only the default's text, which each session interprets
+ * as its own local time.
  */
 
 import { type ColumnInfo, type TableInfo, type TimeZone, timestampFromUtc } from '../../engine/index.ts';

@@ -1,4 +1,7 @@
-/** Variables that are lists of switches, such as optimizer_switch: an assignment changes those that it names. */
+/**
+ * Variables whose value is a list of on/off flags, such as optimizer_switch. An assignment changes only the flags that
+ * it names.
+ */
 
 import { sqlErrors } from '../../engine/index.ts';
 

@@ -1,6 +1,8 @@
 /**
  * The system variables of MySQL 8.0 with their defaults, one per line:
+ *
  *     name|scope|type|default[|minimum|maximum] or [|allowed values]
+ *
  * The scope is g (global only), b (both) or s (session only). The type is bool, int, real, str, enum or set; a trailing
  * `!` marks a read-only variable. A default of NULL is SQL NULL. The server fills in values that depend on the machine,
  * such as `server_uuid`, `port` and `version`.

@@ -1,6 +1,7 @@
 /**
- * Aggregate accumulators for generated loops. Each accumulator is an array with one number per group. Aggregates such
- * as SUM(x), AVG(x) and COUNT(*) share accumulators, so a row updates each one only once.
+ * Aggregate accumulators for the JavaScript loops that columnar queries are compiled to. Each accumulator is an array
+ * with one number per group. Aggregates such as SUM(x), AVG(x) and COUNT(*) share accumulators, so a row updates each
+ * one only once.
  */
 
 import {

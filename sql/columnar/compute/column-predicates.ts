@@ -1,7 +1,7 @@
 /**
- * Extracts single-column predicates from a scan's conditions, so that rows can be filtered before the generated loop
- * runs. Extraction stops at the first condition that may raise a warning, because that condition must be evaluated for
- * every row.
+ * Extracts single-column predicates from the conditions of a columnar scan, so that rows can be filtered before the
+ * query's compiled code sees them. Extraction stops at the first condition that may raise a warning, because that
+ * condition must be evaluated for every row.
  */
 
 import {

@@ -1,7 +1,7 @@
 /**
- * Numeric encodings of SQL values. Inside a generated loop, every value is a number. Its form says what the number
- * means: the value itself, a decimal coefficient, a date, or a position ("place") in a list of values. NULL is NaN, or
- * NO_PLACE for a position.
+ * Numeric encodings of SQL values. The JavaScript loops that columnar queries are compiled to represent every value as
+ * a number. A `Form` says what the number means: the value itself, a decimal's coefficient, a date, or an index
+ * ("place") into a list of values. NULL is NaN, or NO_PLACE for an index.
  */
 
 import type { DateTime, Datum, Decimal, FieldType, PiecesPattern } from '../../../engine/index.ts';

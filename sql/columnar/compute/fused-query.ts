@@ -1,7 +1,8 @@
 /**
- * Operator fusion. Scans of columnar replicas are compiled into generated loops, together with the filters,
- * projections, joins and aggregations over them. Ordinary operators can be above or below a fused part. If a loop
- * cannot represent a value, the part is restarted with ordinary operators.
+ * Operator fusion. A scan of a columnar replica is compiled to a JavaScript loop, together with the filters,
+ * projections, joins and aggregations above it. A plan may mix such fused parts with ordinary operators. The loops
+ * represent values as numbers. If a value cannot be represented that way, the fused part is restarted with ordinary
+ * operators.
  */
 
 import {

@@ -1,4 +1,7 @@
-/** Hash aggregation in generated loops. Each row looks up its group and updates that group's accumulators. */
+/**
+ * Generates the JavaScript code for the hash aggregation of a columnar query. Each row looks up its group and updates
+ * that group's accumulators.
+ */
 
 import type { EvaluationContext, MemoryTracker } from '../../../engine/index.ts';
 import type { PhysicalAggregate } from '../../plan/physical-plan.ts';

@@ -1,4 +1,7 @@
-/** Hash joins in generated loops. The right side is built into a table, which each left row probes. */
+/**
+ * Generates the JavaScript code for the hash joins of a columnar query. The right side is the build side, and the left
+ * side is the probe side.
+ */
 
 import {
   compileExpression,

@@ -1,6 +1,7 @@
 /**
- * Code generation for one loop (a kernel). Kernels are cached by their source text and shared between queries. The text
- * therefore contains no values; those are passed in numbered slots.
+ * Generates the JavaScript function for one loop (a kernel) of a columnar query. Kernels are cached by their source
+ * text and shared between queries. The text therefore contains no query values; those are passed in a separate array of
+ * slots.
  */
 
 /** The slots of all loops of one pipeline. Repeated requests for the same value get the same slot. */

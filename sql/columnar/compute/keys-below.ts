@@ -1,7 +1,7 @@
 /**
- * Semi-join reduction below an aggregation. If a join's keys are group keys of an aggregation on its left side, groups
- * without a match need not be computed. A small right side then avoids most of the aggregation, as in `x > (SELECT
- * AVG(x) … WHERE key = outer.key)`.
+ * Semi-join reduction below an aggregation. When a join's left input is an aggregation that groups by the join keys,
+ * the groups that match no right row are not needed. Filtering the aggregation's input by the keys of a small right
+ * side then saves most of the work, as in `x > (SELECT AVG(x) … WHERE key = outer.key)`.
  */
 
 import type { Expression } from '../../../engine/index.ts';

@@ -1,6 +1,6 @@
 /**
- * EXPLAIN ANALYZE statistics for steps that are fused into one loop. Each step counts its own rows. Its time runs from
- * the step's start to the end of the loop.
+ * EXPLAIN ANALYZE statistics for operators that are compiled into a single loop. Each operator counts its own rows. Its
+ * time is measured from when it starts until the whole loop ends.
  */
 
 import type { OperatorStatistics, OperatorWatch } from '../../executor/instrumented-operator.ts';

@@ -1,4 +1,7 @@
-/** A growable, column-oriented buffer of numerically encoded rows, which generated loops write and read. */
+/**
+ * A growable, column-oriented buffer of rows whose values are encoded as numbers. The compiled loops of columnar
+ * queries write and read it.
+ */
 
 import type { MemoryTracker } from '../../../engine/index.ts';
 import type { Form } from './form.ts';

@@ -1,4 +1,7 @@
-/** The sink at the end of a generated loop, which appends the loop's rows to numeric columns. */
+/**
+ * Generates the last step of a columnar query's compiled loop, which appends each output row to a column-oriented
+ * buffer of numbers.
+ */
 
 import type { MemoryTracker } from '../../../engine/index.ts';
 import type { KernelWriter } from './kernel.ts';

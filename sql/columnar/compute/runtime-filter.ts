@@ -1,7 +1,8 @@
 /**
- * Runtime filters for columnar scans. Rows that cannot satisfy the scan's conditions, or have no match in a join above,
- * are dropped column by column before the generated loop runs. The loop checks everything again, so false positives are
- * harmless. Only filters that are selective on a sample are used, the most selective first.
+ * Runtime filters for columnar scans. They drop rows that cannot satisfy the scan's conditions or have no match in a
+ * later join, one column at a time, before the query's compiled loop runs. That loop checks every condition again, so a
+ * filter may let extra rows pass. Filters are tried on a sample of rows, and only the selective ones are used, the most
+ * selective first.
  */
 
 import type { ColumnInfo } from '../../../engine/index.ts';

@@ -1,4 +1,7 @@
-/** Row sources for generated loops: the blocks of a columnar replica, or previously computed rows. */
+/**
+ * The inputs of the loops that columnar queries are compiled to: the blocks of a columnar replica, or rows that the
+ * query computed earlier.
+ */
 
 import { lowerBound } from '../../../base/index.ts';
 import {

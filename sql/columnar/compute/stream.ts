@@ -1,7 +1,7 @@
 /**
- * Pipelines compiled to loops. A stream is a row source and the steps that each row goes through. All steps share one
- * loop body, so a row is not materialized before it has passed the filters. A pipeline breaker (a join's build side, an
- * aggregation) ends the loop.
+ * Compiles the pipelines of a columnar query to JavaScript loops. A `Stream` is one pipeline: a row source and the
+ * steps that each row goes through. All steps share one loop body, so a row is not materialized before it has passed
+ * the filters. A pipeline breaker (a join's build side, an aggregation) ends the loop.
  */
 
 import { BatchSizer } from '../../../base/index.ts';

@@ -1,6 +1,7 @@
 /**
- * Equivalence classes of non-numeric values. Values that compare equal for their type, such as strings under a
- * collation, get the same number, whichever list they come from.
+ * Assigns numbers to non-numeric values, so that compiled columnar queries can compare them as numbers. Values that are
+ * equal under their type's comparison, such as 'a' and 'A' in a case-insensitive collation, get the same number (their
+ * equivalence class).
  */
 
 import { type Datum, type FieldType, type GroupKey, groupKeyOf } from '../../../engine/index.ts';

@@ -1,4 +1,4 @@
-/** Column pruning for generated loops. A join stores only the columns that operators above it use. */
+/** Column pruning for compiled columnar queries. A join stores only the columns that the operators above it use. */
 
 import { compileExpression, type Expression } from '../../../engine/index.ts';
 import type { PhysicalHashJoin } from '../../plan/physical-plan.ts';

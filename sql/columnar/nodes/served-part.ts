@@ -1,6 +1,6 @@
 /**
- * Executes a plan fragment for a gateway or another node, in this node's replica process. Rows are streamed to the
- * requester with backpressure.
+ * Executes a plan fragment that a gateway or another columnar node has requested. It runs in the child process that
+ * holds this node's replicas, and its rows are streamed to the requester with backpressure.
  */
 
 import type { ValueOrPromise } from '../../../base/index.ts';

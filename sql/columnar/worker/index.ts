@@ -1,2 +1,5 @@
-/** The part of the SQL layer's API that a helper process imports. */
+/**
+ * The exports that a helper process imports. A helper is a child process that runs expensive queries or holds columnar
+ * replicas.
+ */
 export { runHelper } from './run-helper.ts';

@@ -1,5 +1,6 @@
 /**
- * The columnar replicas inside the replica process. The parent server feeds them and sends the queries that read them.
+ * Holds the columnar replicas of a server, in a child process. The server sends it the tables' rows and changes, and
+ * the queries that read them.
  */
 
 import type { Env, TableId, Ts, ValueOrPromise } from '../../../base/index.ts';

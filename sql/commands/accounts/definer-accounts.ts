@@ -1,6 +1,7 @@
 /**
- * Protects the definers of views and stored programs. A definer account need not exist, and creating an account under
- * its name takes over those objects. That therefore requires the privilege to choose definers.
+ * Guards the creation of accounts that views and stored programs already name as their DEFINER. A definer account need
+ * not exist, and a new account with its name would take over those objects. Creating it therefore requires the
+ * privilege to set any DEFINER.
  */
 
 import { sqlErrors } from '../../../engine/index.ts';

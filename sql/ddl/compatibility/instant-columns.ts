@@ -1,6 +1,8 @@
 /**
- * MySQL adds and drops columns without rebuilding the table (ALGORITHM=INSTANT). It does so at most 64 times, and refuses
- * EXCHANGE PARTITION until the table is rebuilt. A table therefore counts such changes, as an upper bound of a replica's count.
+ * Counts the ALTER TABLE statements that a MySQL replica may have run with ALGORITHM=INSTANT, which adds or drops
+ * columns without rebuilding the table. MySQL allows at most 64 such changes, and refuses EXCHANGE PARTITION after any
+ * of them, until the table is rebuilt. The count is stored in the table options and is an upper bound of the replica's
+ * own count.
  */
 
 import type { TableInfo } from '../../../engine/index.ts';

@@ -1,4 +1,7 @@
-/** Reports new and altered tables that MySQL 8.0 would refuse, so that a replica could not follow. */
+/**
+ * Reports a CREATE or ALTER TABLE whose resulting table MySQL 8.0 would reject, because the statement would stop
+ * replication to a MySQL replica.
+ */
 
 import { type ColumnInfo, type SqlError, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';

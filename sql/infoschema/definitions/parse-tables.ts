@@ -3,8 +3,8 @@
  *
  *     name type [COLLATE collation] [NOT NULL] [INVISIBLE]
  *
- * The default collation is utf8mb3_general_ci. Columns that MySQL does not have are INVISIBLE, so that `SELECT *` has
- * MySQL's shape.
+ * The default collation is utf8mb3_general_ci. Columns that MySQL does not have are INVISIBLE, so that `SELECT *`
+ * returns the same columns as in MySQL.
  */
 
 import { type DatabaseId, defined, type TableId } from '../../../base/index.ts';

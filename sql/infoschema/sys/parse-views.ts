@@ -7,9 +7,9 @@
  * and the rest of the query, starting at FROM. Types are written as in `parse-tables.ts`. A line that is indented
  * further continues the expression above it.
  *
- * Most views come in pairs: a formatted one, and one named `x$…` with the raw values. `x$` after a view's name requests
- * the raw view too. After a type, `as` selects the column's format, and `in x$` includes the column only in the raw
- * view.
+ * As in MySQL, most views come in pairs: one with human-readable values, and one named `x$…` with the raw values.
+ * Writing `x$` after a view's name defines both. After a column's type, `as time`, `as bytes`, `as text` or `as path`
+ * selects the human-readable format, and `in x$` puts the column in the raw view only.
  */
 
 import { type DatabaseId, defined, type TableId } from '../../../base/index.ts';

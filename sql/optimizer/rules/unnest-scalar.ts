@@ -1,8 +1,10 @@
 /**
- * Unnests correlated scalar subqueries into left joins. `x = (SELECT MAX(y) FROM t WHERE t.k = outer.k)` joins t
- * grouped by k. An EXISTS that cannot be a semi join joins its distinct keys, and a subquery that is unique on the key
- * is joined directly. The rule applies only if every outer reference is an equality with a subquery column, and if the
- * join is cheaper than running the subquery for each outer row.
+ * Unnests correlated scalar subqueries into left joins. For example, `x = (SELECT MAX(y) FROM t WHERE t.k = outer.k)`
+ * becomes a join with t grouped by k. An EXISTS that cannot become a semi join is joined with the subquery's distinct
+ * keys. A subquery that has at most one row per key is joined as it is.
+ *
+ * The rule applies only if every outer reference is an equality with a subquery column, and if the join is cheaper than
+ * running the subquery for each outer row.
  */
 
 import { type Expression, type FieldType, fieldTypes } from '../../../engine/index.ts';

@@ -1,9 +1,10 @@
 /**
- * caching_sha2_password. Stored: `$A$005$`, 20 bytes of salt and the 43 characters of SHA-256 crypt with 5,000 rounds.
+ * The caching_sha2_password plugin. The stored hash is `$A$005$`, 20 bytes of salt, and the 43 characters of SHA-256
+ * crypt with 5,000 rounds.
  *
- * Fast path: the client sends SHA256(password) XOR SHA256(SHA256(SHA256(password)) ‖ nonce), which the server can check
- * when it remembers SHA256(SHA256(password)) from a full authentication. Full path: the client sends the password
- * itself, inside TLS or encrypted with the server's RSA key.
+ * In fast authentication, the client sends SHA256(password) XOR SHA256(SHA256(SHA256(password)) ‖ nonce). The server
+ * can check that if it has cached SHA256(SHA256(password)) from an earlier full authentication. In full authentication,
+ * the client sends the password itself, inside TLS or encrypted with the server's RSA key.
  */
 
 import { hash, timingSafeEqual } from 'node:crypto';

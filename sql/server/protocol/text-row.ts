@@ -1,4 +1,7 @@
-/** Values of the text protocol: every value as its MySQL text with a length, NULL as one byte. */
+/**
+ * Encodes rows in MySQL's text protocol. Each value is sent as a length-prefixed string, and NULL as a single marker
+ * byte.
+ */
 
 import { assertNever } from '../../../base/index.ts';
 import { type Datum, type FieldType, isBitString, replaceUnmappedCodes } from '../../../engine/index.ts';

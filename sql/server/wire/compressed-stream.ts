@@ -1,6 +1,7 @@
 /**
- * CLIENT_COMPRESS: the packet stream wrapped in zlib frames (3 bytes compressed length, sequence id, 3 bytes length
- * before compression; 0 there means stored as is). Frames know nothing of packet borders.
+ * Protocol compression (CLIENT_COMPRESS), which wraps the packet stream in zlib frames. A frame's header has the
+ * compressed length (3 bytes), a sequence id, and the uncompressed length (3 bytes), which is 0 if the payload is not
+ * compressed. Frame boundaries are independent of packet boundaries.
  */
 
 import { deflateSync, inflateSync } from 'node:zlib';

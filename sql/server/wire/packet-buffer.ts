@@ -1,9 +1,8 @@
 /**
  * Builds the packets of one response in one growing buffer, so that a response is one write to the socket.
- *
- * `begin` reserves the 4 byte header, the put methods append, `end` fills the header in with the next sequence id and
- * cuts payloads of 2^24 − 1 bytes and more into frames. Row encoders write through `buffer` and `position` directly after
- * `ensure`; both may change with every call that grows the buffer.
+ * \n`begin` reserves a packet's 4-byte header, and the other methods append to its payload. `end` fills in the header
+ * with the next sequence id, and splits a payload of 2^24 − 1 bytes or more into frames. Row encoders may call `ensure`
+ * and then write to `buffer` at `position` directly. Any call that grows the buffer may change both fields.
  */
 
 import { writeUtf8 } from '../../../base/index.ts';

@@ -1,10 +1,10 @@
 /**
- * Turns the byte stream of a client into packets. A packet is one or more frames (3 bytes length, 1 byte sequence id);
- * a frame of exactly 2^24 − 1 bytes is continued by the next. Chunks are kept by reference and joined only where a
- * packet spans several, so the usual command is a view of the chunk it came in.
+ * Splits a client's byte stream into packets. A packet is one or more frames, each with a 3-byte length and a 1-byte
+ * sequence id. A frame of exactly 2^24 − 1 bytes continues in the next frame. Received chunks are copied only if a
+ * packet spans several of them.
  *
- * Invariant: bytes kept never exceed the packet limit plus one chunk; frames of a packet above the limit are skipped
- * as they arrive and reported once at the packet's end.
+ * The buffered bytes never exceed the packet size limit plus one chunk. The frames of a larger packet are discarded as
+ * they arrive, and the error is reported once, after its last frame.
  */
 
 import { MAX_FRAME_PAYLOAD, MAX_PACKET_BYTES } from '../limits.ts';
