@@ -41,7 +41,7 @@ export async function copyFor(target: BackupTarget, until: Moment | undefined): 
   const manifest = all.findLast((copy) => isBefore(copy, until));
   if (manifest !== undefined) return manifest;
   throw new BackupError(
-    `the oldest backup in ${target.url} was taken at ${timeText(all[0]?.timeMs ?? 0)}, after the requested point`,
+    `the oldest backup in ${target.url} was taken at ${timeText(all[0]?.timeMs ?? 0)}, which is after the requested restore point: choose a later point`,
   );
 }
 

@@ -235,7 +235,7 @@ export class BinlogNode implements BinaryLog {
   async #served(): Promise<ServedLog> {
     try {
       const running = await within(this.#options.env.timers, CATCH_UP_MS, this.#opening);
-      if (running === undefined) throw new Error('it is still being opened');
+      if (running === undefined) throw new Error('the binlog is still being opened');
       return running.served;
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);

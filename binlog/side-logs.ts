@@ -58,7 +58,10 @@ class SideNode {
         }
       } catch (error) {
         if (this.#isClosed) return;
-        logger.error({ err: error }, `failed to write the binlog ${this.side.name}`);
+        logger.error(
+          { err: error },
+          `failed to write the additional binlog ${this.side.name}; turn it off and on again to restart it`,
+        );
         // To restart it, the operator must switch it off and on again.
         this.hasLostHistory = error instanceof LogOutrun;
         if (this.hasLostHistory) return;
@@ -138,7 +141,10 @@ export class SideLogs {
     this.#changing = this.#changing
       .then(dropped)
       .catch((error: unknown) =>
-        logger.warn({ err: error }, `failed to remove the files of the disabled binlog ${name}`),
+        logger.warn(
+          { err: error },
+          `failed to remove the files of the additional binlog ${name} after it was turned off`,
+        ),
       );
   }
 }

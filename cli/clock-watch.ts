@@ -23,9 +23,9 @@ export function watchClock({ timers, logger, metrics, skew, sample }: ClockWatch
     if (isSkewed && !wasSkewed) {
       logger.warn(
         { skewSeconds: Math.round(skew.skewMs / 1000) },
-        'timestamps differ from the clock of this machine; a restore to a time in this period will be refused',
+        'PD timestamps differ from the clock of this machine; a restore to a time in this period of clock skew will be refused',
       );
-    } else if (wasSkewed && !isSkewed) logger.info('timestamps agree with the clock of this machine again');
+    } else if (wasSkewed && !isSkewed) logger.info('PD timestamps agree with the clock of this machine again');
     wasSkewed = isSkewed;
   };
   // While PD is unreachable there is nothing to measure. The health check reports that condition.

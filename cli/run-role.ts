@@ -124,7 +124,9 @@ export async function runRole(open: OpenRole, config: Config, options: RunOption
   announce(running, options);
   const settled = running
     .settle()
-    .catch((error: unknown) => log.warn({ err: error }, 'deferred initialization failed; the server keeps running'));
+    .catch((error: unknown) =>
+      log.warn({ err: error }, 'a background step of the startup failed; the server keeps running'),
+    );
   const reason = await Promise.race([stopped, expulsionOf(running, log)]);
   log.info({ reason }, 'stopping');
   const last = reason === INPUT_ENDED ? realEnv.timers.after(LAST_MS, () => process.exit(1)) : undefined;

@@ -90,7 +90,8 @@ export async function* changesOf(
   // Changes with the token's own commit timestamp are read again, and those already delivered are skipped.
   const after = (from.commitTs - 1n) as Ts;
   const databases = await databasesAt(storage, unfakedTimers, after);
-  if (databases === undefined) throw new Error('the changes after this token are not kept any more');
+  if (databases === undefined)
+    throw new Error('cannot resume from this token: the changes after it are not kept any more');
   const schema = new FollowedSchema(databases.values());
   const files = new TemporaryFiles(realEnv.disk, {
     directory: join(realEnv.host.temporaryDirectory, `shoal-changes-${process.pid}-${from.commitTs}`),

@@ -113,7 +113,9 @@ export function containerEndpoint(variables: Variables): string | undefined {
   if (!text) return undefined;
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url?.protocol === 'https:' || (url?.protocol === 'http:' && LOCAL_HOST.test(url.hostname))) return url.href;
-  throw new BackupError('AWS_CONTAINER_CREDENTIALS_FULL_URI must use HTTPS, or name loopback or the container agent');
+  throw new BackupError(
+    'AWS_CONTAINER_CREDENTIALS_FULL_URI must use HTTPS, unless its host is a loopback address or the ECS or EKS credentials agent',
+  );
 }
 
 async function fromContainer({ disk, network, variables }: SourceOptions): Promise<FoundCredentials | undefined> {

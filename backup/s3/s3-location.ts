@@ -69,7 +69,7 @@ export function s3LocationOf(url: string, variables: Variables): S3Location {
   const region = given.get('region') ?? variables['AWS_REGION'] ?? variables['AWS_DEFAULT_REGION'];
   // The region becomes part of a host name.
   if (region && !/^[\w-]+$/.test(region))
-    throw new BackupError(`${shown}: a region may contain only letters, digits and hyphens`);
+    throw new BackupError(`${shown}: the S3 region name may contain only letters, digits and hyphens`);
   return {
     shown,
     bucket,

@@ -158,7 +158,9 @@ export class S3Writer implements TargetWriter {
     });
     const { status: found, headers } = await this.#client.ask({ method: 'HEAD', key, expected: [404] });
     if (found !== 200 || Number(headers.get('content-length')) !== this.#bytes)
-      throw new BackupError(`${this.#client.location.shown} has lost parts of ${key}: try again`);
+      throw new BackupError(
+        `${this.#client.location.shown} has lost parts of the multipart upload of ${key}: run the backup again`,
+      );
   }
 
   /** Keeps the uploaded parts for a later attempt. They are removed together with their folder. */

@@ -13,7 +13,7 @@ export function addHealthService(server: GrpcServer, services: readonly string[]
   const known = new Set(['', ...services]);
   server.add(HealthDefinition, {
     check({ service }) {
-      if (!known.has(service)) throw new RpcError('not-found', `no service ${service}`);
+      if (!known.has(service)) throw new RpcError('not-found', `health check for unknown gRPC service ${service}`);
       return SERVING;
     },
     watch(stream, { service }) {

@@ -91,7 +91,9 @@ export async function readCheckpoint(disk: Disk, directory: string): Promise<Che
   if (bytes === undefined) return undefined;
   const stored = parsed(Buffer.from(bytes).toString(), `${directory}/${NAME}`);
   if (stored.format > FORMAT) {
-    throw new Error(`${directory}/${NAME} has format ${stored.format}; this version knows those up to ${FORMAT}`);
+    throw new Error(
+      `${directory}/${NAME} has format ${stored.format}; this version of Shoal reads only formats up to ${FORMAT}`,
+    );
   }
   return {
     startTs: BigInt(stored.startTs) as Ts,

@@ -263,7 +263,7 @@ export class LogFiles {
     } catch (error) {
       this.logger.warn(
         { err: error },
-        'failed to save the final binlog checkpoint; the end will be regenerated after a restart',
+        'failed to save the binlog checkpoint at shutdown; the next start regenerates the events after the previous checkpoint',
       );
     }
     await this.#tail.close();

@@ -239,7 +239,7 @@ export class LogTail {
         if (reserveBytes > 0 && (await disk.freeBytes(directory)) < reserveBytes) {
           throw new DiskError(
             'ENOSPC',
-            `${directory}: the last ${reserveBytes} free bytes of the disk are reserved for data`,
+            `${directory}: not enough disk space for the binlog; the last ${reserveBytes} free bytes are reserved for data`,
           );
         }
         const result = await action();

@@ -49,7 +49,7 @@ export class SlotFiles {
     this.#ignored.add(slot);
     this.#options.logger.error(
       { slot, ...details },
-      'removing unread binlog files of a slot that retains too much data; its consumer needs a new snapshot',
+      'removing unread binlog files of a replication slot that retains too much data; its consumer needs a new snapshot',
     );
   }
 }

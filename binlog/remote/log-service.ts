@@ -17,7 +17,7 @@ export function addBinlogService(server: GrpcServer, log: BinaryLog): void {
       ),
     purge: ({ until }) => {
       if (until === undefined)
-        throw new RpcError('invalid-argument', 'the purge request has neither a file nor a time');
+        throw new RpcError('invalid-argument', 'the request to purge binlog files has neither a file name nor a time');
       const place = until.$case === 'file' ? { file: until.value } : { beforeMs: Number(until.value) };
       return answered(log.purge(place).then(() => ({})));
     },

@@ -61,7 +61,7 @@ function countOf(role: PlaygroundRole, given: number | undefined, directory: str
   }
   if (holdsData && count < former) {
     throw new ConfigError(
-      `--${role} ${count}: ${directory} holds the data of ${former}; start at least as many, or choose another --data-dir`,
+      `--${role} ${count}: ${directory} holds the data of ${former} ${role} processes; start at least as many, or choose another --data-dir`,
     );
   }
   return count;
@@ -77,7 +77,7 @@ function plan({ dataDir, basePort, ...flags }: PlaygroundFlags): readonly Planne
   const counts = Object.fromEntries(ROLES.map((role) => [role, countsOf(role)])) as RoleCounts;
   if (counts.columnar > 0 && counts.binlog > MAX_BINLOG_WITH_COLUMNAR) {
     throw new ConfigError(
-      `--binlog ${counts.binlog}: at most ${MAX_BINLOG_WITH_COLUMNAR} are possible with columnar nodes`,
+      `--binlog ${counts.binlog}: at most ${MAX_BINLOG_WITH_COLUMNAR} binlog nodes are possible in a playground with columnar nodes`,
     );
   }
   return layOut({

@@ -33,7 +33,7 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
   const { columnar: settings } = config;
   const wanted = parseAddress(settings.addr);
   if (wanted.port === 0)
-    throw new ConfigError('columnar.addr: the port cannot be 0, because the node is registered under it');
+    throw new ConfigError('columnar.addr: the port cannot be 0, because the node registers this address with PD');
   const address = advertised(settings['advertise-addr'], wanted);
   const opened = new Opened();
   try {

@@ -135,7 +135,9 @@ function beginningOf(
   const members = parseInitialCluster(group === '' ? `${name}=${address}` : group);
   const self = members.find((member) => member.name === name);
   if (group !== '' && self !== undefined && self.address !== address)
-    throw new ConfigError(`pd: initial-cluster says that ${name} is at ${self.address}, but it serves ${address}`);
+    throw new ConfigError(
+      `pd: initial-cluster says that ${name} is at ${self.address}, but this member's address is ${address}`,
+    );
   const isKnown: (self: Member) => Promise<boolean> = (one) =>
     isKnownMember(
       one,

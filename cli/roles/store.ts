@@ -50,7 +50,7 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
   const { store: settings } = config;
   const wanted = parseAddress(settings.addr);
   if (wanted.port === 0)
-    throw new ConfigError('store.addr: the port cannot be 0, because the store is registered under it');
+    throw new ConfigError('store.addr: the port cannot be 0, because the store registers this address with PD');
   const statusAddress = statusAddressOf(wanted, settings['status-port']);
   const opened = new Opened();
   try {

@@ -147,10 +147,13 @@ export class Recovery {
   async begin(storeIds: readonly StoreId[]): Promise<void> {
     const answer = this.losses(storeIds);
     const lost = answer.lostStores.map(({ storeId }) => storeId as StoreId);
-    if (lost.length === 0) throw new PdError('invalid-value', 'no store is lost');
+    if (lost.length === 0) throw new PdError('invalid-value', 'there is nothing to recover: no store is lost');
     if (answer.waitingFor.length > 0) {
       const waiting = answer.waitingFor.map(({ storeId }) => storeId);
-      throw new PdError('unavailable', `${storesText(waiting)} did not report replicas yet; list the losses first`);
+      throw new PdError(
+        'unavailable',
+        `${storesText(waiting)} did not report replicas to PD yet, so unsafe recovery cannot start; run 'shoal ctl recover' again`,
+      );
     }
     const startedAtMs = this.#driver.nowMs();
     const { regionCount, regions } = answer;
@@ -188,7 +191,10 @@ export class Recovery {
     for (const storeId of storeIds) {
       if (!stores.has(storeId)) throw new PdError('store-not-found', `store ${storeId} is not known`);
       if (isMissing(view, storeId)) continue;
-      throw new PdError('invalid-value', `store ${storeId} is alive; only permanently lost stores can be abandoned`);
+      throw new PdError(
+        'invalid-value',
+        `store ${storeId} is alive; unsafe recovery can remove only permanently lost stores`,
+      );
     }
     if (storeIds.length > 0) return [...new Set(storeIds)];
     const missed = new Set(this.regionsWithoutMajority.flatMap(({ peers }) => peers.map(({ storeId }) => storeId)));

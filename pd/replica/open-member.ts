@@ -76,14 +76,17 @@ export async function openMember(
     return await rebuiltMember(disk, directory, beginning, { journal, rounds }, lone);
   if (lone === undefined && record !== undefined) {
     if (rounds.length === 0)
-      throw new DiskError('EIO', `the journal in ${directory} cannot be read; remove the member and let it join again`);
+      throw new DiskError(
+        'EIO',
+        `the PD journal in ${directory} cannot be read; remove the member and let it join again with --join and an empty directory`,
+      );
     await markStateMoved(disk, statePath);
     return { self: memberOf(record), journal, rounds };
   }
   assert(beginning.kind !== 'rebuild', 'a rebuilt member must have a member record');
   if (lone !== undefined && (beginning.kind === 'join' || beginning.members.length > 1)) {
     throw new ConfigError(
-      `${directory} holds cluster ${lone.clusterId}: start its placement driver alone, and let the others join it`,
+      `${directory} holds cluster ${lone.clusterId}, which has a single PD: start this PD as the only member, then add the others with --join`,
     );
   }
   const self = beginning.kind === 'join' ? await beginning.join() : memberNamed(beginning.members, name);

@@ -166,7 +166,10 @@ export class ReplicatedPd {
     }
     if (taken !== undefined) await this.removeMember(taken.memberId);
     if (members.length >= MAX_MEMBERS)
-      throw new PdError('invalid-value', `there are ${members.length} members already`);
+      throw new PdError(
+        'invalid-value',
+        `cannot add a PD member: there are ${members.length} members already, which is the maximum`,
+      );
     const member = { memberId: newMemberId(this.#options.env.random), name, address };
     await this.#replica.changeMember('AddLearnerNode', member.memberId, newMember(member));
     this.#options.logger?.info(member, 'added a PD member as a learner');
@@ -183,7 +186,7 @@ export class ReplicatedPd {
     const member = members.find((one) => one.memberId === memberId);
     if (member === undefined) throw new PdError('invalid-value', `no member has the id ${memberId}`);
     if (!member.isLearner && members.filter(({ isLearner }) => !isLearner).length === 1)
-      throw new PdError('invalid-value', `${member.name} is the only placement driver`);
+      throw new PdError('invalid-value', `cannot remove ${member.name}: it is the only placement driver`);
     if (memberId === this.self.memberId) {
       await this.handOver();
       throw notLeading();
@@ -196,7 +199,7 @@ export class ReplicatedPd {
   async handOver(memberId?: number): Promise<void> {
     const isFit = ({ memberId: id, isLearner }: MemberState): boolean => id === memberId && !isLearner;
     if (memberId !== undefined && !this.members.some(isFit))
-      throw new PdError('invalid-value', `no member with the id ${memberId} has a vote`);
+      throw new PdError('invalid-value', `cannot transfer the PD leadership: no voting member has the id ${memberId}`);
     await this.#replica.handOver(memberId);
   }
 

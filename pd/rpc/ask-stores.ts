@@ -48,7 +48,10 @@ async function askStore(address: string, { clock, security }: AskingOptions): Pr
     const { clusterId } = await debug.getClusterInfo({}, { timeoutMs: TIMEOUT_MS });
     const info = await debug.getStoreInfo({}, { timeoutMs: TIMEOUT_MS });
     if (info.hasDriver)
-      throw new PdError('invalid-value', `the store at ${address} has a placement driver; join that one instead`);
+      throw new PdError(
+        'invalid-value',
+        `the store at ${address} is still connected to a PD; use --join with that PD instead of --recover-from`,
+      );
     return witnessOf(clusterId, info);
   } finally {
     channel.close();

@@ -205,7 +205,8 @@ export class LeaderFinder {
 
   /** Asks one member for the leader. Only one such request per member is in flight. Rejects with PdError. */
   async #ask(link: PdLink, timeoutMs: number): Promise<void> {
-    if (this.#asked.has(link)) throw new PdError('unavailable', `${link.address} has not answered yet`);
+    if (this.#asked.has(link))
+      throw new PdError('unavailable', `the PD member at ${link.address} has not answered the previous request yet`);
     this.#asked.add(link);
     try {
       this.#heard(link, await link.service.getMembers(pdpb.GetMembersRequest.create(), { timeoutMs }));
@@ -220,7 +221,7 @@ export class LeaderFinder {
     const { header, members, leader, memberId } = response;
     checkHeader(header);
     const clusterId = header?.clusterId ?? 0n;
-    if (clusterId === 0n) throw new PdError('unavailable', `${link.address} does not know its cluster yet`);
+    if (clusterId === 0n) throw new PdError('unavailable', `the PD member at ${link.address} has no cluster id yet`);
     if (this.#clusterId === 0n) this.#clusterId = clusterId;
     if (clusterId !== this.#clusterId) {
       throw new PdError('cluster-mismatch', `${link.address} belongs to cluster ${clusterId}, not ${this.#clusterId}`);

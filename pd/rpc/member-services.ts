@@ -65,7 +65,8 @@ export function listHandlers(group: Group, isSecure: boolean): Handlers<typeof e
 export function keyHandlers(group: Group): Handlers<typeof etcdserverpb.KVDefinition> {
   return {
     range: ({ key, rangeEnd }) => {
-      if (rangeEnd.length > 0) throw new RpcError('unimplemented', 'only single keys can be read here');
+      if (rangeEnd.length > 0)
+        throw new RpcError('unimplemented', 'the etcd API of this PD reads only single keys, not key ranges');
       const { txnSafePoint } = group;
       const isKnown = keyFromBytes(key) === SAVED_SAFE_POINT && txnSafePoint > 0n;
       const value = Buffer.from(String(txnSafePoint));

@@ -106,7 +106,7 @@ function takeMessages(member: ReplicatedPd, stream: MessageStream<pdmemberpb.Mes
       address,
     );
   });
-  stream.onEnd(() => stream.cancel(new RpcError('cancelled', 'the sender has ended')));
+  stream.onEnd(() => stream.cancel(new RpcError('cancelled', 'the sending PD member closed the stream')));
 }
 
 /**

@@ -52,7 +52,10 @@ export class ServiceSafePoints implements SafePoints {
   async setBarrier(name: string, ts: Ts, ttlSeconds: number): Promise<void> {
     const { minSafePoint } = await this.#serve(name, ts, BigInt(ttlSeconds));
     if (minSafePoint > ts)
-      throw new PdError('invalid-value', `garbage is collected up to ${minSafePoint}, which is after ${ts}`);
+      throw new PdError(
+        'invalid-value',
+        `cannot set a GC barrier at ${ts}: the GC safe point is already at ${minSafePoint}`,
+      );
   }
 
   /** Returns at most one name, because PD reports only the service with the lowest safe point. */

@@ -21,7 +21,8 @@ export async function readBoundFile(disk: Disk, path: string): Promise<number> {
   const bytes = await disk.readFile(path);
   if (bytes === undefined) return 0;
   const text = Buffer.from(bytes).toString('latin1').trim();
-  if (!/^\d{1,15}$/.test(text)) throw new Error(`${path} does not hold a timestamp bound`);
+  if (!/^\d{1,15}$/.test(text))
+    throw new Error(`${path} is damaged: it does not hold a valid upper bound of the issued timestamps`);
   return Number(text);
 }
 

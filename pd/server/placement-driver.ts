@@ -583,7 +583,10 @@ export class PlacementDriver {
     const sinceMs = this.#claims.get(newcomer) ?? this.#nowMs;
     this.#claims.set(newcomer, sinceMs);
     checkReplacement(this.#view(), former, this.#nowMs - sinceMs);
-    this.#logger?.warn({ storeId: former.storeId, newcomer }, 'a lost store is replaced by a new one at its address');
+    this.#logger?.warn(
+      { storeId: former.storeId, newcomer },
+      'replacing a lost store with a new store that has the same address',
+    );
   }
 
   /** The state of every store, including tombstones. */

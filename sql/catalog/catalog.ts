@@ -542,7 +542,8 @@ export class Catalog {
     try {
       const stored = parseCounter(await transaction.get(schemaVersionKey));
       const nextId = parseCounter(await transaction.get(nextGlobalIdKey));
-      if (Number(stored) !== base.version) throw new TransactionError('write-conflict', 'schema changed meanwhile');
+      if (Number(stored) !== base.version)
+        throw new TransactionError('write-conflict', 'another DDL statement changed the schema concurrently');
       const keepsWords = this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_WORDS));
       const schema = new SchemaEdit(base, transaction, nextId, { jobId: note?.job?.id, keepsWords });
       const answer = await edit(schema);

@@ -106,7 +106,11 @@ export class OnlineJob {
       const current = schema.table(this.#database, this.#before.name);
       if (current === undefined) throw sqlErrors.noSuchTable(this.#database, this.#before.name);
       if (job.job === undefined) {
-        if (!isSameTable(current, this.#before)) throw new TransactionError('write-conflict', 'the table has changed');
+        if (!isSameTable(current, this.#before))
+          throw new TransactionError(
+            'write-conflict',
+            'the table definition changed before the online DDL job started',
+          );
         await this.#catalog.enterTable(schema, current.id, this.#context.statement.ownLocks?.name);
       }
       const info = schema.databases().get(this.#database)?.info;

@@ -251,4 +251,4 @@ async function dropTemporary(statement: DropTable, run: DdlDispatchOptions): Pro
   return { ...statement, tables: others.map(({ table }) => table) };
 }
 
-const noCopier: RowCopier = () => Promise.reject(new Error('DROP TABLE copies no rows'));
+const noCopier: RowCopier = () => Promise.reject(new Error('unexpected request to copy rows during DROP TABLE'));

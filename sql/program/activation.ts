@@ -198,7 +198,7 @@ export class Activation {
   /** Ends the current handler, clears the diagnostics, and returns the step at which to resume. */
   leaveHandler(): number {
     const active = this.handlers.pop();
-    if (active === undefined) throw new Error('no handler is active');
+    if (active === undefined) throw new Error('cannot leave a condition handler, because none is active');
     this.host.diagnostics = new Diagnostics();
     return active.handler.action === 'continue' ? active.continueAt : active.handler.exit.at;
   }

@@ -182,7 +182,7 @@ export function compileAlone(
   source: Buffer,
 ): { readonly run: (host: ProgramHost) => ValueOrPromise<void> } {
   const typeOf = (): never => {
-    throw new Error('a single statement cannot declare variables');
+    throw new Error('a statement outside a stored program cannot declare variables');
   };
   const compiler = new BodyCompiler({ type: 'procedure', source, typeOf });
   const { start, end } = statement;

@@ -96,7 +96,7 @@ export class TriggerRows {
   #needs: Need[] = [];
   /** Allocates a program variable. */
   keep: (variable: Pick<Variable, 'name' | 'type'>) => Variable = () => {
-    throw new Error('trigger rows are not attached to a compiler');
+    throw new Error('NEW or OLD was used before the trigger compiler was set up');
   };
 
   constructor(database: string, table: TableInfo, { time, event }: Pick<TriggerInfo, 'time' | 'event'>) {

@@ -35,7 +35,11 @@ export async function resumeIds(catalog: Catalog, clock: Clock): Promise<void> {
   const { storage } = catalog;
   const deadlineMs = clock.monotonicMs() + PATIENCE_MS;
   const checkInterrupted = (): void => {
-    if (clock.monotonicMs() > deadlineMs) throw new TransactionError('unavailable', 'rows are still locked');
+    if (clock.monotonicMs() > deadlineMs)
+      throw new TransactionError(
+        'unavailable',
+        'timed out reading the highest AUTO_INCREMENT value: rows are still locked',
+      );
   };
   const ts = await storage.currentTs();
   const options = { mode: 'optimistic', maxMemoryBytes: TRANSACTION_BYTES, checkInterrupted } as const;

@@ -61,7 +61,10 @@ test('a completion that ends without a result is repeated', async (t) => {
 test('an upload fails if its object does not exist afterwards', async (t) => {
   for (const [body, message] of [
     ['', /ends without CompleteMultipartUploadResult/],
-    ['<CompleteMultipartUploadResult></CompleteMultipartUploadResult>', /has lost parts of file/],
+    [
+      '<CompleteMultipartUploadResult></CompleteMultipartUploadResult>',
+      /has lost parts of the multipart upload of file/,
+    ],
   ] as const) {
     const { upload } = await storeWith(t, (request) => (isCompletion(request) ? [200, body] : undefined));
     await assert.rejects(upload(), { name: 'BackupError', message });

@@ -66,7 +66,7 @@ test('nothing is given up while every store lives', async () => {
   const [store] = cluster.stores;
   const refused = await ctl('recover', '--yes', String(await idOf(store ?? assert.fail())));
   assert.notEqual(refused.code, 0);
-  assert.match(refused.problem, /is alive; only permanently lost stores/);
+  assert.match(refused.problem, /is alive; unsafe recovery can remove only permanently lost stores/);
 });
 
 test('two stores of three are lost; the cluster goes on from the third, and they never come back', async () => {

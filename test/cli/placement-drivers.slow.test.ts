@@ -122,7 +122,7 @@ test('what contradicts itself, or would forget promises, is refused with the way
   assert.match(await refused([...fresh, '--initial-cluster', group, '--join', address]), /not both/);
   assert.match(await refused([...fresh, '--name', 'x', '--initial-cluster', group]), /no member is called x/);
   assert.match(await refused([...fresh, '--initial-cluster', 'a=b=c:d']), /HOST:PORT/);
-  assert.match(await refused([...fresh, '--name', 'pd', '--initial-cluster', group]), /but it serves/);
+  assert.match(await refused([...fresh, '--name', 'pd', '--initial-cluster', group]), /but this member's address is/);
   const taken = ['--name', 'pd4', '--join', `${cluster.drivers[1]?.host}:${cluster.drivers[1]?.port}`];
   assert.match(await refused([...fresh, ...taken]), /is called pd4 already; remove it first/);
   const [, second, third] = cluster.drivers;

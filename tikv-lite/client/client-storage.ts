@@ -176,5 +176,8 @@ export class ClientStorage implements Storage {
 /** Reports a failure of the timestamp oracle as 'unavailable', so that the caller may retry later. */
 function noTimestamp(error: unknown): never {
   if (error instanceof TransactionError) throw error;
-  throw new TransactionError('unavailable', `no timestamp: ${error instanceof Error ? error.message : String(error)}`);
+  throw new TransactionError(
+    'unavailable',
+    `failed to get a timestamp: ${error instanceof Error ? error.message : String(error)}`,
+  );
 }

@@ -264,7 +264,11 @@ class Committer implements HeartBeatSender {
   #failureOf(error: KeyError): TransactionError {
     const failure = keyFailure(error);
     if (this.#committing.hasUnlockedInserts !== true) return failure;
-    return new TransactionError('write-conflict', `another transaction has the key: ${failure.message}`, failure.key);
+    return new TransactionError(
+      'write-conflict',
+      `another transaction has locked or written the key: ${failure.message}`,
+      failure.key,
+    );
   }
 
   #noteFailure(error: unknown, decides: boolean): void {

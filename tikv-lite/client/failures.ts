@@ -99,7 +99,11 @@ export function keyFailure(error: KeyError): TransactionError {
     case 'deadlock':
       return new TransactionError('deadlock', `deadlock of the transactions ${error.waitChain.join(', ')}`, error.key);
     case 'key-is-locked':
-      return new TransactionError('lock-wait-timeout', 'the key stayed locked', error.lock.key);
+      return new TransactionError(
+        'lock-wait-timeout',
+        'the key is still locked by another transaction',
+        error.lock.key,
+      );
     case 'pessimistic-lock-not-found':
     case 'pessimistic-lock-rolled-back':
     case 'txn-lock-not-found':

@@ -48,6 +48,7 @@ export class SafePointLease {
         `transaction starts at ${ts}, GC safe point is ${this.#safePoint}`,
       );
     }
-    if (!this.isKnown) throw new TransactionError('unavailable', 'the safe point of garbage collection is not known');
+    if (!this.isKnown)
+      throw new TransactionError('unavailable', 'cannot read safely, because the current GC safe point is not known');
   }
 }

@@ -532,7 +532,10 @@ export class ClientTransaction implements Transaction {
     const isOptimisticInsert = this.#hasUnlockedInserts && this.#context.isTikv;
     if (isOptimisticInsert && this.#locked !== undefined) {
       return chain(this.rollback(), () => {
-        throw new TransactionError('write-conflict', 'the inserted keys have to be locked');
+        throw new TransactionError(
+          'write-conflict',
+          'rolled back: on TiKV, a transaction that holds pessimistic locks must also lock the keys that it inserts',
+        );
       });
     }
     this.#isFinished = true;
@@ -594,7 +597,11 @@ function mayLockTogether({ returnValues, shouldNotExist, onlyIfExists }: LockOpt
 }
 
 function lostLock(key: Key, commitTs: Ts): TransactionError {
-  return new TransactionError('aborted', `the lock was lost, and the key changed at ${commitTs}`, key);
+  return new TransactionError(
+    'aborted',
+    `the pessimistic lock was lost, and another transaction changed the key at ${commitTs}`,
+    key,
+  );
 }
 
 /**
@@ -606,7 +613,7 @@ function changedSince(key: Key, locking: Locking, commitTs: Ts): TransactionErro
   const { forUpdateTs } = locking.options;
   return new TransactionError(
     'write-conflict',
-    `changed at ${commitTs}, after ${forUpdateTs}; the key is locked now`,
+    `write conflict: the key changed at ${commitTs}, after for_update_ts ${forUpdateTs}; the lock was still acquired`,
     key,
   );
 }

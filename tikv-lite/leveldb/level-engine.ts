@@ -402,7 +402,10 @@ export class LevelEngine implements KvEngine {
       await this.#guard.reads.refresh();
       this.#guard.requireSound();
       if (kept.length > 0)
-        throw new DiskError('EIO', `LevelDB could not write its memtable: ${kept.join(', ')} remains`);
+        throw new DiskError(
+          'EIO',
+          `LevelDB could not write its memtable to disk: the WAL ${kept.join(', ')} still exists`,
+        );
     } catch (error) {
       throw this.#fail(error);
     }

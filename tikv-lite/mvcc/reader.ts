@@ -82,7 +82,7 @@ export class MvccReader {
   wholeLock(key: Key, lock: Lock): Lock {
     if (lock.kind !== 'put' || lock.value !== undefined) return lock;
     const record = this.#kv.get(lockKey(key));
-    if (record === undefined) throw new Error('a prewrite lock has no record');
+    if (record === undefined) throw new Error('a prewrite lock is missing from the storage engine');
     return { ...lock, value: decodeLock(record).value };
   }
 

@@ -64,7 +64,11 @@ export function decodeRegionState(bytes: Uint8Array): { readonly region: Region;
     peers: PeerDescriptor[];
     range: { start: string; end?: string };
   };
-  if (version !== 1) throw new StoreError('format-too-new', `region ${regionId} has a record of version ${version}`);
+  if (version !== 1)
+    throw new StoreError(
+      'format-too-new',
+      `the stored metadata of region ${regionId} has the unsupported format version ${version}`,
+    );
   const start = fromBase64(range.start);
   const end = range.end === undefined ? undefined : fromBase64(range.end);
   const peerId = defined(peers[0], 'a region has a member').peerId;

@@ -439,7 +439,10 @@ export class StoreLoop<P extends LoopPeer> {
   #engineFailed(error: unknown): void {
     if (this.#host.isClosed() || this.#engineRefuses) return;
     this.#engineRefuses = true;
-    this.#host.logger?.error({ error: String(error) }, 'the engine refuses writes');
+    this.#host.logger?.error(
+      { error: String(error) },
+      'the storage engine refuses writes; the disk may be full or failing',
+    );
     this.#space.watch();
   }
 

@@ -80,7 +80,7 @@ async function readRecord(disk: Disk, path: string): Promise<JoinRecord | undefi
   try {
     return JSON.parse(Buffer.from(bytes).toString()) as JoinRecord;
   } catch {
-    throw new StoreError('corrupt', `${path} cannot be read`);
+    throw new StoreError('corrupt', `${path} cannot be read: it is not valid JSON`);
   }
 }
 

@@ -54,8 +54,13 @@ async function takeSnapshot(
   const first = await arriving.next();
   const message = first.done === true ? undefined : first.value.message;
   const header = message === undefined ? undefined : regionMessageFromProto(message);
-  if (header === undefined) throw new RpcError('invalid-argument', 'a snapshot begins with its raft message');
-  if (header.to.storeId !== store.storeId) throw new RpcError('not-found', `this is store ${store.storeId}`);
+  if (header === undefined)
+    throw new RpcError('invalid-argument', 'the first chunk of a snapshot must contain its raft message');
+  if (header.to.storeId !== store.storeId)
+    throw new RpcError(
+      'not-found',
+      `the snapshot is for store ${header.to.storeId}, but this is store ${store.storeId}`,
+    );
   await store.receiveSnapshot(header, dataOf(arriving));
 }
 

@@ -109,5 +109,5 @@ export async function lockFile(path: string): Promise<{ release(): Promise<void>
     }
     await fs.rm(path, { force: true });
   }
-  throw new DiskError('ELOCKED', `${path}: other processes keep taking the lock`);
+  throw new DiskError('ELOCKED', `${path}: failed to acquire the lock file, because other processes keep taking it`);
 }

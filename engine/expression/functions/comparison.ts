@@ -394,7 +394,7 @@ const between: FunctionDefinition = {
     return call('and', [call('>=', [value, low]), call('<=', [value, high])]);
   },
   compile: () => {
-    throw new Error('BETWEEN is resolved into comparisons');
+    throw new Error('BETWEEN must be rewritten into comparisons before it is evaluated');
   },
 };
 

@@ -107,7 +107,7 @@ function typeProperty(name: string, length: number, property: (arg: Expression) 
       return { kind: 'constant', value, type, coercibility: 4 };
     },
     compile: () => {
-      throw new Error(`${name} is resolved to a constant`);
+      throw new Error(`${name} must be replaced by a constant before it is evaluated`);
     },
   };
 }

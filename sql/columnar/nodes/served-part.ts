@@ -84,6 +84,6 @@ export class ServedPart implements HostedQuery {
   }
 
   startAgain(): void {
-    throw new Error('a plan fragment can be restarted only by its requester');
+    throw new Error('a columnar node cannot restart a plan fragment; only the process that requested it can');
   }
 }

@@ -36,7 +36,10 @@ function parseElements(list: string): readonly string[] {
 
 /** Parses a type in the notation of `information_schema.COLUMNS.COLUMN_TYPE`. */
 function parseType(text: string, collation: Collation): FieldType {
-  const [, name = '', list = '', unsigned] = defined(TYPE.exec(text), `type ${text}`);
+  const [, name = '', list = '', unsigned] = defined(
+    TYPE.exec(text),
+    `invalid column type ${text} in a system table definition`,
+  );
   const options = unsigned === undefined ? {} : { unsigned: true };
   const [length = '0', scale = '0'] = list.split(',');
   switch (name) {
@@ -74,7 +77,7 @@ function parseType(text: string, collation: Collation): FieldType {
     case 'set':
       return fieldTypes[name](parseElements(list), collation);
     default:
-      throw new Error(`type ${text}`);
+      throw new Error(`invalid column type ${text} in a system table definition`);
   }
 }
 

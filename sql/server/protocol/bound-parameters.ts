@@ -149,7 +149,8 @@ function textType(length: number): FieldType {
 function readDateTime(reader: PayloadReader): Datum {
   const length = reader.u8();
   if (length === 0) return DateTime.zero;
-  if (length !== 4 && length !== 7 && length !== 11) throw new MalformedPacketError(`date of ${length} bytes`);
+  if (length !== 4 && length !== 7 && length !== 11)
+    throw new MalformedPacketError(`a date parameter has an invalid length of ${length} bytes`);
   const year = reader.u16();
   const month = reader.u8();
   const day = reader.u8();
@@ -165,7 +166,8 @@ function readDateTime(reader: PayloadReader): Datum {
 function readTime(reader: PayloadReader): Datum {
   const length = reader.u8();
   if (length === 0) return 0;
-  if (length !== 8 && length !== 12) throw new MalformedPacketError(`time of ${length} bytes`);
+  if (length !== 8 && length !== 12)
+    throw new MalformedPacketError(`a time parameter has an invalid length of ${length} bytes`);
   const negative = reader.u8() !== 0;
   const micros =
     reader.u32() * MICROS_PER_DAY +

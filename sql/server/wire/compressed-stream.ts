@@ -58,7 +58,7 @@ function decodeFrame(body: Buffer, plainLength: number): Buffer {
   try {
     plain = inflateSync(body, { maxOutputLength: plainLength });
   } catch {
-    throw new MalformedPacketError('compressed frame does not inflate');
+    throw new MalformedPacketError('compressed frame cannot be decompressed');
   }
   if (plain.length !== plainLength)
     throw new MalformedPacketError('compressed frame does not match its declared length');

@@ -28,7 +28,9 @@ export class PayloadReader {
   #take(length: number): number {
     const at = this.#offset;
     if (length < 0 || at + length > this.#bytes.length) {
-      throw new MalformedPacketError(`field of ${length} bytes at ${at} of a ${this.#bytes.length} byte packet`);
+      throw new MalformedPacketError(
+        `a field of ${length} bytes at offset ${at} does not fit into a packet of ${this.#bytes.length} bytes`,
+      );
     }
     this.#offset = at + length;
     return at;
@@ -91,10 +93,10 @@ export class PayloadReader {
     if (first === 0xfd) return this.u16() | (this.u8() << 16);
     if (first === 0xfe) {
       const value = this.u64();
-      if (value > 0x1f_ffff_ffff_ffffn) throw new MalformedPacketError('length beyond 2^53');
+      if (value > 0x1f_ffff_ffff_ffffn) throw new MalformedPacketError('a length-encoded integer exceeds 2^53');
       return Number(value);
     }
-    throw new MalformedPacketError(`length byte ${first}`);
+    throw new MalformedPacketError(`a length-encoded integer starts with the invalid byte ${first}`);
   }
 
   /** A view of the packet. */

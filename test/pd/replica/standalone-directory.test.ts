@@ -68,7 +68,7 @@ test('a directory that holds a cluster begins no other group', async () => {
   await world.settle(driver.close());
   await assert.rejects(
     world.settle(open(machine, 'pd=127.0.0.1:2379,pd2=127.0.0.1:2479')),
-    /holds cluster \d+: start its placement driver alone, and let the others join it/,
+    /holds cluster \d+, which has a single PD: start this PD as the only member, then add the others with --join/,
   );
   const member = await world.settle(open(machine));
   const again = await leading(world, member);

@@ -93,5 +93,8 @@ test('a damaged bound file is refused', async () => {
   const world = new SimulatedWorld(1);
   const { clock, disk } = world.machine('pd');
   await world.settle(disk.replaceFile('/pd/tso', Buffer.from('nonsense')));
-  await assert.rejects(world.settle(LocalOracle.open({ clock, disk, path: '/pd/tso' })), /does not hold a timestamp/);
+  await assert.rejects(
+    world.settle(LocalOracle.open({ clock, disk, path: '/pd/tso' })),
+    /does not hold a valid upper bound/,
+  );
 });

@@ -143,7 +143,8 @@ function countOf(count: Expression, offset: Expression | undefined, request: Cop
 /** Throws WireError for what is not known here. */
 export function dagFromProto(message: tipb.DAGRequest): Pick<CoprocessorRequest, 'dag' | 'settings'> {
   const [first, ...others] = message.executors;
-  if (first === undefined || others.length > MAX_EXECUTORS) throw new WireError(`${others.length} executors`);
+  if (first === undefined || others.length > MAX_EXECUTORS)
+    throw new WireError(`the DAG request has no executors or too many (${message.executors.length})`);
   const scan = scanFromProto(first);
   const executors: DagExecutor[] = [];
   let types: readonly FieldType[] = scan.types;
@@ -163,7 +164,8 @@ function chosen(offsets: readonly number[], types: readonly FieldType[]): DagPro
   if (offsets.length === types.length && offsets.every((offset, i) => offset === i)) return undefined;
   const expressions = offsets.map((index): Expression => {
     const type = types[index];
-    if (type === undefined) throw new WireError(`output column ${index} of ${types.length}`);
+    if (type === undefined)
+      throw new WireError(`output column ${index} is out of range: there are ${types.length} columns`);
     return { kind: 'column', index, type, name: '' };
   });
   return { kind: 'projection', expressions };
@@ -181,7 +183,7 @@ function executorFromProto(executor: tipb.Executor, types: readonly FieldType[])
   }
   if (topN !== undefined) {
     const items = topN.orderBy.map(({ expr, desc }) => {
-      if (expr === undefined) throw new WireError('an order without an expression');
+      if (expr === undefined) throw new WireError('an ORDER BY item has no expression');
       return { expression: expressionFromProto(expr, types), descending: desc === true };
     });
     return { kind: 'top-n', items, count: constantCount(topN.limit), offset: undefined };

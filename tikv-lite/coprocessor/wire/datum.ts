@@ -75,7 +75,7 @@ export function writeDatum(writer: ByteWriter, value: Datum, type: FieldType): v
       writer.u8(JSON_FLAG).compactBytes(encodeJson(value as Json));
       return;
     default:
-      throw new AssertionError(`a value of type ${type.name} in a reply`);
+      throw new AssertionError(`a coprocessor response cannot contain a value of type ${type.name}`);
   }
 }
 
@@ -126,7 +126,7 @@ export function readDatum(reader: ByteReader, type: FieldType): Datum {
     case JSON_FLAG:
       return decodeJson(new Uint8Array(reader.compactBytes()));
     default:
-      throw new AssertionError(`unknown flag ${flag} of a value`);
+      throw new AssertionError(`unknown datum type flag ${flag}`);
   }
 }
 

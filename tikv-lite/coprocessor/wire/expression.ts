@@ -74,7 +74,7 @@ export function expressionToProto(expression: Expression, scope: EncodeScope): t
 
 function callToProto(call: CallExpression, scope: EncodeScope): tipb.Expr {
   const sig = signatureOf(call);
-  if (sig === undefined) throw new WireError(`${call.name} has no signature`);
+  if (sig === undefined) throw new WireError(`function ${call.name} cannot be pushed down: it has no tipb signature`);
   let children = call.args.map((arg) => expressionToProto(arg, scope));
   if (sig === LIKE_SIGNATURE) children = likeChildren(call, children);
   const [first] = children;
@@ -119,7 +119,7 @@ function constantToProto(value: Datum, type: FieldType): tipb.Expr {
     case 'time':
       return expr(ExprType.MysqlDuration, type, binary(encodeInt64(Math.round((value as number) * NANOS_PER_MICRO))));
     default:
-      throw new WireError(`a constant of type ${type.name}`);
+      throw new WireError(`a constant of type ${type.name} cannot be pushed down`);
   }
 }
 
@@ -141,10 +141,10 @@ export function expressionFromProto(message: tipb.Expr, columns: readonly FieldT
 
 function columnFromProto(message: tipb.Expr, columns: readonly FieldType[]): Expression {
   const val = Buffer.from(message.val ?? []);
-  if (val.length < COLUMN_BYTES) throw new WireError('a column without a position');
+  if (val.length < COLUMN_BYTES) throw new WireError('a column reference has no column offset');
   const index = Number(decodeInt64(val.toString('latin1', 0, COLUMN_BYTES)));
   const type = columns[index];
-  if (type === undefined) throw new WireError(`column ${index} of ${columns.length}`);
+  if (type === undefined) throw new WireError(`column ${index} is out of range: there are ${columns.length} columns`);
   const name = val.toString('utf8', COLUMN_BYTES);
   return { kind: 'column', index, type, name: name === '' ? `Column#${index}` : name };
 }
@@ -158,13 +158,16 @@ function callFromProto(message: tipb.Expr, type: FieldType, columns: readonly Fi
   const definition = findFunction(name);
   const isShaped = definition !== undefined && args.length >= definition.minArgs && args.length <= definition.maxArgs;
   if (!isShaped || signatureOf(call) === undefined)
-    throw new WireError(`signature ${sig} with ${args.length} arguments`);
+    throw new WireError(
+      `function signature ${sig} does not accept the number or types of its ${args.length} arguments`,
+    );
   return call;
 }
 
 function likeArgs(args: readonly Expression[]): readonly Expression[] {
   const [text, pattern, mark] = args;
-  if (text === undefined || pattern === undefined) throw new WireError('LIKE without operands');
+  if (text === undefined || pattern === undefined)
+    throw new WireError('a LIKE expression lacks its string or its pattern');
   const code = mark?.kind === 'constant' ? Number(mark.value) : BACKSLASH;
   if (code === BACKSLASH) return [text, pattern];
   const value = String.fromCharCode(code);
@@ -220,7 +223,7 @@ const AGGREGATE_NAMES = new Map([...AGGREGATES].map(([name, tp]) => [tp, name]))
 /** COUNT(*) counts a constant. */
 export function aggregateToProto({ name, args, type }: AggregateDescriptor, scope: EncodeScope): tipb.Expr {
   const tp = AGGREGATES.get(name);
-  if (tp === undefined) throw new WireError(`${name} has no partial form`);
+  if (tp === undefined) throw new WireError(`aggregate ${name} cannot be pushed down`);
   const children =
     args.length === 0 ? [constantToProto(1, fieldTypes.bigint())] : args.map((arg) => expressionToProto(arg, scope));
   return expr(tp, type, undefined, children);
@@ -232,7 +235,8 @@ export function aggregateFromProto(message: tipb.Expr, columns: readonly FieldTy
     throw new WireError(`aggregate ${message.tp} is not supported`);
   const children = message.children.map((child) => expressionFromProto(child, columns));
   const [only] = children;
-  if (only === undefined || children.length > 1) throw new WireError(`${name} with ${children.length} arguments`);
+  if (only === undefined || children.length > 1)
+    throw new WireError(`aggregate ${name} takes one argument, but has ${children.length}`);
   const args = name === 'count' && only.kind === 'constant' && only.value !== null ? [] : children;
   const type = message.fieldType === undefined ? only.type : fieldTypeFromProto(message.fieldType);
   return { name, args, distinct: false, separator: ',', orderBy: [], type };

@@ -113,8 +113,9 @@ function defaultToProto(column: ColumnInfo): Uint8Array {
 export function scanFromProto(executor: tipb.Executor): DagScan {
   const { tblScan, idxScan } = executor;
   const message = executor.tp === tipb.ExecType.TypeIndexScan ? idxScan : tblScan;
-  if (message === undefined) throw new WireError('a request begins with a scan');
-  if (message.columns.length > MAX_COLUMNS) throw new WireError(`${message.columns.length} columns`);
+  if (message === undefined) throw new WireError('the first executor of a DAG request must be a scan');
+  if (message.columns.length > MAX_COLUMNS)
+    throw new WireError(`the scan has too many columns (${message.columns.length})`);
   const stored = message.columns.filter((column) => column.columnId !== ROW_ID);
   const columns = stored.map(columnFromProto);
   const offsetOf = (id: bigint | undefined): number => columns.findIndex((column) => column.id === Number(id));
@@ -126,7 +127,7 @@ export function scanFromProto(executor: tipb.Executor): DagScan {
     ? [part(handle)]
     : primaryColumnIds.map((id) => part(offsetOf(id), prefixes.has(id) ? 0 : -1));
   if (primaryColumns.some(({ columnOffset }) => columnOffset < 0))
-    throw new WireError('a primary key column is not listed');
+    throw new WireError('a primary key column is missing from the columns of the scan');
   const primary = primaryColumns.length === 0 ? [] : [indexInfo(0, primaryColumns, { unique: true, primary: true })];
   const isCommonHandle = primaryColumnIds.length > 0;
   const table = tableInfo(Number(message.tableId ?? 0n), columns, primary, { pkIsHandle, isCommonHandle });

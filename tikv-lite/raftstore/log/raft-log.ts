@@ -347,7 +347,8 @@ export class RaftLog {
       await this.#preparing;
     }
     const next = this.#spare;
-    if (next === undefined) throw this.#spareFailure ?? new DiskError('ENOSPC', 'no room for another log segment');
+    if (next === undefined)
+      throw this.#spareFailure ?? new DiskError('ENOSPC', 'not enough disk space for another raft log segment');
     this.#spare = undefined;
     this.#segments.push(next);
     this.#encode([{ kind: 'link', previousSegmentId: full.id, previousEnd: full.writeOffset }]);

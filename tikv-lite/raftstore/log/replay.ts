@@ -135,7 +135,8 @@ function verifyChain(previous: LoadedSegment | undefined, path: string, id: numb
   const first = scan.records[0];
   if (previous === undefined || first === undefined) return;
   const [item] = readItems(first.payload);
-  if (previous.id !== id - 1) throw new StoreError('corrupt', `${path}: segment ${id - 1} before it is missing`);
+  if (previous.id !== id - 1)
+    throw new StoreError('corrupt', `${path}: the previous raft log segment (${id - 1}) is missing`);
   if (
     item?.kind !== 'link' ||
     item.previousSegmentId !== previous.id ||
@@ -143,7 +144,7 @@ function verifyChain(previous: LoadedSegment | undefined, path: string, id: numb
   ) {
     throw new StoreError(
       'corrupt',
-      `${previous.path} ends at offset ${previous.scan.end.offset}, but its successor says it was longer. ` +
+      `${previous.path} ends at offset ${previous.scan.end.offset}, but the next log segment says it was longer. ` +
         'Nothing was changed; restore this store from another replica or a backup.',
     );
   }

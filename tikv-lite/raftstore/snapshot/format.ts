@@ -81,7 +81,8 @@ export type BlockHeader =
 export function readBlockHeader(bytes: Buffer, at: number): BlockHeader {
   const payloadLength = bytes.readUInt32LE(at);
   if (payloadLength === 0) return { kind: 'end' };
-  if (payloadLength > MAX_BLOCK_BYTES) throw new Error(`corrupt snapshot: a block of ${payloadLength} bytes`);
+  if (payloadLength > MAX_BLOCK_BYTES)
+    throw new Error(`corrupt snapshot: invalid block length of ${payloadLength} bytes`);
   return { kind: 'block', payloadLength, checksum: bytes.readUInt32LE(at + 4) };
 }
 
@@ -130,7 +131,7 @@ export class ContentsVerifier {
     this.#running = crc32(part, this.#running);
     this.#payloadLeft -= part.byteLength;
     if (this.#payloadLeft === 0 && this.#running !== this.#checksum) {
-      throw new Error('a snapshot was damaged on its way');
+      throw new Error('a snapshot was damaged in transit');
     }
     return part.byteLength;
   }

@@ -129,7 +129,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
   ): { readonly replica: RegionCheckpoint; readonly replacing: ReadonlyMap<P, Region> } {
     const arrival = this.#arrived.get(peer.regionId);
     if (arrival?.point.index !== index || arrival.point.term !== term) {
-      throw new Error(`region ${peer.regionId}: raft restores a snapshot that is not here`);
+      throw new Error(`region ${peer.regionId}: raft asked to apply a snapshot that this store has not received`);
     }
     arrival.hasBegun = true;
     const { region } = arrival;

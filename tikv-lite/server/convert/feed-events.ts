@@ -163,7 +163,8 @@ function errorToProto(error: RegionError): cdcpb.Error {
 export function errorFromProto(error: cdcpb.Error, regionId: RegionId): RegionError {
   const { notLeader, regionNotFound, epochNotMatch, serverIsBusy, congested, clusterIdMismatch, compatibility } = error;
   if (clusterIdMismatch !== undefined) throw new Error(`the store belongs to cluster ${clusterIdMismatch.current}`);
-  if (compatibility !== undefined) throw new Error(`the store wants version ${compatibility.requiredVersion}`);
+  if (compatibility !== undefined)
+    throw new Error(`the change feed of the store requires version ${compatibility.requiredVersion}`);
   if (congested !== undefined) return new RegionError('server-is-busy', regionId, 'the change feed is congested');
   const known = errorpb.Error.create({ notLeader, regionNotFound, epochNotMatch, serverIsBusy });
   return regionErrorFromProto(known, regionId);
