@@ -295,7 +295,8 @@ export class SqlPlanner implements StatementPlanner {
   /** Makes the plan outdated when the set of replicas changes. `epoch` is its version at the start of planning. */
   #renewedWithCopies(plan: ExecutablePlan, epoch: number | undefined): ExecutablePlan {
     const copies = this.#columnar;
-    const { isOutdated } = plan;
+    const { fits, isOutdated } = plan;
+    plan.fits = (parameters) => copies?.epoch === epoch && fits?.(parameters) !== false;
     plan.isOutdated = () => copies?.epoch !== epoch || isOutdated?.() === true;
     return plan;
   }

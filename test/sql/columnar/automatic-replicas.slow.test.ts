@@ -55,6 +55,8 @@ describe('copies that nobody asked for', () => {
     const [row] = await rowsOf(client, 'select count(*) as n, sum(k) as s from small');
     assert.deepEqual(row, { n: 78_125, s: '122031250' });
     assert.equal(server.sql.columnar?.queries.queries, answered + 1);
+    await client.query('select k, count(*) from small group by k');
+    assert.equal(server.sql.columnar?.queries.queries, answered + 2, 'the cached plan over rows is replaced');
   });
 
   it('one that takes more than the budget goes again, and says why', async () => {
