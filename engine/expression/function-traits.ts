@@ -1,5 +1,5 @@
 /**
- * The properties of built-in functions that the optimizer, DDL and the query workers depend on. Every
+ * The properties of built-in functions that the optimizer, DDL and helper processes depend on. Every
  * `FunctionDefinition` names one of the rows below, so a new function does not compile until its traits are given.
  */
 
@@ -14,7 +14,7 @@ export interface FunctionTraits {
   readonly hasSideEffects: boolean;
   /** The call suspends its statement, which then runs again from the start. */
   readonly waits: boolean;
-  /** A 'gateway' function needs the server's state, so a query that calls it does not move to a worker process. */
+  /** A 'gateway' function needs the server's state, so a query that calls it does not move to a helper process. */
   readonly runsOn: 'anywhere' | 'gateway';
   /** Whether generated columns, CHECK constraints and functional indexes may call it, or only column defaults. */
   readonly inTableDefinitions: 'allowed' | 'defaults only' | 'refused';

@@ -1,6 +1,6 @@
 /**
  * The cost model. One unit is the work of reading one row in key order from the cache and decoding it. The optimizer's
- * choices, the costs that EXPLAIN shows and the decision to move a query to a worker process all use these costs.
+ * choices, the costs that EXPLAIN shows and the decision to move a query to a helper process all use these costs.
  */
 
 import type { IndexInfo } from '../../engine/index.ts';
@@ -16,9 +16,9 @@ export const LOOKUP_COST = 3;
 export const DISK_SEEK = 20;
 /** Reading one row from a columnar replica. */
 export const COLUMNAR_ROW = 0.05;
-/** Receiving one row from the coprocessor of a store, or passing one on to a worker process. */
+/** Receiving one row from the coprocessor of a store, or passing one on to a helper process. */
 export const TRANSFERRED_ROW = 3;
-/** One read request of a worker process, and its response. */
+/** One read request of a helper process, and its response. */
 export const RELAYED_READ = 130;
 
 /** Evaluating a filter or a projection for one row. */
