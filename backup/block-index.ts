@@ -1,9 +1,9 @@
 /**
- * The block index of a data file, which makes incremental backups possible. It lists each block with the file and
- * offset where it is stored.
+ * The block index of a backup data file, which makes incremental backups possible. It lists each block with the file
+ * and offset where the block is stored.
  *
- * An incremental backup starts its blocks at the same keys as its base backup and compares their digests. Unchanged
- * blocks stay in the files of the base.
+ * An incremental backup starts its blocks at the same keys as the backup that it is based on, and compares the digests
+ * of the blocks. An unchanged block is not written again: the index points into the earlier backup's file.
  */
 
 import { type Key, keyFromBytes } from '../base/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Reads the blocks of one key range of a backup. Those of an incremental backup may be stored in the data files of
- * earlier backups.
+ * Reads the data blocks of one key range of a backup. The blocks of an incremental backup may be stored in the data
+ * files of earlier backups.
  */
 
 import { BlockReader } from './block-file.ts';

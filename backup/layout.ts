@@ -1,7 +1,8 @@
 /**
- * The directory layout of a backup target and its metadata files, which are JSON followed by a checksum line.
+ * The directory layout of a backup target (a directory or an S3 prefix that stores backups), and its metadata files.
+ * Each metadata file is JSON followed by a checksum line.
  *
- * In this folder a "copy" is one snapshot backup, full or incremental, as opposed to the binlog backup.
+ * In the code of `backup/`, a "copy" is one snapshot backup, full or incremental, as opposed to the binlog backup.
  */
 
 import { crc32 } from 'node:zlib';

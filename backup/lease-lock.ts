@@ -1,8 +1,10 @@
 /**
- * A lock on a backup target that works across machines, and needs neither conditional writes nor synchronized clocks.
+ * A lock on a backup target (a directory or an S3 prefix) that works across machines. It needs neither conditional
+ * writes nor synchronized clocks.
  *
- * A process first writes a lease file of its own, `LOCK.<owner>`, and then lists the others. Of two processes that do so, at least one
- * sees the other. A live process rewrites its file every few seconds, so a file that stops changing belongs to a dead one.
+ * A process first writes its own lease file, `LOCK.<owner>`, and then lists the lease files of other processes. If two
+ * processes do so at the same time, at least one sees the other. A live process rewrites its file every few seconds, so
+ * a file that stops changing belongs to a dead process.
  */
 
 import { type Env, pause, type TimerHandle } from '../base/index.ts';

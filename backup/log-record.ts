@@ -1,6 +1,6 @@
 /**
- * The cluster-wide state of the binlog backup, stored in the KV store: its target, and the lease of the gateway that
- * uploads.
+ * The cluster-wide state of the continuous binlog backup, stored in the key-value store: the destination of the backup,
+ * and the lease that says which gateway (SQL server) uploads the binlog.
  */
 
 import { type Key, type KeyRange, keyOf, nextKey } from '../base/index.ts';

@@ -1,6 +1,6 @@
 /**
- * The metadata of a binlog backup: how far the upload is complete, and the history of persisted global variables, which
- * the binlog does not contain.
+ * The metadata of a binlog backup. It records the binlog position up to which the upload is complete. It also records
+ * the changes of persisted global variables, because the binlog does not contain them.
  */
 
 import { crc32 } from 'node:zlib';

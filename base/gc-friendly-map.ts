@@ -1,10 +1,11 @@
 /**
- * A long-lived Map and Set for short-lived entries, such as locks and open transactions.
+ * A Map and a Set that reduce garbage collection work when a long-lived collection holds short-lived entries, such as
+ * locks and open transactions.
  *
  * V8 reallocates the hash table of a Map after a few deletions. If the previous table was in the old generation, so is
  * the new one, and the abandoned table keeps its entries alive until the next full garbage collection. Every entry of a
- * long-lived Map would therefore be copied twice and promoted. These classes periodically switch to a new Map or Set,
- * which is in the young generation.
+ * long-lived Map would therefore be copied twice and promoted to the old generation. These classes avoid that by
+ * periodically switching to a new Map or Set, which is in the young generation.
  *
  * If entries are added during an iteration, the iterator may miss all later changes.
  */

@@ -1,6 +1,7 @@
 /**
- * The main loop of the binlog pipeline: takes whole transactions from the merge in commit order, translates each into
- * events, and appends them to the files. It yields to the event loop between transactions.
+ * The main loop that writes the binlog. It takes complete transactions from `TransactionMerge` in commit order,
+ * translates each into binlog events, and appends the events to the binlog files. It yields to the event loop between
+ * transactions.
  */
 
 import { type Clock, chain, isPromise, Task, type Timers, type Ts, type ValueOrPromise } from '../base/index.ts';

@@ -1,6 +1,6 @@
 /**
- * A binlog dump client that writes a byte-identical copy of the files to another location. The dump must request
- * checksums.
+ * A binlog dump client that writes a byte-identical copy of the binlog files to another location. The caller must
+ * request the dump with event checksums enabled.
  */
 
 import type { DumpClient, LogPosition } from '../sql/index.ts';

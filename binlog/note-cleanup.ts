@@ -1,7 +1,7 @@
 /**
- * Periodically deletes the notes (binlog metadata records that transactions write) that the binlog has consumed and
- * will not need after a restart. They are deleted with ordinary transactions, so a lagging node still finds them in the
- * MVCC history.
+ * Periodically deletes binlog notes, which are metadata records that transactions write to the store for the binlog. A
+ * note is deleted once the binlog has consumed it and will not need it after a restart. The deletion is an ordinary
+ * transaction, so a lagging binlog node can still read the note as an old MVCC version.
  */
 
 import { type Logger, PeriodicTask, type Timers, type Ts, type ValueOrPromise } from '../base/index.ts';

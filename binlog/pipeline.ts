@@ -1,6 +1,7 @@
 /**
- * The binlog pipeline: connects the change feed, the transaction merge, the translator and the files. It resumes where
- * the files end and runs until one stage fails.
+ * The binlog pipeline. It connects four stages: the change feed (CDC), the reassembly of transactions, their
+ * translation into binlog events, and the binlog files. It resumes after the last transaction in the files and runs
+ * until a stage fails.
  */
 
 import { type Env, type Logger, MIN_KEY, Task, type TemporaryFiles, type Ts } from '../base/index.ts';

@@ -1,4 +1,7 @@
-/** Exposes the files that a pipeline writes to SQL statements and dump clients. */
+/**
+ * Makes the binlog files that a `Pipeline` writes available to SQL statements, such as SHOW BINLOG EVENTS, and to
+ * replication clients.
+ */
 
 import { type Env, within } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';

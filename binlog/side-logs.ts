@@ -1,7 +1,8 @@
 /**
- * Runs the side logs, which are additional binlogs of the same history: one in a form that MariaDB can replicate, and
- * streams that each hold some of the tables, for parallel consumers. The binlog settings define which exist. Each has
- * its own pipeline and files.
+ * Runs the side logs, which are additional binlogs that are generated from the same committed transactions as the main
+ * binlog. There are two kinds: a binlog in a form that MariaDB can replicate, and "streams" that each hold a subset of
+ * the tables, for parallel consumers. The binlog settings define which side logs exist. Each has its own pipeline and
+ * files.
  */
 
 import { NO_TS, pause, type Ts, within } from '../base/index.ts';

@@ -1,6 +1,7 @@
 /**
- * Lets a binlog node catch up after GC has removed the history that it needs. Other nodes have written identical files,
- * so it copies what it lacks from one of them, up to a recent timestamp from which it can continue by itself.
+ * Lets a lagging binlog node catch up after garbage collection has removed the MVCC versions that it still needs. All
+ * binlog nodes write identical files, so the node copies the missing events from another node. It copies up to a recent
+ * timestamp, and generates the events after that itself.
  */
 
 import { composeTs, DiskError, physicalMsOf, type Ts } from '../base/index.ts';

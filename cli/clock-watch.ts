@@ -1,4 +1,7 @@
-/** Measures the skew between timestamps and the wall clock periodically, and shows it in the log and as a metric. */
+/**
+ * Periodically measures how far the timestamps of the timestamp oracle (TSO) differ from the wall clock, and reports
+ * the difference in the log and as a metric.
+ */
 
 import { type Logger, type Metrics, PeriodicTask, type Timers } from '../base/index.ts';
 import type { ClockSkew } from '../sql/index.ts';

@@ -1,6 +1,7 @@
 /**
- * Caps the number of client connections by the limit on open files. The Raft log, the storage engine and cluster
- * connections also need file descriptors, and without them writes fail as on a full disk.
+ * Lowers the maximum number of client connections to fit the process's limit on open files. The Raft log, the storage
+ * engine and connections within the cluster also need file descriptors. If clients used them all, writes would fail as
+ * they do on a full disk.
  */
 
 import { type Disk, type Logger, openFilesLimit } from '../base/index.ts';

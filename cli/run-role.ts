@@ -1,5 +1,6 @@
 /**
- * The life cycle of a server process: starts a role, announces its listeners, and shuts it down gracefully on a signal.
+ * The life cycle of a server process: starts a role (such as PD, store or SQL gateway), prints the addresses that it
+ * listens on, and shuts it down gracefully on a signal.
  */
 
 import { isatty } from 'node:tty';

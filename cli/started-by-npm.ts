@@ -2,8 +2,8 @@
  * Detects when the npm or npx process that started this server exits. npm forwards signals only to its shell, so the
  * server would otherwise be orphaned, still holding its port and its directory lock.
  *
- * Nothing is watched if the server was started in the background or through another program. Nor is it on systems
- * without /proc, where the shell execs the command and signals reach it directly.
+ * The detection is off if the server was started in the background or through another program. It is also off on
+ * systems without /proc, where the shell execs the command and signals reach the server directly.
  */
 
 import { readFileSync } from 'node:fs';

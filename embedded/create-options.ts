@@ -1,4 +1,7 @@
-/** Checks the arguments of `Shoal.create`. JavaScript callers have no compiler, and an overlooked `dataDir` would lose their data. */
+/**
+ * Validates the arguments of `Shoal.create` at run time. JavaScript callers have no type checking, and if a misspelled
+ * `dataDir` option were ignored, their data would be kept only in memory and lost.
+ */
 
 import { fileURLToPath } from 'node:url';
 import type { ShoalOptions } from './api.ts';

@@ -1,9 +1,9 @@
 /**
- * The clock and timers of an embedded database, which runs in the application's process. Tests may fake timers and the
- * time there, and an idle database must not keep the process alive.
+ * The clock and timers of an embedded database, which runs in the application's process. The application's tests may
+ * fake timers and the current time, and an idle database must not keep the process alive.
  *
- * The timers are therefore Node's real ones, captured when this module loads, and are unref'd. Only the time of day
- * that SQL sees follows a replaced Date.now.
+ * The database therefore uses Node's real timers, captured when this module loads, and unrefs them. If the application
+ * replaces Date.now, that affects only the current time that SQL statements see.
  */
 
 import { performance } from 'node:perf_hooks';

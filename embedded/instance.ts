@@ -1,6 +1,6 @@
 /**
- * A running embedded database: storage, timestamp oracle and SQL layer in this process, in memory or in a data
- * directory. Users hold a `Shoal`, which replaces its instance on a reset.
+ * A running embedded database: storage, timestamp oracle and SQL layer in this process, with the data in memory or in a
+ * directory. Applications use it through the `Shoal` class, whose `reset` method replaces the instance with a new one.
  */
 
 import { join } from 'node:path';

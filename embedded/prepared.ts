@@ -1,7 +1,7 @@
 /**
- * Cached database templates for tests. A setup function runs once for all test files, workers and runs, and each test
- * gets a copy of its result. The result is stored as a snapshot in node_modules/.cache, under a hash of everything that
- * it depends on.
+ * Cached database templates for tests. A setup function runs once, and its result is shared by all test files, workers
+ * and later test runs. Each test gets its own copy of that database. The result is stored as a snapshot in
+ * node_modules/.cache, under a hash of all inputs of the setup.
  */
 
 import { createHash } from 'node:crypto';

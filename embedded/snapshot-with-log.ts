@@ -1,6 +1,6 @@
 /**
- * Reads snapshot files of format 1. They contain the files of a whole store, whose Raft log may have writes that are
- * not yet in its key-value pairs.
+ * Reads snapshot files of the older format 1. Such a file contains all files of a store, including its Raft log. The
+ * log may hold writes that are not yet in the saved key-value pairs, so it must be replayed.
  */
 
 import { type FileImage, type Key, type KvPair, MemoryDisk } from '../base/index.ts';

@@ -1,7 +1,7 @@
 /**
- * Builds the join tree of `a JOIN b JOIN c ON … ON …`. ON and USING belong to the most recently opened join, so
- * conditions nest inward. As in MySQL, inner joins without a condition become cross joins on the left of what follows:
- * in `a JOIN b JOIN c ON x`, the condition can refer to a, b and c.
+ * Builds the join tree of a chain such as `a JOIN b JOIN c ON … ON …`. Each ON or USING clause belongs to the most
+ * recent join that has no condition yet. As in MySQL, an inner join that never gets a condition becomes a cross join
+ * inside the left operand of the next join. In `a JOIN b JOIN c ON x`, the condition can therefore refer to a, b and c.
  */
 
 import { assert } from '../base/index.ts';

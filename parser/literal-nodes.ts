@@ -1,4 +1,7 @@
-/** Creates the AST nodes of literals. `slot` is explained in `normalize.ts`, and is −1 if there is none. */
+/**
+ * Creates the AST nodes of literals. A node's `slot` is the literal's number among those that the plan cache replaces
+ * with parameters (see `normalize.ts`), or −1 if it has no such number.
+ */
 
 import type { BytesLiteral, Literal, StringLiteral } from './ast.ts';
 import { digitBytes, integerValue } from './literal-text.ts';

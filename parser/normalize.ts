@@ -1,15 +1,19 @@
 /**
- * Computes the plan cache key of a statement in one pass over its bytes, without parsing it. The result is the
- * *skeleton* (the text without comments, and with each literal replaced by a byte for its kind), its hash, and the
- * literals in numbered *slots*. It runs before every statement, so it allocates nothing except decoded values. Anything
- * that it does not understand makes the statement uncacheable.
+ * Computes the plan cache key of a statement in one pass over its bytes, without parsing it. The result has three
+ * parts:
+ * - the *skeleton*: the text without comments, with each literal replaced by one byte that gives its kind;
+ * - the hash of the skeleton;
+ * - the replaced literals, in numbered *slots*.
  *
- * Literals that affect the plan, called its *shape*, stay in the skeleton: those in a select list (which name result
- * columns), in ORDER BY and GROUP BY (ordinals), and in the arguments of functions and types (which determine result
- * types).
+ * This runs before every statement, so it allocates nothing except decoded values. Unrecognized syntax makes the
+ * statement uncacheable.
  *
- * Invariant: every slot is a literal node of `parse` for the same text, matched by its offset. If the planner does not
- * turn a slot into a parameter, that literal is part of the shape too, and the statement must not be cached.
+ * Literals that affect the plan (its *shape*) are not replaced. These are the literals in a select list (they name
+ * result columns), in ORDER BY and GROUP BY (column positions), and in the arguments of functions and types (they
+ * determine result types).
+ *
+ * Invariant: for every slot, `parse` creates a literal node at the same offset. If the planner does not turn a slot
+ * into a parameter, the plan depends on that literal, and the statement must not be cached.
  */
 
 import { integerValue, unquoteString } from './literal-text.ts';

@@ -1,8 +1,9 @@
 /**
- * Lazy parsing of the VALUES rows of a bulk INSERT, which dumps and loaders send by the megabyte. It handles *plain*
- * rows, which contain only literals, DEFAULT and a few functions of those. One pass validates the rows and records
- * where they start, and each becomes an AST only on request, so they are never all in memory. Anything else, including
- * a comment, ends the plain rows, and the normal parser continues from that row.
+ * Lazy parsing of the VALUES rows of a bulk INSERT, which in dumps can be megabytes long. It handles *plain* rows,
+ * which contain only literals, DEFAULT and a few built-in functions of literals.
+ *
+ * One pass validates the rows and records where each starts. The AST of a row is built only on request, so the ASTs are
+ * never all in memory. At the first row that contains anything else, even a comment, the normal parser takes over.
  */
 
 import type { Expression, TemporalLiteral } from './ast.ts';

@@ -1,7 +1,10 @@
 /**
- * Grouping of long UNION chains. Thousands of UNIONs would make the tree too deep, so the later ones are grouped. A
- * right operand that is a UNION of the same kind as its parent is such a group, and is equivalent to its operands in
- * its place. A parenthesised part of the SQL text is a `query` node and never a group.
+ * Support for long UNION chains. Thousands of UNIONs would make the syntax tree too deep, so the parser collects the
+ * later operands into nested groups.
+ *
+ * A group appears as a right operand that is itself a UNION of the same kind (ALL or DISTINCT) as its parent. It means
+ * the same as if its operands stood directly in the chain. Parentheses in the SQL text produce a `query` node, so they
+ * are never mistaken for a group.
  */
 
 import type { QueryBody, SetOperation } from './ast.ts';

@@ -1,7 +1,7 @@
 /**
- * The outgoing messages of a Raft node, in two queues. `messages` may be sent immediately. `messagesAfterAppend` make a
- * claim about this node's durable state, so they wait until it is written. A node's acknowledgements to itself wait
- * there too.
+ * The outgoing messages of a Raft node, in two queues. `messages` may be sent immediately. `messagesAfterAppend` holds
+ * responses such as votes and append acknowledgements, which may be sent only after the state that they confirm is
+ * durable. A node's acknowledgements to itself are in that queue too.
  */
 import { assert } from '../base/index.ts';
 import { blankMessage, type Message, type MessageDraft, type MessageType } from './message.ts';

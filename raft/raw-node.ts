@@ -1,10 +1,11 @@
 /**
- * RawNode, the interface through which a host drives a Raft node. The host calls `tick`, `step` and `propose`, fetches
- * the resulting work with `ready`, and calls `advance` when it is done. There are no timers, promises or I/O, and calls
- * must not be concurrent.
+ * RawNode, the interface through which an application (the "host") drives a Raft node. The host calls `tick`, `step`
+ * and `propose`, fetches the resulting work with `ready`, and calls `advance` when that work is done. There are no
+ * timers, promises or I/O, and calls must not be concurrent.
  *
- * Without async storage writes, a node's acknowledgements to itself (its own append, vote and apply) are held back from
- * `ready` and stepped in `advance`. With them, they are the responses of the storage messages.
+ * A node also acknowledges its own appends, votes and applied entries. By default, those acknowledgements are not part
+ * of `ready`, and are processed in `advance`. With async storage writes, they are instead attached to the storage
+ * messages as responses.
  */
 import { assert } from '../base/index.ts';
 import { type ConfChange, type ConfChangeV2, encodeConfChange } from './confchange/conf-change.ts';

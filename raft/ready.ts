@@ -1,4 +1,7 @@
-/** `Ready`, the batch of work that a Raft node passes to its host, and the contract for processing it. */
+/**
+ * `Ready`, the batch of work that a Raft node passes to the code that drives it (the "host"), and the rules for
+ * processing that work.
+ */
 import type { Entry, HardState, Message, ReadState, Snapshot, SoftState } from './message.ts';
 
 /**

@@ -1,4 +1,4 @@
-/** The public face of `tikv-lite`. */
+/** The public API of `tikv-lite`. */
 
 export { CachedEngine, type CachedEngineOptions } from './cache/cached-engine.ts';
 export { TransactionalBulkWrite } from './client/bulk-write.ts';

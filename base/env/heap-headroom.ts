@@ -1,6 +1,7 @@
 /**
- * Checks the real heap usage, as a last defense against running out of memory. The memory trackers use estimates and
- * are independent of each other, so code that is about to allocate something large or long-lived also checks here.
+ * Checks the real heap usage, as a last defense against running out of memory. The memory trackers only estimate usage
+ * and do not know about each other. Code that is about to allocate something large or long-lived therefore also calls
+ * this check.
  */
 
 import { forgetSoftMaps } from '../soft-map.ts';

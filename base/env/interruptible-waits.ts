@@ -1,6 +1,6 @@
 /**
- * Waits that can be cancelled by polling. Each waiter supplies a check that throws to cancel the wait. One timer runs
- * the checks of all waiters of an instance, and only while there are any.
+ * Waits that can be interrupted. Each waiter supplies a check function, which cancels the wait by throwing. One shared
+ * timer polls the check functions, and runs only while there are waiters.
  */
 
 import { GcFriendlySet } from '../gc-friendly-map.ts';

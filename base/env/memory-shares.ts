@@ -1,7 +1,8 @@
 /**
- * The memory budgets of a server, derived from the memory of its process. A value exists in several copies while it is
- * processed (as read, as computed, as garbage), so statements and caches together get about half of the heap. Plans,
- * code and the garbage collector share the remainder.
+ * The memory budgets of a server, derived from the memory available to its process. While a value is processed, it
+ * exists in several copies: the bytes read, the computed result, and garbage that is not collected yet. Statements and
+ * caches together therefore get only about half of the heap. The other half is left for plans, code and the garbage
+ * collector.
  */
 
 import type { Host } from './env.ts';

@@ -1,7 +1,10 @@
 /**
- * The cooperative scheduler of one event loop. Long work runs in time slices, and each iteration of the loop runs at most one
- * slice. Everything that is driven by events (short statements, Raft ticks and messages) never enters the scheduler, so it
- * waits for one slice per iteration however many long tasks there are. The contract is in base/README.md.
+ * The cooperative scheduler of one event loop. Long-running tasks run in time slices, and each iteration of the event
+ * loop runs at most one slice.
+ *
+ * Event-driven work (short statements, Raft ticks and Raft messages) bypasses the scheduler. It therefore waits for at
+ * most one slice per iteration, no matter how many long tasks there are. See base/README.md for the rules that tasks
+ * must follow.
  */
 
 import type { Clock, TimerHandle, Timers } from '../env/env.ts';

@@ -1,6 +1,7 @@
 /**
- * Pure work written as a generator that yields between its steps. The code that does the work needs no clock or promise, and its
- * caller decides whether to run it to completion or to let other work run in between.
+ * Helpers for long computations that are written as generators and yield after each step. Such a computation needs no
+ * clock or promise. Its caller decides whether to run it to completion at once, or to let other work run between the
+ * steps.
  */
 
 import { pause } from '../env/pauses.ts';

@@ -1,4 +1,7 @@
-/** A task is one piece of long work: it measures its time slices, yields to the scheduler, and can be killed or time out. */
+/**
+ * A task is one long-running job under the cooperative scheduler. It measures its time slices and yields to the
+ * scheduler after each. It can be killed or can time out.
+ */
 
 import type { Env, Timers } from '../env/env.ts';
 import { pause } from '../env/pauses.ts';

@@ -1,7 +1,9 @@
 /**
- * Pauses time slices while a small write is late. A commit needs several iterations of the event loop and a second thread. On a
- * machine that long work keeps busy it waits for each of them, and the writes queued after it catch up only slowly. The pauses
- * come from a budget, so long work loses at most a quarter of the time.
+ * Keeps commit latency low by pausing long-running tasks while a small write is delayed.
+ *
+ * A commit needs several iterations of the event loop and a second thread. When long tasks keep the machine busy, the
+ * commit waits at each of those steps, and the writes queued behind it catch up only slowly. The pauses are limited by
+ * a budget, so long tasks lose at most a quarter of their time.
  */
 
 import type { Clock, TimerHandle, Timers } from '../env/env.ts';

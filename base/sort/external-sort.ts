@@ -1,6 +1,7 @@
 /**
- * A stable external merge sort. The caller sorts what fits in memory and adds it as a run. The runs are written to spill files,
- * merged in passes until few enough are left to be read at once, and then returned as one merge.
+ * A stable external merge sort. The caller sorts as many rows as fit in memory and adds them as a run, which is written
+ * to a spill file. If there are too many runs to read at once, they are first merged into fewer, longer runs. The
+ * result is a k-way merge of the remaining runs.
  */
 
 import type { YieldPoint } from '../scheduler/task.ts';

@@ -1,7 +1,7 @@
 /**
- * The one format of spilled data: opaque blocks, appended to a temporary file. The index of the blocks stays in the owner's
- * memory, so one file can hold many lists of blocks. A spill file never outlives its process, and therefore has no header,
- * version or checksum.
+ * The file format for all data that spills to disk: opaque blocks, appended to a temporary file. The caller keeps the
+ * offsets of the blocks in memory, so one file can hold many independent lists of blocks. A spill file never outlives
+ * its process, and therefore has no header, version or checksum.
  */
 
 import { assert, defined } from '../assert.ts';

@@ -1,6 +1,7 @@
 /**
- * The binlog checkpoint: the position up to which the files are durable, and the timestamp that it corresponds to. A
- * restart truncates the files there and regenerates the rest from the commit history, which produces identical bytes.
+ * The binlog checkpoint: the position up to which the binlog files are durable, and the commit timestamp that this
+ * position corresponds to. After a restart, the files are truncated at the checkpoint. The later events are then
+ * regenerated, byte for byte, from the MVCC versions in the store.
  */
 
 import { crc32 } from 'node:zlib';

@@ -1,6 +1,6 @@
 /**
- * Saves a binlog checkpoint about once a second. The checkpoint records how much of the commit history the files
- * contain.
+ * Saves a binlog checkpoint about once a second. The checkpoint records the commit timestamp up to which the binlog
+ * files are complete and durable.
  */
 
 import { type Disk, type Logger, PeriodicTask, physicalMsOf, type Timers } from '../../base/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Scans binlog files for corruption. A reader would detect it too, but possibly weeks later, when the history needed to
- * regenerate the file is gone.
+ * Scans binlog files for corruption. A reader would detect it too, but possibly weeks later, when garbage collection
+ * has removed the MVCC versions from which the file could be regenerated.
  */
 
 import type { Disk } from '../../base/index.ts';

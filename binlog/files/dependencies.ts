@@ -2,8 +2,8 @@
  * Write-set dependency tracking, as in MySQL: computes each transaction's `last_committed`, which lets a replica apply
  * independent transactions in parallel. Transactions whose write sets overlap keep their order.
  *
- * The history is reset with every second of commit time, so that most checkpoints need not store it. MySQL limits the
- * history by size instead (binlog_transaction_dependency_history_size).
+ * The record of earlier write sets is cleared whenever the commit time enters a new second, so that most binlog
+ * checkpoints need not store it. MySQL limits this record by size instead (binlog_transaction_dependency_history_size).
  */
 
 export interface DependencyState {

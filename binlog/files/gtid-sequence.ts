@@ -1,4 +1,4 @@
-/** Assigns GTIDs to transactions, and tracks the GTIDs that transactions brought with them through GTID_NEXT. */
+/** Assigns GTIDs to transactions, and tracks the GTIDs that clients have set explicitly with GTID_NEXT. */
 
 import { GtidSet, sourceBytes } from '../../engine/index.ts';
 

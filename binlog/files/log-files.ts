@@ -1,9 +1,12 @@
 /**
- * The binlog files (`binlog.000001` and so on): appending, GTIDs, rotation, purging and reading. Their content is a
- * pure function of the start record, the settings and the committed transactions, so every node writes identical bytes.
+ * Manages the binlog files (`binlog.000001` and so on): appending, GTID assignment, rotation, purging and reading.
  *
- * No commit therefore waits for a sync here, and readers may receive unsynced events. After a crash, everything after
- * the last checkpoint is truncated and regenerated with the same bytes at the same positions.
+ * The contents of the files depend only on data in the store: the record of where the binlog starts (`BinlogStart`),
+ * the binlog settings and the committed transactions. Every binlog node therefore writes identical bytes.
+ *
+ * Because the files can be regenerated, commits do not wait for them to be synced, and readers may receive unsynced
+ * events. After a crash, everything after the last checkpoint is truncated and written again with the same bytes at the
+ * same positions.
  */
 
 import {

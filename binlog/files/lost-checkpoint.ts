@@ -1,6 +1,9 @@
 /**
- * Reconstructs a checkpoint from the binlog files, after the checkpoint file or synced data was lost. The last intact
- * transactions are discarded, because the files do not show whether others were committed at the same time.
+ * Reconstructs the binlog checkpoint (the position at which writing resumes) by reading the binlog files. This is
+ * needed if the checkpoint file or already synced data was lost.
+ *
+ * The transactions of the last second found in the files are discarded and written again, because the files do not show
+ * whether other transactions were committed in that second too.
  */
 
 import { type Disk, physicalMsOf, type Ts } from '../../base/index.ts';

@@ -1,4 +1,7 @@
-/** Recovers the existing binlog files at startup, provided that they belong to the current start record. */
+/**
+ * Recovers the existing binlog files at startup. They are used only if they belong to the current binlog, which is
+ * identified by the `BinlogStart` record in the store. RESET BINARY LOGS, for example, replaces that record.
+ */
 
 import type { Logger, Ts } from '../../base/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';

@@ -1,4 +1,7 @@
-/** Replication slots: retains expired or purged binlog files that the consumer of a slot has not read yet. */
+/**
+ * Keeps expired or purged binlog files on disk while a replication slot still needs them. As in PostgreSQL, a slot
+ * records how far a named consumer has read.
+ */
 
 import type { Disk, Logger } from '../../base/index.ts';
 import { type BinlogSettings, type BinlogSlot, DEFAULT_SLOT_BYTES } from '../../sql/index.ts';

@@ -1,7 +1,9 @@
 /**
- * Sync points: empty transactions that have the same GTID in all binlog streams. When the tables are divided among
- * several streams, they let a consumer of all streams find a consistent state. Between the same two sync points, all
- * streams cover the same part of the commit history.
+ * Builds sync points, which are empty transactions that mark the same point in time in several binlogs.
+ *
+ * The tables can be divided among several parallel binlogs ("streams"). A sync point is written to every stream with
+ * the same GTID. A consumer that has applied all streams up to the same sync point has a consistent state of all
+ * tables.
  */
 
 import { physicalMsOf, type Ts } from '../../base/index.ts';

@@ -1,7 +1,7 @@
 /**
- * A growable buffer for encoding binlog events. The events are as in a file, except for their end position and
- * checksum, which depend on their location and are filled in by `placeEvents`. Numbers are little-endian unless stated
- * otherwise.
+ * A growable buffer for encoding binlog events. The events have the format of a binlog file, except that their end
+ * position and checksum are left open. Both depend on where the event is placed in the file, and `placeEvents` fills
+ * them in later. Numbers are little-endian unless stated otherwise.
  */
 
 import { partOf } from '../../base/index.ts';

@@ -1,4 +1,7 @@
-/** The output of the merge: a complete committed transaction, with its changes in statement order. */
+/**
+ * The types of a committed transaction as `TransactionMerge` reassembles it from the change feed (CDC): complete, and
+ * with its changes in statement order.
+ */
 
 import type { Key, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { BinlogNote } from '../../sql/index.ts';

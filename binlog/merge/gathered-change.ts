@@ -1,4 +1,7 @@
-/** A change that is buffered in the merge, with its sort order and its encoding in spill files. */
+/**
+ * A key change that `TransactionMerge` buffers until its transaction is complete. This file defines how such changes
+ * are sorted and how they are encoded in spill files.
+ */
 
 import type { Key, Ts } from '../../base/index.ts';
 import { placeOfBinlogNote } from '../../sql/index.ts';

@@ -1,7 +1,10 @@
 /**
- * Reconstructs the intermediate states of rows that a transaction changed more than once. The store keeps only the
- * final value of a key, and 'image' notes hold the intermediate ones. Together with the value before the transaction,
- * they give each change its own before and after image.
+ * Reconstructs the intermediate states of rows that a transaction changed more than once, so that each change gets its
+ * own before and after image in the binlog.
+ *
+ * The store keeps only the value that a key has at the end of the transaction. The transaction therefore saves the
+ * intermediate values in separate metadata records ('image' notes). This file combines them with the values before and
+ * after the transaction.
  */
 
 import type { Key } from '../../base/index.ts';

@@ -1,4 +1,7 @@
-/** A priority queue of records on disk, built on the external sort of `base`. Sorted runs can be added while it is being read. */
+/**
+ * A disk-based priority queue of records, built on the external merge sort in `base/sort`. The caller adds sorted runs,
+ * and can add more while it reads the records in order.
+ */
 
 import {
   arrayOrder,
@@ -19,7 +22,7 @@ export interface RecordOrder<T> {
 
 /** Within a block, each record is preceded by its length. */
 const LENGTH_BYTES = 4;
-/** The records that are written before the disk is asked for backpressure. */
+/** The number of records that are written between two checks for backpressure from the disk. */
 const BATCH_RECORDS = 64;
 
 export class SortedRuns<T> {
@@ -42,13 +45,13 @@ export class SortedRuns<T> {
     });
   }
 
-  /** The least record. It must not be read while `add` or `shift` is in progress. */
+  /** The smallest record, or undefined if the queue is empty. Do not read it while `add` or `shift` is in progress. */
   get head(): T | undefined {
     const first = this.#merge?.first;
     return first?.batch[first.row];
   }
 
-  /** Adds sorted records, which may sort before `head`. */
+  /** Adds a run of records that are already sorted. They may sort before the current `head`. */
   async add(records: readonly T[]): Promise<void> {
     let end = 0;
     const next = (): readonly T[] | null => {

@@ -1,7 +1,9 @@
 /**
- * Reassembles transactions from the change feed. Committed keys arrive in any order and from many regions. Complete
- * transactions are returned in (commit_ts, start_ts) order, up to the resolved ts. Beyond a memory limit, changes spill
- * to disk, whether they are one large transaction or many small ones that a lagging region holds back.
+ * Reassembles transactions from the change feed (CDC), in which committed keys arrive in any order and from many
+ * regions. Complete transactions are returned in (commit_ts, start_ts) order, up to the resolved ts.
+ *
+ * Above a memory limit, buffered changes spill to disk. That happens for a large transaction, and also when a lagging
+ * region delays many small ones.
  */
 
 import { GcFriendlyMap, Heap, type TemporaryFiles, type Ts, type ValueOrPromise } from '../../base/index.ts';

@@ -1,6 +1,7 @@
 /**
- * A gateway's client of the cluster's binlog. It finds the binlog nodes in the store and uses any of them. All nodes
- * have identical files, so it can fail over to another at any point.
+ * The client through which a gateway (SQL server) reads the cluster's binlog. It looks up the addresses of the binlog
+ * nodes in the store and connects to any one of them. All nodes have identical files, so it can fail over to another
+ * node at any point.
  */
 
 import { type Clock, earlierTs, type Logger, PeriodicTask, pause, type Timers, type Ts } from '../../base/index.ts';

@@ -1,7 +1,7 @@
 /**
  * Flags the rows events that result from cascading foreign key actions, so that replicas apply them without foreign key
- * checks. Cascaded rows precede the row that caused them, so an event is recognized as cascaded only when that row
- * arrives.
+ * checks. The cascaded changes of child rows come before the change of the parent row that caused them. An event is
+ * therefore recognized as cascaded only when the parent's change arrives.
  */
 
 import type { Datum, ForeignKeyInfo } from '../../engine/index.ts';

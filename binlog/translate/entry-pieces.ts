@@ -1,11 +1,11 @@
 /**
- * The events of one transaction on their way into the log. A large transaction leaves most of them in a temporary file; what
- * may still change stays in memory.
+ * Buffers the encoded events of one transaction, in chunks, until they are appended to the binlog. A large transaction
+ * spills most chunks to a temporary file. Chunks that may still be modified stay in memory.
  */
 
 import { chain, type SpillBlock, SpillFile, type TemporaryFiles, type ValueOrPromise } from '../../base/index.ts';
 
-/** Of one transaction. */
+/** Beyond this many bytes of one transaction, `add` spills events to the temporary file. */
 const MAX_MEMORY_BYTES = 4 << 20;
 
 type Piece = Buffer | SpillBlock;
@@ -21,7 +21,7 @@ export class EntryPieces {
     this.#file = new SpillFile(temporaryFiles);
   }
 
-  /** Whole events, which are the pieces' from now on. */
+  /** Appends a chunk of complete events. The caller must not modify the buffer afterwards. */
   add(events: Buffer): void {
     if (events.length === 0) return;
     this.byteLength += events.length;
@@ -33,7 +33,7 @@ export class EntryPieces {
     this.#pieces.push(this.#file.append(events));
   }
 
-  /** Events that `replace` may still change; answers their place. */
+  /** Appends a chunk of events that stays in memory, and returns the index with which `replace` can change it later. */
   keep(events: Buffer): number {
     this.byteLength += events.length;
     return this.#pieces.push(events) - 1;
@@ -45,12 +45,14 @@ export class EntryPieces {
     this.#pieces[place] = events;
   }
 
-  /** A promise while too much waits for the disk. */
+  /** Returns a promise to wait for if too much data is queued for the disk (backpressure), and otherwise undefined. */
   whenWritten(): Promise<void> | undefined {
     return this.#file.whenWritten();
   }
 
-  /** Whole events in order, for the caller to change; empty at the end only. */
+  /**
+   * Returns the next chunk of complete events, which the caller may modify. An empty buffer means that none are left.
+   */
   next(): ValueOrPromise<Buffer> {
     const piece = this.#pieces[this.#next];
     if (piece === undefined) return Buffer.alloc(0);

@@ -1,7 +1,10 @@
 /**
- * Logs the rows of bulk-filled tables. LOAD DATA into an empty table fills a shadow table that then replaces it, and
- * CREATE TABLE … SELECT fills a key range before its table exists. Consumers see these rows as inserts of one
- * transaction, read from a snapshot at the commit of the schema change.
+ * Writes the binlog events for tables that were filled by a bulk load. There are two cases. LOAD DATA into an empty
+ * table fills a hidden table that then replaces the empty one. CREATE TABLE … SELECT writes the rows before the table
+ * exists.
+ *
+ * The rows are read from a snapshot at the commit timestamp of the schema change, and appear in the binlog as the
+ * inserts of one transaction.
  */
 
 import type { Task, Ts } from '../../base/index.ts';

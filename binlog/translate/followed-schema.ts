@@ -1,6 +1,7 @@
 /**
- * The schema as of the transaction being translated. It starts from a snapshot and applies the database and table
- * records that arrive in the change feed, so that each row is decoded with the schema of its commit time.
+ * Tracks the schema as of the transaction that is being translated into binlog events. It starts from a snapshot of the
+ * schema, and applies the changes of database and table definitions that arrive in the change feed (CDC). Each row is
+ * therefore decoded with the schema that was valid at its commit.
  */
 
 import { createHash } from 'node:crypto';

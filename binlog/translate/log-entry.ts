@@ -1,4 +1,4 @@
-/** The output of the translator: the events of one binlog transaction, without its GTID event. */
+/** `LogEntry`, the result of translating one committed transaction: its binlog events, without the GTID event. */
 
 import type { Ts, ValueOrPromise } from '../../base/index.ts';
 import type { BinlogSettings, BinlogStart } from '../../sql/index.ts';

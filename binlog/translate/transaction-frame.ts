@@ -1,6 +1,6 @@
 /**
- * The events around the rows of a transaction: BEGIN or XA START with the session's variables, and XID or the end of
- * the XA transaction.
+ * Builds the binlog events that enclose the rows of a transaction. The first is BEGIN or XA START, with the session's
+ * variables. The last is XID, or the events that end an XA transaction.
  */
 
 import type { Ts } from '../../base/index.ts';

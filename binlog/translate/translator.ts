@@ -1,7 +1,9 @@
 /**
- * Translates committed transactions into binlog events. Schema changes arrive in the same change feed. They take effect
- * after the events of their own transaction, and the record of their DDL job provides the statement. The output depends
- * only on the starting state and the history, so every node writes identical bytes.
+ * Translates committed transactions into binlog events.
+ *
+ * Schema changes arrive in the same change feed (CDC) as rows. A schema change takes effect after the events of its own
+ * transaction, and its SQL text comes from the stored DDL job. The output depends only on the initial schema and
+ * settings and on the committed transactions, so every binlog node writes identical bytes.
  */
 
 import { type Key, physicalMsOf, type Task, type TemporaryFiles, type ValueOrPromise } from '../../base/index.ts';

@@ -1,7 +1,7 @@
 /**
  * The write set of a transaction, from which its dependencies for parallel replication are computed. It normally holds
- * row keys. It holds the whole table if changes can also conflict in other ways: through other unique keys, foreign
- * keys, or rows without a primary key.
+ * the keys of the changed rows. It holds an entry for the whole table instead if changes of different rows can
+ * conflict: in a table with other unique keys, with foreign keys, or without a primary key.
  */
 
 import type { Key } from '../../base/index.ts';

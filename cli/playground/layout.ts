@@ -1,8 +1,9 @@
 /**
- * Plans the processes of a playground: their names, ports, data directories and command lines.
+ * Plans the processes of a playground (a local cluster on one machine): their names, ports, data directories and
+ * command lines.
  *
- * Each role has a fixed port range, whatever the number of processes. A process therefore keeps its address when the
- * playground restarts or grows, which matters because stores are registered by address.
+ * Each role has a fixed port range, regardless of the number of processes. A process therefore keeps its address when
+ * the playground restarts or grows. That matters because PD registers stores by address.
  */
 
 import { join } from 'node:path';

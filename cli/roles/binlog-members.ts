@@ -1,6 +1,6 @@
 /**
- * Tracks the binlog nodes of a cluster. Each node holds a GC barrier in PD that is named after its address, so the
- * barriers are also the membership list.
+ * Tracks the binlog nodes of a cluster. Each node holds a GC barrier (service safe point) in PD that is named after the
+ * node's address. The list of barriers therefore also serves as the list of nodes.
  */
 
 import { type Logger, PeriodicTask, type Timers } from '../../base/index.ts';

@@ -1,9 +1,10 @@
 /**
- * Abbreviated sort keys ("heads"), which encode the start of a string as one number. If two heads differ, the strings
- * have the same order. If they are equal, the strings must be compared in full.
+ * Abbreviated sort keys ("heads"), which encode the first characters of a string as one number. If the heads of two
+ * strings differ, they give the order of the strings. If they are equal, the strings must be compared in full.
  *
- * A head has six digits, one for each weight. A digit is the rank of the weight among the weights of ASCII characters.
- * Any other weight gets a digit between those of its neighbors and ends the head.
+ * A head has six digits, one for each of the first collation weights. A digit is the rank of the weight among the
+ * weights of the ASCII characters. A weight that no ASCII character has gets a digit between those of the nearest ASCII
+ * weights, and ends the head.
  */
 
 import { lowerBound } from '../../base/index.ts';

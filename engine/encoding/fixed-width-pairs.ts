@@ -1,6 +1,7 @@
 /**
- * A fixed-width key batch: ascending keys of equal length that share a prefix and one value, such as the entries of an
- * index on integers. It passes from the sort to the Raft log as bytes, without a string or an object for each key.
+ * A compact batch of key-value pairs whose keys ascend, have equal length and share a prefix, and whose values are all
+ * the same. The entries of an index on integer columns have this form. The batch is passed from the sort to the Raft
+ * log as bytes, without a string or an object for each key.
  */
 
 import { assert, type Key, type KvPair, readBinary, viewOf } from '../../base/index.ts';

@@ -1,9 +1,9 @@
 /**
- * JSON in rows: TiDB's binary JSON, a type byte and a payload.
+ * Encodes and decodes JSON values in stored rows. The format is TiDB's binary JSON: a type byte and a payload.
  *
- * Containers: `u32 count ‖ u32 size ‖ [key entries: u32 offset, u16 length] ‖ value entries: type, u32 offset or literal
- * ‖ keys ‖ values`, offsets from the container's start. Scalars: 8 bytes little-endian for numbers and times, `uvarint
- * length ‖ bytes` for strings. A decimal is an opaque value of MySQL's field type 246.
+ * An array or object is `u32 count ‖ u32 size ‖ [key entries: u32 offset, u16 length] ‖ value entries: type, u32 offset
+ * or literal ‖ keys ‖ values`, with offsets counted from its start. Numbers and times take 8 bytes, little-endian. A
+ * string is `uvarint length ‖ bytes`. A decimal is an opaque value of MySQL's field type 246 (NEWDECIMAL).
  */
 
 import { AssertionError, ByteReader, ByteWriter } from '../../base/index.ts';

@@ -1,8 +1,10 @@
 /**
- * Intermediate precision of DECIMAL expressions. A quotient has more fraction digits than its type declares (see
- * `types/decimal-division.ts`). Arithmetic, comparisons, casts to numbers and assignments use all of them. They are rounded away where
- * the value becomes text, and where MySQL would write it to a temporary table or a sort key. `FieldType.computedScale` marks the
- * expressions that may have such digits.
+ * Handles the extra precision of intermediate DECIMAL results. As in MySQL, a quotient has more fraction digits than
+ * its type declares (see `types/decimal-division.ts`).
+ *
+ * Arithmetic, comparisons, casts to numbers and assignments use all of those digits. The value is rounded to its
+ * declared scale when it is converted to text, and wherever MySQL would write it to a temporary table or a sort key.
+ * `FieldType.computedScale` marks the expressions that may have extra digits.
  */
 
 import { MAX_DECIMAL_SCALE } from '../types/decimal.ts';

@@ -1,6 +1,7 @@
 /**
- * The properties of built-in functions that the optimizer, DDL and helper processes depend on. Every
- * `FunctionDefinition` names one of the rows below, so a new function does not compile until its traits are given.
+ * The properties ("traits") of built-in functions, such as volatility, that the optimizer, DDL and the query workers
+ * depend on. Every `FunctionDefinition` must refer to one of the trait sets in this file, so a new function does not
+ * compile until its traits are declared.
  */
 
 export interface FunctionTraits {

@@ -1,6 +1,6 @@
 /**
- * The interface for encryption and compression. The host implements it, because this layer must not import Node's
- * modules.
+ * The interface for the encryption and compression that SQL functions need. The code that runs the engine provides the
+ * implementation, because `engine` must not import Node's modules.
  */
 
 export type KeyDerivation =

@@ -1,9 +1,10 @@
 /**
- * A block nested-loop join for a right side that does not fit into memory and cannot be hash-partitioned: there are no
- * keys, too many rows share one key, or a NULL affects all rows.
+ * A block nested-loop join, used when the right side does not fit into memory and hash partitioning cannot help. That
+ * is the case if the join has no equality keys, if too many rows share one key, or if a NULL key can affect every row,
+ * as in NOT IN.
  *
- * The right side is loaded in chunks that fit, and the left side is read once for each chunk. Unmatched left rows are
- * known only after the last chunk.
+ * The right side is loaded in chunks that fit into memory, and the left side is read once for each chunk. Unmatched
+ * left rows are known only after the last chunk.
  */
 
 import type { ValueOrPromise } from '../../base/index.ts';

@@ -1,7 +1,7 @@
 /**
  * Spilling for hash aggregation, DISTINCT and set operations. Once the hash table is full, rows with new keys are
- * written to disk in hash partitions. A new operator of the same kind then processes each partition in turn. A table
- * accepts at least one batch before it is full, so every round makes progress.
+ * written to disk in hash partitions. A new operator of the same kind then processes the partitions one by one, and may
+ * spill again. A hash table always accepts at least one batch, so this recursion ends.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';

@@ -1,7 +1,7 @@
 /**
- * Adaptive batch sizes for slow expressions. Evaluation cannot yield inside a batch, and some functions take
- * milliseconds for each row (`mayTakeLong`). Their input is therefore split into small batches: one row at first, then
- * as many as take a few milliseconds.
+ * Adaptive batch sizes for slow expressions. Evaluation cannot yield to the event loop inside a batch, and some
+ * functions take milliseconds for each row (`mayTakeLong`). Their input is therefore split into small batches. The
+ * first batch has one row, and later ones have as many rows as can be evaluated in a few milliseconds.
  */
 
 import { BatchSizer, chain, isPromise, type ValueOrPromise } from '../../base/index.ts';

@@ -1,7 +1,7 @@
 /**
- * The operator for WITH RECURSIVE. It returns the seed's rows, then repeatedly runs the step on the rows of the
- * previous iteration until one adds nothing. With `distinct` (UNION), duplicates are removed. More than `maxDepth`
- * iterations (cte_max_recursion_depth) raise error 3636.
+ * The operator for WITH RECURSIVE. It first returns the rows of the non-recursive part. It then runs the recursive part
+ * on the rows of the previous iteration, until an iteration adds no rows. With `distinct` (UNION), duplicates are
+ * removed. More than `maxDepth` iterations (cte_max_recursion_depth) raise error 3636.
  */
 
 import type { ValueOrPromise } from '../../base/index.ts';

@@ -1,6 +1,7 @@
 /**
- * A dynamic filter that TopN pushes down to its scan: rows that sort after the last row kept cannot be in the result.
- * It tests only the first sort key, so that the scan decodes the other columns for few rows.
+ * A dynamic filter that the TopN operator pushes down to its scan. Once TopN holds enough rows, a row that sorts after
+ * the last of them cannot be in the result. The filter tests only the first sort key, so the scan need not decode the
+ * other columns of the rows that it rejects.
  */
 
 import type { Batch } from '../vector/batch.ts';

@@ -1,4 +1,7 @@
-/** A spill file that holds batches. One file serves all lists of an operator. Disk failures become errors of the statement. */
+/**
+ * A spill file that holds batches of rows. An operator uses one file for all its partitions or sorted runs. Disk
+ * failures are reported as errors of the SQL statement.
+ */
 
 import { DiskError, SPILL_BLOCK_BYTES, type SpillBlock, SpillFile } from '../../base/index.ts';
 import { encodeBatch } from '../encoding/batch-codec.ts';

@@ -2,12 +2,12 @@
  * The timestamp oracle (TSO): strictly increasing timestamps that consist of physical milliseconds and an 18-bit
  * logical counter.
  *
- * This is a pure state machine. Every physical value issued is below a bound that the caller has already persisted.
- * After a restart or a change of leader, the oracle starts at that bound, so no timestamp is issued twice, whatever the
- * clocks do.
+ * This is a pure state machine. The physical part of every timestamp is below an upper bound that the caller has
+ * already persisted. After a restart or a change of leader, the oracle starts at that bound, so no timestamp is issued
+ * twice, even if the clocks are wrong.
  *
- * Leases and lock TTLs are measured in timestamps. If the wall clock is set far back, timestamps therefore keep
- * advancing with the monotonic clock, but 1 % slower, so that the wall clock eventually catches up.
+ * Leases and lock TTLs are measured in timestamps, so timestamps must not stand still. If the wall clock is set far
+ * back, they keep advancing with the monotonic clock, but 1 % slower, so that the wall clock eventually catches up.
  */
 
 import { assert, type Clock, composeTs, LOGICALS_PER_MS, type Ts } from '../../base/index.ts';

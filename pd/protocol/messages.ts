@@ -1,4 +1,7 @@
-/** What PD exchanges with stores and gateways: heartbeats, instructions, results and errors. */
+/**
+ * The types of the messages that PD exchanges with stores and gateways (SQL servers): heartbeats, scheduling
+ * instructions, results and errors.
+ */
 
 import type { Key, PeerId, RegionId, StoreId, Ts } from '../../base/index.ts';
 import type { PeerDescriptor, Region, RegionEpoch } from './meta.ts';

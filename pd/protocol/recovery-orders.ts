@@ -1,6 +1,7 @@
 /**
- * The messages between PD and the surviving stores during unsafe recovery. In each round, a store reports its replicas
- * and receives orders for them. On the wire, these are the messages of TiKV's online unsafe recovery.
+ * The messages between PD and the surviving stores during unsafe recovery, which restores regions that have lost their
+ * quorum. In each round, a store reports its replicas, and PD replies with the actions to take on them ("orders"). On
+ * the wire, these are the messages of TiKV's online unsafe recovery.
  */
 
 import type { PeerId, RegionId, StoreId } from '../../base/index.ts';

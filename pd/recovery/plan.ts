@@ -2,10 +2,12 @@
  * Computes the next step of online unsafe recovery from the replicas that the surviving stores report. The function is
  * pure.
  *
- * For each range, the newest region descriptor wins. In a region without a quorum, the replica with the most up-to-date
- * log becomes a force leader and then removes the lost peers. Stale replicas whose range belongs to other regions are
- * destroyed. Finally, empty regions fill the ranges without any replica. The stores report again after each step,
- * because a new leader may commit splits, merges and membership changes that were uncommitted in its log.
+ * For each key range, the newest region descriptor wins. In a region without a quorum, the replica with the most
+ * up-to-date log is forced to become the leader, and then removes the lost peers. Stale replicas whose range now
+ * belongs to other regions are destroyed. Finally, empty regions are created for the ranges that have no replica.
+ *
+ * The stores report again after each step, because a new leader may commit splits, merges and membership changes that
+ * were uncommitted in its log.
  */
 
 import type { Key, KeyRange, RegionId, StoreId } from '../../base/index.ts';

@@ -1,10 +1,11 @@
 /**
- * Online unsafe recovery, as in TiKV's PD: restores regions that have permanently lost their quorum. PD collects the
- * replicas of the surviving stores and reports what may be lost. Once the administrator accepts that, it sends orders
- * in rounds until every key belongs to a working region.
+ * Online unsafe recovery, as in TiKV's PD: restores regions that have permanently lost their quorum. PD collects
+ * reports of the replicas on the surviving stores, and tells the administrator which data may be lost. Once the
+ * administrator accepts that, PD sends recovery commands to the stores in rounds, until every key belongs to a working
+ * region.
  *
- * The abandoned stores become tombstones before the first order, so they can never return with their old data. The
- * decision and the progress are durable. A new PD leader collects the reports again and continues.
+ * The failed stores become tombstones before the first command, so they can never return with their old data. The
+ * decision and the progress are durable, so a new PD leader collects the reports again and continues.
  */
 
 import {

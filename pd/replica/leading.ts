@@ -1,4 +1,7 @@
-/** The state and the timestamp oracle of a PD leader. Both write through Raft and are valid for one term. */
+/**
+ * The cluster state and the timestamp oracle that a PD member uses while it is the leader. Both persist their changes
+ * through Raft, and are valid only for one Raft term.
+ */
 
 import type { Clock, Ts, ValueOrPromise } from '../../base/index.ts';
 import { BoundedOracle } from '../server/bounded-oracle.ts';

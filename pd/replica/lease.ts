@@ -1,8 +1,9 @@
 /**
- * The leader lease of a PD group, during which the leader serves requests without contacting its followers. The lease
- * starts when a round of heartbeats is sent that a majority later acknowledges, and it expires before any of them may
- * vote for another member. A leader transfer revokes the lease for the rest of the term, because the transferee may
- * campaign at any time.
+ * The leader lease of PD's Raft group, during which the leader serves requests without contacting its followers.
+ *
+ * The lease counts from the time when the leader sent heartbeats that a majority later acknowledged. It expires before
+ * any member of that majority may vote for another candidate. A leader transfer revokes the lease for the rest of the
+ * term, because the target of the transfer may campaign at any time.
  */
 
 import type { RawNode } from '../../raft/index.ts';

@@ -1,10 +1,10 @@
 /**
- * Opens or initializes the data directory of a PD member: its identity and its journal. A new member bootstraps a
- * group, joins an existing one, or takes over the state of a standalone PD.
+ * Opens or initializes the data directory of a PD member, which holds its identity and its Raft log (the "journal"). A
+ * new member bootstraps a group, joins an existing one, or takes over the state of a standalone PD.
  *
- * The files are written in this order: the journal, `member`, and the marker in `cluster` that says that the state has
- * moved. After a crash in between, initialization starts over, which is safe because the member has not sent any Raft
- * message yet.
+ * Initialization writes the journal first, then the identity file `member`, and last a marker in the file `cluster`
+ * that says that the state is now kept in the journal. After a crash in between, initialization starts over. That is
+ * safe because the member has not sent any Raft message yet.
  */
 
 import { assert, ConfigError, type Disk, DiskError } from '../../base/index.ts';

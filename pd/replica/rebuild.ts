@@ -1,7 +1,7 @@
 /**
- * Rebuilds PD's state after a majority of its members or their directories are lost. It starts from what a surviving
- * directory holds, and raises ids, timestamps and safe points to cover everything that the stores have seen. The
- * functions are pure.
+ * Rebuilds PD's state after a majority of its members or their data directories are lost. It starts from the state in a
+ * surviving directory. It then raises the id counter, the timestamp bound and the GC safe points to at least the
+ * highest values that the stores have seen. The functions are pure.
  */
 
 import {

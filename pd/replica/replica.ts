@@ -1,9 +1,10 @@
 /**
- * One member of the Raft group that replicates PD's state. It drives the Raft node, writes the journal, sends messages,
- * and applies committed entries to a key-value map. Only the leader may propose changes.
+ * One member of the Raft group that replicates PD's state. It drives the Raft node, writes the write-ahead log
+ * (`journal.ts`), sends messages, and applies committed entries to a key-value map. Only the leader may propose
+ * changes.
  *
- * Each `Ready` is persisted, sent and applied before the next one is fetched. While a journal write keeps failing, the
- * member retries it and takes no part in the group, so it loses its leadership.
+ * Each `Ready` is persisted, sent and applied before the next one is fetched. If a log write fails, the member retries
+ * it and takes no part in the group until it succeeds. A leader therefore loses its leadership if the failure lasts.
  */
 
 import { type Clock, type Logger, PeriodicTask, pause, type Random, type Timers } from '../../base/index.ts';

@@ -1,8 +1,8 @@
 /**
  * A highly available PD: a member of PD's Raft group, which runs a PlacementDriver while it is the leader.
  *
- * A new leader only has to persist a new timestamp bound before it serves requests. It starts with the regions that it
- * last knew and updates them from heartbeats.
+ * Before a new leader serves requests, it only has to persist a new upper bound for timestamps. It starts with its
+ * cached list of regions, and updates that list from region heartbeats.
  */
 
 import { type Env, type Logger, PeriodicTask } from '../../base/index.ts';

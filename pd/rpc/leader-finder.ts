@@ -1,7 +1,7 @@
 /**
- * Client-side discovery of the PD leader. After a call fails or is slow (`suspect`), all members are polled until one
- * reports that it is the leader. Calls go to the leader and are retried on the next one, which is safe for all client
- * requests. With a single PD there is no discovery, and a failed call is not retried here.
+ * Client-side discovery of the PD leader. When a call fails or is slow, the client polls all members until one reports
+ * that it is the leader. The call is then retried on the new leader, which is safe for all client requests. With a
+ * single PD there is no discovery, and a failed call is not retried here.
  */
 
 import { type Clock, type Logger, pause, type Timers, within } from '../../base/index.ts';

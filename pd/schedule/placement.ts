@@ -1,6 +1,6 @@
 /**
- * Selects the store for a new replica: among the stores that its rule allows, the best isolated one, and then the one
- * with the lowest region score.
+ * Selects the store for a new replica. Among the stores that the placement rule allows, it prefers the one that is best
+ * isolated from the region's other replicas (by zone, rack or host). Ties go to the store with the lowest region score.
  */
 
 import type { StoreId } from '../../base/index.ts';

@@ -1,7 +1,7 @@
 /**
- * Detects a slow store from the slow scores in store heartbeats, so that its leaders can be evicted. At most one store
- * is evicted, because moving leaders does not help when several are slow. The store receives leaders again only when
- * its score is back at the minimum.
+ * Detects a slow store from the slow scores in store heartbeats, so that its leaders can be moved to other stores. At
+ * most one store is treated as slow, because moving leaders does not help when several are. The store receives leaders
+ * again only when its score is back at the minimum.
  */
 
 import type { StoreId } from '../../base/index.ts';

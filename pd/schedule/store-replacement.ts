@@ -1,7 +1,7 @@
 /**
- * Decides whether a new, empty store may replace the store that had its address. The former store then becomes a
- * tombstone, and its replicas are rebuilt. This is allowed only if the former store is unreachable and every region has
- * a quorum without it.
+ * Decides whether a new, empty store may replace an old store that has the same address. This is allowed only if the
+ * old store is unreachable and every region has a quorum without it. The old store then becomes a tombstone, and its
+ * replicas are rebuilt.
  */
 
 import type { StoreId } from '../../base/index.ts';

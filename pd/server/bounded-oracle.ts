@@ -1,6 +1,7 @@
 /**
- * A timestamp oracle with pluggable storage for its durable upper bound. It returns timestamps synchronously while they
- * are below the bound, and persists the next bound in the background at most once per half window.
+ * A timestamp oracle (TSO) that issues timestamps only below a persisted upper bound. The caller supplies the storage
+ * for that bound. While timestamps are below the bound, they are returned synchronously. The next bound is persisted in
+ * the background, before the current one is reached.
  */
 
 import type { Clock, Ts, ValueOrPromise } from '../../base/index.ts';

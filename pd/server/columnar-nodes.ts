@@ -1,6 +1,7 @@
 /**
- * The list of nodes that hold columnar replicas, in the order in which they joined. A node's position determines its
- * share of the rows (see `sql/columnar`), so the list changes only when a node joins or is removed.
+ * The list of nodes that hold columnar replicas, in the order in which they joined. A node's position in the list
+ * determines which shard of the rows it holds (see `sql/columnar`). The list therefore changes only when a node joins
+ * or is removed.
  */
 
 import type { ColumnarNodeAnswer } from '../client/pd-admin.ts';

@@ -1,4 +1,7 @@
-/** Allocates ids that are unique in the cluster. Ids come from windows that are persisted before they are used. */
+/**
+ * Allocates ids that are unique in the cluster. Ids are reserved in batches, and each reservation is persisted before
+ * its ids are used.
+ */
 
 import type { StateKeeper } from '../state/durable-state.ts';
 

@@ -1,9 +1,9 @@
 /**
- * The timestamp oracle of a standalone PD, which keeps its upper bound in one small file.
+ * The timestamp oracle (TSO) of a standalone PD. It persists an upper bound on the issued timestamps in one small file.
  *
- * The file stays open and is overwritten in place. That needs neither disk space nor a new file descriptor, so
- * timestamps, and therefore reads, keep working when those run out. Bounds only grow and have the same number of
- * digits, so a torn write never leaves a value below the previous one.
+ * The file stays open and is overwritten in place, which needs neither disk space nor a new file descriptor.
+ * Timestamps, and therefore reads, keep working when either runs out. The bound only grows and always has the same
+ * number of digits, so a torn write never leaves a value below the previous one.
  */
 
 import type { Clock, Disk, DiskFile } from '../../base/index.ts';

@@ -1,6 +1,7 @@
 /**
- * The interface to the durable part of a node's Raft log, which the host owns. Raft only reads it, synchronously, and
- * expects it to contain what earlier `Ready` batches asked the host to write.
+ * The interface to the durable part of a node's Raft log. The host (the code that drives the Raft node) implements it.
+ * Raft only reads through it, synchronously, and expects to find everything that earlier `Ready` batches asked the host
+ * to write.
  */
 import type { ConfState, Entry, HardState, Snapshot } from '../message.ts';
 

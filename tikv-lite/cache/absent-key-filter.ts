@@ -1,10 +1,11 @@
 /**
- * Bloom filters that prove the absence of keys above the greatest key that the engine had at startup. Table and row ids
- * ascend, so the keys of a bulk load are in that range. Each insert first checks that its key is free, and the engine
- * takes ten times as long for that check.
+ * Bloom filters that prove that a key does not exist, without reading the storage engine. They speed up bulk loads:
+ * each insert first checks that its key is unused, and that check takes ten times as long in the engine.
  *
- * The filters hold the keys written since startup. Each is eight times as large as the previous one. At the quota the
- * last one keeps accepting keys, and its false positive rate rises.
+ * The filters cover only keys above the greatest key that the engine had at startup. Table and row ids ascend, so the
+ * keys of a bulk load are in that range. The filters hold the keys written since startup. When one is full, a new one
+ * eight times as large is added. At the memory quota, the last filter keeps accepting keys, and its false positive rate
+ * rises.
  */
 
 import type { Key } from '../../base/index.ts';

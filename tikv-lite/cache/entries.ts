@@ -1,4 +1,4 @@
-/** The flag bits of cache entries, and the collector for the entries that a range read finds. */
+/** The flag bits of the entries in `RangeCache`, and a helper that collects the entries that a range read finds. */
 
 import type { Key, KvPair } from '../../base/index.ts';
 import { PackedPairs } from '../kv/packed-pairs.ts';

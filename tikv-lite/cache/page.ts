@@ -1,13 +1,13 @@
 /**
- * A slotted B-tree page: entries in key order in 8 KB of off-heap memory. The layout, in four-byte words:
- *
+ * A slotted B-tree page that holds entries in key order in 8 KB of off-heap memory. The layout, with sizes in four-byte
+ * words:
  *   page:    records… free …slots prefix(12)
  *   slot:    head(1) flags and offset of the record(1)
  *   record:  lengths of key and value(1) tag(2) key value, each padded to a whole word
  *
- * All keys of a page share its prefix, and a head holds the next four bytes of a key. A search therefore reads the
- * contiguous slots and usually only one record (Graefe and Larson, "B-tree indexes and CPU caches"). The owner of the
- * page defines the meaning of flags and tags.
+ * The prefix that all keys of the page share is stored once. A slot's `head` holds the four bytes of its key that
+ * follow the prefix. A search therefore reads the contiguous slots and usually only one record (Graefe and Larson,
+ * "B-tree indexes and CPU caches"). The code that uses the page defines the meaning of the flags and the tag.
  */
 
 import { type Key, readBinary } from '../../base/index.ts';

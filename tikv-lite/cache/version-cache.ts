@@ -1,7 +1,7 @@
 /**
- * A ring buffer of the previous values of recently written keys. The newest record overwrites the oldest. A position
- * counts all words ever written, so the position alone shows whether its record still exists.
- *
+ * A ring buffer that caches the previous values of recently written keys. The newest record overwrites the oldest. A
+ * record's position is the number of four-byte words written before it and never wraps around, so the position shows
+ * whether the record has been overwritten. The record layout, with sizes in words:
  *   record:  value length, −1 for absent(1) distance to the previous version, 0 for unknown(1) value
  */
 

@@ -1,4 +1,7 @@
-/** The two implementations of `BulkWrite`: ingestion into regions of this process, and one optimistic transaction for any store. */
+/**
+ * The two implementations of `BulkWrite`, which writes many key-value pairs at once. One ingests the pairs directly
+ * into the regions of this process. The other writes them in one optimistic transaction, and works with any store.
+ */
 
 import type { Key, KvPair, Ts, ValueOrPromise } from '../../base/index.ts';
 import { FixedWidthPairs } from '../../engine/index.ts';

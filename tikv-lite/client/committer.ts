@@ -1,15 +1,14 @@
 /**
- * The client side of Percolator commit. It uses one-phase commit if the transaction fits into one region and one log
- * entry, async commit if it is small, and two-phase commit otherwise. Success is reported once the outcome is decided
- * and durable: after the one-phase write, after all prewrites of an async commit, or after the commit of the primary.
- * The rest runs in the background.
+ * The client side of the Percolator commit protocol. It uses one-phase commit if the transaction fits into one region
+ * and one Raft log entry, async commit if it is small, and two-phase commit otherwise.
  *
- * A large transaction is prewritten and committed in batches, yielding between them so that other sessions are not
- * delayed.
+ * Success is reported once the outcome is decided and durable: after the one-phase write, after all prewrites of an
+ * async commit, or after the commit of the primary key. The remaining keys are committed in the background. A large
+ * transaction is prewritten and committed in batches, yielding between them so that other sessions are not delayed.
  *
- * If a request that may decide the outcome gets no response, it may have been executed or may still be. Failure is then
- * reported only after a rollback record on the primary has ruled out a commit. If that record cannot be written, the
- * outcome is 'undetermined'.
+ * If a request that can decide the outcome gets no response, the store may have executed it or may still do so. The
+ * client then reports failure only after it has written a rollback record on the primary key, which rules out a commit.
+ * If that write fails too, the outcome is 'undetermined'.
  */
 
 import { isPromise, type Key, MAX_TS, NO_TS, type Ts, type ValueOrPromise, yieldNow } from '../../base/index.ts';

@@ -1,8 +1,8 @@
 /**
- * Streams the results of a coprocessor DAG over key ranges. The ranges are split by region, each region responds in
- * pages, and the pages are returned in key order. If a region responds asynchronously, a bounded number of the
- * following regions are prefetched. After a split or move, a task continues with the regions that now hold its
- * remaining ranges.
+ * Streams the results of a coprocessor request (DAG) over key ranges. The ranges are split by region, each region
+ * returns its results in several responses ("pages"), and the pages are passed on in key order. If a region responds
+ * asynchronously, a bounded number of the following regions are prefetched. After a region is split or moved, the
+ * request continues on the regions that now hold its remaining ranges.
  */
 
 import { chain, isPromise, type KeyRange, type ValueOrPromise } from '../../base/index.ts';

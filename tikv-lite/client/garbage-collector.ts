@@ -1,12 +1,17 @@
 /**
- * The coordinator of MVCC garbage collection. Nothing is destroyed before the GC safe point has passed it, neither old
- * versions nor the key ranges of dropped tables.
+ * The coordinator of MVCC garbage collection (GC). Old versions and the key ranges of dropped tables are removed only
+ * after the GC safe point has passed them.
  *
- * A round subtracts the GC life time from a fresh timestamp (gateway clocks may be wrong) and lowers the result to the
- * oldest reader of this process. In a cluster PD lowers it further, to the GC barriers of all other processes. Reads
- * below it are rejected from then on, and in a cluster the round waits until every gateway knows that. It then resolves
- * all older locks. Finally, a single process cleans the regions itself, while a cluster advances PD's GC safe point and
- * leaves the cleaning to the stores.
+ * Each GC round has these steps:
+ * - It computes the new safe point as a fresh timestamp minus the GC life time. It does not use the local clock, which
+ *   may be wrong.
+ * - It lowers the safe point to the oldest active read of this process. In a cluster, PD lowers it further to the GC
+ *   barriers (service safe points) of all other processes.
+ * - Reads below the safe point are rejected from then on. In a cluster, the round waits until every gateway knows the
+ *   new value.
+ * - It resolves all locks that are older than the safe point.
+ * - A single-process server then removes the old versions itself. In a cluster, the round advances PD's GC safe point,
+ *   and the stores remove them.
  */
 
 import {

@@ -1,12 +1,13 @@
 /**
- * The write buffer of a transaction, in key order, with checkpoints (marks) for partial rollback.
+ * The write buffer of a transaction, in key order. It supports partial rollback to savepoints, which are called marks
+ * here.
  *
- * An undo log holds replaced writes, but only as far as a mark needs them. Writing a key again after the newest mark
- * adds nothing, and a mark that is declared the only one discards the older undo records. Undo records count towards
- * the size limit. A rollback costs time proportional to the writes that it undoes.
+ * An undo log holds the overwritten writes that a rollback to a mark needs. A key is recorded at most once after the
+ * newest mark. When the caller declares that it needs only one mark, the older undo records are discarded. Undo records
+ * count towards the size limit of the buffer. A rollback takes time proportional to the writes that it undoes.
  *
- * A large buffer continues off-heap (`packed-writes.ts`). The earlier on-heap state is kept for rollbacks to an earlier
- * mark.
+ * Once the buffer is large, further writes are stored off-heap (`packed-writes.ts`). The on-heap contents are kept for
+ * rollbacks to an earlier mark.
  */
 
 import { DiskError, type Key, type KeyRange } from '../../base/index.ts';

@@ -1,4 +1,7 @@
-/** Iterates in order over the keys of a range, which are spread over blocks that have no key in common. */
+/**
+ * Iterates in key order over the keys of a range that are stored in several `KeyBlock`s, by merging the blocks. No key
+ * occurs in more than one block.
+ */
 
 import { type KeyRange, KWayMerge, singleBatch } from '../../base/index.ts';
 import { endOf } from '../kv/key-tree.ts';

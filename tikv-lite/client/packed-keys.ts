@@ -1,5 +1,6 @@
 /**
- * An off-heap hash set of the keys of a large transaction. Keys are numbered in insertion order, and each has a tag.
+ * An off-heap hash set of the keys of a large transaction. Keys are numbered in insertion order. With each key, the
+ * caller can store one integer, called its tag.
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';

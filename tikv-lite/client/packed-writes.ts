@@ -1,7 +1,9 @@
 /**
- * The off-heap write buffer of a large transaction. Each write is an entry in parallel arrays with a link to the entry
- * that it replaced, and a key's tag is its newest entry. A rollback to a mark drops the newest entries, and a snapshot
- * view skips them. Above a quota, long values spill to a temporary file.
+ * The off-heap write buffer of a large transaction. Each write is an entry in parallel arrays, and links to the
+ * previous entry for the same key. The key set (`packed-keys.ts`) maps each key to its newest entry.
+ *
+ * A rollback to a savepoint drops the entries added since then, and a snapshot of the buffer ignores the entries added
+ * after it was taken. Above a memory quota, long values spill to a temporary file.
  */
 
 import { type Key, type KeyRange, MIN_KEY, type TemporaryFiles, type YieldPoint } from '../../base/index.ts';

@@ -1,9 +1,9 @@
 /**
- * The GC barrier of one process in a cluster. PD moves the safe point only up to the lowest barrier, so the collectors of
- * other processes respect the readers of this one.
+ * The GC barrier (service safe point) that one process of a cluster holds in PD. PD advances the safe point only up to
+ * the lowest barrier, so garbage collection started by other processes keeps the versions that this process is reading.
  *
- * The barrier is never above the life time, even while nothing reads. A reader that begins between two renewals is
- * therefore protected already.
+ * Even while nothing is being read, the barrier stays at or below the current time minus the GC life time. A read that
+ * begins between two renewals of the barrier is therefore already protected.
  */
 
 import { PeriodicTask, type Timers, type Ts, within } from '../../base/index.ts';

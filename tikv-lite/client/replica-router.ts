@@ -1,6 +1,7 @@
 /**
- * Routes the follower reads and stale reads of one snapshot. Each region is bound to one replica, and falls back to its
- * leader permanently if that replica fails. Lock resolution and writes do not use this router and always go to leaders.
+ * Routes the follower reads and stale reads of one snapshot. For each region, the snapshot keeps using the same
+ * replica. If that replica fails, the snapshot reads the region from its leader from then on. Lock resolution and
+ * writes do not use this router and always go to leaders.
  */
 
 import {

@@ -1,6 +1,6 @@
 /**
- * How long garbage collection keeps history. The setting is one record in the store, so that every process that collects
- * reads the same value, also after a restart.
+ * The settings for how long garbage collection keeps old MVCC versions. They are stored as one record in the store, so
+ * all processes use the same values, and the values survive a restart.
  */
 
 import { earlierTs, type Key, keyOf, NO_TS, type Ts } from '../../base/index.ts';

@@ -1,7 +1,8 @@
 /**
- * A retry budget (token bucket) shared by all operations of a process. While retries are few, each operation follows
- * its own backoff. When the budget is exhausted, retries wait for the longest backoff, so that a retry storm cannot
- * keep a store from recovering. The budget never fails an operation; only the usual backoff limit does.
+ * A retry budget (token bucket) shared by all operations of a process. While there are few retries, each operation
+ * follows its own backoff. When the budget is exhausted, every retry waits for the maximum backoff delay, so that a
+ * retry storm cannot keep a store from recovering. An exhausted budget only delays operations. They fail only at their
+ * usual limit on total backoff time.
  */
 
 import type { Clock } from '../../base/index.ts';

@@ -1,9 +1,10 @@
 /**
- * A gateway's view of the GC safe point. Reads below it are rejected, because those versions may be gone.
+ * The GC safe point as a gateway (SQL server) knows it. Reads below it are rejected, because those versions may have
+ * been removed.
  *
- * In a cluster another process may advance the safe point. A gateway polls PD, and each response is valid for a lease.
- * The collector waits longer than the lease plus the longest read before it removes versions. A gateway whose lease has
- * expired rejects all reads.
+ * In a cluster, another process may advance the safe point. Each gateway therefore polls PD, and trusts a response only
+ * for a limited time (a lease). A gateway whose lease has expired rejects all reads. Before the garbage collector
+ * removes versions, it waits for longer than the lease plus the duration of the longest read.
  */
 
 import { type Clock, NO_TS, type Ts } from '../../base/index.ts';

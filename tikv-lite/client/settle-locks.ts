@@ -1,6 +1,6 @@
 /**
- * Scans for and resolves leftover locks of dead transactions that no reader has met. Garbage collection and change
- * feeds cannot advance past such locks.
+ * Scans for and resolves the locks that dead transactions left behind and that no reader has encountered. Such locks
+ * would keep the GC safe point and the resolved ts of change feeds from advancing.
  */
 
 import { type Key, type KeyRange, NO_TS, nextKey, type Ts } from '../../base/index.ts';

@@ -1,4 +1,7 @@
-/** A snapshot with a transaction's own writes on top. Scans see the buffer as it was when they were opened. */
+/**
+ * A reader that merges a transaction's buffered writes with its snapshot, so that the transaction sees its own writes.
+ * A scan sees the write buffer as it was when the scan was opened.
+ */
 
 import {
   chain,

@@ -1,7 +1,7 @@
 /**
- * A block of a columnar replica: up to 65,536 rows stored as columns, each row with the times at which it was added and
- * removed (MVCC). A time is a timestamp minus the table's base timestamp. Rows are append-only and immutable; a
- * deletion only sets the removal time.
+ * A block of a columnar replica: up to 65,536 rows, stored by column. For MVCC, each row records when it was added and
+ * when it was removed, as offsets from the table's base timestamp. Rows are only appended and their values never
+ * change. A deletion only sets the row's removal time.
  */
 
 import type { ColumnId } from '../../base/index.ts';

@@ -1,10 +1,10 @@
 /**
- * The coprocessor endpoint of a store: runs a DAG over the MVCC data of one region.
+ * The coprocessor endpoint of a store: runs a pushed-down plan (DAG) over the MVCC data of one region.
  *
- * A response covers as many rows as its page size, byte limit and memory limit allow, and reports the remaining ranges.
- * Aggregates and limits apply to the rows of that response. A blocking lock ends the response before it, or is returned
- * itself if nothing was read yet. Each slice checks the region again, so a split or a leader change in between fails
- * the call.
+ * A response covers as many rows as the limits on row count, bytes and memory allow, and reports the key ranges that
+ * remain. Aggregates and LIMIT apply only to the rows of that response. If the scan meets a blocking lock, the response
+ * ends before the locked key. If nothing was read yet, the lock is returned instead. The region is checked again after
+ * each yield, so a split or a leader change during the scan fails the call.
  */
 
 import {

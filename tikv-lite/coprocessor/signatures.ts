@@ -1,9 +1,9 @@
 /**
- * The functions that can be pushed down, and their signature numbers in tipb. A signature identifies a function and its
- * evaluation type, which is that of an argument, that of the result, or fixed. Functions that are not listed are
- * evaluated on the gateway.
+ * The functions that can be pushed down to the coprocessor, and their signature numbers in tipb. A signature identifies
+ * a function together with an evaluation type. Depending on the function, that is the type of an argument, the type of
+ * the result, or a fixed type. Functions that are not listed are evaluated on the gateway (SQL server).
  *
- * A name after `or` is an alias, which decodes as the first name.
+ * In the list, a name that follows `or` is an alias. Its signature is decoded as the first name.
  */
 
 import type { CallExpression, FieldType } from '../../engine/index.ts';

@@ -1,7 +1,9 @@
 /**
- * Extracts the committed versions from the operations of an applied log entry. A `d` record is a new version unless the
- * preceding status record shows that only the key's status changed. The replaced version moves to `h` in the same
- * batch, which supplies the old value, except for long values, which are moved by a separate entry
+ * Extracts the committed versions from the write operations of an applied Raft entry, for the change feed (CDC).
+ *
+ * A write to the data column family (`d`) is a new version, unless the preceding status record shows that it only
+ * records a rollback or a lock-only commit. The same batch moves the replaced version to the history column family
+ * (`h`), and that write supplies the old value. Long values are an exception, because a separate Raft entry moves them
  * (`Changes.takeCopies`).
  */
 

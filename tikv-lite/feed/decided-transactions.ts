@@ -1,6 +1,7 @@
 /**
- * The commit timestamps of large transactions whose primary is committed while secondary locks remain. Stores and
- * subscribers exchange them.
+ * Remembers the commit timestamps of large transactions whose primary key is committed while secondary locks remain.
+ * With the commit timestamp known, those locks need not hold back the resolved ts. Stores and change feed subscribers
+ * pass these timestamps to each other.
  */
 
 import type { Ts } from '../../base/index.ts';

@@ -1,6 +1,7 @@
 /**
- * The versions delivered above a range's resolved ts, for deduplication when the range is registered again. This is
- * usually a few milliseconds' worth, or one region's part of a large transaction while that commits.
+ * Remembers the versions above a range's resolved ts that the change feed has already delivered. When the subscriber
+ * reconnects to the range, it uses them to skip duplicates. They usually cover a few milliseconds of writes, or one
+ * region's part of a large transaction that is committing.
  */
 
 import { type Key, NO_TS, type Ts } from '../../base/index.ts';

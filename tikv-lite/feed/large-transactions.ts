@@ -1,9 +1,10 @@
 /**
- * The large transactions whose prewrites are streamed to one registration. Only transactions with no lock in the region
- * at registration time qualify, so that no change is missed. The others are delivered key by key at commit, like small
- * ones.
+ * Tracks the large transactions whose prewrites are streamed to a change feed subscriber before they commit. There is
+ * one instance for each registration (a subscription to one region).
  *
- * The primary key is always delivered at its commit, because heartbeats may rewrite its lock several times.
+ * A transaction qualifies only if it had no lock in the region when the registration began, so that no change is
+ * missed. Other transactions are delivered key by key at commit, like small ones. The primary key is always delivered
+ * at its commit, because heartbeats may rewrite its lock several times.
  */
 
 import type { Key, Ts } from '../../base/index.ts';

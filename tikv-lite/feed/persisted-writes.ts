@@ -1,9 +1,11 @@
 /**
- * Persists the feed's recent writes in the engine at each checkpoint, because entries before the checkpoint are not
- * replayed at startup. The record holds the newest entries and the timestamp that bounds the others.
+ * Saves the change feed's buffer of recent writes (`recent-writes.ts`) in the storage engine at each store checkpoint.
+ * Otherwise a restart would lose them, because Raft entries before the checkpoint are not replayed. The saved record
+ * holds the newest entries, and the timestamp above which they are complete.
  *
- * A record is valid only for the checkpoint that it names. If it is missing, has another format or names a checkpoint
- * that never completed (as after running an older version), subscribers only need an extra scan.
+ * A record is valid only for the checkpoint that it names. It may be missing, have another format, or name a checkpoint
+ * that never completed, for example after an older version of Shoal ran. In those cases no changes are lost:
+ * subscribers get them from an incremental scan.
  */
 
 import { ByteReader, ByteWriter, decodeUint64, encodeUint64, type Key, type Ts } from '../../base/index.ts';

@@ -1,6 +1,6 @@
 /**
- * The subscriber's buffer for one transaction's prewrites in one region. They wait in a temporary file for the
- * commit_ts.
+ * A change feed subscriber's buffer for the prewrites of one transaction in one region. The prewrites are kept in a
+ * temporary file until the transaction's commit_ts is known.
  */
 
 import {

@@ -1,6 +1,7 @@
 /**
- * Extracts the prewrites of large transactions from an applied entry. Committing all their keys takes seconds, but a
- * subscriber that already has the prewrites needs only the commit_ts.
+ * Extracts the prewrites of large transactions from an applied Raft entry, so that the change feed can send them before
+ * the commit. Committing all keys of such a transaction takes seconds, but a subscriber that already has the prewrites
+ * needs only the commit_ts.
  */
 
 import type { Key, Ts } from '../../base/index.ts';

@@ -1,10 +1,11 @@
 /**
- * A buffer of recently applied entries with commits, so that a subscriber that resumes from a recent timestamp needs no
- * scan. Every replica has it, because leaders and followers apply the same entries and a restart replays those since
- * the last checkpoint. It is bounded in bytes, and the oldest entries are dropped first.
+ * A buffer of the recently applied Raft entries that contain commits. A change feed subscriber that resumes from a
+ * recent timestamp is served from it, without an incremental scan. The buffer is bounded in bytes, and the oldest
+ * entries are dropped first.
  *
- * Entries are kept in their encoded form. Retaining their operations would cost the writer more than all the rest of
- * the feed.
+ * Every replica has this buffer, because leaders and followers apply the same entries, and a restart replays the
+ * entries after the last checkpoint. Entries are kept in their encoded form, because keeping the decoded operations
+ * would slow down writes more than the whole rest of the change feed does.
  */
 
 import { type KeyRange, MAX_TS, NO_TS, type RegionId, type Ts } from '../../base/index.ts';

@@ -1,7 +1,10 @@
 /**
- * The per-region change feed protocol between a store and a subscriber, the same in one process and over the network. A
- * registration ends when the region changes, loses its leader or is congested. The subscriber then registers again from
- * the region's resolved ts and skips duplicates.
+ * The change feed (CDC) protocol between a store and a subscriber. It is the same within one process and over the
+ * network.
+ *
+ * The subscriber registers for each region separately. A registration ends when the region's range changes, when the
+ * store loses the leadership, or when too many events are queued for the subscriber. The subscriber then registers
+ * again from the region's resolved ts and skips duplicates.
  */
 
 import type { Key, KeyRange, RegionId, Ts, ValueOrPromise } from '../../base/index.ts';

@@ -2,10 +2,12 @@
  * The CDC source of a store: it observes the regions that the store leads and streams their applied changes to
  * subscribers.
  *
- * A registration takes effect between two rounds of the store loop, when the data matches the changes observed so far.
- * Earlier changes come from the recent writes or from a snapshot scan, and later ones as they are applied, so each
- * version is sent once. A region's resolved ts advances to a fresh timestamp unless an open transaction holds it back.
- * It is computed after commits, on a subscriber's request, and periodically.
+ * A subscription to a region takes effect between two iterations of the store's Raft loop, when the stored data
+ * contains exactly the changes observed so far. Earlier changes come from the buffer of recent writes or from a
+ * snapshot scan. Later changes are sent as they are applied. Each version is therefore sent once.
+ *
+ * A region's resolved ts advances to a fresh timestamp unless an open transaction holds it back. It is computed after
+ * commits, on a subscriber's request, and periodically.
  */
 
 import {

@@ -1,9 +1,9 @@
 /**
- * The store's stream to one CDC subscriber: its registrations, and their events in apply order. Each step sends some
- * queued events and a part of one initial scan.
+ * A store's stream to one CDC subscriber. It holds the subscriber's registrations, one for each subscribed region, and
+ * queues their events in apply order. Sending alternates between queued events and parts of the initial scans.
  *
- * Writers never wait for a subscriber. Its events are queued up to a limit, beyond which the region with the largest
- * share is dropped as congested. The subscriber registers that region again from its resolved ts.
+ * Writers never wait for a subscriber. If the queue exceeds its limit, the registration with the most queued data is
+ * cancelled as congested. The subscriber then registers that region again from its resolved ts.
  */
 
 import { type Key, type RegionId, type Timers, type Ts, yieldNow } from '../../base/index.ts';

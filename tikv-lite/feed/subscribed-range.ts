@@ -1,6 +1,6 @@
 /**
- * The subscriber's progress in one key range, which outlives region changes and reconnects, and its current
- * registration.
+ * A CDC subscriber's state for one key range: its progress (resolved ts), and its current registration with the
+ * region's leader. The progress is kept across region changes and reconnects.
  */
 
 import type { Key, KeyRange, RegionId, StoreId, TemporaryFiles, Ts } from '../../base/index.ts';

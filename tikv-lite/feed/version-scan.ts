@@ -1,6 +1,7 @@
 /**
- * The incremental scan of the change feed: reads all versions committed above a timestamp, the newest from `d`, and
- * older ones and old values from `h`. Both column families have the same key order, so one pass over each is enough.
+ * The incremental scan of the change feed, which reads all versions committed above a timestamp. The newest version of
+ * a key comes from the data column family (`d`). Older versions and old values come from the history column family
+ * (`h`). Both have the same key order, so one pass over each is enough.
  */
 
 import {

@@ -1,7 +1,7 @@
 /**
- * A summary of which key ranges had row commits and when. It reaches much further back than the recent entries, so an
- * incremental scan can skip the tables, and the parts of a growing table, that have not changed. Index entries are left
- * out.
+ * A compact summary of the key ranges in which rows were committed, and when. The change feed's incremental scan uses
+ * it to skip the tables, and the parts of a growing table, that have not changed. It reaches much further back than the
+ * buffer of recent writes (`recent-writes.ts`). Index entries are not tracked.
  */
 
 import { type Key, type KeyRange, MAX_TS, NO_TS, prefixNextKey, type Ts } from '../../base/index.ts';

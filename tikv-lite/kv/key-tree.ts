@@ -1,4 +1,7 @@
-/** The ordered map of the store's in-memory structures: a B+ tree over binary-string keys, persistent by `clone`. */
+/**
+ * The ordered map that the store's in-memory structures use: a B+ tree with binary strings as keys. `clone` makes a
+ * cheap copy-on-write copy.
+ */
 
 import sortedBtree from 'sorted-btree';
 import type { Key, KeyRange } from '../../base/index.ts';

@@ -1,12 +1,13 @@
 /**
- * The interface of the ordered key-value engine under a store.
+ * The interface of the ordered key-value storage engine under a store.
  *
- * A write is visible to reads as soon as `write` returns (through a memory overlay), and reaches the disk in call
- * order, in atomic batches. Committed data is durable through the Raft log: a batch needs `sync` only if the log cannot
- * replay it (store identity, format version), and `flush` must precede log truncation.
+ * A write is visible to reads as soon as `write` returns, because it is first kept in memory. Writes reach the disk in
+ * call order, in atomic batches. Committed data is durable through the Raft log, so a batch needs `sync` only if the
+ * log cannot replay it, as with the store's identity and format version. The caller must call `flush` before it
+ * truncates the log.
  *
- * After a failed disk write the engine is 'refusing': reads continue and see every accepted write, while new writes are
- * rejected. `recover` reopens the database and writes what is waiting in memory.
+ * After a failed disk write, the engine is in the state 'refusing': it rejects new writes, while reads continue and see
+ * every accepted write. `recover` reopens the database and writes the data that is still in memory.
  */
 
 import type { Key, KeyRange, KvPair, ValueOrPromise } from '../../base/index.ts';

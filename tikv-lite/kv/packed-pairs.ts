@@ -1,6 +1,7 @@
 /**
- * Key-value pairs packed into one buffer, so that a page of thousands needs no object per pair. If all pairs come from
- * one SSTable segment or one WAL, the page points into that buffer. Otherwise they are copied into its own.
+ * Key-value pairs packed into one buffer, so that a scan result with thousands of pairs needs no object per pair. If
+ * all pairs come from the same decompressed part of an SSTable or from the same WAL, the result refers to that existing
+ * buffer. Otherwise the pairs are copied into a new buffer.
  */
 
 import { copyBytes, type Key, type KvPair, viewOf } from '../../base/index.ts';

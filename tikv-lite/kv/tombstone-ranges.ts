@@ -1,6 +1,7 @@
 /**
- * A cache of key ranges that hold only MVCC tombstones from some timestamp on, so that later scans can skip them. The
- * engine reports every put, which splits a range. Removing a key does not affect it.
+ * A cache of key ranges that contain only MVCC tombstones (deleted keys) for all reads from a given timestamp on, so
+ * that later scans can skip those ranges. The engine reports every put, and a put inside a cached range splits that
+ * range. Physically removing a key leaves the range valid.
  */
 
 import { defined, type Key, type KeyRange, nextKey, partitionPoint, type Ts } from '../../base/index.ts';

@@ -1,4 +1,7 @@
-/** Pending writes that arrived in key order, as in a bulk load. They are kept as they are and searched by bisection. */
+/**
+ * Holds writes that are waiting for LevelDB and that arrived in key order, as in a bulk load. They need no index: they
+ * are kept as they arrived, and keys are found by binary search.
+ */
 
 import type { Key, KeyRange } from '../../base/index.ts';
 import { partitionPoint } from '../../base/index.ts';

@@ -1,10 +1,10 @@
 /**
- * Deferred unlink and incremental sync for LevelDB's files, which avoid two long stalls:
+ * Avoids two long stalls that LevelDB's file handling causes:
  * - LevelDB deletes files while it holds the mutex that every read needs, and the OS takes a millisecond per megabyte
- *   to free them. A file that is held open here only loses its name then, and is freed in the background when it is
- *   closed here.
- * - LevelDB syncs an SSTable only once, at its end, and a Raft log sync would wait for all that data. Here tables are
- *   synced as they grow.
+ *   to free them. This code holds the files open, so that LevelDB's deletion only removes the name. The space is freed
+ *   later, when this code closes the file in the background.
+ * - LevelDB syncs an SSTable only once, when it is complete, and a concurrent Raft log sync would have to wait for all
+ *   that data. This code syncs SSTables incrementally while they are written.
  */
 
 import { type Disk, DiskError, type DiskFile, PeriodicTask, type Timers } from '../../base/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Coarse key ranges of a large key set, bucketed by column family and table, so that a scan of another range need not
- * sort the keys.
+ * Summarizes a large, unsorted set of keys as a few key ranges, grouped by column family and table. A scan that
+ * overlaps none of these ranges can skip the set without sorting it.
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';

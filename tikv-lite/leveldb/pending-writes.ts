@@ -1,8 +1,9 @@
 /**
- * An in-memory overlay of writes that were accepted but have not reached LevelDB, with one value per key. A point
- * lookup is one hash probe. Ordered views are built on demand: by sorting while there are few keys, and otherwise with
- * a tree that is kept from the first scan that may overlap them. Large ascending batches need neither
- * (`ascending-writes.ts`).
+ * An in-memory overlay of the writes that were accepted but have not reached LevelDB yet, with one value per key.
+ *
+ * A point lookup uses a hash table. Key order is computed only when a scan needs it. A few keys are simply sorted. For
+ * many keys, a tree is built at the first scan that may overlap them, and is maintained from then on. Large batches
+ * that are already in key order need neither (`ascending-writes.ts`).
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';

@@ -1,7 +1,8 @@
 /**
- * Decides whether point reads may run synchronously on the event loop. From the OS page cache that costs a quarter of a
- * hand-off to a thread, but a real disk read blocks all sessions. The case cannot be predicted, so reads are timed, and
- * after a few slow ones they go to the thread pool for a while.
+ * Decides whether point reads may run synchronously on the event loop. If the data is in the OS page cache, a
+ * synchronous read costs a quarter of a read on the thread pool. If it has to come from disk, a synchronous read blocks
+ * all sessions. Which case applies cannot be predicted, so reads are timed. After a few slow ones, reads use the thread
+ * pool for a while.
  */
 
 import type { Clock } from '../../base/index.ts';

@@ -1,6 +1,7 @@
 /**
- * The queue of writes waiting for LevelDB, as generations from oldest to newest. Each generation becomes one batch: the
- * oldest may be in flight, and the newest takes writes until it is full. Reads check all of them, newest first.
+ * The queue of writes that are waiting for LevelDB. Writes are collected in groups ("generations"), and each group
+ * becomes one LevelDB batch. The oldest group may be in the process of being written, and the newest accepts writes
+ * until it is full. Reads check all groups, newest first.
  */
 
 import { defined, type Key, type KeyRange, nextKey } from '../../base/index.ts';

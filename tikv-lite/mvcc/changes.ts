@@ -1,9 +1,12 @@
 /**
- * The result of an MVCC command: engine operations for the Raft log, and the lock table changes that take effect with
- * them.
+ * The result of an MVCC command: the storage engine operations to propose to the Raft log, and the lock table changes
+ * that take effect with them.
  *
- * Invariants: every version of a key except the newest is in `h`; every key with a status record has a `d` record that
- * carries the newest status; a pessimistic lock leaves no trace in the engine unless it was persisted.
+ * Invariants:
+ * - Every version of a key except the newest is in the history column family (`h`).
+ * - If a key has a status record (a rollback or a lock-only commit), it also has a record in the data column family
+ *   (`d`), which carries the newest such status.
+ * - A pessimistic lock exists only in memory, unless it was explicitly persisted.
  */
 
 import { assert, type Key, NO_TS, type Ts } from '../../base/index.ts';

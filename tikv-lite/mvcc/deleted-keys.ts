@@ -1,6 +1,7 @@
 /**
- * Skips MVCC tombstones in scans. They stay until the safe point passes them, so a table used as a queue begins with
- * thousands. The first scan steps over them in large pages and caches their range, and later scans jump over it.
+ * Skips MVCC tombstones (deleted keys) in scans. Tombstones remain until the GC safe point passes them, so a scan of a
+ * table that is used as a queue meets thousands before the first live row. The first scan reads through them in large
+ * batches and caches their key range. Later scans skip that range.
  */
 
 import {

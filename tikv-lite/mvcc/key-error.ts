@@ -1,4 +1,7 @@
-/** Why a transactional command failed on a key, in the words of kvrpcpb.KeyError and TiKV's inner errors. */
+/**
+ * The reasons why a transactional command can fail on a key. The names follow kvrpcpb.KeyError and TiKV's internal
+ * errors.
+ */
 
 import type { Key, Ts } from '../../base/index.ts';
 import type { LockInfo } from './lock.ts';

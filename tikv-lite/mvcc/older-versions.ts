@@ -1,6 +1,7 @@
 /**
- * Batched history reads, for keys whose newest version is above the read timestamp. A scan concurrent with a bulk load
- * or update meets thousands of them. One scan of the history serves many keys, most of which have no older version.
+ * Reads older MVCC versions in batches, for keys whose newest version is above the read timestamp. A scan that runs
+ * during a bulk load or a bulk update meets thousands of such keys, and most of them have no older version. One scan of
+ * the history column family therefore serves many keys.
  */
 
 import { chain, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';

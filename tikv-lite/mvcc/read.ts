@@ -1,8 +1,9 @@
 /**
- * Snapshot reads over the `d` and `h` column families, and the rules for when a lock blocks a read.
+ * Snapshot reads of MVCC data, and the rules for when a lock blocks a read.
  *
- * The newest version is stored inline, so a read is one lookup and a scan is one ordered pass. `h` is read only for
- * keys whose newest version is too new. Timestamps are compared as bytes.
+ * The data column family (`d`) holds the newest version of each key with its value, so a point read is one lookup and a
+ * scan is one ordered pass. The history column family (`h`) is read only for keys whose newest version is above the
+ * read timestamp. Timestamps are compared in their encoded form.
  */
 
 import { chain, type Key, type KeyRange, type KvPair, MAX_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';

@@ -1,10 +1,10 @@
 /**
- * Reads the MVCC records of single keys for the commands.
+ * Reads the MVCC records of single keys for the transactional commands.
  *
- * Commands are synchronous functions, but a page of old versions may have to come from disk. The reader then throws the
- * pending page, and `runCommand` waits for it and reruns the command with the page available. Commands have no side
- * effects and their keys are latched, so a rerun is safe. While the disk is slow, the newest records of the keys are
- * fetched in the same way, once.
+ * Commands are synchronous functions, but old versions may have to be read from disk asynchronously. In that case the
+ * reader throws an object that represents the pending read. `runCommand` waits for the read and runs the command again
+ * with the data available. A rerun is safe, because commands have no side effects and their keys are latched. While the
+ * disk is slow, the newest records of the command's keys are fetched in the same way, all at once.
  */
 
 import { isPromise, type Key, type KeyRange, type KvPair, type Ts, type ValueOrPromise } from '../../base/index.ts';

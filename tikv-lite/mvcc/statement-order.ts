@@ -1,7 +1,9 @@
 /**
- * The position of a change in its transaction: a 48-bit integer that combines the statement number and the row number
- * and grows with each change. Row numbers start at an offset that encodes the session kind (the id of the session's
- * settings), which therefore needs no extra space.
+ * Encodes the position of a change within its transaction, from which the binlog restores the order of the changes. The
+ * position is a 48-bit integer that combines the statement number and the row number, and grows with each change.
+ *
+ * The position also carries the "session kind", a small id for the session's settings. It needs no extra space, because
+ * it is encoded in the number at which a statement's row numbers start.
  */
 
 const ROWS_PER_STATEMENT = 2 ** 28;

@@ -1,6 +1,7 @@
 /**
- * Timestamps inside records: 8 bytes, big-endian. Bigints cost an allocation or a slow operation per row, so hot loops
- * compare the bytes with a timestamp that was split into two unsigned 32-bit halves once.
+ * Encodes timestamps in MVCC records as 8 bytes, big-endian. A bigint would cost an allocation or a slow operation for
+ * each row. Hot loops therefore split the read timestamp once into two unsigned 32-bit halves, and compare the stored
+ * bytes with those.
  */
 
 import { assert, type Ts } from '../../base/index.ts';

@@ -1,11 +1,12 @@
 /**
- * The record formats of the `d`, `h` and `s` column families, which are read in place.
- *
+ * The record formats of the MVCC column families. The data (`d`) and history (`h`) families hold versions. The status
+ * family (`s`) holds records of rollbacks and lock-only commits. Sizes are in bytes, and fields are read in place:
  *   version:  flags(1) commit_ts(8) start_ts(8) [newest status ts(8)] [statement order(6)] value
  *   status:   kind(1) commit_ts(8)
  *
- * A `d` record also carries the timestamp and kind of its key's newest status record (a key with no version gets a
- * record of kind 'none'), so one lookup shows whether anything was committed or rolled back after a timestamp.
+ * A data record also carries the timestamp and kind of its key's newest status record. One lookup therefore shows
+ * whether anything was committed or rolled back on the key after a given timestamp. A key that has a status record but
+ * no version gets a data record of kind 'none'.
  */
 
 import { assert, type Key, NO_TS, partOf, type Ts } from '../../base/index.ts';

@@ -1,7 +1,8 @@
 /**
- * The encoding of admin commands, the Raft entries that change a region itself. After the common entry header (see
- * command-codec) come the conf_ver that the change was made for and the command body. A membership change is carried in
- * the context of Raft's conf change entry; the others are normal entries.
+ * The encoding of admin commands, the Raft entries that change a region itself, such as splits and merges. An entry
+ * consists of the common header (see `command-codec.ts`), the conf_ver for which the command was proposed, and the
+ * command body. A membership change is carried in the context field of a Raft conf change entry. All other admin
+ * commands are normal entries.
  */
 
 import {

@@ -1,12 +1,12 @@
 /**
- * Checkpoints, the store's durability contract. A checkpoint records for every replica, at one instant, its region and
- * the last entry whose effects are durable in the engine. It is written after the engine is flushed and takes effect
- * atomically with its last part.
+ * Store checkpoints, the points from which crash recovery starts. A checkpoint records two things for every replica,
+ * all at the same instant: its region, and the last Raft entry whose effects are durable in the storage engine. It is
+ * written to the Raft log after the engine is flushed, and becomes valid only when its last part is written.
  *
- * At startup every replica begins at the newest checkpoint and replays its committed entries in order. Entries are
- * blind writes, so applying them again is harmless, and regions created by later splits reappear when their parent's
- * log reaches the split. Therefore the entries after the newest checkpoint, and the log of every replica in it, must
- * stay until a newer checkpoint covers them.
+ * At startup, every replica begins at the newest checkpoint and replays its committed entries in order. Entries are
+ * blind writes, so applying them again is harmless. A region that was split off after the checkpoint is created again
+ * when its parent's log replays the split. The entries after the newest checkpoint, and the log of every replica listed
+ * in it, must therefore be kept until a newer checkpoint covers them.
  */
 
 import type { ByteReader, ByteWriter } from '../../base/index.ts';

@@ -1,6 +1,7 @@
 /**
- * Makes checkpoints, one at a time: captures the applied state of every replica, flushes the engine, writes the
- * checkpoint and its truncations as one log group, and drops the segments that are no longer needed.
+ * Takes store checkpoints, which record how far each replica's Raft log is durably applied. Checkpoints run one at a
+ * time. Each captures the applied state of every replica and flushes the storage engine. It then writes the checkpoint
+ * and the resulting log truncations in one Raft log write, and deletes the log segments that are no longer needed.
  */
 
 import { checkpointItems, type RegionCheckpoint } from './checkpoint.ts';

@@ -1,9 +1,9 @@
 /**
- * Deletes the data of a removed replica's range. It works in slices and checks before each one that no new replica has
- * taken over the range.
+ * Deletes the data in the key range of a removed replica. It deletes in small batches, and checks before each one that
+ * no new replica has taken over the range.
  *
- * Raw keys are stored in their own column family under their region key. Transactional data is stored under the user
- * keys of the range.
+ * RawKV data is stored in its own column family, under the keys in which region ranges are expressed. Transactional
+ * data is stored under the decoded user keys, so the range is converted for those column families.
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';

@@ -1,11 +1,13 @@
 /**
- * Flow control (admission control) for proposals. It limits the bytes and the number of proposals in flight, per store
- * and per region, and lowers the limits when storage falls behind.
+ * Flow control (admission control) for Raft proposals. It limits the bytes and the number of proposals in flight, per
+ * store and per region.
  *
- * A region may have as much in flight as the store still has free: one hot region gets half, n hot regions leave an
- * (n+1)th, and a quiet region is never rejected because of a hot one. A stalled log write, an engine write stall or an
- * untruncated Raft log lowers the limit gradually to zero. LevelDB stalls writes while its memtable or level 0 is full,
- * so the engine wait covers both. A rejection includes a backoff hint: the estimated time to finish the work in flight.
+ * A region may have at most as much in flight as remains free of the store's limit. One hot region can therefore use
+ * half of the limit, n hot regions leave 1/(n+1) of it free, and a quiet region is never rejected because of a hot one.
+ *
+ * The limit falls gradually to zero when storage falls behind: when a Raft log write stalls, when the Raft log cannot
+ * be truncated, or when LevelDB stalls writes because its memtable or level 0 is full. A rejection includes a backoff
+ * hint, which is the estimated time to finish the work in flight.
  */
 
 import type { Message } from '../../raft/index.ts';

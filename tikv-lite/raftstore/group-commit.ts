@@ -1,6 +1,7 @@
 /**
- * Group commit delay. A Raft log write has a fixed CPU cost of about one statement, so while the event loop is busy the
- * write waits up to 1.5 ms for more commits. On an idle event loop it does not wait.
+ * The delay for group commit. Each Raft log write has a fixed CPU cost, about as much as executing one statement. While
+ * the event loop is busy, a write therefore waits up to 1.5 ms so that more commits can share it. On an idle event loop
+ * it does not wait.
  */
 
 import type { Clock, Timers } from '../../base/index.ts';

@@ -1,8 +1,10 @@
 /**
- * Hibernate regions. A hibernated replica gets no ticks: its leader sends no heartbeats and its followers run no
- * election timer. Instead, stores watch each other. A store with hibernated leaders sends one heartbeat per follower
- * store, for any of its regions, and a store that hears nothing from another wakes the followers whose leaders are
- * there. Idle regions thus cost nothing, and a dead store is detected as quickly as without hibernation.
+ * Region hibernation, like TiKV's Hibernate Region. A hibernated replica gets no Raft ticks: a leader sends no
+ * heartbeats, and a follower runs no election timer.
+ *
+ * Failures are detected per store instead. A store with hibernated leaders sends a single heartbeat to each store that
+ * holds their followers. A store that stops hearing from another store wakes the followers whose leaders are on that
+ * store. Idle regions thus cost nothing, and a dead store is detected as quickly as without hibernation.
  */
 
 import type { StoreId } from '../../base/index.ts';

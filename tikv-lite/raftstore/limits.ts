@@ -1,4 +1,4 @@
-/** Bounds of a store, and what happens at them. */
+/** The size limits and timeouts of the raftstore, and what happens when they are reached. */
 
 /** The largest proposal; larger ones are refused with 'raft-entry-too-large'. TiKV's raft-entry-max-size. */
 export const MAX_ENTRY_BYTES = 8 << 20;

@@ -1,8 +1,10 @@
 /**
- * Trims the in-memory Raft logs. A lagging member is served from memory, and gets a snapshot if it needs older entries.
- * A leader keeps what its slowest member lacks, and a follower keeps a tail in case it becomes leader. The total is
- * limited to `MAX_CACHED_LOG_BYTES`, so a member that is down costs bounded memory. On disk, a checkpoint truncates
- * every log to what is in memory.
+ * Trims the Raft logs that are kept in memory. A lagging follower is sent entries from memory, and gets a snapshot if
+ * it needs older ones. A leader keeps the entries that its slowest follower lacks. A follower keeps its most recent
+ * entries, in case it becomes the leader.
+ *
+ * The total is limited to `MAX_CACHED_LOG_BYTES`, so a follower that is down cannot cause unbounded memory use. At a
+ * checkpoint, each log on disk is truncated to the entries that are still in memory.
  */
 
 import type { RawNode } from '../../raft/index.ts';

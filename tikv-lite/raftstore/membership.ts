@@ -1,10 +1,11 @@
 /**
- * Membership changes (conf changes) as pure functions: their effect on a region, their Raft form, and their validation.
+ * Membership changes (conf changes) as pure functions: their effect on a region, their conversion to Raft conf changes,
+ * and their validation.
  *
- * A single change uses Raft's simple protocol. Several use joint consensus: added and removed voters pass through
- * 'incoming-voter' and 'demoting-voter', and an empty change leaves the joint state. A joint change demotes a voter
- * instead of removing it; it is removed later as a learner. Every joint change involves such a voter, which is how a
- * region knows that it is joint.
+ * A single change uses Raft's simple protocol. Several changes at once use joint consensus: added and removed voters
+ * pass through the roles 'incoming-voter' and 'demoting-voter', and an empty change leaves the joint state. A joint
+ * change does not remove a voter directly. It demotes the voter to a learner, which is removed later. Every joint state
+ * has a peer in one of those two roles, so the roles show whether a region is in a joint state.
  */
 
 import { assert, defined } from '../../base/index.ts';

@@ -1,6 +1,9 @@
 /**
- * Opening a store's directory: `STORE` (identity and format version, written last of all when the store is made), `LOCK`,
- * `raft/` (the log's segments) and `kv/` (the engine).
+ * Opens or creates the data directory of a store. It contains:
+ * - `STORE`: the store's identity and format version. This file is written last when a store is created.
+ * - `LOCK`: the lock that keeps other processes from using the directory.
+ * - `raft/`: the segment files of the Raft log.
+ * - `kv/`: the files of the storage engine.
  */
 
 import {

@@ -1,6 +1,6 @@
 /**
- * The replicas of a store: by region, and those that hold a range in key order. Invariant: ranges of the store's
- * initialised replicas never overlap.
+ * The index of a store's replicas, by region id and by key range. Only initialized replicas have a key range, and their
+ * ranges never overlap.
  */
 
 import { assert, type Key, type KeyRange, partitionPoint, type RegionId } from '../../base/index.ts';

@@ -1,8 +1,12 @@
 /**
- * The items that go into the next log group in addition to new entries. A group may be torn, so the order matters:
- * first the items that entries depend on, then entries, then hard states, whose commit index must not exceed the log. A
- * checkpoint in the same group repeats hard states from the in-memory log, which is updated only after the write. The
- * last hard state of a replica in a group wins, so it must not be the older one.
+ * Collects the items other than new entries, such as hard states, for the next group commit to the Raft log.
+ *
+ * A crash can leave a group partly written, so the order within it matters. First come the items that the entries
+ * depend on, then the entries, and then the hard states, whose commit index must not point beyond the log.
+ *
+ * A checkpoint in the same group writes hard states again. It takes them from the in-memory log, which is updated only
+ * after the write, so they may be stale. Recovery uses the last hard state of a replica in a group, so `withNewest`
+ * replaces the stale ones.
  */
 
 import type { RegionId } from '../../base/index.ts';

@@ -1,7 +1,7 @@
 /**
- * Converts between user keys and region keys. The region key of a transactional key is its memcomparable form (TiKV's
- * API V1), so every range of region keys corresponds to one range of user keys, even if another client has split it at
- * arbitrary bytes.
+ * Converts between user keys and region keys, the form in which region boundaries are expressed. The region key of a
+ * transactional key is its memcomparable encoding, as in TiKV's API V1. Every range of region keys corresponds to one
+ * range of user keys, even if another client has split a region at bytes that are not a valid encoding.
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';

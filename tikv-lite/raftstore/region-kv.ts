@@ -1,9 +1,10 @@
 /**
- * The key-value interface of one region replica for the transaction layer: consistent local reads on the leader, and
- * replicated, durable, ordered writes.
- * \n`regionRange` holds user keys. Operations use engine keys: a column family byte plus a user key of the range
- * (possibly escaped and suffixed) or a raw key. The caller does the routing, and the epoch check at apply rejects
- * writes that a split or merge has overtaken.
+ * The key-value interface that one region replica offers to the transaction layer: consistent local reads on the
+ * leader, and replicated, durable, ordered writes.
+ * \n`regionRange` is expressed in user keys. Operations use the keys of the storage engine: a column family byte,
+ * followed by a RawKV key or by a user key, which may be escaped and have a timestamp suffix. The caller must send each
+ * key to the right region. If a split or merge is applied between proposing a write and applying it, the epoch check
+ * rejects the write.
  */
 
 import { ExpectedError, type Key, type KeyRange, type PeerId, type RegionId, type Ts } from '../../base/index.ts';

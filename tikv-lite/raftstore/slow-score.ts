@@ -1,6 +1,7 @@
 /**
- * The slow score of a store's disk, which TiKV reports to PD: from 1 (healthy) to 100. Each round raises it according
- * to the share of slow log writes, at most twofold. Without slow writes it falls, from 100 to 1 in five minutes.
+ * The slow score of a store's disk, as in TiKV. It is reported to PD and ranges from 1 (healthy) to 100. After each
+ * measuring interval, the score rises with the fraction of Raft log writes that were slow, but at most doubles. Without
+ * slow writes, it falls from 100 to 1 in five minutes.
  */
 
 /** A log write that takes longer is slow. TiKV's inspect-interval, as its time limit. */

@@ -1,6 +1,6 @@
 /**
- * The split checker. It requests splits of the regions that a store leads: by size or key count, into equal parts, and
- * by load, where the requests divide evenly.
+ * The split checker, which requests splits of the regions that a store leads. A region that is too large in bytes or
+ * keys is split into equal parts. A region under heavy load is split at the key that divides its requests evenly.
  *
  * A region's size is checked again after a sixteenth of the split size has been written to it. Regions are checked one
  * at a time.

@@ -1,7 +1,8 @@
 /**
- * Finds split keys that divide a region into parts of equal size, without scanning it. The engine's size estimate below
- * a key is cheap, so each position is found by bisection between the first and last key, then moved to the next
- * existing key. The result is always a whole user key or raw key, so all versions of a key stay in one region.
+ * Finds split keys that divide a region into parts of equal size, without scanning the region. The storage engine can
+ * cheaply estimate the size of the data below any key. Each split point is therefore found by binary search between the
+ * region's first and last key, and is then moved to the next existing key. A split key is always a whole user key or
+ * RawKV key, so all versions of a key stay in one region.
  */
 
 import type { Key, KeyRange, KvPair } from '../../base/index.ts';

@@ -1,17 +1,17 @@
 /**
- * Garbage collection of stale peers: replicas that missed their removal or the merge of their region. They block new
- * replicas in their range, but may be removed only when nothing can need them any more:
- * - A removed replica never becomes a member again, because every new member gets a new id. Any peer that knows the
- *   region at a later conf_ver without it can send it a 'tombstone'.
- * - A replica of a region R that was merged into T is needed by T's local replica for as long as that may apply
- *   CommitMerge, which catches R up and takes over its data. T's replica is past that entry if a snapshot has brought
- *   it to `mergedInto`'s version or later. It never gets there if it was removed. That can happen to a replica that was
- *   never created here, so the other members are asked on its behalf.
- * - A snapshot of T from after the merge puts T's replica past it. R's replica is removed in the same log group in
- *   which that snapshot replaces T's log, so T's log never exists here without R. If T was merged in turn, a snapshot
- *   of the last region in the chain removes the whole chain.
+ * Garbage collection of stale peers, which are replicas that missed their own removal or the merge of their region.
+ * They block new replicas in their key range, but may be destroyed only when they can no longer be needed:
+ * - A replica that was removed from its region never becomes a member again, because every new member gets a new id.
+ *   Any peer that knows a later conf_ver without that replica can send it a 'tombstone' message.
+ * - Suppose that region R was merged into region T. The local replica of R is needed as long as the local replica of T
+ *   may still apply CommitMerge, which brings R up to date and takes over its data. That can no longer happen if a
+ *   snapshot has brought T's replica to the version in `mergedInto` or later, or if T's replica was removed. T's
+ *   replica may have been removed before it was ever created on this store, so the store asks T's other members.
+ * - When a snapshot of T from after the merge arrives, R's replica is removed in the same Raft log write in which the
+ *   snapshot replaces T's log. T's old log therefore never exists on this store without R. If T was later merged into
+ *   another region too, a snapshot of the last region in that chain removes all earlier ones.
  *
- * Nothing is concluded from epochs alone, because a live region may have moved away from its old range.
+ * Epochs alone never prove that a replica is stale, because a live region may no longer cover its old range.
  */
 
 import type { KeyRange, PeerId, RegionId, StoreId } from '../../base/index.ts';

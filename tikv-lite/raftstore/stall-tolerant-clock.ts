@@ -1,6 +1,7 @@
 /**
- * A clock for failure detection that excludes this store's own stalls. On a busy machine a second may pass between two
- * ticks while messages wait unread, and that second says nothing about the other stores.
+ * A clock for failure detection that does not count the time during which this store itself was stalled. On a busy
+ * machine, a second may pass between two ticks while incoming messages wait unread. That second must not count as
+ * silence of the other stores.
  */
 
 import { MAX_COUNTED_TICK_GAP_MS } from './limits.ts';

@@ -1,12 +1,13 @@
 /**
- * The store loop, which drives the Raft groups of all regions in batches (group commit).
+ * The main loop of a store, which drives the Raft groups of all its regions in batches (group commit).
  *
- * A round passes waiting proposals to Raft, takes every region's Ready, applies the entries that are already durable in
- * one engine write, and makes the new entries and hard states of all regions durable with one log write and one sync.
- * Proposals that arrive meanwhile share the next sync. A write is acknowledged as soon as it is in the log and visible,
- * because replay restores what the engine has not persisted.
+ * Each round passes the waiting proposals to Raft and takes every region's Ready. It applies the committed entries that
+ * are already durable in one storage engine write. It then makes the new entries and hard states of all regions durable
+ * with one log write and one sync. Proposals that arrive meanwhile share the next sync.
  *
- * After a broken invariant or a failed log write, the loop stops and the store rejects everything but reads.
+ * A write is acknowledged as soon as it is in the Raft log and visible to reads. The engine need not have persisted it,
+ * because recovery replays the log. After a broken invariant or a failed log write, the loop stops and the store
+ * rejects everything but reads.
  */
 
 import type { Env, Logger } from '../../base/index.ts';

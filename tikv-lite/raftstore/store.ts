@@ -1,10 +1,10 @@
 /**
- * The raftstore: owns the replicas of a store, creates, changes and destroys them, and provides the services that they
- * need. One loop drives all of them (`store-loop.ts`).
+ * The raftstore. It owns the replicas of a store, creates, changes and destroys them, and provides the services that
+ * they need. One loop drives all replicas (`store-loop.ts`).
  *
- * At startup every replica begins at the newest checkpoint (`checkpoint.ts`) and replays its log from there, regardless
- * of what the engine already has. Entries are blind writes, so applying them again gives the same state, and the
- * engine's write order need not be trusted.
+ * At startup, every replica begins at the newest checkpoint (`checkpoint.ts`) and replays its Raft log from there, even
+ * if the storage engine already has later writes. Entries are blind writes, so applying them again gives the same
+ * state. Recovery therefore does not depend on which of the later writes the engine persisted before a crash.
  */
 
 import {

@@ -1,9 +1,9 @@
 /**
- * The store's part of unsafe recovery after other stores are permanently lost. On PD's orders it reports its replicas,
- * forces leaders without the lost majority, removes superseded replicas, and creates empty regions for ranges that have
- * no replica left.
+ * The store's part of unsafe recovery, which restores regions after other stores are permanently lost. On instructions
+ * from PD, the store reports its replicas, forces replicas to become leaders without a quorum, removes superseded
+ * replicas, and creates empty regions for ranges that have no replica left.
  *
- * An order that times out is abandoned. The next report shows that, and PD issues it again.
+ * An instruction that times out is abandoned. PD sees that in the store's next report and sends the instruction again.
  */
 
 import type { Logger, PeerId, RegionId, StoreId } from '../../base/index.ts';

@@ -1,7 +1,7 @@
 /**
- * Write backpressure for bulk loads. When the engine's write queue is full, the store loop stalls and so do all
- * writers. Commands with many keys therefore wait at a lower threshold, which leaves the rest of the queue to small
- * ones.
+ * Write backpressure for bulk loads. When the storage engine's write queue is full, the store's Raft loop stalls, and
+ * so do all writers. Commands with many keys therefore start waiting before the queue is full, which keeps the
+ * remaining capacity for small commands.
  */
 
 import { type Timers, within, yieldNow } from '../../base/index.ts';

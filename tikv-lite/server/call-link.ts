@@ -1,14 +1,14 @@
 /**
- * The client's connection to one store: one BatchCommands stream, in which the calls of one event-loop iteration share
- * a frame and responses are matched by id. The first call opens the stream. If it breaks, sent calls may have been
- * executed, and unsent ones were not.
+ * The client's connection to one store. It is a single BatchCommands stream, which the first call opens. The calls of
+ * one event-loop iteration are sent in one message, and responses are matched by id. If the stream breaks, calls that
+ * were already sent may have been executed, and unsent calls were not.
  *
- * A store that stays silent with calls outstanding is pinged, and the connection is dropped if it does not reply,
- * because a network failure gives no notice. Calls then fail immediately until it is reconnected, so that callers can
- * try another replica.
+ * A network failure may go unreported, so the client pings a store that stays silent while calls are outstanding. If
+ * the store does not reply, the connection is dropped. Calls then fail immediately until the client has reconnected, so
+ * that callers can try another replica.
  *
- * It also acts as a circuit breaker: a reachable store that lets several calls in a row time out gets no calls for a
- * while, and then a single trial call.
+ * The connection also acts as a circuit breaker. If several calls in a row time out although the store is reachable,
+ * the store gets no calls for a while, and then a single trial call.
  */
 
 import { GcFriendlyMap, type StoreId, type TimerHandle } from '../../base/index.ts';

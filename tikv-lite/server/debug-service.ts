@@ -1,6 +1,6 @@
 /**
- * The debugpb service. A store reports its ids and timestamps without depending on other members, which is enough to
- * rebuild a lost PD.
+ * The gRPC debug service (debugpb). Through it, a store reports its cluster id and the highest ids and timestamps that
+ * it has seen, even if the rest of the cluster is down. That information is enough to rebuild a lost PD.
  */
 
 import { type Timers, within } from '../../base/index.ts';

@@ -1,5 +1,6 @@
 /**
- * Limits a BatchCommands frame by the size of its values. The receiver hears nothing until a whole frame has arrived.
+ * Limits the size of one BatchCommands message (a "frame") by the size of the values in it. The receiver cannot process
+ * any command of a message until the whole message has arrived.
  */
 
 import type { kvrpcpb, tikvpb } from '../../base/rpc/index.ts';

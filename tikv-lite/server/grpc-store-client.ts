@@ -1,4 +1,4 @@
-/** `StoreClient` over gRPC: a link to every store that was called. */
+/** Implements `StoreClient` over gRPC, with one connection to each store, opened on first use. */
 
 import type { StoreId } from '../../base/index.ts';
 import {

@@ -1,4 +1,7 @@
-/** `StoreTransport` over gRPC: a link to every store that has been sent something. */
+/**
+ * Implements `StoreTransport` over gRPC, to send Raft messages and snapshots. It has one connection to each other
+ * store, opened on first use.
+ */
 
 import type { StoreId } from '../../base/index.ts';
 import type { OutgoingSnapshot, RegionMessage, StoreTransport } from '../raftstore/transport.ts';

@@ -1,10 +1,10 @@
 /**
- * Joins a new store to a cluster: allocates its id, and bootstraps the cluster with the first region if it is the first
- * store.
+ * Joins a new store to a cluster. It allocates the store's id and, if this is the first store, bootstraps the cluster
+ * with the first region.
  *
- * The decision is saved in the `JOIN` file until the store has its own identity, so that a restart after a crash
- * continues with the same ids. A region that PD was told about must be created, and only one store may bootstrap a
- * cluster.
+ * The allocated ids are saved in the `JOIN` file until the store's identity file is written, so that a restart after a
+ * crash continues with the same ids. That is necessary because a region that was reported to PD must be created, and
+ * only one store may bootstrap a cluster.
  */
 
 import {

@@ -1,4 +1,4 @@
-/** Bounds of a store's network service, and what happens at them. */
+/** The size limits and timeouts of a store's network services, and what happens when they are reached. */
 
 /** Raft messages waiting for one other store; beyond it new ones are dropped, and raft sends again. */
 export const MAX_QUEUED_RAFT_BYTES = 64 * 1024 * 1024;

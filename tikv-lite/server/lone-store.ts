@@ -1,9 +1,9 @@
 /**
- * A standalone store: one store and PD in the same process, with no network. Both are the same code as in a cluster, so
+ * A standalone store: one store and PD in the same process, with no network. Both run the same code as in a cluster, so
  * regions can be split and merged here too, and PD allocates all ids.
  *
- * Regions are not split automatically, because the same process would serve all parts and a transaction over two of
- * them needs two phases. Large regions are split once the store is started as a cluster member.
+ * Regions are not split automatically. The same process would serve all resulting regions, and a transaction that spans
+ * two of them would need two-phase commit. Large regions are split once the store is started as a member of a cluster.
  */
 
 import type { Env } from '../../base/index.ts';

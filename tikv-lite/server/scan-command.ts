@@ -1,7 +1,7 @@
 /**
- * The KvScan command. TiKV clients take a short result for the end of the region, so pages are read until the limit is
- * reached; locks are returned among the pairs. Shoal's own client requests single pages and receives the remaining
- * range.
+ * The KvScan command. TiKV clients assume that the region has no more keys if they get fewer than they asked for. For
+ * them, the scan therefore continues until the requested limit is reached, and locks are returned among the key-value
+ * pairs. Shoal's own client instead accepts a partial result, together with the key range that remains to be scanned.
  */
 
 import { type Key, type KeyRange, keyFromBytes, keyToBytes, type Ts } from '../../base/index.ts';

@@ -1,8 +1,9 @@
 /**
- * Throttles the split of a region into very many parts. Each step creates work for the replicas of the new regions on
- * all stores, so it is followed by a pause longer than the step itself; a busy machine thus slows the split down and
- * readers get their share. While the region serves requests, the pauses are so long that few requests coincide with a
- * step.
+ * Throttles the split of one region into very many regions, by splitting at only some of the keys in each step.
+ *
+ * Each step creates work on all stores that hold the new replicas, so it is followed by a pause that is a multiple of
+ * the step's duration. On a busy machine the split therefore slows down and leaves time for other requests. If the
+ * region is receiving requests, the pauses are longer still, so that few requests are delayed by a step.
  */
 
 import { type Clock, type Key, pause, type Timers } from '../../base/index.ts';

@@ -1,10 +1,10 @@
 /**
- * Detects transactions whose client has died. Their locks would live for 20 seconds without a heartbeat, but a killed
- * process closes its connections and a hung one goes silent, so other transactions need not wait that long.
+ * Detects transactions whose client has died, so that other transactions need not wait for the 20-second TTL of their
+ * locks. A client counts as dead if its connection has closed or if it has stopped sending keep-alives.
  *
- * This applies only to clients that opt in: they send a keep-alive every second while they have transactions, and a
- * heartbeat for each transaction after a connection breaks. Nothing is rolled back here; a transaction that meets the
- * locks may treat them as expired.
+ * This applies only to clients that opt in. They send a keep-alive every second while they have transactions, and a
+ * heartbeat for each transaction after a connection breaks. This file rolls nothing back. It only allows a transaction
+ * that meets the locks to treat them as expired.
  */
 
 import type { TimerHandle, Timers, Ts } from '../../base/index.ts';

@@ -1,10 +1,10 @@
 /**
- * The transactions recently committed on this store, for detecting duplicate prewrites. A pessimistic prewrite that the
- * network delivers again after the commit skips conflict checks and would leave a stale lock. Treated as a retry, it
- * checks the key and finds its own commit.
+ * Remembers the transactions recently committed on this store, to detect duplicate prewrites. If the network delivers a
+ * pessimistic prewrite again after the commit, that prewrite would skip the conflict checks and leave a stale lock. It
+ * is therefore treated as a retry, which checks the key and finds that the transaction has committed.
  *
- * There are two generations. When the younger is full the older is dropped, so between one and two times the limit is
- * retained.
+ * The transactions are kept in two sets. When the newer set is full, the older one is dropped, so at least the last
+ * `GENERATION` transactions are remembered.
  */
 
 import type { Ts } from '../../base/index.ts';

@@ -1,7 +1,10 @@
 /**
- * Tracks the lowest safe point at which a GC scan of a region can find garbage, so that useless scans are skipped.
- * Garbage only appears when the safe point passes a version or a transaction status. A scan that removed nothing has
- * seen the oldest of these, and later writes are reported here.
+ * Tracks the lowest safe point at which a garbage collection (GC) scan of a region can find anything to remove, so that
+ * useless scans are skipped.
+ *
+ * New garbage appears only when the safe point passes the timestamp of a version or of a rollback or lock record. A
+ * scan that removed nothing has seen the oldest such timestamp. Writes after the scan are reported to this class, which
+ * lowers the tracked value if necessary.
  */
 
 import { MAX_TS, NO_TS, type Ts } from '../../base/index.ts';

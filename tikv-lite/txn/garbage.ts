@@ -1,6 +1,7 @@
 /**
- * One slice of garbage collection in a region. It scans the `h` (history) column family, then `s` (status), and cleans
- * the keys that it finds. All garbage has a record there, so data without old versions costs nothing.
+ * Runs one bounded step of MVCC garbage collection in a region. It scans the column family of old versions (`h`), then
+ * that of rollback and lock records (`s`), and removes the garbage of the keys that it finds. Every key with garbage
+ * has a record in one of the two, so keys without old versions are never read.
  */
 
 import { type Key, type KeyRange, MAX_TS, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';

@@ -1,11 +1,13 @@
 /**
- * Latches: commands on the same key run one at a time, in order of arrival.
+ * Latches make the commands on the same key run one at a time, in order of arrival. A command holds its latches from
+ * its first read until its writes are applied.
  *
- * A ticket joins the queues of all its keys in one step, so all queues have the same order and tickets cannot deadlock.
- * A latch is held from the first read of a command until its writes are applied.
+ * A command requests all its latches with one "ticket", which joins the queues of all its keys in one step. All queues
+ * therefore have the same order, and tickets cannot deadlock.
  *
- * An uncontended ticket with many sorted keys is stored as one unit, and its keys are registered individually only when
- * another command wants one of them. A range ticket takes each key of its range when another command requests it.
+ * An uncontended ticket with many sorted keys is stored as a single entry. Its keys are registered individually only
+ * when another command requests one of them. Likewise, a ticket for a key range latches a key of that range only when
+ * another command requests the key.
  */
 
 import { assert, GcFriendlyMap, type Key } from '../../base/index.ts';

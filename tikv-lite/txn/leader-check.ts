@@ -1,9 +1,10 @@
 /**
- * kvrpcpb.CheckLeader: one message per store in which leaders report, for many regions, their term and the timestamp up
- * to which replicas may serve stale reads. It does not wake hibernated regions.
+ * The CheckLeader call (kvrpcpb), with which a store confirms its leadership of many regions in one message to each
+ * other store. For each region, the message has the leader's term and the timestamp up to which replicas may serve
+ * stale reads. It does not wake hibernated regions.
  *
- * The response lists the regions for which the receiver agrees about the leader. Agreement of a quorum after some
- * moment proves that no other leader was elected before that moment.
+ * The response lists the regions for which the receiver recognizes the same leader. If a quorum agrees, no other leader
+ * can have been elected before the message was sent.
  */
 
 import type { PeerId, RegionId, StoreId, Ts } from '../../base/index.ts';

@@ -1,6 +1,7 @@
 /**
- * Pessimistic locks and lock waits on a region's leader. The locks are in memory and need no log entry or latch: an
- * attempt is one synchronous step while no command works on the key. They are persisted only around a leader transfer.
+ * Pessimistic locks and lock waits on a region's leader. The locks are kept in memory and need no Raft log entry. They
+ * need no latch either, because a lock is acquired in one synchronous step at a time when no other command is working
+ * on the key. The locks are written to the Raft log only for a leader transfer.
  */
 
 import { chain, isPromise, type Key, NO_TS, type Timers, type Ts, type ValueOrPromise } from '../../base/index.ts';

@@ -1,9 +1,9 @@
 /**
  * Snapshot reads on a region's leader, with lock checks.
  *
- * A read first raises max_ts, then checks the lock table, then reads the data. So it either meets a transaction's lock
- * or is below its commit_ts. An asynchronous read is valid only if this store still leads the unchanged region when it
- * ends.
+ * A read first raises max_ts, then checks the lock table, and then reads the data. For any concurrent transaction, the
+ * read therefore either sees its lock or has a timestamp below its commit_ts. The result of an asynchronous read is
+ * used only if this store is still the leader and the region is unchanged when the read ends.
  */
 
 import {

@@ -1,10 +1,12 @@
 /**
  * The write path of a region's leader: proposes the changes of a command to the Raft log and handles the outcome.
  *
- * A command holds the latches of its keys from its first read until its writes are applied. Its lock table changes take
- * effect in the same synchronous step in which its writes become visible, except for prewrite locks, which are
- * published earlier. If the outcome of a proposal is unknown, the lock table may be wrong, so the region is notified
- * and decides what it still serves.
+ * A command holds the latches of its keys from its first read until its writes are applied. Its changes to the lock
+ * table take effect in the same synchronous step in which its writes become visible. Prewrite locks are the exception:
+ * they enter the lock table before the proposal.
+ *
+ * If the outcome of a proposal is unknown, the lock table may no longer match the stored data. The `TransactionRegion`
+ * is then notified, and decides which requests it can still serve.
  */
 
 import { chain, isPromise, type Key, type Timers, type ValueOrPromise, yieldNow } from '../../base/index.ts';

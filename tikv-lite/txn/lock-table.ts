@@ -1,10 +1,10 @@
 /**
- * The in-memory lock table of a region.
- *
- * Prewrite locks are kept in key order for scans and mirror the `l` column family, from which they are rebuilt. Guards,
- * the in-memory locks of one-phase commits in flight, are treated like prewrite locks. Pessimistic locks usually exist
- * only here: a crash loses them, and the transaction's prewrite detects that. Readers ignore pessimistic locks. The
- * prewrite locks of large transactions are tracked in `stored` instead.
+ * The in-memory lock table of a region. It holds three kinds of locks:
+ * - Prewrite locks mirror the lock column family (`l`), from which they are rebuilt. They are kept in key order for
+ *   scans. Those of large transactions are not held individually, but tracked by key range in `stored`.
+ * - Guards are the memory-only locks of one-phase commits that are in progress. They are treated like prewrite locks.
+ * - Pessimistic locks usually exist only in this table, and readers ignore them. A crash loses them, which the
+ *   transaction's prewrite detects.
  */
 
 import { assert, GcFriendlyMap, type Key, type KeyRange, type Ts } from '../../base/index.ts';

@@ -1,6 +1,7 @@
 /**
- * The in-memory locks (guards) of large one-phase commits: one lock per commit, with its sorted keys. A tree entry per
- * key would cost as much as the write itself.
+ * The memory-only locks that protect the keys of large one-phase commits while they are in progress. Each commit has
+ * one lock with a sorted list of its keys, because a lock table entry for each key would cost as much as the write
+ * itself.
  */
 
 import type { Key, KeyRange, Ts } from '../../base/index.ts';

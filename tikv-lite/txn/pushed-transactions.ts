@@ -1,7 +1,7 @@
 /**
- * Transactions whose min_commit_ts was pushed at their primary lock, as reported by the clients that pushed it. Their
- * secondary locks do not record the push, and would otherwise hold back the resolved ts for as long as a large
- * transaction runs.
+ * Remembers the transactions whose min_commit_ts was pushed forward on their primary lock, as reported by the clients
+ * that pushed it. Secondary locks do not record the new min_commit_ts. Without this information, they would hold back
+ * the resolved ts for as long as a large transaction runs.
  */
 
 import type { Ts } from '../../base/index.ts';

@@ -1,9 +1,9 @@
 /**
- * Exact row counts of tables at a timestamp, without a scan. A reader that has counted a table reports the result, and
- * from then on every applied insert or delete updates it.
+ * Maintains exact row counts of tables, so that a count at a given timestamp needs no scan. The first reader counts the
+ * rows by scanning and reports the result. From then on, every applied insert or delete updates the count.
  *
- * Only tables whose count was requested are tracked, and only by the current leader. Reloading the lock table discards
- * all counts.
+ * Only the region's current leader keeps counts, and only for tables whose count was requested. All counts are
+ * discarded when the region reloads its lock table.
  */
 
 import { type Key, type KeyRange, LruCache, MIN_KEY, NO_TS, type Ts } from '../../base/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Region checks and their errors: keys outside the region, and commands overtaken by an epoch change. The errors carry
- * the current region metadata.
+ * Checks that a command's keys are inside the region, and that the region's epoch has not changed while the command was
+ * running. The resulting region errors carry the current region metadata.
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';

@@ -1,7 +1,9 @@
 /**
- * Snapshot reads on a follower. They check locks in the `l` column family directly. A lock that the leader had only in
- * memory is either applied here (the leader waits for it before it returns the read index) or commits above the read
- * timestamp.
+ * Snapshot reads on a follower. A follower has no in-memory lock table, so these reads check the lock column family
+ * (`l`) directly.
+ *
+ * A lock that the leader had only in memory cannot be missed. Either its write is applied on the follower, because the
+ * leader waits for it before it returns the read index, or its transaction commits above the read timestamp.
  */
 
 import type { Key, KeyRange, Ts, ValueOrPromise } from '../../base/index.ts';

@@ -1,10 +1,12 @@
 /**
- * Serves one follower read or stale read, at a timestamp up to which the replica is complete. Locks are checked in the
- * `l` column family directly: a lock that the leader had only in memory is either applied here or commits above the
- * timestamp.
+ * Serves one follower read or stale read. The replica must already have applied everything that is committed at or
+ * below the read timestamp.
  *
- * An asynchronous read is validated again at its end. It fails if the region epoch changed or a Raft snapshot replaced
- * the data meanwhile.
+ * Locks are checked directly in the lock column family (`l`). A lock that the leader had only in memory has either been
+ * applied on this replica, or its transaction commits above the read timestamp.
+ *
+ * An asynchronous read is validated again when it ends. It fails if the region's epoch has changed or a Raft snapshot
+ * has replaced the data meanwhile.
  */
 
 import { isPromise, type Key, type KeyRange, MAX_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';

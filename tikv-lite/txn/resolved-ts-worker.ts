@@ -1,11 +1,14 @@
 /**
- * Advances the resolved ts of the regions that this store leads, and sends it to the other replicas as their safe ts.
+ * Advances the resolved ts of the regions that this store leads, and sends it to the other replicas as their safe ts
+ * for stale reads.
  *
- * A round gets a fresh timestamp and asks each region what can still commit at or below it. Only transactions that
- * already hold locks can, because every later commit_ts is above the timestamp. The result is valid if this store still
- * led the region after the timestamp was issued, since the next leader gets its own fresh timestamp before it serves. A
- * lease proves that immediately. Otherwise a quorum confirms it through CheckLeader, which does not wake hibernated
- * regions. A result confirmed in one round is sent in the next, or in the same round under a lease.
+ * Each round gets a fresh timestamp and asks each region which transactions can still commit at or below it. Only
+ * transactions that already hold locks can, because all others will get a higher commit_ts.
+ *
+ * The result is valid only if this store was still the region's leader after the timestamp was issued, because a later
+ * leader gets its own fresh timestamp before it serves. If the leader holds a lease, that is proof enough, and the
+ * result is sent in the same round. Otherwise a quorum confirms the leadership through CheckLeader, which does not wake
+ * hibernated regions, and the result is sent in the next round.
  */
 
 import {

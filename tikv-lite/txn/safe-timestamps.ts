@@ -1,7 +1,9 @@
 /**
- * The safe_ts of each replica on this store: the timestamp up to which it may serve stale reads without the leader. A
- * read state from the leader takes effect once the replica has reached its applied index, and only for the same region
- * version.
+ * The safe_ts of each replica on this store: the timestamp up to which the replica may serve stale reads without
+ * contacting the leader.
+ *
+ * The leader sends each safe_ts together with an applied index (a `ReadState`). The safe_ts takes effect once the
+ * replica has applied the log up to that index, and only if the region's version is still the same.
  */
 
 import { type KeyRange, NO_TS, type Ts } from '../../base/index.ts';

@@ -1,10 +1,13 @@
 /**
- * Tracks the locks of large transactions, which are stored only in the `l` column family. Memory holds just one key
- * range per transaction, so neither a transaction of any size nor a restart after its death needs memory per lock.
+ * Tracks the locks of large transactions, which are stored only in the lock column family (`l`) and not in the
+ * in-memory lock table. Memory holds just one key range per transaction. Memory use therefore does not grow with the
+ * number of locks, even when a restart finds the locks of a dead transaction.
  *
- * These locks do not determine a commit_ts, so it is enough to track them once they are applied: the commit_ts is
- * obtained later, and so is above every read that did not see them. A range shrinks from the front as its locks are
- * removed, which mostly happens in key order. A scan of the `l` family finds the new start, or that no lock is left.
+ * It is enough to track these locks from the time when they are applied. Their transaction gets its commit_ts only
+ * afterwards, so the commit_ts is above every read that did not see them.
+ *
+ * Locks are mostly removed in key order, so the start of a range moves forward as they are removed. A scan of the lock
+ * column family finds the new start, or finds that no lock is left.
  */
 
 import { isPromise, type Key, type KeyRange, type KvPair, type Ts, type ValueOrPromise } from '../../base/index.ts';

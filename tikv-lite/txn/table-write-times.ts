@@ -1,9 +1,10 @@
 /**
- * An upper bound per table on the timestamps written in a region. If a table has not changed since a transaction began,
- * its lock requests need not read their keys, which a statement that changes many rows has just read.
+ * Keeps, for each table, an upper bound on the timestamps of the writes in a region. If a table has not changed since a
+ * transaction began, its pessimistic lock requests need not read their keys to check for conflicts. That saves a second
+ * read of every row in a statement that changes many rows.
  *
- * The writes of earlier leaders are at or below the timestamp that this leader fetched when it was elected or its range
- * grew. All other writes are recorded here before they are proposed.
+ * The initial bound is the timestamp that this leader fetched when it was elected or when its range grew, which covers
+ * the writes of earlier leaders. Every later write raises the bound before it is proposed.
  */
 
 import { type Key, MAX_TS, NO_TS, type Ts } from '../../base/index.ts';

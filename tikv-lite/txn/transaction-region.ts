@@ -1,13 +1,15 @@
 /**
- * The transaction scheduler of one region on its leader. It maps requests to the pure functions in mvcc/, owns the lock
- * table, and decides when the region serves. Pessimistic locks and lock waits are in `leader-locks.ts`.
+ * The transaction scheduler of one region on its leader. It passes requests to the pure functions in `mvcc/`, owns the
+ * lock table, and decides when the region may serve requests. Pessimistic locks and lock waits are in
+ * `leader-locks.ts`.
  *
- * Snapshot isolation depends on this order: a read (`leader-reads.ts`) first raises max_ts, then checks the lock table,
- * then reads the data. A prewrite computes its min_commit_ts and publishes its locks in one synchronous step, before it
- * is proposed (`leader-writes.ts`). So a read either meets the lock or is below the commit_ts.
+ * Snapshot isolation depends on the following order. A read (`leader-reads.ts`) first raises max_ts, then checks the
+ * lock table, and then reads the data. A prewrite (`leader-writes.ts`) computes its min_commit_ts and adds its locks to
+ * the lock table in one synchronous step, before it is proposed. A read therefore either sees the lock or has a
+ * timestamp below the commit_ts.
  *
- * A region may split or merge while commands run. Every command checks its keys at the start and the epoch version
- * after each wait, and fails with 'epoch-not-match' instead of acting on keys that have moved.
+ * A region may split or merge while commands run. Every command checks its keys at the start, and checks the epoch
+ * version after each wait. It fails with 'epoch-not-match' instead of acting on keys that have moved.
  */
 
 import {

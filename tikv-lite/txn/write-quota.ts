@@ -1,7 +1,7 @@
 /**
- * Write backpressure in the transaction scheduler: bounds the memory of pending writes, whether they wait for latches,
- * disk reads or the Raft log. A region may hold at most as much as is still free, so one region with a hot key cannot
- * block the writes of the others.
+ * Write backpressure in the transaction scheduler. It bounds the memory of the writes that are waiting for latches,
+ * disk reads or the Raft log. A region may use at most as much of the quota as remains free, so one region with a hot
+ * key cannot block the writes of the other regions.
  */
 
 import type { RegionId } from '../../base/index.ts';

@@ -1,7 +1,9 @@
 /**
- * Child processes on node:child_process. Parent and child share two inherited sockets (pipes on Windows), which no
- * other process can reach and which close when either side exits. The link carries messages. The lifeline carries
- * interrupts and liveness probes, and signals the parent's death. A separate thread in the child watches the lifeline,
+ * Starts child processes with node:child_process. Parent and child share two inherited sockets (pipes on Windows),
+ * which no other process can reach and which close when either side exits.
+ *
+ * The first socket (the "link") carries messages. The second (the "lifeline") carries interrupts and liveness probes,
+ * and its closing tells the child that the parent has died. A separate thread in the child watches the second socket,
  * because the main thread may be busy.
  */
 

@@ -2,8 +2,8 @@
  * The routes of the status page: `/` and `/kill`.
  *
  * Visitors log in with an account that has the PROCESS privilege, and can kill the statements that this account may
- * kill. While root has no password, a browser on this machine is treated as root, which a local MySQL client could log
- * in as anyway.
+ * kill. While root has no password, a browser on the server's machine is logged in as root automatically. That grants
+ * nothing new, because a local MySQL client could log in as root too.
  */
 
 import { randomBytes, timingSafeEqual } from 'node:crypto';

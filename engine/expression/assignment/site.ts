@@ -1,6 +1,6 @@
 /**
- * Describes the column and row that a value is being assigned to, and reports conversion problems as errors, warnings
- * or notes.
+ * `Site` identifies the column and row that a value is being assigned to. The functions here use it to report
+ * conversion problems as errors, warnings or notes.
  */
 
 import type { SqlError } from '../../errors/sql-error.ts';

@@ -2,9 +2,9 @@
  * Converts the operands of a comparison between different types (MySQL manual, "Type Conversion in Expression
  * Evaluation").
  *
- * A literal, a parameter or any other value that is fixed for the execution is converted to the type of the column, so
- * that an index can be used. A value that the column could not store keeps its position in the order but equals
- * nothing.
+ * When a column is compared with a literal, a parameter or another value that is constant during the execution, that
+ * value is converted to the column's type, so that an index can be used. If the column could not store the value, as
+ * with 1.5 for an integer column, the value still compares correctly with < and >, but is equal to no row.
  */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';

@@ -1,6 +1,6 @@
 /**
- * The internal function that MATCH … AGAINST is bound to. It computes a row's relevance from the serialized search
- * statistics and the searched columns.
+ * The internal function that implements MATCH … AGAINST. It computes a row's relevance from the searched columns and
+ * from the full-text index statistics, which it receives as a serialized argument.
  */
 
 import { relevanceOf, SearchedRow } from '../../fulltext/relevance.ts';

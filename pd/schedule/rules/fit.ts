@@ -1,7 +1,7 @@
 /**
- * Assigns the replicas of a region to its placement rules, like PD's region fit. The best assignment has the fewest
- * missing replicas, then the fewest that must be replaced, then the fewest with the wrong role, and then the best
- * isolation.
+ * Assigns the replicas of a region to its placement rules, like the "region fit" of TiKV's PD. The best assignment is
+ * chosen by these criteria, in order: the fewest missing replicas, the fewest replicas that must be replaced, the
+ * fewest replicas with the wrong role, and the best isolation across failure domains.
  */
 
 import type { StoreId } from '../../../base/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Resolves the placement rules that apply to each key. All groups are overlaid into a sorted list of key ranges, within
- * each of which the same rules apply.
+ * Determines the placement rules that apply to each key. The rules of all rule groups are combined into a sorted list
+ * of key ranges, such that the same rules apply throughout each range.
  */
 
 import { type Key, type KeyRange, MIN_KEY, partitionPoint } from '../../../base/index.ts';

@@ -1,6 +1,7 @@
 /**
- * Validates and applies changes to the placement rules. A rule that cannot be satisfied is rejected with a hint. A rule
- * that only lacks enough stores for now is accepted, and the affected regions are reported as lacking replicas.
+ * Validates and applies changes to the placement rules. A rule that can never be satisfied is rejected, with a hint on
+ * how to correct it. A rule for which there are currently too few stores is accepted, and the affected regions are
+ * reported as missing replicas.
  */
 
 import { keyToBytes } from '../../../base/index.ts';

@@ -1,6 +1,6 @@
 /**
- * The balance-region scheduler: moves replicas from fuller stores to emptier ones, unless a move would overshoot and be
- * reversed.
+ * The balance-region scheduler: moves replicas from fuller stores to emptier ones. It skips a move that would
+ * overshoot, because the replica would then be moved back.
  */
 
 import type { StoreId } from '../../../base/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Scatters a group of regions evenly: each region gets the stores, and the leader, that the group has used least so
- * far.
+ * Scatters a group of regions evenly over the stores. Each region's replicas go to the stores that hold the fewest
+ * replicas of the group so far, and its leader is chosen in the same way.
  */
 
 import type { RegionId, StoreId } from '../../../base/index.ts';

@@ -1,6 +1,9 @@
 /**
- * Maps keys to the data blocks of one SSTable, by a verified copy of its index block and Bloom filter. A sparse map keeps only every
- * eighth index key and no filter: it takes a tenth of the memory, and names more blocks than LevelDB reads.
+ * Maps keys to the data blocks of one SSTable, so that the checksums of the blocks that LevelDB reads can be verified.
+ * It uses a verified copy of the table's index block and Bloom filter.
+ *
+ * The sparse variant keeps only every eighth index key and no filter. It takes a tenth of the memory, but returns more
+ * blocks than LevelDB actually reads.
  *
  * https://github.com/google/leveldb/blob/main/doc/table_format.md
  */

@@ -1,9 +1,10 @@
 /**
- * Verifies the checksums of the blocks that LevelDB reads. classic-level offers neither `verify_checksums` nor `paranoid_checks`, so
- * the engine calls this after each read and before it returns the result.
+ * Verifies the checksums of the SSTable blocks that LevelDB reads. classic-level offers neither `verify_checksums` nor
+ * `paranoid_checks`, so the engine calls this after each read and before it returns the result.
  *
- * Compactions read without checksums, too, and cannot be intercepted. Every table is therefore held open. When one disappears from
- * LevelDB's list it is verified as a whole, and until then reads still verify its blocks, since the new tables are only as sound as it is.
+ * Compactions do not verify checksums either, and cannot be intercepted, so they could copy corrupt data into new
+ * tables. Every table is therefore held open, and is verified in full after a compaction has removed it. Until that
+ * check ends, reads also verify the blocks of the removed table.
  */
 
 import {

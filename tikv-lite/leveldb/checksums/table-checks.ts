@@ -1,6 +1,6 @@
 /**
- * Scrubbing: verifies whole SSTables, so that damage is also found in blocks that are never read. Up to 256 MB are verified at the
- * start, and then one table after the other, once a day.
+ * Scrubbing: verifies the checksums of whole SSTables, so that corruption is also found in blocks that are never read.
+ * Up to 256 MB are verified at startup. After that, all tables are verified once a day, one at a time.
  */
 
 import { type Disk, DiskError, type TimerHandle, type Timers, yieldNow } from '../../../base/index.ts';

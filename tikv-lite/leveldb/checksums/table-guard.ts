@@ -1,4 +1,7 @@
-/** Combines the checks on LevelDB's SSTables: those of each read and compaction, the periodic scrub, and the record of what they found. */
+/**
+ * Combines all checksum verification of LevelDB's SSTables: the checks after each read and compaction, the periodic
+ * scrub, and the marker file that records any corruption found.
+ */
 
 import { type Disk, DiskError, type Timers } from '../../../base/index.ts';
 import { DamagedTableError } from '../sstable/sstable.ts';

@@ -1,9 +1,11 @@
 /**
- * A view of LevelDB's files for direct scans: its SSTables by level, and the part of its WAL that is not in a table
- * yet. Large scans read them directly, because LevelDB allocates separate buffers for each pair.
+ * A view of LevelDB's files: its SSTables by level, and the part of its WAL that is not in an SSTable yet. Large scans
+ * read these files directly ("direct scans"), because LevelDB's iterator allocates separate buffers for each key-value
+ * pair.
  *
- * A view is taken between two write batches, and stays valid as long as the reader overlays the writes made since.
- * Tables are immutable. One that a compaction has removed stays readable while it is open; otherwise the read fails.
+ * A view is taken between two write batches. It stays valid as long as the reader also applies the writes made since
+ * then. SSTables are immutable. One that a compaction has deleted can still be read if it is already open; otherwise
+ * the read fails.
  */
 
 import {

@@ -1,6 +1,6 @@
 /**
- * Reads one page of a direct scan by merging the pending writes, the WAL and all SSTable levels. The newest entry of
- * each key wins.
+ * Reads one batch of results for a scan that bypasses LevelDB's iterator. It merges the pending in-memory writes, the
+ * WAL and all SSTable levels. The newest entry of each key wins.
  */
 
 import { type Key, type KeyRange, keyToBytes, viewOf } from '../../../base/index.ts';

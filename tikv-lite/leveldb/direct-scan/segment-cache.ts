@@ -1,6 +1,7 @@
 /**
- * A scan-resistant cache of decompressed SSTable segments. A scan that exceeds the quota does not evict the cached
- * segments, because a repeat of it would then find none. Segments that are no longer read are evicted first.
+ * A scan-resistant cache of segments, which are runs of decompressed SSTable blocks. Segments that are no longer read
+ * are evicted first. A scan that is larger than the cache does not evict the segments already cached, because a
+ * repetition of that scan would then get no cache hits at all.
  */
 
 import type { Segment } from './segment.ts';

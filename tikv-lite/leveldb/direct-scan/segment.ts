@@ -1,6 +1,7 @@
 /**
- * A segment: the entries of consecutive SSTable blocks, decompressed and with full keys, which scans read hundreds at a
- * time. Each key is followed by its value and then by the next key.
+ * A segment holds the entries of several consecutive SSTable blocks, decompressed and with their key prefixes expanded,
+ * so that scans can read hundreds of entries at a time. In its buffer, each key is followed by its value and then by
+ * the next key.
  */
 
 import { bufferOver, readUvarint, uvarintLength, viewOf } from '../../../base/index.ts';

@@ -1,6 +1,6 @@
 /**
- * The inputs of a direct scan: SSTables, the WAL and pending writes. Each source returns its entries in key order and
- * adds them to the page as offsets.
+ * The inputs of a scan that reads LevelDB's files directly: SSTables, the WAL and the pending in-memory writes. Each
+ * source yields its entries in key order, and adds them to the scan result as offsets into its buffer.
  */
 
 import { bytesOfPairs, viewOf } from '../../../base/index.ts';

@@ -1,4 +1,7 @@
-/** Reads an SSTable for direct scans: many blocks at a time, each verified and unpacked into a cached segment. */
+/**
+ * Reads an SSTable for scans that bypass LevelDB's iterator. It reads many blocks at a time, verifies their checksums,
+ * and decompresses them into cached segments (`segment.ts`).
+ */
 
 import { type DiskFile, partitionPoint, viewOf } from '../../../base/index.ts';
 import { giveBackMemory, takeMemory } from '../../kv/buffer-pool.ts';

@@ -1,6 +1,7 @@
 /**
- * Reads LevelDB's write-ahead log (WAL) for direct scans, and returns in key order the writes that are not in SSTables
- * yet. A reader covers the file up to the end of a batch; data appended later gets its own reader.
+ * Reads LevelDB's write-ahead log (WAL) for scans that bypass LevelDB's iterator. It returns, in key order, the writes
+ * that are not in SSTables yet. A reader covers the file up to the end of a write batch, and data appended later needs
+ * another reader.
  *
  * https://github.com/google/leveldb/blob/main/doc/log_format.md
  */

@@ -1,4 +1,7 @@
-/** Commit: the second phase. Turns prewrite locks into versions; idempotent for what is committed already. */
+/**
+ * Commit, the second phase of two-phase commit: turns prewrite locks into committed versions. Committing a key again
+ * has no effect.
+ */
 
 import type { Key, Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';

@@ -1,8 +1,8 @@
 /**
- * Garbage collection of keys: removes what no read at or above the safe point can see.
+ * MVCC garbage collection for a list of keys: removes the versions that no read at or above the safe point can see.
  *
- * Kept are every version above the safe point and, below it, the newest one if it is a put. Records of rollbacks and
- * lock-only commits go when they are below the safe point. All of a key goes in one batch.
+ * All versions above the safe point are kept. Of the others, the newest is kept if it is a put. Records of rollbacks
+ * and lock-only commits below the safe point are removed. The deletions for one key are written in one batch.
  */
 
 import { type Key, type KeyRange, type KvPair, MAX_TS, NO_TS, type Ts } from '../../../base/index.ts';

@@ -1,7 +1,7 @@
 /**
- * Ingest: writes pairs as versions with commit_ts 0, for an index that is being built or a backup that is being restored. No
- * statement reads the keys yet, but transactions may already write them. Their versions are newer and take precedence, so ingestion
- * neither conflicts nor waits.
+ * Ingest: writes key-value pairs as versions with commit_ts 0, for an index that is being built or a backup that is
+ * being restored. No statement reads these keys yet, but transactions may already write them. The versions of those
+ * transactions are newer and take precedence, so ingestion causes no write conflicts and waits for no locks.
  */
 
 import { type Key, type KvPair, NO_TS, type Ts } from '../../../base/index.ts';

@@ -1,7 +1,8 @@
 /**
- * PessimisticLock on one key, PessimisticRollback and TxnHeartBeat.
+ * The commands PessimisticLock (for one key), PessimisticRollback and TxnHeartBeat.
  *
- * A pessimistic lock needs no log entry: if a crash loses it, the prewrite detects that ("amend").
+ * A pessimistic lock is not written to the Raft log. If a crash loses it, the prewrite detects the loss and checks for
+ * conflicts itself, which TiKV calls amending the lock.
  */
 
 import { type Key, NO_TS, type Ts } from '../../../base/index.ts';

@@ -1,8 +1,10 @@
 /**
- * Cleanup and BatchRollback: undoes a transaction on its keys and leaves a record, so that a late prewrite fails.
+ * The commands Cleanup and BatchRollback. They roll a transaction back on the given keys and leave a rollback record,
+ * so that a late prewrite fails.
  *
- * A rollback record of its own key in the `s` family can neither overlap with a version nor be overwritten by one, so
- * nothing has to be remembered in other transactions' locks.
+ * Rollback records are stored in a separate column family for transaction statuses (`s`), keyed by user key and
+ * start_ts. Unlike in TiKV, they can therefore never collide with a committed version, and other transactions' locks
+ * need not record them.
  */
 
 import { assert, type Key, NO_TS, physicalMsOf, type Ts } from '../../../base/index.ts';

@@ -1,13 +1,14 @@
 /**
- * The Raft log (WAL) of a store: the entries and hard states of all its regions in one sequence of preallocated segment
- * files.
- * \n`write` makes a group of items durable with one write and one sync (group commit); the store loop writes one group
- * at a time. Space is reserved in advance: a spare segment is ready before the current one is full, and `roomBytes`
- * reports how much can be accepted, so an accepted proposal never meets a full disk. After a failed write the log is
- * unusable, because its contents on disk are unknown until it is reopened.
+ * The Raft log (WAL) of a store: the entries and hard states of all its regions, in one sequence of preallocated
+ * segment files.
+ * \n`write` makes a group of items durable with one write and one sync (group commit). Only one group is written at a
+ * time. After a failed write, the log cannot be used until it is reopened, because its contents on disk are unknown.
  *
- * An old segment is removed once all its entries are truncated and a newer checkpoint exists. Its truncation points and
- * hard states are rewritten first (`stateItems`).
+ * Disk space is reserved in advance, so an accepted proposal never fails on a full disk. A spare segment is prepared
+ * before the current one is full, and `roomBytes` reports how many more bytes can be accepted.
+ *
+ * An old segment is deleted once all its entries are truncated and a newer checkpoint exists. The truncation points and
+ * hard states that it holds are first written again to the current segment (`stateItems`).
  */
 
 import { assert, ByteWriter, type Disk, DiskError, type RegionId } from '../../../base/index.ts';

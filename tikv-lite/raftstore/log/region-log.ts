@@ -1,6 +1,7 @@
 /**
- * One region's raft log in memory, a mirror of what the segments hold durably: the hard state, and the entries that raft
- * may still ask for. Invariant: truncatedIndex ≤ released index ≤ lastIndex.
+ * The in-memory copy of one region's durable Raft log: its hard state, and the entries that Raft may still need. Older
+ * entries are released from memory, and later truncated on disk. Invariant: truncatedIndex ≤ the last released index ≤
+ * lastIndex.
  */
 
 import { assert } from '../../../base/index.ts';

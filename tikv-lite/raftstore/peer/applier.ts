@@ -1,7 +1,9 @@
 /**
- * Applies committed entries to a replica: engine writes, region changes, effects that run once the writes are visible,
- * and responses to local proposals. Entries are applied in log order, each once per process run. A region change
- * affects the following entries immediately, and other components when its effect runs.
+ * Applies committed Raft entries to a replica, in log order and at most once between restarts. Applying an entry can
+ * write to the storage engine, change the region, and respond to a local proposal.
+ *
+ * Work that must wait until the writes are visible is queued as an "effect". A region change applies to the following
+ * entries immediately, but other components see it only when its effect runs.
  */
 
 import { assert, defined, type PeerId, type RegionId } from '../../../base/index.ts';

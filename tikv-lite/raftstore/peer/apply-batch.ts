@@ -1,6 +1,7 @@
 /**
- * The work that one round of the store loop applies: the writes of all regions, which go to the engine in one call, and
- * the effects that run in log order once they are visible.
+ * Collects the results of applying Raft entries during one iteration of the store's Raft loop. The writes of all
+ * regions go to the storage engine in one call. The callbacks (`effects`) then run in log order, once those writes are
+ * visible.
  */
 
 import type { KeyRange } from '../../../base/index.ts';

@@ -1,7 +1,7 @@
 /**
- * The election timer of one replica. It derives Raft ticks from the real time since the leader was last heard, so that
- * stores whose timers fire late still agree on how long the leader was silent. A failed pre-vote is retried soon,
- * because another store may have heard the leader a moment later.
+ * The election timer of one replica. It derives Raft ticks from the time that has really passed since the last message
+ * from the leader. Stores whose timers fire late therefore still agree on how long the leader has been silent. A failed
+ * pre-vote is retried soon, because the other replicas may have received the leader's last message slightly later.
  */
 
 import { ASK_AGAIN_TICKS, LATE_LEADER_MS, MAX_TICKS_AT_ONCE, TICK_MS } from '../limits.ts';

@@ -1,11 +1,11 @@
 /**
- * The leader lease, under which a leader serves reads without a quorum round. It starts when a round of heartbeats is
- * sent that a quorum then acknowledges, and ends before another leader can be elected. The first lease of a term starts
- * with the new leader's first entry.
+ * The leader lease, during which a leader serves reads without contacting a quorum. The lease counts from the time when
+ * the leader sent heartbeats that a quorum then acknowledged, and it ends before another leader can be elected. The
+ * first lease of a term counts from the new leader's first entry.
  *
- * There is no lease in a term in which a leader transfer began, because the target may campaign at any time. It is also
- * not renewed between proposing a region change and applying it here, because other peers may have applied it and
- * already serve part of the old range.
+ * Once a leader transfer has begun, there is no lease for the rest of the term, because the target may campaign at any
+ * time. The lease is also not renewed while a proposed region change, such as a split, is not yet applied on this peer.
+ * Other peers may have applied the change and may already serve part of the old range.
  */
 
 import type { RawNode } from '../../../raft/index.ts';

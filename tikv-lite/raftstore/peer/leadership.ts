@@ -1,6 +1,6 @@
 /**
- * When a peer serves as the leader, and how it transfers leadership. A Raft leader serves once it has applied an entry of its own
- * term, because only then does it have everything that was committed before.
+ * Decides when a peer may serve requests as the leader, and handles leader transfers. A Raft leader serves only after
+ * it has applied an entry of its own term, because only then has it applied everything that earlier leaders committed.
  */
 
 import type { PeerId, StoreId } from '../../../base/index.ts';

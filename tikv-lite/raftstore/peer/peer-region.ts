@@ -1,4 +1,7 @@
-/** The region as one peer has published it: its range and its members. The applier may already be ahead of this. */
+/**
+ * The range and members of a region as one peer reports them to the rest of the store. They are updated after the
+ * applier has applied a region change, so they may briefly lag behind the applier's own state.
+ */
 
 import type { KeyRange, PeerId } from '../../../base/index.ts';
 import type { PeerDescriptor, Region } from '../../../pd/index.ts';

@@ -1,4 +1,4 @@
-/** A region's log as its RawNode reads it. */
+/** Implements Raft's `Storage` interface over a region's log, so that the region's `RawNode` can read it. */
 
 import {
   type ConfState,

@@ -1,9 +1,10 @@
 /**
- * One replica of a region on this store. It assembles the parts in this folder, each of which owns its state, and presents them to the
- * transaction layer and to PD's worker as a `RegionAdmin`.
+ * One replica (peer) of a region on this store. It combines the components in this folder, each of which owns its own
+ * state. The transaction layer and the PD worker use it through the `RegionAdmin` interface.
  *
- * The store's loop drives the parts directly: `proposals.admit` feeds Raft, `raft.ready` and `raft.finish` enclose one round, and
- * `applier.apply` turns committed entries into engine writes. None of them does I/O.
+ * The store's Raft loop calls the components directly. `proposals.admit` passes proposals to Raft, `raft.ready` and
+ * `raft.finish` begin and end the handling of a `Ready`, and `applier.apply` turns committed entries into storage
+ * engine writes. None of these calls does I/O.
  */
 
 import type { Key, KeyRange, PeerId, RegionId, Ts } from '../../../base/index.ts';

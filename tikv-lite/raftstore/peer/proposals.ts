@@ -1,10 +1,13 @@
 /**
- * The proposals of one replica. They wait for log space, are passed to Raft, and are matched with their entries when
- * those are applied.
+ * The Raft proposals of one replica. A proposal waits for space in the Raft log, is passed to Raft, and is matched with
+ * its entry when that is applied.
  *
- * Invariants: every proposal gets exactly one response, from the applier or from here; proposals enter the log in the
- * order in which they were made; a proposal is validated when it is made and again when it is passed to Raft, because
- * the region or its leader may have changed; after a PrepareMerge only its RollbackMerge may be proposed.
+ * Invariants:
+ * - Every proposal gets exactly one response, either from the applier or from this class.
+ * - Proposals enter the log in the order in which they were made.
+ * - A proposal is validated when it is made and again when it is passed to Raft, because the region or its leader may
+ *   have changed in between.
+ * - After a PrepareMerge, only the matching RollbackMerge may be proposed.
  */
 
 import type { KeyRange, PeerId } from '../../../base/index.ts';

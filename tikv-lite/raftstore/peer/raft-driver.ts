@@ -1,6 +1,7 @@
 /**
- * Drives the Raft state machine of one peer: ticks and messages go in, and each `Ready` comes out. It filters what Raft must not see,
- * and passes read states and role changes on to the other parts of the peer.
+ * Drives the Raft state machine of one peer: passes ticks and incoming messages to it, and fetches each `Ready`. It
+ * drops the messages that Raft must not process, and forwards read index results and role changes to the peer's other
+ * components.
  */
 
 import type { PeerId, StoreId } from '../../../base/index.ts';

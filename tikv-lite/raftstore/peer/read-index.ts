@@ -1,13 +1,14 @@
 /**
- * ReadIndex, for reads on any replica: the replica asks the leader for its commit index and reads once it has applied
- * that far (Ongaro's dissertation, section 6.4). The request is Raft's MsgReadIndex, whose context holds a request
- * number, the sender and the read timestamp.
+ * ReadIndex, which allows consistent reads on any replica. The replica asks the leader for its commit index, and reads
+ * once it has applied that index (Ongaro's dissertation, section 6.4). The request is Raft's MsgReadIndex, whose
+ * context holds a request number, the sender and the read timestamp.
  *
- * The leader first lets its observers ensure that nothing beyond the index can commit at or below the timestamp. It
- * then responds under its lease, or after a quorum has confirmed its leadership.
+ * On the leader, the transaction layer first ensures that no entry after the index can commit at or below the read
+ * timestamp. The leader then responds at once if it holds a lease, and otherwise after a quorum has confirmed its
+ * leadership.
  *
  * A request may be lost, so it is repeated until its reads time out. A late or duplicate response is harmless, because
- * an index is never too large.
+ * waiting for a higher index than necessary is still correct.
  */
 
 import { MAX_TS, NO_TS, type Ts } from '../../../base/index.ts';

@@ -1,13 +1,14 @@
 /**
- * Receives and installs Raft snapshots, one installation at a time:
+ * Receives and installs Raft snapshots. Only one is installed at a time, in these steps:
  * 1. The contents are written to a staging file, which is durable before Raft sees the snapshot.
- * 2. A new checkpoint is made unless the newest one already includes every region split off the replica and no entry
- *    replayed from it could write into the snapshot's range.
- * 3. One log item replaces the replica's log, marks it 'applying', and removes the local replicas of regions merged
- *    into it (stale-replicas.ts). From here on, a restart finishes the installation.
- * 4. The data of the old and new range is deleted, and the file is written into the engine. Meanwhile the replica
- *    responds to votes and heartbeats, but takes no entries and serves no reads.
- * 5. The replica resumes. The next checkpoint records that, and the file is deleted.
+ * 2. The store takes a new checkpoint (`checkpoint.ts`) if recovery from the latest one would be unsafe. That is the
+ *    case if it lacks a region that was split off the replica, or if replaying from it could write into the snapshot's
+ *    range.
+ * 3. One Raft log record replaces the replica's log, marks the replica as 'applying', and removes the local replicas of
+ *    regions that were merged into it (`stale-replicas.ts`). From here on, a restart finishes the installation.
+ * 4. The data of the old and the new range is deleted, and the file's contents are written to the storage engine.
+ *    Meanwhile the replica responds to votes and heartbeats, but accepts no entries and serves no reads.
+ * 5. The replica resumes normal work. Once the next checkpoint has recorded that, the file is deleted.
  */
 
 import type { KeyRange, Logger, RegionId, Timers } from '../../../base/index.ts';

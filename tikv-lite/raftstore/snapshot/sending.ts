@@ -1,7 +1,7 @@
 /**
- * Prepares and sends Raft snapshots. Raft requests one in the middle of a round, when the engine may not yet hold all
- * applied entries. The engine snapshot is therefore taken at the start of the next loop iteration, when both agree, and
- * Raft gets it when it asks again.
+ * Prepares and sends Raft snapshots. Raft requests a snapshot in the middle of an iteration of the store's loop, when
+ * the storage engine may not yet hold all applied entries. The engine snapshot is therefore taken at the start of the
+ * next iteration, when the engine matches the applied index. Raft receives the snapshot the next time it asks.
  */
 
 import { defined, type Logger, type PeerId, type RegionId, type Timers } from '../../../base/index.ts';

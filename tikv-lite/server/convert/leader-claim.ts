@@ -1,4 +1,6 @@
-/** Converts the leader claims of CheckLeader to and from kvrpcpb.LeaderInfo. */
+/**
+ * Converts the per-region leader information in a CheckLeader request (`LeaderClaim`) to and from kvrpcpb.LeaderInfo.
+ */
 
 import type { PeerId, RegionId, Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
