@@ -1,4 +1,4 @@
-/** The optimizer's cost model. The unit is one row read in key order and decoded. */
+/** Estimates the cost of reading all rows of a logical plan, in the units of `cost-units.ts`. */
 
 import { childrenOf, type LogicalPlan } from '../plan/logical-plan.ts';
 import { accessPaths } from './access-path.ts';
