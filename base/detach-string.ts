@@ -1,3 +1,5 @@
+/** Copies a substring so that it does not keep its source string in memory. */
+
 /** V8 already copies substrings that are shorter than this. */
 const SHORTEST_SHARED = 13;
 /** Longer strings are not copied, because their own length already dominates the memory accounting. */

@@ -5,7 +5,8 @@
  *   d key                      the newest committed version, inline
  *   h escape(key) ~commit_ts   older versions, newest first
  *   s escape(key) ~start_ts    the status of a transaction that left no version here (rollback, lock-only commit)
- * \n`l` and `d` hold the plain key, so a read is one lookup or one ordered scan. `h` and `s` have a suffix, so their
+ *
+ * `l` and `d` hold the plain key, so a read is one lookup or one ordered scan. `h` and `s` have a suffix, so their
  * keys are escaped (groups of 8 bytes with a marker, as in TiKV) and no escaped key is a prefix of another.
  */
 

@@ -1,7 +1,8 @@
 /**
  * The key-value interface that one region replica offers to the transaction layer: consistent local reads on the
  * leader, and replicated, durable, ordered writes.
- * \n`regionRange` is expressed in user keys. Operations use the keys of the storage engine: a column family byte,
+ *
+ * `regionRange` is expressed in user keys. Operations use the keys of the storage engine: a column family byte,
  * followed by a RawKV key or by a user key, which may be escaped and have a timestamp suffix. The caller must send each
  * key to the right region. If a split or merge is applied between proposing a write and applying it, the epoch check
  * rejects the write.

@@ -1,6 +1,7 @@
 /**
  * Builds the packets of one response in one growing buffer, so that a response is one write to the socket.
- * \n`begin` reserves a packet's 4-byte header, and the other methods append to its payload. `end` fills in the header
+ *
+ * `begin` reserves a packet's 4-byte header, and the other methods append to its payload. `end` fills in the header
  * with the next sequence id, and splits a payload of 2^24 − 1 bytes or more into frames. Row encoders may call `ensure`
  * and then write to `buffer` at `position` directly. Any call that grows the buffer may change both fields.
  */

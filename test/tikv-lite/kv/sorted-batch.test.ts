@@ -25,7 +25,7 @@ test('keys that do not rise are no run', () => {
   );
   fc.assert(
     fc.property(keys, (given) => {
-      if (given.some((key, i) => i > 0 && key <= given[i - 1]!)) assert.throws(() => runOf(given), /rise/);
+      if (given.some((key, i) => i > 0 && key <= given[i - 1]!)) assert.throws(() => runOf(given), /ascend/);
       else
         assert.deepEqual(
           runOf(given)

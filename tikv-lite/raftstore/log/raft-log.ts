@@ -1,7 +1,8 @@
 /**
  * The Raft log (WAL) of a store: the entries and hard states of all its regions, in one sequence of preallocated
  * segment files.
- * \n`write` makes a group of items durable with one write and one sync (group commit). Only one group is written at a
+ *
+ * `write` makes a group of items durable with one write and one sync (group commit). Only one group is written at a
  * time. After a failed write, the log cannot be used until it is reopened, because its contents on disk are unknown.
  *
  * Disk space is reserved in advance, so an accepted proposal never fails on a full disk. A spare segment is prepared
