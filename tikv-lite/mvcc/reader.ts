@@ -3,8 +3,11 @@
  *
  * Commands are synchronous functions, but old versions may have to be read from disk asynchronously. In that case the
  * reader throws an object that represents the pending read. `runCommand` waits for the read and runs the command again
- * with the data available. A rerun is safe, because commands have no side effects and their keys are latched. While the
- * disk is slow, the newest records of the command's keys are fetched in the same way, all at once.
+ * with the data available. A rerun is safe, because commands have no side effects and their keys are latched.
+ *
+ * The newest version of a key is normally read synchronously. If such reads have recently blocked the event loop on the
+ * disk, the engine sets `isSlow` for a while (`../leveldb/read-latency.ts`). The reader then suspends the command in
+ * the same way, and prefetches the newest versions of all the command's keys on the thread pool before the rerun.
  */
 
 import { isPromise, type Key, type KeyRange, type KvPair, type Ts, type ValueOrPromise } from '../../base/index.ts';
