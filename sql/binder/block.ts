@@ -62,7 +62,7 @@ export interface CteScope {
 export interface CteBinding {
   readonly definition: CteDefinition;
   readonly output: readonly OutputColumn[];
-  /** The number of queries it expands to: itself and those that it references. See `expansion.ts`. */
+  /** The number of queries it expands to: itself and those that it references. See `expansion-limit.ts`. */
   readonly queries?: number;
   /** Binds another copy, so that each reference can choose its own index. */
   readonly another?: () => CteBinding;

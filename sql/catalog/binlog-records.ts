@@ -138,7 +138,7 @@ export type BinlogNote =
   | TransactionNote;
 
 /**
- * The session's settings, if they are not interned (`session-kinds.ts`). Written with the transaction's first change.
+ * The session's settings, if they are not interned (`interned-settings.ts`). Written with the transaction's first change.
  */
 export interface SessionNote {
   readonly kind: 'begin';
