@@ -72,8 +72,8 @@ export interface TableInfo {
 }
 
 /**
- * Returns the permanent id of a table, which survives changes of its key range. Statistics, placement and columnar
- * replicas refer to it.
+ * Returns the permanent id of a table, which survives changes of its key range. Statistics and placement refer
+ * to it.
  */
 export function identityOf(table: Pick<TableInfo, 'id' | 'identity'>): TableId {
   return table.identity ?? table.id;

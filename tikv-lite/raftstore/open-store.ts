@@ -204,7 +204,10 @@ async function openLevelBelow(env: Env, options: StoreOptions): Promise<KvEngine
     return open();
   });
   await keepReserve(env, directory).catch((error: unknown) => {
-    options.logger?.warn({ err: error }, 'failed to reserve disk space for starting on a full disk');
+    options.logger?.warn(
+      { err: error },
+      'failed to reserve emergency disk space; the store may not restart if its disk fills up',
+    );
   });
   return engine;
 }
