@@ -44,7 +44,7 @@ test('the bytes are those of eraftpb', () => {
 });
 
 test('truncated bytes are refused', () => {
-  assert.throws(() => decodeConfChange({ type: 'EntryConfChangeV2', data: bytes('\x12\x05\x08') }), /ends early/);
+  assert.throws(() => decodeConfChange({ type: 'EntryConfChangeV2', data: bytes('\x12\x05\x08') }), /truncated record/);
 });
 
 test('the text form is read back', () => {

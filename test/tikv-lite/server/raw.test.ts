@@ -156,7 +156,7 @@ test('a split by raw keys cuts where it is told; the old epoch is refused with b
   const context2 = { ...contextOf(regionOf('a')), apiVersion: kvrpcpb.APIVersion.V2 };
   const other = kvrpcpb.RawGetRequest.create({ context: context2, key: bytes('a') });
   const { error } = await rpc.rawGet(other, SOON);
-  assert.match(error, /API v1/);
+  assert.match(error, /this store uses v1/);
   assert.equal(keyOf('m'), regionOf('z').region.range.start);
 });
 
