@@ -13,16 +13,18 @@ const tests = join(root, 'dist', 'test');
 const shared = join(root, 'dist', 'test-processes');
 const sourcePositions = pathToFileURL(join(import.meta.dirname, 'source-positions.mjs')).href;
 /**
- * Files named `*.slow.test.ts` run with `--slow`, or if a word matches them. Files named `*.external.test.ts` need data
- * that is not in the repository, and run only with `--external`.
+ * Files named `*.medium.test.ts` (several seconds, run by CI) and `*.slow.test.ts` run with `--medium` and `--slow`, or
+ * if a word matches them. Files named `*.external.test.ts` need data that is not in the repository, and run only with
+ * `--external`.
  */
-const isSlow = process.argv.includes('--slow');
-const isExternal = process.argv.includes('--external');
+const CLASSES = ['medium', 'slow', 'external'];
+const classOf = (name) => CLASSES.find((each) => name.endsWith(`.${each}.test.js`));
+const wanted = CLASSES.find((each) => process.argv.includes(`--${each}`));
+const isSlow = wanted === 'slow';
 const words = process.argv.slice(2).filter((word) => !word.startsWith('--'));
 const files = readdirSync(tests, { recursive: true })
   .filter((name) => name.endsWith('.test.js'))
-  .filter((name) => name.endsWith('.external.test.js') === isExternal)
-  .filter((name) => words.length > 0 || name.endsWith('.slow.test.js') === isSlow)
+  .filter((name) => classOf(name) === wanted || (words.length > 0 && ![classOf(name), wanted].includes('external')))
   .filter((name) => words.length === 0 || words.some((word) => join('dist', 'test', name).includes(word)))
   .sort();
 if (files.length === 0) {
@@ -30,7 +32,7 @@ if (files.length === 0) {
   process.exit(1);
 }
 
-const MAX_FILES_PER_PROCESS = 30;
+const MAX_FILES_PER_PROCESS = 45;
 /**
  * The timeout for all tests of one process. A failing test may leave a handle open, which would keep the process alive
  * forever.

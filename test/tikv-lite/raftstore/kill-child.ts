@@ -1,5 +1,5 @@
 /**
- * The child process of kill-nine.test.ts. It writes as fast as it can and prints each acknowledged number to standard
+ * The child process of kill-nine.medium.test.ts. It writes as fast as it can and prints each acknowledged number to standard
  * output.
  */
 
