@@ -4,7 +4,6 @@
  */
 
 import type { MemoryTracker } from '../../../engine/index.ts';
-import type { Form } from './form.ts';
 import type { Term } from './term.ts';
 
 export type NumberColumn = Int32Array | Float64Array;
@@ -63,8 +62,4 @@ export class NumberRows {
     this.#memory.release(this.#bytes);
     this.#bytes = 0;
   }
-}
-
-export function formsOf(shapes: readonly ColumnShape[]): readonly Form[] {
-  return shapes.map(({ form }) => form);
 }
