@@ -277,7 +277,9 @@ export interface Transaction extends Reader {
    * fails with 'write-conflict' instead of waiting. Returns the transaction's previous write of the key. Absent if keys
    * must be locked.
    */
-  insertUnlocked?(key: Key, value: Uint8Array, order?: StatementOrder): EarlierWrite | undefined;
+  readonly insertUnlocked?:
+    | ((key: Key, value: Uint8Array, order?: StatementOrder) => EarlierWrite | undefined)
+    | undefined;
   delete(key: Key, order?: StatementOrder): EarlierWrite | undefined;
   /**
    * Declares that other transactions may write the keys that this one writes without a lock, without taking any of its

@@ -180,7 +180,12 @@ export class ClientTransaction implements Transaction {
     this.#buffer.write(key, value, order, true);
   }
 
-  insertUnlocked(key: Key, value: Uint8Array, order?: StatementOrder): EarlierWrite | undefined {
+  /** Not every server that speaks TiKV's protocol checks the unlocked keys of a pessimistic transaction. */
+  get insertUnlocked(): Transaction['insertUnlocked'] {
+    return this.#context.isTikv ? undefined : this.#insertUnlocked;
+  }
+
+  #insertUnlocked(key: Key, value: Uint8Array, order?: StatementOrder): EarlierWrite | undefined {
     this.#checkActive();
     if (!this.#hasUnlockedInserts) this.#buffer.expectNewKeys();
     this.#hasUnlockedInserts = true;
@@ -528,23 +533,13 @@ export class ClientTransaction implements Transaction {
   commit(): ValueOrPromise<{ readonly commitTs: Ts }> {
     this.#checkActive();
     if (this.#buffer.size === 0) return chain(this.rollback(), () => ({ commitTs: this.startTs }));
-    // Not every server that speaks TiKV's protocol checks the unlocked keys of a pessimistic transaction.
-    const isOptimisticInsert = this.#hasUnlockedInserts && this.#context.isTikv;
-    if (isOptimisticInsert && this.#locked !== undefined) {
-      return chain(this.rollback(), () => {
-        throw new TransactionError(
-          'write-conflict',
-          'rolled back: on TiKV, a transaction that holds pessimistic locks must also lock the keys that it inserts',
-        );
-      });
-    }
     this.#isFinished = true;
     this.#behind = NOBODY;
     this.#release();
     const done = commitTransaction(this.#context, {
       startTs: this.startTs,
       startedMs: this.startedMs,
-      isPessimistic: this.mode === 'pessimistic' && !isOptimisticInsert,
+      isPessimistic: this.mode === 'pessimistic',
       forUpdateTs: this.#forUpdateTs,
       sizeBytes: this.#buffer.sizeBytes,
       buffer: this.#buffer,
