@@ -32,9 +32,12 @@ function globally(...anyOf: readonly string[]): () => readonly GlobalNeed[] {
   return () => needs;
 }
 
+/** SET RESOURCE GROUP and the RESOURCE_GROUP hint each need one of these. */
+export const CHOOSE_GROUP_PRIVILEGES = ['RESOURCE_GROUP_ADMIN', 'RESOURCE_GROUP_USER'] as const;
+
 const RESOURCE_GROUP: Need = {
   kind: 'global',
-  anyOf: ['RESOURCE_GROUP_ADMIN', 'RESOURCE_GROUP_USER'],
+  anyOf: CHOOSE_GROUP_PRIVILEGES,
   named: 'RESOURCE_GROUP_ADMIN OR RESOURCE_GROUP_USER',
 };
 

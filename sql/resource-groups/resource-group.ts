@@ -4,6 +4,7 @@ import { parseDuration } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { ResourceGroupOption } from '../../parser/index.ts';
 import { quoteIdentifier } from '../plan/quoting.ts';
+import { CHOOSE_GROUP_PRIVILEGES } from '../privilege/statement-privileges.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 
 export const DEFAULT_GROUP = 'default';
@@ -208,5 +209,5 @@ export function createGroupText(group: ResourceGroup): string {
 
 /** The RESOURCE_GROUP hint needs the same privilege as SET RESOURCE GROUP. */
 export function mayChooseGroup(access: Pick<StatementAccess, 'holdsGlobally'>): boolean {
-  return access.holdsGlobally('RESOURCE_GROUP_ADMIN', 'RESOURCE_GROUP_USER');
+  return access.holdsGlobally(...CHOOSE_GROUP_PRIVILEGES);
 }
