@@ -2,6 +2,7 @@
 
 import { type SqlError, sqlErrors } from '../../engine/index.ts';
 import type { Statement } from '../../parser/index.ts';
+import { containsNode } from '../binder/ast-walk.ts';
 import type { StatementTraits } from '../statement/traits.ts';
 import type { Branch, PreparedXaTransactions } from './prepared-xa-transactions.ts';
 import type { TransactionControl } from './transaction-control.ts';
@@ -53,7 +54,6 @@ export class XaState {
   }
 }
 
-function namesTable(node: unknown): boolean {
-  if (typeof node !== 'object' || node === null || node instanceof Uint8Array) return false;
-  return (node as { readonly kind?: unknown }).kind === 'table' || Object.values(node).some(namesTable);
+function namesTable(statement: Statement): boolean {
+  return containsNode(statement, ({ kind }) => kind === 'table');
 }
