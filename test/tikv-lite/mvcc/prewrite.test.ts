@@ -146,7 +146,7 @@ const rows: readonly Row[] = [
     lock: 'delete 10 ttl 100',
   },
   {
-    row: 'a rollback of somebody later under the lock of an earlier generation is a conflict',
+    row: "a later transaction's rollback under an earlier generation's lock is a conflict",
     given: (space) => {
       space.prewrite('k', 10, { generation: 1 });
       space.rollback('k', 12);
@@ -172,7 +172,7 @@ const rows: readonly Row[] = [
     lock: '',
   },
   {
-    row: 'a flush meets the lock of somebody else',
+    row: 'a flush meets the lock of another transaction',
     given: (space) => space.prewrite('k', 5, { generation: 1 }),
     prewrite: { generation: 2 },
     result: 'key-is-locked ttl 100',
@@ -223,7 +223,7 @@ const rows: readonly Row[] = [
     lock: 'put 10 ttl 100',
   },
   {
-    row: 'lock lost, somebody committed since the start',
+    row: 'the lock is lost, and another transaction has committed since the start',
     given: (space) => space.put('k', 11, 12),
     prewrite: pessimistic(13),
     result: 'pessimistic-lock-not-found lock-missing-amend-fail',
