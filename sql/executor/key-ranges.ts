@@ -16,7 +16,7 @@ import {
   type TimeZone,
   tablePrefix,
 } from '../../engine/index.ts';
-import { keyParts } from '../optimizer/access-path.ts';
+import { hasWholeKeys, keyParts } from '../optimizer/access-path.ts';
 import type { KeyRanges, PhysicalScan } from '../plan/physical-plan.ts';
 import { keyBound } from '../table/key-bounds.ts';
 import { tableCodec } from '../table/table-codec.ts';
@@ -101,6 +101,7 @@ function compileKeyRanges(
   const high = compileBound(ranges.high);
   const space: KeySpace = { parts: parts.map((part) => ({ ...part, minimum: MIN_NOT_NULL })), encode };
   const condition = ranges.condition && compileKeyCondition(ranges.condition, space);
+  const keepsKeys = hasWholeKeys({ table, index, ranges });
   /** This is the common case for joins, which look up one value per part for each row. */
   const isPlain = points.every(({ values }) => values.length === 1);
   const encodePoint = (position: number, { value, type: from }: CompiledValue, context: EvaluationContext) => {
@@ -137,8 +138,8 @@ function compileKeyRanges(
     if (condition !== undefined) {
       const tree = condition(context);
       const [only, second] = prefixes;
-      if (only !== undefined && second === undefined) return treeRanges(only, tree, points.length);
-      return prefixes.flatMap((start) => treeRanges(start, tree, points.length));
+      if (only !== undefined && second === undefined) return treeRanges(only, tree, points.length, keepsKeys);
+      return prefixes.flatMap((start) => treeRanges(start, tree, points.length, keepsKeys));
     }
     if (low === undefined && high === undefined) return prefixes.map(wholePrefix);
     const position = points.length;
@@ -168,19 +169,20 @@ function limitEnd(prefix: string, end: string | undefined): Key | undefined {
 
 /**
  * Returns the ranges of a tree under `prefix`, which covers the parts before `part`. A part's condition is usable only
- * if all earlier parts are points.
+ * if all earlier parts are points. Adjacent ranges are merged, unless `keepsKeys` asks for one range per key.
  */
-function treeRanges(prefix: string, tree: KeyTree | undefined, part: number): KeyRange[] {
+function treeRanges(prefix: string, tree: KeyTree | undefined, part: number, keepsKeys: boolean): KeyRange[] {
+  if (tree?.intervals.length === 0) return [];
   if (tree?.part !== part) return [wholePrefix(prefix)];
   const ranges: KeyRange[] = [];
   let before: string | undefined;
   for (const { start, end, isPoint, next } of tree.intervals) {
     const found =
       isPoint && next !== undefined
-        ? treeRanges(prefix + start, next, part + 1)
+        ? treeRanges(prefix + start, next, part + 1, keepsKeys)
         : [{ start: (prefix + start) as Key, end: limitEnd(prefix, end === END ? undefined : end) }];
     for (const range of found) {
-      const last = before === start ? ranges.at(-1) : undefined;
+      const last = before === start && !keepsKeys ? ranges.at(-1) : undefined;
       if (last?.end === range.start) ranges[ranges.length - 1] = { start: last.start, end: range.end };
       else ranges.push(range);
     }
@@ -221,7 +223,9 @@ function compileIntRanges(table: TableInfo, ranges: KeyRanges): RangeFunction {
       encode: (_part, value) => inValueOrder(encodeIntHandle(value as number | bigint), type.unsigned),
     };
     const condition = compileKeyCondition(ranges.condition, space);
-    return (context) => handleRanges(prefix, condition(context), type.unsigned);
+    if (type.unsigned) return (context) => unsignedRanges(prefix, condition(context));
+    const keepsKeys = hasWholeKeys({ table, index: undefined, ranges });
+    return (context) => treeRanges(prefix, condition(context), 0, keepsKeys);
   }
   const minimum = type.unsigned ? 0n : INT64_MIN;
   const maximum = type.unsigned ? 2n ** 64n - 1n : INT64_MAX;
@@ -275,8 +279,7 @@ function inValueOrder(handle: string, isUnsigned: boolean): string {
 const MIDDLE = '\x80';
 
 /** Returns ranges in value order. Unsigned handles from 2^63 up come last, although their keys sort first. */
-function handleRanges(prefix: string, tree: KeyTree | undefined, isUnsigned: boolean): KeyRange[] {
-  if (!isUnsigned) return treeRanges(prefix, tree, 0);
+function unsignedRanges(prefix: string, tree: KeyTree | undefined): KeyRange[] {
   const intervals = tree?.intervals ?? [{ start: '', end: END }];
   const key = (handle: string): Key => (prefix + inValueOrder(handle, true)) as Key;
   const low = intervals.filter(({ start }) => start < MIDDLE);

@@ -10,6 +10,7 @@ import type { Scanner } from '../../tikv-lite/index.ts';
 import type { PhysicalScan } from '../plan/physical-plan.ts';
 import { countPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
+import { getPairs } from './key-list-scanner.ts';
 import type { CompiledScan } from './scan-operator.ts';
 import { batchOf, gather } from './table-access.ts';
 
@@ -80,18 +81,7 @@ export class RangesOperator implements Operator {
     for (; keys.length < this.#batchSize && this.#at < this.#ranges.length; this.#at++) {
       keys.push((this.#ranges[this.#at] as KeyRange).start);
     }
-    return this.#pairsOf(keys);
-  }
-
-  #pairsOf(keys: readonly Key[]): ValueOrPromise<readonly KvPair[]> {
-    return chain(this.#context.reader.batchGet(keys), (found) => {
-      const pairs: KvPair[] = [];
-      for (const key of keys) {
-        const value = found.get(key);
-        if (value !== undefined) pairs.push({ key, value });
-      }
-      return pairs;
-    });
+    return getPairs(this.#context.reader, keys);
   }
 
   /** Reads all ranges in one call if they are few and cached, which is much cheaper than one by one. */
@@ -163,7 +153,7 @@ export class RangesOperator implements Operator {
     const { plan, codec } = this.#scan;
     const index = codec.indexCodec(plan.index as NonNullable<typeof plan.index>);
     const keys = pairs.map(({ key, value }) => codec.recordKey(index.decodeHandle(key, value)));
-    return chain(this.#pairsOf(keys), (records) => this.#decode(records));
+    return chain(getPairs(this.#context.reader, keys), (records) => this.#decode(records));
   }
 
   #decode(pairs: readonly KvPair[]): Batch | undefined {

@@ -32,12 +32,13 @@ import {
   recordAppender,
 } from '../../engine/index.ts';
 import type { Scanner } from '../../tikv-lite/index.ts';
-import { hasWholeKeys } from '../optimizer/physical-cost.ts';
+import { hasWholeKeys } from '../optimizer/access-path.ts';
 import { findsRecords, type PhysicalScan } from '../plan/physical-plan.ts';
 import { type TableCodec, tableCodec } from '../table/table-codec.ts';
 import { countPacked, countPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { compileIndexMerge } from './index-merge-operator.ts';
+import { KeyListScanner } from './key-list-scanner.ts';
 import { compileScanRanges } from './key-ranges.ts';
 import { type PackedReader, packedReader } from './packed-reader.ts';
 import { hasManyRanges, RangesOperator } from './ranges-operator.ts';
@@ -223,6 +224,12 @@ class ScanOperator implements Operator {
     if (this.#scanner !== undefined) return this.#scanner;
     const range = this.#ranges[this.#rangeAt];
     if (range === undefined) return undefined;
+    if (this.#scan.hasWholeKeys) {
+      // One scanner serves all the ranges.
+      this.#rangeAt = this.#ranges.length - 1;
+      this.#scanner = new KeyListScanner(this.#context.reader, this.#ranges);
+      return this.#scanner;
+    }
     this.#scanner = this.#context.reader.scan(range, { reverse: this.#scan.plan.reverse, limit: this.#batchSize });
     return this.#scanner;
   }

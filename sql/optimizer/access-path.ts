@@ -19,7 +19,7 @@ import {
   type TableInfo,
 } from '../../engine/index.ts';
 import { columnUids, conjuncts as conjunctsIn } from '../plan/expressions.ts';
-import { isRestricted } from '../plan/key-ranges.ts';
+import { isRestricted, listedParts } from '../plan/key-ranges.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type SortItem } from '../plan/logical-plan.ts';
 import {
   type ArraySearch,
@@ -45,20 +45,13 @@ export interface AccessPath {
   readonly merged?: readonly KeyAccess[] | undefined;
   /** Every part of a unique key equals a single value, so there is at most one row. */
   readonly isPoint: boolean;
+  /** The number of keys, if the ranges are a list of whole keys of a unique index. */
+  readonly listedKeys?: number | undefined;
   readonly covering: boolean;
   /** The conditions that the ranges do not cover exactly. */
   readonly residual: readonly Expression[];
   readonly estimatedRows: number;
   readonly cost: number;
-}
-
-export function choosePath(source: DataSource, order: readonly SortItem[] | undefined): AccessPath {
-  const paths = accessPaths(source);
-  const best = paths.reduce((left, right) => (right.cost < left.cost ? right : left));
-  if (order === undefined || best.isPoint) return best;
-  const ordered = paths.filter((path) => providesOrder(source, path, order) !== undefined);
-  if (ordered.length === 0) return best;
-  return ordered.reduce((left, right) => (right.cost < left.cost ? right : left));
 }
 
 /** Returns the scan direction in which the path delivers `order`, or undefined if it cannot. */
@@ -133,6 +126,16 @@ function entryOrder(
   return { parts: [...parts, ...handle.filter(({ offset }) => !known.has(offset))], isUnique: true };
 }
 
+/** Returns whether each range is one whole key of a unique index, and so holds at most one row. NULL is not unique. */
+export function hasWholeKeys({ table, index, ranges }: KeyAccess & { readonly table: TableInfo }): boolean {
+  const { points, condition } = ranges;
+  if (index?.unique === false || (points.length === 0 && condition === undefined)) return false;
+  const listed = condition === undefined ? 0 : listedParts(condition, false);
+  const isListed = (position: number): boolean =>
+    points[position]?.nullSafe === false || (listed & (1 << position)) !== 0;
+  return keyParts(table, index).every(({ prefix }, position) => !prefix && isListed(position));
+}
+
 function hasOwnHandle(table: TableInfo): boolean {
   return table.pkIsHandle || table.isCommonHandle;
 }
@@ -144,7 +147,19 @@ function offsetOf(source: DataSource, uid: number): number | undefined {
 
 /* ------------------------------------------------------------------ paths */
 
+const knownPaths = new WeakMap<DataSource, readonly AccessPath[]>();
+
+/** Returns every way to read the table. Plans are immutable, so the result is cached. */
 export function accessPaths(source: DataSource): readonly AccessPath[] {
+  let paths = knownPaths.get(source);
+  if (paths === undefined) {
+    paths = findPaths(source);
+    knownPaths.set(source, paths);
+  }
+  return paths;
+}
+
+function findPaths(source: DataSource): readonly AccessPath[] {
   if (readsColumns(source)) return [columnsOf(source)];
   const facts = conjunctsOf(keyFacts(source));
   const records = pathOver(source, undefined, facts);
@@ -328,13 +343,14 @@ function pathOver(source: DataSource, index: IndexInfo | undefined, conjuncts: r
   const covering = index !== undefined && covers(source, index);
   const offsets = parts.map(({ offset }) => offset);
   const found = rowsInRanges(source, offsets, ranges);
-  const rows = full ? Math.min(alternatives, found) : found;
   const perRow = scannedRowCost(index, covering);
   const seeks = alternatives * (rest.condition === undefined ? 1 : rangeCount(rest.condition));
+  const listedKeys = hasWholeKeys({ table: source.table, index, ranges }) ? seeks : undefined;
+  const rows = full || listedKeys !== undefined ? Math.min(seeks, found) : found;
   // A locking read fetches the rows anyway, so a covering index saves nothing.
   const saved = covering && source.lock === undefined ? 0.1 : 0;
   const cost = (isPoint ? 0 : SEEK_COST * Math.min(seeks, 100)) + rows * perRow - saved;
-  return { index, ranges, isPoint, covering, residual, estimatedRows: rows, cost };
+  return { index, ranges, isPoint, listedKeys, covering, residual, estimatedRows: rows, cost };
 }
 
 function sourceOf({ fact }: Conjunct): Expression {

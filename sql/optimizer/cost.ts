@@ -1,8 +1,8 @@
 /** Estimates the cost of reading all rows of a logical plan, in the units of `cost-units.ts`. */
 
 import { childrenOf, type LogicalPlan } from '../plan/logical-plan.ts';
-import { accessPaths } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
+import { choosePath } from './path-choice.ts';
 
 const known = new WeakMap<LogicalPlan, number>();
 
@@ -17,6 +17,6 @@ export function readCost(plan: LogicalPlan): number {
 }
 
 function costOf(plan: LogicalPlan): number {
-  if (plan.kind === 'data-source') return Math.min(...accessPaths(plan).map((path) => path.cost));
+  if (plan.kind === 'data-source') return choosePath(plan).cost;
   return childrenOf(plan).reduce((sum, child) => sum + readCost(child), estimateRows(plan));
 }

@@ -1,5 +1,6 @@
 /** Estimates the number of rows in the ranges of an index from the column statistics. */
 
+import { listedParts } from '../plan/key-ranges.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
 import type { KeyCondition, KeyPartCondition, KeyRanges } from '../plan/physical-plan.ts';
 
@@ -7,13 +8,18 @@ import type { KeyCondition, KeyPartCondition, KeyRanges } from '../plan/physical
 export function rowsInRanges({ figures }: DataSource, offsets: readonly number[], ranges: KeyRanges): number {
   if (figures.rows === 0) return 1;
   const { condition } = ranges;
-  const share = condition === undefined ? 1 : shareOf(condition);
+  const share = condition === undefined ? 1 : shareOf(condition, (1 << ranges.points.length) - 1);
   return Math.max(1, figures.rowsInKey(offsets, ranges) * share);
 
-  function shareOf(node: KeyCondition): number {
-    if (node.kind === 'and') return node.conditions.reduce((all, part) => all * shareOf(part), 1);
-    if (node.kind === 'or') return 1 - node.conditions.reduce((none, part) => none * (1 - shareOf(part)), 1);
-    return Math.min(1, rowsOfPart(node) / figures.rows);
+  /** `listed` has a bit for each part with a list of values. A part narrows the ranges only if all before it have one. */
+  function shareOf(node: KeyCondition, listed: number): number {
+    if (node.kind === 'or') return 1 - node.conditions.reduce((none, part) => none * (1 - shareOf(part, listed)), 1);
+    if (node.kind === 'and') {
+      const together = listed | listedParts(node, true);
+      return node.conditions.reduce((all, part) => all * shareOf(part, together), 1);
+    }
+    const before = (1 << node.part) - 1;
+    return (listed & before) === before ? Math.min(1, rowsOfPart(node) / figures.rows) : 1;
   }
 
   function rowsOfPart(node: KeyPartCondition): number {

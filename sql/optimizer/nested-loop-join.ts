@@ -7,8 +7,8 @@ import { type Expression, fieldTypes } from '../../engine/index.ts';
 import type { Join } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { select } from '../plan/plan-builders.ts';
-import { choosePath } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
+import { choosePath } from './path-choice.ts';
 import { type BuildStep, joinRowByRow, lookupSource } from './physical-index-join.ts';
 import { type BuildContext, buildInner } from './physical-inner.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
@@ -20,7 +20,7 @@ export const APPLIED_ROW = 12;
 export function mergedLookupCost(plan: Join): number | undefined {
   const hasAlternatives = plan.conditions.some((condition) => condition.kind === 'call' && condition.name === 'or');
   const asked = hasAlternatives ? lookupSource(plan) : undefined;
-  const path = asked && asked.lock === undefined ? choosePath(asked, undefined) : undefined;
+  const path = asked && asked.lock === undefined ? choosePath(asked) : undefined;
   return path?.merged && estimateRows(plan.left) * (APPLIED_ROW + path.cost);
 }
 

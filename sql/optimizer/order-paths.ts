@@ -4,10 +4,11 @@ import { type Expression, fieldTypes } from '../../engine/index.ts';
 import { columnOf } from '../plan/expressions.ts';
 import type { Aggregation, DataSource, LogicalPlan, SortItem } from '../plan/logical-plan.ts';
 import { findsRecords } from '../plan/physical-plan.ts';
-import { type AccessPath, accessPaths, choosePath, keyParts, providesOrder, readsColumns } from './access-path.ts';
+import { type AccessPath, keyParts, readsColumns } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { readCost } from './cost.ts';
 import { HASHED_ROW, sortCost } from './cost-units.ts';
+import { chooseOrderedPath, choosePath, isNarrowed, preferredPaths } from './path-choice.ts';
 
 /** Returns the table below a chain of filters and projections. */
 function sourceBelow(plan: LogicalPlan): DataSource | undefined {
@@ -15,16 +16,22 @@ function sourceBelow(plan: LogicalPlan): DataSource | undefined {
   return plan.kind === 'selection' || plan.kind === 'projection' ? sourceBelow(plan.child) : undefined;
 }
 
+/** A full scan in order finds its first rows late if the matching rows are clustered, whereas a range has a known size. */
+const FULL_SCAN_RISK = 4;
+
 /** `wanted` is the number of rows that are consumed, or undefined for all. */
 export function isOrderWorth(plan: LogicalPlan, order: readonly SortItem[], wanted: number | undefined): boolean {
   const source = sourceBelow(plan);
-  // A locking read locks every row that it reads, and an ordered scan reads no more than needed.
-  if (source === undefined || source.lock !== undefined) return true;
-  const path = choosePath(source, order);
-  if (providesOrder(source, path, order) === undefined) return true;
+  const path = source && chooseOrderedPath(source, order, wanted !== undefined);
+  if (source === undefined || path === undefined) return true;
+  const unordered = choosePath(source);
+  // A sort reads and locks every row that matches, which leaves none for the other sessions of a queue.
+  if (wanted !== undefined && source.lock?.wait === 'skip-locked') return true;
+  if (!isNarrowed(unordered) && (source.lock !== undefined || (wanted !== undefined && isNarrowed(path)))) return true;
   const rows = estimateRows(plan);
-  const share = wanted === undefined ? 1 : Math.min(1, wanted / Math.max(1, rows));
-  return path.cost * share <= readCost(source) + sortCost(rows, wanted);
+  const risk = isNarrowed(unordered) && !isNarrowed(path) ? FULL_SCAN_RISK : 1;
+  const share = wanted === undefined ? 1 : Math.min(1, (risk * wanted) / Math.max(1, rows));
+  return path.cost * share <= unordered.cost + sortCost(rows, wanted);
 }
 
 /** Returns a path that delivers rows group by group, if that is cheaper than hash aggregation. */
@@ -34,7 +41,7 @@ export function groupedPath(source: DataSource, groupBy: readonly Expression[]):
     return source.offsets[at];
   });
   if (groupBy.length === 0 || offsets.includes(undefined)) return undefined;
-  const paths = accessPaths(source).filter((path) => comesInGroups(source, path, new Set(offsets as number[])));
+  const paths = preferredPaths(source).filter((path) => comesInGroups(source, path, new Set(offsets as number[])));
   if (paths.length === 0) return undefined;
   const best = paths.reduce((one, other) => (other.cost < one.cost ? other : one));
   return best.cost <= readCost(source) + estimateRows(source) * HASHED_ROW ? best : undefined;
@@ -81,8 +88,8 @@ function firstRowOf(child: DataSource, name: string, column: Expression | undefi
   const conditions = own.type.nullable ? [...child.conditions, notNull] : child.conditions;
   const source: DataSource = { ...child, conditions };
   const items = [{ expression: columnOf(own), descending: name === 'max' }];
-  const path = choosePath(source, items);
-  if (providesOrder(source, path, items) === undefined || path.residual.length > 0 || path.isPoint) return undefined;
+  const path = chooseOrderedPath(source, items, true);
+  if (path === undefined || path.residual.length > 0 || path.isPoint) return undefined;
   const { columns } = child;
   const sorted: LogicalPlan = { kind: 'sort', child: source, columns, items };
   const one: Expression = { kind: 'constant', value: 1, type };

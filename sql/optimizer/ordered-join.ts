@@ -5,10 +5,10 @@
 
 import { coveredBy, uidsOf } from '../plan/expressions.ts';
 import type { LogicalPlan, SortItem } from '../plan/logical-plan.ts';
-import { choosePath, providesOrder } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { sortCost } from './cost-units.ts';
 import { APPLIED_ROW } from './nested-loop-join.ts';
+import { chooseOrderedPath } from './path-choice.ts';
 import { findLookup } from './physical-index-join.ts';
 import { joinCost, turned } from './physical-join.ts';
 
@@ -33,8 +33,8 @@ export function joinedInOrder(plan: LogicalPlan, order: readonly SortItem[], wan
 
 function inOrder(plan: LogicalPlan, order: readonly SortItem[]): InOrder | undefined {
   if (plan.kind === 'data-source') {
-    const path = plan.lock === undefined ? choosePath(plan, order) : undefined;
-    return path && providesOrder(plan, path, order) && { plan, cost: path.cost, hasJoin: false };
+    const path = plan.lock === undefined ? chooseOrderedPath(plan, order, true) : undefined;
+    return path && { plan, cost: path.cost, hasJoin: false };
   }
   if (plan.kind === 'selection' || plan.kind === 'projection') {
     const found = inOrder(plan.child, order);

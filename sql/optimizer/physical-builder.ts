@@ -16,12 +16,13 @@ import type {
   WindowPlan,
 } from '../plan/logical-plan.ts';
 import type { PhysicalAggregate, PhysicalPlan } from '../plan/physical-plan.ts';
-import { type AccessPath, choosePath, providesOrder, readsAnyColumns, readsColumns } from './access-path.ts';
+import { type AccessPath, providesOrder, readsAnyColumns, readsColumns } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { buildNestedLoopJoin } from './nested-loop-join.ts';
 import { firstRowsOf, groupedPath, isOrderWorth } from './order-paths.ts';
 import { joinedInOrder } from './ordered-join.ts';
 import { partitionAccess } from './partition-access.ts';
+import { chooseOrderedPath, choosePath } from './path-choice.ts';
 import { buildApply } from './physical-apply.ts';
 import type { BuildContext } from './physical-inner.ts';
 import { buildJoin } from './physical-join.ts';
@@ -34,7 +35,7 @@ export function buildPhysical(plan: LogicalPlan, context: BuildContext): Physica
   const { columns } = plan;
   switch (plan.kind) {
     case 'data-source':
-      return buildSource(plan, context, undefined);
+      return buildPath(plan, context.given?.get(plan)?.path ?? choosePath(plan), context);
     case 'virtual-source':
       return {
         kind: 'virtual-scan',
@@ -174,12 +175,6 @@ function project(
 
 /* ------------------------------------------------------------------ tables */
 
-/** `order` is the order that a Sort above wants, and is used as a preference. */
-function buildSource(plan: DataSource, context: BuildContext, order: readonly SortItem[] | undefined): PhysicalPlan {
-  const path = context.given?.get(plan)?.path ?? choosePath(plan, order);
-  return buildPath(plan, path, context, order);
-}
-
 function buildPath(
   plan: DataSource,
   path: AccessPath,
@@ -295,15 +290,16 @@ function buildOrdered(
   plan: LogicalPlan,
   order: readonly SortItem[],
   context: BuildContext,
+  isLimited = false,
   isJoined = false,
 ): PhysicalPlan | undefined {
   switch (plan.kind) {
-    case 'data-source':
-      return providesOrder(plan, choosePath(plan, order), order) === undefined
-        ? undefined
-        : buildSource(plan, context, order);
+    case 'data-source': {
+      const path = chooseOrderedPath(plan, order, isLimited);
+      return path && buildPath(plan, path, context, order);
+    }
     case 'selection': {
-      const child = buildOrdered(plan.child, order, context, isJoined);
+      const child = buildOrdered(plan.child, order, context, isLimited, isJoined);
       if (child === undefined) return undefined;
       const conditions = new Resolver(child.columns, context.outer).all(plan.conditions);
       const estimatedRows = Math.round(estimateRows(plan));
@@ -315,11 +311,11 @@ function buildOrdered(
           expression.kind === 'column' &&
           plan.expressions.some((source) => source.kind === 'column' && source.index === expression.index),
       );
-      const child = isPassedThrough ? buildOrdered(plan.child, order, context, isJoined) : undefined;
+      const child = isPassedThrough ? buildOrdered(plan.child, order, context, isLimited, isJoined) : undefined;
       return child === undefined ? undefined : project(plan, child, context);
     }
     case 'join': {
-      const left = isJoined ? buildOrdered(plan.left, order, context, true) : undefined;
+      const left = isJoined ? buildOrdered(plan.left, order, context, true, true) : undefined;
       return left && buildNestedLoopJoin(plan, left, context, buildPhysical);
     }
     case 'aggregation':
@@ -356,7 +352,7 @@ function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
     const joined = wanted === undefined ? undefined : joinedInOrder(child.child, child.items, wanted + skipped(plan));
     const isWorth = joined !== undefined || isOrderWorth(child.child, child.items, wanted);
     const ordered = isWorth
-      ? buildOrdered(joined ?? child.child, child.items, context, joined !== undefined)
+      ? buildOrdered(joined ?? child.child, child.items, context, wanted !== undefined, joined !== undefined)
       : undefined;
     if (ordered !== undefined) {
       return { kind: 'limit', columns: ordered.columns, estimatedRows, child: ordered, count, offset, found };

@@ -1,7 +1,7 @@
 /** Adds up the cost of a finished physical plan, in the units of `cost-units.ts`. */
 
 import { type PhysicalLimit, type PhysicalPlan, type PhysicalScan, physicalChildren } from '../plan/physical-plan.ts';
-import { keyParts } from './access-path.ts';
+import { hasWholeKeys } from './access-path.ts';
 import {
   BUFFERED_ROW,
   COMPARED_PAIR,
@@ -151,11 +151,4 @@ const MYSQL_UNITS = 0.1;
 /** Returns the cost that EXPLAIN shows. */
 export function shownCost(plan: PhysicalPlan): number {
   return planned.of(plan).total * MYSQL_UNITS;
-}
-
-/** All parts of a unique key are given, so that each of its ranges holds one pair at most. NULL is not unique. */
-export function hasWholeKeys({ table, index, ranges }: PhysicalScan): boolean {
-  const parts = keyParts(table, index);
-  if (parts.length === 0 || ranges.points.length < parts.length || index?.unique === false) return false;
-  return ranges.points.every(({ nullSafe }) => !nullSafe) && parts.every(({ prefix }) => !prefix);
 }

@@ -21,6 +21,7 @@ import {
   type PhysicalReader,
   type PhysicalScan,
 } from '../plan/physical-plan.ts';
+import { hasWholeKeys } from './access-path.ts';
 import type { OptimizerContext } from './optimizer-context.ts';
 import { splitAggregation } from './partial-aggregation.ts';
 import { handleColumn, isForIndex, isLookup, lookupReader, withConditions, withLimit } from './push-down-lookup.ts';
@@ -97,11 +98,12 @@ class PushDown {
   }
 
   /**
-   * Converts a scan to a reader if possible. Not pushed down are locking scans, which read rows one by one, indexes
-   * with descending parts, which tipb does not support, and index lookups in tables with a common handle or partitions.
+   * Converts a scan to a reader if possible. Not pushed down are lists of whole keys, which are batch gets, locking
+   * scans, indexes with descending parts, which tipb does not support, and index lookups in tables with a common handle
+   * or partitions.
    */
   #scan(plan: PhysicalScan): PhysicalPlan {
-    if (findsRecords(plan)) return plan;
+    if (findsRecords(plan) || (plan.givenBy === undefined && hasWholeKeys(plan))) return plan;
     if (plan.lock !== undefined || plan.index?.columns.some((part) => part.descending) === true) return plan;
     const isLookup = plan.index !== undefined && !plan.covering;
     if (isLookup && (plan.table.isCommonHandle || plan.table.partitioning !== undefined)) return plan;

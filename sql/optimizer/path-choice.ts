@@ -1,0 +1,66 @@
+/**
+ * Chooses among the access paths of a table. Costs come from statistics, which may be stale, so a path whose worst case
+ * is bounded is preferred to a cheaper one in three cases: a list of whole unique keys, an index condition of a
+ * statement that locks what it scans, and an index that both narrows the rows and orders them for a LIMIT.
+ */
+
+import { isRestricted } from '../plan/key-ranges.ts';
+import type { DataSource, SortItem } from '../plan/logical-plan.ts';
+import { findsRecords } from '../plan/physical-plan.ts';
+import { type AccessPath, accessPaths, providesOrder } from './access-path.ts';
+
+/** A longer list of keys competes with the other paths by cost. */
+const MAX_PREFERRED_KEYS = 4096;
+/** Up to this size, a statement that locks rows prefers every index range to a full scan. */
+const SMALL_TABLE_ROWS = 1000;
+
+/** Returns the best path for reading all rows that match, in any order. */
+export function choosePath(source: DataSource): AccessPath {
+  return cheapest(preferredPaths(source)) as AccessPath;
+}
+
+/**
+ * Returns the best path that delivers `order`, or undefined if there is none. `isLimited` means that only the first
+ * rows are consumed.
+ */
+export function chooseOrderedPath(
+  source: DataSource,
+  order: readonly SortItem[],
+  isLimited: boolean,
+): AccessPath | undefined {
+  const candidates = isLimited && !prefersAnyRange(source) ? withKeyLists(accessPaths(source)) : preferredPaths(source);
+  const ordered = candidates.filter((path) => providesOrder(source, path, order) !== undefined);
+  // In the same order, a range reaches the last wanted row no later than a full scan does.
+  return cheapest(isLimited ? preferring(ordered, isNarrowed) : ordered);
+}
+
+/** Returns whether the path reads only a part of the table. */
+export function isNarrowed(path: AccessPath): boolean {
+  return isRestricted(path.ranges) || findsRecords(path) || path.search !== undefined;
+}
+
+export function cheapest(paths: readonly AccessPath[]): AccessPath | undefined {
+  return paths.length === 0 ? undefined : paths.reduce((best, next) => (next.cost < best.cost ? next : best));
+}
+
+/** Returns the paths that may be chosen for reading all rows that match. */
+export function preferredPaths(source: DataSource): readonly AccessPath[] {
+  const paths = withKeyLists(accessPaths(source));
+  if (source.lock === undefined) return paths;
+  const avoidsScan = source.figures.rows <= SMALL_TABLE_ROWS || paths.some(({ ranges }) => ranges.points.length > 0);
+  return avoidsScan ? preferring(paths, isNarrowed) : paths;
+}
+
+/** SKIP LOCKED is exempt, because a sort would lock the rows that other sessions are meant to get. */
+function prefersAnyRange({ lock, figures }: DataSource): boolean {
+  return lock !== undefined && lock.wait !== 'skip-locked' && figures.rows <= SMALL_TABLE_ROWS;
+}
+
+function withKeyLists(paths: readonly AccessPath[]): readonly AccessPath[] {
+  return preferring(paths, ({ listedKeys }) => listedKeys !== undefined && listedKeys <= MAX_PREFERRED_KEYS);
+}
+
+/** Returns the paths that pass the test, or all of them if none does. */
+function preferring(paths: readonly AccessPath[], test: (path: AccessPath) => boolean): readonly AccessPath[] {
+  return paths.some(test) ? paths.filter(test) : paths;
+}
