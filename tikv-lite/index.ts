@@ -26,6 +26,8 @@ export {
   type LockResult,
   MAX_REMOTE_VALUE_BYTES,
   PACKED_PAIRS,
+  type PreparedLocks,
+  type PreparedTransactions,
   type Reader,
   type ReadOptions,
   type ReplicaRead,

@@ -21,14 +21,17 @@ import { destroyRange } from './destroy-range.ts';
 import { GarbageCollector, type GcOptions, type SafePointAuthority } from './garbage-collector.ts';
 import { HeartBeats } from './heart-beats.ts';
 import { LockResolver } from './lock-resolver.ts';
+import { ClientPreparedTransactions } from './prepared-transactions.ts';
 import type { RegionRouter } from './region-router.ts';
 import { readRetention } from './retention.ts';
 import { RetryBudget } from './retry-budget.ts';
 import { SafePointLease } from './safe-point-lease.ts';
 import { type IsWanted, settleLocksIn } from './settle-locks.ts';
 import { getLatestSlowly, SnapshotReader } from './snapshot.ts';
-import type { BulkWrite, BulkWriteOptions } from './storage.ts';
 import {
+  type BulkWrite,
+  type BulkWriteOptions,
+  type PreparedTransactions,
   type ReadOptions,
   type Snapshot,
   type Storage,
@@ -52,12 +55,15 @@ export interface ClientParts {
   readonly garbage?: SafePointLease | undefined;
   /** See `StoreClient.tellAlive`. */
   readonly tellAlive?: (() => boolean) | undefined;
+  /** See `PreparedTransactions.isSupported`. The default is true. */
+  readonly keepsPreparedLocks?: (() => ValueOrPromise<boolean>) | undefined;
 }
 
 export class ClientStorage implements Storage {
   readonly #context: ClientContext;
   readonly #garbage: SafePointLease;
   readonly garbage: GarbageCollector;
+  readonly prepared: PreparedTransactions;
   #isClosed = false;
 
   constructor(parts: ClientParts) {
@@ -90,7 +96,9 @@ export class ClientStorage implements Storage {
       bound: garbage,
       active: this.#context.active,
       retention: () => readRetention(this, gc),
+      passesPrepared: !isTikv,
     });
+    this.prepared = new ClientPreparedTransactions(this.#context, parts.keepsPreparedLocks ?? (() => true));
   }
 
   get isTikv(): boolean {

@@ -11,6 +11,7 @@ import { NearStores } from './near-stores.ts';
 import { ReaderBarrier } from './reader-barrier.ts';
 import { RegionCache } from './region-cache.ts';
 import { SafePointLease } from './safe-point-lease.ts';
+import { KEEPS_PREPARED_LOCKS, StoreFeatures } from './store-features.ts';
 
 export interface ClusterStorageOptions {
   readonly pd: PdClient;
@@ -78,6 +79,7 @@ export class ClusterStorage extends ClientStorage {
       gcSafePoint: async () => (await pd.getGcState()).gcSafePoint,
       graceMs: safePointTimes.graceMs,
     };
+    const features = new StoreFeatures(pd);
     super({
       router: regions,
       isTikv: options.isTikv,
@@ -89,6 +91,7 @@ export class ClusterStorage extends ClientStorage {
       authority,
       garbage,
       tellAlive: () => options.stores.tellAlive?.() === true,
+      keepsPreparedLocks: () => options.isTikv === true || features.allHave(KEEPS_PREPARED_LOCKS),
     });
     this.regions = regions;
     this.#near = near;

@@ -15,6 +15,7 @@ import { isPromise, type Key, MAX_TS, NO_TS, type Ts, type ValueOrPromise, yield
 import type { CommitRequest } from '../mvcc/commands/commit.ts';
 import type { Mutation, PrewriteRequest } from '../mvcc/commands/prewrite.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
+import { NEVER_EXPIRES } from '../mvcc/lock.ts';
 import type { Done, PrewriteReply, RegionService } from '../txn/region-service.ts';
 import {
   type BackOff,
@@ -27,8 +28,9 @@ import { isRetryable, keyFailure, mayHaveRun, regionFailure, waitAfter } from '.
 import { ageMsOf, type HeartBeatSender, keepAlive, MANAGED_TTL_MS } from './heart-beats.ts';
 import { MAX_NEW_KEYS } from './membuffer.ts';
 import { lockingKeys, type ManyMutations, manyMutationsOf, mutationsOf, type Writes } from './mutations.ts';
+import { lockedRanges } from './prepared-transactions.ts';
 import { forEachRegion, inKeyBatches, inParallel, runYielding } from './region-groups.ts';
-import { type CommitBound, MAX_REMOTE_VALUE_BYTES, TransactionError } from './storage.ts';
+import { type CommitBound, MAX_REMOTE_VALUE_BYTES, type PreparedLocks, TransactionError } from './storage.ts';
 
 export interface Committing extends Writes {
   readonly startTs: Ts;
@@ -46,6 +48,8 @@ export interface Committing extends Writes {
    * theirs.
    */
   readonly sharesKeys?: boolean | undefined;
+  /** The transaction is only prewritten, and its primary lock never expires. */
+  readonly isPrepared?: boolean | undefined;
   /** Throws to interrupt a large commit, which is rolled back if it is not yet decided. */
   readonly checkInterrupted?: (() => void) | undefined;
 }
@@ -113,17 +117,34 @@ export function commitTransaction(
 }
 
 async function commitInPieces(context: ClientContext, committing: Committing): Promise<{ readonly commitTs: Ts }> {
+  const mutations = await sortMutations(context, committing);
+  if (committing.writesNewKeys) return commitNewKeys(context, committing, mutations);
+  return new Committer(context, committing, mutations).run();
+}
+
+/** See `Transaction.prepare`. */
+export async function prepareTransaction(
+  context: ClientContext,
+  committing: Committing,
+  record: (locks: PreparedLocks) => Promise<void>,
+): Promise<void> {
+  const { buffer, locked } = committing;
+  const isLarge = buffer.packed !== undefined || buffer.size + (locked?.size ?? 0) > FEW_KEYS;
+  const mutations = isLarge ? await sortMutations(context, committing) : mutationsOf(committing);
+  if (mutations.length > 0) await new Committer(context, committing, mutations).prepare(record);
+}
+
+/** Sorts the keys of a large transaction. If that is interrupted, the transaction is rolled back. */
+function sortMutations(context: ClientContext, committing: Committing): Promise<ManyMutations> {
   const yieldPoint = async (): Promise<void> => {
     await yieldNow(context.timers);
     committing.checkInterrupted?.();
   };
-  const mutations = await manyMutationsOf(committing, yieldPoint).catch(async (error: unknown) => {
+  return manyMutationsOf(committing, yieldPoint).catch(async (error: unknown) => {
     committing.buffer.release();
     await context.background.run(() => unlock(context, committing, newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS)));
     throw error;
   });
-  if (committing.writesNewKeys) return commitNewKeys(context, committing, mutations);
-  return new Committer(context, committing, mutations).run();
 }
 
 /**
@@ -182,10 +203,8 @@ class Committer implements HeartBeatSender {
 
   run(): ValueOrPromise<Committed> {
     const { sizeBytes, buffer, hasUnlockedInserts, sharesKeys } = this.#committing;
-    const maxBytes = this.#context.router.isRemote ? MAX_REMOTE_VALUE_BYTES : MAX_LOCAL_VALUE_BYTES;
-    const tooLong = buffer.keyOfValueAbove(maxBytes);
-    if (tooLong !== undefined)
-      return this.#giveUp(new TransactionError('too-large', `a value may have at most ${maxBytes} bytes`, tooLong));
+    const tooLarge = this.#valueTooLarge();
+    if (tooLarge !== undefined) return this.#giveUp(tooLarge);
     const few = this.#few;
     const bytes = hasUnlockedInserts === true ? buffer.contentBytes : sizeBytes;
     if (few === undefined || bytes > ONE_PC_MAX_BYTES) return this.#runInBatches();
@@ -197,6 +216,27 @@ class Committer implements HeartBeatSender {
       (first) => this.#runFrom(first, few),
       (error: unknown) => this.#giveUp(error),
     );
+  }
+
+  #valueTooLarge(): TransactionError | undefined {
+    const maxBytes = this.#context.router.isRemote ? MAX_REMOTE_VALUE_BYTES : MAX_LOCAL_VALUE_BYTES;
+    const key = this.#committing.buffer.keyOfValueAbove(maxBytes);
+    if (key === undefined) return undefined;
+    return new TransactionError('too-large', `a value may have at most ${maxBytes} bytes`, key);
+  }
+
+  /** Runs the prewrite of a two-phase commit, and stops there. */
+  async prepare(record: (locks: PreparedLocks) => Promise<void>): Promise<void> {
+    const mutations = this.#few ?? this.#many!;
+    try {
+      const tooLarge = this.#valueTooLarge();
+      if (tooLarge !== undefined) throw tooLarge;
+      const ranges = await lockedRanges(this.#context, mutations);
+      await record({ startTs: this.#committing.startTs, primary: this.#primary, keyCount: mutations.length, ranges });
+      await this.#prewritePieces({ isAsync: false, minCommitTs: NO_TS });
+    } catch (error) {
+      await this.#giveUp(regionFailure(error));
+    }
   }
 
   #runFrom(first: RegionService, few: readonly Mutation[]): ValueOrPromise<Committed> {
@@ -558,7 +598,7 @@ class Committer implements HeartBeatSender {
       mutations,
       primary: this.#primary,
       startTs,
-      lockTtlMs: this.#lockTtlMs(),
+      lockTtlMs: this.#lockTtlMs(mutations),
       forUpdateTs: isPessimistic ? forUpdateTs : NO_TS,
       txnSize: this.#few?.length ?? this.#many!.length,
       minCommitTs: mode.minCommitTs === NO_TS ? leastCommitTs(this.#committing) : mode.minCommitTs,
@@ -570,8 +610,9 @@ class Committer implements HeartBeatSender {
     };
   }
 
-  #lockTtlMs(): number {
-    const { isPessimistic, sizeBytes } = this.#committing;
+  #lockTtlMs(mutations: readonly Mutation[]): number {
+    const { isPessimistic, sizeBytes, isPrepared } = this.#committing;
+    if (isPrepared === true && mutations.some(({ key }) => key === this.#primary)) return NEVER_EXPIRES;
     const ageMs = ageMsOf(this.#context, this.#committing);
     if (isPessimistic) return MANAGED_TTL_MS + ageMs;
     const bySize = Math.round(TTL_PER_ROOT_MIB_MS * Math.sqrt(sizeBytes / MIB));

@@ -9,7 +9,8 @@
  *   barriers (service safe points) of all other processes.
  * - Reads below the safe point are rejected from then on. In a cluster, the round waits until every gateway knows the
  *   new value.
- * - It resolves all locks that are older than the safe point.
+ * - It resolves all locks that are older than the safe point. A prepared transaction keeps its locks, and is made to
+ *   commit above the safe point. It reads nothing more, so it needs no old versions. On TiKV, the round stops instead.
  * - A single-process server then removes the old versions itself. In a cluster, the round advances PD's GC safe point,
  *   and the stores remove them.
  */
@@ -72,6 +73,7 @@ export class GarbageCollector implements GarbageCollection {
   readonly #active: ActiveReads;
   readonly #options: GcOptions | undefined;
   readonly #retention: () => Promise<Retention>;
+  readonly #passesPrepared: boolean;
   readonly #listeners = new Set<(safePoint: Ts) => Promise<void>>();
   /** In a single process, all locks below this timestamp are resolved. */
   #collectedTs: Ts = NO_TS;
@@ -92,7 +94,10 @@ export class GarbageCollector implements GarbageCollection {
     readonly bound: SafePointLease;
     readonly active: ActiveReads;
     readonly retention: () => Promise<Retention>;
+    /** The stores allow the locks of prepared transactions to remain below the safe point. */
+    readonly passesPrepared: boolean;
   }) {
+    this.#passesPrepared = parts.passesPrepared;
     this.#router = parts.router;
     this.#authority = parts.authority;
     this.#resolver = parts.resolver;
@@ -186,7 +191,8 @@ export class GarbageCollector implements GarbageCollection {
    * another is committed.
    */
   #settleAll(safePoint: Ts): Promise<boolean> {
-    return this.#forEachRegion((region) => settleLocks(region, this.#resolver, safePoint));
+    const choice = { passesPrepared: this.#passesPrepared };
+    return this.#forEachRegion((region) => settleLocks(region, this.#resolver, safePoint, choice));
   }
 
   /** Visits all regions and skips any that stays unavailable. Returns false if one was skipped or `work` failed. */

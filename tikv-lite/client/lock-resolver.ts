@@ -12,7 +12,6 @@ import {
   LruCache,
   MAX_TS,
   NO_TS,
-  physicalMsOf,
   type Random,
   type Timers,
   type Ts,
@@ -20,7 +19,7 @@ import {
 } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
 import type { TxnStatus } from '../mvcc/commands/check-txn-status.ts';
-import type { LockInfo } from '../mvcc/lock.ts';
+import { isExpired, type LockInfo, NEVER_EXPIRES } from '../mvcc/lock.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { BackOff } from './back-off.ts';
 import { isRetryable, keyFailure, mayTryAgain, regionFailure } from './failures.ts';
@@ -51,6 +50,7 @@ export class LockResolver {
   readonly #timers: Timers;
   readonly #random: Random | undefined;
   readonly #decided = new LruCache<Ts, Decision>(MAX_REMEMBERED);
+  readonly #prepared = new LruCache<Ts, true>(MAX_REMEMBERED);
 
   constructor(parts: {
     readonly router: RegionRouter;
@@ -72,6 +72,11 @@ export class LockResolver {
       if (isRetryable(error)) return 'wait';
       throw regionFailure(error);
     }
+  }
+
+  /** Returns whether a recent call of `resolve` found that the transaction is prepared, so that it may last for days. */
+  isPrepared(startTs: Ts): boolean {
+    return this.#prepared.get(startTs) === true;
   }
 
   async #resolve(lock: LockInfo, callerTs: Ts): Promise<Resolution> {
@@ -119,6 +124,7 @@ export class LockResolver {
         await this.#dropPessimistic(lock);
         return 'resolved';
       case 'alive': {
+        if (status.lock.ttlMs >= NEVER_EXPIRES) this.#prepared.set(lock.startTs, true);
         if (status.lock.secondaries !== undefined) {
           if (!isExpired(status.lock, currentTs)) return 'wait';
           return this.#decideAsyncCommit(lock, status.lock, callerTs);
@@ -213,8 +219,4 @@ export class LockResolver {
   #remember(startTs: Ts, commitTs: Ts): void {
     this.#decided.set(startTs, { commitTs });
   }
-}
-
-function isExpired(lock: LockInfo, currentTs: Ts): boolean {
-  return physicalMsOf(lock.startTs) + lock.ttlMs < physicalMsOf(currentTs);
 }

@@ -3,9 +3,10 @@
  * would keep the GC safe point and the resolved ts of change feeds from advancing.
  */
 
-import { type Key, type KeyRange, NO_TS, nextKey, type Ts } from '../../base/index.ts';
+import { earlierTs, type Key, type KeyRange, NO_TS, nextKey, type Ts } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
 import { clip } from '../kv/key-tree.ts';
+import { MANY_LOCKS } from '../mvcc/lock.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { isRetryable } from './failures.ts';
@@ -13,6 +14,8 @@ import { CLEARED_TOGETHER, LITE_TXN_KEYS, type LockResolver } from './lock-resol
 import type { RegionRouter } from './region-router.ts';
 
 const LOCKS_PER_PAGE = CLEARED_TOGETHER;
+/** Transactions of at least this age are pushed together with a prepared one. */
+const LASTING_MS = 500;
 
 interface Push {
   readonly above: Ts;
@@ -28,6 +31,8 @@ interface Choice {
   readonly within?: KeyRange;
   readonly push?: Push;
   readonly only?: Ts;
+  /** Prepared transactions do not block the scan. They are made to commit above `upTo`. */
+  readonly passesPrepared?: boolean;
   readonly isWanted?: IsWanted | undefined;
 }
 
@@ -46,7 +51,7 @@ export async function settleLocks(
   region: RegionService,
   resolver: LockResolver,
   upTo: Ts,
-  { within = region.range, push, only, isWanted }: Choice = {},
+  { within = region.range, push, only, passesPrepared = false, isWanted }: Choice = {},
 ): Promise<boolean> {
   let range = within;
   for (;;) {
@@ -56,11 +61,16 @@ export async function settleLocks(
     for (const lock of locks) {
       if (lock.kind === 'pessimistic' || cleared.has(lock.startTs)) continue;
       const resolution = await resolver.resolve(lock, push?.above ?? NO_TS);
+      const isPrepared = resolution !== 'resolved' && resolver.isPrepared(lock.startTs);
+      if (passesPrepared && isPrepared && (await resolver.resolve(lock, upTo)) === 'bypass') {
+        cleared.add(lock.startTs);
+        continue;
+      }
       if (resolution === 'wait') return false;
       if (resolution === 'bypass' && push !== undefined) {
         push.transactions.push({ startTs: lock.startTs, minCommitTs: (push.above + 1n) as Ts });
         cleared.add(lock.startTs);
-        if (lock.txnSize >= LITE_TXN_KEYS) return false;
+        if (lock.txnSize >= (isPrepared ? MANY_LOCKS : LITE_TXN_KEYS)) return false;
       } else if (lock.txnSize >= LITE_TXN_KEYS) cleared.add(lock.startTs);
     }
     const last = locks[LOCKS_PER_PAGE - 1];
@@ -79,12 +89,18 @@ export async function settleLocksIn(
   isWanted?: IsWanted,
 ): Promise<readonly PushedTransaction[]> {
   const push = { above: await oracle.getTs(), transactions: [] };
+  // Prepared transactions can pile up, and pushing only one in each call would delay a change feed for each of them.
+  const lasting = resolver.isPrepared(upTo) ? earlierTs(push.above, LASTING_MS) : upTo;
   for (let start: Key | undefined = range.start; start !== undefined; ) {
     const region = await router.locate(start);
     const part = clip({ start, end: range.end }, region.range);
     try {
       // The locks of the transaction at `upTo` may come after those of a large transaction.
-      const isDone = await settleLocks(region, resolver, upTo, { within: part, push, isWanted });
+      const isDone = await settleLocks(region, resolver, lasting > upTo ? lasting : upTo, {
+        within: part,
+        push,
+        isWanted,
+      });
       if (!isDone) await settleLocks(region, resolver, upTo, { within: part, push, only: upTo, isWanted });
     } catch (error) {
       if (!isRetryable(error)) throw error;

@@ -384,12 +384,15 @@ export function getLatestSlowly(
   first: FirstTry<Uint8Array | undefined | LockedRead> | undefined,
   checkInterrupted: (() => void) | undefined,
 ): Promise<Uint8Array | undefined> {
+  let snapshot: SnapshotReader | undefined;
   const read: PatientRead<Uint8Array | undefined> = {
     locate: () => context.router.locate(key),
-    attempt: (region) => region.getLatest(key),
+    attempt: (region) => (snapshot === undefined ? region.getLatest(key) : snapshot.get(key)),
     settleLock: async (locked, backOff) => {
-      const resolution = await context.resolver.resolve(locked.lock, MAX_TS);
-      if (resolution !== 'resolved') await backOff.wait('lock', 'a lock');
+      if ((await context.resolver.resolve(locked.lock, MAX_TS)) === 'resolved') return;
+      // A prepared transaction may keep its lock for days, and only a read with a timestamp can bypass it.
+      if (!context.resolver.isPrepared(locked.lock.startTs)) return backOff.wait('lock', 'a lock');
+      snapshot = new SnapshotReader(context, await context.oracle.getTs(), checkInterrupted);
     },
     checkInterrupted,
   };

@@ -23,6 +23,8 @@ export interface Storage {
   readonly pushesDown?: boolean;
   /** Absent where nothing is collected, as in the storage of temporary tables. */
   readonly garbage?: GarbageCollection | undefined;
+  /** Absent where transactions cannot be prepared, as in the storage of temporary tables. */
+  readonly prepared?: PreparedTransactions | undefined;
   /** Returns a fresh timestamp from PD. Throws TransactionError 'unavailable'. */
   currentTs(): ValueOrPromise<Ts>;
   /**
@@ -54,6 +56,30 @@ export interface GarbageCollection {
   afterRound(listener: (safePoint: Ts) => Promise<void>): () => void;
   /** Returns the GC safe point as it is now. A read at or above it that has ended before the call was complete. */
   safePoint(): Promise<Ts>;
+}
+
+/** What any process needs in order to finish a prepared transaction. */
+export interface PreparedLocks {
+  readonly startTs: Ts;
+  readonly primary: Key;
+  readonly keyCount: number;
+  /** The ranges that contain all its locks. */
+  readonly ranges: readonly KeyRange[];
+}
+
+/** Finishes transactions after `Transaction.prepare`. Every call is idempotent, and throws TransactionError. */
+export interface PreparedTransactions {
+  /** Returns false while a store of an earlier version could roll a prepared transaction back. */
+  isSupported(): ValueOrPromise<boolean>;
+  /**
+   * Commits the primary key. `lastWrite` becomes part of the transaction, and must be the same in every call. Returns
+   * the commit_ts, or NO_TS if the transaction was rolled back or its commit has been garbage-collected.
+   */
+  commit(locks: PreparedLocks, lastWrite?: KvPair): Promise<Ts>;
+  /** Rolls back the primary key, also if the prewrite is not complete. */
+  rollBack(locks: PreparedLocks): Promise<void>;
+  /** Resolves the remaining locks in the ranges, after `commit` or, with NO_TS, after `rollBack`. */
+  release(locks: PreparedLocks, commitTs: Ts): Promise<void>;
 }
 
 export type BulkWriteOptions = Pick<TransactionOptions, 'commitBound' | 'writesNewKeys'>;
@@ -310,6 +336,14 @@ export interface Transaction extends Reader {
 
   /** Resolves when the transaction is durable. Throws TransactionError. */
   commit(): ValueOrPromise<{ readonly commitTs: Ts }>;
+  /**
+   * Runs the first phase of a commit, and leaves locks that never expire. It first calls `record`, which must store
+   * its argument durably, unless there is nothing to lock. From then on only `Storage.prepared` ends the transaction,
+   * and it must roll it back if this call throws. `writes` still works afterwards. Absent if `Storage.prepared` is.
+   */
+  prepare?(record: (locks: PreparedLocks) => Promise<void>): Promise<void>;
+  /** Frees what this process holds for a prepared transaction, after any process has finished it or at shutdown. */
+  endPrepared?(isCommitted: boolean): void;
   /** Releases all locks; safe to call at any time, more than once. */
   rollback(): ValueOrPromise<void>;
 }

@@ -21,7 +21,7 @@ import { MAX_STATEMENT_ORDER, nextStatement, type StatementOrder, sessionKindOf 
 import type { Done, PessimisticLockReply, RecordCount, RegionService } from '../txn/region-service.ts';
 import { MAX_CLEAN_UP_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, contextForReads, newBackOff } from './client-context.ts';
-import { commitTransaction } from './committer.ts';
+import { type Committing, commitTransaction, prepareTransaction } from './committer.ts';
 import { isRetryable, keyFailure, keyOf, mayHaveRun, regionFailure, waitAfter } from './failures.ts';
 import { ageMsOf, type HeartBeats, keepAlive, MANAGED_TTL_MS } from './heart-beats.ts';
 import { lockBatchAt } from './lock-batch.ts';
@@ -34,6 +34,7 @@ import {
   type EarlierWrite,
   type LockOptions,
   type LockResult,
+  type PreparedLocks,
   type Reader,
   type Scanner,
   type ScanOptions,
@@ -536,7 +537,36 @@ export class ClientTransaction implements Transaction {
     this.#isFinished = true;
     this.#behind = NOBODY;
     this.#release();
-    const done = commitTransaction(this.#context, {
+    const done = commitTransaction(this.#context, this.#committing());
+    this.#leaveHeartBeats(done);
+    return done;
+  }
+
+  async prepare(record: (locks: PreparedLocks) => Promise<void>): Promise<void> {
+    this.#checkActive();
+    this.#isFinished = true;
+    this.#release();
+    try {
+      await prepareTransaction(this.#context, { ...this.#committing(), isPrepared: true }, record);
+    } catch (error) {
+      this.#leavePrepared();
+      throw error;
+    }
+  }
+
+  endPrepared(): void {
+    this.#leavePrepared();
+    this.#buffer.clear();
+    this.#locked = undefined;
+  }
+
+  /** Called when a prepare has failed or the prepared transaction has ended. Its heartbeats continue until then. */
+  #leavePrepared(): void {
+    this.#heartBeats.delete(this);
+  }
+
+  #committing(): Committing {
+    return {
       startTs: this.startTs,
       startedMs: this.startedMs,
       isPessimistic: this.mode === 'pessimistic',
@@ -550,9 +580,7 @@ export class ClientTransaction implements Transaction {
       hasUnlockedInserts: this.#hasUnlockedInserts,
       sharesKeys: this.#sharesKeys,
       checkInterrupted: this.#checkInterrupted,
-    });
-    this.#leaveHeartBeats(done);
-    return done;
+    };
   }
 
   rollback(): ValueOrPromise<void> {

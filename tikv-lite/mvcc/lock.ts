@@ -8,7 +8,7 @@
  * only if they must survive a leader transfer.
  */
 
-import { assert, defined, type Key, NO_TS, partOf, type Ts, writeBinary } from '../../base/index.ts';
+import { assert, defined, type Key, NO_TS, partOf, physicalMsOf, type Ts, writeBinary } from '../../base/index.ts';
 import { sharedAllocator } from '../kv/record-allocator.ts';
 import { readTs, readUint32, writeTs, writeUint32 } from './timestamp.ts';
 import { readOrder } from './version.ts';
@@ -75,6 +75,14 @@ export function isOfLargeTransaction(lock: Lock, manyLocks = MANY_LOCKS): boolea
 export function hasManyKeys(record: Uint8Array): boolean {
   const isPrewrite = KINDS[record[0]!] !== 'pessimistic' && (record[1]! & ASYNC_COMMIT) === 0;
   return isPrewrite && readUint32(record, 30) > MANY_LOCKS && readUint32(record, 34) === 0;
+}
+
+/** The TTL of the primary lock of a prepared transaction, which only an explicit commit or rollback removes. */
+export const NEVER_EXPIRES = 0xffff_ffff;
+
+/** Returns whether the lock has outlived its TTL as of `currentTs`. A lock is alive in its last millisecond. */
+export function isExpired({ startTs, ttlMs }: Pick<Lock, 'startTs' | 'ttlMs'>, currentTs: Ts): boolean {
+  return ttlMs < NEVER_EXPIRES && physicalMsOf(startTs) + ttlMs < physicalMsOf(currentTs);
 }
 
 export function usesAsyncCommit(lock: Lock): boolean {

@@ -18,6 +18,7 @@ import {
   type Ts,
 } from '../../base/index.ts';
 import type { PdClient, StoreDescriptor } from '../../pd/index.ts';
+import { withFeatureLevel } from '../client/store-features.ts';
 import { RegionFeeds } from '../feed/region-feeds.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import type { RaftLog, RaftLogOptions } from '../raftstore/log/raft-log.ts';
@@ -188,7 +189,7 @@ export function descriptorOf(
     address: options.address,
     statusAddress: options.statusAddress ?? '',
     state: 'up',
-    version: TIKV_VERSION,
+    version: withFeatureLevel(TIKV_VERSION),
     labels: options.labels ?? [],
     startedAtMs: clock.nowMs(),
     lastHeartbeatMs: 0,

@@ -3,10 +3,10 @@
 import { type Key, MAX_TS, NO_TS, physicalMsOf, type Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
 import type { KeyError } from '../key-error.ts';
-import { type Lock, type LockInfo, lockInfo, usesAsyncCommit } from '../lock.ts';
+import { isExpired, type Lock, type LockInfo, lockInfo, NEVER_EXPIRES, usesAsyncCommit } from '../lock.ts';
 import type { MaxTs } from '../max-ts.ts';
 import type { MvccReader } from '../reader.ts';
-import { isExpired, rollbackLock } from './rollback.ts';
+import { rollbackLock } from './rollback.ts';
 
 export interface CheckTxnStatusRequest {
   readonly primary: Key;
@@ -76,7 +76,9 @@ function presentLock(
       return decided(changes, record);
     }
   }
-  if (request.isAbandoned !== true && !isExpired(lock, currentTs)) return push(reader, changes, request, lock);
+  // A prepared transaction outlives its client.
+  const isAbandoned = request.isAbandoned === true && lock.ttlMs !== NEVER_EXPIRES;
+  if (!isAbandoned && !isExpired(lock, currentTs)) return push(reader, changes, request, lock);
   if (lock.kind === 'pessimistic' && request.resolvingPessimisticLock) {
     changes.removeLock(key, lock);
     return decided(changes, { kind: 'nothing', action: 'ttl-expire-pessimistic-rollback' });

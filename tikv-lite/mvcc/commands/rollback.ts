@@ -7,16 +7,11 @@
  * need not record them.
  */
 
-import { assert, type Key, NO_TS, physicalMsOf, type Ts } from '../../../base/index.ts';
+import { assert, type Key, NO_TS, type Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
-import { type Lock, lockInfo } from '../lock.ts';
+import { isExpired, type Lock, lockInfo } from '../lock.ts';
 import type { MvccReader } from '../reader.ts';
 import type { CommandResult } from './commit.ts';
-
-/** Whether the lock outlived its TTL as of `currentTs`; a lock is alive in its last millisecond. */
-export function isExpired(lock: Lock, currentTs: Ts): boolean {
-  return physicalMsOf(lock.startTs) + lock.ttlMs < physicalMsOf(currentTs);
-}
 
 /** `currentTs` 0 rolls back whatever the TTL says. Fails with 'committed' or 'key-is-locked' (still alive). */
 export function cleanup(

@@ -24,6 +24,11 @@ export function atMostUint32(value: bigint): number {
   return Number(value < MAX_UINT32 ? value : MAX_UINT32);
 }
 
+/** The inverse of `atMostUint32` for a TTL. TiKV adds it to a time in 64 bits, so it must stay below 2^64 - 1. */
+export function ttlToProto(ttlMs: number): bigint {
+  return BigInt(ttlMs) === MAX_UINT32 ? 2n ** 62n : BigInt(ttlMs);
+}
+
 /** A range as requests carry it: an empty end is the end of the key space. */
 export function rangeOf(start: Uint8Array, end: Uint8Array): KeyRange {
   return { start: keyFromBytes(start), end: end.length === 0 ? undefined : keyFromBytes(end) };

@@ -6,7 +6,7 @@ import type { FlushRequest } from '../../mvcc/commands/flush.ts';
 import type { Mutation, PessimisticAction, PrewriteRequest } from '../../mvcc/commands/prewrite.ts';
 import type { MutationOp } from '../../mvcc/lock.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
-import { atMostUint32, contextToProto, keysFromBytes, NO_BYTES, ownBytes } from './basics.ts';
+import { atMostUint32, contextToProto, keysFromBytes, NO_BYTES, ownBytes, ttlToProto } from './basics.ts';
 
 const OPS: Readonly<Record<MutationOp, kvrpcpb.Op>> = {
   put: kvrpcpb.Op.Put,
@@ -86,7 +86,7 @@ export function flushToProto(context: RequestContext, request: FlushRequest): kv
     startTs: request.startTs,
     minCommitTs: request.startTs + 1n,
     generation: BigInt(request.generation),
-    lockTtl: BigInt(request.lockTtlMs),
+    lockTtl: ttlToProto(request.lockTtlMs),
     assertionLevel: LEVELS.indexOf(request.assertionLevel) as kvrpcpb.AssertionLevel,
   };
 }
@@ -102,7 +102,7 @@ export function prewriteToProto(context: RequestContext, request: PrewriteReques
     mutations: mutations.map(mutationToProto),
     primaryLock: keyToBytes(request.primary),
     startVersion: request.startTs,
-    lockTtl: BigInt(request.lockTtlMs),
+    lockTtl: ttlToProto(request.lockTtlMs),
     skipConstraintCheck: request.skipConstraintCheck === true,
     pessimisticActions: request.forUpdateTs === 0n ? [] : mutations.map(actionToProto),
     txnSize: BigInt(request.txnSize),

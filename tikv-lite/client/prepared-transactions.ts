@@ -1,0 +1,177 @@
+/**
+ * Finishes prepared transactions, for XA. A prepared transaction has prewritten all its keys, and its primary lock
+ * never expires, so lock resolution leaves it alone. Readers push its min_commit_ts and bypass its locks.
+ *
+ * Any process that has its `PreparedLocks` can finish it. The caller must record the decision first, and may then
+ * repeat every call here, also from several processes at once. Only TiKV's ordinary commands are used.
+ */
+
+import {
+  type Key,
+  type KeyRange,
+  type KvPair,
+  NO_TS,
+  nextKey,
+  prefixRange,
+  type Ts,
+  type ValueOrPromise,
+  yieldNow,
+} from '../../base/index.ts';
+import type { Mutation } from '../mvcc/commands/prewrite.ts';
+import type { RegionService } from '../txn/region-service.ts';
+import { MAX_COMMIT_BACK_OFF_MS } from './back-off.ts';
+import { type ClientContext, newBackOff } from './client-context.ts';
+import { isRetryable, keyFailure, regionFailure, waitAfter } from './failures.ts';
+import { MANAGED_TTL_MS } from './heart-beats.ts';
+import { CLEARED_TOGETHER } from './lock-resolver.ts';
+import { lockingKeys, type ManyMutations } from './mutations.ts';
+import type { PreparedLocks, PreparedTransactions } from './storage.ts';
+
+/** Keys that share this many bytes get one range. It is the prefix of a table's rows, or of its indexes. */
+const GROUP_BYTES = 11;
+/** The bounds of a range are cut to this length. */
+const BOUND_BYTES = 40;
+/** The last range is extended instead of adding more. */
+const MAX_RANGES = 256;
+const KEYS_PER_SLICE = 4096;
+
+/** Returns a few short ranges that cover all keys of the sorted mutations. */
+export async function lockedRanges(
+  { timers }: ClientContext,
+  mutations: readonly Mutation[] | ManyMutations,
+): Promise<readonly KeyRange[]> {
+  const spans: { readonly first: Key; last: Key }[] = [];
+  for (let at = 0; at < mutations.length; at += KEYS_PER_SLICE) {
+    if (at > 0) await yieldNow(timers);
+    const end = at + KEYS_PER_SLICE;
+    for (const key of 'endOfPiece' in mutations ? mutations.keys(at, end) : lockingKeys(mutations.slice(at, end))) {
+      const span = spans.at(-1);
+      const isSameGroup = span !== undefined && key.startsWith(span.last.slice(0, GROUP_BYTES));
+      if (span !== undefined && (isSameGroup || spans.length === MAX_RANGES)) span.last = key;
+      else spans.push({ first: key, last: key });
+    }
+  }
+  return spans.map(({ first, last }) => ({
+    start: first.slice(0, BOUND_BYTES) as Key,
+    end: prefixRange(last.slice(0, BOUND_BYTES) as Key).end,
+  }));
+}
+
+export class ClientPreparedTransactions implements PreparedTransactions {
+  readonly isSupported: () => ValueOrPromise<boolean>;
+  readonly #context: ClientContext;
+
+  constructor(context: ClientContext, isSupported: () => ValueOrPromise<boolean>) {
+    this.#context = context;
+    this.isSupported = isSupported;
+  }
+
+  async commit(locks: PreparedLocks, lastWrite?: KvPair): Promise<Ts> {
+    const { primary, startTs } = locks;
+    const { oracle } = this.#context;
+    const known = await this.#outcome(locks);
+    if (known !== undefined) return known;
+    if (lastWrite !== undefined) await this.#prewrite(locks, lastWrite);
+    for (;;) {
+      const done = await this.#at(primary, async (region) => {
+        // Skip one timestamp, which a store may have chosen for another writer of a key that was not locked.
+        await oracle.getTs();
+        return region.commit({ keys: [primary], startTs, commitTs: await oracle.getTs() });
+      });
+      if (done.kind === 'failed' && done.error.kind === 'commit-ts-expired') continue;
+      // An earlier attempt or another process may have committed the primary, with another timestamp.
+      const commitTs = await this.#outcome(locks);
+      if (commitTs !== undefined) return commitTs;
+      if (done.kind === 'failed') throw keyFailure(done.error);
+    }
+  }
+
+  async rollBack({ primary, startTs }: PreparedLocks): Promise<void> {
+    const done = await this.#at(primary, (region) => region.batchRollback({ keys: [primary], startTs }));
+    if (done.kind === 'failed') throw keyFailure(done.error);
+  }
+
+  async release({ startTs, ranges }: PreparedLocks, commitTs: Ts): Promise<void> {
+    for (const { start, end } of ranges) {
+      for (let from: Key | undefined = start; from !== undefined; ) {
+        const rest: KeyRange = { start: from, end };
+        from = await this.#at(from, (region) => this.#releasePage(region, rest, startTs, commitTs));
+      }
+    }
+  }
+
+  /** Resolves the transaction's next locks in the range. Returns the key to continue from, or undefined at the end. */
+  async #releasePage(region: RegionService, rest: KeyRange, startTs: Ts, commitTs: Ts): Promise<Key | undefined> {
+    const regionEnd = region.range.end;
+    const goesOn = regionEnd !== undefined && (rest.end === undefined || regionEnd < rest.end);
+    const part = goesOn ? { start: rest.start, end: regionEnd } : rest;
+    const page = await region.scanLocks(part, CLEARED_TOGETHER, startTs, startTs, true);
+    // TiKV also returns the locks of older transactions.
+    const keys = page.filter((lock) => lock.startTs === startTs && lock.kind !== 'pessimistic').map(({ key }) => key);
+    if (keys.length > 0) {
+      const done = await region.resolveLock({ keys, startTs, commitTs });
+      if (done.kind === 'failed') throw keyFailure(done.error);
+    }
+    const last = page[CLEARED_TOGETHER - 1];
+    if (last === undefined) return goesOn ? regionEnd : undefined;
+    await yieldNow(this.#context.timers);
+    const next = nextKey(last.key);
+    return rest.end !== undefined && next >= rest.end ? undefined : next;
+  }
+
+  /** Returns the commit_ts, undefined while the primary is locked, or NO_TS if there is neither a lock nor a commit. */
+  async #outcome({ primary, startTs }: PreparedLocks): Promise<Ts | undefined> {
+    const reply = await this.#at(primary, (region) =>
+      region.checkTxnStatus({
+        primary,
+        lockTs: startTs,
+        callerStartTs: NO_TS,
+        currentTs: startTs,
+        rollbackIfNotExist: true,
+        forceSyncCommit: false,
+        resolvingPessimisticLock: false,
+        verifyIsPrimary: true,
+      }),
+    );
+    if (reply.kind === 'failed') throw keyFailure(reply.error);
+    if (reply.status.kind === 'alive') return undefined;
+    return reply.status.kind === 'committed' ? reply.status.commitTs : NO_TS;
+  }
+
+  /** Adds a secondary key. This is safe because every process that commits the primary has prewritten it before. */
+  async #prewrite({ primary, startTs, keyCount }: PreparedLocks, { key, value }: KvPair): Promise<void> {
+    const reply = await this.#at(key, (region) =>
+      region.prewrite({
+        mutations: [{ op: 'put', key, value }],
+        primary,
+        startTs,
+        lockTtlMs: MANAGED_TTL_MS,
+        forUpdateTs: NO_TS,
+        // Change feeds must treat the key like the other keys of a large transaction.
+        txnSize: keyCount,
+        minCommitTs: (startTs + 1n) as Ts,
+        maxCommitTs: NO_TS,
+        tryOnePc: false,
+        isRetryRequest: true,
+      }),
+    );
+    if (reply.kind === 'failed') throw keyFailure(reply.errors[0]!);
+  }
+
+  /** Runs an idempotent step on the region of a key, and retries after region errors. Throws TransactionError. */
+  async #at<T>(key: Key, step: (region: RegionService) => ValueOrPromise<T>): Promise<T> {
+    const { router } = this.#context;
+    const backOff = newBackOff(this.#context, MAX_COMMIT_BACK_OFF_MS);
+    for (;;) {
+      let region: RegionService | undefined;
+      try {
+        region = await router.locate(key);
+        return await step(region);
+      } catch (error) {
+        if (!isRetryable(error)) throw regionFailure(error);
+        if (region !== undefined) router.failed(region, error);
+        await waitAfter(error, backOff);
+      }
+    }
+  }
+}
