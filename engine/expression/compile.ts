@@ -8,6 +8,7 @@ import {
   type CompiledNode,
   columnNode,
   constantNode,
+  fallibleParameterNode,
   NO_ROW,
   parameterNode,
   type RowFunction,
@@ -58,7 +59,7 @@ function compileNode(expression: Expression): CompiledNode {
     case 'constant':
       return constantNode(expression.type, expression.value);
     case 'parameter':
-      return parameterNode(expression.type, expression.index);
+      return (expression.mayFail === true ? fallibleParameterNode : parameterNode)(expression.type, expression.index);
     case 'call': {
       const compileLong =
         expression.name === 'or' ? compileKeyedOr : expression.name === 'in' ? compileLongIn : undefined;

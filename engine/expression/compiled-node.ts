@@ -68,6 +68,16 @@ export function parameterNode(type: FieldType, index: number): CompiledNode {
   return { type, constant: true, sequential: false, quiet: true, columns: [], row, values: spread(row) };
 }
 
+/** Creates the node for a parameter that throws the error of its subquery, if that has failed. */
+export function fallibleParameterNode(type: FieldType, index: number): CompiledNode {
+  const row: RowFunction = (_row, context) => {
+    const error = context.parameterErrors?.get(index);
+    if (error !== undefined) throw error;
+    return context.parameters[index] as Datum;
+  };
+  return { type, constant: true, sequential: false, quiet: false, columns: [], row, values: spread(row) };
+}
+
 function spread(row: RowFunction): BatchFunction {
   return (batch, context) => new Array<Datum>(batch.length).fill(row(NO_ROW, context));
 }

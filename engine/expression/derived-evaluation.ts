@@ -7,7 +7,7 @@ import type { SqlError, SqlWarning } from '../errors/sql-error.ts';
 import type { EvaluationContext, LongCallStep } from './evaluation-context.ts';
 
 export type EvaluationChanges = Partial<
-  Pick<EvaluationContext, 'parameters' | 'ignoreErrors' | 'statementKind' | 'sqlMode' | 'timeZone'>
+  Pick<EvaluationContext, 'parameters' | 'parameterErrors' | 'ignoreErrors' | 'statementKind' | 'sqlMode' | 'timeZone'>
 > & {
   /** Receives the warnings instead of the base context. */
   readonly hear?: (errno: number, level: SqlWarning['level']) => void;
@@ -17,6 +17,7 @@ export type EvaluationChanges = Partial<
 
 class DerivedEvaluation implements EvaluationContext {
   readonly parameters: EvaluationContext['parameters'];
+  readonly parameterErrors: EvaluationContext['parameterErrors'];
   readonly ignoreErrors: boolean;
   readonly statementKind: EvaluationContext['statementKind'];
   readonly #sqlMode: EvaluationContext['sqlMode'] | undefined;
@@ -32,6 +33,7 @@ class DerivedEvaluation implements EvaluationContext {
     this.#defer = changes.defer;
     this.#hear = changes.hear;
     this.parameters = changes.parameters ?? base.parameters;
+    this.parameterErrors = changes.parameterErrors ?? base.parameterErrors;
     this.ignoreErrors = changes.ignoreErrors ?? base.ignoreErrors;
     this.statementKind = changes.statementKind ?? base.statementKind;
     this.#sqlMode = changes.sqlMode;

@@ -20,6 +20,8 @@ export type LongCallStep = () => boolean;
 export interface EvaluationContext {
   /** Values of ParameterExpression by index. */
   readonly parameters: readonly Datum[];
+  /** The errors of the subqueries that could not supply their parameter, by index. Those parameters are NULL. */
+  readonly parameterErrors?: Map<number, SqlError> | undefined;
   readonly sqlMode: SqlMode;
   /** The session time zone. */
   readonly timeZone: TimeZone;

@@ -51,6 +51,10 @@ export interface ParameterExpression {
   readonly type: FieldType;
   /** 'marker' for a `?` placeholder, whose type comes from its value. Absent for a parameterized literal. */
   readonly origin?: 'marker' | 'subquery' | undefined;
+  /** The value comes from a subquery that the statement must run first, each time that it assigns the value. */
+  readonly isPerRow?: boolean | undefined;
+  /** The value comes from a subquery whose error, if any, is raised when the value is read. */
+  readonly mayFail?: boolean | undefined;
   /** See `ColumnExpression`. */
   readonly isPredicate?: boolean | undefined;
   readonly coercibility?: Coercibility | undefined;

@@ -12,6 +12,8 @@ import { functionTraits } from './registry.ts';
 export type Compile = (expression: Expression) => CompiledNode;
 
 export function isSameForAllRows(value: Expression): boolean {
+  // The error of a failed subquery must be raised only for the rows that reach it.
+  if (value.kind === 'parameter') return value.mayFail !== true;
   if (value.kind !== 'call') return value.kind !== 'column';
   return functionTraits(value.name).volatility === 'immutable' && value.args.every(isSameForAllRows);
 }

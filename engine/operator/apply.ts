@@ -14,7 +14,7 @@
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
-import type { CompiledExpression } from '../expression/compile.ts';
+import type { CompiledExpression, CompiledPredicate } from '../expression/compile.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import { booleanType, withNullable } from '../expression/result-types.ts';
 import type { Datum } from '../types/datum.ts';
@@ -40,6 +40,10 @@ export interface ApplyOptions {
    * which case the result of a run without warnings is reused.
    */
   readonly warnings?: (() => number) | undefined;
+  /** If given, the inner plan runs only for the outer rows that pass. For other rows, it counts as empty. */
+  readonly guard?: CompiledPredicate | undefined;
+  /** The result for each outer row is returned before the inner plan runs for the next one. */
+  readonly isSequential?: boolean | undefined;
   /** Kind 'any' only. */
   readonly test?: CompiledExpression;
 }
@@ -74,7 +78,8 @@ export class Apply implements Operator {
   async next(): Promise<Batch | null> {
     if (this.#overflow !== null) return this.#takeOverflow(this.#overflow);
     const result = new RowStore(this.output);
-    while (result.length < MAX_BATCH_ROWS) {
+    const wanted = this.#options.isSequential === true ? 1 : MAX_BATCH_ROWS;
+    while (result.length < wanted) {
       if (this.#batch === null || this.#row >= this.#batch.length) {
         if (result.length > 0) break;
         this.#batch = await this.#outer.next();
@@ -98,7 +103,11 @@ export class Apply implements Operator {
   }
 
   async #run(outer: Datum[], result: RowStore): Promise<void> {
-    const { bindings, parameters, forget, warnings } = this.#options;
+    const { bindings, parameters, forget, warnings, guard } = this.#options;
+    if (guard !== undefined && !guard.test(outer, this.#context)) {
+      this.#addEmpty(outer, result);
+      return;
+    }
     if (this.#answer !== undefined && this.#hasSameParameters(outer)) {
       this.#add(outer, this.#answer, result);
       return;
@@ -148,9 +157,15 @@ export class Apply implements Operator {
       found = true;
       for (let i = 0; i < batch.length; i++) result.appendRow([...outer, ...rowAt(batch, i)]);
     }
-    if (!found && this.#options.kind === 'left') {
-      result.appendRow([...outer, ...this.#options.innerOutput.map(() => null)]);
-    }
+    if (!found) this.#addEmpty(outer, result);
+  }
+
+  /** Adds the result for an outer row for which the inner plan has no row. */
+  #addEmpty(outer: Datum[], result: RowStore): void {
+    const { kind, innerOutput } = this.#options;
+    if (kind === 'left') result.appendRow([...outer, ...innerOutput.map(() => null)]);
+    else if (kind === 'any') result.appendRow([...outer, 0]);
+    else if (kind !== 'inner') this.#add(outer, kind === 'scalar' ? null : 0, result);
   }
 
   async #any(inner: Operator, outer: Datum[], result: RowStore): Promise<void> {

@@ -48,3 +48,17 @@ export function containsNode(tree: unknown, test: (node: { readonly kind: unknow
   if ('kind' in tree && test(tree)) return true;
   return Object.values(tree).some((item) => containsNode(item, test));
 }
+
+/** Returns the lower-case names of the user variables that a statement assigns with `:=` or in LOAD DATA's field list. */
+export function assignedVariables(statement: object | undefined): Set<string> {
+  const names = new Set<string>();
+  containsNode(statement, (node) => {
+    if (node.kind === 'variable-assignment') names.add((node as ast.VariableAssignment).name.toLowerCase());
+    if (node.kind === 'load-data') {
+      for (const field of (node as ast.LoadData).columns)
+        if (field.kind !== 'column') names.add(field.name.toLowerCase());
+    }
+    return false;
+  });
+  return names;
+}

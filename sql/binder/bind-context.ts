@@ -23,10 +23,11 @@ import { Expansion } from '../plan/expansion-limit.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { type GuardedTable, type Need, needColumn, type ViewNeed } from '../statement/required-privileges.ts';
 import type { TableEstimates } from '../statistics/table-estimates.ts';
-import { containsNode } from './ast-walk.ts';
+import { assignedVariables } from './ast-walk.ts';
 import type { Block, BoundQuery } from './block.ts';
 import type { MergedView } from './merged-view.ts';
 import type { FromScope, Relation, ScopeColumn } from './scope.ts';
+import { containsStoredCall } from './stored-calls.ts';
 
 /**
  * Everything that a plan depends on apart from the statement. A plan is not cached if it used a value from `variable`
@@ -81,6 +82,13 @@ export interface InitialSubquery {
   readonly slot: number;
   readonly mode: 'scalar' | 'exists';
   readonly plan: LogicalPlan;
+  /** The statement may not need the value, so an error is raised only when the parameter is read. */
+  readonly defersErrors?: boolean | undefined;
+  /**
+   * Present if the subquery is an assigned value that runs for each row instead. Maps the uid of each column that it
+   * reads to the parameter slot for its value.
+   */
+  readonly inputs?: ReadonlyMap<number, number> | undefined;
 }
 
 /** The settings under which a view was created. Without a collation, that of the current session is used. */
@@ -121,9 +129,16 @@ export class BindContext {
   leadingSelect: Select | undefined;
   /** The whole statement, if it is a query. */
   statement: QueryExpression | undefined;
+  /** The whole statement, if it writes rows. */
+  write: object | undefined;
+  /** Whether a call of a stored function has been bound, in the statement or in one of its views. */
+  hasStoredCalls = false;
+  /** The number of enclosing expressions that may skip their operands, such as IF and OR. */
+  branchDepth = 0;
   /** True when binding an expression of a table definition. */
   isOfTable = false;
-  #setsVariables: boolean | undefined;
+  #assignedVariables: Set<string> | undefined;
+  #callsStoredFunctions: boolean | undefined;
   readonly #steps: BinderSteps;
   /** The ids of the stored tables that the statement uses, directly or through views. */
   readonly namedTables = new Set<number>();
@@ -234,10 +249,22 @@ export class BindContext {
    * plan is valid for one execution only.
    */
   get setsVariables(): boolean {
-    const { statement } = this;
-    this.#setsVariables ??=
-      statement === undefined || containsNode(statement, (node) => node.kind === 'variable-assignment');
-    return this.#setsVariables;
+    return this.statement === undefined || this.#assigned().size > 0;
+  }
+
+  assignsVariable(name: string): boolean {
+    return this.#assigned().has(name.toLowerCase());
+  }
+
+  #assigned(): ReadonlySet<string> {
+    this.#assignedVariables ??= assignedVariables(this.statement ?? this.write);
+    return this.#assignedVariables;
+  }
+
+  /** Whether a query calls stored functions, which may assign user variables. */
+  get callsStoredFunctions(): boolean {
+    this.#callsStoredFunctions ??= containsStoredCall(this.statement);
+    return this.#callsStoredFunctions;
   }
 
   nextUid(): number {

@@ -18,8 +18,10 @@ import {
   sqlErrors,
 } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
-import { columnUids, coveredBy } from '../plan/expressions.ts';
+import { columnOf, columnUids, coveredBy, isVolatile } from '../plan/expressions.ts';
+import type { PlanColumn } from '../plan/logical-plan.ts';
 import type { PendingApply } from '../plan/plan-builders.ts';
+import { valueStep } from '../plan/plan-builders.ts';
 import { quoteIdentifier } from '../plan/quoting.ts';
 import { textForBytes } from '../statement/literal-collation.ts';
 import { bindAggregate } from './bind-aggregate.ts';
@@ -59,7 +61,9 @@ export interface ExpressionBinderOptions {
   readonly special?: SpecialReferences | undefined;
   /** Literals become part of the plan instead of parameters. */
   readonly fixLiterals?: boolean | undefined;
-  /** Each expression is evaluated once per statement, and so is each stored function that it calls. */
+  /** The expression must have one value for the whole statement, as the argument of AGAINST does. */
+  readonly isConstant?: boolean | undefined;
+  /** Each expression is evaluated for a single row, so a call of LOAD_FILE() may suspend the statement. */
   readonly callsOnce?: boolean | undefined;
 }
 
@@ -81,6 +85,20 @@ const LENDS_ALIASES: ReadonlySet<ClauseName> = new Set([
   'having clause',
   'order clause',
 ]);
+
+const CONDITIONS: ReadonlySet<ClauseName> = new Set([
+  'where clause',
+  'on clause',
+  'having clause',
+  'a table function argument',
+]);
+
+const BRANCHING_FUNCTIONS: ReadonlySet<string> = new Set(['if', 'ifnull', 'coalesce', 'elt']);
+
+function hasBranches(node: ast.Expression): boolean {
+  if (node.kind === 'call') return BRANCHING_FUNCTIONS.has(node.name);
+  return node.kind === 'case' || (node.kind === 'logical' && node.operator === 'or');
+}
 
 /** Under SET NAMES binary, converts literals and function results in the connection character set to binary strings. */
 function asBytes(expression: Expression): Expression {
@@ -127,6 +145,16 @@ export class ExpressionBinder implements EnclosingClause {
     return new ExpressionBinder({ ...this.#options, ...changes });
   }
 
+  /** Whether the expression selects rows, so that an index may need its constant parts before any row is read. */
+  get isCondition(): boolean {
+    return CONDITIONS.has(this.clause) || this.#options.isConstant === true;
+  }
+
+  /** Whether the statement may finish without evaluating the expression, although it reads rows. */
+  get mayBeSkipped(): boolean {
+    return this.#options.isConstant !== true && (!this.isCondition || this.context.branchDepth > 0);
+  }
+
   get resolveOptions(): ResolveOptions {
     return this.context.resolveOptions;
   }
@@ -139,11 +167,17 @@ export class ExpressionBinder implements EnclosingClause {
   /** Binds a scalar expression. A row constructor raises error 1241. */
   bind(node: ast.Expression): Expression {
     const { indexed } = this.block.scope;
-    const bound =
-      indexed.length === 0
-        ? this.#bindNode(node)
-        : (bindIndexedExpression(this, indexed, node) ?? withIndexedArrays(this, node, this.#bindNode(node)));
-    return asBytes(this.context.expansion.expression(bound));
+    const branches = hasBranches(node) ? 1 : 0;
+    this.context.branchDepth += branches;
+    try {
+      const bound =
+        indexed.length === 0
+          ? this.#bindNode(node)
+          : (bindIndexedExpression(this, indexed, node) ?? withIndexedArrays(this, node, this.#bindNode(node)));
+      return asBytes(this.context.expansion.expression(bound));
+    } finally {
+      this.context.branchDepth -= branches;
+    }
   }
 
   /**
@@ -400,7 +434,12 @@ export class ExpressionBinder implements EnclosingClause {
     if (!isGrouped && this.aggregates?.calls.some((call) => uids.has(call.uid)) === true) {
       throw sqlErrors.illegalReference(reference.name.name, 'reference to group function');
     }
-    return this.#beforeWindows(found, reference);
+    const value = this.#beforeWindows(found, reference);
+    if (!isVolatile(value) || this.clause === 'group statement') return value;
+    // The subquery compares all its rows with one value, even if it assigns the variable that the alias reads.
+    const step = valueStep(value, () => this.context.nextUid());
+    this.applies.push(step);
+    return { ...columnOf(step.output[0] as PlanColumn), coercibility: coercibilityOf(value) };
   }
 
   /** Throws 3594 if the alias refers to the result of a window function. */

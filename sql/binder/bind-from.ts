@@ -7,7 +7,7 @@ import { type Expression, sqlErrors, type TableInfo } from '../../engine/index.t
 import type * as ast from '../../parser/index.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
 import { namedPartitions } from '../optimizer/partition-access.ts';
-import { columnOf, conjuncts, uidsOf } from '../plan/expressions.ts';
+import { columnOf, conjuncts } from '../plan/expressions.ts';
 import {
   type CteDefinition,
   type IndexHints,
@@ -15,7 +15,7 @@ import {
   noIndexHints,
   type PlanColumn,
 } from '../plan/logical-plan.ts';
-import { apply, applyPending, join, keep, oneRow, type PendingApply, select } from '../plan/plan-builders.ts';
+import { apply, applyPending, join, oneRow, type PendingApply, select } from '../plan/plan-builders.ts';
 import { type CompatibilityHost, reportIgnored } from '../statement/compatibility.ts';
 import { arrayText } from '../table/array-index.ts';
 import { type BindContext, privilegeTargetOf } from './bind-context.ts';
@@ -30,9 +30,9 @@ import {
   type OutputColumn,
   siblingBlock,
 } from './block.ts';
-import { columnsOfApply } from './block-expressions.ts';
 import { isMaterializedQuery } from './materialized-derived-table.ts';
 import { roundMaterialized } from './materialized-digits.ts';
+import { outerJoin } from './outer-join.ts';
 import { originOf, valueType } from './result-columns.ts';
 import { checkLockedNames, lockSources, rowLock } from './row-locks.ts';
 import { FromScope, type IndexedExpression, type Relation, type ScopeColumn } from './scope.ts';
@@ -345,11 +345,12 @@ function bindJoin(
     const binder = new ExpressionBinder({ context, block: onBlock, clause: 'on clause', applies });
     conditions.push(...conjuncts(binder.bind(reference.on)));
   }
-  const plan = joinPlans(reference, left.plan, right.plan, conditions, applies);
+  const plan = joinPlans(context, reference, left.plan, right.plan, conditions, applies);
   return { plan, scope: scopes.result };
 }
 
 function joinPlans(
+  context: BindContext,
   reference: ast.Join,
   left: LogicalPlan,
   right: LogicalPlan,
@@ -366,33 +367,12 @@ function joinPlans(
     }
     case 'left':
       if (isLateral(reference.right)) return applyJoin(left, right, true, conditions);
-      return outerJoin(left, right, conditions, applies);
+      return outerJoin(context, left, right, conditions, applies);
     case 'right':
-      return outerJoin(right, left, conditions, applies);
+      return outerJoin(context, right, left, conditions, applies);
     default:
       return assertNever(reference.type);
   }
-}
-
-/**
- * Builds an outer join. A subquery in the ON clause that refers to only one side is applied to that side. Otherwise the
- * inner side is evaluated again for each outer row.
- */
-function outerJoin(
-  outer: LogicalPlan,
-  inner: LogicalPlan,
-  conditions: readonly Expression[],
-  applies: readonly PendingApply[],
-): LogicalPlan {
-  const innerUids = uidsOf(inner.columns);
-  const ofOuter = applies.filter((one) => ![...columnsOfApply(one)].some((uid) => innerUids.has(uid)));
-  const others = applies.filter((one) => !ofOuter.includes(one));
-  const known = uidsOf(outer.columns);
-  for (const one of ofOuter) for (const column of one.output) known.add(column.uid);
-  const needsPair = others.some((one) => [...columnsOfApply(one)].some((uid) => known.has(uid)));
-  const left = applyPending(outer, ofOuter);
-  if (!needsPair) return join('left', left, applyPending(inner, others), conditions);
-  return applyJoin(left, keep(select(applyPending(inner, others), conditions), inner.columns), true, []);
 }
 
 interface JoinScopes {

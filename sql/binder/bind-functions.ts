@@ -254,7 +254,9 @@ function defaultOf(value: ast.Expression, returning: FieldType | undefined): Jso
 function bindUserVariable(binder: ExpressionBinder, node: ast.UserVariable): Expression {
   const { type, value } = binder.context.environment.userVariable(node.name.toLowerCase());
   const read = resolveUserVariable(node.name, type, binder.resolveOptions);
-  return binder.context.setsVariables ? read : { kind: 'constant', value, type: read.type, coercibility: 2 };
+  const { context, clause } = binder;
+  const mayChange = context.setsVariables || (clause === 'field list' && context.callsStoredFunctions);
+  return mayChange ? read : { kind: 'constant', value, type: read.type, coercibility: 2 };
 }
 
 function bindSystemVariable(binder: ExpressionBinder, node: ast.SystemVariable): Expression {

@@ -6,7 +6,6 @@
 import { mapInSteps, runToCompletion, type Steps } from '../../base/index.ts';
 import { type Expression, type FieldType, type SqlWarning, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
-import { queryOf } from '../../parser/index.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { oneRow, type PendingApply } from '../plan/plan-builders.ts';
 import { type BindContext, type PlanEnvironment, privilegeTargetOf } from './bind-context.ts';
@@ -18,7 +17,7 @@ import { type InsertTarget, insertTarget, requireBaseTablePrivileges, type Write
 import type { ViewCheck } from './merged-view.ts';
 import { valueFor } from './parameter-types.ts';
 import { newBindContext, type PreparedPlan, planLogical } from './prepare-query.ts';
-import { asRowSubquery, type RowSubquery } from './row-subquery.ts';
+import { asRowSubquery } from './row-subquery.ts';
 import { displayName, FromScope, type ScopeColumn } from './scope.ts';
 import { checkTargetNotRead } from './target-in-subquery.ts';
 import { addedScope, upsertSource } from './upsert-source.ts';
@@ -36,8 +35,6 @@ export interface BoundAssignment {
    * output columns of the source query.
    */
   readonly value: InsertItem;
-  /** The subquery that must run before the value is evaluated. */
-  readonly subquery?: RowSubquery | undefined;
 }
 
 /** The leading rows of a long VALUES list that contain only literals. They are bound lazily. */
@@ -73,16 +70,12 @@ export interface BoundInsert {
   readonly partitions: readonly number[] | undefined;
   /** The plan that holds the initial subqueries of the row expressions. */
   readonly initial: PreparedPlan;
-  /**
-   * For LOAD DATA … SET: the initial subqueries run again for every row, because they may read user variables or call
-   * stored functions.
-   */
-  readonly repeatsInitial?: boolean;
   readonly context: BindContext;
 }
 
 export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Steps<BoundInsert> {
   const context = newBindContext(environment);
+  context.write = node;
   const target = insertTarget(context, node, node.columns, node.replace ? 'REPLACE' : 'INSERT');
   const { database, table, named } = target;
   context.mention(table, table.name);
@@ -121,8 +114,8 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
   } as const;
   const expressions = [source.kind === 'rows' ? source.rows : [], node.onDuplicateKeyUpdate];
   checkTargetNotRead(expressions, write, environment);
-  const ownRows = source.kind === 'rows' ? yield* bindRows(context, source, named, offsets) : NO_ROWS;
   context.reserveUids(2 * table.columns.length + read.columns.length);
+  const ownRows = source.kind === 'rows' ? yield* bindRows(context, source, named, offsets) : NO_ROWS;
   const onDuplicate = node.onDuplicateKeyUpdate.map((assignment) => {
     const bound = bindDuplicate(context, node, target, read, assignment);
     const changed = named.table.columns[bound.offset]?.name ?? '';
@@ -205,6 +198,7 @@ export interface LoadOptions {
 /** Binds LOAD DATA. The items of a row are its fields, except those that are read into user variables. */
 export function bindLoad(node: ast.LoadData, environment: PlanEnvironment, options: LoadOptions): BoundInsert {
   const context = newBindContext(environment);
+  context.write = node;
   const given = node.columns.filter((column) => column.kind === 'column');
   const columns = node.columns.length === 0 ? undefined : given;
   const target = insertTarget(context, node, columns, 'LOAD');
@@ -212,6 +206,7 @@ export function bindLoad(node: ast.LoadData, environment: PlanEnvironment, optio
   const hasOnlyVariables = columns?.length === 0;
   const offsets = hasOnlyVariables ? [] : targetOffsets({ columns }, target);
   if (!hasOnlyVariables) needsWritten(context, named, columns === undefined ? [] : offsets);
+  context.reserveUids(table.columns.length);
   const binder = rowBinder(context, tableScope(named, named.table.name, 0), defaultsOf(context, named));
   const sets = node.assignments.map((assignment) => {
     const offset = columnOffset(named.table, assignment.column);
@@ -240,9 +235,6 @@ export function bindLoad(node: ast.LoadData, environment: PlanEnvironment, optio
     viewChecks: target.viewChecks,
     partitions: target.partitions,
     initial: runToCompletion(planLogical(oneRow, context)),
-    repeatsInitial: context.initialSubqueries.some(
-      ({ plan }) => given.length < node.columns.length || plan.kind === 'stored-call',
-    ),
     context,
   };
 }
@@ -337,37 +329,16 @@ interface ValueBinder {
   bindValue(item: ast.Expression): Expression;
 }
 
-/**
- * Returns a binder for row values. An expression with a subquery predicate (`x IN (SELECT …)`) is wrapped in a scalar
- * subquery that is evaluated once. Throws 1235 if a subquery depends on the row.
- */
+/** Returns a binder for row values. A value with calls or subqueries that depend on the row is a query of its own. */
 function rowBinder(context: BindContext, scope: FromScope, special: SpecialReferences): ValueBinder {
   const applies: PendingApply[] = [];
-  const binder = valueBinder(context, scope, special, applies);
+  const block = newBlock(undefined, undefined, scope);
+  const binder = new ExpressionBinder({ context, block, clause: 'field list', applies, special, callsOnce: true });
   const bindValue = (item: ast.Expression): Expression => {
     const value = binder.bindValue(item);
-    if (applies.length === 0) return value;
-    applies.length = 0;
-    const computed = binder.bind(asSubquery(item));
-    if (applies.length > 0) throw sqlErrors.notSupportedYet('subquery that depends on the row');
-    return computed;
+    return applies.length === 0 ? value : asRowSubquery(context, value, applies.splice(0)).value;
   };
   return { context, bindValue };
-}
-
-function valueBinder(
-  context: BindContext,
-  scope: FromScope,
-  special: SpecialReferences,
-  applies: PendingApply[],
-): ExpressionBinder {
-  const block = newBlock(undefined, undefined, scope);
-  return new ExpressionBinder({ context, block, clause: 'field list', applies, special, callsOnce: true });
-}
-
-function asSubquery(expression: ast.Expression): ast.ScalarSubquery {
-  const { start, end } = expression;
-  return { kind: 'subquery', query: queryOf([expression], expression), start, end };
 }
 
 /** Returns a scope with the table's columns under `alias`. Column i has uid `base + i`. */
@@ -434,13 +405,9 @@ function bindDuplicate(
     const names = aliasNames(node, target, node.rowAlias.columns);
     scope = scope.join(tableScope(named, node.rowAlias.name.name, base, names));
   }
-  const applies: PendingApply[] = [];
-  const binder = valueBinder(context, scope, defaultsOf(context, named, base), applies);
+  const binder = rowBinder(context, scope, defaultsOf(context, named, base));
   const offset = columnOffset(table, assignment.column);
-  const value = bindItem(binder, assignment.value, table, offset);
-  return value === undefined || applies.length === 0
-    ? { offset, value }
-    : { offset, ...asRowSubquery(context, value, applies) };
+  return { offset, value: bindItem(binder, assignment.value, table, offset) };
 }
 
 function aliasNames(

@@ -4,7 +4,6 @@
 
 import {
   defaultCollation,
-  type Expression,
   fieldTypes,
   type JsonMember,
   type JsonNode,
@@ -15,7 +14,9 @@ import {
   sqlErrors,
 } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
-import type { JsonTablePlan, PlanColumn } from '../plan/logical-plan.ts';
+import { columnOf } from '../plan/expressions.ts';
+import type { JsonTablePlan, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
+import { apply, applyPending, keep, oneRow, type PendingApply, project } from '../plan/plan-builders.ts';
 import type { BindContext } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
 import type { Block } from './block.ts';
@@ -30,25 +31,33 @@ export function bindJsonTable(
   block: Block,
   reference: ast.JsonTable,
   left: FromScope | undefined,
-): { readonly plan: JsonTablePlan; readonly scope: FromScope } {
+): { readonly plan: LogicalPlan; readonly scope: FromScope } {
   const alias = reference.alias.name;
-  const document = bindDocument(context, { ...block, scope: left ?? FromScope.empty }, reference.document);
+  const applies: PendingApply[] = [];
+  const scoped = { ...block, scope: left ?? FromScope.empty };
+  const binder = new ExpressionBinder({ context, block: scoped, clause: 'a table function argument', applies });
+  const document = binder.bind(reference.document);
   const shape = new TableShape(context, alias);
   const part = shape.part(reference.path, reference.columns);
   const relation: Relation = { alias, database: '' };
   const scopeColumns = shape.columns.map(
     ({ uid, type, name }): ScopeColumn => ({ uid, type, name, relation, origin: undefined, hidden: false }),
   );
-  const plan: JsonTablePlan = { kind: 'json-table', columns: shape.columns, alias, document, part };
+  const table: JsonTablePlan = { kind: 'json-table', columns: shape.columns, alias, document, part };
+  const plan = applies.length === 0 ? table : withComputedDocument(context, table, applies);
   return { plan, scope: FromScope.of(scopeColumns, relation) };
 }
 
-function bindDocument(context: BindContext, block: Block, document: ast.Expression): Expression {
-  const applies: ConstructorParameters<typeof ExpressionBinder>[0]['applies'] = [];
-  const binder = new ExpressionBinder({ context, block, clause: 'a table function argument', applies });
-  const bound = binder.bind(document);
-  if (applies.length > 0) throw sqlErrors.notSupportedYet('a subquery as the document of JSON_TABLE');
-  return bound;
+/** Computes a document that has subqueries or stored function calls before the table reads it. */
+function withComputedDocument(
+  context: BindContext,
+  table: JsonTablePlan,
+  applies: readonly PendingApply[],
+): LogicalPlan {
+  const column: PlanColumn = { uid: context.nextUid(), type: table.document.type, name: 'document' };
+  const source = project(applyPending(oneRow, applies), [column], [table.document]);
+  const rows = { ...table, document: columnOf(column) };
+  return keep(apply(source, rows, { kind: 'join', outer: false, conditions: [] }, table.columns), table.columns);
 }
 
 class TableShape {

@@ -9,7 +9,7 @@ import type * as ast from '../../parser/index.ts';
 import { isSameUnion } from '../../parser/index.ts';
 import { columnOf, isVolatile } from '../plan/expressions.ts';
 import type { CteDefinition, LogicalPlan, PlanColumn, SetOperation, SortItem } from '../plan/logical-plan.ts';
-import { applyPending, keep, limit, type PendingApply, project, sort } from '../plan/plan-builders.ts';
+import { applyPending, keep, limit, oneRow, type PendingApply, project, sort } from '../plan/plan-builders.ts';
 import { columnReferences, containsNode, hasAggregate } from './ast-walk.ts';
 import { bindSortItem } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';
@@ -126,8 +126,14 @@ function outputOrder(
 /* ------------------------------------------------------------------ VALUES and set operations */
 
 function bindValues(context: BindContext, node: ast.ValuesRows, block: Block): BoundQuery {
-  const binder = new ExpressionBinder({ context, block, clause: 'field list', applies: [], fixLiterals: true });
-  const rows = node.rows.map((row) => binder.bindAll(row));
+  const applies: PendingApply[] = [];
+  const binder = new ExpressionBinder({ context, block, clause: 'field list', applies, fixLiterals: true });
+  const subqueries: PendingApply[][] = [];
+  const rows = node.rows.map((row) => {
+    const values = binder.bindAll(row);
+    subqueries.push(applies.splice(0));
+    return values;
+  });
   const width = rows[0]?.length ?? 0;
   rows.forEach((row, i) => {
     if (row.length !== width) throw sqlErrors.wrongValueCountOnRow(i + 1);
@@ -144,7 +150,13 @@ function bindValues(context: BindContext, node: ast.ValuesRows, block: Block): B
   const converted = rows.map((row) =>
     row.map((value, i) => castToResultColumn(value, (columns[i] as PlanColumn).type)),
   );
-  const plan: LogicalPlan = { kind: 'values', columns, rows: converted };
+  const rowQuery = (row: readonly Expression[], i: number): LogicalPlan => {
+    const own = columns.map((column) => ({ ...column, uid: context.nextUid() }));
+    return project(applyPending(oneRow, subqueries[i] ?? []), own, row);
+  };
+  const plan: LogicalPlan = subqueries.every(({ length }) => length === 0)
+    ? { kind: 'values', columns, rows: converted }
+    : { kind: 'set-operation', operator: 'union', all: true, children: converted.map(rowQuery), columns };
   return { plan, output: columns.map((column) => ({ column, name: column.name, table: '', origin: undefined })) };
 }
 

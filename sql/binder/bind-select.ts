@@ -7,16 +7,26 @@
 import { type Expression, sqlErrors } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { columnOf, columnUids, conjuncts, rewrite, sameExpression, touches } from '../plan/expressions.ts';
-import type { LogicalPlan, PlanColumn, SortItem } from '../plan/logical-plan.ts';
-import { applyPending, type PendingApply, select } from '../plan/plan-builders.ts';
-import { mapFrame, mapWindowCall } from '../plan/plan-walk.ts';
+import type { LogicalPlan, PlanColumn, SortItem, WindowPlan } from '../plan/logical-plan.ts';
+import { applyPending, keep, type PendingApply, select } from '../plan/plan-builders.ts';
+import { expressionsOf, mapFrame, mapWindowCall } from '../plan/plan-walk.ts';
 import { bindSortItem } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';
 import { ExpressionBinder, type ExpressionBinderOptions } from './bind-expression.ts';
 import { bindFrom } from './bind-from.ts';
 import { checkNamedWindows } from './bind-window.ts';
 import type { AggregateCollector, Block, BoundQuery, WindowCollector } from './block.ts';
-import { type BlockExpressions, type SelectItem, type SortRequest, splitApplies, usedBy } from './block-expressions.ts';
+import {
+  type BlockExpressions,
+  type PendingRows,
+  partitionApplies,
+  type SelectItem,
+  type SortRequest,
+  splitApplies,
+  usedBy,
+} from './block-expressions.ts';
+import { needingPlace } from './evaluation-order.ts';
+import { outputUids, readsInBranch } from './evaluation-steps.ts';
 import { finishSelect } from './finish-select.ts';
 import { groupBlock } from './grouping.ts';
 import { obeyHints } from './optimizer-hints.ts';
@@ -98,14 +108,13 @@ export function bindSelect(context: BindContext, block: Block, node: ast.Select,
   } else {
     stage = rewriteStage(stage, withoutGroups);
   }
-  const [forHaving, others] = splitApplies(stage.applies, usedBy(stage.having, []));
-  plan = applyPending(select(applyPending(plan, forHaving), stage.having), others);
-  plan = addWindows(plan, stage.windows);
+  const filtered = addHaving(context, plan, stage);
+  const windowed = addWindows(context, filtered.plan, stage.windows, filtered.applies);
   const distinct = node.distinct && !isDistinctByGroups(node, items, groupBy);
   const isKept = block.isBranch === true || node.distinct || node.groupBy !== undefined || windows.windows.length > 0;
   return finishSelect(
     { context, scope: from.scope, distinct, isKept, anyValues, limit: tail.limit, aggregates: aggregates.calls },
-    plan,
+    windowed,
     stage,
   );
 }
@@ -339,11 +348,39 @@ function rewriteStage(stage: BlockExpressions, over: Rewrite): BlockExpressions 
   };
 }
 
-function addWindows(plan: LogicalPlan, collector: WindowCollector): LogicalPlan {
-  return collector.windows.reduce<LogicalPlan>((child, window) => {
+/** Returns the plan with HAVING, and the subqueries that are still to be applied. */
+function addHaving(context: BindContext, child: LogicalPlan, { applies, having }: BlockExpressions): PendingRows {
+  if (having.length === 0) return { plan: child, applies };
+  const [used, others] = splitApplies(applies, usedBy(having, []));
+  const plan = select(applyPending(child, used), having);
+  const placed = outputUids(needingPlace(context, used, having).keys());
+  if (!having.some((condition) => readsInBranch(condition, placed))) return { plan, applies: others };
+  // A row can pass without a result for an aliased subquery, so the select list runs that again.
+  return { plan: keep(plan, child.columns), applies };
+}
+
+/** Adds each window above the subqueries that its expressions read. */
+function addWindows(
+  context: BindContext,
+  child: LogicalPlan,
+  { windows }: WindowCollector,
+  applies: readonly PendingApply[],
+): PendingRows {
+  if (windows.length === 0) return { plan: child, applies };
+  const placed = needingPlace(context, applies, []);
+  const computed = new Set(windows.flatMap(({ calls }) => calls.map(({ uid }) => uid)));
+  const [early, others] = partitionApplies(applies, (pending) => placed.has(pending), computed);
+  let plan = applyPending(child, early);
+  let pending = others;
+  for (const window of windows) {
     const output = window.calls.map(
       ({ uid, descriptor }): PlanColumn => ({ uid, type: descriptor.type, name: descriptor.name }),
     );
-    return { kind: 'window', child, columns: [...child.columns, ...output], ...window };
-  }, plan);
+    const node: WindowPlan = { kind: 'window', child: plan, columns: [], ...window };
+    const [used, rest] = splitApplies(pending, usedBy(expressionsOf(node), []));
+    const input = applyPending(plan, used);
+    plan = { ...node, child: input, columns: [...input.columns, ...output] };
+    pending = rest;
+  }
+  return { plan, applies: pending };
 }

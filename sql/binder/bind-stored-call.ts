@@ -1,7 +1,8 @@
 /**
  * Binds calls of stored functions and LOAD_FILE(). Expression evaluation is synchronous, but a stored function may run
- * statements that wait, so a call is planned like a subquery. It runs once per row and passes its result in a column,
- * or once per statement if the function is DETERMINISTIC and its arguments are constant.
+ * statements that wait, so a call is planned like a subquery. It runs where it stands in its expression and
+ * passes its result in a column. A DETERMINISTIC function of constants runs once per statement instead if that cannot be
+ * observed, or if it is part of a condition, where MySQL also takes it for a constant.
  */
 
 import {
@@ -9,6 +10,7 @@ import {
   type Expression,
   type FieldType,
   findCollation,
+  functionTraits,
   isPure,
   sqlErrors,
 } from '../../engine/index.ts';
@@ -18,9 +20,12 @@ import { columnOf, columnUids, sameExpression } from '../plan/expressions.ts';
 import type { PlanColumn, StoredCall, WaitingFunction } from '../plan/logical-plan.ts';
 import { routinePrivilege } from '../privilege/program-privileges.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
+import type { BindContext } from './bind-context.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { columnType } from './column-type.ts';
+import { type FunctionEffects, functionEffects } from './function-effects.ts';
 import { parsedProgram } from './parsed-program.ts';
+import { variableOf } from './subquery-effects.ts';
 
 /**
  * Resolves a type declared in a stored program. Strings default to the database collation at the time the program was
@@ -61,12 +66,29 @@ export function bindStoredCall(binder: ExpressionBinder, node: ast.FunctionCall)
     throw sqlErrors.spWrongNoOfArgs('FUNCTION', name, expected, node.args.length);
   }
   const args = binder.with({ fixLiterals: true }).bindAll(node.args);
+  const effects = functionEffects(program, catalog);
+  context.hasStoredCalls = true;
   return bindAnswer(binder, program, {
     name: node.name,
     args,
     type: returnedType(program),
-    isForEachRow: program.routine?.isDeterministic !== true && !binder.callsOnce,
+    isForEachRow: program.routine?.isDeterministic !== true || !mayRunInAdvance(binder, effects),
+    hasEffects: effects.hasEffects,
   });
+}
+
+function mayRunInAdvance(binder: ExpressionBinder, { hasEffects, signals, readsTables }: FunctionEffects): boolean {
+  if (!binder.mayBeSkipped) return true;
+  // Outside a condition, a function that reads tables must see the rows that the statement has written.
+  return !hasEffects && !signals && (binder.isCondition || !readsTables);
+}
+
+/** Returns whether an argument has the same value throughout the statement. */
+function isFixed(context: BindContext, argument: Expression): boolean {
+  if (argument.kind !== 'call') return argument.kind !== 'column';
+  const variable = variableOf(argument);
+  if (variable !== undefined) return !context.assignsVariable(variable);
+  return functionTraits(argument.name).volatility !== 'volatile' && argument.args.every((arg) => isFixed(context, arg));
 }
 
 /**
@@ -79,7 +101,7 @@ export function bindLoadFile(binder: ExpressionBinder, node: ast.FunctionCall): 
   const { name, args, type } = call;
   const isSteady = args.every((arg) => isPure(arg) && columnUids(arg).size === 0);
   if (binder.callsOnce && !isSteady) return call;
-  return bindAnswer(binder, 'load_file', { name, args, type, isForEachRow: false });
+  return bindAnswer(binder, 'load_file', { name, args, type, isForEachRow: false, hasEffects: false });
 }
 
 interface BoundCall {
@@ -88,19 +110,21 @@ interface BoundCall {
   readonly type: FieldType;
   /** The function is called for each row even if its arguments are constant. */
   readonly isForEachRow: boolean;
+  readonly hasEffects: boolean;
 }
 
 function bindAnswer(binder: ExpressionBinder, program: WaitingFunction, call: BoundCall): Expression {
   const { context } = binder;
-  const { name, args, type, isForEachRow } = call;
+  const { name, args, type, isForEachRow, hasEffects } = call;
   const selected = selectedCall(binder, program, args);
   if (selected !== undefined) return selected;
   const answer: PlanColumn = { uid: context.nextUid(), type, name };
-  const plan: StoredCall = { kind: 'stored-call', columns: [answer], program, args };
-  if (!isForEachRow && args.every((arg) => columnUids(arg).size === 0)) {
+  const plan: StoredCall = { kind: 'stored-call', columns: [answer], program, hasEffects, args };
+  if (!isForEachRow && args.every((arg) => isFixed(context, arg))) {
     const slot = context.nextSlot();
-    context.initialSubqueries.push({ slot, mode: 'scalar', plan });
-    return { kind: 'parameter', index: slot, type, origin: 'subquery' };
+    const defersErrors = binder.mayBeSkipped;
+    context.initialSubqueries.push({ slot, mode: 'scalar', plan, defersErrors });
+    return { kind: 'parameter', index: slot, type, origin: 'subquery', mayFail: defersErrors };
   }
   const output: PlanColumn = { ...answer, uid: context.nextUid() };
   binder.applies.push({ mode: { kind: 'scalar' }, plan, output: [output] });

@@ -4,6 +4,7 @@
  * row. The expression then reads that operator's output column.
  */
 
+import type { FieldType, ParameterExpression } from '../../engine/index.ts';
 import { booleanType, type Expression, sqlErrors } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { columnOf } from '../plan/expressions.ts';
@@ -13,9 +14,10 @@ import { hasSideEffects } from '../plan/plan-walk.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { type Block, type BoundQuery, newBlock } from './block.ts';
 import { compareItems, rowItems } from './compare-rows.ts';
+import { callsStoredFunction, mayFail, usesAssignedVariable } from './subquery-effects.ts';
 
 interface Subquery extends BoundQuery {
-  /** True if it references the outer row, or has side effects and so must run for each row. */
+  /** True if it references the outer row, or if running it once in advance could be observed. */
   readonly isCorrelated: boolean;
 }
 
@@ -24,7 +26,26 @@ function bindBelow(binder: ExpressionBinder, query: ast.QueryExpression): Subque
   const { context, block } = binder;
   const inner: Block = { ...newBlock(block, block.ctes), enclosing: binder };
   const bound = context.bindQuery(query, inner);
-  return { ...bound, isCorrelated: inner.correlated.size > 0 || hasSideEffects(bound.plan) };
+  const { plan } = bound;
+  const isCorrelated =
+    inner.correlated.size > 0 ||
+    hasSideEffects(plan) ||
+    usesAssignedVariable(context, plan) ||
+    (binder.mayBeSkipped && callsStoredFunction(plan));
+  return { ...bound, isCorrelated };
+}
+
+/** Plans a subquery that runs once before the main plan, and returns the parameter for its result. */
+function initial(
+  binder: ExpressionBinder,
+  mode: 'scalar' | 'exists',
+  plan: LogicalPlan,
+  type: FieldType,
+): ParameterExpression {
+  const slot = binder.context.nextSlot();
+  const defersErrors = binder.mayBeSkipped && mayFail(plan, mode);
+  binder.context.initialSubqueries.push({ slot, mode, plan, defersErrors });
+  return { kind: 'parameter', index: slot, type, mayFail: defersErrors };
 }
 
 function apply(binder: ExpressionBinder, mode: ApplyMode, query: Subquery, output: readonly PlanColumn[]): void {
@@ -62,17 +83,8 @@ function scalarColumns(binder: ExpressionBinder, query: Subquery): Expression[] 
   const { context } = binder;
   const only = query.output[0]?.column;
   if (!query.isCorrelated && query.output.length === 1 && only !== undefined) {
-    const slot = context.nextSlot();
-    context.initialSubqueries.push({ slot, mode: 'scalar', plan: query.plan });
-    return [
-      {
-        kind: 'parameter',
-        index: slot,
-        type: { ...only.type, nullable: true },
-        origin: 'subquery',
-        coercibility: only.coercibility,
-      },
-    ];
+    const value = initial(binder, 'scalar', query.plan, { ...only.type, nullable: true });
+    return [{ ...value, origin: 'subquery', coercibility: only.coercibility }];
   }
   const output = query.output.map(({ column }) => nullable(column, context.nextUid()));
   if (output.length === 1) {
@@ -97,11 +109,7 @@ export function bindExists(binder: ExpressionBinder, node: ast.QueryExpression):
   const { context } = binder;
   const query = bindBelow(binder, withoutOrder(withoutBareStar(node)));
   const type = booleanType();
-  if (!query.isCorrelated) {
-    const slot = context.nextSlot();
-    context.initialSubqueries.push({ slot, mode: 'exists', plan: query.plan });
-    return { kind: 'parameter', index: slot, type, isPredicate: true };
-  }
+  if (!query.isCorrelated) return { ...initial(binder, 'exists', query.plan, type), isPredicate: true };
   const output: PlanColumn = { uid: context.nextUid(), type, name: 'exists' };
   apply(binder, { kind: 'exists' }, query, [output]);
   return predicateOf(output);

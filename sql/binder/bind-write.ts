@@ -9,7 +9,7 @@ import { type Expression, sqlErrors, type TableInfo } from '../../engine/index.t
 import type * as ast from '../../parser/index.ts';
 import { Resolver } from '../optimizer/resolve.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
-import { forEachColumn, touches, uidsOf } from '../plan/expressions.ts';
+import { touches, uidsOf } from '../plan/expressions.ts';
 import type { DataSource, LogicalPlan, PlanColumn, SortItem } from '../plan/logical-plan.ts';
 import { applyPending, keep, limit, type PendingApply, select, sort } from '../plan/plan-builders.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
@@ -33,6 +33,7 @@ import {
 } from './merged-view.ts';
 import { valueFor } from './parameter-types.ts';
 import { newBindContext, type PreparedPlan, planLogical } from './prepare-query.ts';
+import { updateValue } from './row-subquery.ts';
 import { checkSafeUpdate } from './safe-updates.ts';
 import { displayName, type FromScope, type Relation, type ScopeColumn } from './scope.ts';
 import { checkTargetNotRead, firstNamed } from './target-in-subquery.ts';
@@ -95,6 +96,7 @@ interface WriteNode {
 
 function bindSource(environment: PlanEnvironment, node: WriteNode, tables: readonly ast.TableReference[]): Source {
   const context = newBindContext(environment);
+  context.write = node;
   const outer = newBlock(undefined, undefined);
   const ctes = node.with === undefined ? undefined : bindWith(context, node.with, outer);
   const block = newBlock(undefined, ctes);
@@ -175,7 +177,7 @@ function* finish(
   plan: LogicalPlan,
   targets: readonly DataSource[],
   isWanted: (target: DataSource, offset: number) => boolean,
-  expressions: readonly (Expression | undefined)[],
+  reads: readonly number[],
 ): Steps<{ readonly prepared: PreparedPlan; readonly columns: readonly PlanColumn[] }> {
   const available = new Map(plan.columns.map((column) => [column.uid, column]));
   const wanted = new Map<number, PlanColumn>();
@@ -186,9 +188,7 @@ function* finish(
   for (const target of targets) {
     for (const [i, column] of target.columns.entries()) if (isWanted(target, target.offsets[i] ?? -1)) want(column.uid);
   }
-  for (const expression of expressions) {
-    if (expression !== undefined) forEachColumn(expression, (column) => want(column.index));
-  }
+  for (const uid of reads) want(uid);
   const locked = lockTargets(plan, new Set<LogicalPlan>(targets));
   const prepared = yield* planLogical(keep(locked, [...wanted.values()]), source.context);
   return { prepared, columns: prepared.plan.columns };
@@ -215,6 +215,9 @@ export function* bindUpdateStatement(node: ast.Update, environment: PlanEnvironm
   if (!isSingle && node.orderBy.length > 0) throw sqlErrors.wrongUsage('UPDATE', 'ORDER BY');
   const source = bindSource(environment, node, node.tables);
   const targets: DataSource[] = [];
+  const tableIds = sourceTables(source).map(({ table }) => table.id);
+  const assigned = new Set<number>();
+  const reads: number[] = [];
   const assignments = node.assignments.map((assignment) => {
     const column = source.block.scope.find(assignment.column, 'field list');
     if (column === undefined) throw sqlErrors.badField(displayName(assignment.column), 'field list');
@@ -226,28 +229,24 @@ export function* bindUpdateStatement(node: ast.Update, environment: PlanEnvironm
     if (info?.generated !== undefined && !isDefault) {
       throw sqlErrors.nonDefaultValueForGeneratedColumn(info.name, target.table.name);
     }
-    const binder = source.binder.with({ special: defaultsOf(source.context, target) });
-    return {
-      target,
-      offset,
-      value: isDefault ? undefined : valueFor(source.context, info?.type, binder.bindValue(assignment.value)),
-    };
+    const applies: PendingApply[] = [];
+    const binder = source.binder.with({ special: defaultsOf(source.context, target), applies });
+    const given = isDefault ? undefined : valueFor(source.context, info?.type, binder.bindValue(assignment.value));
+    const bound = given && updateValue(source.context, given, applies, assigned, tableIds);
+    source.applies.push(...(bound?.applies ?? []));
+    reads.push(...(bound?.reads ?? []));
+    if (isSingle) assigned.add(column.uid);
+    return { target, offset, value: bound?.value };
   });
   checkKeysOfTwins(targets, assignments);
   checkJoinViews(source, targets);
-  const order = [...source.tables.values(), ...[...source.views.values()].flatMap((view) => view.tables)];
+  const order = sourceTables(source);
   targets.sort((a, b) => order.indexOf(a) - order.indexOf(b));
   const read = [node.where, node.assignments, node.orderBy];
   checkTargetNotRead(read, { operation: 'UPDATE', named: firstNamed(node.tables), targets }, environment);
   checkSafeUpdate(source.context, source.plan, targets, node.limit !== undefined);
   const plan = withOrder(source, node, applyPending(source.plan, source.applies));
-  const { prepared, columns } = yield* finish(
-    source,
-    plan,
-    targets,
-    () => true,
-    assignments.map((assignment) => assignment.value),
-  );
+  const { prepared, columns } = yield* finish(source, plan, targets, () => true, reads);
   const resolver = new Resolver(columns, new Map());
   return {
     targets: targets.map((target) => ({
@@ -263,6 +262,11 @@ export function* bindUpdateStatement(node: ast.Update, environment: PlanEnvironm
       value: value === undefined ? undefined : resolver.expression(value),
     })),
   };
+}
+
+/** Returns the tables that FROM names, directly or through updatable views. */
+function sourceTables({ tables, views }: Source): readonly DataSource[] {
+  return [...tables.values(), ...[...views.values()].flatMap((view) => view.tables)];
 }
 
 /**

@@ -5,7 +5,7 @@
 
 import type { Expression } from '../../engine/index.ts';
 import { columnUids } from '../plan/expressions.ts';
-import type { SortItem } from '../plan/logical-plan.ts';
+import type { LogicalPlan, SortItem } from '../plan/logical-plan.ts';
 import type { PendingApply } from '../plan/plan-builders.ts';
 import { freeUids } from '../plan/plan-walk.ts';
 import type { WindowCollector } from './block.ts';
@@ -63,4 +63,30 @@ export function splitApplies(
     (isUsed ? taken : left).push(apply);
   }
   return [taken.reverse(), left.reverse()];
+}
+
+/** The rows of a block, and the subqueries that have not been applied to them yet. */
+export interface PendingRows {
+  readonly plan: LogicalPlan;
+  readonly applies: readonly PendingApply[];
+}
+
+/**
+ * Splits the subqueries in two: the early ones, and the late ones. A subquery is late if `isLate` says so, or if it reads
+ * one of `lateColumns` or the result of a late one.
+ */
+export function partitionApplies(
+  applies: readonly PendingApply[],
+  isLate: (apply: PendingApply) => boolean,
+  lateColumns: Iterable<number> = [],
+): readonly [readonly PendingApply[], readonly PendingApply[]] {
+  const columns = new Set(lateColumns);
+  const early: PendingApply[] = [];
+  const late: PendingApply[] = [];
+  for (const apply of applies) {
+    const waits = isLate(apply) || (columns.size > 0 && [...columnsOfApply(apply)].some((uid) => columns.has(uid)));
+    if (waits) for (const { uid } of apply.output) columns.add(uid);
+    (waits ? late : early).push(apply);
+  }
+  return [early, late];
 }

@@ -1,6 +1,6 @@
 /**
  * Builds the last stages of a query block: select list, DISTINCT, ORDER BY and LIMIT. As in MySQL, expressions with
- * side effects (variables, SLEEP) are evaluated only for the returned rows and in their order, unless the order depends
+ * side effects (variables, SLEEP, stored functions) are evaluated only for the returned rows and in their order, unless the order depends
  * on them.
  */
 
@@ -15,13 +15,23 @@ import {
 import type * as ast from '../../parser/index.ts';
 import { columnOf, columnUids, isVolatile, rewrite, sameExpression, uidsOf } from '../plan/expressions.ts';
 import type { AggregateCall, LogicalPlan, PlanColumn, SortItem } from '../plan/logical-plan.ts';
-import { keep, limit, project, sort } from '../plan/plan-builders.ts';
+import { applyPending, keep, limit, type PendingApply, project, sort } from '../plan/plan-builders.ts';
 import type { BindContext } from './bind-context.ts';
 import { bindLimit } from './bind-limit.ts';
 import type { BoundQuery, OutputColumn } from './block.ts';
-import { type BlockExpressions, columnsOfApply } from './block-expressions.ts';
+import {
+  type BlockExpressions,
+  columnsOfApply,
+  type PendingRows,
+  partitionApplies,
+  splitApplies,
+  usedBy,
+} from './block-expressions.ts';
+import { needingPlace } from './evaluation-order.ts';
+import { outputUids, readsInBranch } from './evaluation-steps.ts';
 import { qualifiedName } from './grouping.ts';
 import type { FromScope } from './scope.ts';
+import { isSequential } from './subquery-effects.ts';
 
 export interface SelectEnd {
   readonly context: BindContext;
@@ -35,7 +45,8 @@ export interface SelectEnd {
   readonly aggregates: readonly AggregateCall[];
 }
 
-export function finishSelect(end: SelectEnd, child: LogicalPlan, stage: BlockExpressions): BoundQuery {
+export function finishSelect(end: SelectEnd, rows: PendingRows, stage: BlockExpressions): BoundQuery {
+  const child = applyPending(rows.plan, rows.applies);
   const own = uidsOf(child.columns);
   const visible = stage.items.map(({ expression, name }) =>
     outputColumn(end.context, own, withKeptDigits(end, stage, expression), name),
@@ -49,8 +60,8 @@ export function finishSelect(end: SelectEnd, child: LogicalPlan, stage: BlockExp
       isExtreme,
     }),
   );
-  const build = end.distinct ? distinctRows : isEvaluatedLast(stage) ? evaluatedLast : evaluatedFirst;
-  return { plan: build(end, child, stage, visible), output };
+  if (end.distinct) return { plan: distinctRows(end, child, stage, visible), output };
+  return { plan: evaluatedLast(end, rows, stage, visible) ?? evaluatedFirst(end, child, stage, visible), output };
 }
 
 /** A plain column of the block keeps its uid. Anything else, including an outer column, gets a new one. */
@@ -87,25 +98,40 @@ function limited(end: SelectEnd, plan: LogicalPlan): LogicalPlan {
   return limit(plan, count, offset);
 }
 
-function isEvaluatedLast({ items, sorts, windows }: BlockExpressions): boolean {
-  if (windows.windows.length > 0 || !items.some((item) => isVolatile(item.expression))) return false;
-  return !sorts.some(({ item }) => isVolatile(item.expression));
-}
-
+/** Evaluates the select list after ORDER BY and LIMIT. Returns undefined if that is impossible or makes no difference. */
 function evaluatedLast(
   end: SelectEnd,
-  child: LogicalPlan,
+  rows: PendingRows,
   stage: BlockExpressions,
   visible: readonly PlanColumn[],
-): LogicalPlan {
-  const rows = limited(
-    end,
-    sort(
-      child,
-      stage.sorts.map(({ item }) => item),
+): LogicalPlan | undefined {
+  const { items, sorts, windows } = stage;
+  const keys = sorts.map(({ item }) => item.expression);
+  const values = items.map(({ expression }) => expression);
+  if (keys.some(isVolatile)) return undefined;
+  const isVolatileList = windows.windows.length === 0 && values.some(isVolatile);
+  if (!isVolatileList && (rows.applies.length === 0 || (keys.length === 0 && end.limit === undefined)))
+    return undefined;
+  const [forKeys, others] = splitApplies(rows.applies, usedBy(keys, []));
+  const placed = needingPlace(end.context, rows.applies, [...values, ...keys]);
+  const ofKeys = outputUids(forKeys.filter((pending) => placed.has(pending)));
+  const isShared = [...usedBy(values, others)].some((uid) => ofKeys.has(uid));
+  if (isShared && keys.some((key) => readsInBranch(key, ofKeys))) return undefined;
+  const hasEffects = others.some((pending) => isSequential(placed.get(pending) ?? 'none'));
+  const maySkipErrors = end.limit !== undefined && others.some((pending) => placed.has(pending));
+  if (!isVolatileList && !hasEffects && !maySkipErrors) return undefined;
+
+  // Subqueries without effects run before the sort, where they may become joins, unless LIMIT leaves only a few rows.
+  const isFew = (pending: PendingApply): boolean => end.limit !== undefined && pending.mode.kind !== 'quantified';
+  const [early, late] = partitionApplies(others, (pending) => placed.has(pending) || isFew(pending));
+  const sorted = sort(
+    applyPending(
+      rows.plan,
+      rows.applies.filter((pending) => forKeys.includes(pending) || early.includes(pending)),
     ),
+    sorts.map(({ item }) => item),
   );
-  return project(rows, visible, valuesOf(end, stage));
+  return project(applyPending(limited(end, sorted), late), visible, valuesOf(end, stage));
 }
 
 function evaluatedFirst(

@@ -8,9 +8,10 @@ import type * as ast from '../../parser/index.ts';
 import { hasSideEffects } from '../plan/plan-walk.ts';
 import { containsNode } from './ast-walk.ts';
 import type { BoundQuery } from './block.ts';
+import { callsFunctionWithEffects } from './subquery-effects.ts';
 
 export function isMaterializedQuery(query: ast.QueryExpression, bound: BoundQuery): boolean {
-  return hasSideEffects(bound.plan) && !isMergeable(query);
+  return (hasSideEffects(bound.plan) || callsFunctionWithEffects(bound.plan)) && !isMergeable(query);
 }
 
 export function isMergeable({ body, limit }: ast.QueryExpression): boolean {

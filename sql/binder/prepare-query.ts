@@ -14,16 +14,17 @@ import { checkPlanHeight } from '../plan/expansion-limit.ts';
 import type { CteDefinition, FoundRowsOf, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
+import type { InitialSubquery } from './bind-context.ts';
 import { BindContext, type BinderSteps, type PlanEnvironment } from './bind-context.ts';
 import { bindMergedView } from './bind-merged-view.ts';
 import { bindQuery } from './bind-query.ts';
 import { bindView } from './bind-view.ts';
 import { type BoundQuery, newBlock, type OutputColumn } from './block.ts';
+import { fixEvaluationOrder } from './evaluation-order.ts';
+import { delayViewCalls } from './late-view-calls.ts';
 
 /** A subquery that is evaluated before the plan. Its value is stored in parameter `slot`. */
-export interface PhysicalInitialSubquery {
-  readonly slot: number;
-  readonly mode: 'scalar' | 'exists';
+export interface PhysicalInitialSubquery extends Omit<InitialSubquery, 'plan'> {
   readonly plan: PhysicalPlan;
 }
 
@@ -87,9 +88,10 @@ function hasLimit(query: QueryExpression): boolean {
   return query.limit !== undefined || (query.body.kind === 'query' && hasLimit(query.body));
 }
 
-/** Marks the statement's final LIMIT for FOUND_ROWS(). Only projections can be above it. */
+/** Marks the statement's final LIMIT for FOUND_ROWS(). Only the select list can be above it. */
 function withFoundRows(plan: LogicalPlan, found: FoundRowsOf): LogicalPlan {
   if (plan.kind === 'limit') return { ...plan, found };
+  if (plan.kind === 'apply') return { ...plan, left: withFoundRows(plan.left, found) };
   return plan.kind === 'projection' ? mapChildren(plan, (child) => withFoundRows(child, found)) : plan;
 }
 
@@ -105,8 +107,8 @@ export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<
   const place = pushes ? pushDown(context) : keepPlan;
   const choose = (optimized: LogicalPlan): PhysicalPlan => place(buildPhysical(optimized, build));
   const initial: PhysicalInitialSubquery[] = [];
-  for (const { slot, mode, plan } of [...context.initialSubqueries])
-    initial.push({ slot, mode, plan: yield* optimizeAndChoose(plan, context, choose) });
+  for (const { plan, ...subquery } of [...context.initialSubqueries])
+    initial.push({ ...subquery, plan: yield* optimizeAndChoose(plan, context, choose) });
   return { plan: yield* optimizeAndChoose(logical, context, choose), initial, slotCount: context.slotCount };
 }
 
@@ -119,7 +121,8 @@ function* optimizeAndChoose(
   checkPlanHeight(bound);
   yield;
   trace?.('bound', bound);
-  const unnested = unnestScalars(delaySubqueries(bound), context);
+  const ordered = fixEvaluationOrder(context.hasStoredCalls ? delayViewCalls(bound, context) : bound, context);
+  const unnested = unnestScalars(delaySubqueries(ordered), context);
   trace?.('scalar subqueries to joins', unnested);
   const optimized = optimize(unnested, trace);
   yield;

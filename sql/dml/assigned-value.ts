@@ -13,11 +13,14 @@ import {
   type FieldType,
   type TableInfo,
 } from '../../engine/index.ts';
+import type { EvaluateForRow } from '../executor/row-subqueries.ts';
 
 export interface AssignedValue {
   /** Undefined for the column's default. The function returns undefined if the field is missing from a loaded file. */
   readonly value: ((...args: Parameters<CompiledExpression['evaluateRow']>) => Datum | undefined) | undefined;
   readonly assign: ColumnAssigner;
+  /** The slot of the subquery that must run before the value is evaluated. */
+  readonly subquery?: number | undefined;
 }
 
 /** A column, with its table name for error messages. */
@@ -48,7 +51,21 @@ export function assignedValue(
     assign = columnAssigner(type, column, { isHexLiteral, refusesNull });
     assigners.set(key, assign);
   }
-  return { value: compileValue(item), assign };
+  const subquery = item.kind === 'parameter' && item.isPerRow === true ? item.index : undefined;
+  return { value: compileValue(item), assign, subquery };
+}
+
+/** Calls `assign` for each value in turn, after running the value's subquery, if it has one, on `row`. */
+export async function assignInOrder<T extends AssignedValue>(
+  values: readonly T[],
+  row: readonly Datum[],
+  evaluateSubquery: EvaluateForRow | undefined,
+  assign: (value: T, index: number) => void,
+): Promise<void> {
+  for (const [index, value] of values.entries()) {
+    if (value.subquery !== undefined) await evaluateSubquery?.(value.subquery, row);
+    assign(value, index);
+  }
 }
 
 function typeKey(type: FieldType, isHex: boolean): string {

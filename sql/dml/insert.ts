@@ -1,6 +1,6 @@
 /** Executes INSERT and REPLACE, with rows from a VALUES list or from a query. */
 
-import { chain, defined, isPromise, mapInSteps, type Steps, type ValueOrPromise } from '../../base/index.ts';
+import { chain, isPromise, mapInSteps, type Steps, type ValueOrPromise } from '../../base/index.ts';
 import type { Operator, SqlWarning } from '../../engine/index.ts';
 import { countWarnings, ignoring, SqlError } from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
@@ -8,12 +8,8 @@ import type { BoundInsert, InsertItem } from '../binder/bind-insert.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { compilePlan } from '../executor/compile-plan.ts';
 import { type ExecutionContext, locksOf, type OperatorFactory, withEvaluation } from '../executor/execution-context.ts';
-import {
-  type CompiledInitialSubquery,
-  compileInitial,
-  evaluateForRow,
-  openWriting,
-} from '../executor/initial-subqueries.ts';
+import { type CompiledInitialSubquery, compileInitial, openWriting } from '../executor/initial-subqueries.ts';
+import { RowSubqueries } from '../executor/row-subqueries.ts';
 import { callsPrograms } from '../executor/select-plan.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import { WriteSession } from '../table/write-session.ts';
@@ -31,7 +27,7 @@ export class InsertPlan {
   readonly #source: OperatorFactory | undefined;
   readonly #sourceItems: readonly AssignedValue[];
   readonly #initial: readonly CompiledInitialSubquery[];
-  readonly #rowSubqueries: readonly CompiledInitialSubquery[];
+  readonly #rowSubqueries: RowSubqueries;
   /** The source query can be streamed while rows are inserted. */
   readonly #insertsWhileReading: boolean;
   readonly #callsPrograms: boolean;
@@ -52,13 +48,11 @@ export class InsertPlan {
     this.#inserter = new RowInserter(bound, catalog);
     this.#source = bound.source === undefined ? undefined : compilePlan(bound.source.plan);
     this.#sourceItems = this.#assigned(bound.sourceItems);
-    const subqueries = compileInitial(bound.initial.initial);
-    const ofRows = new Set(bound.onDuplicate.map(({ subquery }) => subquery?.slot));
-    this.#initial = subqueries.filter(({ slot }) => !ofRows.has(slot));
-    this.#rowSubqueries = subqueries.filter(({ slot }) => ofRows.has(slot));
+    this.#initial = compileInitial(bound.initial.initial);
+    this.#rowSubqueries = new RowSubqueries(this.#initial);
     this.#insertsWhileReading = bound.source !== undefined && !readsTable(bound.source.plan, bound.table.id);
     this.#callsPrograms = bound.source !== undefined && callsPrograms(bound.source.plan);
-    this.#tableReads = 1 + (bound.onDuplicate.length > 0 ? subqueries.length : 0);
+    this.#tableReads = 1 + (bound.onDuplicate.length > 0 || !this.#rowSubqueries.isEmpty ? this.#initial.length : 0);
     this.#isBulk = bound.source !== undefined || bound.rowCount > 1;
   }
 
@@ -71,13 +65,15 @@ export class InsertPlan {
     const base = this.#bound.ignore ? ignoring(context.evaluation) : context.evaluation;
     const { evaluation, count } = this.#isBulk ? countWarnings(base) : { evaluation: base, count: noWarnings };
     const run = this.#inserter.begin(new WriteSession(statement, evaluation, locksOf(context)));
-    if (this.#rowSubqueries.length > 0) run.evaluateSubquery = this.#subqueriesIn(withEvaluation(context, evaluation));
+    if (!this.#rowSubqueries.isEmpty)
+      run.evaluateSubquery = this.#rowSubqueries.evaluator(withEvaluation(context, evaluation));
     if (this.#bound.rowCount > 0) this.#inserter.deferUniquenessCheck(run, this.#bound.rowCount);
     for (const warning of this.#bound.context.warnings) evaluation.warn(warning);
     if (this.#source === undefined)
       return this.#insert(run, count, () => this.#inserter.insert(run, this.#ownRows(run)));
     const source = this.#source(this.#bound.ignore ? withEvaluation(context, base) : context);
-    if (this.#insertsWhileReading && this.#inserter.changesOnlyTarget(run.session)) {
+    // A stored function must see the earlier rows, and what their triggers did.
+    if (this.#insertsWhileReading && (this.#callsPrograms || this.#inserter.changesOnlyTarget(run.session))) {
       return this.#insert(run, count, () => this.#insertFrom(source, run));
     }
     return afterReading(source, evaluation, (held) =>
@@ -98,13 +94,6 @@ export class InsertPlan {
         ? this.#assigned(plainRows.row(at, warn))
         : (this.#rows[at - (plainRows?.count ?? 0)] as readonly AssignedValue[]);
     return { count: rowCount, items, input: () => undefined };
-  }
-
-  #subqueriesIn(context: ExecutionContext): InsertRun['evaluateSubquery'] {
-    return (subquery, row) => {
-      const compiled = this.#rowSubqueries.find(({ slot }) => slot === subquery.slot);
-      return evaluateForRow(defined(compiled, 'a subquery was planned'), subquery, row, context);
-    };
   }
 
   #insertFrom(source: Operator, run: InsertRun): ValueOrPromise<void> {

@@ -7,14 +7,9 @@ import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { type Datum, type EvaluationContext, type FieldType, ignoring } from '../../engine/index.ts';
 import type { BoundInsert } from '../binder/bind-insert.ts';
 import type { Catalog } from '../catalog/catalog.ts';
-import { forgetSpools } from '../executor/compile-plan.ts';
-import { type ExecutionContext, locksOf } from '../executor/execution-context.ts';
-import {
-  type CompiledInitialSubquery,
-  compileInitial,
-  evaluateInitial,
-  openWriting,
-} from '../executor/initial-subqueries.ts';
+import { locksOf, withEvaluation } from '../executor/execution-context.ts';
+import { type CompiledInitialSubquery, compileInitial, openWriting } from '../executor/initial-subqueries.ts';
+import { RowSubqueries } from '../executor/row-subqueries.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import type { AscendingKeys } from '../table/ascending-keys.ts';
 import { WriteSession } from '../table/write-session.ts';
@@ -55,6 +50,7 @@ export class LoadPlan {
   readonly #inserter: RowInserter;
   readonly #items: readonly AssignedValue[];
   readonly #initial: readonly CompiledInitialSubquery[];
+  readonly #rowSubqueries: RowSubqueries;
 
   constructor(bound: BoundInsert, catalog: Catalog, risingKeys?: AscendingKeys) {
     const inserter = new RowInserter(bound, catalog, risingKeys);
@@ -63,29 +59,21 @@ export class LoadPlan {
     this.#inserter = inserter;
     this.#items = bound.sourceItems.map((item, i) => inserter.fileItem(item, bound.offsets[i] as number));
     this.#initial = compileInitial(bound.initial.initial);
+    this.#rowSubqueries = new RowSubqueries(this.#initial);
   }
 
   execute(statement: StatementContext, batch: LoadBatch): ValueOrPromise<StatementOutcome> {
-    const { initial, repeatsInitial } = this.#bound;
-    const opened = openWriting(statement, initial.slotCount, repeatsInitial ? [] : this.#initial, 1);
+    const opened = openWriting(statement, this.#bound.initial.slotCount, this.#initial, 1);
     return chain(opened, (context) => {
       const evaluation = this.#bound.ignore ? ignoring(context.evaluation) : context.evaluation;
       const session = new WriteSession(statement, evaluation, locksOf(context), batch.totals.affectedRows > 0);
       const run = this.#inserter.begin(session, batch.totals.records);
-      const feed = this.#feedOf(batch);
-      return chain(repeatsInitial ? this.#insertEach(run, feed, context) : this.#inserter.insert(run, feed), () =>
+      if (!this.#rowSubqueries.isEmpty)
+        run.evaluateSubquery = this.#rowSubqueries.evaluator(withEvaluation(context, evaluation));
+      return chain(this.#inserter.insert(run, this.#feedOf(batch)), () =>
         chain(run.ids.finish(), (lastInsertId) => this.#finish(run, batch, lastInsertId)),
       );
     });
-  }
-
-  async #insertEach(run: InsertRun, feed: RowFeed, context: ExecutionContext): Promise<void> {
-    for (let at = 0; at < feed.count; at++) {
-      const fields = feed.input(at, run.session.evaluation);
-      await evaluateInitial(this.#initial, context);
-      await forgetSpools(context, [...context.spools.keys()]);
-      await this.#inserter.insert(run, { count: 1, items: feed.items, input: () => fields });
-    }
   }
 
   /** A missing field reaches its AssignedValue as undefined. */

@@ -20,10 +20,10 @@ import {
   sqlErrors,
 } from '../../engine/index.ts';
 import type { BoundAssignment, BoundInsert, InsertItem } from '../binder/bind-insert.ts';
-import type { RowSubquery } from '../binder/row-subquery.ts';
 import { rowBinder } from '../binder/table-expression.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { autoIncrementKey, rowIdKey } from '../catalog/meta-keys.ts';
+import type { EvaluateForRow } from '../executor/row-subqueries.ts';
 import type { AscendingKeys } from '../table/ascending-keys.ts';
 import { type RowChanger, RowChangers } from '../table/row-changer.ts';
 import { checkNulls } from '../table/row-triggers.ts';
@@ -31,7 +31,7 @@ import { isSameRow, type StoredRow } from '../table/stored-row.ts';
 import { RowSkipped, type RowValue } from '../table/table-rules.ts';
 import type { Conflict, NewRow } from '../table/table-writer.ts';
 import type { WriteSession } from '../table/write-session.ts';
-import { type AssignedValue, assignedColumn, assignedValue, ColumnValues } from './assigned-value.ts';
+import { type AssignedValue, assignedColumn, assignedValue, assignInOrder, ColumnValues } from './assigned-value.ts';
 import { everyId, type IdSource, InsertIds } from './insert-ids.ts';
 import { isIgnorable } from './write-outcome.ts';
 
@@ -70,8 +70,8 @@ export class InsertRun {
   added = 0;
   /** The uniqueness check is deferred to the commit. */
   claimsAtCommit = false;
-  /** Set if ON DUPLICATE KEY UPDATE has subqueries that depend on the row. */
-  evaluateSubquery: ((subquery: RowSubquery, row: readonly Datum[]) => Promise<void>) | undefined;
+  /** Set if some values are queries of their own. They may read the earlier rows, so each row is written at once. */
+  evaluateSubquery: EvaluateForRow | undefined;
 
   /** `before` is the number of the statement's rows in earlier executions. */
   constructor(session: WriteSession, ids: InsertIds, before = 0) {
@@ -113,7 +113,6 @@ interface LeftColumn {
 
 interface Assignment extends AssignedValue {
   readonly offset: number;
-  readonly subquery: RowSubquery | undefined;
 }
 
 export class RowInserter {
@@ -174,9 +173,9 @@ export class RowInserter {
     this.#ascendingKeys = ascendingKeys;
   }
 
-  #assignment({ offset, value, subquery }: BoundAssignment, refusesNull: boolean): Assignment {
+  #assignment({ offset, value }: BoundAssignment, refusesNull: boolean): Assignment {
     const column = assignedColumn(this.#bound.table, offset);
-    return { offset, subquery, ...assignedValue(value, column, new Map(), refusesNull) };
+    return { offset, ...assignedValue(value, column, new Map(), refusesNull) };
   }
 
   /** Compiles the assignment of `item` to a column. */
@@ -224,6 +223,7 @@ export class RowInserter {
   deferUniquenessCheck(run: InsertRun, rows: number): void {
     const { session } = run;
     const { writer } = this.#changer;
+    if (run.evaluateSubquery !== undefined) return;
     const isOnePhase = rows * (1 + writer.codec.indexes.length) <= MAX_UNCLAIMED_KEYS;
     const mayWait = session.statement.transaction.claimsAtCommit === true && !this.#handlesDuplicates();
     run.claimsAtCommit = isOnePhase && mayWait && this.#changer.needsOnlyKeys(session) && writer.maySkipClaims(session);
@@ -267,7 +267,8 @@ export class RowInserter {
     return row && this.#write(run, row, input);
   }
 
-  #locksInBatches({ session, claimsAtCommit }: InsertRun): boolean {
+  #locksInBatches({ session, claimsAtCommit, evaluateSubquery }: InsertRun): boolean {
+    if (evaluateSubquery !== undefined) return false;
     const { source, rowCount, replace } = this.#bound;
     // LOAD DATA … IGNORE rarely meets a duplicate, so it uses batched locking, too.
     const isFile = source === undefined && rowCount === 0;
@@ -347,9 +348,21 @@ export class RowInserter {
     input: readonly Datum[] | undefined,
   ): ValueOrPromise<DraftRow | undefined> {
     const number = ++run.records;
-    const { rules } = this.#changer;
-    const values = rules.initial.slice();
-    const given = this.#fill(session, values, items, input ?? values, number);
+    const values = this.#changer.rules.initial.slice();
+    if (run.evaluateSubquery !== undefined) {
+      const filled = this.#fillWithSubqueries(run, values, items, input ?? values, number);
+      return filled.then((given) => this.#addDefaults(run, session, values, given, number));
+    }
+    return this.#addDefaults(run, session, values, this.#fill(session, values, items, input ?? values, number), number);
+  }
+
+  #addDefaults(
+    run: InsertRun,
+    session: Evaluating,
+    values: Datum[],
+    given: Datum | undefined,
+    number: number,
+  ): ValueOrPromise<DraftRow | undefined> {
     // A missing required column is reported only once per statement.
     const isTriggered = this.#changer.triggers.hasBefore('INSERT');
     if (isTriggered) for (const { offset } of this.#required) values[offset] = null;
@@ -428,6 +441,25 @@ export class RowInserter {
       const value = this.#assign(session, values, set.offset, set, values, number);
       if (set.offset === this.#idOffset) given = value;
     }
+    return given;
+  }
+
+  /** Like `#fill`, for a statement in which some values are queries of their own. */
+  async #fillWithSubqueries(
+    { session, evaluateSubquery }: InsertRun,
+    values: Datum[],
+    items: readonly AssignedValue[],
+    input: readonly Datum[],
+    number: number,
+  ): Promise<Datum | undefined> {
+    let given: Datum | undefined;
+    const assign = (offset: number, item: AssignedValue, row: readonly Datum[]): void => {
+      const value = this.#assign(session, values, offset, item, row, number);
+      if (offset === this.#idOffset) given = value;
+    };
+    const { offsets } = this.#bound;
+    await assignInOrder(items, input, evaluateSubquery, (item, i) => assign(offsets[i] as number, item, input));
+    await assignInOrder(this.#sets, values, evaluateSubquery, (set) => assign(set.offset, set, values));
     return given;
   }
 

@@ -162,6 +162,11 @@ export function mayChangeWhileRead(plan: PhysicalPlan, changed: ReadonlySet<numb
     case 'project':
     case 'limit':
       return mayChangeWhileRead(plan.child, changed);
+    case 'apply':
+      // A stored function in WHERE sees the rows that have been changed so far.
+      return (
+        (plan.right.kind === 'stored-call' || plan.right.kind === 'values') && mayChangeWhileRead(plan.left, changed)
+      );
     case 'point-get':
       return true;
     case 'scan': {

@@ -17,12 +17,14 @@ import {
   withEvaluation,
 } from '../executor/execution-context.ts';
 import { type CompiledInitialSubquery, compileInitial, openWriting } from '../executor/initial-subqueries.ts';
+import { type EvaluateForRow, RowSubqueries } from '../executor/row-subqueries.ts';
+import { positionsOf } from '../optimizer/resolve.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import { RowChangers } from '../table/row-changer.ts';
 import type { StoredRow } from '../table/stored-row.ts';
 import type { RowValue } from '../table/table-rules.ts';
 import { WriteSession } from '../table/write-session.ts';
-import { type AssignedValue, assignedColumn, assignedValue } from './assigned-value.ts';
+import { type AssignedValue, assignedColumn, assignedValue, assignInOrder } from './assigned-value.ts';
 import type { CatalogOf } from './guarded-write.ts';
 import { afterReading, allRows, eachBatch, mayChangeWhileRead, type Row, rowsOf } from './source-rows.ts';
 import { TargetRows } from './target-rows.ts';
@@ -47,6 +49,7 @@ export class UpdatePlan {
   readonly #bound: BoundUpdate;
   readonly #source: OperatorFactory;
   readonly #initial: readonly CompiledInitialSubquery[];
+  readonly #rowSubqueries: RowSubqueries;
   readonly #tableReads: number;
   readonly #targets: readonly Target[];
   /** There are several assignments, and later ones must see the first table's new values. */
@@ -62,6 +65,7 @@ export class UpdatePlan {
     this.#bound = bound;
     this.#source = compilePlan(bound.plan.plan);
     this.#initial = compileInitial(bound.plan.initial);
+    this.#rowSubqueries = new RowSubqueries(this.#initial);
     this.#tableReads = countReads(bound.plan);
     this.#targets = bound.targets.map((target, i) => {
       const assignments = assignmentsOf(bound, target, i);
@@ -94,8 +98,21 @@ export class UpdatePlan {
     const session = new WriteSession(statement, evaluation, locksOf(context));
     for (const { rows, assigned } of this.#targets) if (assigned.size > 0) session.gives(rows.changer.table, assigned);
     const idChanges = evaluation.session.lastInsertIdChanges;
-    const run: UpdateRun = { session, idChanges, matched: 0, changed: 0, before: 0, seen: new Map(), warnings: count };
-    const source = this.#source(withEvaluation(context, evaluation));
+    const execution = withEvaluation(context, evaluation);
+    const evaluateSubquery = this.#rowSubqueries.isEmpty
+      ? undefined
+      : this.#rowSubqueries.evaluator(execution, positionsOf(this.#bound.plan.plan.columns));
+    const run: UpdateRun = {
+      session,
+      evaluateSubquery,
+      idChanges,
+      matched: 0,
+      changed: 0,
+      before: 0,
+      seen: new Map(),
+      warnings: count,
+    };
+    const source = this.#source(execution);
     const isStreamed = this.#changesWhileReading && this.#targets[0]?.rows.changer.changesAlone(session) === true;
     const updateBatch = (batch: Batch): ValueOrPromise<void> => this.#updateAll(run, rowsOf(batch));
     const done = isStreamed
@@ -179,8 +196,8 @@ export class UpdatePlan {
     if (!this.#changesWhileReading) run.seen.set(row.handle, this.#isSeenByOthers(target) ? values : NO_VALUES);
     run.matched++;
     const changed = this.#bound.ignore
-      ? this.#tryUpdate(session, target, input, row, values, number)
-      : this.#updateRow(session, target, input, row, values, number);
+      ? this.#tryUpdate(run, target, input, row, values, number)
+      : this.#updateRow(run, target, input, row, values, number);
     if (!this.#isSeenByOthers(target)) return changed;
     return chain(changed, (isChanged) => {
       target.rows.show(input, values);
@@ -194,16 +211,17 @@ export class UpdatePlan {
 
   /** Updates a row under IGNORE. On an ignorable error, the row and its cascades are rolled back. */
   async #tryUpdate(
-    session: WriteSession,
+    run: UpdateRun,
     target: Target,
     input: readonly Datum[],
     row: StoredRow,
     values: Datum[],
     number: number,
   ): Promise<boolean> {
+    const { session } = run;
     const mark = session.transaction.checkpoint();
     try {
-      return await this.#updateRow(session, target, input, row, values, number);
+      return await this.#updateRow(run, target, input, row, values, number);
     } catch (error) {
       if (!isIgnorable(error)) throw error;
       session.transaction.rollbackTo(mark);
@@ -214,7 +232,7 @@ export class UpdatePlan {
   }
 
   #updateRow(
-    session: WriteSession,
+    { session, evaluateSubquery }: UpdateRun,
     target: Target,
     input: readonly Datum[],
     row: StoredRow,
@@ -225,7 +243,7 @@ export class UpdatePlan {
     const { assignments, assigned } = target;
     const { changer } = target.rows;
     const seen = this.#showsChanges && target === this.#targets[0] ? input.slice() : input;
-    for (const { offset, position, value, assign } of assignments) {
+    const assignOne = ({ offset, position, value, assign }: Assignment): void => {
       const given = value?.(seen, evaluation) ?? null;
       const next =
         value === undefined
@@ -236,7 +254,12 @@ export class UpdatePlan {
             : assign(evaluation, given, number);
       values[offset] = next;
       if (seen !== input && position >= 0) (seen as Datum[])[position] = next;
+    };
+    if (evaluateSubquery !== undefined) {
+      const done = assignInOrder(assignments, seen, evaluateSubquery, assignOne);
+      return done.then(() => changer.update(session, row, values, assigned, number));
     }
+    for (const assignment of assignments) assignOne(assignment);
     return changer.update(session, row, values, assigned, number);
   }
 }
@@ -259,6 +282,7 @@ function changedColumns({ rows, assigned }: Target): ReadonlySet<number> {
 
 interface UpdateRun {
   readonly session: WriteSession;
+  readonly evaluateSubquery: EvaluateForRow | undefined;
   readonly idChanges: number;
   /** The number of rows in earlier batches. */
   before: number;

@@ -290,7 +290,9 @@ function compileApply(plan: PhysicalApply): OperatorFactory {
   const bindings = plan.bindings.map(({ column, slot }) => ({ column, parameter: slot }));
   const predicate =
     mode.kind === 'join' && mode.conditions.length > 0 ? compileConjunction(mode.conditions) : undefined;
-  const { correlatedCtes, isRepeated, isSteady } = plan;
+  const { correlatedCtes, isRepeated, isSteady, placement } = plan;
+  const guard = placement?.guard && compileConjunction([placement.guard]);
+  const fixed = { kind, innerOutput, bindings, guard, isSequential: placement?.isSequential } as const;
   return (context) => {
     const { evaluation, count } = countWarnings(context.evaluation);
     const innerContext = isSteady ? withEvaluation(context, evaluation) : context;
@@ -302,7 +304,7 @@ function compileApply(plan: PhysicalApply): OperatorFactory {
     }
     const { parameters } = context;
     const forget = correlatedCtes.length === 0 ? undefined : () => forgetSpools(context, correlatedCtes);
-    const options = { kind, inner: makeInner, innerOutput, bindings, parameters, forget, warnings } as const;
+    const options = { ...fixed, inner: makeInner, parameters, forget, warnings };
     const apply = new Apply(left(context), test === undefined ? options : { ...options, test }, context.evaluation);
     return predicate === undefined ? apply : new Filter(apply, predicate, context.evaluation);
   };

@@ -35,7 +35,7 @@ export function locksOf(context: ExecutionContext): LockContext {
 function withSlots(evaluation: EvaluationContext, slotCount: number): EvaluationContext {
   const parameters = evaluation.parameters.slice();
   while (parameters.length < slotCount) parameters.push(null);
-  return deriveEvaluation(evaluation, { parameters });
+  return deriveEvaluation(evaluation, { parameters, parameterErrors: new Map() });
 }
 
 const READING_STEPS: ReadonlySet<PhysicalPlan['kind']> = new Set([

@@ -2,52 +2,48 @@
  * Uncorrelated subqueries. Each is evaluated once before the main plan, and its result is stored in a parameter slot.
  */
 
-import { chain, type ValueOrPromise } from '../../base/index.ts';
-import { type Datum, type Operator, sqlErrors } from '../../engine/index.ts';
+import { chain, defined, type ValueOrPromise } from '../../base/index.ts';
+import { type Datum, SqlError, sqlErrors } from '../../engine/index.ts';
 import type { PhysicalInitialSubquery } from '../binder/prepare-query.ts';
-import type { RowSubquery } from '../binder/row-subquery.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
-import { compilePlan, forgetSpools } from './compile-plan.ts';
+import { compilePlan } from './compile-plan.ts';
 import { type ExecutionContext, type OperatorFactory, openExecution } from './execution-context.ts';
 
-export interface CompiledInitialSubquery {
-  readonly slot: number;
-  readonly mode: 'scalar' | 'exists';
+export interface CompiledInitialSubquery extends Omit<PhysicalInitialSubquery, 'plan'> {
   readonly make: OperatorFactory;
 }
 
 export function compileInitial(subqueries: readonly PhysicalInitialSubquery[]): readonly CompiledInitialSubquery[] {
-  return subqueries.map(({ slot, mode, plan }) => ({ slot, mode, make: compilePlan(plan) }));
+  return subqueries.map(({ plan, ...subquery }) => ({ ...subquery, make: compilePlan(plan) }));
 }
 
+/** Skips the subqueries that run for each row; see `row-subqueries.ts`. */
 export async function evaluateInitial(
   subqueries: readonly CompiledInitialSubquery[],
   context: ExecutionContext,
 ): Promise<void> {
-  for (const { slot, mode, make } of subqueries) {
-    context.parameters[slot] = await evaluateOne(make(context), mode);
+  const { parameters, evaluation } = context;
+  for (const subquery of subqueries) {
+    if (subquery.inputs !== undefined) continue;
+    try {
+      parameters[subquery.slot] = await evaluateSubquery(subquery, context);
+    } catch (error) {
+      if (subquery.defersErrors !== true || !isCausedByData(error)) throw error;
+      defined(evaluation.parameterErrors, 'an execution with subqueries keeps their errors').set(subquery.slot, error);
+    }
   }
 }
 
-/**
- * Re-evaluates a subquery that depends on a row. Common table expressions that it materializes for that row are
- * discarded afterwards.
- */
-export async function evaluateForRow(
-  subquery: CompiledInitialSubquery,
-  { inputs }: RowSubquery,
-  row: readonly Datum[],
-  context: ExecutionContext,
-): Promise<void> {
-  const { parameters, spools } = context;
-  for (const [position, slot] of inputs) parameters[slot] = row[position] ?? null;
-  const kept = new Set(spools.keys());
-  await evaluateInitial([subquery], context);
-  await forgetSpools(
-    context,
-    [...spools.keys()].filter((definition) => !kept.has(definition)),
-  );
+/** The SQLSTATE classes for no data, CASE not found, cardinality violation, data exception and routine exception. */
+const DATA_ERROR_CLASSES: ReadonlySet<string> = new Set(['02', '20', '21', '22', '2F']);
+/** The conversion errors with the general SQLSTATE: an incorrect value for a column, a type or a function. */
+const CONVERSION_ERRORS: ReadonlySet<number> = new Set([1265, 1366, 1411, 1525]);
+
+/** Other errors, such as a deadlock or a KILL, end the statement whether or not it needs the subquery. */
+function isCausedByData(error: unknown): error is SqlError {
+  if (!(error instanceof SqlError)) return false;
+  return DATA_ERROR_CLASSES.has(error.sqlState.slice(0, 2)) || CONVERSION_ERRORS.has(error.errno);
 }
 
 /**
@@ -67,9 +63,13 @@ export function openWriting(
   );
 }
 
-async function evaluateOne(operator: Operator, mode: 'scalar' | 'exists'): Promise<Datum> {
-  await operator.open();
+export async function evaluateSubquery(
+  { make, mode }: CompiledInitialSubquery,
+  context: ExecutionContext,
+): Promise<Datum> {
+  const operator = make(context);
   try {
+    await operator.open();
     const first = await operator.next();
     if (mode === 'exists') return first === null ? 0 : 1;
     if (first === null) return null;

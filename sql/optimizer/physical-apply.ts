@@ -3,10 +3,11 @@
  * that were not converted to joins.
  */
 
+import { assert } from '../../base/index.ts';
 import type { Expression } from '../../engine/index.ts';
 import { conjuncts } from '../plan/expressions.ts';
-import type { Apply, LogicalPlan } from '../plan/logical-plan.ts';
-import type { PhysicalApply, PhysicalApplyMode } from '../plan/physical-plan.ts';
+import type { Apply, ApplyMode, LogicalPlan } from '../plan/logical-plan.ts';
+import type { PhysicalApply, PhysicalApplyMode, PhysicalPlan } from '../plan/physical-plan.ts';
 import { join, select } from '../plan/plan-builders.ts';
 import { estimateRows } from './cardinality.ts';
 import { equiKeys } from './equi-keys.ts';
@@ -19,6 +20,7 @@ import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 export function buildApply(plan: Apply, context: BuildContext, build: BuildStep): PhysicalApply {
   const left = build(plan.left, context);
   const { mode } = plan;
+  if (mode.kind === 'in-place') return buildInPlace(plan, left, context, build);
   const right = mode.kind === 'quantified' ? narrowed(plan, mode.comparison) : plan.right;
   const inner = buildInner(right, left, context, build);
   const keys = mode.kind === 'quantified' && !inner.isRepeated ? keysOf(plan, mode.comparison) : undefined;
@@ -26,13 +28,32 @@ export function buildApply(plan: Apply, context: BuildContext, build: BuildStep)
     kind: 'apply',
     columns: [...left.columns, ...plan.columns.slice(plan.left.columns.length)],
     estimatedRows: Math.round(estimateRows(plan)),
-    mode: applyMode(plan, new Resolver([...left.columns, ...inner.right.columns], context.outer)),
+    mode: applyMode(mode, new Resolver([...left.columns, ...inner.right.columns], context.outer)),
     left,
     ...inner,
     keys: keys && {
       left: new Resolver(left.columns, context.outer).all(keys.left),
       right: new Resolver(inner.right.columns, context.outer).all(keys.right),
     },
+  };
+}
+
+/** Builds an Apply of the mode 'in-place' over its input `left`. It preserves the order of that input. */
+export function buildInPlace(plan: Apply, left: PhysicalPlan, context: BuildContext, build: BuildStep): PhysicalApply {
+  const { mode } = plan;
+  assert(mode.kind === 'in-place', 'the subquery is evaluated in place');
+  const { isSequential, isRepeated } = mode;
+  const inner = buildInner(plan.right, left, context, build);
+  const guard = mode.guard && new Resolver(left.columns, context.outer).expression(mode.guard);
+  return {
+    kind: 'apply',
+    columns: [...left.columns, ...plan.columns.slice(plan.left.columns.length)],
+    estimatedRows: Math.round(estimateRows(plan)),
+    mode: applyMode(mode, new Resolver([...left.columns, ...inner.right.columns], context.outer)),
+    left,
+    ...inner,
+    ...(isRepeated ? { isRepeated, isSteady: false } : {}),
+    placement: { guard, isSequential, isRepeated },
   };
 }
 
@@ -47,9 +68,10 @@ function keysOf({ left, right }: Apply, comparison: Expression): PhysicalApply['
   return keys.others.length === 0 && !keys.nullSafe.includes(true) ? keys : undefined;
 }
 
-function applyMode(plan: Apply, pairs: Resolver): PhysicalApplyMode {
-  const { mode } = plan;
+function applyMode(mode: ApplyMode, pairs: Resolver): PhysicalApplyMode {
   switch (mode.kind) {
+    case 'in-place':
+      return applyMode(mode.result, pairs);
     case 'quantified':
       return { ...mode, comparison: pairs.expression(mode.comparison) };
     case 'join':

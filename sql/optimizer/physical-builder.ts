@@ -23,7 +23,7 @@ import { firstRowsOf, groupedPath, isOrderWorth } from './order-paths.ts';
 import { joinedInOrder } from './ordered-join.ts';
 import { partitionAccess } from './partition-access.ts';
 import { chooseOrderedPath, choosePath } from './path-choice.ts';
-import { buildApply } from './physical-apply.ts';
+import { buildApply, buildInPlace } from './physical-apply.ts';
 import type { BuildContext } from './physical-inner.ts';
 import { buildJoin } from './physical-join.ts';
 import { Resolver } from './resolve.ts';
@@ -317,6 +317,10 @@ function buildOrdered(
     case 'join': {
       const left = isJoined ? buildOrdered(plan.left, order, context, true, true) : undefined;
       return left && buildNestedLoopJoin(plan, left, context, buildPhysical);
+    }
+    case 'apply': {
+      const left = plan.mode.kind === 'in-place' ? buildOrdered(plan.left, order, context, isJoined) : undefined;
+      return left && buildInPlace(plan, left, context, buildPhysical);
     }
     case 'aggregation':
       return buildOrderedGroups(plan, order, context);

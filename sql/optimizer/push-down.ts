@@ -10,7 +10,7 @@
 
 import type { ColumnExpression, Expression } from '../../engine/index.ts';
 import { type DagExecutor, type DagRequest, isPushable, isPushableAggregate } from '../../tikv-lite/index.ts';
-import { isExecutionConstant } from '../plan/expressions.ts';
+import { isExecutionConstant, readsFallibleParameter } from '../plan/expressions.ts';
 import type { PlanColumn, SortItem } from '../plan/logical-plan.ts';
 import {
   findsRecords,
@@ -213,7 +213,7 @@ class Parts {
   }
 
   #compute(expression: Expression): Expression | undefined {
-    if (expression.type.class === 'json') return undefined;
+    if (expression.type.class === 'json' || readsFallibleParameter(expression)) return undefined;
     const slot = this.#context.nextSlot();
     this.computed.push({ slot, expression });
     return { kind: 'parameter', index: slot, type: expression.type };

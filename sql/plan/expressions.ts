@@ -106,3 +106,9 @@ export function isExecutionConstant(expression: Expression): boolean {
   if (expression.kind !== 'call') return true;
   return functionTraits(expression.name).volatility !== 'volatile' && expression.args.every(isExecutionConstant);
 }
+
+/** Returns whether the expression reads the result of a subquery whose error is raised only if the value is needed. */
+export function readsFallibleParameter(expression: Expression): boolean {
+  if (expression.kind === 'parameter') return expression.mayFail === true;
+  return expression.kind === 'call' && expression.args.some(readsFallibleParameter);
+}

@@ -127,6 +127,8 @@ export interface StoredCall {
   readonly kind: 'stored-call';
   readonly columns: readonly PlanColumn[];
   readonly program: WaitingFunction;
+  /** The function may write rows, use session state or generate values, whatever its definition declares. */
+  readonly hasEffects: boolean;
   readonly args: readonly Expression[];
 }
 
@@ -186,7 +188,18 @@ export type ApplyMode =
   /** Appends TRUE, FALSE or NULL: whether `comparison` (over left and right columns) is true for any row of `right`. */
   | { readonly kind: 'quantified'; readonly comparison: Expression }
   /** A lateral derived table: each left row joined with the rows `right` has for it. */
-  | { readonly kind: 'join'; readonly outer: boolean; readonly conditions: readonly Expression[] };
+  | { readonly kind: 'join'; readonly outer: boolean; readonly conditions: readonly Expression[] }
+  /** Like `result`, for a subquery or call that must be evaluated at this point, and so never becomes a join. */
+  | ({ readonly kind: 'in-place'; readonly result: ApplyMode } & Placement);
+
+export interface Placement {
+  /** If present, `right` runs only for the rows for which this is true. Other rows get a result that nothing reads. */
+  readonly guard: Expression | undefined;
+  /** Each row passes through the operators above before `right` runs for the next one. */
+  readonly isSequential: boolean;
+  /** `right` runs again for each row, even if the values that it reads from that row are the same. */
+  readonly isRepeated: boolean;
+}
 
 /** Evaluates `right` for each row of `left`. */
 export interface Apply {

@@ -12,6 +12,7 @@ import type {
   AggregateCall,
   CteDefinition,
   FoundRowsOf,
+  Placement,
   PlanColumn,
   RowLock,
   SortItem,
@@ -294,6 +295,8 @@ export interface PhysicalApply extends PhysicalBase {
   readonly isRepeated: boolean;
   /** `right` is deterministic for given values of the left columns that it references. */
   readonly isSteady: boolean;
+  /** Present if the subquery or call is evaluated where it stands in its expression. The guard reads the left row. */
+  readonly placement?: Placement | undefined;
   /** For an uncorrelated IN, the two sides of its equalities, which serve as hash keys. */
   readonly keys?: { readonly left: readonly Expression[]; readonly right: readonly Expression[] } | undefined;
 }

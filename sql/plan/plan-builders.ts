@@ -94,3 +94,10 @@ export interface PendingApply {
   readonly plan: LogicalPlan;
   readonly output: readonly PlanColumn[];
 }
+
+/** Returns a subquery without tables that computes one expression of the outer row. */
+export function valueStep(value: Expression, nextUid: () => number): PendingApply {
+  const column = (): PlanColumn => ({ uid: nextUid(), type: { ...value.type, nullable: true }, name: 'value' });
+  const plan: ValuesPlan = { kind: 'values', columns: [column()], rows: [[value]] };
+  return { mode: { kind: 'scalar' }, plan, output: [column()] };
+}

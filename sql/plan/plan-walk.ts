@@ -86,8 +86,7 @@ export function expressionsOf(plan: LogicalPlan): readonly Expression[] {
     case 'projection':
       return plan.expressions;
     case 'apply':
-      if (plan.mode.kind === 'quantified') return [plan.mode.comparison];
-      return plan.mode.kind === 'join' ? plan.mode.conditions : [];
+      return modeExpressions(plan.mode);
     case 'aggregation':
       return [
         ...plan.groupBy,
@@ -114,6 +113,13 @@ export function expressionsOf(plan: LogicalPlan): readonly Expression[] {
   }
 }
 
+function modeExpressions(mode: ApplyMode): readonly Expression[] {
+  if (mode.kind === 'in-place')
+    return [...(mode.guard === undefined ? [] : [mode.guard]), ...modeExpressions(mode.result)];
+  if (mode.kind === 'quantified') return [mode.comparison];
+  return mode.kind === 'join' ? mode.conditions : [];
+}
+
 function frameExpressions(frame: WindowFrame | undefined): readonly Expression[] {
   if (frame === undefined) return [];
   return [frame.start, frame.end].flatMap((bound) =>
@@ -122,7 +128,7 @@ function frameExpressions(frame: WindowFrame | undefined): readonly Expression[]
 }
 
 /** Yields the nodes of a plan and of the CTEs that it reads, visiting each CTE once. */
-function* nodesOf(plan: LogicalPlan, ctes = new Set<CteDefinition>()): Generator<LogicalPlan> {
+export function* nodesOf(plan: LogicalPlan, ctes = new Set<CteDefinition>()): Generator<LogicalPlan> {
   yield plan;
   for (const child of childrenOf(plan)) yield* nodesOf(child, ctes);
   if (plan.kind !== 'cte-reference' || ctes.has(plan.definition)) return;
@@ -181,7 +187,8 @@ export function mapExpressions(plan: LogicalPlan, map: (expression: Expression) 
   return visit(plan);
 }
 
-function mapOwnExpressions(plan: LogicalPlan, map: (expression: Expression) => Expression): LogicalPlan {
+/** Returns the node with `map` applied to the expressions that it evaluates itself. */
+export function mapOwnExpressions(plan: LogicalPlan, map: (expression: Expression) => Expression): LogicalPlan {
   const item = ({ expression, descending }: SortItem): SortItem => ({ expression: map(expression), descending });
   switch (plan.kind) {
     case 'data-source':
@@ -228,6 +235,8 @@ function mapOwnExpressions(plan: LogicalPlan, map: (expression: Expression) => E
 }
 
 export function mapMode(mode: ApplyMode, map: (expression: Expression) => Expression): ApplyMode {
+  if (mode.kind === 'in-place')
+    return { ...mode, result: mapMode(mode.result, map), guard: mode.guard && map(mode.guard) };
   if (mode.kind === 'quantified') return { ...mode, comparison: map(mode.comparison) };
   return mode.kind === 'join' ? { ...mode, conditions: mode.conditions.map(map) } : mode;
 }

@@ -24,7 +24,7 @@ export function isPushable(expression: Expression): boolean {
     case 'column':
       return true;
     case 'parameter':
-      return expression.type.class !== 'json';
+      return expression.type.class !== 'json' && expression.mayFail !== true;
     case 'constant':
       return expression.type.class !== 'json' && expression.isHexLiteral !== true;
     case 'call': {

@@ -44,7 +44,7 @@ const NO_ROW: readonly Datum[] = [];
 export function isQuiet(expression: Expression, evaluation: EvaluationContext): boolean {
   if (compileExpression(expression).quiet) return true;
   const known = rewrite(expression, (node): Expression | undefined => {
-    if (node.kind !== 'parameter') return undefined;
+    if (node.kind !== 'parameter' || evaluation.parameterErrors?.has(node.index) === true) return undefined;
     return { kind: 'constant', value: compileExpression(node).evaluateRow(NO_ROW, evaluation), type: node.type };
   });
   return compileExpression(foldConstants(known, evaluation)).quiet;

@@ -60,6 +60,7 @@ function prune(plan: LogicalPlan, needed: ReadonlySet<number>): LogicalPlan {
     }
     case 'apply': {
       const own = plan.columns.slice(plan.left.columns.length);
+      if (plan.mode.kind !== 'join' && kept(own, needed).length === 0) return prune(plan.left, needed);
       const right = prune(plan.right, uidsOf(plan.right.columns));
       const below = withUids(needed, expressionsOf(plan));
       for (const uid of freeUids(right)) below.add(uid);

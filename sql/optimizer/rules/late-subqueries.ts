@@ -14,7 +14,8 @@ export function delaySubqueries(plan: LogicalPlan): LogicalPlan {
 }
 
 function isValue(plan: LogicalPlan): plan is Apply {
-  return plan.kind === 'apply' && plan.mode.kind !== 'join' && !hasSideEffects(plan.right);
+  if (plan.kind !== 'apply' || plan.mode.kind === 'join') return false;
+  return plan.mode.kind === 'in-place' ? !plan.mode.isSequential : !hasSideEffects(plan.right);
 }
 
 function limitedFirst(limit: Limit): LogicalPlan | undefined {
