@@ -1,4 +1,4 @@
-/** EXPLAIN FORMAT=TRADITIONAL, which has one row per table, with MySQL's columns and terms. */
+/** The default format of EXPLAIN, TRADITIONAL, which has one row per table, with MySQL's columns and terms. */
 
 import {
   type ColumnInfo,
@@ -6,6 +6,7 @@ import {
   type EvaluationContext,
   type Expression,
   type FieldType,
+  fieldTypes,
   INTEGER_BYTES,
   type IndexInfo,
   partitionLeaves,
@@ -14,6 +15,7 @@ import {
 import { compilePartitions } from '../executor/partition-pruning.ts';
 import { columnUids } from '../plan/expressions.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
+import type { KeyCondition } from '../plan/physical-plan.ts';
 import {
   type PhysicalPlan,
   type PhysicalPointGet,
@@ -38,6 +40,23 @@ export const TABLE_COLUMNS = [
   'Extra',
 ] as const;
 
+const NAME = fieldTypes.varchar(4096);
+
+export const TABLE_TYPES: Readonly<Record<(typeof TABLE_COLUMNS)[number], FieldType>> = {
+  id: fieldTypes.bigint({ unsigned: true }),
+  select_type: NAME,
+  table: NAME,
+  partitions: fieldTypes.longtext(),
+  type: NAME,
+  possible_keys: NAME,
+  key: NAME,
+  key_len: NAME,
+  ref: NAME,
+  rows: fieldTypes.bigint({ unsigned: true }),
+  filtered: { ...fieldTypes.double(), length: 5, scale: 2 },
+  Extra: NAME,
+};
+
 export type TableRow = readonly (string | number | null)[];
 
 /** The context from the operators above a table that appears in the table's row. */
@@ -50,6 +69,8 @@ interface Above {
   readonly bound: ReadonlyMap<number, string>;
   /** The evaluation context with the statement's parameters. */
   readonly evaluation: EvaluationContext;
+  /** The number of keys in the ranges of the scans for which they were counted. */
+  readonly counts: ReadonlyMap<PhysicalScan, number>;
 }
 
 /** `plans` holds the statement's plan, followed by those of its initial subqueries. */
@@ -57,20 +78,28 @@ export function explainTable(
   plans: readonly PhysicalPlan[],
   kind: string,
   evaluation: EvaluationContext,
+  counts: Above['counts'],
 ): readonly TableRow[] {
-  const main = kind !== 'SIMPLE' || plans.length === 1 ? kind : 'PRIMARY';
-  return plans.flatMap((plan, i) =>
-    rowsOf(plan, { id: i + 1, type: i === 0 ? main : 'SUBQUERY', extra: [], bound: new Map(), evaluation }),
+  const queries = plans.filter((plan) => plan.kind !== 'stored-call');
+  const main = kind !== 'SIMPLE' || queries.length === 1 ? kind : 'PRIMARY';
+  return queries.flatMap((plan, i) =>
+    rowsOf(plan, { id: i + 1, type: i === 0 ? main : 'SUBQUERY', extra: [], bound: new Map(), evaluation, counts }),
   );
+}
+
+/** Returns the row for the table that an INSERT or REPLACE writes. */
+export function insertRow(type: string, table: string): TableRow {
+  return row({ id: 1, type }, { table, type: 'ALL' });
 }
 
 function rowsOf(plan: PhysicalPlan, above: Above): readonly TableRow[] {
   switch (plan.kind) {
     case 'scan':
+      return [accessRow(plan, above, above.counts.get(plan))];
     case 'point-get':
-      return [accessRow(plan, above)];
+      return [accessRow(plan, above, undefined)];
     case 'reader':
-      return [accessRow({ ...plan.scan, passingRows: plan.estimatedRows }, above)];
+      return [accessRow({ ...plan.scan, passingRows: plan.estimatedRows }, above, above.counts.get(plan.scan))];
     case 'values':
     case 'stored-call':
     case 'text-search':
@@ -104,6 +133,7 @@ function rowsOf(plan: PhysicalPlan, above: Above): readonly TableRow[] {
       return [...rowsOf(plan.left, above), ...rowsOf(plan.right, { ...above, extra: [], bound })];
     }
     case 'apply': {
+      if (plan.right.kind === 'stored-call' || plan.right.kind === 'values') return rowsOf(plan.left, above);
       const bound = new Map(above.bound);
       for (const { column, slot } of plan.bindings) bound.set(slot, nameOf(plan.left, column));
       const isJoin = plan.mode.kind === 'join';
@@ -153,8 +183,8 @@ function withExtra(above: Above, extra: string): Above {
 
 type Cells = Partial<Record<(typeof TABLE_COLUMNS)[number], string | number | null>>;
 
-function row(above: Above, cells: Cells): TableRow {
-  const all: Cells = { id: String(above.id), select_type: above.type, ...cells };
+function row(above: Pick<Above, 'id' | 'type'>, cells: Cells): TableRow {
+  const all: Cells = { id: above.id, select_type: above.type, ...cells };
   return TABLE_COLUMNS.map((name) => all[name] ?? null);
 }
 
@@ -162,7 +192,7 @@ function row(above: Above, cells: Cells): TableRow {
 
 type Access = PhysicalScan | PhysicalPointGet;
 
-function accessRow(plan: Access, above: Above): TableRow {
+function accessRow(plan: Access, above: Above, counted: number | undefined): TableRow {
   const { table, estimatedRows, passingRows = estimatedRows, conditions } = plan;
   const read = Math.max(1, estimatedRows);
   const used = usedKey(plan);
@@ -185,7 +215,7 @@ function accessRow(plan: Access, above: Above): TableRow {
     key: mergedKeys(plan) ?? used?.name ?? null,
     key_len: used === undefined ? null : String(keyLength(table, used, parts)),
     ref: isReference ? points.map(([value]) => reference(value, above.bound)).join(',') : null,
-    rows: read,
+    rows: counted === undefined ? read : Math.max(1, counted),
     filtered: Math.min(100, (100 * Math.max(1, passingRows)) / read),
     Extra: extra.length === 0 ? null : [...new Set(extra)].join('; '),
   });
@@ -229,7 +259,13 @@ function keyPartsUsed(plan: Access, points: number, used: IndexInfo | undefined)
   const { low, high, condition } = plan.ranges;
   const isRange = low !== undefined || high !== undefined || condition !== undefined;
   if (points === 0 && !isRange) return used?.columns.length ?? 0;
-  return points + (isRange ? 1 : 0);
+  return Math.max(points + (isRange ? 1 : 0), condition === undefined ? 0 : partsTested(condition));
+}
+
+function partsTested(condition: KeyCondition): number {
+  return 'conditions' in condition
+    ? condition.conditions.reduce((most, one) => Math.max(most, partsTested(one)), 0)
+    : condition.part + 1;
 }
 
 /** Lists the used index and those whose first column appears in the conditions. */

@@ -1,6 +1,6 @@
 /**
- * EXPLAIN. By default, it shows the physical plan as a tree with one row per operator. FORMAT=TREE, JSON and
- * TRADITIONAL use MySQL's formats, and ANALYZE runs the query first.
+ * EXPLAIN. The formats TRADITIONAL, TREE and JSON are MySQL's. Any other, such as TiDB's ROW and BRIEF, shows the
+ * physical plan as a tree with one row per operator. ANALYZE runs the query first.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
@@ -18,19 +18,21 @@ import type { ExecutablePlan, StatementContext, StatementOutcome } from '../stat
 import { analyzeQuery } from './analyzed-query.ts';
 import { explainJson } from './explain-json.ts';
 import { type ReaderStep, readerLines } from './explain-reader.ts';
-import { explainTable, TABLE_COLUMNS } from './explain-table.ts';
+import { explainTable, insertRow, TABLE_COLUMNS, TABLE_TYPES } from './explain-table.ts';
 import { explainTree } from './explain-tree.ts';
 import { mergedKeys } from './index-merge-text.ts';
+import { countRanges } from './range-counts.ts';
 import { separateFilters } from './separate-filters.ts';
 
 const SUMMARY_COLUMNS = ['id', 'estRows', 'task', 'access object', 'operator info'];
 const TEXT_COLUMN = ['EXPLAIN'];
 
-/** `source` is the query that finds the rows of a write statement. */
+/** `source` is the query that finds the rows of a write statement. `sessionFormat` is the value of explain_format. */
 export function explainPlan(
   node: ExplainStatement,
   target: ExecutablePlan | undefined,
-  source?: Explained,
+  source: Explained | undefined,
+  sessionFormat: string,
 ): ExecutablePlan {
   if (target === undefined) throw sqlErrors.notSupportedYet('EXPLAIN of this statement');
   const { format, into } = node;
@@ -38,15 +40,14 @@ export function explainPlan(
   if (node.analyze) return analyzePlan(node, target);
   const plans = plansOf(physicalOf(target) ?? source);
   if (into !== undefined) return storing(target, into, () => explainJson(plans[0], plans.slice(1)));
-  switch (node.format) {
+  switch (format ?? sessionFormat.toLowerCase()) {
     case 'tree':
       return answering(target, TEXT_COLUMN, () => [[explainTree(plans.map(separateFilters), undefined)]]);
     case 'json':
       return answering(target, TEXT_COLUMN, () => [[explainJson(plans[0], plans.slice(1))]]);
     case 'traditional':
-      return answering(target, TABLE_COLUMNS, ({ evaluation }) =>
-        explainTable(plans, source === undefined ? 'SIMPLE' : kindOf(node), evaluation),
-      );
+    case 'traditional_strict':
+      return answering(target, TABLE_COLUMNS, (statement) => tableRows(node, plans, statement), TABLE_TYPES);
     default:
       return answering(target, SUMMARY_COLUMNS, () =>
         plans.flatMap((plan) => describe(plan, '', '')).map(({ cells }) => cells),
@@ -54,8 +55,17 @@ export function explainPlan(
   }
 }
 
-function kindOf({ target }: ExplainStatement): string {
-  return target.kind === 'statement' ? target.statement.kind.toUpperCase() : '';
+async function tableRows(
+  node: ExplainStatement,
+  plans: readonly PhysicalPlan[],
+  statement: StatementContext,
+): Promise<Rows> {
+  const explained = node.target.kind === 'statement' ? node.target.statement : undefined;
+  const kind = explained?.kind === 'update' || explained?.kind === 'delete' ? explained.kind.toUpperCase() : 'SIMPLE';
+  const rows = explainTable(plans, kind, statement.evaluation, await countRanges(plans, statement));
+  if (explained?.kind !== 'insert') return rows;
+  const target = insertRow(explained.replace ? 'REPLACE' : 'INSERT', explained.table.name.name);
+  return explained.source.kind === 'query' ? [target, ...rows] : [target];
 }
 
 type Explained = Pick<PreparedQuery, 'plan' | 'initial'>;
@@ -101,16 +111,12 @@ class AnalyzedSelect extends SelectPlan {
 
 type Rows = readonly (readonly (string | number | null)[])[];
 
-const NUMBERS: Readonly<Record<string, FieldType>> = {
-  rows: fieldTypes.bigint({ unsigned: true }),
-  filtered: { ...fieldTypes.double(), length: 5, scale: 2 },
-};
-
 /** Returns a plan that outputs `rows`. Explaining a view requires the privileges to see its definition. */
 function answering(
   target: ExecutablePlan,
   names: readonly string[],
   rows: (statement: StatementContext) => ValueOrPromise<Rows>,
+  types: Readonly<Record<string, FieldType>> = {},
 ): ExecutablePlan {
   const columns = names.map(
     (name): ResultColumn => ({
@@ -119,7 +125,7 @@ function answering(
       originalTable: '',
       name,
       originalName: '',
-      type: NUMBERS[name] ?? fieldTypes.longtext(),
+      type: types[name] ?? fieldTypes.longtext(),
       flags: 0,
     }),
   );

@@ -63,6 +63,7 @@ function renewed(plan: ExecutablePlan, values: StatementValues): ExecutablePlan 
 /** Returns the query by which UPDATE or DELETE finds its rows, for EXPLAIN. */
 function sourceOfWrite(statement: Statement, environment: PlanEnvironment): PreparedPlan | undefined {
   if (statement.kind === 'update') return runToCompletion(bindUpdate(statement, environment)).plan;
+  if (statement.kind === 'insert') return runToCompletion(bindInsert(statement, environment)).source;
   return statement.kind === 'delete' ? runToCompletion(bindDelete(statement, environment)).plan : undefined;
 }
 
@@ -240,6 +241,7 @@ export class SqlPlanner implements StatementPlanner {
           statement,
           yield* this.#tryPlan(statement.target.statement, source, request, catalog),
           sourceOfWrite(statement.target.statement, { ...environment, needs: [] }),
+          String(environment.variable('session', 'explain_format').value),
         );
       default:
         if (!isSchemaChange(statement)) return undefined;

@@ -127,11 +127,6 @@ const IGNORED: readonly IgnoredVariables[] = [
   { names: ['lc_messages'], instead: 'messages are in English' },
   { names: ['character_set_filesystem'], instead: 'file names are not converted' },
   { names: ['show_create_table_verbosity'], instead: 'ROW_FORMAT is shown only where it was given' },
-  {
-    names: ['explain_format'],
-    instead: 'EXPLAIN returns a table unless it has a FORMAT',
-    holds: (value) => value === 'TRADITIONAL',
-  },
 ];
 
 const IGNORED_BY_NAME: ReadonlyMap<string, IgnoredVariables> = new Map(

@@ -123,7 +123,7 @@ eq_range_index_dive_limit|b|int|200|0|4294967295
 error_count|s|int!|0|0|18446744073709551615
 event_scheduler|g|enum|ON|OFF,ON,DISABLED
 expire_logs_days|g|int|0|0|99
-explain_format|b|enum|TREE|TRADITIONAL,JSON,TREE
+explain_format|b|enum|TRADITIONAL|TRADITIONAL,JSON,TREE,TRADITIONAL_STRICT,ROW,BRIEF
 explain_json_format_version|b|int|2|1|2
 explicit_defaults_for_timestamp|b|bool|ON
 external_table_secondary_storage_engine|b|str|

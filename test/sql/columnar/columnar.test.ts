@@ -119,7 +119,7 @@ describe('columnar copies of tables', () => {
 
   it('is chosen by hints, and by itself for many rows', async () => {
     const engineOf = async (sql: string): Promise<boolean> => {
-      const lines = await rowsOf(client, `explain ${sql}`);
+      const lines = await rowsOf(client, `explain format=brief ${sql}`);
       return lines.some(({ task }) => task === 'mpp[tiflash]');
     };
     // Under load the server may not have counted the rows yet.

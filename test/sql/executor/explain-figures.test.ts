@@ -86,3 +86,29 @@ test('FORMAT=TRADITIONAL has the columns of MySQL', async () => {
   ];
   assert.deepEqual(rows, [expected]);
 });
+
+test('plain EXPLAIN has the columns of MySQL, and counts a range of a table without statistics', async () => {
+  await sql.query('CREATE TABLE pair (a INT, b INT, PRIMARY KEY (a, b))');
+  await sql.query('INSERT INTO pair SELECT id DIV 10, id FROM item');
+  const figures = async (statement: string): Promise<readonly unknown[]> => {
+    const { columns, rows } = await sql.query(`EXPLAIN ${statement}`);
+    return rows.map((row) =>
+      ['select_type', 'key', 'key_len', 'rows'].map((name) => row[columns.indexOf(name)]).join(),
+    );
+  };
+  const chunk = 'FROM pair WHERE (a > 10 OR (a = 10 AND b >= 105)) AND (a < 20 OR (a = 20 AND b < 203))';
+  assert.deepEqual(await figures(`SELECT * ${chunk}`), ['SIMPLE,PRIMARY,8,98']);
+  assert.deepEqual(await figures('DELETE FROM pair WHERE a >= 3'), ['DELETE,PRIMARY,4,970']);
+  assert.deepEqual(await figures(`INSERT INTO shop SELECT b, a ${chunk}`), ['INSERT,,,', 'SIMPLE,PRIMARY,8,98']);
+});
+
+test('explain_format chooses the format of a plain EXPLAIN', async () => {
+  for (const [format, first] of [
+    ['BRIEF', 'estRows'],
+    ['TREE', 'EXPLAIN'],
+    ['TRADITIONAL', 'select_type'],
+  ] as const) {
+    await sql.query(`SET explain_format = '${format}'`);
+    assert.ok((await sql.query('EXPLAIN SELECT * FROM shop')).columns.includes(first), format);
+  }
+});

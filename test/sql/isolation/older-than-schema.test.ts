@@ -71,10 +71,10 @@ test('no plan takes an index that is younger than the snapshot', async () => {
       );
     }
   }
-  const plan = JSON.stringify(await rowsOf(reader, 'EXPLAIN SELECT id FROM t WHERE v = 20'));
+  const plan = JSON.stringify(await rowsOf(reader, 'EXPLAIN FORMAT=BRIEF SELECT id FROM t WHERE v = 20'));
   assert.doesNotMatch(plan, /by_v/);
   await reader.query('COMMIT');
-  assert.match(JSON.stringify(await rowsOf(reader, 'EXPLAIN SELECT id FROM t WHERE v = 20')), /by_v/);
+  assert.match(JSON.stringify(await rowsOf(reader, 'EXPLAIN FORMAT=BRIEF SELECT id FROM t WHERE v = 20')), /by_v/);
 });
 
 test('plans of others and of later transactions are not those of an old snapshot, nor the other way round', async () => {

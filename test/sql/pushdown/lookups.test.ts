@@ -86,7 +86,7 @@ for (const overWire of [false, true]) {
 }
 
 test('EXPLAIN shows both halves', async () => {
-  const text = "explain select upper(c) from t force index (b) where b > 3 and b % 2 = 0 and c like 'v%'";
+  const text = "explain format=brief select upper(c) from t force index (b) where b > 3 and b % 2 = 0 and c like 'v%'";
   const { rows } = await inProcess.pushed.query(text);
   assert.deepEqual(
     rows.map(([id, , task]) => `${id} ${task}`),

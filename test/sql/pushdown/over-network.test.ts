@@ -34,7 +34,7 @@ test('filters, aggregates and limits run on the stores', async (context) => {
   await region.split(ids.map((each, at) => ({ ...each, splitKey: regionKeyOf(splits[at]!) })));
   assert.ok(node.store.regions.length >= 6);
 
-  const plan = await sql.query('explain select count(*) from t where b = 3');
+  const plan = await sql.query('explain format=brief select count(*) from t where b = 3');
   assert.ok(plan.rows.some(([, , task]) => task === 'cop[tikv]'));
   for (const text of queries) {
     await sql.query('set shoal_coprocessor = off');

@@ -25,7 +25,7 @@ for (const overWire of [false, true]) {
       });
     }
     it('shows what the stores compute', async () => {
-      const { rows } = await ways.pushed.query("explain select b, avg(d) from t where c > 'a' group by b");
+      const { rows } = await ways.pushed.query("explain format=brief select b, avg(d) from t where c > 'a' group by b");
       assert.deepEqual(
         rows.map(([id, , task]) => `${id} ${task}`),
         [

@@ -37,7 +37,7 @@ for (const definition of TABLES) {
     let found = 0;
     for (const [index, condition, values] of CONDITIONS) {
       const query = (hint: string) => `SELECT id FROM t ${hint} WHERE ${condition} ORDER BY id`;
-      const [plan] = await connection.query(`EXPLAIN ${query('')}`, [values[0]]);
+      const [plan] = await connection.query(`EXPLAIN FORMAT=BRIEF ${query('')}`, [values[0]]);
       assert.match(JSON.stringify(plan), new RegExp(`index:${index}`));
       for (const value of values) {
         const [expected] = await connection.execute<RowDataPacket[]>(query(`IGNORE INDEX (${index})`), [value]);
