@@ -16,6 +16,7 @@ import { type Reader, type Storage, TransactionError } from '../../tikv-lite/ind
 import { decodeGateway, gatewayKey } from '../catalog/schema-records.ts';
 import type { SchemaSync } from '../catalog/schema-sync.ts';
 import { smallTransaction } from '../catalog/small-transaction.ts';
+import { UserLockWaits } from './user-lock-waits.ts';
 import type { UserLocks } from './user-locks.ts';
 
 /** How often a lock that another gateway holds is polled. */
@@ -49,19 +50,40 @@ export class ClusterLocks {
   readonly #held = new Set<string>();
   /** The locks for which the first connection in the local queue is competing. */
   readonly #asking = new Set<string>();
+  readonly #waits: UserLockWaits;
 
   constructor(options: ClusterLocksOptions) {
     this.#options = options;
+    this.#waits = new UserLockWaits({ ...options, holderIn: (reader, name) => this.#holderIn(reader, name) });
     options.gateways.onLost(() => this.#lost());
   }
 
-  /** Returns 1 if the lock was acquired, and 0 on timeout or abort. */
+  /** Returns 1 if the lock was acquired, and 0 on timeout or abort. Throws 3058 if waiting would be a deadlock. */
   async take(name: string, connectionId: number, timeoutMs: number, signal: AbortSignal): Promise<number> {
+    try {
+      return await this.#take(name, connectionId, timeoutMs, signal);
+    } finally {
+      await this.#waits.end(connectionId);
+    }
+  }
+
+  /** A connection that holds no other lock cannot be part of a cycle, so its wait is not recorded. */
+  async #beginWait(name: string, connectionId: number): Promise<void> {
+    const holdsAnother = this.#options.local.namesOf(connectionId).some((held) => held !== name);
+    if (holdsAnother) await this.#waits.begin(connectionId, name);
+  }
+
+  async #take(name: string, connectionId: number, timeoutMs: number, signal: AbortSignal): Promise<number> {
     const { env, local } = this.#options;
     const isOwn = local.holder(name) === connectionId;
     const deadlineMs = env.clock.monotonicMs() + timeoutMs;
     if (!local.tryTake(name, connectionId)) {
-      if (timeoutMs === 0 || !(await this.#waitHere(name, connectionId, timeoutMs, signal))) return 0;
+      if (timeoutMs === 0) return 0;
+      await this.#beginWait(name, connectionId);
+      if (signal.aborted) return 0;
+      const isFirst =
+        local.tryTake(name, connectionId) || (await this.#waitHere(name, connectionId, timeoutMs, signal));
+      if (!isFirst) return 0;
     }
     if (isOwn) return 1;
     this.#asking.add(name);
@@ -79,6 +101,7 @@ export class ClusterLocks {
     const { env } = this.#options;
     while (!(await this.#claim(name, connectionId))) {
       if (signal.aborted || env.clock.monotonicMs() >= deadlineMs) return false;
+      await this.#beginWait(name, connectionId);
       await pause(env.timers, POLL_MS);
     }
     if (signal.aborted) await this.#giveUp(name);

@@ -16,6 +16,8 @@ interface Waiter {
 
 export class UserLocks {
   readonly #locks = new Map<string, Lock>();
+  /** The lock that each waiting connection wants. */
+  readonly #wanted = new Map<number, string>();
 
   holder(name: string): number | null {
     return this.#locks.get(name)?.holder ?? null;
@@ -42,6 +44,17 @@ export class UserLocks {
     return true;
   }
 
+  /** Returns whether the lock's holder waits for the connection, directly or through others. */
+  wouldDeadlock(name: string, connectionId: number): boolean {
+    let wanted: string | undefined = name;
+    for (let steps = 0; wanted !== undefined && steps <= this.#wanted.size; steps++) {
+      const holder = this.holder(wanted);
+      if (holder === connectionId) return true;
+      wanted = holder === null ? undefined : this.#wanted.get(holder);
+    }
+    return false;
+  }
+
   /**
    * Queues for a lock that another connection holds. `grant` is called when it is acquired. Returns a function that
    * cancels the wait.
@@ -50,9 +63,12 @@ export class UserLocks {
     const waiting = this.#locks.get(name)?.waiting ?? [];
     const waiter: Waiter = { connectionId, grant };
     waiting.push(waiter);
+    this.#wanted.set(connectionId, name);
     return () => {
       const at = waiting.indexOf(waiter);
-      if (at >= 0) waiting.splice(at, 1);
+      if (at < 0) return;
+      waiting.splice(at, 1);
+      this.#wanted.delete(connectionId);
     };
   }
 
@@ -85,6 +101,7 @@ export class UserLocks {
     }
     lock.holder = next.connectionId;
     lock.count = 1;
+    this.#wanted.delete(next.connectionId);
     next.grant();
   }
 }

@@ -7,7 +7,7 @@
  */
 
 import { type Env, Task, type TaskOwner } from '../../base/index.ts';
-import { StatementSuspended } from '../../engine/index.ts';
+import { StatementSuspended, sqlErrors } from '../../engine/index.ts';
 import type { UserLocks } from '../cluster/user-locks.ts';
 import { statementDeadline } from '../statement/frame.ts';
 import { MAX_WAIT_MS } from '../statement/limits.ts';
@@ -98,6 +98,7 @@ export class StatementWaits {
     if (known !== undefined) return Number(known);
     if (locks.tryTake(name, connectionId)) return this.#answer(1);
     if (timeoutSeconds === 0) return this.#answer(0);
+    if (locks.wouldDeadlock(name, connectionId)) throw sqlErrors.userLockDeadlock();
     const timeoutMs = timeoutSeconds < 0 ? MAX_WAIT_MS : timeoutSeconds * 1000;
     return this.#suspend(timeoutMs, 0, (granted) => locks.wait(name, connectionId, () => granted(1)));
   }

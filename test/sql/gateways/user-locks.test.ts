@@ -129,3 +129,33 @@ test('cluster_processlist shows the connections of all gateways', () =>
     assert.equal(rows.filter(([, , info]) => info?.includes('cluster_processlist')).length, 1);
     assert.equal((await left.query('SELECT id FROM information_schema.processlist')).length, 1);
   }));
+
+test('the connection that closes a cycle of waits across gateways gets 3058 and keeps its locks', () =>
+  withGateways(async ({ world, a, b }) => {
+    const [first, second, third] = [a.session(), b.session(), b.session()];
+    for (const [at, session] of [first, second, third].entries()) await session.query(`SELECT GET_LOCK('l${at}', 0)`);
+    assert.equal(await value(first, "GET_LOCK('l2', 1)"), '0', 'a wait that has ended is forgotten');
+    const thirdWaits = third.start("SELECT GET_LOCK('l0', 60)");
+    const secondWaits = second.start("SELECT GET_LOCK('l2', 60)");
+    await world.run(500);
+    assert.equal(await value(first, "GET_LOCK('l1', 0)"), '0');
+    await assert.rejects(first.query("SELECT GET_LOCK('l1', 60)"), isError(3058));
+    assert.equal(await value(first, 'RELEASE_ALL_LOCKS()'), '1');
+    assert.deepEqual(await world.settle(thirdWaits), [['1']]);
+    await assert.rejects(third.query("SELECT GET_LOCK('l1', 60)"), isError(3058));
+    await third.close();
+    assert.deepEqual(await world.settle(secondWaits), [['1']]);
+  }));
+
+test('of two connections that close a cycle at the same time, only one gets 3058', () =>
+  withGateways(async ({ world, a, b }) => {
+    const sessions = [a.session(), b.session()];
+    for (const [at, session] of sessions.entries()) await session.query(`SELECT GET_LOCK('l${at}', 0)`);
+    const outcomes = sessions.map((session, at) =>
+      session.start(`SELECT GET_LOCK('l${1 - at}', 60)`).then(String, async (error: SqlError) => {
+        await session.start('SELECT RELEASE_ALL_LOCKS()');
+        return String(error.errno);
+      }),
+    );
+    assert.deepEqual((await world.settle(Promise.all(outcomes))).sort(), ['1', '3058']);
+  }));
