@@ -37,12 +37,14 @@ import {
   nextGlobalIdKey,
   programKey,
   programsRange,
+  rowIdKey,
   runningJobKey,
   schemaVersionKey,
   tableKey,
   tablesRange,
 } from './meta-keys.ts';
 import { MetadataLocks, type TableWait } from './metadata-locks.ts';
+import { PeerRanges } from './peer-ranges.ts';
 import type { Policies } from './policy-store.ts';
 import { forgetOldVersions, putDiff, SchemaHistory, type TouchedSchema } from './schema-history.ts';
 import {
@@ -339,7 +341,7 @@ export class Catalog {
     this.lockKeeper = new LockKeeper({ ...this.#locks(), ...options, others: sync });
     this.discarded = new DiscardedRanges(storage);
     this.unfinished = new UnfinishedChanges(this, options.timers);
-    this.ids = new IdAllocator(storage, sync === undefined);
+    this.ids = new IdAllocator(storage, sync && new PeerRanges(sync, options.clock));
     this.#snapshot = snapshot;
   }
 
@@ -501,7 +503,9 @@ export class Catalog {
   #forgetIds(tableId: number): void {
     for (const { info, tables } of this.#snapshot.databases.values()) {
       for (const table of tables.values()) {
-        if (table.id === tableId) this.ids.forget(autoIncrementKey(info.id, tableId));
+        if (table.id !== tableId) continue;
+        this.ids.forget(autoIncrementKey(info.id, tableId));
+        this.ids.forget(rowIdKey(info.id, tableId));
       }
     }
   }

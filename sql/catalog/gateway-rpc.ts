@@ -62,6 +62,7 @@ export class GatewayRpc {
   readonly #gatewayId: string;
   readonly #answering = new Set<string>();
   #answer: ((body: unknown) => unknown) | undefined;
+  readonly #handlers = new Map<unknown, (body: unknown) => unknown>();
   #questions = 0;
 
   constructor(env: Env, storage: Storage, gatewayId: string) {
@@ -73,6 +74,11 @@ export class GatewayRpc {
   /** Sets the handler for requests from other gateways. It must return plain JSON. */
   serve(answer: (body: unknown) => unknown): void {
     this.#answer = answer;
+  }
+
+  /** Sets a handler that takes precedence for the requests whose `kind` field has this value. */
+  serveKind(kind: string, answer: (body: unknown) => unknown): void {
+    this.#handlers.set(kind, answer);
   }
 
   /** Sends a request and returns the response, or undefined on timeout. */
@@ -109,7 +115,8 @@ export class GatewayRpc {
   }
 
   async #reply({ id, body }: Question): Promise<void> {
-    const answer = Buffer.from(JSON.stringify((await this.#answer?.(body)) ?? null));
+    const handler = this.#handlers.get((body as { readonly kind?: string }).kind) ?? this.#answer;
+    const answer = Buffer.from(JSON.stringify((await handler?.(body)) ?? null));
     await this.#transact(async (transaction) => {
       if ((await transaction.get(questionKey(id))) === undefined) return;
       transaction.delete(questionKey(id));

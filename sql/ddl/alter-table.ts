@@ -94,6 +94,7 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   if (resumed?.logged !== undefined) context.job?.logAs(resumed.logged);
   const rows = await apply(context, database, before, after, log).catch(explainLostJob);
   warnOfDuplicateIndexes(context, database, after, before.indexes);
+  if (context.catalog.ids.isOrdered(before) !== context.catalog.ids.isOrdered(after)) forgetAllocators(context, before);
   if (node.actions.some((action) => action.kind === 'options' && startsAutoIncrement(action))) {
     await restartAutoIncrement(context, currentTable(context, database, name));
   }

@@ -11,6 +11,7 @@ import {
   textFunction,
   type ViewInfo,
 } from '../../engine/index.ts';
+import { AUTO_ID_CACHE } from '../catalog/id-allocator.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { policyOf } from '../placement/placed-table.ts';
 import { quoteIdentifier } from '../plan/quoting.ts';
@@ -45,9 +46,15 @@ export function showPlacedDatabase(
   return `${showCreateDatabase(info, ifNotExists)}${placementText(info.placement?.name)}`;
 }
 
-/** Like `showCreateTable`, but includes the placement policies of the table and its partitions. */
+/** Formats AUTO_ID_CACHE as a comment that MySQL ignores, or '' if the table has the default. */
+function idCacheText({ options }: TableInfo): string {
+  const size = options[AUTO_ID_CACHE] ?? '0';
+  return size === '0' ? '' : ` /*T![auto_id_cache] AUTO_ID_CACHE=${size} */`;
+}
+
+/** Like `showCreateTable`, but includes AUTO_ID_CACHE and the placement policies of the table and its partitions. */
 export function showPlacedTable(database: string, table: TableInfo, nextId: bigint): string {
-  return createText(database, table, nextId, placementText);
+  return createText(database, table, nextId, placementText, idCacheText(table));
 }
 
 /** `nextId` is the AUTO_INCREMENT value to show. It is omitted if it is 1. */
@@ -60,6 +67,7 @@ function createText(
   table: TableInfo,
   nextId: bigint,
   placement: (policy: string | undefined) => string,
+  extensions = '',
 ): string {
   const lines = [
     ...table.columns.filter(isShown).map((column) => columnLine(table, column)),
@@ -73,7 +81,7 @@ function createText(
   const body = lines.map((line) => `  ${line}`).join(',\n');
   const kind = isTemporaryTable(table) ? 'TEMPORARY TABLE' : 'TABLE';
   const partitions = table.partitioning === undefined ? '' : `\n${partitionText(table.partitioning, placement)}`;
-  return `CREATE ${kind} ${quoteIdentifier(table.name)} (\n${body}\n) ${tableOptions(table, nextId)}${placement(policyOf(table))}${partitions}`;
+  return `CREATE ${kind} ${quoteIdentifier(table.name)} (\n${body}\n) ${tableOptions(table, nextId)}${extensions}${placement(policyOf(table))}${partitions}`;
 }
 
 /**

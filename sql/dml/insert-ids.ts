@@ -6,7 +6,7 @@
 
 import { chain, isPromise, type Key, type ValueOrPromise } from '../../base/index.ts';
 import { type ColumnInfo, type Datum, type FieldType, SqlError, sqlErrors } from '../../engine/index.ts';
-import { type IdAllocator, type IdSeries, wholeId } from '../catalog/id-allocator.ts';
+import { type IdSeries, type StatementIds, wholeId } from '../catalog/id-allocator.ts';
 import type { IdSettings, StatementContext } from '../statement/statement-context.ts';
 
 const MAX_UNSIGNED = 2n ** 64n - 1n;
@@ -25,7 +25,7 @@ const NOTHING_TO_UNDO = (): void => undefined;
 export interface IdSource {
   readonly column: ColumnInfo;
   readonly key: Key;
-  readonly allocator: IdAllocator;
+  readonly allocator: StatementIds;
   readonly everyId: IdSeries;
   /** For INSERT … SELECT, an id that no row used is discarded at the end of the statement. */
   readonly losesIds: boolean;
@@ -77,7 +77,7 @@ export class InsertIds {
     this.#settled(allocator, key);
   }
 
-  #settled(allocator: IdAllocator, key: Key): void {
+  #settled(allocator: StatementIds, key: Key): void {
     this.#after = allocator.mark(key);
   }
 
@@ -100,7 +100,7 @@ export class InsertIds {
       const next = BigInt(settings.next);
       if (next > 0n) return chain(allocator.rebase(key, next), () => next);
     }
-    return allocator.allocate(key, this.#series);
+    return allocator.allocate(key, this.#series ?? everyId);
   }
 
   /** Advances the allocator past an explicit id. */
@@ -197,7 +197,14 @@ export class InsertIds {
 
   /** Sets LAST_INSERT_ID() at the end of the statement, and returns the insert id for the OK packet. */
   finish(): ValueOrPromise<number | bigint> {
-    return chain(this.#loseIds(), () => this.#answer());
+    return chain(
+      chain(this.#loseIds(), () => this.#flush()),
+      () => this.#answer(),
+    );
+  }
+
+  #flush(): ValueOrPromise<void> {
+    return this.#source?.allocator.flush?.(this.#source.key);
   }
 
   #answer(): number | bigint {

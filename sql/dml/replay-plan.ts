@@ -17,7 +17,7 @@ import {
 } from '../../engine/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { wholeId } from '../catalog/id-allocator.ts';
-import { autoIncrementKey, rowIdKey } from '../catalog/meta-keys.ts';
+import { rowIdKey } from '../catalog/meta-keys.ts';
 import { locksOf, openExecution } from '../executor/execution-context.ts';
 import type { ColumnMatch, ReplayedRow, ReplayedRows } from '../statement/event-decoder.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
@@ -172,7 +172,7 @@ class EventApplier {
       const id = wholeId((image[offset] ?? 0) as number | bigint);
       return id > most ? id : most;
     }, 0n);
-    if (largest > 0n) await this.#catalog.ids.rebase(autoIncrementKey(table.databaseId, table.id), largest);
+    if (largest > 0n) await this.#catalog.ids.follow(table, largest);
   }
 
   #makeRow(image: RowImage): ValueOrPromise<NewRow> {

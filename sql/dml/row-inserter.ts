@@ -23,6 +23,7 @@ import type { BoundAssignment, BoundInsert, InsertItem } from '../binder/bind-in
 import { rowBinder } from '../binder/table-expression.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { autoIncrementKey, rowIdKey } from '../catalog/meta-keys.ts';
+import { OrderedIds } from '../catalog/ordered-ids.ts';
 import type { EvaluateForRow } from '../executor/row-subqueries.ts';
 import type { AscendingKeys } from '../table/ascending-keys.ts';
 import { type RowChanger, RowChangers } from '../table/row-changer.ts';
@@ -213,7 +214,13 @@ export class RowInserter {
     const given = [...offsets, ...this.#sets.map(({ offset }) => offset), ...this.#updatedOffsets];
     session.gives(table, namesColumns ? new Set(given) : undefined, true);
     if (replace && !this.#changer.isWithoutChildren(session)) session.replaces();
-    return new InsertRun(session, new InsertIds(session.statement, this.#idSource), before);
+    return new InsertRun(session, new InsertIds(session.statement, this.#statementIdSource()), before);
+  }
+
+  #statementIdSource(): IdSource | undefined {
+    const { ids } = this.#catalog;
+    if (this.#idSource === undefined || !ids.isOrdered(this.#bound.table)) return this.#idSource;
+    return { ...this.#idSource, allocator: new OrderedIds(ids, this.#bound.rowCount) };
   }
 
   /**

@@ -199,7 +199,7 @@ export class RowChanger {
     if (id === null || id === before[autoIncrement.offset]) return;
     const { ids } = this.#others.homeOf(this.table);
     return chain(ids.release(this.#counter, wholeId(before[autoIncrement.offset] ?? 0)), () =>
-      ids.rebase(this.#counter, wholeId(id)),
+      ids.follow(this.table, wholeId(id)),
     );
   }
 
