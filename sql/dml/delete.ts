@@ -122,9 +122,12 @@ export class DeletePlan {
     for (const values of input) {
       const row = target.find(session, values);
       if (row === undefined || seen.has(row.handle)) continue;
-      const mark = this.#bound.ignore ? session.transaction.checkpoint() : undefined;
+      let mark = this.#bound.ignore ? session.transaction.checkpoint() : undefined;
+      const afterTriggers = (): void => {
+        if (mark !== undefined) mark = session.transaction.checkpoint();
+      };
       try {
-        await target.changer.remove(session, [row]);
+        await target.changer.remove(session, [row], afterTriggers);
         seen.add(row.handle);
       } catch (error) {
         if (mark === undefined || !isIgnorable(error)) throw error;

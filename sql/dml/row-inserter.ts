@@ -391,6 +391,7 @@ export class RowInserter {
     const at = this.#idOffset;
     const before = at < 0 ? null : (values[at] as Datum);
     if (at >= 0 && before === null) values[at] = 0;
+    this.#changer.showGenerated(session, values, number);
     return chain(this.#changer.triggers.before(session, 'INSERT', undefined, values), () => {
       // A trigger may supply a value that the statement omitted.
       for (const { offset, value } of this.#required) {
@@ -549,14 +550,17 @@ export class RowInserter {
   async #writeOver(run: InsertRun, row: NewRow, input: readonly Datum[] | undefined): Promise<void> {
     const { session } = run;
     const { ignore, replace } = this.#bound;
-    const mark = ignore ? session.transaction.checkpoint() : undefined;
+    let mark = ignore ? session.transaction.checkpoint() : undefined;
+    const afterTriggers = (): void => {
+      if (mark !== undefined) mark = session.transaction.checkpoint();
+    };
     try {
       const conflicts = await this.#changer.writer.conflicts(session, row, { all: replace });
       const [first] = conflicts;
       if (first === undefined) {
         await this.#changer.insertClaimed(session, row);
         this.#added(run);
-      } else if (this.#onDuplicate.length > 0) await this.#updateExisting(run, first, row, input);
+      } else if (this.#onDuplicate.length > 0) await this.#updateExisting(run, first, row, input, afterTriggers);
       else if (replace) await this.#replaceExisting(run, conflicts, row);
       else throw first.error();
     } catch (error) {
@@ -601,6 +605,7 @@ export class RowInserter {
     { handle }: Conflict,
     wanted: StoredRow,
     input: readonly Datum[] | undefined,
+    afterTriggers: () => void,
   ): Promise<void> {
     const { session, records: number } = run;
     const before = await this.#changer.writer.read(session, handle, session.readsMore);
@@ -619,7 +624,7 @@ export class RowInserter {
       both[offset] = values[offset] as Datum;
     }
     run.touched++;
-    const isChanged = await this.#changer.update(session, before, values, this.#updatedOffsets, number);
+    const isChanged = await this.#changer.update(session, before, values, this.#updatedOffsets, number, afterTriggers);
     run.ids.updatedInstead();
     if (!isChanged) return;
     run.copied++;

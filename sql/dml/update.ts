@@ -209,7 +209,7 @@ export class UpdatePlan {
     return this.#targets.length > 1 && target === this.#targets[0] && !this.#isNamedTwice;
   }
 
-  /** Updates a row under IGNORE. On an ignorable error, the row and its cascades are rolled back. */
+  /** Updates a row under IGNORE. On an ignorable error, the row and its cascades are rolled back, but not its BEFORE triggers. */
   async #tryUpdate(
     run: UpdateRun,
     target: Target,
@@ -219,9 +219,12 @@ export class UpdatePlan {
     number: number,
   ): Promise<boolean> {
     const { session } = run;
-    const mark = session.transaction.checkpoint();
+    let mark = session.transaction.checkpoint();
+    const afterTriggers = (): void => {
+      mark = session.transaction.checkpoint();
+    };
     try {
-      return await this.#updateRow(run, target, input, row, values, number);
+      return await this.#updateRow(run, target, input, row, values, number, afterTriggers);
     } catch (error) {
       if (!isIgnorable(error)) throw error;
       session.transaction.rollbackTo(mark);
@@ -238,6 +241,7 @@ export class UpdatePlan {
     row: StoredRow,
     values: Datum[],
     number: number,
+    afterTriggers?: () => void,
   ): ValueOrPromise<boolean> {
     const { evaluation } = session;
     const { assignments, assigned } = target;
@@ -257,10 +261,10 @@ export class UpdatePlan {
     };
     if (evaluateSubquery !== undefined) {
       const done = assignInOrder(assignments, seen, evaluateSubquery, assignOne);
-      return done.then(() => changer.update(session, row, values, assigned, number));
+      return done.then(() => changer.update(session, row, values, assigned, number, afterTriggers));
     }
     for (const assignment of assignments) assignOne(assignment);
-    return changer.update(session, row, values, assigned, number);
+    return changer.update(session, row, values, assigned, number, afterTriggers);
   }
 }
 

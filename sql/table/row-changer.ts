@@ -15,7 +15,7 @@ import { partitionFunction } from '../partition/partition-function.ts';
 import { type ChildKey, ForeignKeys, rowIsReferenced } from './foreign-keys.ts';
 import { checkNulls, RowTriggers } from './row-triggers.ts';
 import { isSameRow, type StoredRow } from './stored-row.ts';
-import { finishRow, type RowBinder, type TableRules, tableRules } from './table-rules.ts';
+import { finishRow, previewGenerated, type RowBinder, type TableRules, tableRules } from './table-rules.ts';
 import { type NewRow, TableWriter } from './table-writer.ts';
 import { type ViewCondition, withViewChecks } from './view-check.ts';
 import type { WriteSession } from './write-session.ts';
@@ -126,6 +126,11 @@ export class RowChanger {
     finishRow(this.rules, values, session.evaluation, rowNumber);
   }
 
+  /** Computes the generated columns for BEFORE triggers to see. `complete` computes them again afterwards. */
+  showGenerated(session: Pick<WriteSession, 'evaluation'>, values: Datum[], rowNumber: number): void {
+    previewGenerated(this.table, this.rules, values, session.evaluation, rowNumber);
+  }
+
   /**
    * Returns whether only a duplicate key can reject a row, so that keys can be locked in batches
    * (`TableWriter.claimAhead`).
@@ -154,7 +159,8 @@ export class RowChanger {
 
   /**
    * Updates a locked row. `values` has the new values of the `assigned` columns, and is completed here. Returns false
-   * if nothing changes. Throws errors 1062, 1451, 1452, 3008 and 3819, and RowSkipped.
+   * if nothing changes. Throws errors 1062, 1451, 1452, 3008 and 3819, and RowSkipped. `afterTriggers` is called when
+   * the BEFORE triggers have run.
    */
   update(
     session: WriteSession,
@@ -162,28 +168,36 @@ export class RowChanger {
     values: Datum[],
     assigned: ReadonlySet<number>,
     rowNumber: number,
+    afterTriggers?: () => void,
   ): ValueOrPromise<boolean> {
-    if (!this.triggers.has('UPDATE')) return this.#update(session, row, values, assigned, rowNumber);
-    const { triggers } = this;
+    const { triggers, rules } = this;
+    // As in MySQL, ON UPDATE depends on what the statement changes, not on what a trigger changes.
+    if (rules.onUpdateNow.length > 0 && !isSameRow(row.values, values)) {
+      for (const { offset, value } of rules.onUpdateNow) {
+        if (!assigned.has(offset)) values[offset] = value(values, session.evaluation, rowNumber);
+      }
+    }
+    if (!triggers.has('UPDATE')) return this.#update(session, row, values, rowNumber);
+    if (triggers.hasBefore('UPDATE') && !isSameRow(row.values, values)) this.showGenerated(session, values, rowNumber);
     return chain(triggers.before(session, 'UPDATE', row.values, values), () => {
+      afterTriggers?.();
       checkNulls(this.table, values);
-      return chain(this.#update(session, row, values, assigned, rowNumber), (isChanged) =>
+      if (this.#differsOnlyInGenerated(row.values, values)) values.splice(0, values.length, ...row.values);
+      return chain(this.#update(session, row, values, rowNumber), (isChanged) =>
         chain(triggers.after(session, 'UPDATE', row.values, values), () => isChanged),
       );
     });
   }
 
-  #update(
-    session: WriteSession,
-    row: StoredRow,
-    values: Datum[],
-    assigned: ReadonlySet<number>,
-    rowNumber: number,
-  ): ValueOrPromise<boolean> {
+  /** Detects that a trigger has taken back the change from which `showGenerated` computed its values. */
+  #differsOnlyInGenerated(before: readonly Datum[], after: readonly Datum[]): boolean {
+    const restored = after.slice();
+    for (const { offset } of this.rules.generated) restored[offset] = before[offset] ?? null;
+    return isSameRow(before, restored);
+  }
+
+  #update(session: WriteSession, row: StoredRow, values: Datum[], rowNumber: number): ValueOrPromise<boolean> {
     if (isSameRow(row.values, values)) return false;
-    for (const { offset, value } of this.rules.onUpdateNow) {
-      if (!assigned.has(offset)) values[offset] = value(values, session.evaluation, rowNumber);
-    }
     this.complete(session, values, rowNumber);
     this.#others.homeOf(this.table).statistics.updated(this.table.id, 1);
     const replaced = this.#replace(session, firstStep(this.table, row, values));
@@ -270,16 +284,17 @@ export class RowChanger {
     return triggers.has('INSERT') || triggers.has('UPDATE') || triggers.has('DELETE');
   }
 
-  /** Deletes rows that are already locked. Throws errors 1451 and 3008. */
-  remove(session: WriteSession, rows: readonly StoredRow[]): ValueOrPromise<void> {
-    if (this.triggers.has('DELETE')) return this.#removeTriggered(session, rows);
+  /** Deletes rows that are already locked. Throws errors 1451 and 3008. For `afterTriggers`, see `update`. */
+  remove(session: WriteSession, rows: readonly StoredRow[], afterTriggers?: () => void): ValueOrPromise<void> {
+    if (this.triggers.has('DELETE')) return this.#removeTriggered(session, rows, afterTriggers);
     if (this.isWithoutChildren(session)) return this.#removeRows(session, rows);
     return this.#removeAll(session, rows);
   }
 
-  async #removeTriggered(session: WriteSession, rows: readonly StoredRow[]): Promise<void> {
+  async #removeTriggered(session: WriteSession, rows: readonly StoredRow[], afterTriggers?: () => void): Promise<void> {
     for (const row of rows) {
       await this.triggers.before(session, 'DELETE', row.values, undefined);
+      afterTriggers?.();
       await this.#remove(session, firstStep(this.table, row, undefined));
       await this.triggers.after(session, 'DELETE', row.values, undefined);
       await session.pause();

@@ -9,13 +9,14 @@ import {
   columnAssigner,
   compileExpression,
   type Datum,
+  deriveEvaluation,
   type EvaluationContext,
   type Expression,
   implicitDefault,
   isJsonObject,
   type Json,
   jsonType,
-  type SqlError,
+  SqlError,
   sqlErrors,
   type TableInfo,
   timestampFromUtc,
@@ -204,6 +205,32 @@ function isRequired(column: ColumnInfo): boolean {
 /** Returns whether the column can be omitted without an error or warning. */
 function hasImplicitDefault(column: ColumnInfo): boolean {
   return column.autoIncrement || column.type.class === 'enum' || column.generated !== undefined;
+}
+
+const BAD_NULL = 1048;
+
+/**
+ * Computes the generated columns of a row that triggers may still change. It raises no warnings, and allows NULL in a
+ * NOT NULL column.
+ */
+export function previewGenerated(
+  table: TableInfo,
+  rules: TableRules,
+  values: Datum[],
+  context: EvaluationContext,
+  rowNumber: number,
+): void {
+  if (rules.generated.length === 0) return;
+  const quiet = deriveEvaluation(context, { hear: () => undefined });
+  for (const { offset, value } of rules.generated) {
+    if (table.columns[offset]?.isIndexExpression === true) continue;
+    try {
+      values[offset] = value(values, quiet, rowNumber);
+    } catch (error) {
+      if (!(error instanceof SqlError) || error.errno !== BAD_NULL) throw error;
+      values[offset] = null;
+    }
+  }
 }
 
 /** Computes generated columns and tests checks. `values` is complete otherwise. */
