@@ -136,6 +136,7 @@ async function openLayer(
   const layer = await openSql({
     env,
     storage,
+    logger: log,
     isShared,
     cluster,
     members: members(own),
@@ -296,6 +297,8 @@ export async function openSqlFrontEnd(
   metrics.collectProcessMetrics();
   exportMetric(metrics, 'shoal_sql_connections', () => server.connectionCount);
   exportMetric(metrics, 'shoal_sql_connection_limit', () => server.connectionLimit);
+  exportMetric(metrics, 'shoal_xa_prepared_transactions', () => sql.context.branches.summary.count);
+  exportMetric(metrics, 'shoal_xa_oldest_prepared_seconds', () => sql.context.branches.summary.oldestSeconds);
   exportMetric(metrics, 'shoal_sql_connections_accepted', () => server.acceptedCount);
   registerQueryMetrics(metrics, server);
   registerResourceMetrics(metrics, sql);

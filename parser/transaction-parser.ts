@@ -15,6 +15,7 @@ import { ShowParser } from './show-parser.ts';
 import { TOKEN } from './tokens.ts';
 
 const MAX_XID_PART_BYTES = 64;
+const MAX_FORMAT_ID = 2 ** 63;
 
 export abstract class TransactionParser extends ShowParser {
   /* ------------------------------------------------------------------ transactions */
@@ -140,6 +141,7 @@ export abstract class TransactionParser extends ShowParser {
     const gtrid = this.#xidPart();
     const bqual = this.accept(',') ? this.#xidPart() : '';
     const formatId = this.accept(',') ? this.#formatId() : 1;
+    if (formatId > MAX_FORMAT_ID) throw this.unexpected();
     return { gtrid, bqual, formatId };
   }
 

@@ -119,6 +119,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   jobs.start();
   const events = new EventScheduler(env, catalog, context, sessions, options.onEventFailure);
   events.start();
+  context.branches.start();
   return {
     catalog,
     context,

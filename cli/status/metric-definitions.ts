@@ -53,6 +53,8 @@ const BINLOG: Commands = ['start', 'binlog'];
 export const METRICS = {
   shoal_sql_connections: gauge(SQL, 'Open client connections.'),
   shoal_sql_connection_limit: gauge(SQL, 'The maximum number of client connections.'),
+  shoal_xa_prepared_transactions: gauge(SQL, 'Prepared XA transactions in the cluster.'),
+  shoal_xa_oldest_prepared_seconds: gauge(SQL, 'The age of the oldest prepared XA transaction, or 0 if there is none.'),
   shoal_sql_connections_accepted: gauge(SQL, 'Client connections accepted since the process started.'),
   shoal_sql_query_seconds: histogram(SQL, 'Query latency, from receiving a query to sending its result.'),
   shoal_sql_errors: counterBy('errno', SQL, 'Errors returned to clients, by MySQL error number.'),

@@ -135,6 +135,13 @@ groups:
           summary: '{{ $labels.instance }} has {{ $value }} connections, which is close to its limit'
           remedy: Add a gateway, raise `max_connections`, or find the client that does not close its connections (SHOW PROCESSLIST).
 
+      - alert: ShoalXaTransactionForgotten
+        expr: max(shoal_xa_oldest_prepared_seconds) > 300
+        labels: { severity: page }
+        annotations:
+          summary: An XA transaction has been prepared for {{ $value | humanizeDuration }}, and blocks writers and DDL
+          remedy: Find it in information_schema.prepared_xa_transactions, and let its transaction manager commit it or roll it back.
+
       - alert: ShoalCertificateExpires
         expr: shoal_certificate_expires_seconds - time() < 14 * 24 * 3600
         labels: { severity: page }

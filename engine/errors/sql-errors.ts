@@ -433,6 +433,8 @@ export const sqlErrors = {
   xaerNota: () => error(1397, 'XAE04', 'XAER_NOTA: Unknown XID'),
   xaerInval: () => error(1398, 'XAE05', 'XAER_INVAL: Invalid arguments (or unsupported command)'),
   xaerOutside: () => error(1400, 'XAE09', 'XAER_OUTSIDE: Some work is done outside global transaction'),
+  xaRbrollback: () => error(1402, 'XA100', 'XA_RBROLLBACK: Transaction branch was rolled back'),
+  xaRbdeadlock: () => error(1614, 'XA102', 'XA_RBDEADLOCK: Transaction branch was rolled back: deadlock was detected'),
   xaerDupid: () => error(1440, 'XAE08', 'XAER_DUPID: The XID already exists'),
   xaerRmfail: (state: string) =>
     error(

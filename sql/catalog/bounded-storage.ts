@@ -9,6 +9,7 @@ import type {
   BulkWriteOptions,
   CommitBound,
   GarbageCollection,
+  PreparedTransactions,
   ReadOptions,
   Snapshot,
   Storage,
@@ -43,6 +44,11 @@ export class BoundedStorage implements Storage {
 
   get garbage(): GarbageCollection | undefined {
     return this.#storage.garbage;
+  }
+
+  /** Finishing a prepared transaction needs no lease, because DDL waits for its record. */
+  get prepared(): PreparedTransactions | undefined {
+    return this.#storage.prepared;
   }
 
   get pushesDown(): boolean {

@@ -16,9 +16,15 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import { type DatabaseInfo, type IndexInfo, indexRanges, type TableInfo, tableRanges } from '../../engine/index.ts';
-import type { Reader, Storage, Transaction } from '../../tikv-lite/index.ts';
-import { TransactionError } from '../../tikv-lite/index.ts';
+import {
+  type DatabaseInfo,
+  type IndexInfo,
+  indexRanges,
+  sqlErrors,
+  type TableInfo,
+  tableRanges,
+} from '../../engine/index.ts';
+import { type Reader, type Storage, type Transaction, TransactionError } from '../../tikv-lite/index.ts';
 import { decodeProgram, encodeProgram, programKey as nameKey, type ProgramInfo } from '../statement/program-info.ts';
 import { binlogSettingsKey, decodeBinlogSettings, PARTITION_FORMAT } from './binlog-records.ts';
 import { BoundedStorage } from './bounded-storage.ts';
@@ -43,7 +49,7 @@ import {
   tableKey,
   tablesRange,
 } from './meta-keys.ts';
-import { MetadataLocks, type TableWait } from './metadata-locks.ts';
+import { type HeldTable, MetadataLocks, type TableWait } from './metadata-locks.ts';
 import { PeerRanges } from './peer-ranges.ts';
 import type { Policies } from './policy-store.ts';
 import { forgetOldVersions, putDiff, SchemaHistory, type TouchedSchema } from './schema-history.ts';
@@ -61,6 +67,7 @@ import { ServerLocks } from './server-locks.ts';
 import { TableStatistics } from './table-statistics.ts';
 import { UnfinishedChanges } from './unfinished-changes.ts';
 import type { VirtualSchema } from './virtual-schema.ts';
+import { isHeldByXa } from './xa-records.ts';
 
 const CHANGE_ATTEMPTS = 32;
 const CHANGE_BYTES = 64 << 20;
@@ -68,6 +75,7 @@ const SCAN_PAGE = 256;
 /** The number of old schema versions that are cached for historical reads. */
 const MAX_PAST = 16;
 const MAX_WAIT_MS = 25;
+const XA_POLL_MS = 100;
 /** The job id used when a table is being changed without a DDL job that could be waited for. */
 export const NO_JOB = 0;
 
@@ -338,7 +346,12 @@ export class Catalog {
     this.storage = sync === undefined ? storage : new BoundedStorage(storage, sync);
     this.metadataLocks = new MetadataLocks({ ...options, version: () => this.#snapshot.version });
     this.serverLocks = new ServerLocks(options);
-    this.lockKeeper = new LockKeeper({ ...this.#locks(), ...options, others: sync });
+    this.lockKeeper = new LockKeeper({
+      ...this.#locks(),
+      ...options,
+      others: sync,
+      untilXaEnds: (conflicts, keepWaiting) => this.#untilXaEnds(conflicts, keepWaiting),
+    });
     this.discarded = new DiscardedRanges(storage);
     this.unfinished = new UnfinishedChanges(this, options.timers);
     this.ids = new IdAllocator(storage, sync && new PeerRanges(sync, options.clock));
@@ -424,9 +437,34 @@ export class Catalog {
     return this.#definitions.withExclusive(tableIds, wait, change);
   }
 
-  /** Runs `change` while no gateway has an open transaction that wrote the tables. Call it inside `withDefinitions`. */
-  withoutWriters<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
-    return (this.#sync ?? this.metadataLocks).withExclusive(tableIds, wait, change);
+  /**
+   * Runs `change` while no open or prepared transaction of any gateway has written the tables. Call it inside
+   * `withDefinitions`.
+   */
+  async withoutWriters<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
+    const deadlineMs = this.clock.monotonicMs() + wait.timeoutMs;
+    const conflicts = ({ id }: HeldTable): boolean => tableIds.includes(id);
+    // A transaction keeps its metadata locks until its XA record lists them, so none can slip between the two checks.
+    const unlessPrepared = async (): Promise<{ readonly result: T } | undefined> =>
+      tableIds.length > 0 && (await isHeldByXa(this.#storage, conflicts)) ? undefined : { result: await change() };
+    for (;;) {
+      const timeoutMs = Math.max(0, deadlineMs - this.clock.monotonicMs());
+      const locks = this.#sync ?? this.metadataLocks;
+      const done = await locks.withExclusive(tableIds, { ...wait, timeoutMs }, unlessPrepared);
+      if (done !== undefined) return done.result;
+      await this.#untilXaEnds(conflicts, () => {
+        wait.checkInterrupted?.();
+        if (this.clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
+      });
+    }
+  }
+
+  /** Resolves when no prepared XA transaction holds a conflicting table. `keepWaiting` aborts the wait by throwing. */
+  async #untilXaEnds(conflicts: (table: HeldTable) => boolean, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
+    while (await isHeldByXa(this.#storage, conflicts)) {
+      await keepWaiting();
+      await pause(this.#timers, XA_POLL_MS);
+    }
   }
 
   /** Returns whether every gateway supports the intermediate schema states of this kind of online DDL. */
@@ -476,6 +514,7 @@ export class Catalog {
       await pause(this.#timers, waitMs);
     }
     await this.#sync?.untilWritten(tableId, version, keepWaiting);
+    await this.#untilXaEnds((held) => held.id === tableId && held.version < version, keepWaiting);
   }
 
   /** Resolves when the job has ended. For `NO_JOB`, it resolves after a short pause. */

@@ -16,6 +16,7 @@ import {
 import type { Storage, Transaction } from '../../tikv-lite/index.ts';
 import { discardedRangeKey, discardedRanges } from './meta-keys.ts';
 import { SCHEMA_LEASE_MS } from './schema-sync.ts';
+import { isLockedByXa } from './xa-records.ts';
 
 /** A gateway learns of a schema change within its lease, so a reader of the old range may begin that much after the commit. */
 const STALE_SCHEMA_MS = 2 * SCHEMA_LEASE_MS;
@@ -73,7 +74,10 @@ export class DiscardedRanges {
 
   async #destroy(key: Key, { start, end }: RecordJson): Promise<void> {
     const keyOf = (hex: string): Key => keyFromBytes(Buffer.from(hex, 'hex'));
-    await this.#storage.destroyRange({ start: keyOf(start), ...(end === null ? {} : { end: keyOf(end) }) });
+    const range = { start: keyOf(start), ...(end === null ? {} : { end: keyOf(end) }) };
+    // DROP INDEX does not wait for writers, and an entry of the index may be the primary lock of a prepared transaction.
+    if (await isLockedByXa(this.#storage, range)) return;
+    await this.#storage.destroyRange(range);
     const transaction = this.#storage.begin(await this.#storage.currentTs(), {
       mode: 'optimistic',
       maxMemoryBytes: 1 << 20,

@@ -10,7 +10,7 @@
 
 import { type Clock, pause, type Timers } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
-import type { ExclusiveClaim, MetadataLocks } from './metadata-locks.ts';
+import type { ExclusiveClaim, HeldTable, MetadataLocks } from './metadata-locks.ts';
 import type { LockRecord } from './schema-records.ts';
 import type { LockWaitOptions, ServerLocks } from './server-locks.ts';
 
@@ -71,6 +71,8 @@ export interface LockKeeperOptions extends LocalLocks {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly others: SharedLocks | undefined;
+  /** Resolves when no prepared XA transaction holds a conflicting table. */
+  untilXaEnds(conflicts: (table: HeldTable) => boolean, keepWaiting: () => void): Promise<void>;
 }
 
 export class LockKeeper {
@@ -119,11 +121,21 @@ export class LockKeeper {
       await others?.announce(lock);
       await this.#untilGranted(claim, untilMs, patience);
       await others?.untilHeeded(name, untilMs, () => patience.checkInterrupted());
+      if (tables.size > 0) await this.#untilXaEnds(wish, untilMs, patience);
       return kept;
     } catch (error) {
       await release();
       throw error;
     }
+  }
+
+  #untilXaEnds({ read = [], write = [] }: LockRequest, untilMs: number, patience: LockWaitOptions): Promise<void> {
+    const conflicts = ({ id, mode }: HeldTable): boolean =>
+      write.includes(id) || (mode === 'write' && read.includes(id));
+    return this.#options.untilXaEnds(conflicts, () => {
+      patience.checkInterrupted();
+      if (this.#options.clock.monotonicMs() >= untilMs) throw sqlErrors.lockWaitTimeout();
+    });
   }
 
   async #untilGranted(claim: ExclusiveClaim, untilMs: number, patience: LockWaitOptions): Promise<void> {

@@ -27,6 +27,14 @@ const MAX_HOLD_MS = 400;
 
 export type TableLockMode = 'read' | 'write';
 
+/** A shared lock of one transaction. */
+export interface HeldTable {
+  readonly id: number;
+  /** The schema version at which the lock was acquired. */
+  readonly version: number;
+  readonly mode: TableLockMode;
+}
+
 interface TableLock {
   /** The holders of shared locks, each with the schema version at which it acquired the lock. */
   readonly holders: GcFriendlyMap<object, number>;
@@ -157,6 +165,13 @@ export class MetadataLocks {
   /** Returns whether `owner` holds a shared lock on the table, that is, has written it or was about to. */
   holds(owner: object, tableId: number): boolean {
     return this.#held.get(owner)?.includes(tableId) === true;
+  }
+
+  heldBy(owner: object): readonly HeldTable[] {
+    return (this.#held.get(owner) ?? []).map((id) => {
+      const { holders, readers } = this.#lockOf(id);
+      return { id, version: holders.get(owner) ?? 0, mode: readers.has(owner) ? 'read' : 'write' };
+    });
   }
 
   /** Transfers the shared locks of `owner` to `next`, which must have none. */

@@ -40,7 +40,7 @@ export interface GatewayRecord {
   /**
    * The gateway's feature level. Each level includes the previous ones: 1 online index states, 2 the change log of
    * online copies, 3 enforcing `locks`, 4 stored programs, 5 FULLTEXT index entries, 6 partitions, 7 language-specific
-   * key order, 8 multi-valued indexes, 9 split schema diffs, 10 skipping explicit ids. Absent means 0.
+   * key order, 8 multi-valued indexes, 9 split schema diffs, 10 skipping reserved ids, 11 durable XA. Absent means 0.
    */
   readonly ways?: number | undefined;
   /** For each table that an open transaction wrote under an outdated schema version, the oldest such version. */
@@ -61,7 +61,7 @@ export interface LockRecord {
 }
 
 /** The feature level of this release. */
-export const FEATURE_LEVEL = 10;
+export const FEATURE_LEVEL = 11;
 /** From this level on, a gateway enforces the locks of other gateways. */
 export const ENFORCES_LOCKS = 3;
 /** From this level on, a gateway runs stored programs. */
@@ -78,6 +78,8 @@ export const KNOWS_ARRAYS = 8;
 export const KNOWS_DIFF_PARTS = 9;
 /** From this level on, a gateway skips a reserved AUTO_INCREMENT value when another gateway asks it to. */
 export const SKIPS_IDS = 10;
+/** From this level on, a gateway's DDL waits for the prepared XA transactions of other gateways. */
+export const KNOWS_XA = 11;
 
 /** An exclusive claim of a table by DDL. It is in effect on every gateway that has acknowledged it. */
 export interface ClaimRecord {

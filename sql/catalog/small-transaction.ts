@@ -1,7 +1,7 @@
 /** Runs a small optimistic transaction and retries it on conflicts. Gateways use it to maintain their records. */
 
 import { type Env, pause, type Ts } from '../../base/index.ts';
-import { type Storage, type Transaction, TransactionError } from '../../tikv-lite/index.ts';
+import { type Storage, type Transaction, TransactionError, type TransactionOptions } from '../../tikv-lite/index.ts';
 
 const MAX_BYTES = 16 << 20;
 const PAUSE_MS = 25;
@@ -14,11 +14,12 @@ export async function smallTransaction(
   env: Env,
   storage: Storage,
   edit: (transaction: Transaction, askedMs: number) => unknown,
+  limits: Pick<TransactionOptions, 'maxMemoryBytes' | 'spill'> = { maxMemoryBytes: MAX_BYTES },
 ): Promise<Ts | undefined> {
   for (;;) {
     const askedMs = env.clock.monotonicMs();
     const startTs = await storage.currentTs();
-    const transaction = storage.begin(startTs, { mode: 'optimistic', maxMemoryBytes: MAX_BYTES });
+    const transaction = storage.begin(startTs, { mode: 'optimistic', ...limits });
     try {
       await edit(transaction, askedMs);
       if (transaction.isDirty) return (await transaction.commit()).commitTs;

@@ -1,6 +1,6 @@
 /** Builds the `ServerContext`: the state that all sessions of a server share. */
 
-import { type Env, memoryShares, type OutsideFiles, TemporaryFiles } from '../../base/index.ts';
+import { type Env, type Logger, memoryShares, type OutsideFiles, TemporaryFiles } from '../../base/index.ts';
 import { type Datum, findTimeZone } from '../../engine/index.ts';
 import { Normalizer } from '../../parser/index.ts';
 import type { ClusterView, Storage } from '../../tikv-lite/index.ts';
@@ -30,9 +30,9 @@ import { serverVersion } from '../server/server-options.ts';
 import type { ColumnarStatus } from '../session/columnar-status.ts';
 import { MAX_TRANSACTION_BYTES } from '../session/limits.ts';
 import type { PlanOffload } from '../session/plan-offload.ts';
-import { PreparedXaTransactions } from '../session/prepared-xa-transactions.ts';
 import type { ServerContext } from '../session/server-context.ts';
 import type { StatementPlanner } from '../session/statement-planner.ts';
+import { XaTransactions } from '../session/xa-transactions.ts';
 import type { Backups } from '../statement/backups.ts';
 import type { BinaryLog } from '../statement/binary-log.ts';
 import type { EventDecoder } from '../statement/event-decoder.ts';
@@ -45,6 +45,8 @@ import { GlobalVariables } from '../variables/variable-store.ts';
 export interface SessionLayerOptions {
   readonly env: Env;
   readonly storage: Storage;
+  /** Receives the warnings of background work. */
+  readonly logger?: Logger | undefined;
   /** The clock of storage timestamps, if a test gives the SQL layer a different clock. */
   readonly storageClock?: Env['clock'] | undefined;
   /** Other gateways share the storage, so schema changes must be coordinated with them. The default is false. */
@@ -149,7 +151,14 @@ export async function openServerContext(
     activities: new AccountActivities(),
     usage: new AccountUsage(env.clock),
     userLocks,
-    branches: new PreparedXaTransactions(),
+    branches: new XaTransactions({
+      env,
+      storage,
+      gateways: sync,
+      serverLocks: sharedPlanner.locks.serverLocks,
+      address: addressOf(options),
+      logger: options.logger,
+    }),
     clusterLocks: sync && new ClusterLocks({ env, storage, gateways: sync, local: userLocks, cut }),
     address: addressOf(options),
     gateways:

@@ -4,7 +4,9 @@ import { allCharsets, allCollations } from '../../engine/index.ts';
 import { NONRESERVED_WORDS, RESERVED_WORDS } from '../../parser/index.ts';
 import { bytesAfter, fileNumber, readSlots } from '../catalog/binlog-slots.ts';
 import { runningJobsOf } from '../catalog/job-list.ts';
+import { locksOf } from '../catalog/xa-records.ts';
 import { type ProcessEntry, processEntry } from '../cluster/gateway-group.ts';
+import { ageSecondsOf, xidText } from '../session/xa-transactions.ts';
 import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
 function* characterSets(): Generator<VirtualRow> {
@@ -200,6 +202,24 @@ async function binlogSlots(context: VirtualContext): Promise<VirtualRow[]> {
     });
 }
 
+async function preparedXaTransactions({ server, statement }: VirtualContext): Promise<VirtualRow[]> {
+  if (!statement.access.holdsGlobally('XA_RECOVER_ADMIN', 'PROCESS')) return [];
+  const records = await server.branches.prepared();
+  const now = await server.storage.currentTs();
+  const names = new Map<number, string>();
+  for (const { info, tables } of records.length === 0 ? [] : server.sharedPlanner.schema().databases.values())
+    for (const { id, name } of tables.values()) names.set(id, `${info.name}.${name}`);
+  return records.map((record) => ({
+    XID: xidText(record.xid),
+    PREPARED_SECONDS: ageSecondsOf(record, now),
+    STARTED_ON: record.address,
+    TRX_ID: locksOf(record)?.startTs ?? null,
+    LOCKED_KEYS: record.locks?.keyCount ?? 0,
+    TABLE_NAMES: record.tables.flatMap(({ id }) => names.get(id) ?? []).join(','),
+    BLOCKS_GC: server.storage.isTikv === true && record.locks !== undefined ? 'YES' : 'NO',
+  }));
+}
+
 function* keywords(): Generator<VirtualRow> {
   const words = [
     ...RESERVED_WORDS.map((word) => ({ word: word.toUpperCase(), reserved: 1 })),
@@ -214,6 +234,7 @@ export const serverRows: RowProviders = {
   collation_character_set_applicability: collationApplicability,
   engines: () => ENGINES,
   plugins: () => PLUGINS,
+  prepared_xa_transactions: preparedXaTransactions,
   processlist,
   cluster_processlist: clusterProcesslist,
   binlog_readers: binlogReaders,

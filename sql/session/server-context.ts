@@ -32,8 +32,8 @@ import type { PersistedVariables } from '../variables/persisted-variables.ts';
 import type { GlobalVariables } from '../variables/variable-store.ts';
 import type { ColumnarStatus } from './columnar-status.ts';
 import type { PlanOffload } from './plan-offload.ts';
-import type { PreparedXaTransactions } from './prepared-xa-transactions.ts';
 import type { StatementPlanner } from './statement-planner.ts';
+import type { XaTransactions } from './xa-transactions.ts';
 
 export interface ServerContext {
   readonly env: Env;
@@ -54,7 +54,7 @@ export interface ServerContext {
   readonly usage: AccountUsage;
   /** The user-level locks of this server's connections. */
   readonly userLocks: UserLocks;
-  readonly branches: PreparedXaTransactions;
+  readonly branches: XaTransactions;
   /** Implements GET_LOCK across gateways. */
   readonly clusterLocks: ClusterLocks | undefined;
   /** The host:port on which clients connect. */

@@ -153,8 +153,9 @@ export class Session implements RunningSession {
 
   /** COM_RESET_CONNECTION. */
   async reset(): Promise<void> {
-    this.xa.leave({ canDetach: this.plans.temporary === undefined });
+    const released = this.xa.leave();
     await this.transaction.rollback();
+    await released;
     await this.#releaseLocks();
     await this.plans.dropTemporaryTables();
     this.prepared.clear();
@@ -168,7 +169,7 @@ export class Session implements RunningSession {
 
   close(): ValueOrPromise<void> {
     this.process.close();
-    this.xa.leave({ canDetach: this.plans.temporary === undefined });
+    const leftXa = this.xa.leave();
     this.locks.close();
     this.state.forgetUserVariables();
     this.prepared.clear();
@@ -177,7 +178,8 @@ export class Session implements RunningSession {
       forEachSequentially([...this.#heldRows], (rows) => rows.close()),
       () => this.#releaseLocks(),
     );
-    return chain(released, () => chain(this.transaction.rollback(), () => this.plans.dropTemporaryTables()));
+    const ended = chain(released, () => chain(this.transaction.rollback(), () => this.plans.dropTemporaryTables()));
+    return chain(ended, () => leftXa);
   }
 
   /** Releases user-level locks, table locks and server locks. */

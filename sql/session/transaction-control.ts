@@ -196,6 +196,11 @@ export class TransactionControl implements StatementTransaction {
     return this.#explicit || (!this.#settings.autocommit() && (this.#transaction !== undefined || this.#touched));
   }
 
+  /** Whether the transaction was begun with BEGIN or XA START, and has not ended. */
+  get isExplicit(): boolean {
+    return this.#explicit;
+  }
+
   get isReadOnly(): boolean {
     return this.#current().readOnly;
   }
@@ -631,6 +636,18 @@ export class TransactionControl implements StatementTransaction {
     const transaction = this.#transaction;
     this.#forget();
     return transaction;
+  }
+
+  /** Runs a step of an XA transaction that the global read lock blocks like a commit. Throws errors 1205 and 1223. */
+  async asCommit<T>(step: () => Promise<T>): Promise<T> {
+    const { serverLocks, heldLocks } = this.#settings;
+    if (heldLocks.keepsOthersFromWriting) throw sqlErrors.cantUpdateWithReadLock();
+    while (!serverLocks.enterCommit()) await serverLocks.untilOpen(heldLocks.patience, 'Waiting for commit lock');
+    try {
+      return await step();
+    } finally {
+      serverLocks.leaveCommit();
+    }
   }
 
   /** Attaches a detached transaction in order to commit or roll it back. No other may be open. */

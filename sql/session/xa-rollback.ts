@@ -1,12 +1,13 @@
 /**
  * Writes an XA transaction to the binlog when it is rolled back after XA PREPARE. MySQL's binlog contains the rows of
  * such a transaction. Shoal's binlog is generated from committed writes, so it would miss them. A separate transaction
- * therefore commits binlog metadata records that hold the before and after image of each row.
+ * therefore commits binlog metadata records that hold the before and after image of each row. Only the process that
+ * prepared the transaction has these rows. If another one rolls it back, the binlog does not mention it at all.
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';
 import { isRecordKey, tableIdOfKey } from '../../engine/index.ts';
-import type { EarlierWrite, Transaction } from '../../tikv-lite/index.ts';
+import type { EarlierWrite, Transaction, TransactionOptions } from '../../tikv-lite/index.ts';
 import {
   binlogNotesOf,
   movedNoteKey,
@@ -26,22 +27,24 @@ export function logsRolledBackXa({ logSettings }: Pick<ServerContext, 'logSettin
   return (logSettings?.kinds.eventFormat ?? 1) >= WRITES_FORMAT;
 }
 
-/**
- * Returns the transaction with the binlog records, or undefined if no rows were changed. Commit it before the XA
- * transaction releases its locks.
- */
-export async function logRolledBackXa(
-  { env, storage, memory, transactionBytes }: ServerContext,
-  branch: Transaction,
-  note: XaNote,
-): Promise<Transaction | undefined> {
-  const writes = branch.writes?.(TABLES);
-  if (writes === undefined) return undefined;
-  const told = storage.begin(await storage.currentTs(), {
-    mode: 'optimistic',
+/** Returns the limits for the transaction that `logRolledBackXa` writes to. */
+export function limitsForLog({
+  env,
+  memory,
+  transactionBytes,
+}: ServerContext): Pick<TransactionOptions, 'maxMemoryBytes' | 'spill'> {
+  return {
     maxMemoryBytes: transactionBytes,
     spill: memory.files && { files: memory.files, memoryBytes: env.host.memoryBytes * TRANSACTION_MEMORY_SHARE },
-  });
+  };
+}
+
+/**
+ * Writes the binlog records to `told`, which must commit before the XA transaction releases its locks. Returns false if
+ * no rows were changed.
+ */
+export async function logRolledBackXa(told: Transaction, branch: Transaction, note: XaNote): Promise<boolean> {
+  const writes = branch.writes?.(TABLES) ?? [];
   let rows: (readonly [Key, EarlierWrite])[] = [];
   let count = 0;
   const tell = async (): Promise<void> => {
@@ -60,9 +63,9 @@ export async function logRolledBackXa(
     if (rows.length === ROWS_PER_READ) await tell();
   }
   await tell();
-  if (count === 0) return undefined;
+  if (count === 0) return false;
   for (const [key, { value }] of branch.writes?.(binlogNotesOf(branch.startTs)) ?? [])
     if (value !== null && placeOfBinlogNote(key) !== undefined) told.put(movedNoteKey(key, told.startTs), value);
   writeBinlogNote(told, 0, note);
-  return told;
+  return true;
 }

@@ -17,6 +17,7 @@ import type { Catalog } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { encodeCounter, parseCounter, parseMark, wholeId } from '../catalog/id-allocator.ts';
 import { autoIncrementKey, openCounterKey, openCounters } from '../catalog/meta-keys.ts';
+import { readXaRecords } from '../catalog/xa-records.ts';
 import { tableCodec } from './table-codec.ts';
 
 const PAGE = 1_024;
@@ -49,9 +50,12 @@ export async function resumeIds(catalog: Catalog, clock: Clock): Promise<void> {
     const open = await scanner.next(PAGE);
     scanner.close();
     const tables = open.length === 0 ? undefined : countedTables(catalog.snapshot());
+    // The rows of prepared XA transactions are invisible, so the largest id in their tables is unknown.
+    const prepared = open.length === 0 ? [] : await readXaRecords(storage, ts);
+    const skipped = new Set(prepared.flatMap((record) => record.tables.map(({ id }) => id)));
     for (const { key, value } of open) {
       const counted = tables?.get(key);
-      if (counted !== undefined) await resume(transaction, counted, value);
+      if (counted !== undefined && !skipped.has(counted.table.id)) await resume(transaction, counted, value);
       transaction.delete(key);
     }
     await transaction.commit();

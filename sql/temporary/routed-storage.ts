@@ -6,24 +6,27 @@
 
 import { chain, type Key, type KeyRange, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { tablePrefix } from '../../engine/index.ts';
-import type {
-  Checkpoint,
-  DagSelect,
-  DagStream,
-  EarlierWrite,
-  LockOptions,
-  LockResult,
-  Reader,
-  ReadOptions,
-  Scanner,
-  ScanOptions,
-  Snapshot,
-  StatementOrder,
-  Storage,
-  Transaction,
-  TransactionOptions,
+import {
+  type BulkWrite,
+  type BulkWriteOptions,
+  type Checkpoint,
+  type DagSelect,
+  type DagStream,
+  type EarlierWrite,
+  type LockOptions,
+  type LockResult,
+  type PreparedLocks,
+  type Reader,
+  type ReadOptions,
+  type Scanner,
+  type ScanOptions,
+  type Snapshot,
+  type StatementOrder,
+  type Storage,
+  type Transaction,
+  TransactionalBulkWrite,
+  type TransactionOptions,
 } from '../../tikv-lite/index.ts';
-import { type BulkWrite, type BulkWriteOptions, TransactionalBulkWrite } from '../../tikv-lite/index.ts';
 import { FIRST_TEMPORARY_ID } from '../catalog/temporary-ids.ts';
 import type { TemporaryStorage, TemporaryTransaction } from './temporary-storage.ts';
 
@@ -267,6 +270,16 @@ class RoutedTransaction implements Transaction {
     } catch (error) {
       return undo(error);
     }
+  }
+
+  async prepare(record: (locks: PreparedLocks) => Promise<void>): Promise<void> {
+    await this.#main.prepare?.(record);
+  }
+
+  endPrepared(isCommitted: boolean): void {
+    if (isCommitted) this.#own.commit();
+    else this.#own.rollback();
+    this.#main.endPrepared?.(isCommitted);
   }
 
   rollback(): ValueOrPromise<void> {

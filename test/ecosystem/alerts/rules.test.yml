@@ -27,6 +27,7 @@ tests:
       - { series: 'shoal_sql_query_seconds_count{instance="a"}', values: '0+1000x800' }
       - { series: 'shoal_sql_connections{instance="a"}', values: '81x800' }
       - { series: 'shoal_sql_connection_limit{instance="a"}', values: '100x800' }
+      - { series: 'shoal_xa_oldest_prepared_seconds{instance="a"}', values: '301x800' }
       - { series: 'shoal_certificate_expires_seconds{instance="a", use="clients"}', values: '1000000x800' }
     promql_expr_test:
       # What passes by itself wakes nobody.
@@ -54,6 +55,7 @@ tests:
           - { labels: '{alertname="ShoalBackupFailed"}', value: 1 }
           - { labels: '{alertname="ShoalManyErrors"}', value: 1 }
           - { labels: '{alertname="ShoalConnectionsNearLimit"}', value: 1 }
+          - { labels: '{alertname="ShoalXaTransactionForgotten"}', value: 1 }
           - { labels: '{alertname="ShoalCertificateExpires"}', value: 1 }
 
   - name: everything is as it should be

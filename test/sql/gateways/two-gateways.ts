@@ -1,6 +1,6 @@
 /** Two SQL gateways over one storage in a simulated world, each with sessions of its own. */
 
-import type { Key, KeyRange, Ts, ValueOrPromise } from '../../../base/index.ts';
+import { defined, type Key, type KeyRange, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import { textFunction } from '../../../engine/index.ts';
 import { CapturingWriter, openSql, type SqlLayer } from '../../../sql/index.ts';
 import type { SqlOptions } from '../../../sql/open-sql.ts';
@@ -8,6 +8,7 @@ import type { ConnectionControl, SqlSession } from '../../../sql/server/session-
 import {
   type BulkWrite,
   type BulkWriteOptions,
+  type PreparedTransactions,
   type ReadOptions,
   type Snapshot,
   type Storage,
@@ -35,6 +36,20 @@ class GatedStorage implements Storage {
 
   constructor(storage: Storage) {
     this.#storage = storage;
+  }
+
+  /** Whether the stores are taken to be of a version that keeps prepared transactions. */
+  keepsPrepared = true;
+
+  /** Each call waits at the gate, like a request for a timestamp. */
+  get prepared(): PreparedTransactions {
+    const prepared = defined(this.#storage.prepared, 'prepared transactions');
+    return {
+      isSupported: () => this.keepsPrepared,
+      commit: (locks, lastWrite) => Promise.resolve(this.currentTs()).then(() => prepared.commit(locks, lastWrite)),
+      rollBack: (locks) => Promise.resolve(this.currentTs()).then(() => prepared.rollBack(locks)),
+      release: (locks, commitTs) => Promise.resolve(this.currentTs()).then(() => prepared.release(locks, commitTs)),
+    };
   }
 
   hold(): void {

@@ -15,6 +15,7 @@ import {
 import { LocalPdClient, type PdClient, PlacementDriver } from '../../../pd/index.ts';
 import { type ClusterStorage, openClusterStorage } from '../../../tikv-lite/client/cluster-storage.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/client/storage.ts';
+import { withFeatureLevel } from '../../../tikv-lite/client/store-features.ts';
 import { RegionFeeds, type RegionFeedsOptions } from '../../../tikv-lite/feed/region-feeds.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import type { RegionObserver } from '../../../tikv-lite/raftstore/region-kv.ts';
@@ -372,7 +373,8 @@ export class Stores {
       },
     });
     const figures = () => Promise.resolve(FIGURES);
-    const worker = new PdWorker({ clock, timers, pd, descriptor: aStore(storeId), figures });
+    const descriptor = { ...aStore(storeId), version: withFeatureLevel('8.5.0') };
+    const worker = new PdWorker({ clock, timers, pd, descriptor, figures });
     const feeds = new RegionFeeds({ host, oracle: pd, timers, ...this.#feeds });
     this.#sides.set(storeId, { host, worker, feeds });
     return [host, feeds, worker];

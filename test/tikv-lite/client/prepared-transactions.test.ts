@@ -1,0 +1,102 @@
+/** Tests prepared transactions over several stores: they outlast crashes, splits, merges and garbage collection. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { defined, NO_TS, type StoreId } from '../../../base/index.ts';
+import { KEEPS_PREPARED_LOCKS, StoreFeatures, withFeatureLevel } from '../../../tikv-lite/client/store-features.ts';
+import type { PreparedLocks, Transaction } from '../../../tikv-lite/index.ts';
+import { aStore } from '../../pd/support/fixtures.ts';
+import { bytes, key, openCluster, read, text, write } from './cluster.ts';
+import { Stores } from './stores.ts';
+
+const DAY_MS = 24 * 3600 * 1000;
+
+/** Prepares the transaction, and drops all that its process holds for it. */
+async function prepare(transaction: Transaction): Promise<PreparedLocks> {
+  let recorded: PreparedLocks | undefined;
+  await transaction.prepare?.(async (locks) => {
+    recorded = locks;
+  });
+  transaction.endPrepared?.(false);
+  return defined(recorded, 'the locks');
+}
+
+test('another client commits after a split, a merge, a leader transfer and crashes', async () => {
+  const stores = await Stores.open({ seed: 1, stores: 3 });
+  const { world } = stores;
+  const [{ storage: first }, { storage: other }] = [stores.client(), stores.client()];
+  await stores.write(first, { a: 'old', n: 'old', z: 'old' });
+  await stores.split('m');
+  const transaction = await stores.begin(first);
+  await world.settle(
+    Promise.resolve(
+      transaction.lockKeys([key('a'), key('n'), key('z')], { forUpdateTs: transaction.startTs, waitTimeoutMs: 0 }),
+    ),
+  );
+  for (const name of ['a', 'z']) transaction.put(key(name), bytes('new'));
+  const locks = await world.settle(prepare(transaction));
+
+  await stores.split('x');
+  await stores.moveLeader('z', 2);
+  await world.settle(stores.mergeOnce('n'));
+  for (const storeId of [1, 2, 3] as StoreId[]) stores.crash(storeId);
+  for (const storeId of [1, 2, 3] as StoreId[]) await stores.start(storeId);
+  await world.run(25_000);
+
+  assert.equal(await stores.read(other, 'a'), 'old');
+  assert.equal(text(await world.settle(Promise.resolve(other.getLatest(key('z'))))), 'old');
+  const writer = await stores.begin(other);
+  const waiting = writer.lockKeys([key('n')], { forUpdateTs: writer.startTs, waitTimeoutMs: 100 });
+  await assert.rejects(world.settle(Promise.resolve(waiting)), { kind: 'lock-wait-timeout' });
+
+  const lastRead = await stores.now(other);
+  const lastWrite = { key: key('b'), value: bytes('last') };
+  const both = [first, other].map(({ prepared }) => prepared.commit(locks, lastWrite));
+  const [commitTs = NO_TS, again] = await world.settle(Promise.all(both));
+  assert.ok(commitTs > lastRead);
+  assert.equal(again, commitTs);
+  await world.settle(other.prepared.release(locks, commitTs));
+  for (const [name, value] of Object.entries({ a: 'new', b: 'last', n: 'old', z: 'new' }))
+    assert.equal(await stores.read(other, name), value);
+});
+
+test('its locks never expire, and garbage collection passes them', async () => {
+  const cluster = await openCluster({ splits: ['m'] });
+  const { world } = cluster;
+  for (const value of ['1', '2']) await write(cluster, { a: value, q: value, z: value });
+  const transaction = await cluster.begin('optimistic');
+  for (const name of ['a', 'z']) transaction.put(key(name), bytes('new'));
+  const locks = await world.settle(prepare(transaction));
+  await cluster.restart();
+  await world.run(60 * DAY_MS);
+
+  const { storage } = cluster;
+  assert.ok((await world.settle(storage.collectGarbage(await cluster.now()))) >= 3);
+  assert.equal(await read(cluster, 'z'), '2');
+  const commitTs = await world.settle(storage.prepared.commit(locks));
+  await world.settle(storage.collectGarbage(await cluster.now()));
+  assert.deepEqual([await read(cluster, 'a'), await read(cluster, 'z')], ['new', 'new']);
+  assert.equal(await world.settle(storage.prepared.commit(locks)), commitTs);
+});
+
+test('a rollback removes all locks of a large transaction, and rules out a commit', async () => {
+  const cluster = await openCluster({ splits: ['k3'] });
+  const { world, storage } = cluster;
+  const transaction = await cluster.begin('optimistic');
+  for (let i = 0; i < 5000; i++) transaction.put(key(`k${i}`), bytes('new'));
+  const locks = await world.settle(prepare(transaction));
+  await world.settle(storage.prepared.rollBack(locks));
+  await world.settle(storage.prepared.release(locks, NO_TS));
+  assert.equal(storage.state.locks, 0);
+  assert.equal(await world.settle(storage.prepared.commit(locks)), NO_TS);
+  assert.equal(await read(cluster, 'k4999'), undefined);
+});
+
+test('a feature is on once every store that is not removed announces it', async () => {
+  const current = { ...aStore(1 as StoreId), version: withFeatureLevel('8.5.0') };
+  let earlier = aStore(2 as StoreId);
+  const features = new StoreFeatures({ getAllStores: async () => [current, earlier] });
+  assert.equal(await features.allHave(KEEPS_PREPARED_LOCKS), false);
+  earlier = { ...earlier, state: 'tombstone' };
+  assert.equal(await features.allHave(KEEPS_PREPARED_LOCKS), true);
+});
