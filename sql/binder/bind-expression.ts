@@ -173,7 +173,8 @@ export class ExpressionBinder implements EnclosingClause {
       const bound =
         indexed.length === 0
           ? this.#bindNode(node)
-          : (bindIndexedExpression(this, indexed, node) ?? withIndexedArrays(this, node, this.#bindNode(node)));
+          : (bindIndexedExpression(this, indexed, node, () => this.#bindNode(node)) ??
+            withIndexedArrays(this, node, this.#bindNode(node)));
       return asBytes(this.context.expansion.expression(bound));
     } finally {
       this.context.branchDepth -= branches;

@@ -20,6 +20,7 @@ import { type CompatibilityHost, reportIgnored } from '../statement/compatibilit
 import { arrayText } from '../table/array-index.ts';
 import { type BindContext, privilegeTargetOf } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
+import { equivalentExpressions } from './bind-indexed-expression.ts';
 import { bindJsonTable } from './bind-json-table.ts';
 import {
   type Block,
@@ -209,6 +210,7 @@ function tableColumns(context: BindContext, table: TableInfo, relation: Relation
     else if (column.elementType !== undefined)
       indexed.push({ text: arrayText(column), column: scopeColumn, arrayOffset: column.offset });
     else indexed.push({ text: column.generated?.text ?? '', column: scopeColumn });
+    indexed.push(...equivalentExpressions(table, column, scopeColumn));
   }
   if (stored && !table.pkIsHandle && !table.isCommonHandle) {
     const uid = context.nextUid();

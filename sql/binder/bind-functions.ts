@@ -26,6 +26,7 @@ import { textForBytes } from '../statement/literal-collation.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { bindMatch } from './bind-match.ts';
 import { bindLoadFile, bindStoredCall } from './bind-stored-call.ts';
+import { isConstantInsertId, isConstantVariable } from './session-constants.ts';
 import { isStoredCall } from './stored-calls.ts';
 
 type SpecialForm =
@@ -193,6 +194,7 @@ function bindCase(binder: ExpressionBinder, node: ast.CaseExpression): Expressio
 function bindCall(binder: ExpressionBinder, node: ast.FunctionCall): Expression {
   if (isStoredCall(node)) return bindStoredCall(binder, node);
   if (node.name === 'load_file') return bindLoadFile(binder, node);
+  if (node.name === 'last_insert_id' && isConstantInsertId(binder)) return binder.call('last insert id', []);
   const inner = fixed(binder);
   if (node.name === 'grouping' && binder.aggregates === undefined) throw sqlErrors.invalidGroupFuncUse();
   if (node.name === 'any_value' || node.name === 'grouping') {
@@ -256,7 +258,9 @@ function bindUserVariable(binder: ExpressionBinder, node: ast.UserVariable): Exp
   const read = resolveUserVariable(node.name, type, binder.resolveOptions);
   const { context, clause } = binder;
   const mayChange = context.setsVariables || (clause === 'field list' && context.callsStoredFunctions);
-  return mayChange ? read : { kind: 'constant', value, type: read.type, coercibility: 2 };
+  return mayChange && !isConstantVariable(binder, node.name)
+    ? read
+    : { kind: 'constant', value, type: read.type, coercibility: 2 };
 }
 
 function bindSystemVariable(binder: ExpressionBinder, node: ast.SystemVariable): Expression {

@@ -1,10 +1,15 @@
 /**
- * Matches expressions to functional indexes. In conditions and ORDER BY, an indexed expression is replaced by the
- * index's hidden column, so ordinary index selection applies to it. Expressions are compared by the SQL text stored in
- * the schema.
+ * Matches expressions to functional indexes and to indexed generated columns. An indexed expression is replaced by its
+ * column, so ordinary index selection applies to it. Expressions are compared by the SQL text stored in the schema.
  */
 
-import type { Expression } from '../../engine/index.ts';
+import {
+  type ColumnInfo,
+  coercibilityOf,
+  type Expression,
+  type FieldType,
+  type TableInfo,
+} from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { columnOf, columnUids } from '../plan/expressions.ts';
 import { quoteIdentifier } from '../plan/quoting.ts';
@@ -42,18 +47,65 @@ const ARRAY_ARGUMENTS: Readonly<Record<string, readonly number[]>> = {
   json_overlaps: [0, 1],
 };
 
+/** The stored text of `CAST(x AS CHAR(n))`, with or without COLLATE. A functional index on a long text needs the cast. */
+const CAST_TO_CHAR =
+  /^(?:\(cast\((.*) as char\(\d+\) charset \w+\) collate \w+\)|cast\((.*) as char\(\d+\) charset \w+\))$/s;
+
+/** Returns the expressions whose values an indexed generated column holds after a conversion to its type. */
+export function equivalentExpressions(table: TableInfo, info: ColumnInfo, column: ScopeColumn): IndexedExpression[] {
+  const text = info.generated?.text;
+  if (text === undefined || info.elementType !== undefined) return [];
+  if (!table.indexes.some(({ columns }) => columns.some(({ columnOffset }) => columnOffset === info.offset))) return [];
+  const cast = CAST_TO_CHAR.exec(text);
+  const texts = [info.isIndexExpression === true ? undefined : text, cast?.[1] ?? cast?.[2]];
+  return texts.flatMap((known) => (known === undefined ? [] : [{ text: known, column, isConverted: true }]));
+}
+
+/** Returns the column that replaces the expression, or undefined. `bindPlain` binds the expression as it is written. */
 export function bindIndexedExpression(
   binder: Binder,
   indexed: readonly IndexedExpression[],
   node: ast.Expression,
+  bindPlain: () => Expression,
 ): Expression | undefined {
   if (PLAIN.has(node.kind) || !CLAUSES.has(binder.clause)) return undefined;
-  const [found] = matching(
+  // In ORDER BY, the replacement would no longer match the same expression in GROUP BY or DISTINCT.
+  const isOrder = binder.clause === 'order clause';
+  const found = matching(
     binder,
-    indexed.filter(({ arrayOffset }) => arrayOffset === undefined),
+    indexed.filter(({ arrayOffset, isConverted }) => arrayOffset === undefined && !(isOrder && isConverted === true)),
     node,
   );
-  return found && columnOf(found.column);
+  const exact = found.find(({ isConverted }) => isConverted !== true);
+  if (exact !== undefined || found.length === 0) return exact && columnOf(exact.column);
+  const plain = bindPlain();
+  const holder = found.find(({ column }) => keepsValues(column.type, plain.type));
+  if (holder === undefined) return plain;
+  const column = columnOf(holder.column);
+  if (plain.type.class !== 'string') return column;
+  const coercibility = coercibilityOf(plain);
+  if (plain.type.collation === column.type.collation) return { ...column, coercibility };
+  return { kind: 'call', name: 'cast', args: [column], type: plain.type, coercibility };
+}
+
+/** Returns whether a column stores the values of an expression without rounding them or removing spaces. */
+function keepsValues(column: FieldType, value: FieldType): boolean {
+  if (column.class !== value.class) return false;
+  switch (column.class) {
+    case 'int':
+      return column.name !== 'bit' && column.name !== 'year' && column.unsigned === value.unsigned;
+    case 'string':
+      return column.name !== 'char' && column.collation.charset === value.collation.charset;
+    case 'real':
+      return column.name === 'double' && column.scale === value.scale;
+    case 'decimal':
+      return column.scale === value.scale;
+    case 'datetime':
+    case 'time':
+      return column.name === value.name && column.scale === value.scale;
+    default:
+      return false;
+  }
 }
 
 /** Annotates a MEMBER OF, JSON_CONTAINS or JSON_OVERLAPS call with the multi-valued indexes on its array argument. */

@@ -54,13 +54,15 @@ export type ClauseName =
   | 'window order by'
   | 'a table function argument';
 
-/** The hidden column of a functional index. It is matched by its expression and has no usable name. */
+/** An indexed generated column, or the hidden column of a functional index. It is matched by its expression. */
 export interface IndexedExpression {
   /** The expression's SQL text as stored in the schema. */
   readonly text: string;
   readonly column: ScopeColumn;
   /** For a multi-valued index, whose column holds the elements of the array, the column's offset in its table. */
   readonly arrayOffset?: number;
+  /** The column has a declared type, so it can replace the expression only if that type keeps the value. */
+  readonly isConverted?: boolean;
 }
 
 const NO_EXPRESSIONS: readonly IndexedExpression[] = [];

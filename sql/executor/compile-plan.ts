@@ -44,6 +44,7 @@ import type {
   PhysicalPlan,
   PhysicalScan,
 } from '../plan/physical-plan.ts';
+import { compileConstantFilter } from './constant-filter.ts';
 import { compileCountedRows } from './counted-rows.ts';
 import { type ExecutionContext, type OperatorFactory, withEvaluation } from './execution-context.ts';
 import { Expand } from './expand-operator.ts';
@@ -139,6 +140,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
     case 'text-search':
       return compileTextSearch(plan);
     case 'filter': {
+      if (plan.isConstant === true) return compileConstantFilter(plan, compilePlan(plan.child, goal));
       const child = pacedFor(plan, compilePlan(plan.child));
       const predicate = compileConjunction(plan.conditions);
       if (!predicate.sequential) {

@@ -6,7 +6,14 @@ import type { Expression } from '../../engine/index.ts';
 import { type ColumnOrigin, type ColumnOrigins, columnOrigins } from '../plan/column-origins.ts';
 import { columnUids } from '../plan/expressions.ts';
 import { uniqueKeys } from '../plan/functional-dependency.ts';
-import type { CteDefinition, DataSource, Join, LogicalPlan } from '../plan/logical-plan.ts';
+import {
+  type CteDefinition,
+  childrenOf,
+  type DataSource,
+  type Join,
+  type LogicalPlan,
+  type Selection,
+} from '../plan/logical-plan.ts';
 import { originOf, selectivityOfAll, shareOf } from './selectivity.ts';
 
 const GROUPS = 0.3;
@@ -42,7 +49,7 @@ function estimate(plan: LogicalPlan): number {
     case 'text-search':
       return 1;
     case 'selection':
-      return Math.max(1, estimateRows(plan.child) * selectivityOfAll(plan.conditions, columnOrigins(plan.child)));
+      return estimateSelection(plan);
     case 'join':
       return estimateJoin(plan);
     case 'apply':
@@ -77,6 +84,35 @@ function estimateDefinition({ plan }: CteDefinition): number {
   return plan === undefined ? UNKNOWN_ROWS : estimateRows(plan);
 }
 
+/** IS NULL on the optional side of an outer join also passes the rows without a match, which statistics do not show. */
+function estimateSelection({ child, conditions }: Selection): number {
+  const origins = columnOrigins(child);
+  const others: Expression[] = [];
+  let rows = estimateRows(child);
+  for (const condition of conditions) {
+    const [column] = condition.kind === 'call' && condition.name === 'is null' ? condition.args : [];
+    const unmatched = column?.kind === 'column' ? unmatchedShare(child, column.index) : undefined;
+    if (unmatched === undefined) others.push(condition);
+    else rows *= unmatched + (1 - unmatched) * shareOf(condition, origins);
+  }
+  return Math.max(1, rows * selectivityOfAll(others, origins));
+}
+
+/** Returns the fraction of rows in which an outer join has filled the column with NULL, or undefined without one. */
+function unmatchedShare(plan: LogicalPlan, uid: number): number | undefined {
+  const hasColumn = ({ columns }: LogicalPlan): boolean => columns.some((column) => column.uid === uid);
+  if (plan.kind === 'projection') {
+    const expression = plan.expressions[plan.columns.findIndex((column) => column.uid === uid)];
+    return expression?.kind === 'column' ? unmatchedShare(plan.child, expression.index) : undefined;
+  }
+  if (plan.kind === 'join' && plan.type === 'left' && hasColumn(plan.right)) {
+    const [left, right] = sidesOf(plan);
+    return (left.rows * (1 - matchingShare(left, right, plan.conditions))) / Math.max(1, estimateRows(plan));
+  }
+  const input = childrenOf(plan).find(hasColumn);
+  return input && unmatchedShare(input, uid);
+}
+
 /* ------------------------------------------------------------------ tables */
 
 function estimateSource(source: DataSource): number {
@@ -101,9 +137,15 @@ export interface JoinSide {
   readonly rows: number;
 }
 
+function sidesOf({ left, right }: Join): readonly [JoinSide, JoinSide] {
+  return [
+    { plan: left, rows: estimateRows(left) },
+    { plan: right, rows: estimateRows(right) },
+  ];
+}
+
 function estimateJoin(plan: Join): number {
-  const left = { plan: plan.left, rows: estimateRows(plan.left) };
-  const right = { plan: plan.right, rows: estimateRows(plan.right) };
+  const [left, right] = sidesOf(plan);
   if (plan.type === 'inner') return joinRows(left, right, plan.conditions);
   if (plan.type === 'left') return Math.max(left.rows, joinRows(left, right, plan.conditions));
   const matching = left.rows * matchingShare(left, right, plan.conditions);

@@ -81,7 +81,8 @@ class FactReader {
       case 'or':
         return (node.name === 'and') === negated ? this.#either(node, negated) : this.#both(node, negated);
       case 'is null':
-        if (negated)
+      case 'is not null':
+        if (negated === (node.name === 'is null'))
           return this.#fact(first, [], (part) => ({ kind: 'bounds', part, low: undefined, high: undefined }));
         return this.#points(first, [{ kind: 'constant', value: null, type: fieldTypes.null() }], true);
       case 'in': {
@@ -142,7 +143,31 @@ class FactReader {
 
   #points(column: Expression, values: readonly Expression[], nullSafe: boolean): Fact | undefined {
     const make = (part: number): KeyPartCondition => ({ kind: 'points', part, values, nullSafe });
-    return this.#fact(column, values, make) ?? this.#narrowerFact(column, values, make);
+    const fact = this.#fact(column, values, make) ?? this.#narrowerFact(column, values, make);
+    return fact ?? (nullSafe ? undefined : this.#paddedFact(column, values));
+  }
+
+  /**
+   * Handles a NO PAD column that is compared in a PAD SPACE binary collation, such as utf8mb4_bin. The equal strings
+   * differ in their trailing spaces, so they all sort between the bare value and that value followed by '!'.
+   */
+  #paddedFact(compared: Expression, values: readonly Expression[]): Fact | undefined {
+    const column = withoutCasts(compared);
+    const { type } = column;
+    const part = column.kind === 'column' ? this.#offsets.get(column.index) : undefined;
+    const { collation } = compared.type;
+    if (part === undefined || type.class !== 'string' || isPadded(type) || !isPadded(compared.type)) return undefined;
+    const isText = (value: Expression): boolean => value.type.class === 'string' && value.type.collation === collation;
+    if (!collation.name.endsWith('_bin') || !values.every((value) => this.#isFixed(value) && isText(value)))
+      return undefined;
+    const text = { ...fieldTypes.longtext(), collation: type.collation };
+    const ranges = values.map((value): KeyCondition => {
+      const bare: Expression = { kind: 'call', name: 'rtrim', args: [value], type: text };
+      const args = [bare, { kind: 'constant', value: '!', type: text } as const];
+      const end: Expression = { kind: 'call', name: 'concat', args, type: text };
+      return { kind: 'bounds', part, low: { value: bare, open: false }, high: { value: end, open: false } };
+    });
+    return { condition: anyOf(ranges), exact: false };
   }
 
   /** Handles a column that is compared as another type, if equal values still map to one key. See `keyBound`. */

@@ -1,7 +1,7 @@
 /** Converts a logical plan to a physical plan, bottom-up. A Sort is eliminated if an index provides its order. */
 
 import type { Expression } from '../../engine/index.ts';
-import { columnUids } from '../plan/expressions.ts';
+import { columnUids, isExecutionConstant, readsFallibleParameter } from '../plan/expressions.ts';
 import { determinedKeys } from '../plan/functional-dependency.ts';
 import { mapRanges } from '../plan/key-ranges.ts';
 import type {
@@ -11,11 +11,14 @@ import type {
   Limit,
   LogicalPlan,
   PlanColumn,
+  Selection,
   Sort,
   SortItem,
   WindowPlan,
 } from '../plan/logical-plan.ts';
 import type { PhysicalAggregate, PhysicalPlan } from '../plan/physical-plan.ts';
+import { select } from '../plan/plan-builders.ts';
+import { hasSideEffects } from '../plan/plan-walk.ts';
 import { type AccessPath, providesOrder, readsAnyColumns, readsColumns } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { buildNestedLoopJoin } from './nested-loop-join.ts';
@@ -61,12 +64,8 @@ export function buildPhysical(plan: LogicalPlan, context: BuildContext): Physica
       const against = new Resolver([], context.outer).expression(plan.against);
       return { ...plan, estimatedRows, against };
     }
-    case 'selection': {
-      const child = buildPhysical(plan.child, context);
-      const conditions = new Resolver(child.columns, context.outer).all(plan.conditions);
-      const told = child.kind === 'virtual-scan' ? { ...child, conditions } : child;
-      return { kind: 'filter', columns: child.columns, estimatedRows, child: told, conditions };
-    }
+    case 'selection':
+      return filter(plan, buildPhysical(plan.child, context), context);
     case 'projection':
       return project(plan, buildPhysical(plan.child, context), context);
     case 'join':
@@ -155,9 +154,19 @@ function ctePlan(definition: CteDefinition, context: BuildContext): PhysicalPlan
   if (definition.plan === undefined) return undefined;
   const known = context.ctes.get(definition);
   if (known !== undefined) return known;
-  const built = buildPhysical(optimize(definition.plan), context);
+  const needed = definition.neededRows === undefined ? [] : [definition.neededRows];
+  const built = buildPhysical(optimize(select(definition.plan, needed)), context);
   context.ctes.set(definition, built);
   return built;
+}
+
+function filter(plan: Selection, input: PhysicalPlan, context: BuildContext): PhysicalPlan {
+  const conditions = new Resolver(input.columns, context.outer).all(plan.conditions);
+  const child = input.kind === 'virtual-scan' ? { ...input, conditions } : input;
+  const estimatedRows = Math.round(estimateRows(plan));
+  const isConstant =
+    conditions.every(isExecutionConstant) && !conditions.some(readsFallibleParameter) && !hasSideEffects(plan.child);
+  return { kind: 'filter', columns: input.columns, estimatedRows, child, conditions, isConstant };
 }
 
 function project(
@@ -300,10 +309,7 @@ function buildOrdered(
     }
     case 'selection': {
       const child = buildOrdered(plan.child, order, context, isLimited, isJoined);
-      if (child === undefined) return undefined;
-      const conditions = new Resolver(child.columns, context.outer).all(plan.conditions);
-      const estimatedRows = Math.round(estimateRows(plan));
-      return { kind: 'filter', columns: child.columns, estimatedRows, child, conditions };
+      return child && filter(plan, child, context);
     }
     case 'projection': {
       const isPassedThrough = order.every(

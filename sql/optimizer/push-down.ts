@@ -59,7 +59,9 @@ class PushDown {
         return this.#scan(plan);
       case 'filter': {
         const child = this.place(plan.child);
-        return isOpen(child) ? this.#filter(child, plan.conditions, plan) : { ...plan, child: settled(child) };
+        return isOpen(child) && plan.isConstant !== true
+          ? this.#filter(child, plan.conditions, plan)
+          : { ...plan, child: settled(child) };
       }
       case 'project': {
         const child = this.place(plan.child);

@@ -5,6 +5,7 @@ import {
   type ColumnExpression,
   callsFunction,
   type Expression,
+  fieldTypes,
   functionTraits,
   operandsOf,
 } from '../../engine/index.ts';
@@ -89,6 +90,22 @@ function sameCall(left: CallExpression, right: CallExpression): boolean {
 /** The operands of nested ANDs, in order. */
 export function conjuncts(expression: Expression): Expression[] {
   return operandsOf('and', expression);
+}
+
+/** Joins conditions with AND or OR. The tree is balanced, so that its depth stays small for long lists. */
+export function connected(name: 'and' | 'or', conditions: readonly Expression[]): Expression {
+  if (conditions.length === 1) return conditions[0] as Expression;
+  const middle = conditions.length >> 1;
+  const args = [connected(name, conditions.slice(0, middle)), connected(name, conditions.slice(middle))];
+  return { kind: 'call', name, args, type: { ...fieldTypes.boolean(), nullable: true } };
+}
+
+export function isNull(value: Expression): Expression {
+  return { kind: 'call', name: 'is null', args: [value], type: fieldTypes.boolean() };
+}
+
+export function isNotNull(value: Expression): Expression {
+  return { kind: 'call', name: 'not', args: [isNull(value)], type: fieldTypes.boolean() };
 }
 
 /** A volatile expression is never moved, merged or folded. */

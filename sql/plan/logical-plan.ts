@@ -316,6 +316,8 @@ export interface CteDefinition {
   references: number;
   /** It is materialized with all its columns even if it has only one reference. */
   readonly isKept?: boolean | undefined;
+  /** A condition on the columns of `plan` that holds for every row that some reference keeps. */
+  neededRows?: Expression | undefined;
 }
 
 export interface CteReference {

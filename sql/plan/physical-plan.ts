@@ -225,6 +225,8 @@ export interface PhysicalFilter extends PhysicalBase {
   readonly kind: 'filter';
   readonly child: PhysicalPlan;
   readonly conditions: readonly Expression[];
+  /** The conditions do not depend on the row. They are tested once, and the child runs only if they hold. */
+  readonly isConstant?: boolean | undefined;
 }
 
 export interface PhysicalProject extends PhysicalBase {

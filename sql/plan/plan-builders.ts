@@ -31,6 +31,13 @@ export function select(child: LogicalPlan, conditions: readonly Expression[]): L
   return selection;
 }
 
+/** Returns a filter that predicate pushdown leaves where it is. */
+export function fixedSelect(child: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {
+  return conditions.length === 0
+    ? child
+    : { kind: 'selection', child, columns: child.columns, conditions, isFixed: true };
+}
+
 export function project(
   child: LogicalPlan,
   columns: readonly PlanColumn[],

@@ -6,6 +6,7 @@ import {
   type ApplyMode,
   type CteDefinition,
   childrenOf,
+  type DataSource,
   type FrameBound,
   type LogicalPlan,
   type PlanColumn,
@@ -134,6 +135,12 @@ export function* nodesOf(plan: LogicalPlan, ctes = new Set<CteDefinition>()): Ge
   if (plan.kind !== 'cte-reference' || ctes.has(plan.definition)) return;
   ctes.add(plan.definition);
   if (plan.definition.plan !== undefined) yield* nodesOf(plan.definition.plan, ctes);
+}
+
+/** Returns the first stored table that a plan reads. */
+export function firstSource(plan: LogicalPlan): DataSource | undefined {
+  for (const node of nodesOf(plan)) if (node.kind === 'data-source') return node;
+  return undefined;
 }
 
 /** Returns the CTEs that a plan reads, directly or indirectly. */

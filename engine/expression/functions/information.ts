@@ -339,6 +339,13 @@ export const informationFunctions: readonly FunctionDefinition[] = [
   anyValue,
   nameConst,
   lastInsertId,
+  // The binder uses this form of LAST_INSERT_ID() in the conditions of a statement that does not set the value.
+  sessionFunction({
+    name: 'last insert id',
+    traits: { ...STABLE, inTableDefinitions: 'refused' },
+    type: unsigned,
+    evaluate: (context) => context.session.lastInsertId(),
+  }),
   typeProperty('charset', 64, (arg) => collationOf(arg).charset),
   typeProperty('collation', 64, (arg) => collationOf(arg).name),
   typeProperty('coercibility', 0, coercibilityOf),

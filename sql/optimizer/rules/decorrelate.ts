@@ -8,15 +8,37 @@ import type { Expression } from '../../../engine/index.ts';
 import { columnUids, conjuncts, touches, uidsOf } from '../../plan/expressions.ts';
 import type { Apply, JoinType, LogicalPlan, Selection } from '../../plan/logical-plan.ts';
 import { join, select } from '../../plan/plan-builders.ts';
-import { freeUids, mapChildren } from '../../plan/plan-walk.ts';
+import { expressionsOf, freeUids, mapChildren, nodesOf } from '../../plan/plan-walk.ts';
+import { pruneColumns } from './column-pruning.ts';
 
 export function decorrelate(plan: LogicalPlan): LogicalPlan {
-  const rebuilt = mapChildren(plan, decorrelate);
-  return rebuilt.kind === 'selection' ? decorrelateSelection(rebuilt) : rebuilt;
+  let readers: ReadonlyMap<number, number> | undefined;
+  const hasOneReader = (mark: number): boolean => {
+    readers ??= countReaders(plan);
+    return readers.get(mark) === 1;
+  };
+  const visit = (node: LogicalPlan): LogicalPlan => {
+    const rebuilt = mapChildren(node, visit);
+    return rebuilt.kind === 'selection' ? decorrelateSelection(rebuilt, hasOneReader) : rebuilt;
+  };
+  return visit(plan);
 }
 
-/** Walks the chain of Applies below the Selection from the outermost in. */
-function decorrelateSelection(selection: Selection): LogicalPlan {
+/** Counts the expressions that read each column, apart from those that column pruning will remove. */
+function countReaders(plan: LogicalPlan): ReadonlyMap<number, number> {
+  const readers = new Map<number, number>();
+  for (const node of nodesOf(pruneColumns(plan))) {
+    for (const expression of expressionsOf(node))
+      for (const uid of columnUids(expression)) readers.set(uid, (readers.get(uid) ?? 0) + 1);
+  }
+  return readers;
+}
+
+/**
+ * Walks the chain of Applies below the Selection from the outermost in. A join has no column for the subquery's result,
+ * so the condition must be its only reader.
+ */
+function decorrelateSelection(selection: Selection, hasOneReader: (mark: number) => boolean): LogicalPlan {
   let conditions: readonly Expression[] = selection.conditions;
   const convert = (plan: LogicalPlan): LogicalPlan => {
     if (plan.kind !== 'apply' || plan.mode.kind === 'scalar' || plan.mode.kind === 'join') return plan;
@@ -25,7 +47,7 @@ function decorrelateSelection(selection: Selection): LogicalPlan {
     const kept: Apply = { ...plan, left, columns: [...left.columns, ...plan.columns.slice(plan.left.columns.length)] };
     const mark = plan.columns.at(-1)?.uid ?? -1;
     const use = findUse(conditions, mark);
-    if (use === undefined) return kept;
+    if (use === undefined || !hasOneReader(mark)) return kept;
     const joined = toJoin(plan, left, use.negated);
     if (joined === undefined) return kept;
     conditions = conditions.filter((condition) => condition !== use.condition);
@@ -120,6 +142,9 @@ function hoist(plan: LogicalPlan, left: LogicalPlan): Hoisted | undefined {
           node.conditions.filter((condition) => !touches(condition, outer)),
         );
       }
+      case 'data-source':
+        conditions.push(...node.conditions.filter((condition) => touches(condition, outer)));
+        return { ...node, conditions: node.conditions.filter((condition) => !touches(condition, outer)) };
       case 'projection': {
         const child = strip(node.child);
         if (child === undefined || node.expressions.some((expression) => touches(expression, outer))) return undefined;

@@ -8,6 +8,7 @@ import { pruneColumns } from './column-pruning.ts';
 import { decorrelate } from './decorrelate.ts';
 import { reorderJoins } from './join-reorder.ts';
 import { pushDownPredicates } from './predicate-pushdown.ts';
+import { filterSharedCtes } from './shared-cte-filters.ts';
 
 /** Receives the plan after each rule. */
 export type RuleTrace = (rule: string, plan: LogicalPlan) => void;
@@ -24,6 +25,7 @@ const logicalRules: readonly NamedRule[] = [
   { name: 'subqueries that conditions now reach', apply: decorrelate },
   { name: 'join order', apply: reorderJoins },
   { name: 'predicate pushdown', apply: pushDownPredicates },
+  { name: 'filters of shared common table expressions', apply: filterSharedCtes },
   { name: 'column pruning', apply: pruneColumns },
 ];
 

@@ -8,6 +8,7 @@ import { nodeCount } from '../../plan/expansion-limit.ts';
 import {
   columnOf,
   conjuncts,
+  connected,
   coveredBy,
   isVolatile,
   sameExpression,
@@ -24,8 +25,9 @@ import type {
   SetOperation,
   WindowPlan,
 } from '../../plan/logical-plan.ts';
-import { join, select } from '../../plan/plan-builders.ts';
+import { fixedSelect, join, select } from '../../plan/plan-builders.ts';
 import { mapChildren } from '../../plan/plan-walk.ts';
+import { mayRejectAll } from './constant-conditions.ts';
 import { impliedBy, withoutDuplicateOrs } from './implied-conditions.ts';
 import { rejectsNull } from './null-rejection.ts';
 
@@ -34,6 +36,13 @@ export function pushDownPredicates(plan: LogicalPlan): LogicalPlan {
 }
 
 function push(plan: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {
+  const constant = conditions.filter((condition) => mayRejectAll(condition, plan));
+  if (constant.length === 0) return pushInto(plan, conditions);
+  const others = conditions.filter((condition) => !constant.includes(condition));
+  return fixedSelect(pushInto(plan, others), constant);
+}
+
+function pushInto(plan: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {
   switch (plan.kind) {
     case 'selection':
       if (plan.isFixed === true) return mapChildren(plan, (child) => push(child, conditions));
@@ -68,16 +77,32 @@ function push(plan: LogicalPlan, conditions: readonly Expression[]): LogicalPlan
   }
 }
 
-/** Factors out common conjuncts: (a AND b) OR (a AND c) gives a, plus the original condition. */
+/** Factors out common conjuncts: (a AND b) OR (a AND c) becomes a, and b OR c. */
 function factorise(condition: Expression): readonly Expression[] {
   if (condition.kind !== 'call' || condition.name !== 'or') return conjuncts(condition);
   const branches = disjuncts(condition).map((branch) => conjuncts(branch));
-  const [first, ...others] = branches;
-  if (first === undefined) return [condition];
-  const common = first.filter((part) =>
-    others.every((branch) => branch.some((candidate) => sameExpression(candidate, part))),
-  );
-  return common.length === 0 ? [condition] : [...common, condition];
+  const [first = [], ...others] = branches;
+  const has = (parts: readonly Expression[], part: Expression): boolean =>
+    parts.some((candidate) => isSameCondition(candidate, part));
+  const common = first.filter((part) => others.every((branch) => has(branch, part)));
+  if (common.length === 0 || isVolatile(condition)) return [condition];
+  const rests = branches.map((branch) => branch.filter((part) => !has(common, part)));
+  if (rests.some((rest) => rest.length === 0)) return common;
+  const alternatives = rests.map((rest) => connected('and', rest));
+  return [...common, connected('or', alternatives)];
+}
+
+function isSameCondition(left: Expression, right: Expression): boolean {
+  return sameExpression(left, right) && hasSameTypes(left, right);
+}
+
+/** Compares what `sameExpression` ignores, such as the collation of a comparison and the length of a cast. */
+function hasSameTypes(left: Expression, right: Expression): boolean {
+  const [one, other] = [left.type, right.type];
+  if (one.collation !== other.collation || one.unsigned !== other.unsigned) return false;
+  if (left.kind !== 'call' || right.kind !== 'call') return true;
+  if (one.length !== other.length || one.scale !== other.scale) return false;
+  return left.args.every((arg, i) => hasSameTypes(arg, right.args[i] as Expression));
 }
 
 function disjuncts(expression: Expression, into: Expression[] = []): Expression[] {
@@ -220,9 +245,13 @@ function pushThroughAggregation(plan: Aggregation, conditions: readonly Expressi
       onlyOf(condition, all, groups) &&
       staysSmall(condition, byUid),
   );
+  const aggregates = new Set([...all].filter((uid) => !groups.has(uid)));
+  const ofGroups = fixed.flatMap((condition) => implied(condition, groups, aggregates));
   const child = push(
     plan.child,
-    movable.map((condition) => substituteColumns(condition, byUid)),
+    [...movable, ...ofGroups.filter((condition) => staysSmall(condition, byUid))].map((condition) =>
+      substituteColumns(condition, byUid),
+    ),
   );
   return select({ ...plan, child }, fixed);
 }
