@@ -1,8 +1,9 @@
 /** Determines which tables a DDL statement must lock, and runs it under those metadata locks. */
 
-import { sqlErrors } from '../../engine/index.ts';
+import { identityOf, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type { AlterTableAction, TableName } from '../../parser/index.ts';
 import { type Catalog, TableIsChanging } from '../catalog/catalog.ts';
+import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import type { TableWait } from '../catalog/metadata-locks.ts';
 import type { LockWaitOptions } from '../catalog/server-locks.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
@@ -33,11 +34,31 @@ function parentOf(action: AlterTableAction): readonly TableName[] {
   return [action.constraint.references.table];
 }
 
+/** Returns the table of CREATE TRIGGER or DROP TRIGGER. What commits after them must have run the new triggers. */
+function tableOfTrigger(
+  statement: SchemaChange,
+  snapshot: CatalogSnapshot,
+  context: StatementContext,
+): TableInfo | undefined {
+  if ((statement.kind !== 'create-program' && statement.kind !== 'drop-program') || statement.type !== 'trigger')
+    return undefined;
+  const database = statement.name.schema?.name ?? context.currentDatabase();
+  if (database === null) return undefined;
+  if (statement.kind === 'create-program')
+    return statement.definition.kind === 'trigger'
+      ? snapshot.table(database, statement.definition.table.name.name)
+      : undefined;
+  const identity = snapshot.program('trigger', database, statement.name.name.name)?.trigger?.table;
+  return [...(snapshot.database(database)?.tables.values() ?? [])].find((table) => identityOf(table) === identity);
+}
+
 function tableIds(statement: SchemaChange, catalog: Catalog, context: StatementContext): number[] {
   const snapshot = catalog.snapshot();
   if (statement.kind === 'drop-database') {
     return [...(snapshot.database(statement.name.name)?.tables.values() ?? [])].map(({ id }) => id);
   }
+  const trigger = tableOfTrigger(statement, snapshot, context);
+  if (trigger !== undefined) return [trigger.id];
   return namesOf(statement).flatMap(({ schema, name }) => {
     const database = schema?.name ?? context.currentDatabase();
     const table = database === null ? undefined : snapshot.table(database, name.name);

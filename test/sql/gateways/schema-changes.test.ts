@@ -175,3 +175,17 @@ test('a gateway without a lease answers nothing that its schema may be wrong abo
       assert.deepEqual(await world.settle(late), [[`${value}`]], sql);
     }
   }));
+
+test('CREATE TRIGGER and DROP TRIGGER wait for the writers of their table', async () => {
+  const { a, b, close } = await openTwoGateways();
+  const [writer, other] = [a.session(), b.session()];
+  for (const sql of ['CREATE DATABASE d', 'CREATE TABLE d.t (id INT)', 'SET lock_wait_timeout = 1'])
+    await other.query(sql);
+  for (const ddl of ['CREATE TRIGGER d.g BEFORE INSERT ON d.t FOR EACH ROW SET NEW.id = 0', 'DROP TRIGGER d.g']) {
+    for (const sql of ['BEGIN', 'INSERT INTO d.t VALUES (1)']) await writer.query(sql);
+    await assert.rejects(other.query(ddl), { errno: 1205 });
+    await writer.query('COMMIT');
+    await other.query(ddl);
+  }
+  await close();
+});
