@@ -5,12 +5,14 @@
  * - A table that was created after the snapshot, or whose columns or partitions changed after it, raises error 1412, as
  *   in InnoDB.
  * - The exception is a table that the transaction has already read, where MySQL would have blocked the DDL. The
- *   transaction keeps reading that table with its old definition until it writes to it.
+ *   transaction keeps reading that table with its old definition until it writes to it. From then on it reads it with the
+ *   new definition. If the DDL has replaced the rows, that is impossible, and it fails with a deadlock, as in MySQL.
  *
  * Locking reads and writes use the latest data and the latest schema.
  */
 
 import { type IndexInfo, sqlErrors, storedIds, type TableInfo } from '../../engine/index.ts';
+import { TransactionError } from '../../tikv-lite/index.ts';
 import { CatalogSnapshot } from './catalog-snapshot.ts';
 
 /** The state of a transaction that determines its schema. */
@@ -31,7 +33,7 @@ export class TransactionSchema extends CatalogSnapshot {
     this.#history = history;
   }
 
-  /** Throws 1412. */
+  /** Throws 1412, or TransactionError 'deadlock'. */
   override table(database: string, name: string): TableInfo | undefined {
     const { pinned, hasRead } = this.#history;
     const before = pinned.table(database, name);
@@ -50,12 +52,20 @@ export class TransactionSchema extends CatalogSnapshot {
   /** Resolves a table that the transaction has already read. `named` is the table that has its name now. */
   #known(before: TableInfo, named: TableInfo | undefined): TableInfo {
     const now = this.#newest.tableById(before.id);
-    if (now !== undefined && hasSameRows(before, now)) return asOf(before, now);
     const { hasWritten } = this.#history;
-    const isWritten = hasWritten(before.id) || (named !== undefined && hasWritten(named.id));
-    if (isWritten) throw sqlErrors.tableDefChanged();
-    return before;
+    if (named !== undefined && named.id !== before.id && hasWritten(named.id)) throw replacedSince(before);
+    if (now !== undefined && hasSameRows(before, now)) return asOf(before, now);
+    if (!hasWritten(before.id)) return before;
+    if (now === undefined || !hasSamePartitions(before, now)) throw replacedSince(before);
+    return asOf(before, now);
   }
+}
+
+function replacedSince({ name }: TableInfo): TransactionError {
+  return new TransactionError(
+    'deadlock',
+    `DDL replaced the table ${name} between a read and a write of the transaction`,
+  );
 }
 
 function hasSameColumns(old: TableInfo, now: TableInfo): boolean {
@@ -70,7 +80,10 @@ function hasSameColumns(old: TableInfo, now: TableInfo): boolean {
  * truncated.
  */
 function hasSameRows(old: TableInfo, now: TableInfo): boolean {
-  if (!hasSameColumns(old, now)) return false;
+  return hasSameColumns(old, now) && hasSamePartitions(old, now);
+}
+
+function hasSamePartitions(old: TableInfo, now: TableInfo): boolean {
   if (old.partitioning === now.partitioning) return true;
   const kept = new Set(storedIds(now));
   return storedIds(old).every((id) => kept.has(id));

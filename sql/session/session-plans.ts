@@ -1,8 +1,9 @@
 /** Plans the statements of one session: with its settings, its temporary tables and the schema that its transaction reads. */
 
-import { isPromise, relieveHeap, runSteps, type Steps, type ValueOrPromise } from '../../base/index.ts';
+import { chain, isPromise, relieveHeap, runSteps, type Steps, type ValueOrPromise } from '../../base/index.ts';
 import type { FieldType } from '../../engine/index.ts';
 import type { ParseOptions, Statement } from '../../parser/index.ts';
+import { TransactionError } from '../../tikv-lite/index.ts';
 import { PlanCache } from '../plan-cache/plan-cache.ts';
 import { type PlanRequest, requestPlan } from '../plan-cache/plan-settings.ts';
 import { LogBehind } from '../replication/binlog-variables.ts';
@@ -14,6 +15,7 @@ import { OWN_PLANS_BYTES } from './limits.ts';
 import type { Session } from './session.ts';
 import { locksRows } from './statement-kinds.ts';
 import type { OlderTransaction, StatementPlanner } from './statement-planner.ts';
+import { transactionFailure } from './transaction-errors.ts';
 
 /** The approximate size of the plan for one statement in a stored program. */
 const PROGRAM_PLAN_BYTES = 8192;
@@ -77,7 +79,16 @@ export class SessionPlans {
     const isQuery = statement.kind === 'query' || statement.kind === 'explain';
     if (!isQuery || locksRows(statement)) return this.plan(statement, source, parameterTypes);
     const request = this.request(parameterTypes);
-    return this.made(request, () => this.planner.planBehind(statement, source, request, behind));
+    try {
+      return this.made(request, () => this.planner.planBehind(statement, source, request, behind));
+    } catch (error) {
+      const { locks, transaction } = this.#session;
+      // In a trigger or function, the outer statement rolls the transaction back.
+      if (!(error instanceof TransactionError) || locks.innerDepth > 0) throw error;
+      return chain(transaction.rollback(), () => {
+        throw transactionFailure(error, false).error;
+      });
+    }
   }
 
   plan(statement: Statement, source: Buffer, types: PlanRequest['parameterTypes']): ValueOrPromise<ExecutablePlan> {

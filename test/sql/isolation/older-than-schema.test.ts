@@ -126,14 +126,39 @@ for (const change of [
   });
 }
 
-test('what was read before and is written after it changed is 1412', async () => {
+test('a table that was read before a change of its columns and written after it is read with the new ones', async () => {
   await reader.query('BEGIN');
   await rowsOf(reader, 'SELECT * FROM t');
-  await writer.query('ALTER TABLE t DROP COLUMN v');
-  await reader.query('INSERT INTO t VALUES (4, 400)');
-  await assert.rejects(reader.query('SELECT * FROM t'), changed);
-  await reader.query('ROLLBACK');
+  await writer.query('ALTER TABLE t DROP COLUMN v, ADD COLUMN x INT DEFAULT 5');
+  await writer.query('UPDATE t SET w = 0');
+  await reader.query('INSERT INTO t VALUES (4, 400, 6)');
+  assert.deepEqual(await rowsOf(reader, 'SELECT * FROM t WHERE id > 2'), [
+    { id: 3, w: 300, x: 5 },
+    { id: 4, w: 400, x: 6 },
+  ]);
 });
+
+for (const change of [
+  'ALTER TABLE t MODIFY v VARCHAR(20)',
+  'TRUNCATE TABLE t',
+  'RENAME TABLE t TO x, t2 TO t, x TO t2',
+]) {
+  for (const read of ['SELECT * FROM t', 'SELECT rows_of_t()']) {
+    test(`a read, ${change}, a write and ${read} end in a deadlock that rolls back`, async () => {
+      await writer.query('CREATE TABLE t2 LIKE t');
+      await writer.query(
+        'CREATE FUNCTION IF NOT EXISTS rows_of_t() RETURNS INT READS SQL DATA BEGIN DECLARE n INT; SELECT COUNT(*) INTO n FROM t; RETURN n; END',
+      );
+      await reader.query('BEGIN');
+      await rowsOf(reader, 'SELECT * FROM t');
+      await writer.query(change);
+      await reader.query('INSERT INTO t VALUES (4, 40, 400)');
+      await assert.rejects(reader.query(read), { errno: 1213 });
+      await reader.query('COMMIT');
+      assert.deepEqual(await rowsOf(reader, 'SELECT * FROM t WHERE id = 4'), []);
+    });
+  }
+}
 
 test('with an index, rows written since and the old ones are seen together', async () => {
   await reader.query('BEGIN');
