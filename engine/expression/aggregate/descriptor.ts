@@ -87,6 +87,18 @@ export function isAggregateName(name: string): boolean {
   return (ALIASES[name] ?? name) in ARGUMENT_COUNTS;
 }
 
+/** GROUP_CONCAT with ORDER BY or DISTINCT prints a BIT value as a number, because MySQL stores it as one for sorting. */
+function bitsAsDigits(arg: Expression): Expression {
+  if (arg.type.name !== 'bit') return arg;
+  const number: Expression = {
+    kind: 'call',
+    name: 'cast',
+    args: [arg],
+    type: withNullable(bigintType(true), arg.type.nullable),
+  };
+  return castTo(number, 'text', binaryCollation);
+}
+
 /** COUNT(*) is `count` without arguments. Throws SqlError 1305, 1582, 1267. */
 export function resolveAggregate(
   name: string,
@@ -101,7 +113,9 @@ export function resolveAggregate(
   refuseGeometries(canonical, args);
   const minMax = canonical === 'min' || canonical === 'max' || canonical === 'any_value';
   const distinct = (options.distinct === true || name === 'approx_count_distinct') && !minMax;
-  const { args: converted, type } = shapeOf(canonical, distinct ? args.map(roundedToDeclaredScale) : args, resolve);
+  const rounded = distinct ? args.map(roundedToDeclaredScale) : args;
+  const isSorted = canonical === 'group_concat' && (distinct || (options.orderBy?.length ?? 0) > 0);
+  const { args: converted, type } = shapeOf(canonical, isSorted ? rounded.map(bitsAsDigits) : rounded, resolve);
   return {
     name: canonical,
     args: converted,

@@ -73,6 +73,11 @@ export function fixedYear(expression: Expression): Expression {
   return node('fixed year', expression, bigintType());
 }
 
+/** Converts a YEAR column that is compared with a date. As in MySQL, 2018 becomes 2018-00-00. */
+export function yearAsDate(expression: Expression): Expression {
+  return node('year as date', expression, datetimeType(0));
+}
+
 /** Converts a literal that is compared with a DATE or DATETIME. An invalid date raises error 1525. */
 export function dateLiteral(expression: Expression, beside: FieldType): Expression {
   return node(`${beside.name} literal`, expression, datetimeType(6));
@@ -260,6 +265,7 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
   }),
   exactNumberFunction,
   fixedYearFunction,
+  castDefinition('year as date', (): Converter => (_context, year) => DateTime.of(year as number, 0, 0)),
   dateNumberFunction('date number', true),
   dateNumberFunction('datetime number', false),
   castDefinition('time number', (call): Converter => {

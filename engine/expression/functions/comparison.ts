@@ -24,6 +24,7 @@ import {
   isFixed,
   isMarker,
   timeNumber,
+  yearAsDate,
 } from '../cast/operand-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
@@ -192,6 +193,10 @@ function comparable(
 ): Expression[] {
   const [left, right] = args;
   const besideYear = (isYearColumn(left) && isFixedValue(right)) || (isYearColumn(right) && isFixedValue(left));
+  if (!besideYear && args.some(isYearColumn) && args.some(({ type }) => type.class === 'datetime')) {
+    const dates = args.map((arg) => (isYearColumn(arg) ? yearAsDate(arg) : arg));
+    return bringTo('datetime', dates, operation, options, strict);
+  }
   return bringTo(besideYear ? 'year' : meetingOf(left, right, strict), args, operation, options, strict);
 }
 

@@ -4,9 +4,10 @@ import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type DateTime, MICROS_PER_DAY, MICROS_PER_SECOND } from '../../types/date-time.ts';
 import { LENIENT_DATES, parseDateTime } from '../../types/date-time-parse.ts';
 import { canonicalInt, type Datum } from '../../types/datum.ts';
-import type { Decimal } from '../../types/decimal.ts';
+import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { clampTime } from '../../types/time-value.ts';
+import { converter } from '../cast/cast.ts';
 import { castNode, castTo, fractionOf, numericFractionOf, withDateOfToday } from '../cast/implicit-cast.ts';
 import { dateTextOfJson } from '../cast/operand-cast.ts';
 import { isYearColumn, textToDateTime, textToTime } from '../cast/temporal-cast.ts';
@@ -17,7 +18,16 @@ import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
-import { bigintType, dateType, datetimeType, stringType, timeType, wholeType, withNullable } from '../result-types.ts';
+import {
+  bigintType,
+  dateType,
+  datetimeType,
+  decimalType,
+  stringType,
+  timeType,
+  wholeType,
+  withNullable,
+} from '../result-types.ts';
 import { scalar } from '../scalar.ts';
 import {
   addInterval,
@@ -195,6 +205,7 @@ const timestampAdd: FunctionDefinition = {
 
 /** Reads an argument of TIMEDIFF or ADDTIME as a datetime or a time. For a string, its format decides. */
 function temporalOf(context: EvaluationContext, value: Datum): DateTime | number | null {
+  if (value instanceof Decimal) return temporalOfNumber(context, value);
   if (typeof value !== 'string') return value as DateTime | number;
   if (/^\s*\d{2,4}[-/.]\d{1,2}[-/.]\d{1,2}/.test(value)) return textToDateTime(context, value);
   return textToTime(context, value);
@@ -204,7 +215,20 @@ function temporalArgument(arg: Expression, options: ResolveOptions): Expression 
   const { class: typeClass } = arg.type;
   if (typeClass === 'datetime' || typeClass === 'time') return arg;
   if (typeClass === 'string' || typeClass === 'bytes') return castTo(arg, 'text', options.collationConnection);
-  return castTo(arg, 'time', options.collationConnection);
+  const isNumber = typeClass === 'int' || typeClass === 'decimal' || typeClass === 'real';
+  const mayHaveDate = isNumber && (typeClass === 'real' || arg.type.length >= DATE_TIME_DIGITS);
+  return castTo(arg, mayHaveDate ? 'decimal' : 'time', options.collationConnection);
+}
+
+/** A number with this many digits has a date and a time, such as 10101000000 for the first second of 2001. */
+const DATE_TIME_DIGITS = 11;
+const NUMBER: Expression = { kind: 'column', index: 0, type: decimalType(65, 6), name: '' };
+const numberToTime = converter(NUMBER, timeType(6));
+const numberToDateTime = converter(NUMBER, datetimeType(6));
+
+function temporalOfNumber(context: EvaluationContext, value: Decimal): DateTime | number | null {
+  const hasDate = value.toNumber() >= 10 ** (DATE_TIME_DIGITS - 1);
+  return (hasDate ? numberToDateTime : numberToTime)(context, value) as DateTime | number | null;
 }
 
 const timeDiff: FunctionDefinition = {

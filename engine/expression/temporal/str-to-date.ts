@@ -20,7 +20,7 @@ interface Fields {
   minute: number;
   second: number;
   microsecond: number;
-  /** 0 for AM, 12 for PM, and −1 if it is not given. */
+  /** 0 for AM, 12 for PM, and −1 unless the hour is on the 12-hour clock. */
   meridiem: number;
   dayOfYear: number;
   weekday: number;
@@ -36,12 +36,13 @@ function digits(text: string, at: number, width: number): string {
   return text.slice(at, end);
 }
 
+/** Reads a word, which may be any prefix of exactly one name. Returns the name's index, or −1, and the word's length. */
 function nameIndex(names: readonly string[], text: string, at: number, short: boolean): readonly [number, number] {
-  for (let i = 0; i < names.length; i++) {
-    const name = short ? names[i]!.slice(0, 3) : names[i]!;
-    if (text.slice(at, at + name.length).toLowerCase() === name.toLowerCase()) return [i, name.length];
-  }
-  return [-1, 0];
+  const word = text.slice(at, skipClass('@', text, at)).toLowerCase();
+  const fits = (name: string): boolean =>
+    word !== '' && (short ? name.slice(0, 3) : name).toLowerCase().startsWith(word);
+  const index = names.findIndex(fits);
+  return [index === names.findLastIndex(fits) ? index : -1, word.length];
 }
 
 const NUMBERS: Readonly<Record<string, readonly [keyof Fields, number, number]>> = {
@@ -113,6 +114,8 @@ function readField(code: string, text: string, at: number, fields: Fields): numb
     const value = Number(read);
     if (read === '' || value > max || ('hIl'.includes(code) && value === 0)) return undefined;
     fields[field] = value as never;
+    // On the 12-hour clock, a time without %p is in the morning.
+    if ('hIl'.includes(code) && fields.meridiem < 0) fields.meridiem = 0;
     if ('UuVvXx'.includes(code)) fields.weekCode += code;
     return at + read.length;
   }
@@ -152,7 +155,7 @@ function readField(code: string, text: string, at: number, fields: Fields): numb
     }
     case 'p': {
       const mark = text.slice(at, at + 2).toUpperCase();
-      if (mark !== 'AM' && mark !== 'PM') return undefined;
+      if (fields.meridiem < 0 || (mark !== 'AM' && mark !== 'PM')) return undefined;
       fields.meridiem = mark === 'PM' ? 12 : 0;
       return at + 2;
     }
