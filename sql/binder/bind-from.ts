@@ -6,6 +6,7 @@ import { assertNever } from '../../base/index.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
+import { missingTable } from '../catalog/virtual-schema.ts';
 import { namedPartitions } from '../optimizer/partition-access.ts';
 import { columnOf, conjuncts } from '../plan/expressions.ts';
 import {
@@ -136,7 +137,7 @@ function bindTable(context: BindContext, block: Block, reference: ast.BaseTable)
   const table = catalog.table(database, name);
   if (table === undefined) {
     if (!catalog.hasDatabase(database)) throw sqlErrors.badDb(database);
-    throw sqlErrors.noSuchTable(database, name);
+    throw missingTable(database, name);
   }
   refuseMerged(table);
   if (table.view === undefined) context.mention(table, alias);

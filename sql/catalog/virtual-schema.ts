@@ -2,6 +2,7 @@
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { DatabaseInfo, Datum, TableInfo } from '../../engine/index.ts';
+import { type SqlError, sqlErrors } from '../../engine/index.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 
@@ -39,4 +40,12 @@ export function virtualSchemaInfo({
   return name === 'information_schema'
     ? { name, charset: 'utf8mb3', collation: 'utf8mb3_general_ci' }
     : { name, charset: 'utf8mb4', collation: 'utf8mb4_0900_ai_ci' };
+}
+
+/** Returns the error for reading a table that does not exist. MySQL has one of its own for information_schema. */
+export function missingTable(database: string, name: string): SqlError {
+  const isOfServer = database.toLowerCase() === 'information_schema';
+  return isOfServer
+    ? sqlErrors.unknownTable(name.toUpperCase(), 'information_schema')
+    : sqlErrors.noSuchTable(database, name);
 }

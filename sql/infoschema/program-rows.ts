@@ -214,7 +214,7 @@ function* events(context: VirtualContext): Generator<VirtualRow> {
       INTERVAL_FIELD: event.every?.unit ?? null,
       STARTS: localTime(event.starts, ownZone),
       ENDS: localTime(event.ends, ownZone),
-      STATUS: event.status,
+      STATUS: event.status === 'REPLICA_SIDE_DISABLED' ? 'SLAVESIDE_DISABLED' : event.status,
       ON_COMPLETION: event.isPreserved ? 'PRESERVE' : 'NOT PRESERVE',
       CREATED: localTime(createdAt, timeZone),
       LAST_ALTERED: localTime(alteredAt, timeZone),

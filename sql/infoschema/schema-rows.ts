@@ -224,8 +224,8 @@ const INDEX_TYPES = {
 
 function* statistics(context: VirtualContext): Generator<VirtualRow> {
   for (const { schema, table, isVirtual } of wantedTables(context)) {
-    if (isVirtual) continue;
-    const { distinct } = context.statistics.summary(table);
+    if (table.indexes.length === 0) continue;
+    const distinct = isVirtual ? () => 0 : context.statistics.summary(table).distinct;
     for (const index of indexesOf(table)) {
       for (const [i, part] of index.columns.entries()) {
         const column = table.columns[part.columnOffset];
@@ -272,7 +272,7 @@ function* keyColumnUsage(context: VirtualContext): Generator<VirtualRow> {
   const { access } = context.statement;
   const isHidden = (schema: string, table: string, column: string): boolean =>
     access.columnPrivileges(schema, table, column).length === 0;
-  for (const { schema, table } of storedTables(context)) {
+  for (const { schema, table } of wantedTables(context)) {
     for (const index of indexesOf(table)) {
       if (!index.unique && !index.primary) continue;
       for (const [i, { columnOffset }] of index.columns.entries()) {
@@ -297,7 +297,7 @@ function* keyColumnUsage(context: VirtualContext): Generator<VirtualRow> {
 }
 
 function* tableConstraints(context: VirtualContext): Generator<VirtualRow> {
-  for (const { schema, table } of storedTables(context)) {
+  for (const { schema, table } of wantedTables(context)) {
     const row = (name: string, type: string, enforced = true): VirtualRow => ({
       CONSTRAINT_CATALOG: CATALOG,
       CONSTRAINT_SCHEMA: schema,

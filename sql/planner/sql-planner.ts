@@ -18,7 +18,7 @@ import { refuseMerged } from '../catalog/merged-tables.ts';
 import { autoIncrementKey } from '../catalog/meta-keys.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { TransactionSchema } from '../catalog/transaction-schema.ts';
-import { virtualSchemaInfo } from '../catalog/virtual-schema.ts';
+import { missingTable, virtualSchemaInfo } from '../catalog/virtual-schema.ts';
 import type { ColumnarRouter } from '../columnar/columnar-router.ts';
 import { chooseEngine, rowsOf, wantsColumns } from '../columnar/engine-choice.ts';
 import { MANY_ROWS } from '../columnar/limits.ts';
@@ -431,7 +431,7 @@ export class SqlPlanner implements StatementPlanner {
     if (database === null) throw sqlErrors.noDb();
     const snapshot = this.schema();
     const table: TableInfo | undefined = snapshot.table(database, name) ?? snapshot.virtualTable(database, name)?.info;
-    if (table === undefined) throw sqlErrors.noSuchTable(database, name);
+    if (table === undefined) throw missingTable(database, name);
     const find = (schema: string, other: string): TableInfo | undefined =>
       snapshot.table(schema, other) ?? snapshot.virtualTable(schema, other)?.info;
     if (table.view !== undefined && !isViewValid(table, database, find)) throw sqlErrors.viewInvalid(database, name);

@@ -1,13 +1,17 @@
 /**
- * Parses the definitions of system tables. A table is a line with its name, followed by one indented line per column:
+ * Parses the definitions of system tables. A table is a line with its name, followed by one indented line per column, and
+ * one per key that MySQL shows for it:
  *
- *     name type [COLLATE collation] [NOT NULL] [INVISIBLE]
+ *     name type [COLLATE collation] [NOT NULL] [DEFAULT 'value'] [INVISIBLE]
+ *     {PRIMARY KEY | UNIQUE KEY name | KEY name} (column,…)
  *
  * The default collation is utf8mb3_general_ci. Columns that MySQL does not have are INVISIBLE, so that `SELECT *`
  * returns the same columns as in MySQL.
  */
 
+import type { IndexId } from '../../../base/index.ts';
 import { type DatabaseId, defined, type TableId } from '../../../base/index.ts';
+import type { Datum, IndexInfo } from '../../../engine/index.ts';
 import {
   type Collation,
   type ColumnInfo,
@@ -27,7 +31,8 @@ export function virtualDatabaseId(schemaNumber: number): DatabaseId {
   return (FIRST_VIRTUAL_ID + schemaNumber * 1000) as DatabaseId;
 }
 
-const COLUMN = /^ {2}(\S+) (.+?)(?: COLLATE (\w+))?( NOT NULL)?( INVISIBLE)?$/;
+const COLUMN = /^ {2}(\S+) (.+?)(?: COLLATE (\w+))?( NOT NULL)?(?: DEFAULT '(.*)')?( INVISIBLE)?$/;
+const KEY = /^ {2}(PRIMARY |UNIQUE )?KEY (?:(\w+) )?\((.+)\)$/;
 const TYPE = /^(\w+)(?:\((.*)\))?( unsigned)?$/;
 
 function parseElements(list: string): readonly string[] {
@@ -82,14 +87,44 @@ function parseType(text: string, collation: Collation): FieldType {
 }
 
 export function parseColumn(line: string, offset: number): ColumnInfo {
-  const [, name = '', type = '', collation = 'utf8mb3_general_ci', notNull, invisible] = defined(
+  const [, name = '', type = '', collation = 'utf8mb3_general_ci', notNull, given, invisible] = defined(
     COLUMN.exec(line),
     `column line ${line}`,
   );
   const chosen = defined(findCollation(collation), `collation ${collation}`);
   const parsed = parseType(type, chosen);
-  const column = plainColumn(offset, name, notNull === undefined ? parsed : { ...parsed, nullable: false });
+  const plain = plainColumn(offset, name, notNull === undefined ? parsed : { ...parsed, nullable: false });
+  const column: ColumnInfo =
+    given === undefined ? plain : { ...plain, default: { kind: 'value', value: parseDefault(given, parsed) } };
   return invisible === undefined ? column : { ...column, invisible: true };
+}
+
+function parseDefault(text: string, type: FieldType): Datum {
+  if (type.class === 'enum') return type.elements.indexOf(text) + 1;
+  return type.class === 'string' ? text : Number(text);
+}
+
+/** The key is only a description, because the rows of a system table are computed. */
+function parseKey(line: string, position: number, columns: readonly ColumnInfo[]): IndexInfo {
+  const [, kind, name = 'PRIMARY', list = ''] = defined(KEY.exec(line), `key line ${line}`);
+  const parts = list.split(',').map((part) => ({
+    columnOffset: defined(
+      columns.find((column) => column.name === part),
+      `column ${part} of a key`,
+    ).offset,
+    prefixLength: -1,
+    descending: false,
+  }));
+  const traits = { unique: kind !== undefined, primary: kind === 'PRIMARY ', invisible: false };
+  return {
+    id: (position + 1) as IndexId,
+    name,
+    columns: parts,
+    ...traits,
+    kind: 'btree',
+    comment: '',
+    state: 'public',
+  };
 }
 
 export interface DefinedTable {
@@ -104,7 +139,7 @@ export function parseTables(lines: string, schemaNumber: number): readonly Defin
   const tables: ReadTable[] = [];
   for (const line of lines.split('\n')) {
     if (line === '') continue;
-    if (line.startsWith(' ')) defined(tables.at(-1), 'a table line comes first').columnLines.push(line);
+    if (line.startsWith(' ')) defined(tables.at(-1), 'a table line comes first').lines.push(line);
     else tables.push(new ReadTable(line, (databaseId + 1 + tables.length) as TableId, databaseId));
   }
   return tables;
@@ -112,7 +147,7 @@ export function parseTables(lines: string, schemaNumber: number): readonly Defin
 
 class ReadTable implements DefinedTable {
   readonly name: string;
-  readonly columnLines: string[] = [];
+  readonly lines: string[] = [];
   readonly #id: TableId;
   readonly #databaseId: DatabaseId;
   #info: TableInfo | undefined;
@@ -124,14 +159,11 @@ class ReadTable implements DefinedTable {
   }
 
   get info(): TableInfo {
-    this.#info ??= plainTable({
-      id: this.#id,
-      databaseId: this.#databaseId,
-      name: this.name,
-      charset: 'utf8mb3',
-      collation: 'utf8mb3_general_ci',
-      columns: this.columnLines.map(parseColumn),
-    });
+    if (this.#info !== undefined) return this.#info;
+    const columns = this.lines.filter((line) => !KEY.test(line)).map(parseColumn);
+    const indexes = this.lines.filter((line) => KEY.test(line)).map((line, i) => parseKey(line, i, columns));
+    const named = { id: this.#id, databaseId: this.#databaseId, name: this.name };
+    this.#info = { ...plainTable({ ...named, charset: 'utf8mb3', collation: 'utf8mb3_general_ci', columns }), indexes };
     return this.#info;
   }
 }
