@@ -30,9 +30,22 @@ export function conditionOf(error: SqlError): Condition {
 
 const NO_DATA = 1329;
 
+/** The SQLSTATEs of the conditions that occur as notes. Only a truncation is in the class that SQLWARNING handles. */
+const NOTE_STATES: ReadonlyMap<number, string> = new Map([
+  [1050, '42S01'],
+  [1051, '42S02'],
+  [1060, '42S21'],
+  [1061, '42000'],
+  [1091, '42000'],
+  [1265, '01000'],
+  [1292, '22007'],
+  [1304, '42000'],
+  [1305, '42000'],
+]);
+
 /** Converts an entry of the diagnostics area to a condition. */
 export function conditionOfWarning({ level, errno, message, sqlState, items }: SqlWarning): Condition {
-  const general = errno === NO_DATA ? '02000' : level === 'Error' ? 'HY000' : '01000';
+  const general = errno === NO_DATA ? '02000' : level === 'Warning' ? '01000' : (NOTE_STATES.get(errno) ?? 'HY000');
   return { level, errno, message, sqlState: sqlState ?? general, items };
 }
 

@@ -14,6 +14,7 @@ class UnseenWriter extends CapturingWriter {
 
 export async function runEvent(session: Session, info: ProgramInfo): Promise<void> {
   const host = { inner: undefined, outer: undefined, writer: new UnseenWriter(), handled: () => undefined };
+  if (info.event !== undefined) session.state.variables.setByName('time_zone', info.event.timeZone);
   const program = compiledProgram(session.env.host, info);
   await insideProgram(session, program, () => runEventBody(program, new BodyHost(session, host)));
 }
