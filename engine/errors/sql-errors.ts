@@ -169,6 +169,10 @@ export const sqlErrors = {
   hostNotPrivileged: (host: string) =>
     error(1130, 'HY000', `Host '${host}' is not allowed to connect to this MySQL server`),
   passwordNoMatch: () => error(1133, '42000', "Can't find any matching row in the user table"),
+  createdTemporaryTablesRemain: () =>
+    error(1751, 'HY000', 'The creation of some temporary tables could not be rolled back.'),
+  droppedTemporaryTablesRemain: () =>
+    error(1752, 'HY000', 'Some temporary tables were dropped, but these operations could not be rolled back.'),
   cantReopenTable: (table: string) => error(1137, 'HY000', `Can't reopen table: '${table}'`),
   wrongValueCountOnRow: (row: number) => error(1136, '21S01', `Column count doesn't match value count at row ${row}`),
   invalidUseOfNull: () => error(1138, '22004', 'Invalid use of NULL value'),

@@ -15,6 +15,7 @@ import { type Words, wordsOf } from './words.ts';
 export interface SearchStatistics {
   readonly collation: string;
   readonly parser: Words['parser'];
+  readonly hasStopwords: boolean;
   readonly nodes: readonly SearchNode[];
   readonly documents: number;
   /** The number of rows that contain each word, by word key. A prefix is listed under `prefixName`. */
@@ -171,7 +172,7 @@ export function relevanceOf(text: string): { readonly relevance: Relevance; read
   if (found === undefined) {
     const figures = JSON.parse(text) as SearchStatistics;
     const collation = findCollation(figures.collation) ?? defaultCollation;
-    found = { relevance: new Relevance(figures), words: wordsOf(collation, figures.parser) };
+    found = { relevance: new Relevance(figures), words: wordsOf(collation, figures.parser, figures.hasStopwords) };
     kept.set(text, found);
   }
   return found;

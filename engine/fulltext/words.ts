@@ -27,13 +27,16 @@ const KEYS_KEPT = 20_000;
 /** The tokenizer for one collation and parser. */
 export class Words {
   readonly parser: WordParser;
+  /** Stopwords are indexed like other words. */
+  readonly hasStopwords: boolean;
   readonly #collation: Collation;
   /** Words are case-sensitive only under `_bin` collations. */
   readonly #keepsCase: boolean;
   readonly #characters = new Map<string, string>();
   readonly #keys = new Map<string, string>();
 
-  constructor(collation: Collation, parser: WordParser) {
+  constructor(collation: Collation, parser: WordParser, hasStopwords: boolean) {
+    this.hasStopwords = hasStopwords;
     this.parser = parser;
     this.#collation = storedCollation(collation);
     this.#keepsCase = collation.name.endsWith('_bin');
@@ -47,9 +50,9 @@ export class Words {
   /** Whether an index has entries for the word. */
   isIndexed(word: string): boolean {
     const lower = word.toLowerCase();
-    if (this.parser === 'ngram') return !STOPWORDS.some((stopword) => lower.includes(stopword));
+    if (this.parser === 'ngram') return this.hasStopwords || !STOPWORDS.some((stopword) => lower.includes(stopword));
     const length = word.length <= MAX_LENGTH ? word.length : lengthOf(word);
-    return length >= MIN_LENGTH && length <= MAX_LENGTH && !stopwords.has(lower);
+    return length >= MIN_LENGTH && length <= MAX_LENGTH && (this.hasStopwords || !stopwords.has(lower));
   }
 
   /** Returns a key that is the same for equal words. The key of a word's prefix is a prefix of the word's key. */
@@ -94,11 +97,11 @@ function ngrams(text: string): readonly string[] {
 const known = new Map<string, Words>();
 
 /** Returns a shared tokenizer, so that its key caches are reused. */
-export function wordsOf(collation: Collation, parser: WordParser): Words {
-  const name = `${collation.name} ${parser ?? ''}`;
+export function wordsOf(collation: Collation, parser: WordParser, hasStopwords = false): Words {
+  const name = `${collation.name} ${parser ?? ''} ${hasStopwords}`;
   let words = known.get(name);
   if (words === undefined) {
-    words = new Words(collation, parser);
+    words = new Words(collation, parser, hasStopwords);
     known.set(name, words);
   }
   return words;

@@ -166,6 +166,8 @@ export interface IndexInfo {
    * table scan.
    */
   readonly hasWords?: boolean | undefined;
+  /** The FULLTEXT index was created with innodb_ft_enable_stopword off, so it treats stopwords like other words. */
+  readonly hasStopwords?: boolean | undefined;
   /** The parser of a FULLTEXT index. */
   readonly parser?: 'ngram' | undefined;
   /** Whether the definition says USING BTREE, which SHOW CREATE TABLE reproduces. */

@@ -60,6 +60,7 @@ import {
   KNOWS_LANGUAGES,
   KNOWS_PARTITIONS,
   KNOWS_PROGRAMS,
+  KNOWS_STOPWORDS,
   KNOWS_WORDS,
 } from './schema-records.ts';
 import type { SchemaSync } from './schema-sync.ts';
@@ -480,6 +481,11 @@ export class Catalog {
   /** Returns whether every gateway supports index keys in language-specific collation order. */
   async allKnowLanguages(): Promise<boolean> {
     return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_LANGUAGES));
+  }
+
+  /** Returns whether every gateway supports FULLTEXT indexes that have entries for stopwords. */
+  async allKnowStopwords(): Promise<boolean> {
+    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_STOPWORDS));
   }
 
   /** Returns whether every gateway supports multi-valued indexes. */

@@ -113,6 +113,8 @@ interface TableJson {
     readonly words?: readonly number[];
     /** The ids of the FULLTEXT indexes that use the ngram parser. */
     readonly ngrams?: readonly number[];
+    /** The ids of the FULLTEXT indexes that have entries for stopwords. */
+    readonly stopwords?: readonly number[];
     /** Ids of the indexes whose definitions say USING BTREE. */
     readonly btree?: readonly number[];
     readonly filledFrom?: number;
@@ -181,6 +183,7 @@ export function encodeTable(info: TableInfo): Buffer {
   const implied = info.indexes.filter((index) => index.implied === true).map(({ id }) => id);
   const btree = info.indexes.filter((index) => index.namesBtree === true).map(({ id }) => id);
   const words = info.indexes.filter((index) => index.hasWords === true).map(({ id }) => id);
+  const stopwords = info.indexes.filter((index) => index.hasStopwords === true).map(({ id }) => id);
   const ngrams = info.indexes.filter((index) => index.parser === 'ngram').map(({ id }) => id);
   const declared = info.columns.flatMap(({ id, declaredType }) =>
     declaredType === undefined ? [] : [[id, declaredType] as const],
@@ -219,6 +222,7 @@ export function encodeTable(info: TableInfo): Buffer {
       ...(implied.length > 0 ? { implied } : {}),
       ...(btree.length > 0 ? { btree } : {}),
       ...(words.length > 0 ? { words } : {}),
+      ...(stopwords.length > 0 ? { stopwords } : {}),
       ...(ngrams.length > 0 ? { ngrams } : {}),
       ...(expressions.length > 0 ? { expressions } : {}),
       ...(elements.length > 0 ? { elements: Object.fromEntries(elements) } : {}),
@@ -263,6 +267,7 @@ export function decodeTable(databaseId: DatabaseId, bytes: Uint8Array): TableInf
       ...(json.shoal.implied?.includes(index.id) === true ? { implied: true } : {}),
       ...(json.shoal.btree?.includes(index.id) === true ? { namesBtree: true } : {}),
       ...(json.shoal.words?.includes(index.id) === true ? { hasWords: true } : {}),
+      ...(json.shoal.stopwords?.includes(index.id) === true ? { hasStopwords: true } : {}),
       ...(json.shoal.ngrams?.includes(index.id) === true ? { parser: 'ngram' as const } : {}),
     })),
     foreignKeys: json.fk_info,

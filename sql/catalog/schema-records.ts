@@ -61,7 +61,7 @@ export interface LockRecord {
 }
 
 /** The feature level of this release. */
-export const FEATURE_LEVEL = 11;
+export const FEATURE_LEVEL = 12;
 /** From this level on, a gateway enforces the locks of other gateways. */
 export const ENFORCES_LOCKS = 3;
 /** From this level on, a gateway runs stored programs. */
@@ -80,6 +80,8 @@ export const KNOWS_DIFF_PARTS = 9;
 export const SKIPS_IDS = 10;
 /** From this level on, a gateway's DDL waits for the prepared XA transactions of other gateways. */
 export const KNOWS_XA = 11;
+/** From this level on, a gateway maintains FULLTEXT indexes that have entries for stopwords. */
+export const KNOWS_STOPWORDS = 12;
 
 /** An exclusive claim of a table by DDL. It is in effect on every gateway that has acknowledged it. */
 export interface ClaimRecord {

@@ -102,10 +102,15 @@ function endTransaction(session: Session, statement: EndTransaction, answer: Ans
   const isChained = statement.chain ?? completion === 'CHAIN';
   const release = statement.release ?? completion === 'RELEASE';
   const previous = isChained ? transaction.characteristics() : undefined;
+  if (statement.kind !== 'commit') warnOfIncompleteRollback(session);
   const done = statement.kind === 'commit' ? commitIfAllowed(session) : transaction.rollback();
   transaction.forgetNext();
   const finish = (): void => afterEnd(session, previous, release && !isChained, answer);
   return isPromise(done) ? done.then(finish) : finish();
+}
+
+function warnOfIncompleteRollback({ transaction, state }: Session): void {
+  for (const { errno, message } of transaction.rollbackWarnings()) state.warn({ level: 'Warning', errno, message });
 }
 
 function afterEnd(
@@ -133,7 +138,10 @@ function runSavepoint(session: Session, statement: SavepointStatement, answer: A
       });
     transaction.savepoint(name);
   }
-  if (statement.kind === 'rollback-to-savepoint') transaction.rollbackToSavepoint(name);
+  if (statement.kind === 'rollback-to-savepoint') {
+    transaction.rollbackToSavepoint(name);
+    warnOfIncompleteRollback(session);
+  }
   if (statement.kind === 'release-savepoint') transaction.releaseSavepoint(name);
   session.ok(answer);
 }

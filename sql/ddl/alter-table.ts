@@ -33,7 +33,7 @@ import { scanRecords } from '../table/table-scan.ts';
 import { applyActions } from './alter-actions.ts';
 import { checkPartitionedChange, withPartitioning } from './alter-partitioning.ts';
 import { restartAutoIncrement } from './auto-increment.ts';
-import { addEntries, backfillIndexes, copyTable } from './backfill.ts';
+import { addEntries, backfillIndexes, copyInOrder, copyTable } from './backfill.ts';
 import { withInstantChange, withoutInstantChanges } from './compatibility/instant-columns.ts';
 import { type AlteredTable, logAlteredTable, logPartitionChange } from './compatibility/logged-table.ts';
 import { inspectRows } from './compatibility/row-differences.ts';
@@ -48,6 +48,7 @@ import { dropIndexes, isSmall, mayDropOnline, requireUnchanged } from './online-
 import { errorOf, isSameTable, OnlineJob, tableBefore } from './online-job.ts';
 import { checkOwnIndexes, checkReferences, updateReferencing } from './reference-check.ts';
 import { rowMapping, strictInsert } from './row-mapping.ts';
+import { type OrderColumn, requestedOrder, sortedKeys } from './row-order.ts';
 import { isCopyInMysql, isVolatileDefault, needsCopy } from './stored-form.ts';
 import {
   checkAutoIncrement,
@@ -80,7 +81,7 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   const partitioned = await withPartitioning(context, draft.finish(), node.actions);
   const drafted = withInstantChange(before, withOriginDefaults(context, before, partitioned));
   await checkAltered(context, node, before, drafted);
-  checkAlgorithm(context, node, before, drafted);
+  if (resumed === undefined) checkAlgorithm(node, before, drafted);
   const after = checkedForReplicas(context, database, drafted, before);
   const rename = node.actions.findLast((action) => action.kind === 'rename-table');
   const named = rename && qualify(context, rename.to);
@@ -92,7 +93,8 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
     logAlteredTable(context, { place, target: target ?? place, before, after, skipped, rows });
   log();
   if (resumed?.logged !== undefined) context.job?.logAs(resumed.logged);
-  const rows = await apply(context, database, before, after, log).catch(explainLostJob);
+  const order = resumed === undefined ? requestedOrder(context, node, before, after) : undefined;
+  const rows = await apply(context, database, before, after, log, order).catch(explainLostJob);
   warnOfDuplicateIndexes(context, database, after, before.indexes);
   if (context.catalog.ids.isOrdered(before) !== context.catalog.ids.isOrdered(after)) forgetAllocators(context, before);
   if (node.actions.some((action) => action.kind === 'options' && startsAutoIncrement(action))) {
@@ -173,16 +175,18 @@ async function apply(
   before: TableInfo,
   after: TableInfo,
   log: LogChange,
+  order: readonly OrderColumn[] | undefined,
 ): Promise<number> {
   const replace = (schema: SchemaEdit, from: TableInfo, to: TableInfo): void =>
     replaceTable(context, schema, database, from, to);
-  const online = await onlineChange(context, { before, after, replace });
+  const online = order === undefined ? await onlineChange(context, { before, after, replace }) : undefined;
   if (online !== undefined) {
     const { job, change, work } = online;
     const rows = await new OnlineJob({ ...context, job }, database, before, change).run(work);
     return change.kind === 'copy' && isCopyInMysql(before, after) ? rows : 0;
   }
-  if (await mayDropOnline(context, before, after)) return dropIndexes(context, { before, after, replace });
+  if (order === undefined && (await mayDropOnline(context, before, after)))
+    return dropIndexes(context, { before, after, replace });
   const { withoutWriters = (change) => change() } = context;
   return withoutWriters(async () => {
     // Another gateway may have dropped an index without taking the lock.
@@ -190,7 +194,8 @@ async function apply(
     const current = currentTable(context, database, before.name);
     if (!isSameTable(current, before)) throw new TableIsChanging(NO_JOB);
     if (context.job?.logged !== undefined) log(await inspectRows(context, before));
-    if (needsCopy(before, after)) return copyAltered(context, database, before, after, log);
+    if (order !== undefined || needsCopy(before, after))
+      return copyAltered(context, database, before, after, log, order);
     return alterInPlace(context, database, before, after);
   });
 }
@@ -359,6 +364,7 @@ async function copyAltered(
   before: TableInfo,
   draft: TableInfo,
   log: LogChange,
+  order: readonly OrderColumn[] | undefined,
 ): Promise<number> {
   const { storage } = context.catalog;
   const copyIds: number[] = [];
@@ -378,8 +384,11 @@ async function copyAltered(
   const evaluation = strictInsert(context.statement.evaluation);
   try {
     const mapping = rowMapping(context, before, after, evaluation);
-    const order = mapping.numbering.column && promotedKey(before);
-    const rows = await copyTable(storage, before, after, mapping.map, evaluation.timeZone, order);
+    const { timeZone } = evaluation;
+    const keys = order && sortedKeys(storage.snapshot(await storage.currentTs()), before, order, evaluation);
+    const rows = await (keys === undefined
+      ? copyTable(storage, before, after, mapping.map, timeZone, mapping.numbering.column && promotedKey(before))
+      : copyInOrder(storage, before, after, mapping.map, timeZone, keys));
     if (mapping.numbering.hasGenerated) log('numbered');
     // The copy has already evaluated all CHECK constraints.
     await checkExistingRows(context, database, { ...before, checks: after.checks }, after);
@@ -394,7 +403,7 @@ async function copyAltered(
     context.catalog.statistics.add(after.id, rows);
     await bumpRowIds(context, before, after, rows);
     forgetAllocators(context, before);
-    return isCopyInMysql(before, after) ? rows : 0;
+    return order !== undefined || isCopyInMysql(before, after) ? rows : 0;
   } catch (error) {
     for (const range of tableRanges(after)) await storage.destroyRange(range);
     await changeSchema(context, (schema) => endCopy(schema, ...copyIds));

@@ -161,6 +161,36 @@ export function copyTable(
   });
 }
 
+/** Like `copyTable`, for a new table with hidden row ids, which are assigned in the order of `keys`. */
+export async function copyInOrder(
+  storage: Storage,
+  from: TableInfo,
+  to: TableInfo,
+  map: RowMapping,
+  zone: TimeZone,
+  keys: AsyncIterable<readonly Key[]>,
+): Promise<number> {
+  const source = tableCodec(from);
+  const target = new TableWriter(to);
+  const decoder = source.rowDecoder();
+  let number = 0;
+  for await (const page of keys) {
+    const ts = await storage.currentTs();
+    const transaction = storage.begin(ts, { mode: 'pessimistic', maxMemoryBytes: TRANSACTION_BYTES });
+    try {
+      for (const { key, value } of await recordsAt(transaction, page)) {
+        const values = map(decoder.decode(source.handleOf(key), value, zone), ++number);
+        await target.copy(transaction, { handle: target.codec.handle(values, BigInt(number), zone), values }, zone);
+      }
+      await transaction.commit();
+    } catch (error) {
+      await transaction.rollback();
+      throw error;
+    }
+  }
+  return number;
+}
+
 /** Returns the records in the order of `keys`. */
 async function recordsAt(transaction: Transaction, keys: readonly Key[]): Promise<readonly KvPair[]> {
   const found = await transaction.batchGet(keys);

@@ -43,7 +43,7 @@ export async function createTableAsSelect(
   const selected = new Set(output.map(({ name }) => name.toLowerCase()));
   const columns = [
     ...node.columns.filter(({ name }) => !selected.has(name.name.toLowerCase())),
-    ...output.map((item) => own.get(item.name.toLowerCase()) ?? columnDefinition(item)),
+    ...output.map((item) => own.get(item.name.toLowerCase()) ?? columnDefinition(item, select.query)),
   ];
   const copied = output.filter(({ name }) => !own.has(name.toLowerCase()));
   const definition = { ...node, columns, as: undefined };
@@ -106,17 +106,22 @@ function identifier(name: string): ast.Identifier {
 }
 
 /** Returns a column definition for an output column of the query. */
-function columnDefinition(item: OutputColumn): ddl.ColumnDefinition {
+function columnDefinition(item: OutputColumn, { body }: ast.QueryExpression): ddl.ColumnDefinition {
   const type = storedType(item);
+  const isLiteral =
+    body.kind === 'select' &&
+    body.items.some((one) => one.kind === 'expression' && one.name === item.name && one.expression.kind === 'integer');
   return {
     name: identifier(item.name),
-    type: dataType(type),
+    type: dataType(type, isLiteral ? MAX_INT_LITERAL_DIGITS : MAX_INT_DIGITS),
     options: type.nullable || type.class === 'null' ? [] : [{ kind: 'not-null' }],
   };
 }
 
-/** Integers up to this length become INT columns. */
+/** Computed integers up to this length become INT columns. */
 const MAX_INT_DIGITS = 11;
+/** The same limit for literals, whose length includes a sign that they do not have. */
+const MAX_INT_LITERAL_DIGITS = 9;
 
 const emptyType: Omit<ast.DataType, 'name'> = {
   length: 0,
@@ -129,7 +134,7 @@ const emptyType: Omit<ast.DataType, 'name'> = {
   elements: [],
 };
 
-function dataType(type: FieldType): ast.DataType {
+function dataType(type: FieldType, maxIntDigits: number): ast.DataType {
   const isText = type.class === 'string' || type.class === 'enum' || type.class === 'set';
   const isSized = ['char', 'varchar', 'binary', 'varbinary', 'decimal', 'bit'].includes(type.name);
   const isTimed = ['datetime', 'timestamp', 'time'].includes(type.name);
@@ -139,7 +144,7 @@ function dataType(type: FieldType): ast.DataType {
     const { kind } = type.geometry;
     return { ...emptyType, name: (kind === 'geomcollection' ? 'geometrycollection' : kind) as ast.DataType['name'] };
   }
-  const isShort = type.name === 'bigint' && type.length > 0 && type.length <= MAX_INT_DIGITS;
+  const isShort = type.name === 'bigint' && type.length > 0 && type.length <= maxIntDigits;
   const isFixedReal = type.class === 'real' && type.scale < 31;
   return {
     name: isShort ? 'int' : type.name,

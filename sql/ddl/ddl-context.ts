@@ -29,6 +29,8 @@ export interface DdlContext {
   readonly byLanguage?: boolean | undefined;
   /** False while some gateway does not support multi-valued indexes. */
   readonly knowsArrays?: boolean;
+  /** Whether a new FULLTEXT index has entries for stopwords. */
+  readonly indexesStopwords?: boolean;
   /** Records the statement's DDL job. Absent for temporary tables. */
   readonly job?: JobRecorder | undefined;
   /** The placement policies. Loaded only if the statement may name one. */

@@ -1,6 +1,7 @@
 /** Dispatches DDL statements. Data that a change makes unreachable is deleted later, in the background. */
 
 import type { TableName } from '../../parser/index.ts';
+import { reportIgnored } from '../statement/compatibility.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import type { SchemaChange } from '../statement/traits.ts';
 import { alterTable } from './alter-table.ts';
@@ -37,7 +38,12 @@ export async function executeDdl(
 ): Promise<StatementOutcome> {
   const byLanguage = await context.catalog.allKnowLanguages();
   const knowsArrays = await context.catalog.allKnowArrays();
-  const affectedRows = await run(statement, await withPolicies({ ...context, byLanguage, knowsArrays }), copier);
+  const indexesStopwords = await wantsStopwords(context);
+  const affectedRows = await run(
+    statement,
+    await withPolicies({ ...context, byLanguage, knowsArrays, indexesStopwords }),
+    copier,
+  );
   const changed = changedTables(statement);
   if (changed.length > 0) {
     await refreshViews(
@@ -47,6 +53,13 @@ export async function executeDdl(
   }
   if (countsRows(statement)) return countingOutcome(context.statement, affectedRows);
   return { kind: 'ok', result: { affectedRows, ...NOTHING_ELSE, info: '' } };
+}
+
+async function wantsStopwords({ statement, catalog }: DdlContext): Promise<boolean> {
+  if (statement.variable('innodb_ft_enable_stopword').value !== 0) return false;
+  if (await catalog.allKnowStopwords()) return true;
+  reportIgnored(statement, { what: 'innodb_ft_enable_stopword = OFF', instead: 'not all gateways support it yet' });
+  return false;
 }
 
 const NOTHING_ELSE = { lastInsertId: 0, warnings: 0 };

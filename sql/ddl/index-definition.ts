@@ -39,6 +39,7 @@ export function buildIndex(
   table: IndexedTable,
   existing: readonly IndexInfo[],
   id: number,
+  indexesStopwords = false,
 ): IndexInfo {
   const maxParts = request.type === 'spatial' ? 1 : MAX_KEY_PARTS;
   if (request.parts.length > maxParts) throw sqlErrors.tooManyKeyParts(maxParts);
@@ -79,6 +80,7 @@ export function buildIndex(
     ...(request.implied === true ? { implied: true } : {}),
     ...(request.options?.using === 'btree' ? { namesBtree: true } : {}),
     ...(request.type === 'fulltext' ? { hasWords: true } : {}),
+    ...(request.type === 'fulltext' && indexesStopwords ? { hasStopwords: true } : {}),
     ...(parserOf(request) === undefined ? {} : { parser: parserOf(request) }),
   };
 }

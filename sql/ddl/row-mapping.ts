@@ -1,15 +1,18 @@
 /** Converts rows from a table's old definition to its new one during ALTER TABLE. */
 
 import {
+  type ColumnAssigner,
   type ColumnInfo,
   columnAssigner,
   type Datum,
+  Decimal,
   defaultCollation,
   deriveEvaluation,
   type EvaluationContext,
   type FieldType,
   fieldTypes,
   implicitDefault,
+  SqlError,
   sqlErrors,
   type TableInfo,
   textFunction,
@@ -84,7 +87,35 @@ function goesByText(from: FieldType, to: FieldType): boolean {
   }
 }
 
-function assignerOf(from: FieldType, column: ColumnInfo): ReturnType<typeof columnAssigner> {
+const ZERO = Decimal.fromInt(0);
+const DATA_TOO_LONG = 1406;
+
+function isShortenedString(from: FieldType, to: FieldType): boolean {
+  const isSized = ['char', 'varchar', 'binary', 'varbinary'].includes(from.name);
+  return isSized && from.name === to.name && from.charset === to.charset && to.length < from.length;
+}
+
+/** MySQL copies such a string without converting it, and then raises 1265 instead of 1406 if it does not fit. */
+function reportingTruncation(assign: ColumnAssigner, { name }: ColumnInfo): ColumnAssigner {
+  return (evaluation, value, number) => {
+    try {
+      return assign(evaluation, value, number);
+    } catch (error) {
+      throw error instanceof SqlError && error.errno === DATA_TOO_LONG
+        ? sqlErrors.warnDataTruncated(name, number)
+        : error;
+    }
+  };
+}
+
+function assignerOf(from: FieldType, column: ColumnInfo): ColumnAssigner {
+  if (from.class === 'decimal' && column.type.class === 'int' && column.type.name !== 'bit') {
+    // Unlike INSERT, ALTER TABLE rounds before it checks the sign, so -0.01 fits an unsigned column.
+    const assign = columnAssigner(from, column);
+    return (evaluation, value, number) =>
+      assign(evaluation, value instanceof Decimal && value.round(0).sign === 0 ? ZERO : value, number);
+  }
+  if (isShortenedString(from, column.type)) return reportingTruncation(columnAssigner(from, column), column);
   if (!goesByText(from, column.type)) return columnAssigner(from, column);
   const text = textFunction(from);
   const assign = columnAssigner(fieldTypes.longtext(defaultCollation), column);

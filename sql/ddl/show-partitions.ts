@@ -39,17 +39,17 @@ function ruleText({ method, linear, expression, columns, algorithm }: PartitionR
   return algorithm === 1 ? `${name} */ /*!50611 ALGORITHM = 1 */ /*!${version} ${list}` : `${name} ${list}`;
 }
 
-function definitionText({ method }: PartitioningInfo, partition: PartitionInfo, showsParts: boolean): string {
-  const head = `PARTITION ${partitionName(partition.name)}${valuesText(method, partition.values)}`;
+function definitionText(rule: PartitioningInfo, partition: PartitionInfo, showsParts: boolean): string {
+  const head = `PARTITION ${partitionName(partition.name)}${valuesText(rule, partition.values)}`;
   if (!showsParts) return `${head}${optionsText(partition)}`;
   const parts = partition.subpartitions.map((part) => `SUBPARTITION ${partitionName(part.name)}${optionsText(part)}`);
   return `${head}\n (${parts.join(',\n  ')})`;
 }
 
-function valuesText(method: PartitionRule['method'], values: readonly string[]): string {
+function valuesText({ method, expression }: PartitionRule, values: readonly string[]): string {
   if (method === 'list') return ` VALUES IN (${values.join(',')})`;
   if (method !== 'range') return '';
-  return values.length === 1 && values[0] === MAXVALUE
+  return expression !== undefined && values[0] === MAXVALUE
     ? ' VALUES LESS THAN MAXVALUE'
     : ` VALUES LESS THAN (${values.join(',')})`;
 }

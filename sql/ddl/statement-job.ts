@@ -19,6 +19,7 @@ const VARIABLES = [
   'explicit_defaults_for_timestamp',
   'foreign_key_checks',
   'unique_checks',
+  'innodb_ft_enable_stopword',
   'sql_auto_is_null',
   'auto_increment_increment',
   'auto_increment_offset',

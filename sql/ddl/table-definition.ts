@@ -158,7 +158,8 @@ function buildIndexes(
     },
   };
   const indexes: IndexInfo[] = [];
-  for (const request of needed) indexes.push(buildIndex(request, table, indexes, indexes.length + 1));
+  for (const request of needed)
+    indexes.push(buildIndex(request, table, indexes, indexes.length + 1, context.indexesStopwords));
   return indexes;
 }
 

@@ -67,16 +67,18 @@ export async function copyIntoTable(
   }
 }
 
-/** Like `copyIntoTable`, but within the current statement and transaction. It is used for temporary tables. */
+/** Like `copyIntoTable`, but within the current statement and transaction. It is used for temporary tables. `name` is the
+ * name of the table in the schema of `origin`. */
 export async function copyWithStatement(
   catalog: Catalog,
   origin: { readonly environment: PlanEnvironment; readonly context: StatementContext },
   table: { readonly database: string; readonly info: TableInfo },
   columns: readonly string[],
   select: CreateTableSelect,
+  name: string,
 ): Promise<number> {
   const plan = runToCompletion(
-    InsertPlan.of(runToCompletion(bindInsert(insertNode(table, columns, select), origin.environment)), catalog),
+    InsertPlan.of(runToCompletion(bindInsert(insertNode(table, columns, select, name), origin.environment)), catalog),
   );
   origin.context.transaction.acceptSchema();
   const outcome = await plan.execute(origin.context);

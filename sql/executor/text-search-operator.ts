@@ -95,10 +95,11 @@ class TextSearchOperator implements Operator {
     const counts: Record<string, number> = {};
     for (const name of namesIn(nodes)) counts[name] = (counts[name] ?? 0) + (this.#postings.get(name)?.rows ?? 0);
     const { collation } = (table.columns[index.columns[0]?.columnOffset ?? 0] as { readonly type: FieldType }).type;
-    const { parser } = this.#words;
+    const { parser, hasStopwords } = this.#words;
     const figures: SearchStatistics = {
       collation: collation.name,
       parser,
+      hasStopwords,
       nodes,
       documents: await this.#rows(),
       counts,

@@ -205,10 +205,22 @@ async function defineTemporary(
   const copied = countCopied(statement, tables, context());
   const copy: RowCopier = (table, columns, select) => {
     const { environment, statement: own } = context();
-    return copyWithStatement(tables.catalog, { environment, context: own }, table, columns, select);
+    // The query reads the permanent table that the new one hides, so the rows are inserted under a name that no table can have.
+    const { database, info } = table;
+    const alias = `${info.name} `;
+    const catalog = tables.overWithNewAs(stored, { database, name: info.name, alias });
+    return copyWithStatement(
+      tables.catalog,
+      { environment: { ...environment, catalog }, context: own },
+      table,
+      columns,
+      select,
+      alias,
+    );
   };
   try {
     const outcome = await executeDdl(statement, context(), copy);
+    if (createsTemporaryTable(statement)) definition.statement.transaction.noteTemporaryTable?.('created');
     return copied === 0 ? outcome : countingOutcome(definition.statement, copied);
   } finally {
     await tables.sweep();
@@ -246,6 +258,7 @@ async function dropTemporary(statement: DropTable, run: DdlDispatchOptions): Pro
   if (temporary !== undefined && own.length > 0) {
     await executeDdl({ ...statement, tables: own }, { ...context, catalog: temporary.catalog }, noCopier);
     await temporary.sweep();
+    context.statement.transaction.noteTemporaryTable?.('dropped');
   }
   if (statement.temporary || others.length === 0) return undefined;
   return { ...statement, tables: others.map(({ table }) => table) };

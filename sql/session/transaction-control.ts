@@ -100,6 +100,7 @@ export class TransactionControl implements StatementTransaction {
   #committing: Transaction | undefined;
   #beginCheckpoint: Checkpoint | undefined;
   #savepoints: Savepoint[] = [];
+  #temporaryChanges: Set<'created' | 'dropped'> | undefined;
   /** The equivalent of InnoDB's read view, which all consistent reads of the transaction use. */
   #view: Reader | undefined;
   /** Replaces the view once the transaction has written indexed rows after opening it. */
@@ -578,6 +579,21 @@ export class TransactionControl implements StatementTransaction {
     return undefined;
   }
 
+  noteTemporaryTable(change: 'created' | 'dropped'): void {
+    if (this.isAutocommit) return;
+    this.#temporaryChanges ??= new Set();
+    this.#temporaryChanges.add(change);
+  }
+
+  /** Returns the warnings about what a rollback of the transaction leaves in place. */
+  rollbackWarnings(): readonly SqlError[] {
+    const changes = this.#temporaryChanges;
+    return [
+      ...(changes?.has('created') === true ? [sqlErrors.createdTemporaryTablesRemain()] : []),
+      ...(changes?.has('dropped') === true ? [sqlErrors.droppedTemporaryTablesRemain()] : []),
+    ];
+  }
+
   /** Discards the settings of SET TRANSACTION. COMMIT and ROLLBACK do this even if no transaction was started. */
   forgetNext(): void {
     this.#next = undefined;
@@ -609,6 +625,7 @@ export class TransactionControl implements StatementTransaction {
     this.#asOf = undefined;
     this.#explicit = false;
     this.#touched = false;
+    this.#temporaryChanges = undefined;
     if (this.#savepoints.length > 0) this.#savepoints = [];
   }
 

@@ -45,6 +45,8 @@ export interface StatementTransaction {
    * Declares that the statement changed the schema itself, and that its remaining work was planned for the latest one.
    */
   acceptSchema(): void;
+  /** Records a change that a rollback cannot undo, and so warns about. */
+  noteTemporaryTable?(change: 'created' | 'dropped'): void;
   /** The timestamp that locking reads and writes of this attempt of the statement use; fresh per attempt. */
   forUpdateTs(): ValueOrPromise<Ts>;
   /** The statement waits for a table before it reads, so it must not read at the timestamp with which it began. */

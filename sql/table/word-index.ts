@@ -74,7 +74,7 @@ export class WordIndex {
 /** Returns the index's tokenizer, which uses the collation of its first column. */
 export function searchedWords(table: TableInfo, index: IndexInfo): Words {
   const { type } = table.columns[index.columns[0]?.columnOffset ?? 0] as ColumnInfo;
-  return wordsOf(type.collation, index.parser);
+  return wordsOf(type.collation, index.parser, index.hasStopwords);
 }
 
 function columnAt(table: TableInfo, offset: number, type: ColumnInfo['type']): ColumnInfo {

@@ -37,15 +37,17 @@ class SessionSchema extends CatalogSnapshot {
   }
 }
 
-/** A session schema with an alias for one permanent table that a temporary table hides. */
-class SchemaWithAlias extends SessionSchema {
-  alias = '';
-  aliased: TableInfo | undefined;
+/** A session schema in which some names of one database stand for other tables, or for none. */
+class RenamedSchema extends SessionSchema {
+  renamedIn = '';
+  readonly renamed = new Map<string, TableInfo | undefined>();
 
   override table(database: string, name: string): TableInfo | undefined {
-    return name === this.alias ? this.aliased : super.table(database, name);
+    return database === this.renamedIn && this.renamed.has(name) ? this.renamed.get(name) : super.table(database, name);
   }
 }
+
+type Alias = Readonly<Record<'database' | 'name' | 'alias', string>>;
 
 export class TemporaryTables {
   readonly storage: TemporaryStorage;
@@ -78,12 +80,21 @@ export class TemporaryTables {
   }
 
   /** Like `over`, and the permanent table `database.name` can be reached as `alias` although a temporary table hides it. */
-  overWithAlias(
-    base: CatalogSnapshot,
-    { database, name, alias }: Readonly<Record<'database' | 'name' | 'alias', string>>,
-  ): CatalogSnapshot {
-    const schema = new SchemaWithAlias(-++this.#versions, base, this.catalog.snapshot());
-    return Object.assign(schema, { alias, aliased: base.table(database, name) });
+  overWithAlias(base: CatalogSnapshot, { database, name, alias }: Alias): CatalogSnapshot {
+    const schema = this.#renamedSchema(base, database);
+    schema.renamed.set(alias, base.table(database, name));
+    return schema;
+  }
+
+  /** Like `over` before the temporary table `database.name` was created. That table can be reached as `alias`. */
+  overWithNewAs(base: CatalogSnapshot, { database, name, alias }: Alias): CatalogSnapshot {
+    const schema = this.#renamedSchema(base, database);
+    schema.renamed.set(alias, this.catalog.snapshot().table(database, name)).set(name, base.table(database, name));
+    return schema;
+  }
+
+  #renamedSchema(base: CatalogSnapshot, database: string): RenamedSchema {
+    return Object.assign(new RenamedSchema(-++this.#versions, base, this.catalog.snapshot()), { renamedIn: database });
   }
 
   has(database: string, name: string): boolean {

@@ -115,12 +115,7 @@ const IGNORED: readonly IgnoredVariables[] = [
     holds: (value) => value === 0,
   },
   {
-    names: [
-      'ft_boolean_syntax',
-      'innodb_ft_enable_stopword',
-      'innodb_ft_server_stopword_table',
-      'innodb_ft_user_stopword_table',
-    ],
+    names: ['ft_boolean_syntax', 'innodb_ft_server_stopword_table', 'innodb_ft_user_stopword_table'],
     instead: 'full-text search uses the default operators and stopwords',
   },
   { names: ['rand_seed1', 'rand_seed2'], instead: 'only the argument of RAND() seeds it' },

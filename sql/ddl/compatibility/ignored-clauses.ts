@@ -2,7 +2,7 @@
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
-import { type CompatibilityHost, type Ignored, reportIgnored, warnOfIgnored } from '../../statement/compatibility.ts';
+import { type CompatibilityHost, type Ignored, reportIgnored } from '../../statement/compatibility.ts';
 import type { SchemaChange } from '../../statement/traits.ts';
 
 const NOT_ENCRYPTED = 'data is stored unencrypted';
@@ -12,8 +12,6 @@ const BUILT_IN_TABLESPACES = /^innodb_(file_per_table|system|temporary)$/i;
 
 export function reportIgnoredClauses(host: CompatibilityHost, statement: SchemaChange): void {
   for (const ignored of ignoredClauses(statement)) reportIgnored(host, ignored);
-  if (statement.kind === 'alter-table' && statement.actions.some(({ kind }) => kind === 'order-by'))
-    warnOfIgnored(host, { what: 'ALTER TABLE ... ORDER BY', instead: 'rows keep their order' });
 }
 
 function ignoredClauses(statement: SchemaChange): readonly Ignored[] {

@@ -6,9 +6,7 @@
 import { type ColumnInfo, type SqlError, sqlErrors, type TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import {
-  type Ignored,
   isStrictlyCompatible,
-  reportIgnored,
   reportUnreplicable,
   warnOfIgnored,
   warnOfUnreplicable,
@@ -112,22 +110,14 @@ export function addedColumns(before: TableInfo, after: TableInfo): readonly Colu
 }
 
 /**
- * In MySQL, ALGORITHM and LOCK assert that a change is cheap. Shoal chooses its own method, and reports the assertions that
+ * In MySQL, ALGORITHM and LOCK assert that a change is cheap. Shoal chooses its own method, and refuses the assertions that
  * certainly fail in MySQL.
  */
-export function checkAlgorithm(
-  { statement }: DdlContext,
-  { algorithm, lock }: ddl.AlterTable,
-  before: TableInfo,
-  after: TableInfo,
-): void {
-  const report = (what: string, alternative: string, reason?: string): void => {
-    const refusal =
-      reason === undefined
-        ? sqlErrors.alterOperationNotSupported(what, alternative)
-        : sqlErrors.alterOperationNotSupportedReason(what, reason, alternative);
-    const ignored: Ignored = { what, instead: 'the table is altered although MySQL would refuse it', refusal };
-    reportIgnored(statement, ignored);
+export function checkAlgorithm({ algorithm, lock }: ddl.AlterTable, before: TableInfo, after: TableInfo): void {
+  const refuse = (what: string, alternative: string, reason?: string): never => {
+    throw reason === undefined
+      ? sqlErrors.alterOperationNotSupported(what, alternative)
+      : sqlErrors.alterOperationNotSupportedReason(what, reason, alternative);
   };
   const added = addedColumns(before, after);
   const changesType = keptColumns(before, after).some(([old, column]) => changesTypeInMysql(old, column));
@@ -135,15 +125,15 @@ export function checkAlgorithm(
   const addsIndex = after.indexes.some(({ name }) => before.indexes.every((old) => old.name !== name));
   const isNewIndex = addsIndex && after.indexes.length > before.indexes.length;
   if (algorithm === 'instant' && changesType)
-    report('ALGORITHM=INSTANT', 'ALGORITHM=COPY/INPLACE', 'Need to rebuild the table to change column type');
-  else if (algorithm === 'instant' && (addsStored || isNewIndex)) report('ALGORITHM=INSTANT', 'ALGORITHM=COPY/INPLACE');
-  else if (algorithm === 'inplace' && changesType) report('ALGORITHM=INPLACE', 'ALGORITHM=COPY', TYPE_CHANGE);
-  else if (algorithm === 'inplace' && addsStored) report('ALGORITHM=INPLACE', 'ALGORITHM=COPY');
+    refuse('ALGORITHM=INSTANT', 'ALGORITHM=COPY/INPLACE', 'Need to rebuild the table to change column type');
+  else if (algorithm === 'instant' && (addsStored || isNewIndex)) refuse('ALGORITHM=INSTANT', 'ALGORITHM=COPY/INPLACE');
+  else if (algorithm === 'inplace' && changesType) refuse('ALGORITHM=INPLACE', 'ALGORITHM=COPY', TYPE_CHANGE);
+  else if (algorithm === 'inplace' && addsStored) refuse('ALGORITHM=INPLACE', 'ALGORITHM=COPY');
   else if (lock !== 'none') return;
-  else if (algorithm === 'copy') report('LOCK=NONE', 'LOCK=SHARED', 'COPY algorithm requires a lock');
-  else if (changesType) report('LOCK=NONE', 'LOCK=SHARED', TYPE_CHANGE);
+  else if (algorithm === 'copy') refuse('LOCK=NONE', 'LOCK=SHARED', 'COPY algorithm requires a lock');
+  else if (changesType) refuse('LOCK=NONE', 'LOCK=SHARED', TYPE_CHANGE);
   else if (added.some(({ autoIncrement }) => autoIncrement))
-    report('LOCK=NONE', 'LOCK=SHARED', 'Adding an auto-increment column requires a lock');
+    refuse('LOCK=NONE', 'LOCK=SHARED', 'Adding an auto-increment column requires a lock');
 }
 
 const TYPE_CHANGE = 'Cannot change column type INPLACE';

@@ -1,0 +1,112 @@
+/** ALTER TABLE … ORDER BY, which stores the rows of a table without a clustered key in the given order. */
+
+import type { Key } from '../../base/index.ts';
+import {
+  type Batch,
+  type ColumnInfo,
+  compileExpression,
+  type EvaluationContext,
+  type FieldType,
+  fieldTypes,
+  type Operator,
+  RowStore,
+  Sort,
+  type TableInfo,
+} from '../../engine/index.ts';
+import type * as ddl from '../../parser/index.ts';
+import type { Reader, Scanner } from '../../tikv-lite/index.ts';
+import { warnOfIgnored } from '../statement/compatibility.ts';
+import { tableCodec } from '../table/table-codec.ts';
+import { scanRecords } from '../table/table-scan.ts';
+import type { DdlContext } from './ddl-context.ts';
+import { promotedKey } from './table-definition.ts';
+
+const PAGE_ROWS = 512;
+
+export interface OrderColumn {
+  /** A column of the table before the change. */
+  readonly column: ColumnInfo;
+  readonly descending: boolean;
+}
+
+/** Returns undefined if the statement has no ORDER BY, or if a key determines the order, as it does in InnoDB. */
+export function requestedOrder(
+  { statement }: DdlContext,
+  node: ddl.AlterTable,
+  before: TableInfo,
+  after: TableInfo,
+): readonly OrderColumn[] | undefined {
+  const action = node.actions.findLast((one) => one.kind === 'order-by');
+  if (action === undefined) return undefined;
+  if (after.indexes.some(({ primary }) => primary) || promotedKey(after) !== undefined) {
+    warnOfIgnored(statement, {
+      what: 'ALTER TABLE ... ORDER BY',
+      instead: 'the key of the table determines the order',
+    });
+    return undefined;
+  }
+  return action.items.flatMap(({ expression, descending }) => {
+    const name = expression.kind === 'column' ? expression.name.name.toLowerCase() : undefined;
+    const id = after.columns.find((column) => column.name.toLowerCase() === name)?.id;
+    const column = before.columns.find((old) => old.id === id);
+    return column === undefined ? [] : [{ column, descending }];
+  });
+}
+
+/** Yields the record keys of the table in the given order. The sort spills to disk if necessary. */
+export async function* sortedKeys(
+  reader: Reader,
+  table: TableInfo,
+  order: readonly OrderColumn[],
+  evaluation: EvaluationContext,
+): AsyncGenerator<readonly Key[]> {
+  const items = order.map(({ column: { type, name }, descending }, i) => ({
+    expression: compileExpression({ kind: 'column', index: i + 1, type, name }),
+    descending,
+  }));
+  const columns = order.map(({ column }) => column);
+  const sort = new Sort(new KeyedRows(scanRecords(reader, table, {}), table, columns, evaluation), items, evaluation);
+  try {
+    await sort.open();
+    for (let batch = await sort.next(); batch !== null; batch = await sort.next()) {
+      yield (batch.columns[0]?.values ?? []).map((key) => Buffer.from(key as Uint8Array).toString('latin1') as Key);
+    }
+  } finally {
+    await sort.close();
+  }
+}
+
+/** Returns each record's key, followed by some of its columns. */
+class KeyedRows implements Operator {
+  readonly output: readonly FieldType[];
+  readonly #scanner: Scanner;
+  readonly #table: TableInfo;
+  readonly #offsets: readonly number[];
+  readonly #evaluation: EvaluationContext;
+
+  constructor(scanner: Scanner, table: TableInfo, columns: readonly ColumnInfo[], evaluation: EvaluationContext) {
+    this.output = [fieldTypes.blob(), ...columns.map(({ type }) => type)];
+    this.#scanner = scanner;
+    this.#table = table;
+    this.#offsets = columns.map(({ offset }) => offset);
+    this.#evaluation = evaluation;
+  }
+
+  open(): void {}
+
+  async next(): Promise<Batch | null> {
+    const page = await this.#scanner.next(PAGE_ROWS);
+    if (page.length === 0) return null;
+    const codec = tableCodec(this.#table);
+    const rows = new RowStore(this.output);
+    for (const { key, value } of page) {
+      const row = codec.rowDecoder().decode(codec.handleOf(key), value, this.#evaluation.timeZone);
+      rows.appendRow([Buffer.from(key, 'latin1'), ...this.#offsets.map((offset) => row[offset] ?? null)]);
+    }
+    return rows.view();
+  }
+
+  close(): void {
+    this.#scanner.close();
+  }
+}
