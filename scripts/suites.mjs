@@ -19,6 +19,10 @@ function ecosystem(name, ...args) {
   return { name, command: npmRun('test:ecosystem', name, ...args), minutes: 15, installs: true };
 }
 
+function isolation(name, ...args) {
+  return { name: `isolation-${name}`, command: npmRun('test:isolation', ...args), minutes: 40 };
+}
+
 export const CI = [
   { name: 'unit', command: ['npm', 'test'], minutes: 10, alone: true },
   { name: 'medium', command: unitTests('--medium'), minutes: 10, alone: true },
@@ -72,6 +76,11 @@ export const MORE = [
   { name: 'sim-long', command: npmRun('sim', '--seed=7', '--count=44', '--jobs=1'), minutes: 40 },
   ...(externalData === undefined ? [] : external(externalData)),
   corpus('cluster-no-shortcuts', { SHOAL_TEST_STORE: 'cluster', SHOAL_TEST_SHORTCUTS: 'off' }),
+  { ...isolation('mysql', 'scenarios', '--on', 'mysql'), installs: true },
+  { ...isolation('cluster', 'scenarios', '--on', 'cluster', '--jobs', '3'), alone: true },
+  isolation('random', 'random', '--seed', '1000', '--count', '5000', '--jobs', '2'),
+  { ...isolation('random-mysql', 'random', '--on', 'mysql', '--count', '1000', '--jobs', '2'), installs: true },
+  { ...isolation('random-cluster', 'random', '--on', 'cluster', '--count', '300', '--jobs', '3'), alone: true },
   { name: 'full-disk', command: npmRun('test:full-disk'), minutes: 10 },
   { name: 'fuzz-planted', command: npmRun('fuzz', 'planted'), minutes: 20, installs: true },
   ...['tikv', 'tikv-pd', 'tikv-gateway', 'dumps', 's3', 'alerts', 'orm', 'tpch', 'flight', 'kubernetes'].map((name) =>

@@ -1,0 +1,99 @@
+/** The command line of the isolation suites. `test/README.md` describes them. */
+
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { generate } from './random/generate.ts';
+import { describeTrial, runTrial, shrink } from './random/trial.ts';
+import { printScenarios, SYSTEMS } from './scenario-file.ts';
+import { appliesTo, differences, loadScenarioFiles, record, runsOf, SCENARIO_FOLDER } from './scenario-suite.ts';
+import { Target } from './target.ts';
+
+const USAGE = `usage: npm run test:isolation -- scenarios [--rewrite] [WORD…] [TARGET]
+       npm run test:isolation -- random [--seed 1] [--count 100] [--no-shrink] [TARGET]
+TARGET is --on shoal (the default), --on cluster, --on mysql, or --url URL once for each gateway.
+--jobs N plays several at a time.`;
+
+const { values, positionals } = parseArgs({
+  allowPositionals: true,
+  options: {
+    on: { type: 'string', default: 'shoal' },
+    url: { type: 'string', multiple: true },
+    jobs: { type: 'string', default: '1' },
+    rewrite: { type: 'boolean', default: false },
+    seed: { type: 'string', default: '1' },
+    count: { type: 'string', default: '100' },
+    'no-shrink': { type: 'boolean', default: false },
+  },
+});
+
+function print(text: string): void {
+  process.stdout.write(`${text}\n`);
+}
+
+async function forEach<Item>(items: readonly Item[], run: (item: Item) => Promise<void>): Promise<void> {
+  const left = items.values();
+  const worker = async (): Promise<void> => {
+    for (const item of left) await run(item);
+  };
+  await Promise.all(Array.from({ length: Number(values.jobs) }, worker));
+}
+
+/** Returns the number of failures. */
+async function runScenarios(target: Target, words: readonly string[]): Promise<number> {
+  const files = loadScenarioFiles();
+  const runs = [...files]
+    .flatMap(([name, file]) => runsOf(name, file))
+    .filter((run) => appliesTo(target, run) && (words.length === 0 || words.some((word) => run.title.includes(word))));
+  if (runs.length === 0) throw new Error(`no scenario matches ${words.join(' ')}`);
+  let failed = 0;
+  await forEach(runs, async (run) => {
+    const check = async (): Promise<string[]> => {
+      if (values.rewrite) await record(target, run);
+      return differences(target, run);
+    };
+    const lines = await check().catch((error: unknown) => [String(error)]);
+    if (lines.length === 0) return;
+    failed++;
+    print([`FAILED ${run.title}`, ...lines].join('\n  '));
+  });
+  if (values.rewrite)
+    for (const [name, file] of files) writeFileSync(join(SCENARIO_FOLDER, name), printScenarios(file));
+  print(`${runs.length - failed} of ${runs.length} scenario runs passed on ${target.system}`);
+  return failed;
+}
+
+/** Returns the number of failures. */
+async function runRandom(target: Target): Promise<number> {
+  const seeds = Array.from({ length: Number(values.count) }, (_, i) => Number(values.seed) + i);
+  const totals = { allowed: 0, undecided: 0, fault: 0, waits: 0, deadlocks: 0 };
+  print(`seeds ${seeds[0]} to ${seeds.at(-1)} on ${target.system}`);
+  await forEach(seeds, async (seed) => {
+    const trial = await runTrial(target, generate(seed));
+    totals[trial.verdict.kind]++;
+    totals.waits += trial.played.filter(({ waitedUntil }) => waitedUntil !== undefined).length;
+    totals.deadlocks += trial.played.filter(({ outcome }) => outcome.startsWith('error 1213')).length;
+    if (trial.verdict.kind !== 'fault') return;
+    print(`FAILED ${describeTrial(seed, values['no-shrink'] ? trial : await shrink(target, trial))}\n`);
+  });
+  print(
+    Object.entries(totals)
+      .map(([name, count]) => `${name}: ${count}`)
+      .join(', '),
+  );
+  return totals.fault;
+}
+
+const [command, ...words] = positionals;
+const system = SYSTEMS.find((each) => each === values.on);
+if (system === undefined || (command !== 'scenarios' && command !== 'random')) {
+  print(USAGE);
+  process.exit(2);
+}
+const target = values.url === undefined ? await Target.start(system) : await Target.at(values.url);
+try {
+  const failed = await (command === 'random' ? runRandom(target) : runScenarios(target, words));
+  process.exitCode = failed === 0 ? 0 : 1;
+} finally {
+  await target.close();
+}

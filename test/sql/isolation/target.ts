@@ -1,0 +1,77 @@
+/** The servers that scenarios and random interleavings run on, and how to ask them which connections wait for a lock. */
+
+import mysql, { type Connection } from 'mysql2/promise';
+import { startMySql } from '../../support/mysql-server.ts';
+import { PlaygroundProcess } from '../../support/playground-process.ts';
+import { startStoreServer } from '../support/store-server.ts';
+import type { System } from './scenario-file.ts';
+
+/** MySQL caches `innodb_trx` for as long as it is polled, so row lock waits come from the performance schema. */
+const WAITING_CONNECTIONS = `SELECT t.processlist_id FROM performance_schema.data_lock_waits w
+  JOIN performance_schema.threads t ON t.thread_id = w.requesting_thread_id
+  UNION SELECT id FROM information_schema.processlist WHERE state LIKE 'Waiting for % lock' OR state = 'User lock'`;
+
+function connectTo(url: string): Promise<Connection> {
+  // Without FOUND_ROWS, an UPDATE reports the rows that it changed.
+  return mysql.createConnection({ uri: url, flags: ['-FOUND_ROWS'], rowsAsArray: true });
+}
+
+export async function firstColumn(connection: Connection, sql: string): Promise<string[]> {
+  const [rows] = await connection.query(sql);
+  return (rows as unknown as unknown[][]).map(([value]) => String(value));
+}
+
+export class Target {
+  readonly system: System;
+  /** One for each gateway. */
+  readonly #urls: readonly string[];
+  readonly #observers: readonly Connection[];
+  readonly #stop: () => Promise<unknown>;
+
+  private constructor(system: System, urls: readonly string[], observers: Connection[], stop: () => Promise<unknown>) {
+    this.system = system;
+    this.#urls = urls;
+    this.#observers = observers;
+    this.#stop = stop;
+  }
+
+  /** Uses running servers. Several URLs are the gateways of one cluster. */
+  static async at(urls: readonly string[], stop = async (): Promise<unknown> => undefined): Promise<Target> {
+    const observers = await Promise.all(urls.map(connectTo));
+    const [comment] = await firstColumn(observers[0] as Connection, 'SELECT @@version_comment');
+    const system = comment !== 'Shoal' ? 'mysql' : urls.length > 1 ? 'cluster' : 'shoal';
+    return new Target(system, urls, observers, stop);
+  }
+
+  /** Starts MySQL 8.0, Shoal in this process, or a playground with two gateways. */
+  static async start(system: System): Promise<Target> {
+    if (system === 'mysql') {
+      const server = await startMySql();
+      return Target.at([server.url], server.stop);
+    }
+    if (system === 'shoal') {
+      const server = await startStoreServer();
+      return Target.at([`mysql://root@127.0.0.1:${server.port}`], server.close);
+    }
+    const playground = await PlaygroundProcess.start(['--sql', '2']);
+    const gateways = playground.parts.filter(({ role }) => role === 'sql');
+    const urls = gateways.map(({ host, port }) => `mysql://root@${host}:${port}`);
+    return Target.at(urls, () => playground.end('SIGTERM'));
+  }
+
+  /** Consecutive numbers connect to different gateways. */
+  connect(number: number): Promise<Connection> {
+    return connectTo(this.#urls[number % this.#urls.length] as string);
+  }
+
+  /** Returns the ids of the connections that wait for a lock. */
+  async waiting(): Promise<ReadonlySet<number>> {
+    const lists = await Promise.all(this.#observers.map((observer) => firstColumn(observer, WAITING_CONNECTIONS)));
+    return new Set(lists.flat().map(Number));
+  }
+
+  async close(): Promise<void> {
+    for (const observer of this.#observers) observer.destroy();
+    await this.#stop();
+  }
+}
