@@ -4,7 +4,7 @@
  *
  * A head has six digits, one for each of the first collation weights. A digit is the rank of the weight among the
  * weights of the ASCII characters. A weight that no ASCII character has gets a digit between those of the nearest ASCII
- * weights, and ends the head.
+ * weights. The remaining digits then hold that weight and the next two, which tells words in other scripts apart.
  */
 
 import { lowerBound } from '../../base/index.ts';
@@ -14,6 +14,9 @@ import type { Weights } from './weight-table.ts';
 export type TextHead = (text: string, from: number) => number;
 
 const DIGITS = 6;
+const RAW_WEIGHTS = 3;
+/** The number of 16-bit weights, and one more for the end of a string. */
+const WEIGHT_BASE = 0x10001;
 const SPACE = 0x20;
 const ASCII = 128;
 
@@ -36,6 +39,8 @@ class Ranks {
   readonly #digits = new Int32Array(ASCII).fill(-1);
   readonly #base: number;
   readonly #end: number;
+  /** The weight that follows the end of a string, or −1 if there is none. */
+  readonly #padWeight: number;
   readonly #weightsOf: (codePoint: number) => Weights;
 
   constructor(weightsOf: (codePoint: number) => Weights, padSpace: boolean) {
@@ -46,6 +51,7 @@ class Ranks {
     for (const [code, weights] of ascii.entries()) {
       if (weights.length === 1) this.#digits[code] = this.#digitOf(weights[0] as number);
     }
+    this.#padWeight = padSpace ? (weightsOf(SPACE)[0] ?? -1) : -1;
     this.#end = padSpace ? (this.#digits[SPACE] as number) : 0;
   }
 
@@ -71,21 +77,29 @@ class Ranks {
   }
 
   #headOfAny(text: string, from: number): number {
-    let head = 0;
-    let count = 0;
-    for (let at = from; at < text.length && count < DIGITS; ) {
+    const weights: number[] = [];
+    for (let at = from; at < text.length && weights.length < DIGITS + RAW_WEIGHTS; ) {
       const codePoint = text.codePointAt(at) as number;
       at += codePoint > 0xffff ? 2 : 1;
-      for (const weight of this.#weightsOf(codePoint)) {
-        if (count === DIGITS) break;
-        const digit = this.#digitOf(weight);
-        head = head * this.#base + digit;
-        count++;
-        if (digit % 2 === 0) return head * this.#base ** (DIGITS - count);
-      }
+      for (const weight of this.#weightsOf(codePoint)) weights.push(weight);
     }
-    for (; count < DIGITS; count++) head = head * this.#base + this.#end;
+    let head = 0;
+    for (let i = 0; i < DIGITS; i++) {
+      const weight = weights[i];
+      const digit = weight === undefined ? this.#end : this.#digitOf(weight);
+      head = head * this.#base + digit;
+      if (weight !== undefined && digit % 2 === 0)
+        return (head + this.#fraction(weights, i)) * this.#base ** (DIGITS - 1 - i);
+    }
     return head;
+  }
+
+  /** Returns the weights from `first` on as a number below 1. Rounding may make two such numbers equal, but never swaps them. */
+  #fraction(weights: readonly number[], first: number): number {
+    let number = 0;
+    for (let i = first; i < first + RAW_WEIGHTS; i++)
+      number = number * WEIGHT_BASE + (weights[i] ?? this.#padWeight) + 1;
+    return number / WEIGHT_BASE ** RAW_WEIGHTS;
   }
 }
 

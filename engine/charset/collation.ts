@@ -1,6 +1,7 @@
 /** The interfaces for character sets and collations. */
 
 import type { TextHead } from './abbreviated-keys.ts';
+import type { CharacterClasses } from './character-classes.ts';
 
 export interface Charset {
   /** e.g. 'utf8mb4', 'binary', 'latin1'. */
@@ -55,4 +56,6 @@ export interface Collation {
   groupKey(text: string): string;
   /** Returns whether two single characters are equal, which is how LIKE compares. */
   equalCharacters(left: string, right: string): boolean;
+  /** The same equality as a table, which is filled as characters occur. */
+  readonly characterClasses: CharacterClasses;
 }

@@ -10,6 +10,7 @@
 
 import { defined } from '../../base/index.ts';
 import { byteOrder, codePointOrder, encodedOrder } from './binary-order.ts';
+import { CharacterClasses } from './character-classes.ts';
 import { findCharset } from './charset.ts';
 import type { Charset, Collation } from './collation.ts';
 import { collationRows } from './data/collations.ts';
@@ -154,6 +155,7 @@ function describe(
     order ??= make();
     return order;
   };
+  let classes: CharacterClasses | undefined;
   return {
     id,
     name,
@@ -173,6 +175,10 @@ function describe(
       return groupKeys === undefined ? sortKey(text) : groupKeys.any(text);
     },
     equalCharacters: (left, right) => left === right || get().compare(left, right) === 0,
+    get characterClasses() {
+      classes ??= new CharacterClasses(get().compare);
+      return classes;
+    },
   };
 }
 

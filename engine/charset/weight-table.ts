@@ -55,8 +55,8 @@ export class WeightTable {
   /** The runs are decoded lazily, because decoding all of them takes about 10 ms. */
   readonly #runs: Run[] = [];
   readonly #undecoded: Iterator<Run, undefined>;
-  /** A cache for the code points below 0x180, which make up most text. */
-  readonly #common: (Weights | undefined)[] = new Array(0x180).fill(undefined);
+  /** A cache for the Basic Multilingual Plane, in pages of 256 code points that are allocated on first use. */
+  readonly #pages: ((Weights | undefined)[] | undefined)[] = new Array(0x100).fill(undefined);
 
   constructor(base64: string, options: WeightTableOptions) {
     this.#undecoded = decodeRuns(base64);
@@ -64,11 +64,9 @@ export class WeightTable {
   }
 
   of(codePoint: number): Weights {
-    const known = this.#common[codePoint];
-    if (known !== undefined) return known;
-    const weights = this.#find(codePoint);
-    if (codePoint < 0x180) this.#common[codePoint] = weights;
-    return weights;
+    if (codePoint > 0xffff) return this.#find(codePoint);
+    const page = (this.#pages[codePoint >> 8] ??= new Array(0x100).fill(undefined));
+    return (page[codePoint & 0xff] ??= this.#find(codePoint));
   }
 
   #find(codePoint: number): Weights {

@@ -1,12 +1,13 @@
 /**
  * Comparison and sort keys for every collation that uses weights.
  *
- * ASCII text takes a fast path, with one weight per character from a 128-entry table and no allocation during a
- * comparison.
+ * A comparison looks up the weights of only those characters that differ, and allocates nothing while both have the same
+ * number of weights. Keys are built in a shared buffer. ASCII characters have tables of their own.
  */
 
 import { TextBuilder } from '../../base/index.ts';
 import { type TextHead, weightedHead } from './abbreviated-keys.ts';
+import { isSurrogate } from './character-classes.ts';
 import type { Weights } from './weight-table.ts';
 
 export interface WeightedOrderOptions {
@@ -80,8 +81,22 @@ function compareLevel(left: string, right: string, weightsOf: (codePoint: number
   }
 }
 
+/** Compares the weights of two characters. Returns undefined if that depends on the characters after them. */
+function compareWeights(left: Weights, right: Weights): number | undefined {
+  for (let i = 0; i < left.length && i < right.length; i++) {
+    if (left[i] !== right[i]) return (left[i] as number) - (right[i] as number);
+  }
+  return left.length === right.length ? 0 : undefined;
+}
+
+function isHighSurrogate(code: number): boolean {
+  return (code & 0xfc00) === 0xd800;
+}
+
 /** The size of the scratch buffer for building keys. It can be shared because key building is synchronous. */
 const SCRATCH_BYTES = 4096;
+/** The space that is kept free for one more weight and the separators of all levels. */
+const SCRATCH_MARGIN = 8;
 const scratch = Buffer.alloc(SCRATCH_BYTES);
 /** From this length on, writing bytes and converting them once is faster than string concatenation. */
 const LONG_TEXT = 8;
@@ -122,38 +137,59 @@ export function weightedOrder(options: WeightedOrderOptions): WeightedOrder {
     return 0;
   };
 
+  /** Compares two strings whose first `from` code units have the same primary weights. */
+  const compareFrom = (left: string, right: string, from: number): number => {
+    if (!isSingleLevel) return compareSlowly(left, right);
+    const start = from > 0 && isHighSurrogate(left.charCodeAt(from - 1)) ? from - 1 : from;
+    return compareSlowly(left.slice(start), right.slice(start));
+  };
+
   const compare = (left: string, right: string): number => {
     if (left === right) return 0;
-    if (!isSingleLevel) return compareSlowly(left, right);
     const table = ascii ?? fillAscii();
     const common = Math.min(left.length, right.length);
     for (let i = 0; i < common; i++) {
       const a = left.charCodeAt(i);
       const b = right.charCodeAt(i);
-      if ((a | b) > 127) return compareSlowly(left, right);
       if (a === b) continue;
-      const x = table[a] ?? -1;
-      const y = table[b] ?? -1;
-      if (x < 0 || y < 0) return compareSlowly(left, right);
-      if (x !== y) return x - y;
+      if ((a | b) < 128) {
+        const x = table[a] ?? -1;
+        const y = table[b] ?? -1;
+        if (x < 0 || y < 0) return compareFrom(left, right, i);
+        if (x !== y) return x - y;
+      } else {
+        const order = isSurrogate(a) || isSurrogate(b) ? undefined : compareWeights(primary(a), primary(b));
+        if (order !== 0) return order ?? compareFrom(left, right, i);
+      }
     }
-    if (left.length === right.length) return 0;
-    return compareSlowly(left.slice(common), right.slice(common));
+    return isSingleLevel && left.length === right.length ? 0 : compareFrom(left, right, common);
   };
 
-  const sortKeySlowly = (text: string): string => {
-    const key = new TextBuilder();
-    levels.forEach((weightsOf, i) => {
-      if (i > 0) key.add(encodeWeight(0, weightBytes));
-      const cursor = new WeightCursor(text, weightsOf);
-      for (let weight = cursor.next(); weight >= 0; weight = cursor.next()) key.add(encodeWeight(weight, weightBytes));
-    });
-    return key.toString();
+  const anySortKey = (text: string): string => {
+    let key = '';
+    let at = 0;
+    for (let level = 0; level < levels.length; level++) {
+      const weightsOf = levels[level] ?? primary;
+      if (level > 0) for (let k = 0; k < weightBytes; k++) scratch[at++] = 0;
+      for (let i = 0; i < text.length; i++) {
+        const codePoint = text.codePointAt(i) as number;
+        if (codePoint > 0xffff) i++;
+        for (const weight of weightsOf(codePoint)) {
+          if (at > SCRATCH_BYTES - SCRATCH_MARGIN) {
+            key += scratch.toString('latin1', 0, at);
+            at = 0;
+          }
+          if (weightBytes === 2) scratch[at++] = weight >> 8;
+          scratch[at++] = weight;
+        }
+      }
+    }
+    return key + scratch.toString('latin1', 0, at);
   };
 
   const sortKey = (text: string): string => {
     const trimmed = padSpace ? trimEndSpaces(text) : text;
-    if (!isSingleLevel || trimmed.length > SCRATCH_BYTES) return sortKeySlowly(trimmed);
+    if (!isSingleLevel || trimmed.length > SCRATCH_BYTES) return anySortKey(trimmed);
     const table = ascii ?? fillAscii();
     const { length } = trimmed;
     if (length >= LONG_TEXT && length * weightBytes <= SCRATCH_BYTES) return longSortKey(trimmed, table);
@@ -165,7 +201,7 @@ export function weightedOrder(options: WeightedOrderOptions): WeightedOrder {
     for (let i = 0; i < text.length; i++) {
       const code = text.charCodeAt(i);
       const weight = code > 127 ? -1 : (table[code] as number);
-      if (weight < 0) return shortSortKey(text);
+      if (weight < 0) return anySortKey(text);
       if (weightBytes === 2) scratch[at++] = weight >> 8;
       scratch[at++] = weight;
     }
@@ -176,7 +212,7 @@ export function weightedOrder(options: WeightedOrderOptions): WeightedOrder {
     let key = '';
     for (let i = 0; i < trimmed.length; i++) {
       const code = trimmed.charCodeAt(i);
-      if (code > 127) return sortKeySlowly(trimmed);
+      if (code > 127) return anySortKey(trimmed);
       key += asciiKeys[code];
     }
     return key;

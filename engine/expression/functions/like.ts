@@ -14,6 +14,7 @@ import type { CallExpression, Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { booleanType, withNullable } from '../result-types.ts';
 import { binaryStringOf } from '../text/binary-string.ts';
+import { classMatcher } from '../text/class-matcher.ts';
 import { indexOfText } from '../text/find-characters.ts';
 import { ANY_CHARACTER, ANY_SEQUENCE, type Element, fitsPattern } from '../text/wildcards.ts';
 import { needsRoom } from '../working-memory.ts';
@@ -42,9 +43,8 @@ export function likeMatcher(pattern: string, mark: string, collation: Collation)
     if (simple !== undefined) return simple;
   }
   const general = generalMatcher(elements, collation);
-  const folded = foldedMatcher(pattern, elements, collation);
-  if (folded === undefined) return general;
-  return (text) => (PRINTABLE_ASCII.test(text) ? folded(text.toLowerCase()) : general(text));
+  const byClasses = classMatcher(elements, collation);
+  return (text) => byClasses(text) ?? general(text);
 }
 
 /** Compiles a pattern that matches identifiers case-insensitively. */
@@ -90,13 +90,6 @@ function literalsOf(elements: readonly Element[]): readonly string[] {
     else literals.push('');
   }
   return literals;
-}
-
-/** Under a case-insensitive collation, printable ASCII can be compared in lowercase. */
-function foldedMatcher(pattern: string, elements: readonly Element[], collation: Collation): Matcher | undefined {
-  if (!PRINTABLE_ASCII.test(pattern) || !collation.name.endsWith('_ci') || collation.stored !== undefined)
-    return undefined;
-  return literalMatcher(elements.map((element) => (typeof element === 'string' ? element.toLowerCase() : element)));
 }
 
 /** Matches a pattern without `_` by searching for each literal after the previous one. */

@@ -29,6 +29,11 @@ export function fitsPattern(text: ArrayLike<string>, elements: readonly Element[
   return fitsGreedily(text, elements, areAlike) ?? new ParallelMatch(elements, areAlike).fits(text);
 }
 
+/** `repeated` is the number of characters that a greedy match has had to read again. */
+export function isBacktrackingTooMuch(repeated: number, textLength: number): boolean {
+  return repeated > GREEDY_STEPS + STEPS_PER_CHARACTER * textLength;
+}
+
 /** Matches greedily, backtracking only to the last `%`. Returns undefined if it backtracks too much. */
 function fitsGreedily(text: ArrayLike<string>, elements: readonly Element[], areAlike: Likeness): boolean | undefined {
   let at = 0;
@@ -45,7 +50,7 @@ function fitsGreedily(text: ArrayLike<string>, elements: readonly Element[], are
       at++;
     } else if (returnElement >= 0) {
       repeated += at - returnAt;
-      if (repeated > GREEDY_STEPS + STEPS_PER_CHARACTER * text.length) return undefined;
+      if (isBacktrackingTooMuch(repeated, text.length)) return undefined;
       element = returnElement;
       at = ++returnAt;
     } else return false;

@@ -1,0 +1,71 @@
+/**
+ * Matches a LIKE pattern under any collation by comparing character classes, without converting or copying the string.
+ * It is the greedy algorithm of `wildcards.ts` on code units.
+ */
+
+import { isSurrogate } from '../../charset/character-classes.ts';
+import type { Collation } from '../../charset/collation.ts';
+import { ANY_CHARACTER, ANY_SEQUENCE, type Element, isBacktrackingTooMuch } from './wildcards.ts';
+
+const SEQUENCE = -1;
+const CHARACTER = -2;
+const END = -3;
+
+/** The matcher returns undefined for a string on which it backtracks too much. */
+export function classMatcher(
+  elements: readonly Element[],
+  collation: Collation,
+): (text: string) => boolean | undefined {
+  const { characterClasses: classes } = collation;
+  const { known } = classes;
+  // A character outside the Basic Multilingual Plane has class 0, and is compared by the collation.
+  const wanted = elements.map((element) =>
+    element === ANY_SEQUENCE ? SEQUENCE : element === ANY_CHARACTER ? CHARACTER : classes.of(element.charCodeAt(0)),
+  );
+  wanted.push(END);
+
+  const fits = (element: number, text: string, at: number): boolean => {
+    const own = wanted[element] as number;
+    if (own < 0) return own === CHARACTER;
+    const found = classes.of(text.charCodeAt(at));
+    if (own !== 0 && found !== 0) return own === found;
+    return collation.equalCharacters(elements[element] as string, text.slice(at, at + widthAt(text, at)));
+  };
+
+  /** Skips the characters that are known to be in another class than `own`. */
+  const skip = (own: number, text: string, from: number): number => {
+    let at = from;
+    for (; own > 0 && at < text.length; at++) {
+      const found = known[text.charCodeAt(at)];
+      if (found === own || found === 0) break;
+    }
+    return at;
+  };
+
+  return (text) => {
+    let element = 0;
+    let returnElement = -1;
+    let returnAt = 0;
+    for (let at = 0, repeated = 0; at < text.length; ) {
+      if (wanted[element] === SEQUENCE) {
+        returnElement = ++element;
+        if (wanted[element] === END) return true;
+        at = returnAt = skip(wanted[element] as number, text, at);
+      } else if (fits(element, text, at)) {
+        element++;
+        at += widthAt(text, at);
+      } else if (returnElement >= 0) {
+        repeated += at - returnAt;
+        if (isBacktrackingTooMuch(repeated, text.length)) return undefined;
+        element = returnElement;
+        at = returnAt = skip(wanted[element] as number, text, returnAt + widthAt(text, returnAt));
+      } else return false;
+    }
+    return wanted[wanted[element] === SEQUENCE ? element + 1 : element] === END;
+  };
+}
+
+/** Returns the number of code units of the character at `at`. */
+function widthAt(text: string, at: number): number {
+  return isSurrogate(text.charCodeAt(at)) && (text.codePointAt(at) as number) > 0xffff ? 2 : 1;
+}
