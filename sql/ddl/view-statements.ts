@@ -16,7 +16,7 @@ import { changeSchema, type DdlContext, databaseFor, nowSeconds, qualify } from 
 import { viewColumns } from './view-columns.ts';
 import { nameColumns } from './view-names.ts';
 import { readsTable } from './view-references.ts';
-import { checkViewQuery, type ViewTables, viewText } from './view-text.ts';
+import { checkViewQuery, viewTables, viewText } from './view-text.ts';
 
 export async function createView(context: DdlContext, node: ddl.CreateView): Promise<void> {
   const { database, name } = qualify(context, node.view);
@@ -96,15 +96,7 @@ function viewTexts(
   query: ddl.CreateView['query'],
   database: string,
 ): Pick<ViewInfo, 'select' | 'shown'> {
-  const { catalog, currentDatabase } = environment;
-  const tables: ViewTables = {
-    currentDatabase: currentDatabase ?? database,
-    viewDatabase: database,
-    columns: (schema, name) =>
-      (catalog.table(schema, name) ?? catalog.virtualTable(schema, name)?.info)?.columns.filter(
-        ({ state }) => state === 'public',
-      ),
-  };
+  const tables = viewTables(environment, database);
   return { select: viewText(query, tables), shown: viewText(query, { ...tables, isShort: true }) };
 }
 

@@ -15,6 +15,8 @@ import type {
   TableReference,
 } from '../../parser/index.ts';
 import { isSameUnion } from '../../parser/index.ts';
+import { containsNode } from '../binder/ast-walk.ts';
+import type { PlanEnvironment } from '../binder/bind-context.ts';
 import { ExpressionText } from '../binder/expression-text.ts';
 import { quoteIdentifier } from '../plan/quoting.ts';
 import { type FromText, fromText, type NamedColumn } from './from-text.ts';
@@ -46,6 +48,23 @@ const NO_ITEMS: ReadonlyMap<string, string> = new Map();
 
 export function viewText(query: QueryExpression, tables: ViewTables): string {
   return new ViewPrinter(tables).query(query, undefined, true).text;
+}
+
+export function viewTables({ catalog, currentDatabase }: PlanEnvironment, database: string): ViewTables {
+  return {
+    currentDatabase: currentDatabase ?? database,
+    viewDatabase: database,
+    columns: (schema, name) =>
+      (catalog.table(schema, name) ?? catalog.virtualTable(schema, name)?.info)?.columns.filter(
+        ({ state }) => state === 'public',
+      ),
+  };
+}
+
+/** Returns a query as EXPLAIN shows it in its note, or undefined if it has parts that no view can have. */
+export function explainedText(query: QueryExpression, environment: PlanEnvironment): string | undefined {
+  if (query.into !== undefined || containsNode(query, ({ kind }) => VARIABLES.has(String(kind)))) return undefined;
+  return `/* select#1 */ ${viewText(query, viewTables(environment, environment.currentDatabase ?? ''))}`;
 }
 
 class ViewPrinter {

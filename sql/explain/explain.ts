@@ -25,14 +25,22 @@ import { countRanges } from './range-counts.ts';
 import { separateFilters } from './separate-filters.ts';
 
 const SUMMARY_COLUMNS = ['id', 'estRows', 'task', 'access object', 'operator info'];
+const QUERY_NOTE = 1003;
 const TEXT_COLUMN = ['EXPLAIN'];
 
-/** `source` is the query that finds the rows of a write statement. `sessionFormat` is the value of explain_format. */
+export interface ExplainOptions {
+  /** The query that finds the rows of a write statement. */
+  readonly source: Explained | undefined;
+  /** The value of explain_format. */
+  readonly sessionFormat: string;
+  /** Returns the query with qualified names, for the note that follows MySQL's table. */
+  queryText(): string | undefined;
+}
+
 export function explainPlan(
   node: ExplainStatement,
   target: ExecutablePlan | undefined,
-  source: Explained | undefined,
-  sessionFormat: string,
+  { source, sessionFormat, queryText }: ExplainOptions,
 ): ExecutablePlan {
   if (target === undefined) throw sqlErrors.notSupportedYet('EXPLAIN of this statement');
   const { format, into } = node;
@@ -47,7 +55,12 @@ export function explainPlan(
       return answering(target, TEXT_COLUMN, () => [[explainJson(plans[0], plans.slice(1))]]);
     case 'traditional':
     case 'traditional_strict':
-      return answering(target, TABLE_COLUMNS, (statement) => tableRows(node, plans, statement), TABLE_TYPES);
+      return answering(
+        target,
+        TABLE_COLUMNS,
+        (statement) => tableRows(node, plans, statement, queryText()),
+        TABLE_TYPES,
+      );
     default:
       return answering(target, SUMMARY_COLUMNS, () =>
         plans.flatMap((plan) => describe(plan, '', '')).map(({ cells }) => cells),
@@ -59,7 +72,9 @@ async function tableRows(
   node: ExplainStatement,
   plans: readonly PhysicalPlan[],
   statement: StatementContext,
+  note: string | undefined,
 ): Promise<Rows> {
+  if (note !== undefined) statement.warn({ level: 'Note', errno: QUERY_NOTE, message: note });
   const explained = node.target.kind === 'statement' ? node.target.statement : undefined;
   const kind = explained?.kind === 'update' || explained?.kind === 'delete' ? explained.kind.toUpperCase() : 'SIMPLE';
   const rows = explainTable(plans, kind, statement.evaluation, await countRanges(plans, statement));

@@ -24,6 +24,7 @@ import { chooseEngine, rowsOf, wantsColumns } from '../columnar/engine-choice.ts
 import { MANY_ROWS } from '../columnar/limits.ts';
 import { showCreateView, showPlacedDatabase, showPlacedTable } from '../ddl/show-create.ts';
 import { isViewValid } from '../ddl/view-references.ts';
+import { explainedText } from '../ddl/view-text.ts';
 import { bindDelete, DeletePlan } from '../dml/delete.ts';
 import { GuardedWrite } from '../dml/guarded-write.ts';
 import { InsertPlan } from '../dml/insert.ts';
@@ -235,14 +236,15 @@ export class SqlPlanner implements StatementPlanner {
         const plan = new DeletePlan(bound, (table) => this.#catalogOf(table));
         return renewed(this.#guard(bound.context, plan, bound.targets), values);
       }
-      case 'explain':
+      case 'explain': {
         if (statement.target.kind !== 'statement') return undefined;
-        return explainPlan(
-          statement,
-          yield* this.#tryPlan(statement.target.statement, source, request, catalog),
-          sourceOfWrite(statement.target.statement, { ...environment, needs: [] }),
-          String(environment.variable('session', 'explain_format').value),
-        );
+        const explained = statement.target.statement;
+        return explainPlan(statement, yield* this.#tryPlan(explained, source, request, catalog), {
+          source: sourceOfWrite(explained, { ...environment, needs: [] }),
+          sessionFormat: String(environment.variable('session', 'explain_format').value),
+          queryText: () => (explained.kind === 'query' ? explainedText(explained, environment) : undefined),
+        });
+      }
       default:
         if (!isSchemaChange(statement)) return undefined;
         return {
