@@ -74,8 +74,8 @@ export const spatialErrors = {
       '22S00',
       `Function ${name} is only defined for geographic spatial reference systems, but one of its arguments is in SRID ${srid}, which is not geographic.`,
     ),
-  notTransformed: (side: 'from' | 'to') =>
-    error(side === 'from' ? 3741 : 3742, '22S00', `Transformation ${side} SRID 0 is not supported.`),
+  notTransformed: (side: 'from' | 'to', srid: number) =>
+    error(side === 'from' ? 3741 : 3742, '22S00', `Transformation ${side} SRID ${srid} is not supported.`),
   noLengthUnit: (name: string, unit: string) =>
     error(
       3882,

@@ -129,3 +129,15 @@ export function ellipsoidArea(ring: readonly Position[]): number {
   for (const [longitude, latitude] of ring.slice(1)) polygon.AddPoint(latitude, longitude);
   return polygon.Compute(false, true).area ?? 0;
 }
+
+const CIRCLE_POINTS = 32;
+
+/** Returns a polygon whose vertices are `meters` away from `center` on the WGS 84 ellipsoid. */
+export function ellipsoidCircle([longitude, latitude]: Position, meters: number): Shape {
+  const ring = Array.from({ length: CIRCLE_POINTS + 1 }, (_, i): Position => {
+    const azimuth = (-360 * (i % CIRCLE_POINTS)) / CIRCLE_POINTS;
+    const { lon2 = 0, lat2 = 0 } = geodesic.Geodesic.WGS84.Direct(latitude, longitude, azimuth, meters);
+    return [lon2 === -180 ? 180 : lon2, lat2];
+  });
+  return { kind: 'polygon', rings: [ring] };
+}

@@ -16,11 +16,15 @@ import {
   systemOf,
 } from '../spatial/arguments.ts';
 
+/** WGS 84 and Web Mercator. */
+const TRANSFORMABLE: ReadonlySet<number> = new Set([4326, 3857]);
+
 const transform = spatial('st_transform', [2, 2], geometryType, (name, value, target) => {
   const { shape, srid } = knownGeometry(name, value);
   const system = systemOf(sridOf(name, target));
   if (system.srid === srid) return bytesOf(srid, shape);
-  if (srid === 0 || system.srid === 0) throw spatialErrors.notTransformed(srid === 0 ? 'from' : 'to');
+  if (!TRANSFORMABLE.has(srid)) throw spatialErrors.notTransformed('from', srid);
+  if (!TRANSFORMABLE.has(system.srid)) throw spatialErrors.notTransformed('to', system.srid);
   const moved = mapPositions(shape, system.isGeographic ? fromWebMercator : toWebMercator);
   if (!isWhole(moved)) throw spatialErrors.invalidData(name);
   checkDegrees(name, moved, system);

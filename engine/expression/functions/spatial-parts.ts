@@ -14,17 +14,20 @@ import {
   shapeOfBox,
   swapped,
 } from '../../geometry/shape.ts';
+import { projected } from '../../geometry/sphere.ts';
 import { convexHull, isSimple, isValid, simplify } from '../../geometry/topology.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { stringType } from '../result-types.ts';
 import {
+  beyondHemisphere,
   bytesOf,
   checkDegrees,
   countType,
   geometryOf,
   geometryType,
+  isGeographic,
   kindName,
   knownGeometry,
   metresOf,
@@ -101,6 +104,21 @@ function isClosed(shape: Shape): number | undefined {
   return shape.parts.every((part) => isClosed(part) === 1) ? 1 : 0;
 }
 
+/** Returns a shape in the plane that has the topology of the geometry. */
+function flattened(name: string, value: Exclude<Datum, null>): Shape {
+  const { shape } = geometryOf(name, value);
+  if (!isGeographic(name, value) || dimensionOf(shape) <= 0) return shape;
+  const [flat] = projected([shape]) ?? [];
+  if (flat === undefined) throw beyondHemisphere(name, [shape]);
+  return flat;
+}
+
+/** A line is valid wherever its edges run, so only areas need to be projected. */
+function isValidGeometry(name: string, value: Exclude<Datum, null>): boolean {
+  const { shape } = geometryOf(name, value);
+  return isValid(dimensionOf(shape) < 2 ? shape : flattened(name, value));
+}
+
 function wholeLength(shape: Shape, isGeographic: boolean): number | undefined {
   if (shape.kind === 'linestring') return lengthOf(shape.points, isGeographic ? ellipsoidDistance : undefined);
   if (shape.kind !== 'multilinestring') return undefined;
@@ -165,11 +183,11 @@ export const spatialPartFunctions: readonly FunctionDefinition[] = [
   }),
   count('st_isempty', (shape) => (positionsOf(shape).length === 0 ? 1 : 0), truthType),
   count('st_isclosed', isClosed, truthType),
-  count('st_issimple', (shape) => (isSimple(shape) ? 1 : 0), truthType),
-  count('st_isvalid', (shape) => (isValid(shape) ? 1 : 0), truthType),
+  spatial('st_issimple', [1, 1], truthType, (name, value) => (isSimple(flattened(name, value)) ? 1 : 0)),
+  spatial('st_isvalid', [1, 1], truthType, (name, value) => (isValidGeometry(name, value) ? 1 : 0)),
   spatial('st_validate', [1, 1], geometryType, (name, value) => {
     const { shape, srid: id } = geometryOf(name, value);
-    return isValid(shape) ? bytesOf(id, shape) : null;
+    return isValidGeometry(name, value) ? bytesOf(id, shape) : null;
   }),
   count('st_numpoints', (shape) => (shape.kind === 'linestring' ? shape.points.length : undefined)),
   line('st_pointn', (points, index) => points[index - 1]),

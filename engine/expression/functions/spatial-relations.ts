@@ -2,8 +2,16 @@
 
 import { spatialErrors } from '../../errors/spatial-errors.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { EARTH_RADIUS, ellipsoidDistance, MEAN_RADIUS, sphereDistance } from '../../geometry/measure.ts';
+import {
+  EARTH_RADIUS,
+  ellipsoidCircle,
+  ellipsoidDistance,
+  MEAN_RADIUS,
+  distance as planeDistance,
+  sphereDistance,
+} from '../../geometry/measure.ts';
 import { type Box, boxOf, dimensionOf, type Position, positionsOf, type Shape } from '../../geometry/shape.ts';
+import { alignedBoxes, boxOnSphere, distanceOnSphere, isRelatedOnSphere } from '../../geometry/sphere.ts';
 import {
   buffer,
   distanceBetween,
@@ -15,10 +23,11 @@ import {
 } from '../../geometry/topology.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import {
+  beyondHemisphere,
   bytesOf,
   checkDegrees,
-  geometryOf,
   geometryType,
+  isGeographic,
   kindName,
   knownGeometry,
   metresOf,
@@ -39,8 +48,16 @@ function relation(name: string, kind: Relation): FunctionDefinition {
     if (isEmpty(a) || isEmpty(b)) return null;
     if (kind === 'touches' && dimensionOf(a) === 0 && dimensionOf(b) === 0) return null;
     if (kind === 'crosses' && (dimensionOf(a) === 2 || dimensionOf(b) === 0)) return null;
-    return isRelated(kind, a, b) ? 1 : 0;
+    return (isGeographic(name, left) ? supported(name, a, b, isRelatedOnSphere(kind, a, b)) : isRelated(kind, a, b))
+      ? 1
+      : 0;
   });
+}
+
+/** Throws error 3618 if there is no result, because the shapes are too large. */
+function supported<T>(name: string, a: Shape, b: Shape, result: T | undefined): T {
+  if (result === undefined) throw beyondHemisphere(name, [a, b]);
+  return result;
 }
 
 /** Returns whether the box `a` lies inside `b` on both axes. */
@@ -59,8 +76,10 @@ const sizeOf = ({ minX, minY, maxX, maxY }: Box): number => (maxX > minX ? 1 : 0
 
 function boxes(name: string, check: (left: Box, right: Box) => boolean): FunctionDefinition {
   return spatial(name, [2, 2], truthType, (_name, left, right) => {
-    const [a, b] = pair(name, left, right).map(boxOf);
-    return a === undefined || b === undefined ? null : check(a, b) ? 1 : 0;
+    const onSphere = isGeographic(name, left);
+    const [a, b] = pair(name, left, right).map(onSphere ? boxOnSphere : boxOf);
+    if (a === undefined || b === undefined) return null;
+    return (onSphere ? check(...alignedBoxes(a, b)) : check(a, b)) ? 1 : 0;
   });
 }
 
@@ -92,8 +111,7 @@ const distance = spatial('st_distance', [2, 3], numberType, (name, left, right, 
   const metres = metresOf(name, known, unit);
   if (!known.system.isGeographic) return distanceBetween(a, b) / metres;
   const [from, to] = [points(a), points(b)];
-  if (from === undefined || to === undefined)
-    throw spatialErrors.notForGeographic(name, `${kindName(a)}, ${kindName(b)}`);
+  if (from === undefined || to === undefined) return supported(name, a, b, distanceOnSphere(a, b)) / metres;
   return nearest(from, to, ellipsoidDistance) / metres;
 });
 
@@ -111,13 +129,13 @@ const sphere = spatial('st_distance_sphere', [2, 3], numberType, (name, left, ri
 });
 
 /** Returns the discrete Fréchet distance between two lines. */
-function frechet(a: readonly Position[], b: readonly Position[]): number {
+function frechet(a: readonly Position[], b: readonly Position[], between: typeof planeDistance): number {
   let last: number[] = [];
-  for (const [i, [x1, y1]] of a.entries()) {
+  for (const [i, from] of a.entries()) {
     const next: number[] = [];
-    for (const [j, [x2, y2]] of b.entries()) {
+    for (const [j, to] of b.entries()) {
       const before = Math.min(last[j] ?? Infinity, next[j - 1] ?? Infinity, last[j - 1] ?? Infinity);
-      next.push(Math.max(Math.hypot(x1 - x2, y1 - y2), i + j === 0 ? 0 : before));
+      next.push(Math.max(between(from, to), i + j === 0 ? 0 : before));
     }
     last = next;
   }
@@ -147,22 +165,29 @@ export const spatialRelationFunctions: readonly FunctionDefinition[] = [
   combination('st_difference', 'difference'),
   combination('st_symdifference', 'symdifference'),
   spatial('st_buffer', [2, 5], geometryType, (name, value, amount) => {
-    const { shape, srid } = onPlane(name, value);
+    const { shape, srid, system } = knownGeometry(name, value);
+    if (system.isGeographic && shape.kind !== 'point') throw spatialErrors.notForGeographic(name, kindName(shape));
     const size = Number(amount);
     if (Number.isNaN(size) || (size < 0 && dimensionOf(shape) < 2)) throw sqlErrors.wrongArguments(name);
-    return bytesOf(srid, size === 0 ? shape : buffer(shape, size));
+    if (size === 0) return bytesOf(srid, shape);
+    return bytesOf(
+      srid,
+      system.isGeographic && shape.kind === 'point' ? ellipsoidCircle(shape.at, size) : buffer(shape, size),
+    );
   }),
   distance,
   sphere,
   spatial('st_hausdorffdistance', [2, 2], numberType, (name, left, right) => {
     const [a, b] = pair(name, left, right);
-    return isEmpty(a) || isEmpty(b) ? null : hausdorffDistance(a, b);
+    if (isEmpty(a) || isEmpty(b)) return null;
+    if (!isGeographic(name, left)) return hausdorffDistance(a, b);
+    const to = positionsOf(b);
+    return positionsOf(a).reduce((most, at) => Math.max(most, nearest([at], to, ellipsoidDistance)), 0);
   }),
   spatial('st_frechetdistance', [2, 2], numberType, (name, left, right) => {
     const [a, b] = pair(name, left, right);
     if (a.kind !== 'linestring' || b.kind !== 'linestring')
       throw spatialErrors.notForCartesian(name, `${kindName(a)}, ${kindName(b)}`);
-    geometryOf(name, left);
-    return frechet(a.points, b.points);
+    return frechet(a.points, b.points, isGeographic(name, left) ? ellipsoidDistance : planeDistance);
   }),
 ];

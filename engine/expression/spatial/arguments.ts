@@ -107,6 +107,17 @@ export function onPlane(name: string, value: Value | undefined): Geometry {
   return geometry;
 }
 
+/** Returns whether a well-formed geometry has geographic coordinates. It reads only the SRID. */
+export function isGeographic(name: string, value: Value | undefined): boolean {
+  if (!(value instanceof Uint8Array) || value.length < LEAST_BYTES) throw spatialErrors.invalidData(name);
+  return findReferenceSystem(new DataView(value.buffer, value.byteOffset).getUint32(0, true))?.isGeographic === true;
+}
+
+/** Returns error 3618 for geographic shapes that are too large for `sphere.ts`. */
+export function beyondHemisphere(name: string, shapes: readonly Shape[]): SqlError {
+  return spatialErrors.notForGeographic(name, `${shapes.map(kindName).join(', ')} beyond one hemisphere`);
+}
+
 export function ofKind<K extends ShapeKind>(
   name: string,
   geometry: Geometry,

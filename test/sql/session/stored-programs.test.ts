@@ -32,7 +32,12 @@ async function errorOf(running: Promise<unknown>): Promise<number | undefined> {
 
 test('events run when they are due, and go when they are over', async () => {
   await admin.query('CREATE EVENT again ON SCHEDULE EVERY 1 SECOND DO INSERT INTO t VALUES (1)');
-  await admin.query('CREATE EVENT once ON SCHEDULE AT NOW() + INTERVAL 1 SECOND DO INSERT INTO t VALUES (2)');
+  // This event inserts 2 only if it runs in the time zone of its definition.
+  await admin.query("SET time_zone = '+02:00'");
+  await admin.query(
+    'CREATE EVENT once ON SCHEDULE AT NOW() + INTERVAL 1 SECOND DO INSERT INTO t VALUES (TIMESTAMPDIFF(HOUR, UTC_TIMESTAMP(), NOW()))',
+  );
+  await admin.query('SET time_zone = DEFAULT');
   await admin.query('CREATE EVENT kept ON SCHEDULE AT NOW() + INTERVAL 1 SECOND ON COMPLETION PRESERVE DO SET @a = 1');
   const count = async (a: number): Promise<number> =>
     Number((await rowsOf(admin, `SELECT COUNT(*) AS n FROM t WHERE a = ${a}`))[0]?.['n']);
