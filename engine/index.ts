@@ -194,6 +194,7 @@ export { HashJoin, type JoinKind, type JoinOptions } from './operator/hash-join.
 export { compileJsonTable, JsonTable, type JsonTableColumn, type JsonTablePart } from './operator/json-table.ts';
 export { type FoundRows, Limit } from './operator/limit.ts';
 export type { Operator } from './operator/operator.ts';
+export { OrderedMerge } from './operator/ordered-merge.ts';
 export { Pace, Paced } from './operator/pace.ts';
 export { Projection } from './operator/projection.ts';
 export { drain, forEachSequentially, pull } from './operator/pull.ts';

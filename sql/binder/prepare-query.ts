@@ -13,6 +13,7 @@ import { unnestScalars } from '../optimizer/rules/unnest-scalar.ts';
 import { checkPlanHeight } from '../plan/expansion-limit.ts';
 import type { CteDefinition, FoundRowsOf, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
+import { firstRow } from '../plan/plan-builders.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
 import type { InitialSubquery } from './bind-context.ts';
 import { BindContext, type BinderSteps, type PlanEnvironment } from './bind-context.ts';
@@ -107,8 +108,10 @@ export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<
   const place = pushes ? pushDown(context) : keepPlan;
   const choose = (optimized: LogicalPlan): PhysicalPlan => place(buildPhysical(optimized, build));
   const initial: PhysicalInitialSubquery[] = [];
-  for (const { plan, ...subquery } of [...context.initialSubqueries])
-    initial.push({ ...subquery, plan: yield* optimizeAndChoose(plan, context, choose) });
+  for (const { plan, ...subquery } of [...context.initialSubqueries]) {
+    const needed = subquery.mode === 'exists' ? firstRow(plan) : plan;
+    initial.push({ ...subquery, plan: yield* optimizeAndChoose(needed, context, choose) });
+  }
   return { plan: yield* optimizeAndChoose(logical, context, choose), initial, slotCount: context.slotCount };
 }
 

@@ -15,6 +15,8 @@ import type { CompiledScan } from './scan-operator.ts';
 import { batchOf, gather } from './table-access.ts';
 
 const FIRST_BATCH = 128;
+/** The rows to read initially per wanted row, if conditions filter out an unknown share. */
+export const READ_PER_WANTED = 8;
 const MAX_BATCH = 1024;
 /**
  * The first page size for a range, and its growth factor. Most ranges are tiny, and large pages make the store read
@@ -56,7 +58,10 @@ export class RangesOperator implements Operator {
     this.#scan = scan;
     this.#context = context;
     this.output = scan.output;
-    this.#batchSize = Math.max(1, Math.min(FIRST_BATCH, scan.plan.conditions.length === 0 ? wanted : FIRST_BATCH));
+    this.#batchSize = Math.max(
+      1,
+      Math.min(FIRST_BATCH, scan.plan.conditions.length === 0 ? wanted : wanted * READ_PER_WANTED),
+    );
   }
 
   open(): void {

@@ -41,13 +41,12 @@ import { compileIndexMerge } from './index-merge-operator.ts';
 import { KeyListScanner } from './key-list-scanner.ts';
 import { compileScanRanges } from './key-ranges.ts';
 import { type PackedReader, packedReader } from './packed-reader.ts';
-import { hasManyRanges, RangesOperator } from './ranges-operator.ts';
+import { compilePartitionMerge } from './partition-merge.ts';
+import { hasManyRanges, RangesOperator, READ_PER_WANTED } from './ranges-operator.ts';
 import { lockRows } from './row-locker.ts';
 import { batchOf, gather } from './table-access.ts';
 
 const FIRST_BATCH = 128;
-/** The rows to read initially per wanted row, if conditions filter out an unknown share. */
-const READ_PER_WANTED = 8;
 const MAX_BATCH = 1024;
 
 /** The state that all executions of one scan share. */
@@ -77,6 +76,8 @@ export function compileScan(
   boundedColumn?: number,
 ): (context: ExecutionContext, bound?: RowBound) => Operator {
   if (findsRecords(plan)) return compileIndexMerge(plan, (records) => compileScan(records, goal));
+  if (typeof plan.partitionOrder === 'object')
+    return compilePartitionMerge(plan, plan.partitionOrder, (partition) => compileScan(partition, goal));
   const lookup = plan.index !== undefined && !plan.covering;
   const firstSlow = plan.conditions.findIndex(mayTakeLong);
   const quick = firstSlow < 0 ? plan.conditions : plan.conditions.slice(0, firstSlow);
@@ -98,7 +99,7 @@ export function compileScan(
   };
   const isScattered = hasManyRanges(plan);
   return (context, bound) => {
-    const wanted = goal === undefined ? Number.POSITIVE_INFINITY : goal(context);
+    const wanted = goal?.(context) ?? plan.expectedRows ?? Number.POSITIVE_INFINITY;
     if (!isScattered) return new ScanOperator(compiled, context, wanted, bound);
     const rows = new RangesOperator(compiled, context, wanted);
     const { evaluation } = context;

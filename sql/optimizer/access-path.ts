@@ -54,7 +54,7 @@ export interface AccessPath {
   readonly cost: number;
 }
 
-/** Returns the scan direction in which the path delivers `order`, or undefined if it cannot. */
+/** Returns the scan direction in which the path delivers `order` within each partition, or undefined if it cannot. */
 export function providesOrder(
   source: DataSource,
   path: AccessPath,
@@ -63,8 +63,6 @@ export function providesOrder(
   if (readsColumns(source)) return undefined;
   if (path.isPoint) return 'forward';
   if (path.search !== undefined || findsRecords(path)) return undefined;
-  // Rows are ordered only within each partition.
-  if (source.table.partitioning !== undefined) return undefined;
   const { parts, isUnique } = entryOrder(source.table, path.index);
   // Rows arrive in the order of the whole key. Parts that are fixed to one value can be skipped.
   const fixed = new Set(path.ranges.points.flatMap(({ values }, i) => (values.length === 1 ? [parts[i]?.offset] : [])));
@@ -140,7 +138,7 @@ function hasOwnHandle(table: TableInfo): boolean {
   return table.pkIsHandle || table.isCommonHandle;
 }
 
-function offsetOf(source: DataSource, uid: number): number | undefined {
+export function offsetOf(source: DataSource, uid: number): number | undefined {
   const at = source.columns.findIndex((column) => column.uid === uid);
   return at < 0 ? undefined : source.offsets[at];
 }

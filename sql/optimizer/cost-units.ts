@@ -33,6 +33,8 @@ export const JOINED_ROW = 0.5;
 export const COMPARED_PAIR = 0.2;
 /** Copying one row into the buffer of a blocking operator and out again. */
 export const BUFFERED_ROW = 14;
+/** Running an index lookup for one left row of a nested-loop join, without the cost of what it reads. */
+export const APPLIED_ROW = 12;
 /** Starting one execution of a correlated subquery, without the cost of what it reads. */
 export const RUN_COST = 40;
 /** One comparison of a sort. */

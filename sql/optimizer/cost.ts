@@ -1,12 +1,18 @@
 /** Estimates the cost of reading all rows of a logical plan, in the units of `cost-units.ts`. */
 
-import { childrenOf, type LogicalPlan } from '../plan/logical-plan.ts';
+import { childrenOf, type Join, type LogicalPlan } from '../plan/logical-plan.ts';
+import { bothWays, select } from '../plan/plan-builders.ts';
+import { hasSideEffects, nodesOf } from '../plan/plan-walk.ts';
+import { readsAnyColumns } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
+import { APPLIED_ROW, hashJoinCost, JOINED_ROW, RUN_COST } from './cost-units.ts';
 import { choosePath } from './path-choice.ts';
+import { findLookup } from './physical-index-join.ts';
+import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
 const known = new WeakMap<LogicalPlan, number>();
 
-/** Returns the cost of reading all rows of a plan. */
+/** Returns the cost of reading all rows of a plan with the cheapest access paths and join methods. */
 export function readCost(plan: LogicalPlan): number {
   let cost = known.get(plan);
   if (cost === undefined) {
@@ -17,6 +23,59 @@ export function readCost(plan: LogicalPlan): number {
 }
 
 function costOf(plan: LogicalPlan): number {
-  if (plan.kind === 'data-source') return choosePath(plan).cost;
-  return childrenOf(plan).reduce((sum, child) => sum + readCost(child), estimateRows(plan));
+  switch (plan.kind) {
+    case 'data-source':
+      return choosePath(plan).cost;
+    case 'selection':
+    case 'projection':
+      return readCost(plan.child);
+    case 'join':
+      return Math.min(...bothWays(plan).map(joinCost)) + estimateRows(plan) * JOINED_ROW;
+    default:
+      return childrenOf(plan).reduce((sum, child) => sum + readCost(child), estimateRows(plan));
+  }
+}
+
+/** A right side that is looked up is not scanned. */
+function joinCost(plan: Join): number {
+  const asking = estimateRows(plan.left);
+  const hashed = readCost(plan.right) + hashJoinCost(estimateRows(plan.right), asking);
+  return readCost(plan.left) + Math.min(hashed, asking * lookupCost(plan, asking));
+}
+
+/** Returns the cost of finding the matches of one of `asking` left rows by index, or infinity if no index helps. */
+export function lookupCost(plan: Join, asking: number): number {
+  return findLookup(plan)?.costPerRow ?? probeCost(plan, asking) ?? Number.POSITIVE_INFINITY;
+}
+
+/** A right side that costs no more than this may be read again for each left row. */
+const MAX_RESCAN_COST = 100;
+
+/** Returns the cost of running the right side for one left row, or undefined if that would read too much of it. */
+export function rowByRowCost(plan: Join, asking: number): number | undefined {
+  const cost = lookupCost(plan, asking);
+  if (Number.isFinite(cost)) return APPLIED_ROW + cost;
+  const isSmall = readCost(plan.right) <= MAX_RESCAN_COST && !hasSideEffects(plan.right);
+  return isSmall ? RUN_COST + readCost(plan.right) : undefined;
+}
+
+/** Planning a probe tries both sides of each join, so its work doubles with each table. This is the work for none. */
+const PLANNING_COST = 100;
+const MAX_PROBED_TABLES = 8;
+/** A probe must cost at most this fraction of the whole, so that more left rows than expected do limited harm. */
+const MAX_PROBED_SHARE = 0.1;
+
+/**
+ * Returns the cost of a probe, which runs the right side with the join conditions pushed into it for one left row. The
+ * right side may be any plan, such as a view with joins. Returns undefined unless indexes narrow it down.
+ */
+export function probeCost({ type, right, conditions }: Join, asking: number): number | undefined {
+  if (type === 'null-aware-anti' || conditions.length === 0 || right.kind === 'data-source') return undefined;
+  const whole = readCost(right);
+  if (whole < Math.max(PLANNING_COST, asking * RUN_COST)) return undefined;
+  const tables = [...nodesOf(right)].filter(({ kind }) => kind === 'data-source').length;
+  if (tables > MAX_PROBED_TABLES || whole < PLANNING_COST * 2 ** tables) return undefined;
+  if (hasSideEffects(right) || readsAnyColumns(right)) return undefined;
+  const cost = RUN_COST * tables + readCost(pushDownPredicates(select(right, conditions)));
+  return cost <= whole * MAX_PROBED_SHARE ? cost : undefined;
 }

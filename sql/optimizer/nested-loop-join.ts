@@ -6,15 +6,13 @@
 import { type Expression, fieldTypes } from '../../engine/index.ts';
 import type { Join } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
-import { select } from '../plan/plan-builders.ts';
+import { firstRow, select } from '../plan/plan-builders.ts';
 import { estimateRows } from './cardinality.ts';
+import { APPLIED_ROW } from './cost-units.ts';
 import { choosePath } from './path-choice.ts';
 import { type BuildStep, joinRowByRow, lookupSource } from './physical-index-join.ts';
 import { type BuildContext, buildInner } from './physical-inner.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
-
-/** The cost of running the right side for one left row, excluding the rows that it reads. */
-export const APPLIED_ROW = 12;
 
 /** Returns the total cost of finding each left row's matches by index merge, as in `ON b.x = a.id OR b.y = a.id`. */
 export function mergedLookupCost(plan: Join): number | undefined {
@@ -40,7 +38,7 @@ export function buildNestedLoopJoin(
     columns: [...columns, { uid: -1, type, name: '' }],
     estimatedRows,
     left,
-    ...buildInner(pushDownPredicates(select(plan.right, plan.conditions)), left, context, build),
+    ...buildInner(firstRow(pushDownPredicates(select(plan.right, plan.conditions))), left, context, build),
   };
   const mark: Expression = { kind: 'column', index: columns.length, type, name: '' };
   const conditions: Expression[] = [plan.type === 'semi' ? mark : { kind: 'call', name: 'not', args: [mark], type }];

@@ -4,8 +4,9 @@ import { type Expression, partitionLeaves, sqlErrors, type TableInfo } from '../
 import type { Identifier } from '../../parser/index.ts';
 import { type Chooser, partitionFunction } from '../partition/partition-function.ts';
 import { mapCondition } from '../plan/key-ranges.ts';
-import type { DataSource } from '../plan/logical-plan.ts';
+import type { DataSource, SortItem } from '../plan/logical-plan.ts';
 import type { KeyCondition, PartitionAccess } from '../plan/physical-plan.ts';
+import { type AccessPath, offsetOf, providesOrder } from './access-path.ts';
 import { keyFacts } from './column-conditions.ts';
 import { conditionOver } from './index-conditions.ts';
 
@@ -50,4 +51,24 @@ export function partitionAccess(
     return condition && mapCondition(condition, map);
   };
   return { named: source.partitions, condition: over(partitions), subcondition: over(subpartitions) };
+}
+
+/**
+ * Returns how a scan that is ordered within each partition delivers `order` as a whole. RANGE partitions on the first
+ * column of the order are read one after the other, provided that the key ascends as they do.
+ */
+export function partitionOrder(
+  source: DataSource,
+  path: AccessPath,
+  order: readonly SortItem[],
+): 'sequence' | 'merge' | undefined {
+  const [first] = order;
+  if (source.table.partitioning === undefined || path.isPoint || first === undefined) return undefined;
+  const { partitions, subpartitions } = partitionFunction(source.table);
+  const { rule, offsets, expression } = partitions;
+  const isByColumn = rule.method === 'range' && offsets.length === 1 && (expression?.kind ?? 'column') === 'column';
+  if (!isByColumn || subpartitions !== undefined || first.expression.kind !== 'column') return 'merge';
+  const offset = offsetOf(source, first.expression.index);
+  const isAscending = first.descending === (providesOrder(source, path, order) === 'reverse');
+  return offset === offsets[0] && isAscending ? 'sequence' : 'merge';
 }

@@ -4,10 +4,14 @@
  * statement that locks what it scans, and an index that both narrows the rows and orders them for a LIMIT.
  */
 
+import type { Expression } from '../../engine/index.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type { DataSource, SortItem } from '../plan/logical-plan.ts';
 import { findsRecords } from '../plan/physical-plan.ts';
-import { type AccessPath, accessPaths, providesOrder } from './access-path.ts';
+import { type AccessPath, accessPaths, keyParts, providesOrder, readsColumns } from './access-path.ts';
+import { estimateRows } from './cardinality.ts';
+import { HASHED_ROW } from './cost-units.ts';
+import { partitionOrder } from './partition-access.ts';
 
 /** A longer list of keys competes with the other paths by cost. */
 const MAX_PREFERRED_KEYS = 4096;
@@ -29,7 +33,12 @@ export function chooseOrderedPath(
   isLimited: boolean,
 ): AccessPath | undefined {
   const candidates = isLimited && !prefersAnyRange(source) ? withKeyLists(accessPaths(source)) : preferredPaths(source);
-  const ordered = candidates.filter((path) => providesOrder(source, path, order) !== undefined);
+  // A merge holds a batch of each partition, which pays only if it stops early.
+  const ordered = candidates.filter(
+    (path) =>
+      providesOrder(source, path, order) !== undefined &&
+      (isLimited || partitionOrder(source, path, order) !== 'merge'),
+  );
   // In the same order, a range reaches the last wanted row no later than a full scan does.
   return cheapest(isLimited ? preferring(ordered, isNarrowed) : ordered);
 }
@@ -39,12 +48,12 @@ export function isNarrowed(path: AccessPath): boolean {
   return isRestricted(path.ranges) || findsRecords(path) || path.search !== undefined;
 }
 
-export function cheapest(paths: readonly AccessPath[]): AccessPath | undefined {
+function cheapest(paths: readonly AccessPath[]): AccessPath | undefined {
   return paths.length === 0 ? undefined : paths.reduce((best, next) => (next.cost < best.cost ? next : best));
 }
 
 /** Returns the paths that may be chosen for reading all rows that match. */
-export function preferredPaths(source: DataSource): readonly AccessPath[] {
+function preferredPaths(source: DataSource): readonly AccessPath[] {
   const paths = withKeyLists(accessPaths(source));
   if (source.lock === undefined) return paths;
   const avoidsScan = source.figures.rows <= SMALL_TABLE_ROWS || paths.some(({ ranges }) => ranges.points.length > 0);
@@ -63,4 +72,32 @@ function withKeyLists(paths: readonly AccessPath[]): readonly AccessPath[] {
 /** Returns the paths that pass the test, or all of them if none does. */
 function preferring(paths: readonly AccessPath[], test: (path: AccessPath) => boolean): readonly AccessPath[] {
   return paths.some(test) ? paths.filter(test) : paths;
+}
+
+/** Returns a path that delivers rows group by group, if that is cheaper than hash aggregation. */
+export function groupedPath(source: DataSource, groupBy: readonly Expression[]): AccessPath | undefined {
+  const offsets = groupBy.map((expression) => {
+    const at = expression.kind === 'column' ? source.columns.findIndex(({ uid }) => uid === expression.index) : -1;
+    return source.offsets[at];
+  });
+  if (groupBy.length === 0 || offsets.includes(undefined)) return undefined;
+  const paths = preferredPaths(source).filter((path) => comesInGroups(source, path, new Set(offsets as number[])));
+  const best = cheapest(paths);
+  return best !== undefined && best.cost <= choosePath(source).cost + estimateRows(source) * HASHED_ROW
+    ? best
+    : undefined;
+}
+
+function comesInGroups(source: DataSource, path: AccessPath, groups: Set<number>): boolean {
+  const { index, ranges, isPoint } = path;
+  if (isPoint || findsRecords(path) || readsColumns(source) || source.table.partitioning !== undefined) return false;
+  const parts = keyParts(source.table, index);
+  const fixed = new Set(ranges.points.flatMap(({ values }, i) => (values.length === 1 ? [parts[i]?.offset] : [])));
+  for (const offset of fixed) if (offset !== undefined) groups.delete(offset);
+  for (const { offset, prefix } of parts) {
+    if (groups.size === 0) return true;
+    if (fixed.has(offset)) continue;
+    if (prefix || !groups.delete(offset)) return false;
+  }
+  return groups.size === 0;
 }

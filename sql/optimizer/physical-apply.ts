@@ -5,24 +5,29 @@
 
 import { assert } from '../../base/index.ts';
 import type { Expression } from '../../engine/index.ts';
-import { conjuncts } from '../plan/expressions.ts';
+import { conjuncts, uidsOf } from '../plan/expressions.ts';
 import type { Apply, ApplyMode, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalApply, PhysicalApplyMode, PhysicalPlan } from '../plan/physical-plan.ts';
-import { join, select } from '../plan/plan-builders.ts';
+import { firstRow, join } from '../plan/plan-builders.ts';
+import { freeUids, hasSideEffects } from '../plan/plan-walk.ts';
 import { estimateRows } from './cardinality.ts';
 import { equiKeys } from './equi-keys.ts';
 import type { BuildStep } from './physical-index-join.ts';
 import { type BuildContext, buildInner } from './physical-inner.ts';
-import { decidingRows, extremeRows } from './quantified-subquery.ts';
+import { decidingRow, extremeRows } from './quantified-subquery.ts';
 import { Resolver } from './resolve.ts';
-import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
-export function buildApply(plan: Apply, context: BuildContext, build: BuildStep): PhysicalApply {
-  const left = build(plan.left, context);
+/** `asking` is the number of left rows that are expected to reach the operator. */
+export function buildApply(
+  plan: Apply,
+  left: PhysicalPlan,
+  context: BuildContext,
+  build: BuildStep,
+  asking = estimateRows(plan.left),
+): PhysicalApply {
   const { mode } = plan;
   if (mode.kind === 'in-place') return buildInPlace(plan, left, context, build);
-  const right = mode.kind === 'quantified' ? narrowed(plan, mode.comparison) : plan.right;
-  const inner = buildInner(right, left, context, build);
+  const inner = buildInner(narrowed(plan, asking), left, context, build);
   const keys = mode.kind === 'quantified' && !inner.isRepeated ? keysOf(plan, mode.comparison) : undefined;
   return {
     kind: 'apply',
@@ -39,7 +44,7 @@ export function buildApply(plan: Apply, context: BuildContext, build: BuildStep)
 }
 
 /** Builds an Apply of the mode 'in-place' over its input `left`. It preserves the order of that input. */
-export function buildInPlace(plan: Apply, left: PhysicalPlan, context: BuildContext, build: BuildStep): PhysicalApply {
+function buildInPlace(plan: Apply, left: PhysicalPlan, context: BuildContext, build: BuildStep): PhysicalApply {
   const { mode } = plan;
   assert(mode.kind === 'in-place', 'the subquery is evaluated in place');
   const { isSequential, isRepeated } = mode;
@@ -57,10 +62,18 @@ export function buildInPlace(plan: Apply, left: PhysicalPlan, context: BuildCont
   };
 }
 
-function narrowed({ left, right }: Apply, comparison: Expression): LogicalPlan {
-  const deciding = decidingRows(left, right, comparison);
-  if (deciding !== undefined) return pushDownPredicates(select(right, [deciding]));
-  return extremeRows(left, right, comparison, true) ?? right;
+/** Returns whether the operator preserves the order of its left input. One that hashes the subquery may spill. */
+export function keepsOrder(plan: Apply, asking: number): boolean {
+  if (plan.mode.kind !== 'quantified') return true;
+  const left = uidsOf(plan.left.columns);
+  return [...freeUids(narrowed(plan, asking))].some((uid) => left.has(uid));
+}
+
+/** Returns the rows of the subquery that can decide the result. */
+function narrowed({ left, right, mode }: Apply, asking: number): LogicalPlan {
+  if (mode.kind === 'exists') return hasSideEffects(right) ? right : firstRow(right);
+  if (mode.kind !== 'quantified') return right;
+  return decidingRow(left, right, mode.comparison, asking) ?? extremeRows(left, right, mode.comparison, true) ?? right;
 }
 
 function keysOf({ left, right }: Apply, comparison: Expression): PhysicalApply['keys'] {

@@ -36,6 +36,13 @@ export function outputColumns(plan: Join, left: PhysicalPlan, right: PhysicalPla
 
 /** Returns the cheapest index lookup of the right side by left columns, or undefined if there is none. */
 export function findLookup(plan: Join): KeyLookup | undefined {
+  if (!knownLookups.has(plan)) knownLookups.set(plan, cheapestLookup(plan));
+  return knownLookups.get(plan);
+}
+
+const knownLookups = new WeakMap<Join, KeyLookup | undefined>();
+
+function cheapestLookup(plan: Join): KeyLookup | undefined {
   const source = sourceOf(plan.right);
   const asked = lookupSource(plan);
   if (source === undefined || asked === undefined) return undefined;

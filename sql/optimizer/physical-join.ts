@@ -4,16 +4,17 @@
  * side.
  */
 
-import type { Join, LogicalPlan } from '../plan/logical-plan.ts';
+import type { Join } from '../plan/logical-plan.ts';
 import type { PhysicalHashJoin, PhysicalPlan } from '../plan/physical-plan.ts';
+import { bothWays } from '../plan/plan-builders.ts';
 import { estimateRows } from './cardinality.ts';
-import { readCost } from './cost.ts';
-import { COMPARED_PAIR, HASHED_ROW } from './cost-units.ts';
+import { probeCost, readCost } from './cost.ts';
+import { APPLIED_ROW, COMPARED_PAIR, HASHED_ROW } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
-import { APPLIED_ROW, buildNestedLoopJoin, mergedLookupCost } from './nested-loop-join.ts';
+import { buildNestedLoopJoin, mergedLookupCost } from './nested-loop-join.ts';
 import { type BuildStep, buildIndexJoin, buildLockedLookup, findLookup, outputColumns } from './physical-index-join.ts';
 import type { BuildContext } from './physical-inner.ts';
-import { decidingRows, extremeRows } from './quantified-subquery.ts';
+import { asAntiJoin, extremeRows } from './quantified-subquery.ts';
 import { Resolver } from './resolve.ts';
 
 interface Candidate {
@@ -26,7 +27,7 @@ export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): 
   if (locked !== undefined) return locked;
   const narrowed = buildNarrowed(plan, context, build);
   if (narrowed !== undefined) return narrowed;
-  const joins = [plan, ...(plan.type === 'inner' && !plan.straight ? [turned(plan)] : [])];
+  const joins = bothWays(plan);
   const candidates = joins.map(
     (join): Candidate => ({ cost: plainCost(join), build: () => buildPlainJoin(join, context, build) }),
   );
@@ -38,6 +39,8 @@ export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): 
     const merged = mergedLookupCost(join);
     if (merged !== undefined) candidates.push(applied(merged));
     const lookup = findLookup(join);
+    const probe = lookup === undefined ? probeCost(join, estimateRows(join.left)) : undefined;
+    if (probe !== undefined) candidates.push(applied(estimateRows(join.left) * probe));
     if (lookup === undefined) continue;
     // Without an equality, a batched lookup would compare each left row with every row that the batch found.
     if (equiKeys(join).left.length === 0) candidates.push(applied(lookup.cost + estimateRows(join.left) * APPLIED_ROW));
@@ -58,29 +61,8 @@ function buildNarrowed(plan: Join, context: BuildContext, build: BuildStep): Phy
     const right = others.length === 0 ? extremeRows(plan.left, plan.right, comparison, false) : undefined;
     return right && buildPlainJoin({ ...plan, right }, context, build);
   }
-  const deciding = decidingRows(plan.left, plan.right, comparison);
-  const anti = deciding && ({ ...plan, type: 'anti', conditions: [deciding, ...others] } as const);
+  const anti = asAntiJoin(plan, estimateRows(plan.left));
   return anti && buildNestedLoopJoin(anti, build(plan.left, context), context, build);
-}
-
-/** The same join with its sides exchanged; the columns stay in the plan's order. */
-export function turned(plan: Join): Join {
-  const columns = [...plan.right.columns, ...plan.left.columns];
-  return { ...plan, left: plan.right, right: plan.left, columns };
-}
-
-/** Returns the total cost with the cheapest join methods. A side that is looked up by index is not scanned. */
-export function joinCost(plan: LogicalPlan): number {
-  if (plan.kind === 'selection' || plan.kind === 'projection') return joinCost(plan.child);
-  if (plan.kind !== 'join') return readCost(plan);
-  const [left, right] = [joinCost(plan.left), joinCost(plan.right)];
-  const rows = [estimateRows(plan.left), estimateRows(plan.right)] as const;
-  const asked = (join: Join): number => findLookup(join)?.cost ?? Number.POSITIVE_INFINITY;
-  return Math.min(
-    left + right + Math.min(...rows) * HASHED_ROW + Math.max(...rows),
-    left + asked(plan),
-    plan.type === 'inner' ? right + asked(turned(plan)) : Number.POSITIVE_INFINITY,
-  );
 }
 
 function plainCost(plan: Join): number {

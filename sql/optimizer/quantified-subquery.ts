@@ -1,36 +1,55 @@
 /** Narrows an IN, ANY or ALL subquery to the rows that can decide the result, to avoid comparing every pair. */
 
-import { type Expression, fieldTypes } from '../../engine/index.ts';
-import { touches, uidsOf } from '../plan/expressions.ts';
-import type { LogicalPlan } from '../plan/logical-plan.ts';
-import { join, limit, select, sort } from '../plan/plan-builders.ts';
+import type { Expression } from '../../engine/index.ts';
+import { isNotNull, isNull, isVolatile, touches, uidsOf } from '../plan/expressions.ts';
+import type { Join, LogicalPlan } from '../plan/logical-plan.ts';
+import { firstRow, fixedSelect, join, select, sort, unionAll } from '../plan/plan-builders.ts';
 import { freeUids, hasSideEffects } from '../plan/plan-walk.ts';
 import { estimateRows } from './cardinality.ts';
-import { readCost } from './cost.ts';
-import { APPLIED_ROW } from './nested-loop-join.ts';
-import { findLookup } from './physical-index-join.ts';
+import { lookupCost, readCost } from './cost.ts';
+import { RUN_COST } from './cost-units.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
-const ONE: Expression = { kind: 'constant', value: 1, type: fieldTypes.bigint() };
-
-function isNull(value: Expression): Expression {
-  return { kind: 'call', name: 'is null', args: [value], type: fieldTypes.boolean() };
+/**
+ * For `value IN (subquery)`, returns a correlated plan for the one row that decides between TRUE, NULL and FALSE: a
+ * match, or else a NULL, or else any row if the value is NULL. Returns undefined unless running it for `asking` left
+ * rows is cheaper than reading the whole subquery.
+ */
+export function decidingRow(
+  left: LogicalPlan,
+  right: LogicalPlan,
+  comparison: Expression,
+  asking: number,
+): LogicalPlan | undefined {
+  const [value, column] = comparison.kind === 'call' && comparison.name === '=' ? comparison.args : [];
+  if (value === undefined || column?.kind !== 'column' || isVolatile(value) || hasSideEffects(right)) return undefined;
+  if (touches(value, uidsOf(right.columns))) return undefined;
+  const where = (condition: Expression): LogicalPlan => pushDownPredicates(select(right, [condition]));
+  let cost = RUN_COST + lookupCost(join('semi', left, right, [comparison]), asking);
+  if (!(asking * cost < readCost(right))) return undefined;
+  const branches: LogicalPlan[] = [firstRow(where(comparison))];
+  if (mayBeNull(column, right)) {
+    const nulls = where(isNull(column));
+    cost += RUN_COST + readCost(nulls) / Math.max(1, estimateRows(nulls));
+    branches.push(firstRow(nulls));
+  }
+  if (mayBeNull(value, left)) branches.push(fixedSelect(firstRow(right), [isNull(value)]));
+  if (asking * cost >= readCost(right)) return undefined;
+  const compared = right.columns.filter(({ uid }) => uid === column.index);
+  return branches.length === 1 ? branches[0] : firstRow(unionAll(branches, compared));
 }
 
-/**
- * For a `value IN (subquery)` that must distinguish FALSE from NULL, returns a filter for the matching and NULL rows.
- * Returns undefined unless index lookups with it are cheaper than reading the whole subquery.
- */
-export function decidingRows(left: LogicalPlan, right: LogicalPlan, comparison: Expression): Expression | undefined {
-  const [value, column] = comparison.kind === 'call' && comparison.name === '=' ? comparison.args : [];
-  if (value?.kind !== 'column' || value.type.nullable || column === undefined || hasSideEffects(right))
-    return undefined;
-  if (left.columns.find(({ uid }) => uid === value.index)?.type.nullable !== false) return undefined;
-  const { type } = comparison;
-  const condition: Expression = { kind: 'call', name: 'or', args: [comparison, isNull(column)], type };
-  const lookup = findLookup(join('semi', left, right, [condition]));
-  if (lookup === undefined || lookup.source.lock !== undefined) return undefined;
-  return lookup.cost + estimateRows(left) * APPLIED_ROW < readCost(right) ? condition : undefined;
+/** The type of an expression may be older than an outer join that made its column nullable. */
+function mayBeNull(value: Expression, input: LogicalPlan): boolean {
+  if (value.kind !== 'column' || value.type.nullable) return true;
+  return input.columns.find(({ uid }) => uid === value.index)?.type.nullable !== false;
+}
+
+/** Converts NOT IN to an anti join with a correlated right side, if `decidingRow` finds that worthwhile. */
+export function asAntiJoin({ left, right, conditions }: Join, asking: number): Join | undefined {
+  const [comparison, ...others] = conditions;
+  const deciding = comparison && others.length === 0 ? decidingRow(left, right, comparison, asking) : undefined;
+  return deciding && join('anti', left, deciding, []);
 }
 
 /** For each operator, whether the largest right-hand value is the one most likely to satisfy it. */
@@ -59,10 +78,8 @@ export function extremeRows(
   if (estimateRows(left) * estimateRows(right) < MANY_PAIRS || hasSideEffects(right)) return undefined;
   if ([...freeUids(right)].some((uid) => asking.has(uid))) return undefined;
   const where = (condition: Expression): LogicalPlan => pushDownPredicates(select(right, [condition]));
-  const known = where({ kind: 'call', name: 'not', args: [isNull(column)], type: fieldTypes.boolean() });
+  const known = where(isNotNull(column));
   const descending = wantsGreatest === (side === 1);
-  const extreme = limit(sort(known, [{ expression: column, descending }]), ONE, undefined);
-  if (!countsNull) return extreme;
-  const children = [extreme, limit(where(isNull(column)), ONE, undefined)];
-  return { kind: 'set-operation', operator: 'union', all: true, children, columns: right.columns };
+  const extreme = firstRow(sort(known, [{ expression: column, descending }]));
+  return countsNull ? unionAll([extreme, firstRow(where(isNull(column)))], right.columns) : extreme;
 }

@@ -36,6 +36,13 @@ export function determinedKeys(plan: LogicalPlan, groupBy: readonly Expression[]
   return determined.sort((a, b) => a - b);
 }
 
+/** Returns a function that finds the columns with one value among rows that agree on the given expressions. */
+export function dependentColumns(plan: LogicalPlan): (expressions: readonly Expression[]) => ReadonlySet<number> {
+  const dependencies: Dependency[] = [];
+  collectKeys(plan, dependencies);
+  return (expressions) => closure(dependencies, expressions);
+}
+
 function weightOf({ type }: Expression): number {
   return type.class === 'string' ? type.length : 0;
 }
@@ -43,7 +50,12 @@ function weightOf({ type }: Expression): number {
 /** Collects only the dependencies that also hold for the NULL-extended rows of outer joins. */
 function collectKeys(plan: LogicalPlan, into: Dependency[]): void {
   if (plan.kind === 'data-source') into.push(...keyDependencies(plan));
-  if (plan.kind === 'join' && plan.type === 'inner') for (const condition of plan.conditions) equality(condition, into);
+  if (plan.kind === 'join' && plan.type === 'inner') {
+    const equalities: Dependency[] = [];
+    for (const condition of plan.conditions) equality(condition, equalities);
+    // A column that equals a constant may also be NULL above an outer join.
+    into.push(...equalities.filter(({ determinants }) => determinants.length > 0));
+  }
   if (plan.kind === 'projection') {
     plan.expressions.forEach((expression, i) => {
       const output = plan.columns[i];

@@ -168,6 +168,13 @@ export interface PhysicalScan extends PhysicalBase, TableAccess {
   readonly array?: ArraySearch | undefined;
   /** For an index merge, the accesses whose rows are united. */
   readonly merged?: readonly KeyAccess[] | undefined;
+  /** The number of rows that a LIMIT is expected to take through the operators in between. It sizes the first batch. */
+  readonly expectedRows?: number | undefined;
+  /**
+   * Set if the rows of several partitions must be in one order. 'sequence' reads one partition after the other. With
+   * sort items, which are output columns, all partitions are read at once and merged.
+   */
+  readonly partitionOrder?: 'sequence' | readonly SortItem[] | undefined;
   /** Read from the columnar replica, in any order, if it is available. Otherwise the row store is used. */
   readonly isColumnar?: boolean | undefined;
 }

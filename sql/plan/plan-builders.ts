@@ -1,6 +1,6 @@
 /** Constructors of logical plan nodes that compute `columns` consistently. */
 
-import { type Expression, roundedToDeclaredScale } from '../../engine/index.ts';
+import { type Expression, fieldTypes, roundedToDeclaredScale } from '../../engine/index.ts';
 import type {
   Apply,
   ApplyMode,
@@ -93,6 +93,37 @@ export function sort(child: LogicalPlan, items: readonly SortItem[]): LogicalPla
 
 export function limit(child: LogicalPlan, count: Expression, offset: Expression | undefined): Limit {
   return { kind: 'limit', child, columns: child.columns, count, offset };
+}
+
+/** Returns the first row of a plan. */
+export function firstRow(child: LogicalPlan): Limit {
+  return limit(child, { kind: 'constant', value: 1, type: fieldTypes.bigint() }, undefined);
+}
+
+/** Concatenates plans that have the same columns. */
+export function unionAll(children: readonly LogicalPlan[], columns: readonly PlanColumn[]): LogicalPlan {
+  const [only, second] = children;
+  if (only !== undefined && second === undefined) return only;
+  const branches = children.map((child) => keep(child, columns));
+  return { kind: 'set-operation', operator: 'union', all: true, children: branches, columns };
+}
+
+/** The same join with its sides exchanged. */
+export function turned(plan: Join): Join {
+  let other = turnedJoins.get(plan);
+  if (other === undefined) {
+    other = { ...plan, left: plan.right, right: plan.left, columns: [...plan.right.columns, ...plan.left.columns] };
+    turnedJoins.set(plan, other);
+  }
+  return other;
+}
+
+/** The optimizer caches its estimates by plan node, so each join is turned only once. */
+const turnedJoins = new WeakMap<Join, Join>();
+
+/** Returns the join, and also its mirror image if the sides may be exchanged. */
+export function bothWays(plan: Join): readonly Join[] {
+  return plan.type === 'inner' && !plan.straight ? [plan, turned(plan)] : [plan];
 }
 
 /** A subquery to be applied to the block's rows before the expression that uses `column` is evaluated. */

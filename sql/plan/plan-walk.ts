@@ -137,6 +137,11 @@ export function* nodesOf(plan: LogicalPlan, ctes = new Set<CteDefinition>()): Ge
   if (plan.definition.plan !== undefined) yield* nodesOf(plan.definition.plan, ctes);
 }
 
+/** Returns whether the plan only filters and projects one table. */
+export function isPipeline(plan: LogicalPlan): boolean {
+  return plan.kind === 'selection' || plan.kind === 'projection' ? isPipeline(plan.child) : plan.kind === 'data-source';
+}
+
 /** Returns the first stored table that a plan reads. */
 export function firstSource(plan: LogicalPlan): DataSource | undefined {
   for (const node of nodesOf(plan)) if (node.kind === 'data-source') return node;

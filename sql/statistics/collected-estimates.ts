@@ -9,6 +9,7 @@ import {
   constantsOnly,
   type KeyRangeSpec,
   type PlanValues,
+  sumOfCounts,
   type TableEstimates,
   type ValueBound,
 } from './table-estimates.ts';
@@ -116,6 +117,10 @@ export class CollectedEstimates implements TableEstimates {
 
   isFalse(condition: Expression): boolean {
     return this.#known.isFalse(condition);
+  }
+
+  rowsOfLimit(values: readonly Expression[]): number | undefined {
+    return sumOfCounts(this.#known, values);
   }
 
   rowsInKey(offsets: readonly number[], { points, low, high }: KeyRangeSpec): number {

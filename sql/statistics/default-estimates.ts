@@ -6,6 +6,7 @@ import {
   constantsOnly,
   type KeyRangeSpec,
   type PlanValues,
+  sumOfCounts,
   type TableEstimates,
   type ValueBound,
 } from './table-estimates.ts';
@@ -44,6 +45,10 @@ export class DefaultEstimates implements TableEstimates {
 
   isFalse(condition: Expression): boolean {
     return this.#known.isFalse(condition);
+  }
+
+  rowsOfLimit(values: readonly Expression[]): number | undefined {
+    return sumOfCounts(this.#known, values);
   }
 
   rowsInKey(_offsets: readonly number[], { points, low, high }: KeyRangeSpec): number {

@@ -33,6 +33,8 @@ export interface TableEstimates {
 
   /** Returns true if a condition without columns is known to reject every row with the current values. */
   isFalse(condition: Expression): boolean;
+  /** Returns the sum of the count and the offset of a LIMIT, or undefined if they are known only at execution. */
+  rowsOfLimit(values: readonly Expression[]): number | undefined;
 }
 
 export interface ColumnEstimates {
@@ -82,3 +84,12 @@ export const constantsOnly: PlanValues = {
   remember: () => undefined,
   isFalse: (condition) => condition.kind === 'constant' && !condition.value,
 };
+
+/** Adds up row counts. The plan is then reused only for values with a similar sum. */
+export function sumOfCounts(known: PlanValues, values: readonly Expression[]): number | undefined {
+  const sum = (): number => values.reduce((rows, value) => rows + Number(known.valueOf(value)), 0);
+  const rows = sum();
+  if (!(rows >= 0)) return undefined;
+  known.remember(values, rows, sum);
+  return rows;
+}

@@ -5,6 +5,7 @@
  * deduplicated for this purpose if that avoids a table scan.
  */
 
+import { HASHED_ROW } from '../cost-units.ts';
 import type { Expression } from '../../../engine/index.ts';
 import { columnUids } from '../../plan/expressions.ts';
 import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
@@ -12,13 +13,16 @@ import type { Join, LogicalPlan } from '../../plan/logical-plan.ts';
 import { join, keep, select } from '../../plan/plan-builders.ts';
 import { mapChildren } from '../../plan/plan-walk.ts';
 import { estimateRows } from '../cardinality.ts';
-import { readCost } from '../cost.ts';
+import { lookupCost, readCost } from '../cost.ts';
 import { equiKeys } from '../equi-keys.ts';
 import { type JoinStep, stepCost } from '../join-cost.ts';
 import { findLookup } from '../physical-index-join.ts';
 
 /** More inputs than this are ordered greedily. */
 const MAX_COMPARED = 10;
+
+/** Avoiding the scan of a table is not worthwhile if it costs less than this share of the subquery. */
+const NOTABLE_SHARE = 0.25;
 
 export function reorderJoins(plan: LogicalPlan): LogicalPlan {
   if (!isPart(plan)) return mapChildren(plan, reorderJoins);
@@ -123,7 +127,11 @@ class Group {
       );
       const distinct: LogicalPlan = { kind: 'distinct', child, columns: child.columns };
       const lookup = findLookup(join('inner', distinct, table, conditions));
-      if (lookup !== undefined && readCost(distinct) + lookup.cost < readCost(table) / 2) return distinct;
+      if (lookup === undefined || readCost(table) < readCost(distinct) * NOTABLE_SHARE) continue;
+      // Without an index into the subquery, the semi join reads all of it too.
+      const isReadAnyway = !Number.isFinite(lookupCost(join('semi', table, subquery, conditions), 1));
+      const reading = isReadAnyway ? estimateRows(subquery) * HASHED_ROW : readCost(distinct);
+      if (reading + lookup.cost < readCost(table) / 2) return distinct;
     }
     return undefined;
   }
@@ -212,7 +220,7 @@ class Group {
   #lookup(key: string, step: JoinStep): number {
     let cost = this.#lookups.get(key);
     if (cost === undefined) {
-      cost = findLookup(joinOf(step))?.costPerRow ?? Number.POSITIVE_INFINITY;
+      cost = lookupCost(joinOf(step), 1);
       this.#lookups.set(key, cost);
     }
     return cost;

@@ -28,6 +28,8 @@ export class PlanChecker {
     await sql.query(
       "SET GLOBAL slow_query_log = ON, GLOBAL log_output = 'TABLE', SESSION cte_max_recursion_depth = 100000",
     );
+    // Without keys, ONLY_FULL_GROUP_BY finds no functional dependencies.
+    await sql.query("SET sql_mode = 'STRICT_TRANS_TABLES'");
     await sql.query('CREATE DATABASE plain');
     await sql.query('CREATE DATABASE keyed');
     await sql.query('USE keyed');

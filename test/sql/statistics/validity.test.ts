@@ -90,6 +90,7 @@ test('the planner finds a correct plan whatever the estimates are', async (t) =>
       distinct: next,
       rowsInKey: next,
       isFalse: () => false,
+      rowsOfLimit: () => undefined,
     });
     await assertAnswers(sql, runs++);
     assert.ok(asked > 0);

@@ -1,0 +1,208 @@
+/**
+ * Required order and row goals. A Sort or LIMIT asks its input for a plan that delivers rows in order and as soon as it
+ * finds them. The request passes through filters, projections, joins, subqueries, groupings and DISTINCT down to one
+ * table, which is read in index order. Joins then look up their other side row by row, because a batched join loses the
+ * order when it spills. The cost of such a plan is proportional to the share of its rows that is consumed.
+ */
+
+import type { Expression } from '../../engine/index.ts';
+import { columnOf, coveredBy, uidsOf } from '../plan/expressions.ts';
+import { dependentColumns, determinedKeys } from '../plan/functional-dependency.ts';
+import type { Aggregation, Apply, DataSource, Join, LogicalPlan, Projection, SortItem } from '../plan/logical-plan.ts';
+import type { PhysicalPlan } from '../plan/physical-plan.ts';
+import { bothWays } from '../plan/plan-builders.ts';
+import { isPipeline } from '../plan/plan-walk.ts';
+import type { AccessPath } from './access-path.ts';
+import { estimateRows } from './cardinality.ts';
+import { lookupCost, readCost, rowByRowCost } from './cost.ts';
+import { JOINED_ROW, RUN_COST, sortCost } from './cost-units.ts';
+import { buildNestedLoopJoin } from './nested-loop-join.ts';
+import { chooseOrderedPath, choosePath, isNarrowed } from './path-choice.ts';
+import { buildApply, keepsOrder } from './physical-apply.ts';
+import type { BuildStep } from './physical-index-join.ts';
+import type { BuildContext } from './physical-inner.ts';
+import { buildAggregate, buildFilter, buildProjection } from './physical-nodes.ts';
+import { buildPath } from './physical-scan.ts';
+import { asAntiJoin } from './quantified-subquery.ts';
+
+export interface OrderedPlan {
+  /** The table that provides the order, and how it is read. */
+  readonly source: DataSource;
+  readonly path: AccessPath;
+  /** The cost of producing all rows. */
+  readonly cost: number;
+  build(context: BuildContext, build: BuildStep): PhysicalPlan;
+}
+
+interface Request {
+  readonly order: readonly SortItem[];
+  /** The fraction of the rows that a LIMIT consumes, or undefined without one. */
+  readonly share: number | undefined;
+  /** The table is directly below the LIMIT, which then tells the scan how many rows it needs. */
+  readonly isDirect: boolean;
+}
+
+/** A full scan finds its first rows late if the matching rows are clustered, whereas a range has a known size. */
+const FULL_SCAN_RISK = 4;
+/** A scan that is expected to deliver more rows than this starts with batches of the usual size. */
+const MAX_EXPECTED_ROWS = 512;
+
+/**
+ * Returns a plan that delivers `order` without sorting, or undefined if there is none or it is not worthwhile. `wanted`
+ * is the number of rows that are consumed, or undefined for all. The order may be empty.
+ */
+export function chooseOrdered(
+  plan: LogicalPlan,
+  order: readonly SortItem[],
+  wanted: number | undefined,
+): OrderedPlan | undefined {
+  if (order.length === 0 && wanted === undefined) return undefined;
+  const rows = Math.max(1, estimateRows(plan));
+  const share = wanted === undefined ? undefined : Math.min(1, wanted / rows);
+  const isDirect = isPipeline(plan);
+  const ordered = inOrder(plan, { order, share, isDirect });
+  if (ordered === undefined) return undefined;
+  const { source, path, cost } = ordered;
+  // A sort reads and locks every row that matches, which leaves none for the other sessions of a queue.
+  if (wanted !== undefined && source.lock?.wait === 'skip-locked') return ordered;
+  const hasRange = isNarrowed(choosePath(source));
+  if (isDirect && !hasRange && (source.lock !== undefined || (wanted !== undefined && isNarrowed(path))))
+    return ordered;
+  const risk = order.length === 0 || (hasRange && !isNarrowed(path)) ? FULL_SCAN_RISK : 1;
+  const sorting = order.length === 0 ? 0 : sortCost(rows, wanted);
+  return cost * Math.min(1, risk * (share ?? 1)) <= readCost(plan) + sorting ? ordered : undefined;
+}
+
+function inOrder(plan: LogicalPlan, request: Request): OrderedPlan | undefined {
+  switch (plan.kind) {
+    case 'data-source':
+      return orderedScan(plan, request);
+    case 'selection':
+      return above(inOrder(plan.child, request), 0, (input, context) => buildFilter(plan, input, context));
+    case 'projection': {
+      const order = orderBelow(plan, request.order);
+      const child = order && inOrder(plan.child, { ...request, order });
+      return above(child, 0, (input, context) => buildProjection(plan, input, context));
+    }
+    case 'join':
+      return bothWays(plan)
+        .map((join) => orderedJoin(join, request))
+        .reduce((best, next) => (best === undefined || (next !== undefined && next.cost < best.cost) ? next : best));
+    case 'apply':
+      return orderedApply(plan, request);
+    case 'aggregation':
+      return orderedGroups(plan, request);
+    case 'distinct': {
+      const { child, columns } = plan;
+      const groupBy = columns.map(columnOf);
+      return orderedGroups({ kind: 'aggregation', child, columns, groupBy, aggregates: [] }, request);
+    }
+    default:
+      return undefined;
+  }
+}
+
+/** Puts an operator that keeps the order above an ordered input. */
+function above(
+  input: OrderedPlan | undefined,
+  cost: number,
+  add: (input: PhysicalPlan, context: BuildContext, build: BuildStep) => PhysicalPlan,
+): OrderedPlan | undefined {
+  return (
+    input && {
+      ...input,
+      cost: input.cost + cost,
+      build: (context, build) => add(input.build(context, build), context, build),
+    }
+  );
+}
+
+function orderedScan(source: DataSource, { order, share, isDirect }: Request): OrderedPlan | undefined {
+  const path = chooseOrderedPath(source, order, share !== undefined);
+  if (path === undefined) return undefined;
+  const isShort = share !== undefined && !isDirect && share * path.estimatedRows <= MAX_EXPECTED_ROWS;
+  const expectedRows = isShort ? Math.max(1, Math.ceil(share * estimateRows(source))) : undefined;
+  return {
+    source,
+    path,
+    cost: path.cost,
+    build: (context) => buildPath(source, path, context, { order, expectedRows }),
+  };
+}
+
+/** Returns the order in terms of the projection's input, or undefined if it has a computed column. */
+function orderBelow({ columns, expressions }: Projection, order: readonly SortItem[]): SortItem[] | undefined {
+  const items: SortItem[] = [];
+  for (const { expression: key, descending } of order) {
+    const expression = expressions[columns.findIndex(({ uid }) => key.kind === 'column' && uid === key.index)];
+    if (expression?.kind !== 'column') return undefined;
+    items.push({ expression, descending });
+  }
+  return items;
+}
+
+/** Removes the items that cannot affect the order, because the items before them determine their value. */
+function reducedOrder(plan: LogicalPlan, order: readonly SortItem[]): readonly SortItem[] {
+  if (order.length < 2) return order;
+  const determinedBy = dependentColumns(plan);
+  const items: SortItem[] = [];
+  for (const item of order) {
+    const known = determinedBy(items.map(({ expression }) => expression));
+    if (item.expression.kind !== 'column' || !known.has(item.expression.index)) items.push(item);
+  }
+  return items;
+}
+
+/** Returns the ordered plan of the left input, if that input has all columns of the order. */
+function orderedLeft(plan: Join | Apply, request: Request): OrderedPlan | undefined {
+  const left = uidsOf(plan.left.columns);
+  const isLeft = ({ expression }: SortItem): boolean => coveredBy(expression, left);
+  const order = request.order.every(isLeft) ? request.order : reducedOrder(plan, request.order);
+  return order.every(isLeft) ? inOrder(plan.left, { ...request, order }) : undefined;
+}
+
+function orderedJoin(plan: Join, request: Request): OrderedPlan | undefined {
+  const left = request.share === undefined ? undefined : orderedLeft(plan, request);
+  if (left === undefined) return undefined;
+  const rows = estimateRows(plan.left);
+  const asking = rows * (request.share ?? 1);
+  const join = plan.type === 'null-aware-anti' ? asAntiJoin(plan, asking) : plan;
+  const perRow = join === plan ? rowByRowCost(plan, asking) : RUN_COST + lookupCost({ ...plan, type: 'anti' }, asking);
+  if (join === undefined || perRow === undefined) return undefined;
+  const cost = rows * perRow + estimateRows(plan) * JOINED_ROW;
+  return above(left, cost, (input, context, build) => buildNestedLoopJoin(join, input, context, build));
+}
+
+function orderedApply(plan: Apply, request: Request): OrderedPlan | undefined {
+  const left = orderedLeft(plan, request);
+  const asking = estimateRows(plan.left) * (request.share ?? 1);
+  if (left === undefined || !keepsOrder(plan, asking)) return undefined;
+  const cost = readCost(plan) - readCost(plan.left);
+  return above(left, cost, (input, context, build) => buildApply(plan, input, context, build, asking));
+}
+
+/** Plans a stream aggregation. Its input is ordered by the requested columns, and then by the other group columns. */
+function orderedGroups(plan: Aggregation, request: Request): OrderedPlan | undefined {
+  const { child, groupBy } = plan;
+  if (groupBy.length === 0) return undefined;
+  const items: SortItem[] = [];
+  for (const { expression: key, descending } of request.order) {
+    const expression = key.kind === 'column' ? valueOfGroup(plan, key.index) : undefined;
+    if (expression === undefined) return undefined;
+    items.push({ expression, descending });
+  }
+  const descending = items[0]?.descending === true;
+  const determined = groupBy.length > 1 ? determinedKeys(child, groupBy) : [];
+  for (const [i, expression] of groupBy.entries()) if (!determined.includes(i)) items.push({ expression, descending });
+  const input = inOrder(child, { ...request, order: reducedOrder(child, items) });
+  return above(input, estimateRows(plan), (rows, context) => buildAggregate(plan, rows, true, context));
+}
+
+/** Returns the input expression behind an output column, if it has one value in each group. */
+function valueOfGroup({ child, columns, groupBy, aggregates }: Aggregation, uid: number): Expression | undefined {
+  const group = groupBy[columns.findIndex((column) => column.uid === uid)];
+  if (group !== undefined) return group;
+  const call = aggregates.find((candidate) => candidate.uid === uid)?.descriptor;
+  const [value] = call?.name === 'any_value' ? call.args : [];
+  return value?.kind === 'column' && dependentColumns(child)(groupBy).has(value.index) ? value : undefined;
+}

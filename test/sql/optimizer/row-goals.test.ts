@@ -1,0 +1,110 @@
+/** Tests that LIMIT, MIN, MAX and EXISTS stop early, and that few rows look their matches up in any plan. */
+
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import type { PlanChecker } from './plan-checker.ts';
+import { openShop } from './shop-tables.ts';
+
+let checker: PlanChecker;
+
+before(async () => {
+  checker = await openShop();
+});
+
+after(() => checker.close());
+
+async function allExamine(maxRows: number, statements: readonly string[]): Promise<void> {
+  for (const statement of statements) await checker.examines(maxRows, statement);
+}
+
+test('an order passes through DISTINCT, GROUP BY, views, joins and subqueries', () =>
+  allExamine(100, [
+    'SELECT DISTINCT s.* FROM sale s ORDER BY s.id DESC LIMIT 5',
+    'SELECT DISTINCT b.id FROM buyer b JOIN sale s ON s.buyer = b.id ORDER BY b.id DESC LIMIT 5',
+    'SELECT b.id, b.name, COUNT(s.id) FROM buyer b LEFT JOIN sale s ON s.buyer = b.id GROUP BY b.id ORDER BY b.id LIMIT 2, 3',
+    'SELECT s.id, s.code FROM sale s JOIN buyer b ON b.id = s.buyer GROUP BY s.id ORDER BY s.code DESC LIMIT 5',
+    'SELECT s.id FROM sale s LEFT JOIN buyer b ON b.id = s.buyer WHERE b.id IS NULL ORDER BY s.code DESC LIMIT 3',
+    'SELECT s.id, b.name FROM sale s JOIN buyer b ON b.id = s.buyer ORDER BY s.id, b.name LIMIT 5',
+    'SELECT number FROM live ORDER BY number DESC LIMIT 5',
+    'SELECT b.id, v.name FROM buyer b JOIN sold v ON v.id = b.id ORDER BY b.id LIMIT 2',
+    'SELECT id FROM buyer WHERE boss = 0 OR id IN (SELECT buyer FROM sale) ORDER BY id LIMIT 3',
+    'SELECT id FROM buyer WHERE boss NOT IN (SELECT buyer FROM sale WHERE total < 9) ORDER BY id LIMIT 3',
+    'SELECT EXISTS (SELECT 1 FROM sale s JOIN buyer b ON b.id = s.buyer)',
+  ]));
+
+test('a cached plan is replaced when its LIMIT grows', async () => {
+  const page = (count: number): string =>
+    `SELECT s.id, b.name FROM sale s JOIN buyer b ON b.id = s.buyer ORDER BY s.id LIMIT ${count}`;
+  for (const count of [1, 60, 1000]) await checker.agrees(page(count));
+  await checker.examines(20, page(1));
+});
+
+test('a locking join reads its driving table in order', async () => {
+  const next = 'SELECT s.id FROM sale s JOIN buyer b ON b.id = s.buyer WHERE s.shop = 1 ORDER BY s.at, s.id LIMIT 1';
+  await checker.examines(300, `${next} FOR UPDATE OF s SKIP LOCKED`);
+});
+
+test('partitions are read in order', async () => {
+  await checker.run('BEGIN');
+  await checker.run('INSERT INTO hashed (id, buyer, shop, code) VALUES (2000, 1, 1, 9999), (2001, 1, 1, NULL)');
+  await allExamine(40, [
+    'SELECT id FROM ranged ORDER BY id DESC LIMIT 5',
+    'SELECT id FROM ranged WHERE id > 397 ORDER BY id LIMIT 5',
+    'SELECT id, total FROM ranged ORDER BY at DESC LIMIT 5',
+    'SELECT id FROM ranged ORDER BY at, id LIMIT 5',
+    'SELECT id FROM hashed ORDER BY id DESC LIMIT 3, 5',
+    'SELECT code FROM hashed ORDER BY code DESC LIMIT 5',
+    'SELECT code FROM hashed ORDER BY code LIMIT 5',
+    'SELECT MIN(code), MAX(code), MAX(id) FROM hashed',
+    'DELETE FROM ranged WHERE id < 1000 ORDER BY id LIMIT 5',
+    'DELETE FROM hashed ORDER BY id DESC LIMIT 5',
+  ]);
+  await checker.agrees('SELECT id FROM ranged ORDER BY id DESC');
+  await checker.agrees('SELECT id FROM hashed ORDER BY id LIMIT 1100');
+  await checker.run('ROLLBACK');
+});
+
+test('MIN and MAX read the first matching row', async () => {
+  await allExamine(30, [
+    "SELECT MAX(at), MIN(at) FROM sale WHERE shop = 1 AND at < '2024-02-01'",
+    'SELECT MAX(at), MIN(at) FROM sale WHERE shop = 1',
+    'SELECT MAX(number) FROM live',
+    'SELECT MAX(id) FROM sale FOR UPDATE',
+    'SELECT MIN(code) FROM sold',
+    'SELECT MAX(at) FROM ranged',
+    'SELECT MAX(s.id), MIN(p.x) FROM sale s, pick p',
+    'SELECT MAX(s.id), MIN(p.x) FROM sale s, pick p WHERE p.id = 3',
+    'SELECT MAX(s.id) FROM sale s, pick p WHERE p.id > 9',
+  ]);
+});
+
+test('few rows are looked up in views, joins and nested subqueries', () =>
+  allExamine(40, [
+    'SELECT p.id, v.name FROM pick p JOIN offered v ON v.id = p.x',
+    'SELECT p.id, v.name FROM pick p LEFT JOIN sold v ON v.id = p.x',
+    'SELECT p.id, b.name FROM pick p LEFT JOIN (sale s JOIN buyer b ON b.id = s.buyer) ON b.id = p.x',
+    'SELECT p.id, u.id FROM pick p JOIN (SELECT id FROM sale UNION ALL SELECT id FROM buyer) u ON u.id = p.x',
+    `SELECT b.id FROM buyer b WHERE b.id = 78
+      AND EXISTS (SELECT 1 FROM sale s WHERE s.buyer = b.id AND EXISTS (SELECT 1 FROM buyer c WHERE c.id = s.total))`,
+    'SELECT p.id, EXISTS (SELECT 1 FROM sale s JOIN buyer b ON b.id = s.total WHERE s.buyer = p.x) FROM pick p',
+    `WITH RECURSIVE up AS (SELECT id, boss FROM buyer WHERE id = 800 UNION ALL SELECT b.id, b.boss FROM up JOIN buyer b ON b.id = up.boss)
+      SELECT COUNT(*) FROM sale WHERE id IN (SELECT id FROM up)`,
+  ]));
+
+test('IN and NOT IN look few values up, and tell NULL from FALSE', async () => {
+  const subqueries = ['SELECT buyer FROM sale', 'SELECT code FROM sale', 'SELECT id FROM sold'];
+  for (const subquery of subqueries) {
+    await allExamine(40, [
+      `SELECT id, x IN (${subquery}) FROM pick`,
+      `SELECT id FROM pick WHERE x NOT IN (${subquery})`,
+      `SELECT id FROM pick WHERE id = 4 OR x IN (${subquery})`,
+    ]);
+  }
+  assert.deepEqual(await checker.rows('SELECT x IN (SELECT code FROM sale) FROM pick'), [
+    '["1"]',
+    '[null]',
+    '[null]',
+    '[null]',
+  ]);
+  await checker.agrees('SELECT id FROM pick WHERE x NOT IN (SELECT buyer FROM sale WHERE total < 0)');
+});
