@@ -24,7 +24,7 @@ import { compileRanges } from './key-ranges.ts';
  * A number for `givenRanges` that no join or text search uses. It can be shared, because the ranges are consumed as
  * soon as they are set.
  */
-const GIVEN_BY_FINDER = -1;
+export const GIVEN_BY_FINDER = -1;
 /** If the indexes yield more records than this, the whole table is scanned. */
 const MAX_FOUND = 50_000;
 const PAGE_ENTRIES = 128;
@@ -55,8 +55,16 @@ export function compileIndexMerge(
 }
 
 function mergeSeeker(plan: PhysicalScan, merged: readonly KeyAccess[]): Seeker {
-  const sides = merged.map((side) => ({ index: side.index, rangesOf: compileRanges({ ...plan, ...side }) }));
-  return ({ evaluation }) => sides.map(({ index, rangesOf }) => ({ index, ranges: rangesOf(evaluation) }));
+  const seekers = merged.map((side): Seeker => {
+    const scan = { ...plan, ...side };
+    if (side.array !== undefined) return arraySeeker(scan, side.array);
+    const rangesOf = compileRanges(scan);
+    return ({ evaluation }) => [{ index: side.index, ranges: rangesOf(evaluation) }];
+  });
+  return (context) => {
+    const sought = seekers.map((seek) => seek(context));
+    return sought.includes(undefined) ? undefined : sought.flatMap((side) => side ?? []);
+  };
 }
 
 function arraySeeker(plan: PhysicalScan, { wanted, needsAll }: ArraySearch): Seeker {

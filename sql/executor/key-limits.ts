@@ -20,7 +20,7 @@ export const NO_ROW: readonly Datum[] = [];
 /** Sorts after NULL and before every other value. */
 export const MIN_NOT_NULL = '\x01';
 /** The encoding of NULL in a descending part, which sorts after all values. */
-const DESCENDING_NULL = '\xff';
+export const DESCENDING_NULL = '\xff';
 
 export interface CompiledValue {
   readonly value: CompiledExpression['evaluateRow'];

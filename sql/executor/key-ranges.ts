@@ -16,8 +16,8 @@ import {
   type TimeZone,
   tablePrefix,
 } from '../../engine/index.ts';
-import { hasWholeKeys, keyParts } from '../optimizer/access-path.ts';
-import type { KeyRanges, PhysicalScan } from '../plan/physical-plan.ts';
+import { hasWholeKeys, type KeyPart, keyParts } from '../optimizer/access-path.ts';
+import type { KeyRanges, KeySkipping, PhysicalScan } from '../plan/physical-plan.ts';
 import { keyBound } from '../table/key-bounds.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import type { ExecutionContext } from './execution-context.ts';
@@ -37,10 +37,13 @@ import { compilePartitions } from './partition-pruning.ts';
 
 /** Returns a function for a scan's ranges in one execution: its own, or those supplied by an index join. */
 export function compileScanRanges(plan: PhysicalScan): (context: ExecutionContext) => readonly KeyRange[] {
-  const { givenBy } = plan;
-  if (givenBy !== undefined) return ({ givenRanges }) => givenRanges.get(givenBy) ?? [];
+  const { givenBy, readsAllIf } = plan;
+  const given = ({ givenRanges }: ExecutionContext): readonly KeyRange[] => givenRanges.get(givenBy as number) ?? [];
+  if (givenBy !== undefined && readsAllIf === undefined) return given;
   const own = compileRanges(plan);
-  return ({ evaluation }) => own(evaluation);
+  if (readsAllIf === undefined) return ({ evaluation }) => own(evaluation);
+  const { value } = compileValue(readsAllIf);
+  return (context) => (value(NO_ROW, context.evaluation) ? own(context.evaluation) : given(context));
 }
 
 /** Evaluates the ranges of one scan; compiled once per plan. */
@@ -68,14 +71,47 @@ function rangeUnder(prefix: Key, { start, end }: KeyRange): KeyRange {
 
 function compileTableRanges(table: TableInfo, index: IndexInfo | undefined, ranges: KeyRanges): RangeFunction {
   if (index === undefined && !table.isCommonHandle) return compileIntRanges(table, ranges);
+  const keepsKeys = hasWholeKeys({ table, index, ranges });
+  return compileKeyRanges(
+    keyParts(table, index),
+    ranges,
+    keyPrefix(table, index),
+    partEncoder(table, index),
+    keepsKeys,
+  );
+}
+
+/** Returns what all keys of an index, or of the table's rows, start with. */
+export function keyPrefix(table: TableInfo, index: IndexInfo | undefined): Key {
   const codec = tableCodec(table);
-  const indexCodec = index === undefined ? undefined : codec.indexCodec(index);
-  const prefix: string = indexCodec?.prefix ?? codec.recordPrefix;
-  const encode: PartEncoder =
-    indexCodec === undefined
-      ? handlePartEncoder(table)
-      : (position, value, zone) => indexCodec.encodeColumn(position, value, zone);
-  return compileKeyRanges(table, index, ranges, prefix, encode);
+  return index === undefined ? codec.recordPrefix : codec.indexCodec(index).prefix;
+}
+
+/** Stands for the unknown leading parts of a key while the ranges of its other parts are computed. */
+const ANY_GROUP = 'g';
+
+/** Compiles the ranges of a skip scan. The function that an execution gets returns those of one group by its key prefix. */
+export function compileGroupRanges(
+  { table, index }: PhysicalScan,
+  { parts, ranges }: KeySkipping,
+): (context: EvaluationContext) => (group: Key) => readonly KeyRange[] {
+  const encode = partEncoder(table, index);
+  const encodeRest: PartEncoder = (position, value, zone) => encode(parts + position, value, zone);
+  const rangesOf = compileKeyRanges(keyParts(table, index).slice(parts), ranges, ANY_GROUP, encodeRest, false);
+  return (context) => {
+    const found = rangesOf(context);
+    return (group) =>
+      found.map(({ start, end }) => ({
+        start: (group + start.slice(ANY_GROUP.length)) as Key,
+        end: limitEnd(group, end?.startsWith(ANY_GROUP) === true ? end.slice(ANY_GROUP.length) : undefined),
+      }));
+  };
+}
+
+function partEncoder(table: TableInfo, index: IndexInfo | undefined): PartEncoder {
+  if (index === undefined) return handlePartEncoder(table);
+  const codec = tableCodec(table).indexCodec(index);
+  return (position, value, zone) => codec.encodeColumn(position, value, zone);
 }
 
 /** Returns an encoder for the individual parts of a common handle. */
@@ -89,19 +125,17 @@ function handlePartEncoder(table: TableInfo): PartEncoder {
 }
 
 function compileKeyRanges(
-  table: TableInfo,
-  index: IndexInfo | undefined,
+  parts: readonly KeyPart[],
   ranges: KeyRanges,
   prefix: string,
   encode: PartEncoder,
+  keepsKeys: boolean,
 ): RangeFunction {
-  const parts = keyParts(table, index);
   const points = ranges.points.map((point) => ({ ...point, values: point.values.map(compileValue) }));
   const low = compileBound(ranges.low);
   const high = compileBound(ranges.high);
   const space: KeySpace = { parts: parts.map((part) => ({ ...part, minimum: MIN_NOT_NULL })), encode };
   const condition = ranges.condition && compileKeyCondition(ranges.condition, space);
-  const keepsKeys = hasWholeKeys({ table, index, ranges });
   /** This is the common case for joins, which look up one value per part for each row. */
   const isPlain = points.every(({ values }) => values.length === 1);
   const encodePoint = (position: number, { value, type: from }: CompiledValue, context: EvaluationContext) => {

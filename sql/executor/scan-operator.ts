@@ -44,6 +44,7 @@ import { type PackedReader, packedReader } from './packed-reader.ts';
 import { compilePartitionMerge } from './partition-merge.ts';
 import { hasManyRanges, RangesOperator, READ_PER_WANTED } from './ranges-operator.ts';
 import { lockRows } from './row-locker.ts';
+import { compileSkipping } from './skipping-operator.ts';
 import { batchOf, gather } from './table-access.ts';
 
 const FIRST_BATCH = 128;
@@ -75,6 +76,7 @@ export function compileScan(
   goal: RowGoal | undefined,
   boundedColumn?: number,
 ): (context: ExecutionContext, bound?: RowBound) => Operator {
+  if (plan.skipping !== undefined) return compileSkipping(plan, plan.skipping, (scan) => compileScan(scan, undefined));
   if (findsRecords(plan)) return compileIndexMerge(plan, (records) => compileScan(records, goal));
   if (typeof plan.partitionOrder === 'object')
     return compilePartitionMerge(plan, plan.partitionOrder, (partition) => compileScan(partition, goal));

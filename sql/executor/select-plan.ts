@@ -8,7 +8,7 @@ import type { MetadataLocks } from '../catalog/metadata-locks.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type { RowLock } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
-import { physicalChildren } from '../plan/physical-plan.ts';
+import { findsRecords, physicalChildren } from '../plan/physical-plan.ts';
 import type { Need } from '../statement/required-privileges.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { ExecutablePlan, StatementContext, StatementOutcome } from '../statement/statement-context.ts';
@@ -113,9 +113,7 @@ function readsWholeTable(plan: PhysicalPlan): boolean {
   if (plan.kind === 'limit' && isEveryRow(plan.child)) return false;
   const scan = plan.kind === 'reader' ? plan.scan : plan;
   if (scan.kind !== 'scan') return physicalChildren(plan).some(readsWholeTable);
-  return (
-    scan.index === undefined && scan.givenBy === undefined && scan.merged === undefined && !isRestricted(scan.ranges)
-  );
+  return scan.index === undefined && scan.givenBy === undefined && !findsRecords(scan) && !isRestricted(scan.ranges);
 }
 
 /** Returns whether the plan outputs a table's rows unfiltered, so that a LIMIT above it stops the scan early. */

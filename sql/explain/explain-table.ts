@@ -203,7 +203,7 @@ function accessRow(plan: Access, above: Above, counted: number | undefined): Tab
   const isReference = type === 'const' || type === 'eq_ref' || type === 'ref';
   const extra = [
     ...(conditions.length > 0 || type === 'range' ? ['Using where'] : []),
-    ...(plan.kind === 'scan' && plan.covering ? ['Using index'] : []),
+    ...indexUse(plan),
     ...(plan.kind === 'scan' && plan.reverse ? ['Backward index scan'] : []),
     ...above.extra,
   ];
@@ -239,13 +239,20 @@ function partitionsRead({ table, partitions }: Access, evaluation: EvaluationCon
 }
 
 function usedKey(plan: Access): IndexInfo | undefined {
-  const isByRecord = plan.kind === 'point-get' || isRestricted(plan.ranges);
+  const isByRecord = plan.kind === 'point-get' || plan.skipping !== undefined || isRestricted(plan.ranges);
   return plan.index ?? (isByRecord ? plan.table.indexes.find(({ primary }) => primary) : undefined);
+}
+
+function indexUse(plan: Access): readonly string[] {
+  if (plan.kind !== 'scan') return [];
+  if (plan.skipping === undefined) return plan.covering ? ['Using index'] : [];
+  return [plan.skipping.loose === undefined ? 'Using index for skip scan' : 'Using index for group-by'];
 }
 
 function accessType(plan: Access): string {
   if (plan.kind === 'point-get') return 'const';
   if (plan.merged !== undefined) return 'index_merge';
+  if (plan.skipping !== undefined) return 'range';
   if (plan.array !== undefined) return plan.array.needsAll ? 'ref' : 'range';
   const { points, low, high, condition } = plan.ranges;
   const isRange = low !== undefined || high !== undefined || condition !== undefined;

@@ -234,6 +234,10 @@ function scanText(scan: PhysicalScan): string {
   if (scan.isColumnar === true) return `Columnar scan on ${alias}`;
   if (scan.merged !== undefined) return `Index merge on ${alias} using ${mergedKeys(scan)}`;
   if (scan.array !== undefined) return `Index lookup on ${alias} using ${keyName(scan)} (${list([scan.array.wanted])})`;
+  if (scan.skipping !== undefined) {
+    const purpose = scan.skipping.loose === undefined ? '' : ' for grouping';
+    return `${covering ? 'Covering index' : 'Index'} skip scan${purpose} on ${alias} using ${keyName(scan)}`;
+  }
   if (isTable && !isRestricted(ranges)) return `Table scan on ${alias}${order}`;
   const start = covering ? 'Covering index' : 'Index';
   const name = `on ${alias} using ${keyName(scan)}`;

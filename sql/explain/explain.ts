@@ -239,6 +239,7 @@ const names: Readonly<Record<Exclude<PhysicalPlan['kind'], 'reader'>, string>> =
 };
 
 function nameOf(plan: Exclude<PhysicalPlan, PhysicalReader>): string {
+  if (plan.kind === 'scan' && plan.skipping !== undefined) return 'IndexSkipScan';
   if (plan.kind === 'scan' && plan.index !== undefined) return plan.covering ? 'IndexScan' : 'IndexLookUp';
   if (plan.kind === 'scan' && plan.merged !== undefined) return 'IndexMerge';
   if (plan.kind === 'scan' && isRestricted(plan.ranges)) return 'TableRangeScan';

@@ -10,16 +10,10 @@ import {
   type FieldType,
   fieldTypes,
   type IndexInfo,
-  isOrderedIndex,
-  isPure,
-  MATCH,
   needsRestoredData,
-  operandsOf,
-  resolveCast,
   type TableInfo,
 } from '../../engine/index.ts';
-import { columnUids, conjuncts as conjunctsIn } from '../plan/expressions.ts';
-import { isRestricted, listedParts } from '../plan/key-ranges.ts';
+import { listedParts } from '../plan/key-ranges.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type SortItem } from '../plan/logical-plan.ts';
 import {
   type ArraySearch,
@@ -28,10 +22,10 @@ import {
   type KeyCondition,
   type KeyPoint,
   type KeyRanges,
+  type KeySkipping,
 } from '../plan/physical-plan.ts';
-import { arrayPosition } from '../table/array-index.ts';
-import { type KeyFact, keyFacts } from './column-conditions.ts';
-import { COLUMNAR_ROW, LOOKUP_COST, SEEK_COST, scannedRowCost } from './cost-units.ts';
+import type { KeyFact } from './column-conditions.ts';
+import { COLUMNAR_ROW, SEEK_COST, scannedRowCost } from './cost-units.ts';
 import { MAX_RANGES, rangeCount, rangesAfterPoints } from './index-conditions.ts';
 import { rowsInRanges } from './key-cardinality.ts';
 
@@ -40,9 +34,10 @@ export interface AccessPath {
   readonly index: IndexInfo | undefined;
   readonly ranges: KeyRanges;
   /** Set if a full-text search supplies the rows. The ranges are then ignored. */
-  readonly search?: { readonly number: number; readonly match: Expression } | undefined;
+  readonly search?: TextSearchAccess | undefined;
   readonly array?: ArraySearch | undefined;
   readonly merged?: readonly KeyAccess[] | undefined;
+  readonly skipping?: KeySkipping | undefined;
   /** Every part of a unique key equals a single value, so there is at most one row. */
   readonly isPoint: boolean;
   /** The number of keys, if the ranges are a list of whole keys of a unique index. */
@@ -52,6 +47,13 @@ export interface AccessPath {
   readonly residual: readonly Expression[];
   readonly estimatedRows: number;
   readonly cost: number;
+}
+
+export interface TextSearchAccess {
+  readonly number: number;
+  readonly match: Expression;
+  /** See `PhysicalScan`. */
+  readonly readsAllIf: Expression | undefined;
 }
 
 /** Returns the scan direction in which the path delivers `order` within each partition, or undefined if it cannot. */
@@ -86,7 +88,7 @@ export function providesOrder(
   return direction ?? 'forward';
 }
 
-interface KeyPart {
+export interface KeyPart {
   readonly offset: number;
   readonly type: FieldType;
   readonly prefix: boolean;
@@ -145,129 +147,6 @@ export function offsetOf(source: DataSource, uid: number): number | undefined {
 
 /* ------------------------------------------------------------------ paths */
 
-const knownPaths = new WeakMap<DataSource, readonly AccessPath[]>();
-
-/** Returns every way to read the table. Plans are immutable, so the result is cached. */
-export function accessPaths(source: DataSource): readonly AccessPath[] {
-  let paths = knownPaths.get(source);
-  if (paths === undefined) {
-    paths = findPaths(source);
-    knownPaths.set(source, paths);
-  }
-  return paths;
-}
-
-function findPaths(source: DataSource): readonly AccessPath[] {
-  if (readsColumns(source)) return [columnsOf(source)];
-  const facts = conjunctsOf(keyFacts(source));
-  const records = pathOver(source, undefined, facts);
-  const indexes = usableIndexes(source).flatMap((index) =>
-    index.kind === 'array' ? arrayPaths(source, index, facts) : pathOver(source, index, facts),
-  );
-  if (source.indexHints.force !== undefined && indexes.length > 0) return indexes;
-  const search = searchPath(source);
-  return search === undefined
-    ? [records, ...indexes, ...mergedPaths(source)]
-    : [search, ...[records, ...indexes].filter((path) => path.isPoint)];
-}
-
-/** The limits for index merge: the number of OR conditions considered, and the number of branches in each. */
-const MAX_MERGED = 2;
-const MAX_SIDES = 16;
-
-/** Returns an index merge path for each OR whose branches can all use a key, unless they all use the same one. */
-function mergedPaths(source: DataSource): readonly AccessPath[] {
-  const alternatives = source.conditions.filter((condition) => condition.kind === 'call' && condition.name === 'or');
-  if (alternatives.length === 0) return [];
-  const keys = [undefined, ...usableIndexes(source).filter(isOrderedIndex)];
-  return alternatives.slice(0, MAX_MERGED).flatMap((condition) => {
-    const sides = operandsOf('or', condition);
-    if (keys.length === 1 || sides.length > MAX_SIDES) return [];
-    const others = source.conditions.filter((other) => !alternatives.includes(other));
-    const merged: AccessPath[] = [];
-    for (const side of sides) {
-      const narrowed = { ...source, conditions: [...others, ...conjunctsIn(side)] };
-      const facts = conjunctsOf(keyFacts(narrowed));
-      const paths = keys.map((index) => pathOver(narrowed, index, facts)).filter(({ ranges }) => isRestricted(ranges));
-      if (paths.length === 0) return [];
-      merged.push(paths.reduce((left, right) => (right.estimatedRows < left.estimatedRows ? right : left)));
-    }
-    if (merged.every(({ index }) => index === merged[0]?.index)) return [];
-    const estimatedRows = merged.reduce((rows, path) => rows + path.estimatedRows, 0);
-    return {
-      index: undefined,
-      ranges: { points: [], low: undefined, high: undefined },
-      merged,
-      isPoint: false,
-      covering: false,
-      residual: source.conditions,
-      estimatedRows,
-      cost: SEEK_COST * (1 + merged.length) + estimatedRows * (2 + LOOKUP_COST),
-    };
-  });
-}
-
-/** Returns a full-text path if MATCH is a top-level condition, because its search finds every row that can pass. */
-function searchPath(source: DataSource): AccessPath | undefined {
-  for (const match of source.conditions) {
-    const figures = match.kind === 'call' && match.name === MATCH ? match.args[0] : undefined;
-    if (figures?.kind !== 'parameter') continue;
-    const estimatedRows = Math.max(1, source.estimatedRows * MATCHING_SHARE);
-    return {
-      index: undefined,
-      ranges: { points: [], low: undefined, high: undefined },
-      search: { number: figures.index, match },
-      isPoint: false,
-      covering: false,
-      residual: source.conditions,
-      estimatedRows,
-      cost: estimatedRows * (1 + LOOKUP_COST),
-    };
-  }
-  return undefined;
-}
-
-const MATCHING_SHARE = 0.05;
-/** The assumed fraction of rows whose array contains a given element. */
-const ELEMENT_SHARE = 0.01;
-
-/**
- * Returns a path for each condition on the array of a multi-valued index, provided that the preceding key parts have
- * equalities.
- */
-function arrayPaths(source: DataSource, index: IndexInfo, conjuncts: readonly Conjunct[]): readonly AccessPath[] {
-  const position = arrayPosition(source.table, index);
-  const offset = index.columns[position]?.columnOffset ?? -1;
-  const leading = pathOver(source, { ...index, columns: index.columns.slice(0, position), unique: false }, conjuncts);
-  const { points } = leading.ranges;
-  if (points.length < position) return [];
-  const estimatedRows = Math.max(1, leading.estimatedRows * ELEMENT_SHARE);
-  return source.conditions.flatMap((condition) => {
-    if (condition.kind !== 'call' || condition.indexed?.offsets.includes(offset) !== true) return [];
-    const { argument, uids } = condition.indexed;
-    const [array, wanted] = [condition.args[argument], condition.args[1 - argument]] as [Expression, Expression];
-    const isOwn = (uid: number): boolean => offsetOf(source, uid) !== undefined;
-    const isAsBound = [...columnUids(array)].join() === uids.join() && uids.every(isOwn);
-    if (!isAsBound || !isPure(wanted) || [...columnUids(wanted)].some(isOwn)) return [];
-    return {
-      index,
-      ranges: { points, low: undefined, high: undefined },
-      array: { wanted: asDocument(condition.name, wanted), needsAll: condition.name !== 'json_overlaps' },
-      isPoint: false,
-      covering: false,
-      residual: source.conditions,
-      estimatedRows,
-      cost: SEEK_COST + estimatedRows * (1 + LOOKUP_COST),
-    };
-  });
-}
-
-function asDocument(condition: string, wanted: Expression): Expression {
-  const type = { ...fieldTypes.json(), nullable: true };
-  if (condition === 'member of') return { kind: 'call', name: 'json_array', args: [wanted], type };
-  return wanted.type.class === 'json' ? wanted : resolveCast(wanted, type);
-}
-
 /** Returns whether the table is read from its columnar replica. Locking reads always use the row store. */
 export function readsColumns({ isColumnar, lock }: DataSource): boolean {
   return isColumnar === true && lock === undefined;
@@ -277,7 +156,7 @@ export function readsAnyColumns(plan: LogicalPlan): boolean {
   return plan.kind === 'data-source' ? readsColumns(plan) : childrenOf(plan).some(readsAnyColumns);
 }
 
-function columnsOf({ conditions, estimatedRows }: DataSource): AccessPath {
+export function columnarPath({ conditions, estimatedRows }: DataSource): AccessPath {
   return {
     index: undefined,
     ranges: { points: [], low: undefined, high: undefined },
@@ -289,7 +168,7 @@ function columnsOf({ conditions, estimatedRows }: DataSource): AccessPath {
   };
 }
 
-function usableIndexes(source: DataSource): readonly IndexInfo[] {
+export function usableIndexes(source: DataSource): readonly IndexInfo[] {
   const { use, force, ignore } = source.indexHints;
   const wanted = force ?? use;
   return source.table.indexes.filter((index) => {
@@ -303,12 +182,12 @@ function usableIndexes(source: DataSource): readonly IndexInfo[] {
 }
 
 /** One conjunct of the key condition derived from a filter. */
-interface Conjunct {
+export interface Conjunct {
   readonly condition: KeyCondition;
   readonly fact: KeyFact;
 }
 
-function conjunctsOf(facts: readonly KeyFact[]): readonly Conjunct[] {
+export function conjunctsOf(facts: readonly KeyFact[]): readonly Conjunct[] {
   return facts.flatMap((fact) => {
     const { condition } = fact;
     const parts = condition.kind === 'and' ? condition.conditions : [condition];
@@ -316,8 +195,16 @@ function conjunctsOf(facts: readonly KeyFact[]): readonly Conjunct[] {
   });
 }
 
-function pathOver(source: DataSource, index: IndexInfo | undefined, conjuncts: readonly Conjunct[]): AccessPath {
-  const parts = keyParts(source.table, index);
+interface MatchedRanges {
+  readonly ranges: KeyRanges;
+  /** The conjuncts that the ranges cover. */
+  readonly answered: ReadonlySet<Conjunct>;
+  /** An upper bound on the number of ranges. */
+  readonly seeks: number;
+}
+
+/** Returns the ranges that the conjuncts allow for a key with these parts. */
+export function rangesOver(parts: readonly KeyPart[], conjuncts: readonly Conjunct[]): MatchedRanges {
   const points: KeyPoint[] = [];
   const answered = new Set<Conjunct>();
   let alternatives = 1;
@@ -332,6 +219,13 @@ function pathOver(source: DataSource, index: IndexInfo | undefined, conjuncts: r
   const rest = rangesAfterPoints(parts, points.length, conjuncts, alternatives);
   for (const conjunct of rest.answered) answered.add(conjunct);
   const ranges: KeyRanges = { points, low: rest.low, high: rest.high, condition: rest.condition };
+  return { ranges, answered, seeks: alternatives * (rest.condition === undefined ? 1 : rangeCount(rest.condition)) };
+}
+
+export function pathOver(source: DataSource, index: IndexInfo | undefined, conjuncts: readonly Conjunct[]): AccessPath {
+  const parts = keyParts(source.table, index);
+  const { ranges, answered, seeks } = rangesOver(parts, conjuncts);
+  const { points } = ranges;
   const isUnique = index === undefined ? hasOwnHandle(source.table) : index.unique;
   const full = isUnique && parts.length > 0 && points.length === parts.length;
   const isPoint = full && points.every((point) => point.values.length === 1 && !point.nullSafe) && noPrefix(parts);
@@ -342,7 +236,6 @@ function pathOver(source: DataSource, index: IndexInfo | undefined, conjuncts: r
   const offsets = parts.map(({ offset }) => offset);
   const found = rowsInRanges(source, offsets, ranges);
   const perRow = scannedRowCost(index, covering);
-  const seeks = alternatives * (rest.condition === undefined ? 1 : rangeCount(rest.condition));
   const listedKeys = hasWholeKeys({ table: source.table, index, ranges }) ? seeks : undefined;
   const rows = full || listedKeys !== undefined ? Math.min(seeks, found) : found;
   // A locking read fetches the rows anyway, so a covering index saves nothing.

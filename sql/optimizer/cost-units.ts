@@ -10,6 +10,8 @@ export const MICROS_PER_UNIT = 0.3;
 
 /** Positioning a scan at the start of a range. */
 export const SEEK_COST = 2;
+/** One read of a skip scan or loose index scan, which cannot be batched because it depends on the read before it. */
+export const SKIPPING_READ = 50;
 /** Fetching the row that an index entry points to. */
 export const LOOKUP_COST = 3;
 /** The extra cost of a key that is not cached. The block that is read for it mostly holds unwanted rows. */

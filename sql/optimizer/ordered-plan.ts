@@ -191,10 +191,15 @@ function orderedGroups(plan: Aggregation, request: Request): OrderedPlan | undef
     if (expression === undefined) return undefined;
     items.push({ expression, descending });
   }
-  const descending = items[0]?.descending === true;
   const determined = groupBy.length > 1 ? determinedKeys(child, groupBy) : [];
-  for (const [i, expression] of groupBy.entries()) if (!determined.includes(i)) items.push({ expression, descending });
-  const input = inOrder(child, { ...request, order: reducedOrder(child, items) });
+  const others = groupBy.filter((_, i) => !determined.includes(i));
+  const withOthers = (descending: boolean): OrderedPlan | undefined => {
+    const order = reducedOrder(child, [...items, ...others.map((expression) => ({ expression, descending }))]);
+    return inOrder(child, { ...request, order });
+  };
+  // Either direction of the other columns keeps the groups together.
+  const isDescending = items[0]?.descending === true;
+  const input = withOthers(isDescending) ?? (items.length > 0 ? withOthers(!isDescending) : undefined);
   return above(input, estimateRows(plan), (rows, context) => buildAggregate(plan, rows, true, context));
 }
 

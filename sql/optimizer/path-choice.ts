@@ -8,15 +8,55 @@ import type { Expression } from '../../engine/index.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type { DataSource, SortItem } from '../plan/logical-plan.ts';
 import { findsRecords } from '../plan/physical-plan.ts';
-import { type AccessPath, accessPaths, keyParts, providesOrder, readsColumns } from './access-path.ts';
+import {
+  type AccessPath,
+  columnarPath,
+  conjunctsOf,
+  keyParts,
+  pathOver,
+  providesOrder,
+  readsColumns,
+  usableIndexes,
+} from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
+import { keyFacts } from './column-conditions.ts';
 import { HASHED_ROW } from './cost-units.ts';
+import { arrayPaths, mergedPaths } from './index-merge-paths.ts';
 import { partitionOrder } from './partition-access.ts';
+import { skippingPaths } from './skipping-paths.ts';
+import { searchPath } from './text-search-path.ts';
 
 /** A longer list of keys competes with the other paths by cost. */
 const MAX_PREFERRED_KEYS = 4096;
 /** Up to this size, a statement that locks rows prefers every index range to a full scan. */
 const SMALL_TABLE_ROWS = 1000;
+
+const knownPaths = new WeakMap<DataSource, readonly AccessPath[]>();
+
+/** Returns every way to read the table. Plans are immutable, so the result is cached. */
+export function accessPaths(source: DataSource): readonly AccessPath[] {
+  let paths = knownPaths.get(source);
+  if (paths === undefined) {
+    paths = findPaths(source);
+    knownPaths.set(source, paths);
+  }
+  return paths;
+}
+
+function findPaths(source: DataSource): readonly AccessPath[] {
+  if (readsColumns(source)) return [columnarPath(source)];
+  const facts = conjunctsOf(keyFacts(source));
+  const withSkipping = (path: AccessPath): readonly AccessPath[] => [path, ...skippingPaths(source, path, facts)];
+  const records = withSkipping(pathOver(source, undefined, facts));
+  const indexes = usableIndexes(source).flatMap((index) =>
+    index.kind === 'array' ? arrayPaths(source, index, facts) : withSkipping(pathOver(source, index, facts)),
+  );
+  if (source.indexHints.force !== undefined && indexes.length > 0) return indexes;
+  const search = searchPath(source);
+  return search === undefined
+    ? [...records, ...indexes, ...mergedPaths(source)]
+    : [search, ...[...records, ...indexes].filter((path) => path.isPoint)];
+}
 
 /** Returns the best path for reading all rows that match, in any order. */
 export function choosePath(source: DataSource): AccessPath {
@@ -83,9 +123,9 @@ export function groupedPath(source: DataSource, groupBy: readonly Expression[]):
   if (groupBy.length === 0 || offsets.includes(undefined)) return undefined;
   const paths = preferredPaths(source).filter((path) => comesInGroups(source, path, new Set(offsets as number[])));
   const best = cheapest(paths);
-  return best !== undefined && best.cost <= choosePath(source).cost + estimateRows(source) * HASHED_ROW
-    ? best
-    : undefined;
+  const unordered = choosePath(source);
+  const hashing = Math.min(estimateRows(source), unordered.estimatedRows) * HASHED_ROW;
+  return best !== undefined && best.cost <= unordered.cost + hashing ? best : undefined;
 }
 
 function comesInGroups(source: DataSource, path: AccessPath, groups: Set<number>): boolean {

@@ -8,11 +8,13 @@ import { touches, uidsOf } from '../plan/expressions.ts';
 import { rangeExpressions } from '../plan/key-ranges.ts';
 import type { Aggregation, DataSource, Join, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
+import { findsRecords } from '../plan/physical-plan.ts';
 import { select } from '../plan/plan-builders.ts';
-import { type AccessPath, accessPaths } from './access-path.ts';
+import type { AccessPath } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { DISK_SEEK, PROBING_ROW } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
+import { accessPaths } from './path-choice.ts';
 import { type BuildContext, buildInner } from './physical-inner.ts';
 import { positionsOf, Resolver } from './resolve.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
@@ -48,7 +50,7 @@ function cheapestLookup(plan: Join): KeyLookup | undefined {
   if (source === undefined || asked === undefined) return undefined;
   const left = uidsOf(plan.left.columns);
   const named = accessPaths(asked).filter(
-    ({ ranges, array }) => array === undefined && rangeExpressions(ranges).some((value) => touches(value, left)),
+    (path) => !findsRecords(path) && rangeExpressions(path.ranges).some((value) => touches(value, left)),
   );
   if (named.length === 0) return undefined;
   const path = named.reduce((best, next) => (next.cost < best.cost ? next : best));

@@ -4,7 +4,7 @@ import type { Expression } from '../../engine/index.ts';
 import { columnUids } from '../plan/expressions.ts';
 import { mapRanges } from '../plan/key-ranges.ts';
 import type { DataSource, PlanColumn, SortItem } from '../plan/logical-plan.ts';
-import type { PhysicalPlan } from '../plan/physical-plan.ts';
+import { findsRecords, type KeyAccess, type PhysicalPlan } from '../plan/physical-plan.ts';
 import { type AccessPath, providesOrder, readsColumns } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { partitionAccess, partitionOrder } from './partition-access.ts';
@@ -41,22 +41,21 @@ export function buildPath(
     return { kind: 'point-get', ...access, index, key, conditions: rows.all(path.residual) };
   }
   const givenBy = given?.number ?? path.search?.number;
+  const { skipping } = path;
   const across = partitionOrder(plan, path, order);
   const scan: PhysicalPlan = {
     kind: 'scan',
     ...access,
-    index: path.index,
+    ...resolved(path, values),
     covering: path.covering,
-    ranges: mapRanges(path.ranges, values.expression),
     reverse: order.length > 0 && providesOrder(plan, path, order) === 'reverse',
     conditions: rows.all(path.residual),
     ...(expectedRows === undefined || lock !== undefined ? {} : { expectedRows }),
     ...(across && { partitionOrder: across === 'sequence' ? across : rows.order(leadingColumns(order, columns)) }),
     ...(givenBy === undefined ? {} : { givenBy }),
-    ...(path.array && { array: { ...path.array, wanted: values.expression(path.array.wanted) } }),
-    ...(path.merged && {
-      merged: path.merged.map(({ index, ranges }) => ({ index, ranges: mapRanges(ranges, values.expression) })),
-    }),
+    ...(path.search?.readsAllIf && { readsAllIf: values.expression(path.search.readsAllIf) }),
+    ...(path.merged && { merged: path.merged.map((side) => resolved(side, values)) }),
+    ...(skipping && { skipping: { ...skipping, ranges: mapRanges(skipping.ranges, values.expression) } }),
     ...(readsColumns(plan) ? { isColumnar: true } : {}),
   };
   const { search } = path;
@@ -65,10 +64,15 @@ export function buildPath(
   return { kind: 'sort', columns, estimatedRows, child: scan, items };
 }
 
+function resolved({ index, ranges, array }: KeyAccess, values: Resolver): KeyAccess {
+  const access = { index, ranges: mapRanges(ranges, values.expression) };
+  return array === undefined ? access : { ...access, array: { ...array, wanted: values.expression(array.wanted) } };
+}
+
 /** Omits the columns that are needed only by conditions that the ranges fully cover. */
 function columnsToRead(plan: DataSource, path: AccessPath): Pick<DataSource, 'columns' | 'offsets'> {
   const { columns, offsets, onlyTested, lock } = plan;
-  const isPlain = !path.isPoint && path.search === undefined && path.array === undefined && path.merged === undefined;
+  const isPlain = !path.isPoint && path.search === undefined && !findsRecords(path);
   if (onlyTested === undefined || lock !== undefined || !isPlain) return plan;
   const tested = new Set<number>();
   for (const condition of path.residual) columnUids(condition, tested);

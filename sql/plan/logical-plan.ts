@@ -76,6 +76,15 @@ export interface DataSource {
   readonly isColumnar?: boolean | undefined;
   /** The uids of the columns that only `conditions` needs. */
   readonly onlyTested?: ReadonlySet<number> | undefined;
+  /** Set if the operator above needs only a few rows of each group. It also accepts all the others. */
+  readonly groups?: NeededGroups | undefined;
+}
+
+/** One matching row is needed for each combination of values, or the rows with the extremes of a further column. */
+export interface NeededGroups {
+  /** Column offsets in the table. */
+  readonly offsets: readonly number[];
+  readonly extremes: { readonly offset: number; readonly min: boolean; readonly max: boolean } | undefined;
 }
 
 export interface IndexHints {

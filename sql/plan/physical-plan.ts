@@ -147,11 +147,33 @@ export interface ArraySearch {
 export interface KeyAccess {
   readonly index: IndexInfo | undefined;
   readonly ranges: KeyRanges;
+  readonly array?: ArraySearch | undefined;
 }
 
-/** Returns whether a scan or access path collects all its row keys before it reads any row. */
-export function findsRecords({ array, merged }: Pick<PhysicalScan, 'array' | 'merged'>): boolean {
-  return array !== undefined || merged !== undefined;
+/** A skip scan or loose index scan, which seeks from one value of the leading key parts (a group) to the next. */
+export interface KeySkipping {
+  /** The number of leading key parts that form a group. */
+  readonly parts: number;
+  /** The ranges within each group, over the remaining parts. */
+  readonly ranges: KeyRanges;
+  /** Set for a loose index scan, which needs only one matching row of each group, or those with these extremes. */
+  readonly loose?: Extremes | undefined;
+  readonly estimatedGroups: number;
+}
+
+/** Which extreme values of a column are needed. */
+export interface Extremes {
+  readonly min: boolean;
+  readonly max: boolean;
+}
+
+/** Returns whether a scan or access path finds its ranges by reading an index, so that they are not known in advance. */
+export function findsRecords({
+  array,
+  merged,
+  skipping,
+}: Pick<PhysicalScan, 'array' | 'merged' | 'skipping'>): boolean {
+  return array !== undefined || merged !== undefined || skipping !== undefined;
 }
 
 export interface PhysicalScan extends PhysicalBase, TableAccess {
@@ -165,9 +187,12 @@ export interface PhysicalScan extends PhysicalBase, TableAccess {
   readonly conditions: readonly Expression[];
   /** The number of the index join or full-text search that supplies the ranges. */
   readonly givenBy?: number | undefined;
+  /** For a full-text search, a constant condition that is true if rows that it does not find can match too. */
+  readonly readsAllIf?: Expression | undefined;
   readonly array?: ArraySearch | undefined;
   /** For an index merge, the accesses whose rows are united. */
   readonly merged?: readonly KeyAccess[] | undefined;
+  readonly skipping?: KeySkipping | undefined;
   /** The number of rows that a LIMIT is expected to take through the operators in between. It sizes the first batch. */
   readonly expectedRows?: number | undefined;
   /**

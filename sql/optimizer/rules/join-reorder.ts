@@ -5,7 +5,6 @@
  * deduplicated for this purpose if that avoids a table scan.
  */
 
-import { HASHED_ROW } from '../cost-units.ts';
 import type { Expression } from '../../../engine/index.ts';
 import { columnUids } from '../../plan/expressions.ts';
 import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
@@ -14,6 +13,7 @@ import { join, keep, select } from '../../plan/plan-builders.ts';
 import { mapChildren } from '../../plan/plan-walk.ts';
 import { estimateRows } from '../cardinality.ts';
 import { lookupCost, readCost } from '../cost.ts';
+import { HASHED_ROW } from '../cost-units.ts';
 import { equiKeys } from '../equi-keys.ts';
 import { type JoinStep, stepCost } from '../join-cost.ts';
 import { findLookup } from '../physical-index-join.ts';

@@ -7,6 +7,7 @@ import { mapChildren } from '../../plan/plan-walk.ts';
 import { pruneColumns } from './column-pruning.ts';
 import { decorrelate } from './decorrelate.ts';
 import { reorderJoins } from './join-reorder.ts';
+import { markNeededGroups } from './needed-groups.ts';
 import { pushDownPredicates } from './predicate-pushdown.ts';
 import { filterSharedCtes } from './shared-cte-filters.ts';
 
@@ -27,6 +28,7 @@ const logicalRules: readonly NamedRule[] = [
   { name: 'predicate pushdown', apply: pushDownPredicates },
   { name: 'filters of shared common table expressions', apply: filterSharedCtes },
   { name: 'column pruning', apply: pruneColumns },
+  { name: 'needed groups', apply: markNeededGroups },
 ];
 
 export function optimize(plan: LogicalPlan, trace?: RuleTrace): LogicalPlan {
