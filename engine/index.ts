@@ -56,6 +56,7 @@ export {
   indexIdOfKey,
   indexPrefix,
   indexRange,
+  indexRangeAround,
   isIndexKey,
   isRecordKey,
   recordKey,

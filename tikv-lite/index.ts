@@ -24,10 +24,12 @@ export {
   type GarbageCollection,
   type LockOptions,
   type LockResult,
+  type LockWaitState,
   MAX_REMOTE_VALUE_BYTES,
   PACKED_PAIRS,
   type PreparedLocks,
   type PreparedTransactions,
+  type RangeLockOptions,
   type Reader,
   type ReadOptions,
   type ReplicaRead,
@@ -40,6 +42,7 @@ export {
   TransactionError,
   type TransactionErrorKind,
   type TransactionOptions,
+  type TransactionRanges,
 } from './client/storage.ts';
 export { hasTikvStores } from './client/store-vendor.ts';
 export { overlayScanner } from './client/union-reader.ts';
@@ -80,6 +83,7 @@ export { endOf, type KeyTree, newKeyTree } from './kv/key-tree.ts';
 export type { KvEngine, KvEngineState, KvReader, KvSnapshot, WriteOperation, WriteOptions } from './kv/kv-engine.ts';
 export { MemoryEngine } from './kv/memory-engine.ts';
 export { LevelEngine, type LevelEngineOptions, openLevelEngine } from './leveldb/level-engine.ts';
+export type { RangeLock, RangeLockMode } from './mvcc/range-lock.ts';
 export {
   MAX_SESSION_KIND,
   nextStatement,

@@ -108,6 +108,7 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
       clock,
       deadlocks: (request) => node.host.deadlocks?.handle(request),
       lockWaits: () => node.host.lockWaits,
+      watchClients: (isAbandoned) => node.host.watchClients(isAbandoned),
       logger: log,
       tracer: env.tracer,
     });

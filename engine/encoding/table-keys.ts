@@ -88,6 +88,15 @@ export function isIndexKey(key: Key): boolean {
   return key.length >= INDEX_ID_END && key.slice(ID_END, INFIX_END) === INDEX_INFIX;
 }
 
+/** Returns the range of the index, or of the table's records, that contains `range`. */
+export function indexRangeAround({ start, end }: KeyRange): KeyRange | undefined {
+  if (tableIdOfKey(start) === undefined) return undefined;
+  const isRecords = start.startsWith(RECORD_INFIX, ID_END);
+  if (!isRecords && !isIndexKey(start)) return undefined;
+  const whole = prefixRange(start.slice(0, isRecords ? INFIX_END : INDEX_ID_END) as Key);
+  return end !== undefined && whole.end !== undefined && end <= whole.end ? whole : undefined;
+}
+
 export function handleOfRecordKey(key: Key): Handle {
   assert(key.length > INFIX_END, 'a record key has a handle');
   return key.slice(INFIX_END);

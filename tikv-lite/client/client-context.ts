@@ -15,6 +15,8 @@ export interface ClientContext {
   readonly router: RegionRouter;
   /** The stores are TiKV, whose coprocessor and change feed Shoal does not use. */
   readonly isTikv: boolean;
+  /** Returns whether all stores are known to have range locks. */
+  readonly hasRangeLocks: () => boolean;
   readonly oracle: TimestampOracle;
   readonly clock: Clock;
   readonly timers: Timers;

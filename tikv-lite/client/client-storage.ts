@@ -53,6 +53,8 @@ export interface ClientParts {
   readonly authority?: SafePointAuthority | undefined;
   /** The known safe point, if other processes may advance it. */
   readonly garbage?: SafePointLease | undefined;
+  /** See `ClientContext.hasRangeLocks`. The default is true. */
+  readonly hasRangeLocks?: (() => boolean) | undefined;
   /** See `StoreClient.tellAlive`. */
   readonly tellAlive?: (() => boolean) | undefined;
   /** See `PreparedTransactions.isSupported`. The default is true. */
@@ -74,6 +76,7 @@ export class ClientStorage implements Storage {
     this.#context = {
       router,
       isTikv,
+      hasRangeLocks: parts.hasRangeLocks ?? (() => true),
       oracle,
       clock,
       timers,

@@ -11,7 +11,8 @@ import { NearStores } from './near-stores.ts';
 import { ReaderBarrier } from './reader-barrier.ts';
 import { RegionCache } from './region-cache.ts';
 import { SafePointLease } from './safe-point-lease.ts';
-import { KEEPS_PREPARED_LOCKS, StoreFeatures } from './store-features.ts';
+import { TransactionError } from './storage.ts';
+import { HAS_RANGE_LOCKS, KEEPS_PREPARED_LOCKS, StoreFeatures } from './store-features.ts';
 
 export interface ClusterStorageOptions {
   readonly pd: PdClient;
@@ -63,6 +64,7 @@ export class ClusterStorage extends ClientStorage {
   readonly #garbage: SafePointLease;
   readonly #times: SafePointTimes;
   readonly #near: NearStores | undefined;
+  readonly #features: StoreFeatures;
   readonly #polls: PeriodicTask;
   readonly #barrier: ReaderBarrier | undefined;
   #asking: Promise<void> | undefined;
@@ -91,10 +93,12 @@ export class ClusterStorage extends ClientStorage {
       authority,
       garbage,
       tellAlive: () => options.stores.tellAlive?.() === true,
+      hasRangeLocks: () => features.allHad(HAS_RANGE_LOCKS),
       keepsPreparedLocks: () => options.isTikv === true || features.allHave(KEEPS_PREPARED_LOCKS),
     });
     this.regions = regions;
     this.#near = near;
+    this.#features = features;
     this.#pd = pd;
     this.#clock = clock;
     this.#timers = timers;
@@ -139,15 +143,19 @@ export class ClusterStorage extends ClientStorage {
     await Promise.all([this.#barrier?.close(), super.close()]);
   }
 
-  /** Fetches the safe point and renews its lease. If PD does not respond, nothing changes. */
+  /**
+   * Fetches the safe point and renews its lease. If PD does not respond, nothing changes. The stores' features are fetched
+   * first, so that the first transaction knows them.
+   */
   async #askSafePoint(): Promise<void> {
     const askedAtMs = this.#clock.monotonicMs();
     try {
+      if (!this.isTikv) await this.#features.allHave(HAS_RANGE_LOCKS);
       const { txnSafePoint } = await this.#pd.getGcState();
       this.#garbage.advance(txnSafePoint);
       this.#garbage.renew(askedAtMs + this.#times.leaseMs);
     } catch (error) {
-      if (!(error instanceof PdError)) throw error;
+      if (!(error instanceof PdError || error instanceof TransactionError)) throw error;
     } finally {
       this.#asking = undefined;
     }

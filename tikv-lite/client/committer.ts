@@ -16,6 +16,7 @@ import type { CommitRequest } from '../mvcc/commands/commit.ts';
 import type { Mutation, PrewriteRequest } from '../mvcc/commands/prewrite.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
 import { NEVER_EXPIRES } from '../mvcc/lock.ts';
+import type { RangeRead } from '../mvcc/range-lock.ts';
 import type { Done, PrewriteReply, RegionService } from '../txn/region-service.ts';
 import {
   type BackOff,
@@ -29,6 +30,7 @@ import { ageMsOf, type HeartBeatSender, keepAlive, MANAGED_TTL_MS } from './hear
 import { MAX_NEW_KEYS } from './membuffer.ts';
 import { lockingKeys, type ManyMutations, manyMutationsOf, mutationsOf, type Writes } from './mutations.ts';
 import { lockedRanges } from './prepared-transactions.ts';
+import type { RangeLocks } from './range-locks.ts';
 import { forEachRegion, inKeyBatches, inParallel, runYielding } from './region-groups.ts';
 import { type CommitBound, MAX_REMOTE_VALUE_BYTES, type PreparedLocks, TransactionError } from './storage.ts';
 
@@ -50,6 +52,10 @@ export interface Committing extends Writes {
   readonly sharesKeys?: boolean | undefined;
   /** The transaction is only prewritten, and its primary lock never expires. */
   readonly isPrepared?: boolean | undefined;
+  /** The transaction's range locks, which may have to be validated. */
+  readonly ranges?: RangeLocks | undefined;
+  /** Waits until a key lies in no range lock of another transaction. */
+  readonly untilWritable?: ((key: Key) => ValueOrPromise<void>) | undefined;
   /** Throws to interrupt a large commit, which is rolled back if it is not yet decided. */
   readonly checkInterrupted?: (() => void) | undefined;
 }
@@ -60,7 +66,7 @@ const ONE_PC_MAX_BYTES = 4 * 1024 * 1024;
 const ASYNC_COMMIT_MAX_KEYS = 256;
 const ASYNC_COMMIT_MAX_KEY_BYTES = 4096;
 /** A transaction with more keys is committed in batches. */
-const FEW_KEYS = 4096;
+export const FEW_COMMITTED_KEYS = 4096;
 /** The batch size for new keys that no reader can see yet. */
 const NEW_KEYS_PIECE = 1024;
 /**
@@ -108,7 +114,7 @@ export function commitTransaction(
   committing: Committing,
 ): ValueOrPromise<{ readonly commitTs: Ts }> {
   const { buffer, locked, startTs, hasUnlockedInserts } = committing;
-  const few = hasUnlockedInserts === true && !context.router.isRemote ? MAX_NEW_KEYS : FEW_KEYS;
+  const few = hasUnlockedInserts === true && !context.router.isRemote ? MAX_NEW_KEYS : FEW_COMMITTED_KEYS;
   if (buffer.packed !== undefined || buffer.size + (locked?.size ?? 0) > few)
     return commitInPieces(context, committing);
   const mutations = mutationsOf(committing);
@@ -129,7 +135,7 @@ export async function prepareTransaction(
   record: (locks: PreparedLocks) => Promise<void>,
 ): Promise<void> {
   const { buffer, locked } = committing;
-  const isLarge = buffer.packed !== undefined || buffer.size + (locked?.size ?? 0) > FEW_KEYS;
+  const isLarge = buffer.packed !== undefined || buffer.size + (locked?.size ?? 0) > FEW_COMMITTED_KEYS;
   const mutations = isLarge ? await sortMutations(context, committing) : mutationsOf(committing);
   if (mutations.length > 0) await new Committer(context, committing, mutations).prepare(record);
 }
@@ -190,6 +196,8 @@ class Committer implements HeartBeatSender {
   #isOpen = false;
   #hasLocks = false;
   #isInterrupted = false;
+  /** The last wait for a range lock. */
+  #rangeWaits = Promise.resolve();
 
   constructor(context: ClientContext, committing: Committing, mutations: readonly Mutation[] | ManyMutations) {
     this.#context = context;
@@ -243,6 +251,8 @@ class Committer implements HeartBeatSender {
     const last = few[few.length - 1]!.key;
     const { end } = first.range;
     if (end !== undefined && last >= end) return this.#runInBatches();
+    const { ranges } = this.#committing;
+    if (ranges?.needsValidation === true && ranges.readsWithin(first.range) === undefined) return this.#runInBatches();
     const minCommitTs = this.#context.oracle.getTs();
     if (!isPromise(minCommitTs)) return this.#onePhase(first, few, minCommitTs);
     return minCommitTs.then(
@@ -256,19 +266,24 @@ class Committer implements HeartBeatSender {
   #onePhase(region: RegionService, few: readonly Mutation[], minCommitTs: Ts): ValueOrPromise<Committed> {
     let reply: ValueOrPromise<PrewriteReply>;
     try {
-      reply = region.prewrite(this.#request(few, { tryOnePc: true, minCommitTs }));
+      const { ranges } = this.#committing;
+      const reads = ranges?.needsValidation === true ? ranges.readsWithin(region.range) : undefined;
+      reply = region.prewrite(this.#request(few, { tryOnePc: true, minCommitTs, reads }));
     } catch (error) {
       return this.#onePhaseFailed(region, error);
     }
-    if (!isPromise(reply)) return this.#onePhaseReplied(reply);
+    if (!isPromise(reply)) return this.#onePhaseReplied(region, reply);
     return reply.then(
-      (late) => this.#onePhaseReplied(late),
+      (late) => this.#onePhaseReplied(region, late),
       (error: unknown) => this.#onePhaseFailed(region, error),
     );
   }
 
-  #onePhaseReplied(reply: PrewriteReply): ValueOrPromise<Committed> {
-    if (reply.kind === 'one-pc') return { commitTs: reply.commitTs };
+  #onePhaseReplied(region: RegionService, reply: PrewriteReply): ValueOrPromise<Committed> {
+    if (reply.kind === 'one-pc') {
+      this.#committing.ranges?.committedIn(region.range);
+      return { commitTs: reply.commitTs };
+    }
     if (reply.kind === 'max-timestamp-not-synced')
       return this.#onePhaseAfter(this.#backOff.wait('max-timestamp', 'a new leader'));
     if (reply.kind === 'failed' && this.#waitsFor(reply.errors))
@@ -276,7 +291,9 @@ class Committer implements HeartBeatSender {
     if (reply.kind !== 'failed') return this.#runInBatches();
     const [error] = reply.errors;
     // A duplicate of the request could still commit once the lock is gone, unless a rollback record prevents it.
-    if (error?.kind === 'key-is-locked' && this.#context.router.isRemote) this.#isOpen = true;
+    const isPassing = error?.kind === 'key-is-locked' || error?.kind === 'range-locked';
+    if ((isPassing || this.#committing.ranges?.needsValidation === true) && this.#context.router.isRemote)
+      this.#isOpen = true;
     return this.#giveUp(this.#failureOf(error!));
   }
 
@@ -407,8 +424,20 @@ class Committer implements HeartBeatSender {
       if (reply.kind === 'one-pc') return reply.commitTs;
       if (reply.kind === 'max-timestamp-not-synced') await this.#backOff.wait('max-timestamp', 'a new leader');
       else if (this.#waitsFor(reply.errors)) await this.#settleLocks(reply.errors);
-      else throw this.#failureOf(reply.errors[0]!);
+      else await this.#waitForRange(reply.errors[0]!);
     }
+  }
+
+  /**
+   * Only a large transaction waits for a range lock, one key at a time. A small one has announced its writes or can be
+   * retried, and the locks of an async commit would block readers during the wait.
+   */
+  async #waitForRange(error: KeyError): Promise<void> {
+    const { untilWritable } = this.#committing;
+    if (error.kind !== 'range-locked' || this.#many === undefined || untilWritable === undefined)
+      throw this.#failureOf(error);
+    this.#rangeWaits = this.#rangeWaits.then(() => untilWritable(error.key));
+    await this.#rangeWaits;
   }
 
   /** The point of no return of a two-phase commit. */
@@ -446,11 +475,12 @@ class Committer implements HeartBeatSender {
   }
 
   async #newCommitTs(): Promise<Ts> {
-    const { bound, sharesKeys } = this.#committing;
+    const { bound, sharesKeys, ranges } = this.#committing;
     // Skip one timestamp, which a store may already have chosen as another transaction's commit_ts.
     if (sharesKeys === true) await this.#context.oracle.getTs();
     const commitTs = await this.#context.oracle.getTs();
     if (bound !== undefined && commitTs > bound.allowedUntil) await bound.allow(commitTs);
+    if (ranges?.needsValidation === true) await ranges.validate(commitTs);
     return commitTs;
   }
 
@@ -588,6 +618,7 @@ class Committer implements HeartBeatSender {
       readonly tryOnePc: boolean;
       readonly minCommitTs: Ts;
       readonly secondaries?: readonly Key[] | undefined;
+      readonly reads?: readonly RangeRead[] | undefined;
     },
   ): PrewriteRequest {
     const { startTs, isPessimistic, forUpdateTs } = this.#committing;
@@ -605,6 +636,7 @@ class Committer implements HeartBeatSender {
       maxCommitTs: this.#committing.bound?.allowedUntil ?? NO_TS,
       secondaries: mode.secondaries,
       tryOnePc: mode.tryOnePc,
+      reads: mode.reads,
       isRetryRequest: this.#isRetry,
       areKeysNew: this.#committing.writesNewKeys && !this.#isRetry && this.#context.router.hasShortcuts === true,
     };
@@ -620,7 +652,7 @@ class Committer implements HeartBeatSender {
   }
 
   #fitsAsyncCommit(): boolean {
-    if (this.#committing.sharesKeys === true) return false;
+    if (this.#committing.sharesKeys === true || this.#committing.ranges?.needsValidation === true) return false;
     if (this.#few === undefined || this.#few.length > ASYNC_COMMIT_MAX_KEYS) return false;
     let keyBytes = 0;
     for (const { key } of this.#few) keyBytes += key.length;
@@ -678,8 +710,8 @@ function endOfBatch(
 }
 
 function choosePrimary(mutations: readonly Mutation[] | ManyMutations): Key {
-  for (let at = 0; at < mutations.length; at += FEW_KEYS) {
-    const first = mutations.slice(at, at + FEW_KEYS).find((mutation) => mutation.op !== 'check-not-exists');
+  for (let at = 0; at < mutations.length; at += FEW_COMMITTED_KEYS) {
+    const first = mutations.slice(at, at + FEW_COMMITTED_KEYS).find((mutation) => mutation.op !== 'check-not-exists');
     if (first !== undefined) return first.key;
   }
   return mutations.slice(0, 1)[0]!.key;

@@ -104,6 +104,8 @@ export function keyFailure(error: KeyError): TransactionError {
         'the key is still locked by another transaction',
         error.lock.key,
       );
+    case 'range-locked':
+      return new TransactionError('write-conflict', `transaction ${error.holderTs} has locked the range`, error.key);
     case 'pessimistic-lock-not-found':
     case 'pessimistic-lock-rolled-back':
     case 'txn-lock-not-found':

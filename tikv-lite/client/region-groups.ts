@@ -9,7 +9,7 @@ import type { RegionRouter } from './region-router.ts';
 
 /** The maximum number of keys in one remote request. */
 const MAX_GROUP_KEYS = 1024;
-const PARALLEL_REGIONS = 8;
+export const PARALLEL_REGIONS = 8;
 
 /** The batch size for large key sets: one log entry locally, or several concurrent requests over the network. */
 const LOCAL_PIECE_KEYS = 128;

@@ -147,6 +147,18 @@ export class RemoteRegion implements RegionService {
     return this.#call('pessimisticRollback', args);
   }
 
+  lockRanges(...args: RegionArguments<'lockRanges'>) {
+    return this.#call('lockRanges', args, TIMEOUT_MS + Math.max(0, args[1]));
+  }
+
+  checkRanges(...args: RegionArguments<'checkRanges'>) {
+    return this.#call('checkRanges', args, LONG_TIMEOUT_MS);
+  }
+
+  releaseRanges(...args: RegionArguments<'releaseRanges'>) {
+    return this.#call('releaseRanges', args);
+  }
+
   txnHeartBeat(...args: RegionArguments<'txnHeartBeat'>) {
     return this.#call('txnHeartBeat', args);
   }

@@ -7,6 +7,7 @@ import type { Key, KeyRange, KvPair, TableId, TemporaryFiles, Ts, ValueOrPromise
 import type { Batch, Datum, FixedWidthPairs, PackedRows, SqlWarning } from '../../engine/index.ts';
 import type { DagRequest } from '../coprocessor/dag.ts';
 import type { DagSettings } from '../coprocessor/request.ts';
+import type { RangeLock, RangeLockMode } from '../mvcc/range-lock.ts';
 import type { StatementOrder } from '../mvcc/statement-order.ts';
 import type { RecordCount } from '../txn/region-service.ts';
 
@@ -155,6 +156,10 @@ export interface TransactionOptions {
    * transaction's.
    */
   readonly behind?: readonly Transaction[] | undefined;
+  /** Another process that writes the same keys does not know range locks, so ranges are only validated at the commit. */
+  readonly withoutRangeLocks?: boolean | undefined;
+  /** How long `announceWrites` and the commit of a large transaction wait for range locks. The default is 50 seconds. */
+  readonly lockWaitTimeoutMs?: (() => number) | undefined;
   /** Without a bound, the transaction may commit at any time. */
   readonly commitBound?: CommitBound | undefined;
   /** Which replicas serve snapshot reads. Locks and current reads always go to leaders. */
@@ -262,10 +267,55 @@ export interface EarlierWrite {
 /** The observable state of an open transaction, for the system tables of locks and lock waits. */
 export interface TransactionActivity {
   readonly lockedKeys: Iterable<Key>;
+  /** Its range locks in key order. */
+  rangeLocks(): readonly RangeLock[];
+  /** The number of locked keys and ranges. */
   readonly lockCount: number;
   readonly writeCount: number;
-  /** The key that it waits for, the lock holder, and the start of the wait on the monotonic clock. */
-  readonly waitsFor: { readonly key: Key; readonly holderTs: Ts; readonly sinceMs: number } | undefined;
+  readonly waitsFor: LockWaitState | undefined;
+}
+
+export interface LockWaitState {
+  readonly key: Key;
+  /** 'key' is an exclusive lock on the key alone, and 'insert' a write into another transaction's range. */
+  readonly mode: RangeLockMode | 'key' | 'insert';
+  readonly holderTs: Ts;
+  /** The start of the wait on the monotonic clock. */
+  readonly sinceMs: number;
+}
+
+/**
+ * The range locks of a pessimistic transaction (see `../mvcc/range-lock.ts`). The transaction commits only if no other
+ * has changed a locked range.
+ */
+export interface TransactionRanges {
+  /**
+   * False on stores without range locks, such as TiKV. Nothing waits there: a change of a range fails the commit with
+   * 'write-conflict' instead.
+   */
+  readonly areLocked: boolean;
+  /**
+   * Locks ranges that the caller has read at `readTs`. They must be disjoint and in key order. Returns undefined if they
+   * are still as they were then. Otherwise they are locked all the same, and the caller reads them again at the returned
+   * timestamp or later. Throws like `lockKeys`.
+   */
+  lock(locks: readonly RangeLock[], options: RangeLockOptions): ValueOrPromise<Ts | undefined>;
+  /**
+   * Waits until no other transaction has a range lock on the table keys that were written without a lock since the last
+   * call, and makes later range locks on them wait. Without this call, the commit of a small transaction fails with
+   * 'write-conflict' if it meets a range lock. A large transaction announces only its first writes, and its commit waits.
+   */
+  announceWrites(): ValueOrPromise<void>;
+  /** A statement that read at `ts` or later is retried, so the commit does not depend on what it has read. */
+  forgetSince(ts: Ts): void;
+}
+
+export interface RangeLockOptions {
+  readonly readTs: Ts;
+  /** Milliseconds to wait for other holders; 0 does not wait. */
+  readonly waitTimeoutMs: number;
+  /** Only waits until the locks could be granted, and takes none. A timestamp is returned only after a wait. */
+  readonly isInstant?: boolean | undefined;
 }
 
 /**
@@ -325,6 +375,14 @@ export interface Transaction extends Reader {
    * so far stay, including the one on the changed key), 'lock-wait-timeout', 'lock-not-available' (NOWAIT), 'deadlock'.
    */
   lockKeys(keys: readonly Key[], options: LockOptions): ValueOrPromise<LockResult>;
+  /**
+   * Releases the keys that were locked last, none of which may have been written. Absent if there are no other transactions.
+   */
+  unlockLast?(keys: readonly Key[]): ValueOrPromise<void>;
+  /** Returns whether the transaction has a pessimistic lock on the key. Absent if there are no other transactions. */
+  holdsLock?(key: Key): boolean;
+  /** Absent in optimistic transactions, and if there are no other transactions. */
+  readonly ranges?: TransactionRanges | undefined;
 
   /**
    * Returns a mark for SAVEPOINT and statement rollback; marks nest. `isOnly` promises that no older mark will be
@@ -334,7 +392,10 @@ export interface Transaction extends Reader {
   /** Undoes buffered writes made after the mark; locks stay (as in InnoDB). */
   rollbackTo(checkpoint: Checkpoint): void;
 
-  /** Resolves when the transaction is durable. Throws TransactionError. */
+  /**
+   * Resolves when the transaction is durable. Throws TransactionError, also if a transaction without writes has lost a
+   * lock.
+   */
   commit(): ValueOrPromise<{ readonly commitTs: Ts }>;
   /**
    * Runs the first phase of a commit, and leaves locks that never expire. It first calls `record`, which must store

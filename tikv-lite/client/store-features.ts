@@ -8,8 +8,10 @@ import { regionFailure } from './failures.ts';
 
 /** From this level on, a store keeps the locks of a prepared transaction when its client dies. */
 export const KEEPS_PREPARED_LOCKS = 1;
+/** From this level on, a store has range locks. */
+export const HAS_RANGE_LOCKS = 2;
 /** The level of this release. Each level includes the previous ones, and a store that announces none has level 0. */
-const STORE_FEATURE_LEVEL = 1;
+const STORE_FEATURE_LEVEL = 2;
 
 /** Returns the version that a store of this release reports. */
 export function withFeatureLevel(tikvVersion: string): string {
@@ -27,6 +29,11 @@ export class StoreFeatures {
 
   constructor(pd: Pick<PdClient, 'getAllStores'>) {
     this.#pd = pd;
+  }
+
+  /** Like `allHave`, as of the last request. */
+  allHad(level: number): boolean {
+    return this.#level >= level;
   }
 
   /** Returns whether every store has at least this level. Throws TransactionError 'unavailable'. */

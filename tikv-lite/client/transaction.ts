@@ -17,15 +17,20 @@ import {
   type ValueOrPromise,
   yieldNow,
 } from '../../base/index.ts';
+import { isRecordKey } from '../../engine/index.ts';
+import { isIndexKey } from '../feed/index-keys.ts';
 import { MAX_STATEMENT_ORDER, nextStatement, type StatementOrder, sessionKindOf } from '../mvcc/statement-order.ts';
 import type { Done, PessimisticLockReply, RecordCount, RegionService } from '../txn/region-service.ts';
 import { MAX_CLEAN_UP_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, contextForReads, newBackOff } from './client-context.ts';
-import { type Committing, commitTransaction, prepareTransaction } from './committer.ts';
-import { isRetryable, keyFailure, keyOf, mayHaveRun, regionFailure, waitAfter } from './failures.ts';
+import { type Committing, commitTransaction, FEW_COMMITTED_KEYS, prepareTransaction } from './committer.ts';
+import { isRetryable, keyFailure, keyOf, mayHaveRun, regionFailure } from './failures.ts';
 import { ageMsOf, type HeartBeats, keepAlive, MANAGED_TTL_MS } from './heart-beats.ts';
 import { lockBatchAt } from './lock-batch.ts';
+import { LockWaiter, type Patience } from './lock-waiter.ts';
 import { Membuffer } from './membuffer.ts';
+import { RangeLocks } from './range-locks.ts';
+import { validateLocks } from './range-validation.ts';
 import { forEachRegion } from './region-groups.ts';
 import { SnapshotReader } from './snapshot.ts';
 import {
@@ -42,6 +47,7 @@ import {
   type TransactionActivity,
   TransactionError,
   type TransactionOptions,
+  type TransactionRanges,
 } from './storage.ts';
 import { UnionReader } from './union-reader.ts';
 
@@ -51,13 +57,15 @@ const KEYS_PER_SLICE = 256;
 const RELEASED_PER_SLICE = 2048;
 /** More keys than this are locked with one request even in a single process. */
 const FEW_KEYS = 32;
-/** How often a lock wait checks whether it was interrupted. */
-const WAIT_SLICE_MS = 200;
+/** The limit on announced writes, which only a transaction that keeps undoing its writes can reach. */
+const MAX_ANNOUNCED = 65_536;
+
+const DEFAULT_LOCK_WAIT_MS = 50_000;
 
 interface Locking {
   readonly keys: readonly Key[];
   readonly options: LockOptions;
-  readonly deadlineMs: number;
+  readonly patience: Patience;
   readonly locked: Key[];
   readonly values: Map<Key, Uint8Array>;
 }
@@ -91,7 +99,14 @@ export class ClientTransaction implements Transaction {
   /** The first order number of the newest statement, and the buffer position at its start. */
   #firstOrder: StatementOrder = 0;
   #writtenBefore = 0;
-  #waitsFor: TransactionActivity['waitsFor'];
+  readonly #waiter: LockWaiter;
+  readonly #hasRangeLocks: boolean;
+  readonly #lockWaitTimeoutMs: (() => number) | undefined;
+  #rangeLocks: RangeLocks | undefined;
+  #ranges: TransactionRanges | undefined;
+  /** The keys that were first written since the last `announceWrites`. */
+  #unannounced: Key[] = [];
+  #announced = 0;
 
   constructor(context: ClientContext, startTs: Ts, options: TransactionOptions) {
     this.#context = context;
@@ -103,6 +118,9 @@ export class ClientTransaction implements Transaction {
     this.#writesNewKeys = options.writesNewKeys === true;
     this.#behind = options.behind ?? NOBODY;
     this.#checkInterrupted = options.checkInterrupted;
+    this.#waiter = new LockWaiter(context, options.checkInterrupted);
+    this.#hasRangeLocks = options.withoutRangeLocks !== true && context.hasRangeLocks();
+    this.#lockWaitTimeoutMs = options.lockWaitTimeoutMs;
     this.#forUpdateTs = startTs;
     this.#buffer = new Membuffer(options.maxMemoryBytes, options.spill);
     this.#snapshot = new SnapshotReader(contextForReads(context, options.reads), startTs, options.checkInterrupted);
@@ -117,9 +135,10 @@ export class ClientTransaction implements Transaction {
   get activity(): TransactionActivity {
     return {
       lockedKeys: this.#locked?.keys() ?? [],
-      lockCount: this.#locked?.size ?? 0,
+      rangeLocks: () => (this.#hasRangeLocks ? (this.#rangeLocks?.held.locks() ?? []) : []),
+      lockCount: (this.#locked?.size ?? 0) + (this.#hasRangeLocks ? (this.#rangeLocks?.held.size ?? 0) : 0),
       writeCount: this.#buffer.size,
-      waitsFor: this.#waitsFor,
+      waitsFor: this.#waiter.state,
     };
   }
 
@@ -173,12 +192,12 @@ export class ClientTransaction implements Transaction {
 
   put(key: Key, value: Uint8Array, order?: StatementOrder): EarlierWrite | undefined {
     this.#checkActive();
-    return this.#buffer.write(key, value, order, false);
+    return this.#write(key, value, order, false);
   }
 
   insert(key: Key, value: Uint8Array, order?: StatementOrder): void {
     this.#checkActive();
-    this.#buffer.write(key, value, order, true);
+    this.#write(key, value, order, true);
   }
 
   /** Not every server that speaks TiKV's protocol checks the unlocked keys of a pessimistic transaction. */
@@ -199,7 +218,21 @@ export class ClientTransaction implements Transaction {
 
   delete(key: Key, order?: StatementOrder): EarlierWrite | undefined {
     this.#checkActive();
-    return this.#buffer.write(key, null, order, false);
+    return this.#write(key, null, order, false);
+  }
+
+  #write(
+    key: Key,
+    value: Uint8Array | null,
+    order: StatementOrder | undefined,
+    isInsert: boolean,
+  ): EarlierWrite | undefined {
+    const earlier = this.#buffer.write(key, value, order, isInsert);
+    if (earlier === undefined && this.#buffer.size <= FEW_COMMITTED_KEYS && this.#announced < MAX_ANNOUNCED) {
+      this.#unannounced.push(key);
+      this.#announced++;
+    }
+    return earlier;
   }
 
   buffered(key: Key): Uint8Array | null | undefined {
@@ -218,7 +251,9 @@ export class ClientTransaction implements Transaction {
   }
 
   rollbackTo(checkpoint: Checkpoint): void {
+    const { size } = this.#buffer;
     this.#buffer.rollbackTo(checkpoint);
+    if (this.#buffer.size < size) this.#rangeLocks?.writesUndone();
     if (checkpoint > this.#writtenBefore) return;
     this.#writtenBefore = checkpoint;
     this.#lastOrder = this.#firstOrder;
@@ -229,7 +264,7 @@ export class ClientTransaction implements Transaction {
     const locking: Locking = {
       keys,
       options,
-      deadlineMs: options.waitTimeoutMs > 0 ? this.#context.clock.monotonicMs() + options.waitTimeoutMs : 0,
+      patience: this.#waiter.patience(options.waitTimeoutMs, options.skipLocked),
       locked: [],
       values: options.returnValues === true ? new Map() : (NO_VALUES as Map<Key, Uint8Array>),
     };
@@ -252,7 +287,7 @@ export class ClientTransaction implements Transaction {
       let obstacle: Key | undefined;
       for (let i = 0; i < keys.length; ) {
         const key = keys[i]!;
-        const region = await this.#until(this.#context.router.locate(key));
+        const region = await this.#waiter.until(this.#context.router.locate(key));
         const run = lockBatchAt(region.range, keys, i, (next) => next === obstacle || isSingle(next));
         if (run.length > 1) {
           const met = await this.#lockRun(region, run, locking, mayHold);
@@ -349,87 +384,26 @@ export class ClientTransaction implements Transaction {
 
   /** Locks one key or throws. Returns a promise if it has to wait. */
   #lockKey(key: Key, locking: Locking): ValueOrPromise<void> {
-    const region = this.#context.router.locate(key);
-    if (isPromise(region)) return this.#lockSlowly(key, locking, undefined);
-    let reply: ValueOrPromise<PessimisticLockReply>;
-    try {
-      reply = region.pessimisticLock(this.#lockRequest(key, locking.options), this.#sliceMs(locking));
-    } catch (error) {
-      if (!isRetryable(error)) throw regionFailure(error);
-      return this.#lockSlowly(key, locking, undefined);
-    }
-    if (isPromise(reply)) return this.#lockSlowly(key, locking, reply);
-    if (reply.kind === 'failed' && reply.error.kind === 'key-is-locked')
-      return this.#lockSlowly(key, locking, Promise.resolve(reply));
-    this.#locksTaken(key, locking, reply);
-  }
-
-  async #lockSlowly(key: Key, locking: Locking, first: Promise<PessimisticLockReply> | undefined): Promise<void> {
-    const attempts = { mayHold: false };
-    try {
-      await this.#lockPatiently(key, locking, first, attempts);
-    } catch (error) {
-      if (attempts.mayHold && this.#locked?.has(key) !== true) await this.#releaseInBackground([key]);
-      throw error;
-    } finally {
-      this.#waitsFor = undefined;
-    }
-  }
-
-  /**
-   * Retries until the key is locked. Sets `attempts.mayHold` if a request whose response was lost may have taken the
-   * lock.
-   */
-  async #lockPatiently(
-    key: Key,
-    locking: Locking,
-    first: Promise<PessimisticLockReply> | undefined,
-    attempts: { mayHold: boolean },
-  ): Promise<void> {
-    const { options } = locking;
-    const backOff = newBackOff(this.#context);
-    let made = first;
-    for (let attempt = 0; ; attempt++) {
-      const located = this.#context.router.locate(key);
-      // Do not abandon a request that is in flight.
-      const region = await (made === undefined ? this.#until(located) : located);
-      let reply: PessimisticLockReply;
-      try {
-        reply = await (made ?? region.pessimisticLock(this.#lockRequest(key, options), this.#sliceMs(locking)));
-      } catch (error) {
-        if (!isRetryable(error)) throw regionFailure(error);
-        if (mayHaveRun(error)) attempts.mayHold = true;
-        this.#context.router.failed(region, error);
-        await this.#until(waitAfter(error, backOff));
-        this.#checkInterrupted?.();
-        continue;
-      } finally {
-        made = undefined;
-      }
-      if (reply.kind !== 'failed' || reply.error.kind !== 'key-is-locked') {
-        if (this.#isFinished) return this.#dropLateLocks([key]);
-        this.#locksTaken(key, locking, reply);
-        return;
-      }
-      this.#waitsFor ??= { key, holderTs: reply.error.lock.startTs, sinceMs: this.#context.clock.monotonicMs() };
-      this.#checkInterrupted?.();
-      if (options.skipLocked === true && attempt > 0) return;
-      const resolution = await this.#context.resolver.resolve(reply.error.lock, NO_TS);
-      if (resolution === 'resolved') {
-        await backOff.afterSettledLocks();
-        continue;
-      }
-      if (options.skipLocked === true) return;
-      if (options.waitTimeoutMs <= 0)
-        throw new TransactionError('lock-not-available', 'another transaction holds the lock', key);
-      if (this.#waitMs(locking) <= 0)
-        throw new TransactionError('lock-wait-timeout', 'another transaction held the lock too long', key);
-    }
-  }
-
-  /** Waits for `work`, but ends early if the statement is killed. */
-  #until<T>(work: ValueOrPromise<T>): ValueOrPromise<T> {
-    return this.#context.waits.until(work, this.#checkInterrupted);
+    let mayHold = false;
+    const reply = this.#waiter.request<Extract<PessimisticLockReply, { kind: 'locked' }>>({
+      key,
+      patience: locking.patience,
+      send: (region, waitMs) => region.pessimisticLock(this.#lockRequest(key, locking.options), waitMs),
+      modeAt: keyMode,
+      mayHold: () => {
+        mayHold = true;
+      },
+    });
+    if (!isPromise(reply)) return reply && this.#locksTaken(key, locking, reply);
+    return reply
+      .then((late) => {
+        if (late === undefined) return undefined;
+        return this.#isFinished ? this.#dropLateLocks([key]) : this.#locksTaken(key, locking, late);
+      })
+      .catch(async (error: unknown) => {
+        if (mayHold && this.#locked?.has(key) !== true) await this.#releaseInBackground([key]);
+        throw error;
+      });
   }
 
   #locksTaken(key: Key, locking: Locking, reply: PessimisticLockReply): void {
@@ -493,15 +467,64 @@ export class ClientTransaction implements Transaction {
     return (this.#forUpdateTs + 1n) as Ts;
   }
 
-  #waitMs(locking: Locking): number {
-    if (locking.options.skipLocked === true || locking.options.waitTimeoutMs <= 0) return 0;
-    return locking.deadlineMs - this.#context.clock.monotonicMs();
+  holdsLock(key: Key): boolean {
+    return this.#locked?.has(key) === true;
   }
 
-  /** Splits an interruptible wait into short waits. */
-  #sliceMs(locking: Locking): number {
-    const leftMs = this.#waitMs(locking);
-    return this.#checkInterrupted === undefined ? leftMs : Math.min(leftMs, WAIT_SLICE_MS);
+  unlockLast(keys: readonly Key[]): ValueOrPromise<void> {
+    const locked = this.#locked;
+    if (locked === undefined || this.mode !== 'pessimistic') return undefined;
+    // Other locks name the primary, so it is released only with all of them.
+    const free = keys.length < locked.size ? keys.filter((key) => key !== this.#primary) : keys;
+    for (const key of free) locked.delete(key);
+    if (locked.size === 0) {
+      this.#locked = undefined;
+      this.#primary = undefined;
+    }
+    return releaseLocks(this.#context, this.startTs, free);
+  }
+
+  get ranges(): TransactionRanges | undefined {
+    if (this.mode !== 'pessimistic') return undefined;
+    this.#ranges ??= {
+      areLocked: this.#hasRangeLocks,
+      lock: (locks, options) => {
+        this.#checkActive();
+        return chain(this.#openRangeLocks().lock(locks, options), (changedTs) => {
+          if ((changedTs ?? options.readTs) > this.#forUpdateTs) this.#forUpdateTs = changedTs ?? options.readTs;
+          return changedTs;
+        });
+      },
+      announceWrites: () => this.#announceWrites(),
+      forgetSince: (ts) => (this.#hasRangeLocks ? undefined : this.#rangeLocks?.held.forgetSince(ts)),
+    };
+    return this.#ranges;
+  }
+
+  #openRangeLocks(): RangeLocks {
+    this.#rangeLocks ??= new RangeLocks({
+      context: this.#context,
+      start: this,
+      waiter: this.#waiter,
+      areLocked: this.#hasRangeLocks,
+      beforeRemoteLock: () => this.#heartBeats.add(this),
+    });
+    return this.#rangeLocks;
+  }
+
+  #announceWrites(): ValueOrPromise<void> {
+    if (this.#unannounced.length === 0 || !this.#hasRangeLocks) return undefined;
+    const keys = this.#unannounced.filter(
+      (key) => (isIndexKey(key) || isRecordKey(key)) && !this.holdsLock(key) && this.#buffer.get(key) !== undefined,
+    );
+    this.#unannounced = [];
+    return keys.length === 0 ? undefined : this.#announce(keys.sort());
+  }
+
+  /** Waits until the keys are in no range lock of another transaction, and keeps it so. */
+  #announce(keys: readonly Key[]): ValueOrPromise<void> {
+    const patience = this.#waiter.patience(this.#lockWaitTimeoutMs?.() ?? DEFAULT_LOCK_WAIT_MS);
+    return this.#openRangeLocks().announce(keys, patience);
   }
 
   /**
@@ -524,22 +547,55 @@ export class ClientTransaction implements Transaction {
     });
   }
 
-  /** Extends the TTL of the primary lock, also during the commit. A lost lock is detected at commit. */
+  /** Extends the TTL of the primary lock and of the range locks, also during the commit. A lost lock is detected at commit. */
   async heartBeat(): Promise<void> {
     const primary = this.#primary;
-    if (primary === undefined) return;
-    await keepAlive(this.#context, primary, this);
+    await Promise.all([primary && keepAlive(this.#context, primary, this), this.#rangeLocks?.keepAlive()]);
   }
 
   commit(): ValueOrPromise<{ readonly commitTs: Ts }> {
     this.#checkActive();
-    if (this.#buffer.size === 0) return chain(this.rollback(), () => ({ commitTs: this.startTs }));
+    if (this.#buffer.size === 0) return chain(this.#endWithoutWrites(), () => ({ commitTs: this.startTs }));
     this.#isFinished = true;
     this.#behind = NOBODY;
     this.#release();
-    const done = commitTransaction(this.#context, this.#committing());
-    this.#leaveHeartBeats(done);
-    return done;
+    let done: ValueOrPromise<{ readonly commitTs: Ts }>;
+    try {
+      done = commitTransaction(this.#context, this.#committing());
+    } catch (error) {
+      this.#ended(NO_TS);
+      throw error;
+    }
+    const ended = (committed: { readonly commitTs: Ts }): { readonly commitTs: Ts } => {
+      this.#ended(committed.commitTs === this.startTs ? NO_TS : committed.commitTs);
+      return committed;
+    };
+    if (!isPromise(done)) return ended(done);
+    return done.then(ended, (error: unknown) => {
+      this.#ended(NO_TS);
+      throw error;
+    });
+  }
+
+  /** A holder of locks relies on them even if it writes nothing, so it is told if it has lost one. */
+  #endWithoutWrites(): ValueOrPromise<void> {
+    const mayHaveLost = this.mode === 'pessimistic' && this.#locked !== undefined && this.#context.router.isRemote;
+    if (!mayHaveLost && this.#rangeLocks?.needsValidation !== true) return this.rollback();
+    return this.#validate(mayHaveLost).finally(() => this.rollback());
+  }
+
+  async #validate(withKeys: boolean): Promise<void> {
+    const ranges = this.#openRangeLocks();
+    if (withKeys && this.#locked !== undefined && this.#primary !== undefined)
+      await validateLocks(ranges.validation, this.#locked, this.#primary);
+    if (ranges.needsValidation) await ranges.validate(await ranges.freshTs());
+  }
+
+  /** Releases the range locks in the background, and stops the heartbeats. */
+  #ended(commitTs: Ts): void {
+    this.#heartBeats.delete(this);
+    const released = this.#rangeLocks?.release(commitTs);
+    if (isPromise(released)) void this.#context.background.run(() => released);
   }
 
   async prepare(record: (locks: PreparedLocks) => Promise<void>): Promise<void> {
@@ -548,21 +604,18 @@ export class ClientTransaction implements Transaction {
     this.#release();
     try {
       await prepareTransaction(this.#context, { ...this.#committing(), isPrepared: true }, record);
+      // A prepared transaction cannot fail any more, so its ranges are checked now.
+      await this.#validate(false);
     } catch (error) {
-      this.#leavePrepared();
+      this.#ended(NO_TS);
       throw error;
     }
   }
 
   endPrepared(): void {
-    this.#leavePrepared();
+    this.#ended(NO_TS);
     this.#buffer.clear();
     this.#locked = undefined;
-  }
-
-  /** Called when a prepare has failed or the prepared transaction has ended. Its heartbeats continue until then. */
-  #leavePrepared(): void {
-    this.#heartBeats.delete(this);
   }
 
   #committing(): Committing {
@@ -580,6 +633,8 @@ export class ClientTransaction implements Transaction {
       hasUnlockedInserts: this.#hasUnlockedInserts,
       sharesKeys: this.#sharesKeys,
       checkInterrupted: this.#checkInterrupted,
+      ranges: this.#rangeLocks,
+      untilWritable: (key) => this.#announce([key]),
     };
   }
 
@@ -590,24 +645,20 @@ export class ClientTransaction implements Transaction {
     this.#buffer.clear();
     const locked = this.#locked;
     this.#locked = undefined;
-    if (locked === undefined || this.mode === 'optimistic') return undefined;
     this.#heartBeats.delete(this);
-    return releaseLocks(this.#context, this.startTs, [...locked.keys()]);
-  }
-
-  #leaveHeartBeats(until: ValueOrPromise<unknown>): void {
-    if (this.#primary === undefined) return;
-    if (!isPromise(until)) {
-      this.#heartBeats.delete(this);
-      return;
-    }
-    const leave = (): void => this.#heartBeats.delete(this);
-    until.then(leave, leave);
+    const ranges = this.#rangeLocks?.release(NO_TS);
+    const holdsKeys = locked !== undefined && this.mode === 'pessimistic';
+    const keys = holdsKeys ? releaseLocks(this.#context, this.startTs, [...locked.keys()]) : undefined;
+    return isPromise(ranges) ? Promise.all([ranges, keys]).then(() => undefined) : keys;
   }
 
   #checkActive(): void {
     if (this.#isFinished) throw new TransactionError('aborted', 'the transaction has ended');
   }
+}
+
+function keyMode(): 'key' {
+  return 'key';
 }
 
 function setAll(locked: Map<Key, Ts>, keys: readonly Key[], forUpdateTs: Ts): void {

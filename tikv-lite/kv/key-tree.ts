@@ -37,3 +37,8 @@ export function clip(range: KeyRange, region: KeyRange): KeyRange {
   if (region.end !== undefined && (end === undefined || region.end < end)) end = region.end;
   return { start, end };
 }
+
+/** Returns whether the range consists of its start key alone. */
+export function isSingleKey({ start, end }: KeyRange): boolean {
+  return end?.length === start.length + 1 && end.endsWith('\0') && end.startsWith(start);
+}

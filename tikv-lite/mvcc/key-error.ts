@@ -25,6 +25,8 @@ export type KeyError =
       readonly conflictCommitTs: Ts;
       readonly reason: WriteConflictReason;
     }
+  /** A range lock or a write intent of the transaction `holderTs` is in the way. */
+  | { readonly kind: 'range-locked'; readonly key: Key; readonly holderTs: Ts }
   | { readonly kind: 'already-exist'; readonly key: Key }
   | { readonly kind: 'deadlock'; readonly key: Key; readonly lockTs: Ts; readonly waitChain: readonly Ts[] }
   | { readonly kind: 'commit-ts-expired'; readonly key: Key; readonly minCommitTs: Ts; readonly attemptedTs: Ts }

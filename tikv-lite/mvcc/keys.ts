@@ -1,10 +1,11 @@
 /**
- * The key layout of the four MVCC column families. One LevelDB holds them all, distinguished by the first byte:
+ * The key layout of the MVCC column families. One LevelDB holds them all, distinguished by the first byte:
  *
  *   l key                      the lock, at most one per key
  *   d key                      the newest committed version, inline
  *   h escape(key) ~commit_ts   older versions, newest first
  *   s escape(key) ~start_ts    the status of a transaction that left no version here (rollback, lock-only commit)
+ *   g escape(key) ~n ~start_ts range locks that begin at the key, only while a leader hands them to its successor
  *
  * `l` and `d` hold the plain key, so a read is one lookup or one ordered scan. `h` and `s` have a suffix, so their
  * keys are escaped (groups of 8 bytes with a marker, as in TiKV) and no escaped key is a prefix of another.
@@ -17,7 +18,9 @@ export const LOCK_FAMILY = 'l';
 export const DATA_FAMILY = 'd';
 export const HISTORY_FAMILY = 'h';
 export const STATUS_FAMILY = 's';
-export type Family = typeof LOCK_FAMILY | typeof DATA_FAMILY | typeof HISTORY_FAMILY | typeof STATUS_FAMILY;
+export const RANGE_LOCK_FAMILY = 'g';
+export const FAMILIES = [LOCK_FAMILY, DATA_FAMILY, HISTORY_FAMILY, STATUS_FAMILY, RANGE_LOCK_FAMILY] as const;
+export type Family = (typeof FAMILIES)[number];
 
 const SUFFIX = 8;
 
@@ -52,6 +55,10 @@ export function statusKey(key: Key, startTs: Ts): Key {
   return (STATUS_FAMILY + escapeKey(key) + descendingTs(startTs)) as Key;
 }
 
+export function rangeLockKey(key: Key, number: number, startTs: Ts): Key {
+  return (RANGE_LOCK_FAMILY + escapeKey(key) + descendingTs(BigInt(number) as Ts) + descendingTs(startTs)) as Key;
+}
+
 /** The user key of a `l` or `d` key. */
 export function plainUserKey(engineKey: Key): Key {
   return engineKey.slice(1) as Key;
@@ -82,7 +89,7 @@ export function isMovedCopy(engineKey: Key): boolean {
 
 /** All engine keys of one family that belong to a range of user keys. */
 export function familyRange(family: Family, range: KeyRange): KeyRange {
-  const versioned = family === HISTORY_FAMILY || family === STATUS_FAMILY;
+  const versioned = family !== LOCK_FAMILY && family !== DATA_FAMILY;
   const place = (key: Key): Key => (family + (versioned ? escapeKey(key) : key)) as Key;
   const familyEnd = String.fromCharCode(family.charCodeAt(0) + 1) as Key;
   return {

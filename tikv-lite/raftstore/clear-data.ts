@@ -10,14 +10,13 @@ import type { Key, KeyRange } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import { rawRange } from '../kv/raw-keys.ts';
-import { DATA_FAMILY, familyRange, HISTORY_FAMILY, LOCK_FAMILY, STATUS_FAMILY } from '../mvcc/keys.ts';
+import { FAMILIES, familyRange } from '../mvcc/keys.ts';
 import { userRangeOf } from './region-keys.ts';
 
 /** Returns the engine key ranges that hold the data of a range of region keys. */
 export function engineRangesOf(range: KeyRange): readonly KeyRange[] {
   const userRange = userRangeOf(range);
-  const families = [LOCK_FAMILY, DATA_FAMILY, HISTORY_FAMILY, STATUS_FAMILY] as const;
-  return [...families.map((family) => familyRange(family, userRange)), rawRange(range)];
+  return [...FAMILIES.map((family) => familyRange(family, userRange)), rawRange(range)];
 }
 
 /** Returns the parts of `range` that are outside `regions`, which must be in key order. */

@@ -79,7 +79,7 @@ class BatchConnection {
 
   #noteOwner({ $case, value }: Command): void {
     if (this.#owners === undefined || this.#owner === undefined) return;
-    if ($case === 'pessimisticLock' || $case === 'txnHeartBeat') {
+    if ($case === 'pessimisticLock' || $case === 'lockRanges' || $case === 'txnHeartBeat') {
       this.#owners.belongs(value.startVersion as Ts, this.#owner);
     } else if ($case === 'commit' || $case === 'batchRollback') {
       this.#owners.ended(value.startVersion as Ts);

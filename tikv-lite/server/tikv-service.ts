@@ -56,6 +56,8 @@ export interface TikvServiceOptions {
   readonly deadlocks?: DeadlockHandler | undefined;
   /** Returns the lock waits on this store. */
   readonly lockWaits?: (() => readonly LockWait[]) | undefined;
+  /** Receives the function that tells whether the client of a transaction is gone. */
+  readonly watchClients?: ((isAbandoned: (startTs: Ts) => boolean) => void) | undefined;
   /** The storage format of raw values. It never changes for a cluster. */
   readonly rawApi?: RawApiVersion | undefined;
   readonly logger?: Logger | undefined;
@@ -67,6 +69,7 @@ export function addTikvService(server: GrpcServer, options: TikvServiceOptions):
   const { store, kv, timers, clock, rawApi: api = 'v1', logger } = options;
   const owners = new TxnOwners(timers);
   server.onClose(() => owners.close());
+  options.watchClients?.((startTs) => owners.isAbandoned(startTs));
   const txn = traced(options.tracer, txnCommands({ kv, store, owners, logger }));
   const raw = rawCommands({ kv, clock, api, logger });
   let feedbacks = 0n;

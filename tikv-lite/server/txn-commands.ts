@@ -31,6 +31,7 @@ import {
 import { atMostUint32, bypassOf, contextFromProto, keysFromBytes, NO_BYTES, rangeOf } from './convert/basics.ts';
 import { keyErrorToProto, lockInfoToProto } from './convert/key-error.ts';
 import { flushFromProto, prewriteFromProto } from './convert/prewrite.ts';
+import { checkRangesFromProto, lockRangesFromProto, releaseRangesFromProto } from './convert/range-locks.ts';
 import { txnStatusToProto } from './convert/txn-status.ts';
 import { lockPessimistically } from './pessimistic-lock-command.ts';
 import { scanForClient } from './scan-command.ts';
@@ -209,6 +210,18 @@ export function txnCommands({ kv, store, owners, logger }: TxnCommandParts) {
       },
     ),
 
+    lockRanges: answering(kvrpcpb.LockRangesResponse, async (request: kvrpcpb.LockRangesRequest) => {
+      const context = contextFromProto(request.context);
+      const reply = await kv.handle(context, 'lockRanges', [lockRangesFromProto(request), request.waitMs]);
+      return reply.kind === 'locked' ? reply : { error: keyErrorToProto(reply.error), mayHaveChanged: false };
+    }),
+    checkRanges: answering(kvrpcpb.CheckRangesResponse, async (request: kvrpcpb.CheckRangesRequest) =>
+      errorOf(await kv.handle(contextFromProto(request.context), 'checkRanges', [checkRangesFromProto(request)])),
+    ),
+    releaseRanges: answering(kvrpcpb.ReleaseRangesResponse, async (request: kvrpcpb.ReleaseRangesRequest) => {
+      await kv.handle(contextFromProto(request.context), 'releaseRanges', [releaseRangesFromProto(request)]);
+      return {};
+    }),
     txnHeartBeat: answering(kvrpcpb.TxnHeartBeatResponse, async (request: kvrpcpb.TxnHeartBeatRequest) => {
       const command = {
         primary: keyFromBytes(request.primaryLock),

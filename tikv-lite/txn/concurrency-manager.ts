@@ -3,7 +3,7 @@
  * committed transactions.
  */
 
-import type { Clock } from '../../base/index.ts';
+import type { Clock, Ts } from '../../base/index.ts';
 import { MaxTs } from '../mvcc/max-ts.ts';
 import { CommittedTransactions } from './committed-transactions.ts';
 import { DeadlockDetector } from './deadlock.ts';
@@ -16,6 +16,10 @@ export class ConcurrencyManager {
   /** Detects deadlocks across stores. */
   deadlockService: DeadlockService | undefined;
   readonly committed = new CommittedTransactions();
+  /** Transactions of remote clients that have released their range locks. A late request of theirs is refused. */
+  readonly endedRangeHolders = new CommittedTransactions();
+  /** Returns whether the client of a transaction is known to be gone. */
+  isAbandoned: (startTs: Ts) => boolean = () => false;
   readonly pushed = new PushedTransactions();
   /** Measures how long requests have waited. Optional. */
   readonly clock: Clock | undefined;

@@ -21,12 +21,11 @@ import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { Latches } from './latches.ts';
 import { CHUNK_KEYS, type LeaderWrites, toDone } from './leader-writes.ts';
 import type { LockTable } from './lock-table.ts';
-import type { LockWaits } from './lock-waits.ts';
+import { type LockWaits, MAX_WAIT_MS } from './lock-waits.ts';
+import type { RangeLockTable } from './range-lock-table.ts';
 import { checkKey, checkKeys, tooManyWait } from './region-checks.ts';
-import type { Done, PessimisticLockReply } from './region-service.ts';
+import type { Done, Failed, PessimisticLockReply } from './region-service.ts';
 
-/** A waiting request returns after at most this time, so that the client can check the holder's status (TiKV: 1 s). */
-const MAX_WAIT_MS = 1000;
 /** How long after the announcement of a leader transfer new pessimistic locks go through the log. */
 const HANDOVER_MS = 3000;
 
@@ -34,6 +33,7 @@ export interface LeaderLocksParts {
   readonly kv: RegionKv;
   readonly maxTs: MaxTs;
   readonly locks: LockTable;
+  readonly ranges: RangeLockTable;
   readonly latches: Latches;
   readonly waits: LockWaits;
   readonly writes: LeaderWrites;
@@ -49,7 +49,15 @@ export interface PessimisticRollbackRequest {
 }
 
 /** 'busy' means that a command holds the key's latch; the attempt is repeated when it is done. */
-type LockAttempt = PessimisticLockResult | typeof BUSY | typeof PERSIST;
+type LockAttempt = PessimisticLockResult | RangeBlocked | typeof BUSY | typeof PERSIST;
+
+/** The key is free, but lies in a range lock of the transaction `holderTs`. */
+interface RangeBlocked {
+  readonly kind: 'range-blocked';
+  readonly holderTs: Ts;
+  readonly exists: boolean;
+}
+
 const BUSY = { kind: 'busy' } as const;
 /** The lock has to be persisted, which needs a latch and a log entry. */
 const PERSIST = { kind: 'persist' } as const;
@@ -58,6 +66,7 @@ export class LeaderLocks {
   readonly #kv: RegionKv;
   readonly #maxTs: MaxTs;
   readonly #locks: LockTable;
+  readonly #ranges: RangeLockTable;
   readonly #latches: Latches;
   readonly #waits: LockWaits;
   readonly #writes: LeaderWrites;
@@ -70,6 +79,7 @@ export class LeaderLocks {
     this.#kv = parts.kv;
     this.#maxTs = parts.maxTs;
     this.#locks = parts.locks;
+    this.#ranges = parts.ranges;
     this.#latches = parts.latches;
     this.#waits = parts.waits;
     this.#writes = parts.writes;
@@ -77,10 +87,15 @@ export class LeaderLocks {
     this.#read = parts.read;
   }
 
+  /** Whether a leader transfer or a merge was announced. */
+  get isHandingOver(): boolean {
+    return this.#handovers > 0;
+  }
+
   lock(request: PessimisticLockRequest, waitMs: number): ValueOrPromise<PessimisticLockReply> {
     checkKey(this.#kv, request.key);
     const result = this.#runUnlatched(request.key, (reader) => this.#tryLock(reader, request));
-    if (isPromise(result) || result.kind === 'busy' || result.kind === 'persist')
+    if (isPromise(result) || result.kind === 'busy' || result.kind === 'persist' || result.kind === 'range-blocked')
       return this.#lockPatiently(request, waitMs, result);
     if (result.kind === 'locked') this.#waits.holderChanged(request.key, request.startTs);
     if (result.kind !== 'blocked') return toLockReply(result);
@@ -92,6 +107,7 @@ export class LeaderLocks {
     const locked = this.#writes.command(
       keys,
       (reader) =>
+        this.#firstRangeLocked(keys, startTs) ??
         pessimisticLockAll(reader, this.#maxTs, request, {
           isPersisted: this.#handovers > 0,
           areUntouched: this.#writes.newest.areOlder(keys, startTs),
@@ -104,6 +120,11 @@ export class LeaderLocks {
     });
   }
 
+  #firstRangeLocked(keys: readonly Key[], startTs: Ts): Failed | undefined {
+    const conflict = this.#ranges.firstBlockedWrite(keys, startTs);
+    return conflict && { kind: 'failed', error: { kind: 'range-locked', ...conflict } };
+  }
+
   /** All requests that wait for a key's lock or latch share one queue, and each release wakes its head. */
   async #lockPatiently(
     request: PessimisticLockRequest,
@@ -112,29 +133,38 @@ export class LeaderLocks {
   ): Promise<PessimisticLockReply> {
     const { key, startTs } = request;
     let result = isPromise(first) ? await first : first;
-    let isWoken = false;
-    while (result.kind === 'blocked' || result.kind === 'busy' || result.kind === 'persist') {
+    /** The transaction for which the request waited when it was last woken. */
+    let awaitedTs: Ts | undefined;
+    while (result.kind !== 'locked' && result.kind !== 'failed') {
       if (result.kind === 'persist') {
         result = await this.#lockThroughLog(request);
         continue;
       }
-      if (this.#hasChanged(key, result)) {
+      if (this.#hasChanged(request, result)) {
         checkKey(this.#kv, key);
         result = await this.#runUnlatched(key, (reader) => this.#tryLock(reader, request));
         continue;
       }
-      if (result.kind === 'blocked' && waitMs <= 0) return this.#pass(key, isWoken, keyIsLocked(key, result.lock));
-      const holderTs = result.kind === 'blocked' ? result.lock.startTs : NO_TS;
+      if (result.kind !== 'busy' && waitMs <= 0) return this.#pass(key, awaitedTs, this.#refusal(key, result));
+      const holderTs =
+        result.kind === 'busy' ? NO_TS : result.kind === 'blocked' ? result.lock.startTs : result.holderTs;
+      // A later request in the queue may be the holder of the range lock itself.
+      if (result.kind === 'range-blocked' && awaitedTs !== undefined && awaitedTs !== holderTs)
+        this.#waits.wakeNextOf(key, awaitedTs);
       const limitMs = waitMs > 0 ? Math.min(waitMs, MAX_WAIT_MS) : MAX_WAIT_MS;
-      const outcome = await this.#waits.wait(key, startTs, holderTs, limitMs);
+      const range =
+        result.kind === 'range-blocked'
+          ? { holders: this.#ranges.blockers(key, 'write', startTs), isExclusive: result.exists }
+          : undefined;
+      const outcome = await this.#waits.wait(key, startTs, holderTs, limitMs, range);
       if (outcome.kind === 'gone') throw outcome.error;
       if (outcome.kind === 'full') throw tooManyWait(this.#kv);
       if (outcome.kind === 'deadlock') {
         const { waitChain } = outcome;
         return { kind: 'failed', error: { kind: 'deadlock', key, lockTs: holderTs, waitChain } };
       }
-      isWoken = outcome.kind === 'woken';
-      if (!isWoken && result.kind === 'blocked') return keyIsLocked(key, this.#lockOn(key) ?? result.lock);
+      awaitedTs = outcome.kind === 'woken' ? outcome.holderTs : undefined;
+      if (awaitedTs === undefined && result.kind !== 'busy') return this.#refusal(key, result);
       checkKey(this.#kv, key);
       result = await this.#runUnlatched(key, (reader) => this.#tryLock(reader, request));
     }
@@ -142,12 +172,21 @@ export class LeaderLocks {
       this.#waits.holderChanged(key, startTs);
       return toLockReply(result);
     }
-    return this.#pass(key, isWoken, toLockReply(result));
+    return this.#pass(key, awaitedTs, toLockReply(result));
+  }
+
+  #refusal(key: Key, result: Extract<LockAttempt, { kind: 'blocked' | 'range-blocked' }>): PessimisticLockReply {
+    if (result.kind === 'blocked') return keyIsLocked(key, this.#lockOn(key) ?? result.lock);
+    return { kind: 'failed', error: { kind: 'range-locked', key, holderTs: result.holderTs } };
   }
 
   /** Returns whether the lock or latch was released while the result of an attempt was pending. */
-  #hasChanged(key: Key, result: Extract<LockAttempt, { kind: 'blocked' | 'busy' }>): boolean {
+  #hasChanged(
+    { key, startTs }: PessimisticLockRequest,
+    result: Extract<LockAttempt, { kind: 'blocked' | 'range-blocked' | 'busy' }>,
+  ): boolean {
     if (result.kind === 'busy') return this.#latches.isFree(key);
+    if (result.kind === 'range-blocked') return this.#ranges.blockerOfWrite(key, startTs) !== result.holderTs;
     return this.#lockOn(key)?.startTs !== result.lock.startTs;
   }
 
@@ -156,8 +195,8 @@ export class LeaderLocks {
   }
 
   /** A woken request that does not take the lock wakes the next one. */
-  #pass(key: Key, isWoken: boolean, reply: PessimisticLockReply): PessimisticLockReply {
-    if (isWoken) this.#waits.wake(key);
+  #pass(key: Key, awaitedTs: Ts | undefined, reply: PessimisticLockReply): PessimisticLockReply {
+    if (awaitedTs !== undefined) this.#waits.wake(key);
     return reply;
   }
 
@@ -173,6 +212,8 @@ export class LeaderLocks {
     if (!this.#latches.isFree(request.key)) return BUSY;
     const result = pessimisticLock(reader, this.#maxTs, request);
     if (result.kind === 'locked') {
+      const holderTs = result.lock && this.#ranges.blockerOfWrite(request.key, request.startTs);
+      if (holderTs !== undefined) return { kind: 'range-blocked', holderTs, exists: result.exists };
       if (result.changes.locks.length > 0 && (this.#handovers > 0 || result.changes.operations.length > 0))
         return PERSIST;
       for (const change of result.changes.locks) this.#locks.apply(change);

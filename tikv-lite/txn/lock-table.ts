@@ -7,15 +7,15 @@
  *   transaction's prewrite detects.
  */
 
-import { assert, GcFriendlyMap, type Key, type KeyRange, type Ts } from '../../base/index.ts';
-import { ABOVE_ALL_KEYS, endOf, type KeyTree, newKeyTree } from '../kv/key-tree.ts';
+import { assert, type Key, type KeyRange, type Ts } from '../../base/index.ts';
+import { ABOVE_ALL_KEYS, endOf, isSingleKey, type KeyTree, newKeyTree, rangeContains } from '../kv/key-tree.ts';
 import type { LockChange } from '../mvcc/changes.ts';
-import type { Lock, LockInfo } from '../mvcc/lock.ts';
-import { lockInfo } from '../mvcc/lock.ts';
+import { type Lock, type LockInfo, lockInfo } from '../mvcc/lock.ts';
 import { blocksRead } from '../mvcc/read.ts';
 import type { LockView } from '../mvcc/reader.ts';
 import type { LockGroup } from '../mvcc/sorted-batches.ts';
 import { OnePhaseLocks } from './one-phase-locks.ts';
+import { PessimisticLocks } from './pessimistic-locks.ts';
 import { StoredLocks } from './stored-locks.ts';
 
 /** Longer values stay in the `l` record. */
@@ -26,7 +26,9 @@ const MANY_KEYS = 32;
 export class LockTable implements LockView {
   readonly #written: KeyTree<Lock> = newKeyTree<Lock>();
   readonly #guarded = new OnePhaseLocks();
-  readonly #pessimistic = new GcFriendlyMap<Key, Lock>();
+  readonly #pessimistic = new PessimisticLocks();
+  /** The prewrites of large transactions that are not applied yet, and so are not in `stored`. */
+  readonly #arriving = new Set<LargePrewrite>();
   readonly stored: StoredLocks;
 
   constructor(stored = new StoredLocks()) {
@@ -129,6 +131,42 @@ export class LockTable implements LockView {
     return undefined;
   }
 
+  /** Makes the keys of a large transaction's prewrite visible to range locks until the returned function is called. */
+  arrive(prewrite: LargePrewrite): () => void {
+    this.#arriving.add(prewrite);
+    return () => this.#arriving.delete(prewrite);
+  }
+
+  /** Returns the first lock of any kind in the range that is not of `ownTs`. Ignores the locks in `stored`. */
+  firstOfOthers(range: KeyRange, ownTs: Ts): LockedKey | undefined {
+    const written = this.firstWrittenByOthers(range, ownTs);
+    const { start } = range;
+    const key = isSingleKey(range)
+      ? start
+      : this.#pessimistic.firstOfOthers(start, written?.key ?? endOf(range), ownTs);
+    const lock = key === undefined ? undefined : this.#pessimistic.get(key);
+    return key === undefined || lock === undefined || lock.startTs === ownTs ? written : { key, lock };
+  }
+
+  /** Like `firstOfOthers`, without pessimistic locks. */
+  firstWrittenByOthers(range: KeyRange, ownTs: Ts): LockedKey | undefined {
+    let first: LockedKey | undefined;
+    if (this.#written.size > 0) {
+      this.#written.forRange(range.start, endOf(range), false, (key, lock) => {
+        if (lock.startTs === ownTs) return undefined;
+        first = { key, lock };
+        return { break: undefined };
+      });
+    }
+    const consider = (key: Key, lock: Lock): void => {
+      if (lock.startTs !== ownTs && (first === undefined || key < first.key)) first = { key, lock };
+    };
+    if (!this.#guarded.areNone) for (const [key, lock] of this.#guarded.entries(range)) consider(key, lock);
+    for (const { keys, lock } of this.#arriving)
+      for (const key of keys) if (rangeContains(range, key)) consider(key, lock);
+    return first;
+  }
+
   /**
    * Returns the locks of transactions that started at or before `maxTs`, in key order; `startTs` selects one
    * transaction. Pessimistic locks are unordered, so each page examines all of them unless `areWritten` excludes them.
@@ -147,7 +185,7 @@ export class LockTable implements LockView {
     });
     for (const [key, lock] of this.#guarded.entries(range)) if (wants(lock)) found.push(lockInfo(key, lock));
     const end = range.end ?? ABOVE_ALL_KEYS;
-    for (const [key, lock] of areWritten === true ? [] : this.#pessimistic) {
+    for (const [key, lock] of areWritten === true ? [] : this.#pessimistic.entries()) {
       if (key >= range.start && key < end && wants(lock)) found.push(lockInfo(key, lock));
     }
     found.sort((a, b) => (a.key < b.key ? -1 : 1));
@@ -167,7 +205,7 @@ export class LockTable implements LockView {
   /** Drops all locks outside `range` and returns the pessimistic ones among them. */
   retain(range: KeyRange): readonly (readonly [Key, Lock])[] {
     const isOutside = (key: Key): boolean => key < range.start || key >= endOf(range);
-    const outside = [...this.#pessimistic].filter(([key]) => isOutside(key));
+    const outside = [...this.#pessimistic.entries()].filter(([key]) => isOutside(key));
     for (const [key] of outside) this.#pessimistic.delete(key);
     for (const key of [...this.#written.keys()].filter(isOutside)) this.#written.delete(key);
     this.#guarded.retain(range);
@@ -184,7 +222,7 @@ export class LockTable implements LockView {
     this.#written.clear();
     this.#guarded.clear();
     this.stored.clear();
-    for (const [key, lock] of this.#pessimistic) if (lock.isPersisted === true) this.#pessimistic.delete(key);
+    for (const [key, lock] of this.#pessimistic.entries()) if (lock.isPersisted === true) this.#pessimistic.delete(key);
   }
 
   clear(): void {
@@ -197,5 +235,11 @@ export class LockTable implements LockView {
 
 export interface LockedKey {
   readonly key: Key;
+  readonly lock: Lock;
+}
+
+export interface LargePrewrite {
+  readonly keys: readonly Key[];
+  /** One of its locks. */
   readonly lock: Lock;
 }

@@ -11,9 +11,14 @@ import type { WaitForEdge } from './deadlock-service.ts';
 
 /** The maximum number of waiting requests per region. Further requests are rejected. */
 const MAX_WAITING = 65_536;
+/** A waiting request returns after at most this time, so that the client can check the holder's status (TiKV: 1 s). */
+export const MAX_WAIT_MS = 1000;
+/** A deadlock through yet another holder of a shared lock is detected once enough of these have finished. */
+const MAX_OTHER_HOLDERS = 64;
 
 export type WaitOutcome =
-  | { readonly kind: 'woken' }
+  /** `holderTs` is the transaction for which the request waited last. */
+  | { readonly kind: 'woken'; readonly holderTs: Ts }
   | { readonly kind: 'timeout' }
   /** The key has left the region or the region has left the store, so the client must reroute. */
   | { readonly kind: 'gone'; readonly error: RegionError }
@@ -26,17 +31,27 @@ export interface LockWait extends WaitForEdge {
   readonly waitedMs: number;
 }
 
+/** The details of a wait that involves range locks. */
+export interface RangeWait {
+  /** All transactions whose range locks on the key block the request. */
+  readonly holders: readonly Ts[];
+  /** The request wants an existing key exclusively, so later shared locks on the key queue behind it. */
+  readonly isExclusive: boolean;
+}
+
 interface Waiter {
   readonly startTs: Ts;
   /** The start of the wait on the monotonic clock. */
   readonly sinceMs: number;
   /** The start_ts of the lock holder, or 0 when waiting for a latch. */
   holderTs: Ts;
+  readonly isExclusive: boolean;
+  /** Its edges to further transactions that share the lock with the holder. */
+  readonly otherEdges: readonly WaitForEdge[];
   readonly finish: (outcome: WaitOutcome) => void;
   timer: TimerHandle | undefined;
 }
 
-const WOKEN: WaitOutcome = { kind: 'woken' };
 const TIMEOUT: WaitOutcome = { kind: 'timeout' };
 const FULL: WaitOutcome = { kind: 'full' };
 
@@ -74,12 +89,26 @@ export class LockWaits {
   }
 
   /** Waits at most `timeoutMs` until the key may be free. A `holderTs` of 0 means a wait for a latch. */
-  wait(key: Key, startTs: Ts, holderTs: Ts, timeoutMs: number): Promise<WaitOutcome> {
+  wait(key: Key, startTs: Ts, holderTs: Ts, timeoutMs: number, range?: RangeWait): Promise<WaitOutcome> {
     if (this.#waiting >= this.#maxWaiting) return Promise.resolve(FULL);
-    const waitChain = holderTs === NO_TS ? undefined : this.#concurrency.deadlocks.wait(startTs, holderTs, key);
-    if (waitChain !== undefined) return Promise.resolve({ kind: 'deadlock', waitChain });
+    const { deadlocks } = this.#concurrency;
+    // The detector keeps one edge for each waiter and key, so each further holder needs a key of its own.
+    const others = range?.holders.filter((holder) => holder !== holderTs).slice(0, MAX_OTHER_HOLDERS) ?? [];
+    const otherEdges = others.map((holder) => ({ waiter: startTs, holder, key: `${key}\0${holder}` as Key }));
+    let waitChain = holderTs === NO_TS ? undefined : deadlocks.wait(startTs, holderTs, key);
+    for (const edge of otherEdges) waitChain ??= deadlocks.wait(startTs, edge.holder, edge.key);
+    if (waitChain !== undefined) {
+      for (const edge of [{ key }, ...otherEdges]) deadlocks.done(startTs, edge.key);
+      return Promise.resolve({ kind: 'deadlock', waitChain });
+    }
     return new Promise((resolve) => {
-      const waiter: Waiter = { startTs, holderTs, sinceMs: this.#nowMs(), finish: resolve, timer: undefined };
+      const isExclusive = range?.isExclusive === true;
+      const sinceMs = this.#nowMs();
+      const waiter: Waiter = { startTs, holderTs, isExclusive, otherEdges, sinceMs, finish: resolve, timer: undefined };
+      for (const edge of otherEdges)
+        this.#concurrency.deadlockService?.waits(edge, (cycle) =>
+          this.#leave(key, waiter, { kind: 'deadlock', waitChain: cycle }),
+        );
       this.#enqueue(key, waiter);
       this.#report(key, waiter);
       waiter.timer = this.#timers.after(timeoutMs, () => this.#leave(key, waiter, TIMEOUT));
@@ -89,7 +118,44 @@ export class LockWaits {
   /** The key was unlocked. */
   wake(key: Key): void {
     const head = this.#queues.size === 0 ? undefined : this.#queues.get(key)?.[0];
-    if (head !== undefined) this.#leave(key, head, WOKEN);
+    if (head !== undefined) this.#wakeUp(key, head);
+  }
+
+  /** A transaction has released its range locks. Wakes the first of its waiters on each key. */
+  wakeWaitersOf(holderTs: Ts): void {
+    if (this.#queues.size === 0) return;
+    for (const [key, queue] of this.#queues) {
+      const first = queue.find((waiter) => waiter.holderTs === holderTs);
+      if (first !== undefined) this.#wakeUp(key, first);
+    }
+  }
+
+  /** A woken request that does not take the key exclusively wakes the next one that waited for the same holder. */
+  wakeNextOf(key: Key, holderTs: Ts): void {
+    const next = this.#queues.get(key)?.find((waiter) => waiter.holderTs === holderTs || waiter.holderTs === NO_TS);
+    if (next !== undefined) this.#wakeUp(key, next);
+  }
+
+  #wakeUp(key: Key, waiter: Waiter): void {
+    this.#leave(key, waiter, { kind: 'woken', holderTs: waiter.holderTs });
+  }
+
+  /** Returns the exclusive request on the least key of the range for which `counts` is true. */
+  firstExclusive(
+    range: KeyRange,
+    counts: (key: Key) => boolean,
+  ): { readonly key: Key; readonly startTs: Ts } | undefined {
+    let first: { readonly key: Key; readonly startTs: Ts } | undefined;
+    for (const [key, queue] of this.#queues) {
+      if (!rangeContains(range, key) || (first !== undefined && first.key < key)) continue;
+      const waiter = queue.find(({ isExclusive }) => isExclusive);
+      if (waiter !== undefined && counts(key)) first = { key, startTs: waiter.startTs };
+    }
+    return first;
+  }
+
+  areAllExclusive(key: Key): boolean {
+    return this.#queues.get(key)?.every(({ isExclusive }) => isExclusive) !== false;
   }
 
   /** Updates the wait-for graph after another transaction has taken the lock. */
@@ -151,6 +217,10 @@ export class LockWaits {
     const { startTs, holderTs } = waiter;
     this.#concurrency.deadlocks.done(startTs, key);
     if (holderTs !== NO_TS) this.#concurrency.deadlockService?.done({ waiter: startTs, holder: holderTs, key });
+    for (const edge of waiter.otherEdges) {
+      this.#concurrency.deadlocks.done(startTs, edge.key);
+      this.#concurrency.deadlockService?.done(edge);
+    }
     waiter.finish(outcome);
   }
 }

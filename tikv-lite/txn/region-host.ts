@@ -2,7 +2,7 @@
  * The transaction layer of a store: one `TransactionRegion` for each region that the store leads.
  *
  * It observes the store. A region that gains leadership loads its lock table and gets a fresh timestamp before it
- * serves. One that loses leadership is dropped with all its in-memory state. At a split, pessimistic locks move
+ * serves. One that loses leadership is dropped with all its in-memory state. At a split, in-memory locks move
  * synchronously with their keys, and their waiters are redirected to the new region.
  */
 
@@ -81,6 +81,11 @@ export class RegionHost implements RegionObserver {
   /** The service that handles the deadlock detection requests of other stores. */
   get deadlocks(): DeadlockService | undefined {
     return this.concurrency.deadlockService;
+  }
+
+  /** Sets the function that tells whether the client of a transaction is gone, so that its range locks are released. */
+  watchClients(isAbandoned: (startTs: Ts) => boolean): void {
+    this.concurrency.isAbandoned = isAbandoned;
   }
 
   /** The lock waits in the regions led here. */
@@ -184,6 +189,8 @@ export class RegionHost implements RegionObserver {
   }
 
   merged(source: RegionId, target: RegionKv): void {
+    const locks = this.#regions.get(source)?.mergedLocks;
+    if (locks !== undefined) this.#regions.get(target.regionId)?.inherit(locks);
     this.#drop(source, 'epoch-not-match', 'the region was merged into its neighbour');
     this.#sorted = undefined;
     this.#regions.get(target.regionId)?.grow();

@@ -20,6 +20,7 @@ import type { ResolveLockRequest } from '../mvcc/commands/resolve-lock.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
+import type { RangeLock, RangeRead } from '../mvcc/range-lock.ts';
 import type { BatchRead, LockedRead, ReadTs, ScanPage } from '../mvcc/read.ts';
 
 export type Failed<E = KeyError> = { readonly kind: 'failed'; readonly error: E };
@@ -48,6 +49,39 @@ export type PessimisticLockReply =
       readonly forUpdateTs: Ts;
     }
   | Failed;
+
+/** Asks for range locks or for write intents. A request for neither is a heartbeat for those that are held. */
+export interface RangeLockRequest {
+  readonly startTs: Ts;
+  /** Disjoint and in key order. */
+  readonly locks: readonly RangeLock[];
+  readonly intents: readonly Key[];
+  /** The timestamp at which the transaction has read the ranges. */
+  readonly readTs: Ts;
+  /** The request only waits until the locks could be granted, and takes none. */
+  readonly isInstant: boolean;
+  /** The client is in another process, so its locks expire without heartbeats. */
+  readonly expires: boolean;
+}
+
+/** `mayHaveChanged` is true if the request has waited, or if the ranges may have changed after its `readTs`. */
+export type RangeLockReply = { readonly kind: 'locked'; readonly mayHaveChanged: boolean } | Failed;
+
+export interface CheckRangesRequest {
+  readonly startTs: Ts;
+  /** After the check, no other transaction commits in the ranges at or below this timestamp. */
+  readonly commitTs: Ts;
+  readonly reads: readonly RangeRead[];
+  /** Keys on which the transaction must still hold its pessimistic lock. */
+  readonly lockedKeys: readonly Key[];
+}
+
+export interface ReleaseRangesRequest extends Pick<RangeLockRequest, 'startTs' | 'expires'> {
+  /** NO_TS if the transaction has written nothing. */
+  readonly commitTs: Ts;
+  /** A part of the region that covers the locks. All of the transaction's locks in the region are released. */
+  readonly range: KeyRange;
+}
 
 /**
  * The row count of a table at one timestamp. For 'wanted', the caller counts all rows at that timestamp and reports the
@@ -129,6 +163,11 @@ export interface RegionService {
     readonly startTs: Ts;
     readonly forUpdateTs: Ts;
   }): ValueOrPromise<void>;
+  /** Waits like `pessimisticLock`, and then fails with 'key-is-locked' or 'range-locked'. */
+  lockRanges(request: RangeLockRequest, waitMs: number): ValueOrPromise<RangeLockReply>;
+  checkRanges(request: CheckRangesRequest): Promise<Done>;
+  /** A commit of keys in the region releases the transaction's range locks and write intents there, too. */
+  releaseRanges(request: ReleaseRangesRequest): ValueOrPromise<void>;
   txnHeartBeat(request: TxnHeartBeatRequest): ValueOrPromise<{ readonly kind: 'ok'; readonly ttlMs: number } | Failed>;
   /** With `areWritten`, pessimistic locks may be omitted. */
   scanLocks(

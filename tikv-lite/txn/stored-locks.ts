@@ -97,6 +97,17 @@ export class StoredLocks {
     return false;
   }
 
+  /** Returns whether a large transaction other than `ownTs` may have a lock in the range. */
+  mayHoldIn(range: KeyRange, ownTs: Ts): boolean {
+    return this.#stretches.size > 0 && this.#span(range, (startTs) => startTs !== ownTs) !== undefined;
+  }
+
+  /** Returns the first lock in the range that a large transaction other than `ownTs` holds. */
+  firstOfOthers(read: () => KvReader, range: KeyRange, ownTs: Ts): ValueOrPromise<LockedKey | undefined> {
+    const span = this.#span(range, (startTs) => startTs !== ownTs);
+    return span && findRecord(read, span, false, (_, lock) => this.takes(lock) && lock.startTs !== ownTs);
+  }
+
   /** Returns the lock on the key if it belongs to a large transaction. */
   get(kv: KvReader, key: Key): Lock | undefined {
     if (!this.mayHold(key)) return undefined;

@@ -7,7 +7,7 @@
  * the writes of earlier leaders. Every later write raises the bound before it is proposed.
  */
 
-import { type Key, MAX_TS, NO_TS, type Ts } from '../../base/index.ts';
+import { type Key, type KeyRange, MAX_TS, NO_TS, type Ts } from '../../base/index.ts';
 
 /**
  * Byte 8 is the low byte of the table id. It only selects a bucket, so any other byte would be correct, but less
@@ -43,6 +43,12 @@ export class TableWriteTimes {
   boundOf(key: Key): Ts {
     const own = this.#byGroup.get(groupOf(key)) ?? NO_TS;
     return own > this.#inherited ? own : this.#inherited;
+  }
+
+  /** Returns whether the range lies in one table that certainly has no write after `ts`. */
+  isUnchangedSince({ start, end }: KeyRange, ts: Ts): boolean {
+    if (start.length <= BUCKET_BYTE || this.boundOf(start) > ts) return false;
+    return end?.startsWith(start.slice(0, BUCKET_BYTE + 1)) === true;
   }
 
   /** Returns whether all writes of the keys are certainly older than `ts`. */

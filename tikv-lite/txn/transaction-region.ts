@@ -1,7 +1,7 @@
 /**
  * The transaction scheduler of one region on its leader. It passes requests to the pure functions in `mvcc/`, owns the
  * lock table, and decides when the region may serve requests. Pessimistic locks and lock waits are in
- * `leader-locks.ts`.
+ * `leader-locks.ts`, and range locks in `leader-range-locks.ts`.
  *
  * Snapshot isolation depends on the following order. A read (`leader-reads.ts`) first raises max_ts, then checks the
  * lock table, and then reads the data. A prewrite (`leader-writes.ts`) computes its min_commit_ts and adds its locks to
@@ -26,8 +26,7 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import type { FixedWidthPairs } from '../../engine/index.ts';
-import { recordRange } from '../../engine/index.ts';
+import { type FixedWidthPairs, recordRange } from '../../engine/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
 import type { CoprocessorRequest } from '../coprocessor/request.ts';
 import { rangeContains } from '../kv/key-tree.ts';
@@ -56,21 +55,27 @@ import type { ConcurrencyManager } from './concurrency-manager.ts';
 import { collectSlice } from './garbage.ts';
 import { Latches, type LatchTicket } from './latches.ts';
 import { LeaderLocks, type PessimisticRollbackRequest } from './leader-locks.ts';
+import { LeaderRangeLocks } from './leader-range-locks.ts';
 import { LeaderReads } from './leader-reads.ts';
 import { LeaderWrites, MAX_PROPOSAL_BYTES, toDone } from './leader-writes.ts';
 import { LockTable } from './lock-table.ts';
 import { type LockWait, LockWaits } from './lock-waits.ts';
+import { type RangeHolder, RangeLockTable } from './range-lock-table.ts';
 import { checkRange, epochNotMatch, notServing } from './region-checks.ts';
 import type {
+  CheckRangesRequest,
   Done,
   Failed,
   GcCursor,
   GcSlice,
   PessimisticLockReply,
   PrewriteReply,
+  RangeLockReply,
+  RangeLockRequest,
   RecordCount,
   RegionService,
   RegionShortcuts,
+  ReleaseRangesRequest,
 } from './region-service.ts';
 
 const LOAD_PAGE = 1024;
@@ -92,12 +97,19 @@ export interface TransactionRegionParts {
   readonly maxLockWaits?: number | undefined;
 }
 
+export interface InheritedLocks {
+  readonly keys: readonly (readonly [Key, Lock])[];
+  readonly ranges: readonly RangeHolder[];
+}
+
 export class TransactionRegion implements RegionService, RegionShortcuts {
   readonly shortcuts: RegionShortcuts | undefined;
   readonly #kv: RegionKv;
   readonly #concurrency: ConcurrencyManager;
   readonly #latches = new Latches();
   readonly #locks: LockTable;
+  readonly #rangeTable: RangeLockTable;
+  readonly #ranges: LeaderRangeLocks;
   readonly #waits: LockWaits;
   readonly #reads: LeaderReads;
   readonly #writes: LeaderWrites;
@@ -119,6 +131,8 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
    * The commit_ts, by start_ts, of one-phase commits in flight that have no in-memory lock because their keys are new.
    */
   readonly #unguarded = new Map<Ts, Ts>();
+  /** For each prewrite of a large transaction in flight, the function that ends its entry in the lock table. */
+  readonly #arrivals = new WeakMap<Changes, () => void>();
   /** Callbacks that wait for the region to start serving. */
   #servingWaiters: (() => void)[] = [];
   /**
@@ -135,6 +149,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     this.#oracle = parts.oracle;
     this.#settled = parts.settled;
     this.#locks = parts.locks ?? new LockTable();
+    this.#rangeTable = new RangeLockTable(parts.timers);
     this.#waits = new LockWaits(parts.timers, parts.concurrency, parts.maxLockWaits);
     this.#reads = new LeaderReads({
       kv: this.#kv,
@@ -163,11 +178,23 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
       kv: this.#kv,
       maxTs: parts.concurrency.maxTs,
       locks: this.#locks,
+      ranges: this.#rangeTable,
       latches: this.#latches,
       waits: this.#waits,
       writes: this.#writes,
       timers: this.#timers,
       read: () => this.#read(),
+    });
+    this.#ranges = new LeaderRangeLocks({
+      kv: this.#kv,
+      locks: this.#locks,
+      table: this.#rangeTable,
+      waits: this.#waits,
+      newest: this.#writes.newest,
+      concurrency: parts.concurrency,
+      timers: this.#timers,
+      read: () => this.#read(),
+      isHandingOver: () => this.#pessimistic.isHandingOver,
     });
   }
 
@@ -179,8 +206,9 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     return this.#kv.regionRange;
   }
 
+  /** The range locks of a transaction count as one. */
   get lockCount(): number {
-    return this.#locks.size;
+    return this.#locks.size + this.#rangeTable.holderCount;
   }
 
   get lockWaits(): readonly LockWait[] {
@@ -213,6 +241,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   close(): void {
     this.#isClosed = true;
     this.#waits.close();
+    this.#ranges.lifetime.close();
     this.#announceServing();
   }
 
@@ -221,6 +250,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     this.#isClosed = true;
     this.#ended = reason;
     this.#waits.close(reason);
+    this.#ranges.lifetime.close();
     this.#announceServing();
   }
 
@@ -238,20 +268,24 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
 
   // Changes of the region.
 
-  /** Drops the state outside the new, smaller range, and returns the pessimistic locks that were there. */
-  shrink(): readonly (readonly [Key, Lock])[] {
-    const moved = this.#locks.retain(this.range);
+  /** Drops the state outside the new, smaller range, and returns the locks that the other parts of the split inherit. */
+  shrink(): InheritedLocks {
+    const keys = this.#locks.retain(this.range);
+    const ranges = this.#ranges.lifetime.shrink();
     this.#writes.lookForStored();
     this.#waits.closeOutside(this.range, epochNotMatch(this.#kv));
-    return moved;
+    return { keys, ranges };
   }
 
-  /** Takes over the pessimistic locks in this region's range from its split parent. */
-  inherit(locks: readonly (readonly [Key, Lock])[]): void {
-    const { start, end } = this.range;
-    for (const [key, lock] of locks) {
-      if (key >= start && (end === undefined || key < end)) this.#locks.apply({ key, lock });
-    }
+  /** The locks that the target of a merge inherits. Pessimistic locks reach it through the Raft log instead. */
+  get mergedLocks(): InheritedLocks {
+    return { keys: [], ranges: this.#rangeTable.holders() };
+  }
+
+  /** Takes over the in-memory locks in this region's range from its split parent, or from the source of a merge. */
+  inherit({ keys, ranges }: InheritedLocks): void {
+    for (const [key, lock] of keys) if (rangeContains(this.range, key)) this.#locks.apply({ key, lock });
+    this.#ranges.lifetime.inherit(ranges, this.range);
   }
 
   /** Drops inherited locks, because another store has led the region in between. */
@@ -267,9 +301,9 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     if (!this.#writes.areInFlight) this.#reloadSoon();
   }
 
-  /** See `LeaderLocks.persist`. */
-  persistLocks(): Promise<void> {
-    return this.#pessimistic.persist();
+  /** Writes the in-memory locks to the Raft log, for the next leader. */
+  async persistLocks(): Promise<void> {
+    await Promise.all([this.#pessimistic.persist(), this.#ranges.lifetime.persistAll()]);
   }
 
   /**
@@ -451,13 +485,23 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   // Writes.
 
   prewrite(request: PrewriteRequest): ValueOrPromise<PrewriteReply> {
+    const { reads, startTs } = request;
+    if (reads === undefined) return this.#prewrite(request, undefined);
+    return this.#ranges.whileUnchanged(startTs, reads, (checkEpoch) => this.#prewrite(request, checkEpoch));
+  }
+
+  #prewrite(request: PrewriteRequest, checkEpoch: (() => void) | undefined): ValueOrPromise<PrewriteReply> {
     const promisesCommitTs = request.tryOnePc || request.secondaries !== undefined;
     if (promisesCommitTs && !this.#isSynced) return { kind: 'max-timestamp-not-synced' };
     const isLong = request.tryOnePc && request.areKeysNew !== true && request.mutations.length > MANY_MUTATIONS;
-    const step = (reader: MvccReader): PrewriteResult => this.#prewriteAndPublish(reader, this.#withChecks(request));
+    const keys = keysOf(request);
+    const step = (reader: MvccReader): PrewriteResult => {
+      checkEpoch?.();
+      return this.#prewriteAndPublish(reader, this.#withChecks(request), keys);
+    };
     const keysToRead = (reader: MvccReader): readonly Key[] =>
       keysLookedAt(reader, this.#concurrency.maxTs, this.#withChecks(request));
-    return this.#writes.latched(keysOf(request), (ticket) =>
+    return this.#writes.latched(keys, (ticket) =>
       chain(
         isLong ? this.#writes.runReadingAhead(ticket, keysToRead, step) : this.#writes.run(ticket, step),
         (result) => this.#finishPrewrite(request, result, ticket),
@@ -473,16 +517,23 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   }
 
   /** Runs synchronously, so that no read can come between choosing a commit_ts and publishing the lock. */
-  #prewriteAndPublish(reader: MvccReader, request: PrewriteRequest): PrewriteResult {
+  #prewriteAndPublish(reader: MvccReader, request: PrewriteRequest, keys: readonly Key[]): PrewriteResult {
     let result = prewrite(reader, this.#concurrency.maxTs, request);
     if (result.kind === 'one-pc' && result.changes.sizeBytes > MAX_PROPOSAL_BYTES) {
       const asTwoPhase = { ...request, tryOnePc: false, secondaries: undefined };
       result = prewrite(reader, this.#concurrency.maxTs, asTwoPhase);
     }
+    // A repeated request that finds its own locks or its own commit writes nothing, so no range lock is in its way.
+    const writes = result.kind !== 'failed' && result.changes.operations.length > 0;
+    const conflict = writes ? this.#rangeTable.firstBlockedWrite(keys, request.startTs) : undefined;
+    if (conflict !== undefined) return { kind: 'failed', errors: [{ kind: 'range-locked', ...conflict }] };
     if (result.kind === 'prewritten') {
       for (const { key, lock } of result.changes.locks) if (lock !== undefined) this.#locks.publish(key, lock);
+      const lock = result.changes.storedLocks?.[0]?.model ?? result.changes.locks[0]?.lock;
+      if (lock !== undefined && this.#locks.stored.takes(lock))
+        this.#arrivals.set(result.changes, this.#locks.arrive({ keys, lock }));
     } else if (result.kind === 'one-pc' && result.guard !== undefined) {
-      this.#locks.guard(keysOf(request), result.guard);
+      this.#locks.guard(keys, result.guard);
     } else if (result.kind === 'one-pc') this.#unguarded.set(request.startTs, result.commitTs);
     return result;
   }
@@ -503,12 +554,15 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     const isGuarded = result.kind === 'one-pc' && result.guard !== undefined;
     const undo = (isUndetermined: boolean): void => {
       this.#unguarded.delete(request.startTs);
+      this.#arrivals.get(result.changes)?.();
       this.#withdraw(request, result.changes, { isGuarded, isUndetermined });
     };
     const onApplied = (): void => {
       this.#unguarded.delete(request.startTs);
       if (isGuarded) this.#locks.unguard(keysOf(request), request.startTs);
-      if (result.kind === 'one-pc' && request.forUpdateTs !== NO_TS) this.#concurrency.committed.add(request.startTs);
+      if (result.kind !== 'one-pc') return this.#arrivals.get(result.changes)?.();
+      if (request.forUpdateTs !== NO_TS) this.#concurrency.committed.add(request.startTs);
+      this.#ranges.decided(request.startTs, result.commitTs);
     };
     return chain(this.#writes.write(result.changes, ticket, { onApplied, undo }), () => reply);
   }
@@ -540,7 +594,9 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     if (request.from !== undefined) this.#locks.stored.begin(request.startTs, request.from);
     const done = this.#writes.inChunks(request.keys, (reader, keys) => commit(reader, { ...request, keys }));
     return chain(done, (reply) => {
-      if (reply.kind === 'ok') this.#concurrency.committed.add(request.startTs);
+      if (reply.kind !== 'ok') return reply;
+      this.#concurrency.committed.add(request.startTs);
+      this.#ranges.decided(request.startTs, request.commitTs);
       return reply;
     });
   }
@@ -551,6 +607,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
 
   resolveLock(request: ResolveLockRequest): ValueOrPromise<Done> {
     if (request.from !== undefined) this.#locks.stored.begin(request.startTs, request.from);
+    this.#ranges.decided(request.startTs, request.commitTs);
     return this.#writes.inChunks(request.keys, (reader, keys) => resolveLock(reader, { ...request, keys }));
   }
 
@@ -627,6 +684,20 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     return this.#pessimistic.rollback(request);
   }
 
+  // Range locks.
+
+  lockRanges(request: RangeLockRequest, waitMs: number): ValueOrPromise<RangeLockReply> {
+    return this.#ranges.lock(request, waitMs);
+  }
+
+  checkRanges(request: CheckRangesRequest): Promise<Done> {
+    return this.#ranges.check(request);
+  }
+
+  releaseRanges(request: ReleaseRangesRequest): ValueOrPromise<void> {
+    return this.#ranges.release(request);
+  }
+
   // Housekeeping.
 
   collectGarbage(safePoint: Ts, cursor: GcCursor): ValueOrPromise<GcSlice> {
@@ -668,6 +739,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   async #loadLocks(): Promise<void> {
     // A new leader may not read until it has a lease, which would otherwise be requested only at the next tick.
     await this.#kv.confirmLeadership?.();
+    await this.#ranges.lifetime.load();
     let range = familyRange(LOCK_FAMILY, this.range);
     for (;;) {
       const page = await this.#kv.read().scan(range, LOAD_PAGE, false);

@@ -74,6 +74,7 @@ async function openNode(driver: PlacementDriver, directory: string): Promise<Net
     clock,
     deadlocks: (request) => node.host.deadlocks?.handle(request),
     lockWaits: () => node.host.lockWaits,
+    watchClients: (isAbandoned) => node.host.watchClients(isAbandoned),
   });
   addChangeDataService(server, { feeds: node.feeds, clusterId: pd.clusterId });
   await server.listen({ host: '127.0.0.1', port });

@@ -17,6 +17,7 @@ import type { KeyError, WriteConflictReason } from '../key-error.ts';
 import { dataKey } from '../keys.ts';
 import { type Lock, lockInfo, lockKindOf, MANY_LOCKS, type MutationOp, usesAsyncCommit } from '../lock.ts';
 import type { MaxTs } from '../max-ts.ts';
+import type { RangeRead } from '../range-lock.ts';
 import type { MvccReader } from '../reader.ts';
 import type { LockGroup } from '../sorted-batches.ts';
 import { commitTsOf, isPut, newestStatusOf, newestTsOf, startTsOf } from '../version.ts';
@@ -63,6 +64,8 @@ export interface PrewriteRequest {
   readonly assertionLevel?: 'off' | 'fast' | 'strict';
   /** Above 0: the number of the flush of a pipelined transaction (`flush.ts`). */
   readonly generation?: number;
+  /** For a one-phase commit: ranges of this region that no other transaction may have changed. */
+  readonly reads?: readonly RangeRead[] | undefined;
 }
 
 export type PrewriteResult =

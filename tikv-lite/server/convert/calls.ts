@@ -20,14 +20,14 @@ import {
   requestToProto as coprocessorToProto,
 } from '../../coprocessor/wire/messages.ts';
 import type { LockInfo } from '../../mvcc/lock.ts';
-import type { ReadTs } from '../../mvcc/read.ts';
-import { LockedRead } from '../../mvcc/read.ts';
+import { LockedRead, type ReadTs } from '../../mvcc/read.ts';
 import { RegionError } from '../../raftstore/region-kv.ts';
 import type { RegionArguments, RegionMethod, RegionReply, RequestContext } from '../../txn/kv-service.ts';
 import type { Done, Failed } from '../../txn/region-service.ts';
 import { contextToProto, NO_BYTES } from './basics.ts';
 import { keyErrorFromProto, lockInfoFromProto } from './key-error.ts';
 import { flushToProto, prewriteToProto } from './prewrite.ts';
+import { checkRangesToProto, lockRangesToProto, releaseRangesToProto } from './range-locks.ts';
 import { regionErrorFromProto } from './region-error.ts';
 import { txnStatusFromProto } from './txn-status.ts';
 
@@ -231,6 +231,11 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
     () => undefined,
   ),
 
+  lockRanges: call<'lockRanges', 'lockRanges'>('lockRanges', lockRangesToProto, ({ error, mayHaveChanged }) =>
+    error === undefined ? { kind: 'locked', mayHaveChanged } : failedWith(error),
+  ),
+  checkRanges: call<'checkRanges', 'checkRanges'>('checkRanges', checkRangesToProto, doneOf),
+  releaseRanges: call<'releaseRanges', 'releaseRanges'>('releaseRanges', releaseRangesToProto, () => undefined),
   txnHeartBeat: call<'txnHeartBeat', 'txnHeartBeat'>(
     'txnHeartBeat',
     (context, { primary, startTs, adviseTtlMs, minCommitTs }) => ({

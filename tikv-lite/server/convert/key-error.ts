@@ -148,6 +148,7 @@ function aborted(error: Aborted): kvrpcpb.KeyError {
     key: 'key' in error ? keyToBytes(error.key) : NO_BYTES,
     commitTs: error.kind === 'committed' ? error.commitTs : 0n,
     reason: error.kind === 'pessimistic-lock-not-found' ? error.reason : '',
+    holderTs: error.kind === 'range-locked' ? error.holderTs : 0n,
   };
   return { retryable: '', abort: abortText(error), abortDetail };
 }
@@ -233,6 +234,8 @@ function abortedFromProto({ abort, retryable, abortDetail }: kvrpcpb.KeyError): 
       return { kind, key, commitTs: abortDetail.commitTs as Ts };
     case 'pessimistic-lock-not-found':
       return { kind, key, reason: abortDetail.reason as LockNotFoundReason };
+    case 'range-locked':
+      return { kind, key, holderTs: abortDetail.holderTs as Ts };
     case 'pessimistic-lock-rolled-back':
     case 'lock-if-exists-failed':
       return { kind, key };

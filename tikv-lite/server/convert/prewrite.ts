@@ -7,6 +7,7 @@ import type { Mutation, PessimisticAction, PrewriteRequest } from '../../mvcc/co
 import type { MutationOp } from '../../mvcc/lock.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
 import { atMostUint32, contextToProto, keysFromBytes, NO_BYTES, ownBytes, ttlToProto } from './basics.ts';
+import { rangeReadFromProto, rangeReadToProto } from './range-locks.ts';
 
 const OPS: Readonly<Record<MutationOp, kvrpcpb.Op>> = {
   put: kvrpcpb.Op.Put,
@@ -52,6 +53,7 @@ export function prewriteFromProto(request: kvrpcpb.PrewriteRequest): PrewriteReq
     skipConstraintCheck: request.skipConstraintCheck,
     isRetryRequest: request.context?.isRetryRequest === true,
     assertionLevel: LEVELS[request.assertionLevel] ?? 'off',
+    reads: request.reads.length === 0 ? undefined : request.reads.map(rangeReadFromProto),
   };
 }
 
@@ -115,6 +117,7 @@ export function prewriteToProto(context: RequestContext, request: PrewriteReques
     assertionLevel: LEVELS.indexOf(request.assertionLevel ?? 'off') as kvrpcpb.AssertionLevel,
     forUpdateTsConstraints,
     txnFileChunks: [],
+    reads: request.reads?.map(rangeReadToProto) ?? [],
   };
 }
 

@@ -1,0 +1,94 @@
+/**
+ * The ranges that a transaction has locked, each with the timestamp since which it is known to be unchanged. Their
+ * number is bounded by lock escalation: beyond the limit, a further lock takes the whole index or table that it lies in.
+ */
+
+import type { KeyRange, Ts } from '../../base/index.ts';
+import { indexRangeAround } from '../../engine/index.ts';
+import { endOf } from '../kv/key-tree.ts';
+import { RangeMap, rangeOfSegment } from '../kv/range-map.ts';
+import { includesMode, type RangeLock, type RangeLockMode, type RangeRead } from '../mvcc/range-lock.ts';
+import { TransactionError } from './storage.ts';
+
+/** Locks are escalated after this many, or after this many bytes of keys. Twice as much is an error. */
+const MAX_LOCKS = 32_768;
+const MAX_KEY_BYTES = 4 << 20;
+
+interface Held {
+  readonly mode: RangeLockMode;
+  readonly sinceTs: Ts;
+}
+
+export class HeldRanges {
+  readonly #ranges = new RangeMap<Held>((a, b) => a.mode === b.mode && a.sinceTs === b.sinceTs);
+  /** All locks that were added count, also those that were merged, because the stores keep a list of them. */
+  #added = 0;
+  #keyBytes = 0;
+
+  get size(): number {
+    return this.#ranges.size;
+  }
+
+  /** Returns the timestamp since which the range is unchanged, or undefined if it is not held in that mode. */
+  sinceTs({ range, mode }: RangeLock): Ts | undefined {
+    if (this.#ranges.size === 0) return undefined;
+    let covered = range.start;
+    let sinceTs: Ts | undefined;
+    this.#ranges.find(range, ({ start, end, value }) => {
+      if (start > covered || !includesMode(value.mode, mode)) return true;
+      covered = end;
+      if (sinceTs === undefined || value.sinceTs > sinceTs) sinceTs = value.sinceTs;
+      return false;
+    });
+    return covered >= endOf(range) ? sinceTs : undefined;
+  }
+
+  /** Returns the locks to request for `locks`, which are in key order. Throws TransactionError 'too-large'. */
+  escalated(locks: readonly RangeLock[]): readonly RangeLock[] {
+    const load = Math.max((this.#added + locks.length) / MAX_LOCKS, this.#keyBytes / MAX_KEY_BYTES);
+    if (load <= 1) return locks;
+    const wide: RangeLock[] = [];
+    for (const { range, mode } of locks) {
+      const whole = indexRangeAround(range);
+      if (whole === undefined && load > 2)
+        throw new TransactionError('too-large', `a transaction may lock at most ${2 * MAX_LOCKS} ranges`);
+      const last = wide.at(-1);
+      if (whole === undefined || last?.range.start !== whole.start) wide.push({ range: whole ?? range, mode });
+      else if (!includesMode(last.mode, mode)) wide[wide.length - 1] = { range: whole, mode };
+    }
+    return wide;
+  }
+
+  /** Parts that are already held keep their timestamp. */
+  add({ range, mode }: RangeLock, sinceTs: Ts): void {
+    this.#added++;
+    this.#keyBytes += range.start.length + (range.end?.length ?? 0);
+    this.#ranges.update(range, (held) => {
+      if (held === undefined) return { mode, sinceTs };
+      return includesMode(held.mode, mode) ? held : { mode, sinceTs: held.sinceTs };
+    });
+  }
+
+  /** Removes the ranges that were first read at `ts` or later. */
+  forgetSince(ts: Ts): void {
+    for (const segment of this.#ranges.segments())
+      if (segment.value.sinceTs >= ts) this.#ranges.update(rangeOfSegment(segment), () => undefined);
+  }
+
+  locks(): RangeLock[] {
+    return this.#ranges.segments().map((segment) => ({ range: rangeOfSegment(segment), mode: segment.value.mode }));
+  }
+
+  /** Returns the ranges in key order. Neighbours that differ only in their mode are joined. */
+  reads(): RangeRead[] {
+    const reads: RangeRead[] = [];
+    for (const segment of this.#ranges.segments()) {
+      const { sinceTs } = segment.value;
+      const range: KeyRange = rangeOfSegment(segment);
+      const last = reads.at(-1);
+      if (last?.sinceTs !== sinceTs || last.range.end !== range.start) reads.push({ range, sinceTs });
+      else reads[reads.length - 1] = { range: { start: last.range.start, end: range.end }, sinceTs };
+    }
+    return reads;
+  }
+}

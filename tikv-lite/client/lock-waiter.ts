@@ -1,0 +1,142 @@
+/**
+ * Repeats a lock request of a transaction until it is granted. A store makes a request wait only briefly, so that the
+ * client can resolve the locks of dead transactions, follow the region and notice that its statement was killed.
+ */
+
+import { isPromise, type Key, NO_TS, type ValueOrPromise } from '../../base/index.ts';
+import type { KeyError } from '../mvcc/key-error.ts';
+import type { Failed, RegionService } from '../txn/region-service.ts';
+import { type ClientContext, newBackOff } from './client-context.ts';
+import { isRetryable, mayHaveRun, regionFailure, waitAfter } from './failures.ts';
+import { type LockWaitState, TransactionError } from './storage.ts';
+
+/** How often a lock wait checks whether it was interrupted. */
+const WAIT_SLICE_MS = 200;
+
+/** How long a call may wait for locks, over all its requests. */
+export interface Patience {
+  /** On the monotonic clock. Undefined if the call does not wait. */
+  readonly deadlineMs: number | undefined;
+  /** A key that another transaction holds is skipped instead of causing an error. */
+  readonly skipsLocked: boolean;
+}
+
+export interface LockRequest<Reply> {
+  /** The request goes to the region of this key. */
+  readonly key: Key;
+  readonly patience: Patience;
+  send(region: RegionService, waitMs: number): ValueOrPromise<Reply | Failed>;
+  /** Returns what the transaction wants of a key on which the request is blocked. */
+  modeAt(key: Key): LockWaitState['mode'];
+  /** Called if a request may have been granted although its response was lost. */
+  mayHold?(): void;
+}
+
+type Blocked = Extract<KeyError, { kind: 'key-is-locked' | 'range-locked' }>;
+
+export class LockWaiter {
+  /** The current wait, for the system tables. */
+  state: LockWaitState | undefined;
+  readonly #context: ClientContext;
+  readonly #checkInterrupted: (() => void) | undefined;
+
+  constructor(context: ClientContext, checkInterrupted: (() => void) | undefined) {
+    this.#context = context;
+    this.#checkInterrupted = checkInterrupted;
+  }
+
+  patience(waitTimeoutMs: number, skipsLocked = false): Patience {
+    const waits = waitTimeoutMs > 0 && !skipsLocked;
+    return { deadlineMs: waits ? this.#context.clock.monotonicMs() + waitTimeoutMs : undefined, skipsLocked };
+  }
+
+  /**
+   * Returns the first reply that is not about another transaction's lock, or undefined if the key was skipped. Throws
+   * TransactionError 'lock-wait-timeout' and 'lock-not-available'.
+   */
+  request<Reply extends { readonly kind: 'locked' }>(
+    request: LockRequest<Reply>,
+  ): ValueOrPromise<Reply | Failed | undefined> {
+    const region = this.#context.router.locate(request.key);
+    if (isPromise(region)) return this.#repeat(request, undefined);
+    let reply: ValueOrPromise<Reply | Failed>;
+    try {
+      reply = request.send(region, this.#sliceMs(request.patience));
+    } catch (error) {
+      if (!isRetryable(error)) throw regionFailure(error);
+      return this.#repeat(request, undefined);
+    }
+    return isPromise(reply) || blockedBy(reply) !== undefined ? this.#repeat(request, { region, reply }) : reply;
+  }
+
+  async #repeat<Reply extends { readonly kind: 'locked' }>(
+    request: LockRequest<Reply>,
+    first: { readonly region: RegionService; readonly reply: ValueOrPromise<Reply | Failed> } | undefined,
+  ): Promise<Reply | Failed | undefined> {
+    const { router, resolver } = this.#context;
+    const { patience } = request;
+    const backOff = newBackOff(this.#context);
+    try {
+      for (let attempt = 0, sent = first; ; attempt++, sent = undefined) {
+        const region = sent?.region ?? (await this.until(router.locate(request.key)));
+        let reply: Reply | Failed;
+        try {
+          reply = await (sent?.reply ?? request.send(region, this.#sliceMs(patience)));
+        } catch (error) {
+          if (!isRetryable(error)) throw regionFailure(error);
+          if (mayHaveRun(error)) request.mayHold?.();
+          router.failed(region, error);
+          await this.until(waitAfter(error, backOff));
+          this.#checkInterrupted?.();
+          continue;
+        }
+        const blocked = blockedBy(reply);
+        if (blocked === undefined) return reply;
+        const { key } = this.#noteWait(request, blocked);
+        this.#checkInterrupted?.();
+        if (patience.skipsLocked && attempt > 0) return undefined;
+        // The stores themselves remove the range locks of dead transactions.
+        if (blocked.kind === 'key-is-locked' && (await resolver.resolve(blocked.lock, NO_TS)) === 'resolved') {
+          await backOff.afterSettledLocks();
+          continue;
+        }
+        if (patience.skipsLocked) return undefined;
+        if (patience.deadlineMs === undefined)
+          throw new TransactionError('lock-not-available', 'another transaction holds the lock', key);
+        if (this.#waitMs(patience) <= 0)
+          throw new TransactionError('lock-wait-timeout', 'another transaction held the lock too long', key);
+      }
+    } finally {
+      this.state = undefined;
+    }
+  }
+
+  #noteWait(request: LockRequest<unknown>, blocked: Blocked): LockWaitState {
+    const { key, holderTs } =
+      blocked.kind === 'range-locked' ? blocked : { key: blocked.lock.key, holderTs: blocked.lock.startTs };
+    const sinceMs = this.state?.sinceMs ?? this.#context.clock.monotonicMs();
+    this.state = { key, holderTs, sinceMs, mode: request.modeAt(key) };
+    return this.state;
+  }
+
+  /** Waits for `work`, but ends early if the statement is killed. */
+  until<T>(work: ValueOrPromise<T>): ValueOrPromise<T> {
+    return this.#context.waits.until(work, this.#checkInterrupted);
+  }
+
+  #waitMs({ deadlineMs }: Patience): number {
+    return deadlineMs === undefined ? 0 : deadlineMs - this.#context.clock.monotonicMs();
+  }
+
+  /** Splits an interruptible wait into short waits. */
+  #sliceMs(patience: Patience): number {
+    const leftMs = this.#waitMs(patience);
+    return this.#checkInterrupted === undefined ? leftMs : Math.min(leftMs, WAIT_SLICE_MS);
+  }
+}
+
+function blockedBy(reply: { readonly kind: 'locked' } | Failed): Blocked | undefined {
+  if (reply.kind !== 'failed') return undefined;
+  const { error } = reply;
+  return error.kind === 'key-is-locked' || error.kind === 'range-locked' ? error : undefined;
+}

@@ -1,0 +1,240 @@
+/**
+ * The range locks and write intents of one transaction: takes them region by region, keeps them alive, and has them
+ * checked and released at the end. On stores without range locks the ranges are only recorded, and the check at the
+ * commit is their only protection.
+ */
+
+import {
+  chain,
+  isPromise,
+  type Key,
+  type KeyRange,
+  NO_TS,
+  nextKey,
+  type Ts,
+  type ValueOrPromise,
+} from '../../base/index.ts';
+import { endOf, rangeContains } from '../kv/key-tree.ts';
+import type { RangeLock, RangeRead } from '../mvcc/range-lock.ts';
+import type { RangeLockReply, RangeLockRequest, RegionService } from '../txn/region-service.ts';
+import { MAX_CLEAN_UP_BACK_OFF_MS } from './back-off.ts';
+import { type ClientContext, newBackOff } from './client-context.ts';
+import { keyFailure, regionFailure } from './failures.ts';
+import type { TransactionStart } from './heart-beats.ts';
+import { HeldRanges } from './held-ranges.ts';
+import type { LockWaiter, Patience } from './lock-waiter.ts';
+import { forEachRangeBatch, splitAtRegion } from './range-batches.ts';
+import { type Validation, validateReads } from './range-validation.ts';
+import { inParallel, PARALLEL_REGIONS } from './region-groups.ts';
+import { type RangeLockOptions, TransactionError } from './storage.ts';
+
+/** A one-phase commit carries at most this many ranges to check. */
+const MAX_ONE_PHASE_READS = 256;
+/** The maximum number of write intents in one request. */
+const MAX_BATCH_INTENTS = 1024;
+const NONE: readonly never[] = [];
+
+export interface RangeLocksParts {
+  readonly context: ClientContext;
+  readonly start: TransactionStart;
+  readonly waiter: LockWaiter;
+  /** The stores have range locks. */
+  readonly areLocked: boolean;
+  /** Called before each request to a store in another process, where locks need heartbeats. */
+  readonly beforeRemoteLock: () => void;
+}
+
+export class RangeLocks {
+  readonly held = new HeldRanges();
+  readonly #parts: RangeLocksParts;
+  /** For each region that was asked, by its start key, a range that covers all requests. */
+  readonly #asked = new Map<Key, KeyRange>();
+  /** Committing its writes releases all that it holds, because that is only intents for those writes. */
+  #endsWithWrites = true;
+  #hasEnded = false;
+
+  constructor(parts: RangeLocksParts) {
+    this.#parts = parts;
+  }
+
+  /** See `TransactionRanges.lock`. */
+  lock(wanted: readonly RangeLock[], options: RangeLockOptions): ValueOrPromise<Ts | undefined> {
+    const { readTs, isInstant = false } = options;
+    const { areLocked, waiter } = this.#parts;
+    let sinceTs = readTs;
+    const missing: RangeLock[] = [];
+    for (const lock of wanted) {
+      if (lock.range.start >= endOf(lock.range)) continue;
+      const held = this.held.sinceTs(lock);
+      if (held === undefined) missing.push(lock);
+      else if (held > sinceTs) sinceTs = held;
+    }
+    const locks = isInstant ? missing : this.held.escalated(missing);
+    if (!areLocked) {
+      if (!isInstant) for (const lock of locks) this.held.add(lock, readTs);
+      return undefined;
+    }
+    if (!isInstant) this.#endsWithWrites = false;
+    return this.#lockFrom(locks, options, waiter.patience(options.waitTimeoutMs), sinceTs);
+  }
+
+  /** `sinceTs` is the timestamp since which the locks before `locks` are unchanged. */
+  #lockFrom(
+    locks: readonly RangeLock[],
+    options: RangeLockOptions,
+    patience: Patience,
+    sinceTs: Ts,
+  ): ValueOrPromise<Ts | undefined> {
+    const { readTs, isInstant = false } = options;
+    const [first] = locks;
+    if (first === undefined) return sinceTs > readTs ? sinceTs : undefined;
+    let batch = locks;
+    let rest: readonly RangeLock[] = NONE;
+    const reply = this.#request(first.range.start, patience, (region) => {
+      // The router of a single process may return a region that ends before the key, while a split is applied.
+      [batch, rest] = rangeContains(region, first.range.start) ? splitAtRegion(locks, region) : [locks, NONE];
+      return { locks: batch, intents: NONE, readTs, isInstant };
+    });
+    const unchangedSince = chain(reply, (mayHaveChanged) => (mayHaveChanged ? this.freshTs() : readTs));
+    return chain(unchangedSince, (ts) => {
+      if (!isInstant) for (const lock of batch) this.held.add(lock, ts);
+      return this.#lockFrom(rest, options, patience, ts > sinceTs ? ts : sinceTs);
+    });
+  }
+
+  freshTs(): ValueOrPromise<Ts> {
+    const ts = this.#parts.waiter.until(this.#parts.context.oracle.getTs());
+    return isPromise(ts) ? ts.catch((error: unknown) => Promise.reject(regionFailure(error))) : ts;
+  }
+
+  /** Registers write intents for keys in ascending order. */
+  announce(keys: readonly Key[], patience: Patience): ValueOrPromise<void> {
+    const [first] = keys;
+    if (first === undefined) return undefined;
+    let count = 0;
+    const reply = this.#request(first, patience, (region) => {
+      for (count = 1; count < MAX_BATCH_INTENTS && count < keys.length && keys[count]! < endOf(region); ) count++;
+      return { locks: NONE, intents: keys.slice(0, count), readTs: NO_TS, isInstant: false };
+    });
+    return chain(reply, () => this.announce(keys.slice(count), patience));
+  }
+
+  /** Writes were undone, so the commit may not reach every region that has an intent. */
+  writesUndone(): void {
+    if (this.#asked.size > 0) this.#endsWithWrites = false;
+  }
+
+  /** Sends what `partIn` selects for the region of `key` until it is granted. Returns `mayHaveChanged`. */
+  #request(
+    key: Key,
+    patience: Patience,
+    partIn: (region: KeyRange) => Omit<RangeLockRequest, 'startTs' | 'expires'>,
+  ): ValueOrPromise<boolean> {
+    const { context, start, waiter } = this.#parts;
+    let sent: RangeLockRequest | undefined;
+    let attempts = 0;
+    const reply = waiter.request<Extract<RangeLockReply, { kind: 'locked' }>>({
+      key,
+      patience,
+      send: (region, waitMs) => {
+        attempts++;
+        sent = { startTs: start.startTs, expires: context.router.isRemote, ...partIn(region.range) };
+        if (!sent.isInstant) this.#noteAsked(region, sent);
+        return region.lockRanges(sent, waitMs);
+      },
+      modeAt: (at) => sent?.locks.find(({ range }) => rangeContains(range, at))?.mode ?? 'insert',
+    });
+    return chain(reply, (granted) => {
+      if (this.#hasEnded) {
+        void this.release(NO_TS);
+        throw new TransactionError('aborted', 'the transaction ended while it waited for a lock', key);
+      }
+      if (granted?.kind === 'failed') throw keyFailure(granted.error);
+      // An instant request that is repeated after a wait cannot know of that wait.
+      return granted?.mayHaveChanged === true || (attempts > 1 && sent?.isInstant === true);
+    });
+  }
+
+  #noteAsked(region: RegionService, { locks, intents, expires }: RangeLockRequest): void {
+    const start = locks[0]?.range.start ?? intents[0]!;
+    const end = locks.length > 0 ? locks.at(-1)!.range.end : nextKey(intents.at(-1)!);
+    const known = this.#asked.get(region.range.start) ?? { start, end };
+    this.#asked.set(region.range.start, {
+      start: known.start < start ? known.start : start,
+      end: endOf(known) > endOf({ start, end }) ? known.end : end,
+    });
+    if (expires) this.#parts.beforeRemoteLock();
+  }
+
+  /** Renews the locks in every region. */
+  keepAlive(): Promise<void> {
+    const { startTs } = this.#parts.start;
+    const request = { startTs, locks: NONE, intents: NONE, readTs: NO_TS, isInstant: false, expires: true };
+    return this.#inAskedRegions((region) => region.lockRanges(request, 0));
+  }
+
+  // The commit.
+
+  /** In a single process no lock can be lost, so there is nothing to check. */
+  get needsValidation(): boolean {
+    const { context, areLocked } = this.#parts;
+    return this.held.size > 0 && (context.router.isRemote || !areLocked);
+  }
+
+  get validation(): Validation {
+    const { context, start, areLocked } = this.#parts;
+    return { context, start, isOnStores: areLocked };
+  }
+
+  /** Throws TransactionError if another transaction has changed a locked range by `commitTs`. */
+  validate(commitTs: Ts): Promise<void> {
+    return validateReads(this.validation, this.held.reads(), commitTs);
+  }
+
+  /** Returns the ranges for a one-phase commit in `region` to check, or undefined if it cannot check them all. */
+  readsWithin(region: KeyRange): readonly RangeRead[] | undefined {
+    if (!this.#parts.areLocked || this.held.size > MAX_ONE_PHASE_READS) return undefined;
+    const reads = this.held.reads();
+    for (const { sinceTs } of reads) this.#parts.context.garbage.require(sinceTs);
+    return reads.every(({ range }) => isWithin(range, region)) ? reads : undefined;
+  }
+
+  /** A one-phase commit has released the locks in its region. */
+  committedIn(region: KeyRange): void {
+    for (const [start, range] of this.#asked) if (isWithin(range, region)) this.#asked.delete(start);
+  }
+
+  /** Releases what the commit has not. `commitTs` is NO_TS if nothing was written. A failure leaves locks that expire. */
+  release(commitTs: Ts): ValueOrPromise<unknown> {
+    this.#hasEnded = true;
+    if (this.#asked.size === 0 || (commitTs !== NO_TS && this.#endsWithWrites)) return undefined;
+    const { context, start } = this.#parts;
+    const expires = context.router.isRemote;
+    const release = (region: RegionService, range: KeyRange): ValueOrPromise<void> =>
+      region.releaseRanges({ startTs: start.startTs, commitTs, range, expires });
+    if (!expires && this.#releaseHere(release)) return undefined;
+    return this.#inAskedRegions(release).catch(() => undefined);
+  }
+
+  /** Returns whether all locks could be released without waiting. */
+  #releaseHere(release: (region: RegionService, range: KeyRange) => ValueOrPromise<void>): boolean {
+    for (const range of this.#asked.values()) {
+      const region = this.#parts.context.router.locate(range.start);
+      if (isPromise(region) || !isWithin(range, region.range) || isPromise(release(region, range))) return false;
+    }
+    return true;
+  }
+
+  async #inAskedRegions(step: (region: RegionService, range: KeyRange) => ValueOrPromise<unknown>): Promise<void> {
+    const { context } = this.#parts;
+    await inParallel([...this.#asked.values()], PARALLEL_REGIONS, (range) =>
+      forEachRangeBatch(context, [{ range }], newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS), (region, [part]) =>
+        step(region, part!.range),
+      ).catch(() => undefined),
+    );
+  }
+}
+
+function isWithin(range: KeyRange, region: KeyRange): boolean {
+  return range.start >= region.start && endOf(range) <= endOf(region);
+}

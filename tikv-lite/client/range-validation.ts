@@ -1,0 +1,113 @@
+/**
+ * Verifies at the commit of a transaction in a cluster that what it has locked is unchanged, because a crash of a leader
+ * loses locks. The check runs after the commit_ts is chosen and before the commit is decided. It raises the stores'
+ * max_ts, so a change that it does not see commits later.
+ *
+ * Stores with range locks run the check themselves. On other stores, such as TiKV, the client reads each range at both
+ * timestamps and compares the results.
+ */
+
+import { type Key, type KeyRange, type KvPair, NO_TS, type Ts } from '../../base/index.ts';
+import { endOf } from '../kv/key-tree.ts';
+import type { RangeRead } from '../mvcc/range-lock.ts';
+import { LockedRead, readTsOf, type ScanPage } from '../mvcc/read.ts';
+import type { Done, RegionService } from '../txn/region-service.ts';
+import { type ClientContext, newBackOff } from './client-context.ts';
+import { keyFailure, regionFailure } from './failures.ts';
+import { ageMsOf, MANAGED_TTL_MS, type TransactionStart } from './heart-beats.ts';
+import { forEachRangeBatch } from './range-batches.ts';
+import { forEachRegion, inParallel } from './region-groups.ts';
+import { TransactionError } from './storage.ts';
+
+const PAGE_PAIRS = 1024;
+const PARALLEL_READS = 16;
+
+export interface Validation {
+  readonly context: ClientContext;
+  readonly start: TransactionStart;
+  /** The stores have range locks. */
+  readonly isOnStores: boolean;
+}
+
+/** Throws TransactionError if another transaction has changed one of the ranges by `commitTs`. */
+export async function validateReads(validation: Validation, reads: readonly RangeRead[], commitTs: Ts): Promise<void> {
+  const { context, start, isOnStores } = validation;
+  const { startTs } = start;
+  // Below the safe point, a deletion may have been garbage-collected.
+  for (const { sinceTs } of reads) context.garbage.require(sinceTs);
+  await forEachRangeBatch(context, reads, newBackOff(context), async (region, batch) => {
+    if (isOnStores) requireDone(await region.checkRanges({ startTs, commitTs, reads: batch, lockedKeys: [] }));
+    else await inParallel(batch, PARALLEL_READS, (read) => compareReads(validation, region, read, commitTs));
+  });
+}
+
+/** Throws TransactionError if a transaction without writes has lost one of its pessimistic locks. */
+export async function validateLocks(validation: Validation, locked: ReadonlyMap<Key, Ts>, primary: Key): Promise<void> {
+  const { context, start, isOnStores } = validation;
+  const { startTs } = start;
+  const check = async (region: RegionService, lockedKeys: readonly Key[]): Promise<void> => {
+    if (isOnStores) return requireDone(await region.checkRanges({ startTs, commitTs: NO_TS, reads: [], lockedKeys }));
+    // Locking the keys again fails if another transaction has changed or locked one of them.
+    const lockTtlMs = MANAGED_TTL_MS + ageMsOf(context, start);
+    const byTs = new Map<Ts, Key[]>();
+    for (const key of lockedKeys) {
+      const forUpdateTs = locked.get(key) ?? startTs;
+      if (byTs.get(forUpdateTs)?.push(key) === undefined) byTs.set(forUpdateTs, [key]);
+    }
+    for (const [forUpdateTs, keys] of byTs) {
+      const done = await region.pessimisticLockAll({ keys, primary, startTs, forUpdateTs, lockTtlMs });
+      if (done.kind === 'failed') throw new TransactionError('aborted', 'the transaction lost its locks', keys[0]);
+    }
+  };
+  await forEachRegion(context, [...locked.keys()], newBackOff(context), check).catch((error: unknown) => {
+    throw regionFailure(error);
+  });
+}
+
+function requireDone(done: Done): void {
+  if (done.kind === 'failed') throw keyFailure(done.error);
+}
+
+async function compareReads(
+  validation: Validation,
+  region: RegionService,
+  { range, sinceTs }: RangeRead,
+  commitTs: Ts,
+): Promise<void> {
+  for (let start = range.start; start < endOf(range); ) {
+    const before = await readPage(validation, region, { start, end: range.end }, sinceTs);
+    const end = before.rest?.start ?? range.end;
+    let at = 0;
+    for (let rest: KeyRange | undefined = { start, end }; rest !== undefined && rest.start < endOf(rest); ) {
+      const now: ScanPage = await readPage(validation, region, rest, commitTs);
+      if (!now.pairs.every((pair) => isSamePair(pair, before.pairs[at++]))) throw changed(start);
+      rest = now.rest;
+    }
+    if (at < before.pairs.length) throw changed(start);
+    start = endOf({ start, end });
+  }
+}
+
+/** Reads past the transaction's own locks. Waiting for a live transaction could deadlock unnoticed, so that fails. */
+async function readPage(
+  { context, start }: Validation,
+  region: RegionService,
+  range: KeyRange,
+  ts: Ts,
+): Promise<ScanPage> {
+  const backOff = newBackOff(context);
+  for (;;) {
+    const page = await region.scan(range, readTsOf(ts), PAGE_PAIRS, false, new Set([start.startTs]));
+    if (!(page instanceof LockedRead)) return page;
+    if ((await context.resolver.resolve(page.lock, NO_TS)) !== 'resolved') throw changed(page.lock.key);
+    await backOff.afterSettledLocks();
+  }
+}
+
+function isSamePair(pair: KvPair, other: KvPair | undefined): boolean {
+  return pair.key === other?.key && Buffer.compare(pair.value, other.value) === 0;
+}
+
+function changed(key: Key): TransactionError {
+  return new TransactionError('write-conflict', 'another transaction changed a range that this one has read', key);
+}

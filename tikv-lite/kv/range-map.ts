@@ -1,0 +1,95 @@
+/** A map from disjoint key ranges to values. Adjacent ranges with equal values are merged. */
+
+import type { Key, KeyRange } from '../../base/index.ts';
+import { ABOVE_ALL_KEYS, endOf, type KeyTree, newKeyTree } from './key-tree.ts';
+
+/** A range with its value. `end` is ABOVE_ALL_KEYS if the range has no end. */
+export interface Segment<V> {
+  readonly start: Key;
+  readonly end: Key;
+  readonly value: V;
+}
+
+const STOP = { break: undefined };
+
+export class RangeMap<V> {
+  /** The segments by their end, so that the first one at or after a key is found with one lookup. */
+  readonly #segments: KeyTree<Segment<V>> = newKeyTree();
+  readonly #isSame: (a: V, b: V) => boolean;
+
+  constructor(isSame: (a: V, b: V) => boolean) {
+    this.#isSame = isSame;
+  }
+
+  get size(): number {
+    return this.#segments.size;
+  }
+
+  /** Returns the value of the range that contains the key. */
+  at(key: Key): V | undefined {
+    const segment = this.#segments.nextHigherPair(key)?.[1];
+    return segment !== undefined && segment.start <= key ? segment.value : undefined;
+  }
+
+  /** Returns the first segment that overlaps the range and for which `matches` is true. */
+  find(range: KeyRange, matches: (segment: Segment<V>) => boolean): Segment<V> | undefined {
+    const end = endOf(range);
+    let found: Segment<V> | undefined;
+    this.#segments.forRange(range.start, ABOVE_ALL_KEYS, true, (_, segment) => {
+      if (segment.start >= end) return STOP;
+      if (segment.end === range.start || !matches(segment)) return undefined;
+      found = segment;
+      return STOP;
+    });
+    return found;
+  }
+
+  /** Returns all segments in key order. */
+  segments(): Segment<V>[] {
+    return this.#segments.valuesArray();
+  }
+
+  /** Replaces the value of every part of the range. Undefined stands for a part without a value. */
+  update(range: KeyRange, change: (value: V | undefined) => V | undefined): void {
+    const { start } = range;
+    const end = endOf(range);
+    if (start >= end) return;
+    const old = this.#touching(start, end);
+    const pieces: Segment<V>[] = [];
+    let at = start;
+    for (const segment of old) {
+      const from = segment.start > start ? segment.start : start;
+      const to = segment.end < end ? segment.end : end;
+      this.#append(pieces, segment.start, from, segment.value);
+      if (at < from) this.#append(pieces, at, from, change(undefined));
+      if (from < to) this.#append(pieces, from, to, change(segment.value));
+      this.#append(pieces, to, segment.end, segment.value);
+      at = to;
+      this.#segments.delete(segment.end);
+    }
+    if (at < end) this.#append(pieces, at, end, change(undefined));
+    for (const piece of pieces) this.#segments.set(piece.end, piece);
+  }
+
+  /** Returns the segments that overlap the range or are adjacent to it. */
+  #touching(start: Key, end: Key): Segment<V>[] {
+    const found: Segment<V>[] = [];
+    this.#segments.forRange(start, ABOVE_ALL_KEYS, true, (_, segment) => {
+      if (segment.start > end) return STOP;
+      found.push(segment);
+      return undefined;
+    });
+    return found;
+  }
+
+  #append(pieces: Segment<V>[], start: Key, end: Key, value: V | undefined): void {
+    if (value === undefined || start >= end) return;
+    const last = pieces.at(-1);
+    if (last?.end === start && this.#isSame(last.value, value)) pieces[pieces.length - 1] = { ...last, end };
+    else pieces.push({ start, end, value });
+  }
+}
+
+export function rangeOfSegment({ start, end }: Segment<unknown>): KeyRange {
+  return { start, end: end === ABOVE_ALL_KEYS ? undefined : end };
+}

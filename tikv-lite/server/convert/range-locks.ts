@@ -1,0 +1,90 @@
+/** Converts the range lock requests to and from their kvrpcpb messages. */
+
+import { type KeyRange, keyToBytes, type Ts } from '../../../base/index.ts';
+import type { kvrpcpb } from '../../../base/rpc/index.ts';
+import { RANGE_LOCK_MODES, type RangeRead } from '../../mvcc/range-lock.ts';
+import type { RequestContext } from '../../txn/kv-service.ts';
+import { MAX_WAIT_MS } from '../../txn/lock-waits.ts';
+import type { CheckRangesRequest, RangeLockRequest, ReleaseRangesRequest } from '../../txn/region-service.ts';
+import { contextToProto, keysFromBytes, NO_BYTES, rangeOf } from './basics.ts';
+
+function bounds({ start, end }: KeyRange): kvrpcpb.KeyRange {
+  return { startKey: keyToBytes(start), endKey: end === undefined ? NO_BYTES : keyToBytes(end) };
+}
+
+export function rangeReadToProto({ range, sinceTs }: RangeRead): kvrpcpb.RangeRead {
+  return { sinceTs, ...bounds(range) };
+}
+
+export function rangeReadFromProto({ startKey, endKey, sinceTs }: kvrpcpb.RangeRead): RangeRead {
+  return { range: rangeOf(startKey, endKey), sinceTs: sinceTs as Ts };
+}
+
+export function lockRangesToProto(
+  context: RequestContext,
+  request: RangeLockRequest,
+  waitMs: number,
+): kvrpcpb.LockRangesRequest {
+  return {
+    context: contextToProto(context),
+    startVersion: request.startTs,
+    locks: request.locks.map(({ range, mode }) => ({
+      mode: RANGE_LOCK_MODES.indexOf(mode) as kvrpcpb.RangeLock_Mode,
+      ...bounds(range),
+    })),
+    intents: request.intents.map(keyToBytes),
+    readTs: request.readTs,
+    isInstant: request.isInstant,
+    waitMs: Math.ceil(Math.min(Math.max(waitMs, 0), MAX_WAIT_MS)),
+  };
+}
+
+/** An unknown mode counts as the strongest. */
+export function lockRangesFromProto(request: kvrpcpb.LockRangesRequest): RangeLockRequest {
+  return {
+    startTs: request.startVersion as Ts,
+    locks: request.locks.map(({ startKey, endKey, mode }) => ({
+      range: rangeOf(startKey, endKey),
+      mode: RANGE_LOCK_MODES[mode] ?? 'exclusive',
+    })),
+    intents: keysFromBytes(request.intents),
+    readTs: request.readTs as Ts,
+    isInstant: request.isInstant,
+    expires: true,
+  };
+}
+
+export function checkRangesToProto(context: RequestContext, request: CheckRangesRequest): kvrpcpb.CheckRangesRequest {
+  return {
+    context: contextToProto(context),
+    startVersion: request.startTs,
+    commitVersion: request.commitTs,
+    reads: request.reads.map(rangeReadToProto),
+    lockedKeys: request.lockedKeys.map(keyToBytes),
+  };
+}
+
+export function checkRangesFromProto(request: kvrpcpb.CheckRangesRequest): CheckRangesRequest {
+  return {
+    startTs: request.startVersion as Ts,
+    commitTs: request.commitVersion as Ts,
+    reads: request.reads.map(rangeReadFromProto),
+    lockedKeys: keysFromBytes(request.lockedKeys),
+  };
+}
+
+export function releaseRangesToProto(
+  context: RequestContext,
+  { startTs, commitTs, range }: ReleaseRangesRequest,
+): kvrpcpb.ReleaseRangesRequest {
+  return { context: contextToProto(context), startVersion: startTs, commitVersion: commitTs, ...bounds(range) };
+}
+
+export function releaseRangesFromProto(request: kvrpcpb.ReleaseRangesRequest): ReleaseRangesRequest {
+  return {
+    startTs: request.startVersion as Ts,
+    commitTs: request.commitVersion as Ts,
+    range: rangeOf(request.startKey, request.endKey),
+    expires: true,
+  };
+}

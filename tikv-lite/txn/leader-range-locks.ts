@@ -1,0 +1,299 @@
+/**
+ * The range lock commands of a region's leader. `../mvcc/range-lock.ts` describes the modes.
+ *
+ * A request is granted in one synchronous step in which no other transaction has a conflicting lock. From then on,
+ * pessimistic lock requests and prewrites of other transactions in the range are refused. A waiting request holds none of
+ * its locks at first. Once a second transaction blocks it, it takes those before the obstacle, so that it cannot starve.
+ */
+
+import { chain, type Key, type KeyRange, type Timers, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { endOf, rangeContains } from '../kv/key-tree.ts';
+import type { KvReader } from '../kv/kv-engine.ts';
+import type { KeyError } from '../mvcc/key-error.ts';
+import { type Lock, lockInfo } from '../mvcc/lock.ts';
+import type { RangeLock, RangeLockMode, RangeRead } from '../mvcc/range-lock.ts';
+import type { RegionKv } from '../raftstore/region-kv.ts';
+import type { ConcurrencyManager } from './concurrency-manager.ts';
+import type { LockTable } from './lock-table.ts';
+import { type LockWaits, MAX_WAIT_MS } from './lock-waits.ts';
+import { RangeChecks } from './range-checks.ts';
+import { RangeLockLifetime } from './range-lock-lifetime.ts';
+import { type Conflict, RangeHolder, type RangeLockTable } from './range-lock-table.ts';
+import { checkKeys, checkRange, epochNotMatch, tooManyWait } from './region-checks.ts';
+import type {
+  CheckRangesRequest,
+  Done,
+  Failed,
+  RangeLockReply,
+  RangeLockRequest,
+  ReleaseRangesRequest,
+} from './region-service.ts';
+import type { TableWriteTimes } from './table-write-times.ts';
+
+/** The most locks and intents of one transaction in a region. Shoal's client stays far below it. */
+const MAX_HELD = 1 << 19;
+const UNCHANGED: RangeLockReply = { kind: 'locked', mayHaveChanged: false };
+const CHANGED: RangeLockReply = { kind: 'locked', mayHaveChanged: true };
+
+export interface LeaderRangeLocksParts {
+  readonly kv: RegionKv;
+  readonly locks: LockTable;
+  readonly table: RangeLockTable;
+  readonly waits: LockWaits;
+  readonly newest: TableWriteTimes;
+  readonly concurrency: ConcurrencyManager;
+  readonly timers: Timers;
+  /** The applied state, while the lock table matches it. Throws RegionError otherwise. */
+  readonly read: () => KvReader;
+  /** Whether new locks must be written to the Raft log for the next leader. */
+  readonly isHandingOver: () => boolean;
+}
+
+interface Obstacle extends Conflict {
+  /** The lock on the key, if that is the obstacle. */
+  readonly lock?: Lock | undefined;
+  /** The other transaction only waits for the key, and came first. */
+  readonly isWaiter?: boolean;
+}
+
+export class LeaderRangeLocks {
+  readonly lifetime: RangeLockLifetime;
+  readonly #parts: LeaderRangeLocksParts;
+  readonly #checks: RangeChecks;
+
+  constructor(parts: LeaderRangeLocksParts) {
+    this.#parts = parts;
+    this.#checks = new RangeChecks(parts);
+    this.lifetime = new RangeLockLifetime(parts);
+  }
+
+  lock(request: RangeLockRequest, waitMs: number): ValueOrPromise<RangeLockReply> {
+    const { table } = this.#parts;
+    const holder = table.holder(request.startTs);
+    if (holder !== undefined && request.expires) this.lifetime.renew(holder);
+    this.#checkServed(request);
+    if (holder !== undefined && holder.locks.length + holder.intents.length > MAX_HELD)
+      return failed({ kind: 'invalid-request', message: 'the transaction holds too many range locks' });
+    if (this.#mayMeetStored(request) || this.#obstacleOf(request, true) !== undefined)
+      return this.#lockPatiently(request, waitMs);
+    return this.#grant(request, false);
+  }
+
+  #checkServed({ locks, intents }: RangeLockRequest): void {
+    const { kv, read } = this.#parts;
+    for (const { range } of locks) checkRange(kv, range);
+    checkKeys(kv, intents);
+    read();
+  }
+
+  async #lockPatiently(whole: RangeLockRequest, waitMs: number): Promise<RangeLockReply> {
+    const { kv, table, waits } = this.#parts;
+    const { startTs } = whole;
+    let request = whole;
+    let awaited: Obstacle | undefined;
+    for (;;) {
+      this.#checkServed(request);
+      const stored = this.#mayMeetStored(request) ? await this.#storedObstacle(request) : undefined;
+      const obstacle = earlier(this.#obstacleOf(request, awaited === undefined), stored?.obstacle);
+      if (stored !== undefined) this.lifetime.drop(stored.guard);
+      if (obstacle === undefined) {
+        if (awaited !== undefined) this.#leaveQueue(request, awaited);
+        return this.#grant(request, awaited !== undefined);
+      }
+      const { key, holderTs, lock } = obstacle;
+      const blocked = failed(
+        lock === undefined
+          ? { kind: 'range-locked', key, holderTs }
+          : { kind: 'key-is-locked', lock: lockInfo(key, lock) },
+      );
+      if (waitMs <= 0) return blocked;
+      if (awaited !== undefined && (awaited.key !== key || awaited.holderTs !== holderTs)) {
+        waits.wakeNextOf(awaited.key, awaited.holderTs);
+        request = this.#takeBefore(request, key);
+      }
+      const mode = modeAt(request, key);
+      const range = {
+        holders: table.blockers(key, mode, startTs),
+        isExclusive: mode === 'exclusive' && !obstacle.isWaiter,
+      };
+      const outcome = await waits.wait(key, startTs, holderTs, Math.min(waitMs, MAX_WAIT_MS), range);
+      if (outcome.kind === 'gone') throw outcome.error;
+      if (outcome.kind === 'full') throw tooManyWait(kv);
+      if (outcome.kind === 'timeout') return blocked;
+      if (outcome.kind === 'deadlock')
+        return failed({ kind: 'deadlock', key, lockTs: holderTs, waitChain: outcome.waitChain });
+      awaited = { key, holderTs: outcome.holderTs };
+    }
+  }
+
+  /** Lets the next waiter try, unless all of them would have to wait for this request now. */
+  #leaveQueue(request: RangeLockRequest, { key, holderTs }: Obstacle): void {
+    const { waits } = this.#parts;
+    if (!request.isInstant && modeAt(request, key) === 'exclusive' && waits.areAllExclusive(key))
+      waits.holderChanged(key, request.startTs);
+    else waits.wakeNextOf(key, holderTs);
+  }
+
+  /** Grants the locks below `key`, and returns a request for the rest. */
+  #takeBefore(request: RangeLockRequest, key: Key): RangeLockRequest {
+    if (request.locks.length === 0 || this.#hasEnded(request) || this.#parts.isHandingOver()) return request;
+    const rest: RangeLock[] = [];
+    for (const { range, mode } of request.locks) {
+      const end = endOf(range) < key ? range.end : key;
+      if (range.start < key && !request.isInstant)
+        this.#parts.table.grant(this.#holderOf(request), { range: { start: range.start, end }, mode });
+      if (endOf(range) > key)
+        rest.push({ range: { start: range.start < key ? key : range.start, end: range.end }, mode });
+    }
+    return { ...request, locks: rest };
+  }
+
+  /** Returns the first obstacle in key order, apart from the locks of large transactions. */
+  #obstacleOf({ locks, intents, startTs }: RangeLockRequest, queues: boolean): Obstacle | undefined {
+    const { table, waits } = this.#parts;
+    for (const wanted of locks) {
+      const held = this.#parts.locks.firstOfOthers(wanted.range, startTs);
+      const granted = earlier(held && { ...held, holderTs: held.lock.startTs }, table.firstConflict(wanted, startTs));
+      if (granted !== undefined) return granted;
+      if (!queues || wanted.mode === 'gap' || waits.waiting === 0) continue;
+      const waiter = waits.firstExclusive(wanted.range, (key) => !this.#holds(key, startTs));
+      if (waiter !== undefined) return { key: waiter.key, holderTs: waiter.startTs, isWaiter: true };
+    }
+    return table.firstBlockedWrite(intents, startTs);
+  }
+
+  #holds(key: Key, startTs: Ts): boolean {
+    return this.#parts.table.covers(key, startTs) || this.#parts.locks.get(key)?.startTs === startTs;
+  }
+
+  #mayMeetStored({ locks, startTs }: RangeLockRequest): boolean {
+    const { stored } = this.#parts.locks;
+    return stored.size > 0 && locks.some(({ range }) => stored.mayHoldIn(range, startTs));
+  }
+
+  /** Searches the locks of large transactions. The caller drops the guard, which keeps new ones out meanwhile. */
+  async #storedObstacle(
+    request: RangeLockRequest,
+  ): Promise<{ readonly guard: RangeHolder; readonly obstacle: Obstacle | undefined }> {
+    const { locks, read } = this.#parts;
+    const guard = this.#guard(request.startTs, request.locks);
+    try {
+      let obstacle: Obstacle | undefined;
+      for (const { range } of request.locks) {
+        const found = await locks.stored.firstOfOthers(read, range, request.startTs);
+        obstacle = found && { ...found, holderTs: found.lock.startTs };
+        if (obstacle !== undefined) break;
+      }
+      this.#checkServed(request);
+      return { guard, obstacle };
+    } catch (error) {
+      this.lifetime.drop(guard);
+      throw error;
+    }
+  }
+
+  /** Returns a separate holder that keeps other writers out of the ranges for the duration of one command. */
+  #guard(startTs: Ts, ranges: readonly { readonly range: KeyRange }[]): RangeHolder {
+    const guard = new RangeHolder(startTs);
+    for (const { range } of ranges) this.#parts.table.grant(guard, { range, mode: 'gap' });
+    return guard;
+  }
+
+  #grant(request: RangeLockRequest, hasWaited: boolean): ValueOrPromise<RangeLockReply> {
+    const { locks, intents, startTs, readTs } = request;
+    if (request.isInstant || locks.length + intents.length === 0) return hasWaited ? CHANGED : UNCHANGED;
+    if (this.#hasEnded(request))
+      return failed({ kind: 'pessimistic-lock-rolled-back', key: locks[0]?.range.start ?? intents[0]! });
+    const holder = this.#holderOf(request);
+    for (const lock of locks) this.#parts.table.grant(holder, lock);
+    for (const key of intents) holder.intents.add(key);
+    const persisted = this.#parts.isHandingOver() ? this.lifetime.persist(holder, request) : undefined;
+    return chain(persisted, () =>
+      chain(hasWaited || this.#checks.mayHaveChanged(locks, readTs, startTs), (isChanged) =>
+        isChanged ? CHANGED : UNCHANGED,
+      ),
+    );
+  }
+
+  /** A request may arrive or be granted after its transaction has released its locks. */
+  #hasEnded({ startTs, expires }: RangeLockRequest): boolean {
+    return expires && this.#parts.concurrency.endedRangeHolders.has(startTs);
+  }
+
+  #holderOf({ startTs, expires }: RangeLockRequest): RangeHolder {
+    const holder = this.#parts.table.enter(startTs);
+    if (expires) this.lifetime.renew(holder);
+    return holder;
+  }
+
+  async check({ startTs, commitTs, reads, lockedKeys }: CheckRangesRequest): Promise<Done> {
+    const { kv, locks, concurrency, read } = this.#parts;
+    concurrency.maxTs.advance(commitTs);
+    checkKeys(kv, lockedKeys);
+    read();
+    const lost = lockedKeys.find((key) => locks.get(key)?.startTs !== startTs);
+    const key = lost ?? (await this.#checks.firstChanged(reads, startTs));
+    return key === undefined ? { kind: 'ok' } : failed(lostLock(key));
+  }
+
+  /**
+   * Runs a one-phase commit if the ranges are unchanged, and keeps them so until it has ended. `commit` must call its
+   * argument in the step in which it chooses the commit_ts.
+   */
+  async whileUnchanged<R>(
+    startTs: Ts,
+    reads: readonly RangeRead[],
+    commit: (checkEpoch: () => void) => ValueOrPromise<R>,
+  ): Promise<R | { readonly kind: 'failed'; readonly errors: readonly KeyError[] }> {
+    const { kv } = this.#parts;
+    const { version } = kv.epoch;
+    const guard = this.#guard(startTs, reads);
+    try {
+      const key = await this.#checks.firstChanged(reads, startTs);
+      if (key !== undefined) return { kind: 'failed', errors: [lostLock(key)] };
+      return await commit(() => {
+        if (kv.epoch.version !== version) throw epochNotMatch(kv);
+      });
+    } finally {
+      this.lifetime.drop(guard);
+    }
+  }
+
+  release({ startTs, commitTs, range, expires }: ReleaseRangesRequest): ValueOrPromise<void> {
+    const { kv, table, concurrency, read } = this.#parts;
+    checkRange(kv, range);
+    // A new leader has to load the locks before it can release them.
+    if (expires) read();
+    concurrency.maxTs.advance(commitTs);
+    if (expires) concurrency.endedRangeHolders.add(startTs);
+    const holder = table.holder(startTs);
+    return holder === undefined ? undefined : this.lifetime.release(holder);
+  }
+
+  /** Releases the locks of a transaction whose outcome is decided. Later writers commit after it. */
+  decided(startTs: Ts, commitTs: Ts): void {
+    const { table, concurrency } = this.#parts;
+    const holder = table.holder(startTs);
+    if (holder === undefined) return;
+    if (holder.locks.length > 0) concurrency.maxTs.advance(commitTs);
+    if (holder.quietChecks !== undefined) concurrency.endedRangeHolders.add(startTs);
+    this.lifetime.drop(holder);
+  }
+}
+
+function modeAt({ locks }: RangeLockRequest, key: Key): RangeLockMode | 'write' {
+  return locks.find(({ range }) => rangeContains(range, key))?.mode ?? 'write';
+}
+
+/** Prefers `a` if both are on the same key. */
+function earlier(a: Obstacle | undefined, b: Obstacle | undefined): Obstacle | undefined {
+  return a === undefined || (b !== undefined && b.key < a.key) ? b : a;
+}
+
+function lostLock(key: Key): KeyError {
+  return { kind: 'pessimistic-lock-not-found', key, reason: 'lock-missing' };
+}
+
+function failed(error: KeyError): Failed {
+  return { kind: 'failed', error };
+}

@@ -1,0 +1,85 @@
+/** The pessimistic locks of a region: by key for lock requests, and by transaction for searches of a range. */
+
+import { GcFriendlyMap, type Key, type Ts } from '../../base/index.ts';
+import type { Lock } from '../mvcc/lock.ts';
+import { KeyList } from './key-list.ts';
+
+/** A list is rebuilt when it has this many more released keys than held ones. */
+const MAX_SURPLUS = 1024;
+
+interface Holder {
+  /** Released keys stay in the list. */
+  keys: KeyList;
+  count: number;
+}
+
+export class PessimisticLocks {
+  readonly #byKey = new GcFriendlyMap<Key, Lock>();
+  readonly #holders = new GcFriendlyMap<Ts, Holder>();
+
+  get size(): number {
+    return this.#byKey.size;
+  }
+
+  get(key: Key): Lock | undefined {
+    return this.#byKey.get(key);
+  }
+
+  set(key: Key, lock: Lock): void {
+    const { startTs } = lock;
+    const before = this.#byKey.get(key);
+    if (before?.startTs !== startTs) {
+      if (before !== undefined) this.#countOut(before.startTs);
+      this.#countIn(key, startTs);
+    }
+    this.#byKey.set(key, lock);
+  }
+
+  delete(key: Key): void {
+    const lock = this.#byKey.get(key);
+    if (lock === undefined) return;
+    this.#byKey.delete(key);
+    this.#countOut(lock.startTs);
+  }
+
+  clear(): void {
+    this.#byKey.clear();
+    this.#holders.clear();
+  }
+
+  entries(): IterableIterator<readonly [Key, Lock]> {
+    return this.#byKey.entries();
+  }
+
+  /** Returns the least key from `start` to below `end` that a transaction other than `ownTs` has locked. */
+  firstOfOthers(start: Key, end: Key, ownTs: Ts): Key | undefined {
+    let first: Key | undefined;
+    for (const [startTs, { keys }] of this.#holders) {
+      if (startTs !== ownTs) first = keys.first(start, first ?? end, (key) => this.#isHeld(key, startTs)) ?? first;
+    }
+    return first;
+  }
+
+  #isHeld(key: Key, startTs: Ts): boolean {
+    return this.#byKey.get(key)?.startTs === startTs;
+  }
+
+  #countIn(key: Key, startTs: Ts): void {
+    let holder = this.#holders.get(startTs);
+    if (holder === undefined) {
+      holder = { keys: new KeyList(), count: 0 };
+      this.#holders.set(startTs, holder);
+    } else if (holder.keys.length > 2 * holder.count + MAX_SURPLUS) {
+      const listed = new Set(holder.keys.keys());
+      holder.keys = new KeyList();
+      for (const other of listed) if (this.#isHeld(other, startTs)) holder.keys.add(other);
+    }
+    holder.keys.add(key);
+    holder.count++;
+  }
+
+  #countOut(startTs: Ts): void {
+    const holder = this.#holders.get(startTs);
+    if (holder !== undefined && --holder.count === 0) this.#holders.delete(startTs);
+  }
+}

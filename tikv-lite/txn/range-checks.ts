@@ -1,0 +1,84 @@
+/**
+ * Checks whether key ranges are as a transaction has read them. A range lock is checked when it is granted, because the
+ * transaction reads first and locks afterwards. In a cluster it is checked again at the commit, because a crash of the
+ * leader may have lost it. Locks therefore only make other transactions wait; the safety comes from these checks.
+ */
+
+import {
+  isPromise,
+  type Key,
+  type KeyRange,
+  type Timers,
+  type Ts,
+  type ValueOrPromise,
+  yieldNow,
+} from '../../base/index.ts';
+import type { KvReader } from '../kv/kv-engine.ts';
+import { searchChanges } from '../mvcc/range-changes.ts';
+import type { RangeLock, RangeRead } from '../mvcc/range-lock.ts';
+import type { RegionKv } from '../raftstore/region-kv.ts';
+import type { LockTable } from './lock-table.ts';
+import { checkRange, epochNotMatch } from './region-checks.ts';
+import type { TableWriteTimes } from './table-write-times.ts';
+
+export interface RangeChecksParts {
+  readonly kv: RegionKv;
+  readonly locks: LockTable;
+  readonly newest: TableWriteTimes;
+  readonly timers: Timers;
+  /** The applied state, while the lock table matches it. Throws RegionError otherwise. */
+  readonly read: () => KvReader;
+}
+
+export class RangeChecks {
+  readonly #parts: RangeChecksParts;
+
+  constructor(parts: RangeChecksParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Returns whether ranges that were just locked may have changed after `readTs`. A long range counts as changed without
+   * being searched, because reading it again is no more work.
+   */
+  mayHaveChanged(locks: readonly RangeLock[], readTs: Ts, ownTs: Ts, from = 0): ValueOrPromise<boolean> {
+    const { newest, read } = this.#parts;
+    for (let i = from; i < locks.length; i++) {
+      const { range } = locks[i]!;
+      if (newest.isUnchangedSince(range, readTs)) continue;
+      const found = searchChanges(read(), { range, sinceTs: readTs }, ownTs);
+      if (isPromise(found))
+        return found.then((late) => late !== 'unchanged' || this.mayHaveChanged(locks, readTs, ownTs, i + 1));
+      if (found !== 'unchanged') return true;
+    }
+    return false;
+  }
+
+  /** Returns the start of a range that another transaction has changed or is committing a change to, if there is one. */
+  async firstChanged(reads: readonly RangeRead[], ownTs: Ts): Promise<Key | undefined> {
+    const { kv, locks, read } = this.#parts;
+    const { version } = kv.epoch;
+    for (const { range } of reads) checkRange(kv, range);
+    read();
+    // The locks come first, so that a commit which removes its lock in the meantime is found in the data.
+    for (const { range } of reads) {
+      if (locks.firstWrittenByOthers(range, ownTs) !== undefined) return range.start;
+      if (locks.stored.mayHoldIn(range, ownTs) && (await locks.stored.firstOfOthers(read, range, ownTs)) !== undefined)
+        return range.start;
+    }
+    for (const { range, sinceTs } of reads) if (await this.#hasChanged(range, sinceTs, ownTs)) return range.start;
+    read();
+    if (kv.epoch.version !== version) throw epochNotMatch(kv);
+    return undefined;
+  }
+
+  async #hasChanged(whole: KeyRange, sinceTs: Ts, ownTs: Ts): Promise<boolean> {
+    const { newest, read, timers } = this.#parts;
+    if (newest.isUnchangedSince(whole, sinceTs)) return false;
+    for (let range = whole; ; await yieldNow(timers)) {
+      const found = await searchChanges(read(), { range, sinceTs }, ownTs);
+      if (typeof found === 'string') return found === 'changed';
+      range = found;
+    }
+  }
+}

@@ -1,0 +1,162 @@
+/**
+ * Decides how long the range locks of a region live: until their transaction releases them or its client vanishes,
+ * through splits, merges and leader transfers.
+ *
+ * Before a leader transfer or a merge, the leader writes the locks to the Raft log, and the next leader loads them. A
+ * crash loses them, which the commit of their transaction makes up for (`range-checks.ts`).
+ */
+
+import { type Key, type KeyRange, nextKey, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';
+import type { WriteOperation } from '../kv/kv-engine.ts';
+import { familyRange, RANGE_LOCK_FAMILY } from '../mvcc/keys.ts';
+import type { RegionKv } from '../raftstore/region-kv.ts';
+import type { ConcurrencyManager } from './concurrency-manager.ts';
+import type { LockWaits } from './lock-waits.ts';
+import { decodeRangeLocks, encodeRangeLocks, type RangeLockRecord } from './range-lock-records.ts';
+import { RangeHolder, type RangeLockTable } from './range-lock-table.ts';
+
+const CHECK_MS = 500;
+/** Locks expire after 20 seconds without a heartbeat. Checks are counted, so that a stalled store expires nothing. */
+const MAX_QUIET_CHECKS = 40;
+/** The number of locks or intents in one record, and of records in one page of the load. */
+const RECORD_ENTRIES = 256;
+const LOAD_PAGE = 64;
+
+export interface RangeLockLifetimeParts {
+  readonly kv: RegionKv;
+  readonly table: RangeLockTable;
+  readonly waits: LockWaits;
+  readonly concurrency: ConcurrencyManager;
+  readonly timers: Timers;
+}
+
+export class RangeLockLifetime {
+  readonly #parts: RangeLockLifetimeParts;
+  #nextCheck: TimerHandle | undefined;
+  #isClosed = false;
+
+  constructor(parts: RangeLockLifetimeParts) {
+    this.#parts = parts;
+  }
+
+  /** Records that the holder's client is alive, and makes its locks expire once it is silent. */
+  renew(holder: RangeHolder): void {
+    holder.quietChecks = 0;
+    this.#checkLater();
+  }
+
+  /** Releases the locks of a holder. Returns a promise if their records have to be deleted. */
+  release(holder: RangeHolder): Promise<void> | undefined {
+    const { table, waits } = this.#parts;
+    table.release(holder);
+    waits.wakeWaitersOf(holder.startTs);
+    const operations = this.#ownRecords(holder).map((key): WriteOperation => ({ kind: 'delete', key }));
+    return operations.length === 0 ? undefined : this.#propose(operations);
+  }
+
+  /** Like `release`, without waiting. If the records stay, the leader that loads them lets them expire. */
+  drop(holder: RangeHolder): void {
+    this.release(holder)?.catch(() => undefined);
+  }
+
+  /** Writes all locks of remote clients to the Raft log. */
+  async persistAll(): Promise<void> {
+    const holders = this.#parts.table.holders();
+    await Promise.all(
+      holders.map((holder) => this.persist(holder, { locks: holder.locks, intents: holder.intents.keys() })),
+    );
+  }
+
+  async persist(holder: RangeHolder, { locks, intents }: Omit<RangeLockRecord, 'startTs'>): Promise<void> {
+    if (holder.quietChecks === undefined) return;
+    const proposals: Promise<void>[] = [];
+    for (let at = 0; at < Math.max(locks.length, intents.length); at += RECORD_ENTRIES) {
+      const end = at + RECORD_ENTRIES;
+      const record = { startTs: holder.startTs, locks: locks.slice(at, end), intents: intents.slice(at, end) };
+      const { key, value } = encodeRangeLocks(record, holder.records.length);
+      holder.records.push(key);
+      proposals.push(this.#propose([{ kind: 'put', key, value }]));
+    }
+    await Promise.all(proposals);
+  }
+
+  /** Takes over the locks that earlier leaders have written. */
+  async load(): Promise<void> {
+    const { kv, table, concurrency } = this.#parts;
+    for (let range = familyRange(RANGE_LOCK_FAMILY, kv.regionRange); ; ) {
+      const page = await kv.read().scan(range, LOAD_PAGE, false);
+      for (const pair of page) {
+        const { startTs, locks, intents } = decodeRangeLocks(pair);
+        const holder = table.enter(startTs);
+        if (holder.records.includes(pair.key)) continue;
+        holder.records.push(pair.key);
+        const stored = new RangeHolder(startTs);
+        stored.locks = [...locks];
+        for (const key of intents) stored.intents.add(key);
+        if (!concurrency.endedRangeHolders.has(startTs)) table.adopt(stored, kv.regionRange);
+        this.renew(holder);
+      }
+      const last = page[LOAD_PAGE - 1];
+      if (last === undefined) return;
+      range = { start: nextKey(last.key), end: range.end };
+    }
+  }
+
+  /** Takes over the locks in this region's range from a region of the same store, after a split or a merge. */
+  inherit(holders: readonly RangeHolder[], range: KeyRange): void {
+    for (const from of holders) {
+      const holder = this.#parts.table.adopt(from, range);
+      if (holder === undefined) continue;
+      holder.records.push(...from.records);
+      if (holder.quietChecks !== undefined) this.#checkLater();
+    }
+  }
+
+  /** Keeps only the locks in the region's new, smaller range. Returns copies of the holders as they were. */
+  shrink(): readonly RangeHolder[] {
+    const { table, kv } = this.#parts;
+    const copies = table.holders().map((holder) => {
+      const copy = Object.assign(new RangeHolder(holder.startTs), holder, { locks: [...holder.locks] });
+      table.release(holder);
+      return copy;
+    });
+    this.inherit(copies, kv.regionRange);
+    return copies;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#nextCheck?.cancel();
+  }
+
+  /** After a split, some records of a holder lie in another region. */
+  #ownRecords({ records }: RangeHolder): readonly Key[] {
+    if (records.length === 0) return records;
+    const { start, end } = familyRange(RANGE_LOCK_FAMILY, this.#parts.kv.regionRange);
+    return records.filter((key) => key >= start && (end === undefined || key < end));
+  }
+
+  async #propose(operations: readonly WriteOperation[]): Promise<void> {
+    await this.#parts.kv.propose(operations);
+  }
+
+  #checkLater(): void {
+    if (!this.#isClosed) this.#nextCheck ??= this.#parts.timers.after(CHECK_MS, () => this.#check());
+  }
+
+  #check(): void {
+    this.#nextCheck = undefined;
+    for (const holder of this.#parts.table.holders()) {
+      if (holder.quietChecks === undefined) continue;
+      if (++holder.quietChecks > MAX_QUIET_CHECKS || this.#isOver(holder.startTs)) this.drop(holder);
+      else this.#checkLater();
+    }
+  }
+
+  /** A holder without locks is left when the records of a finished transaction were loaded. */
+  #isOver(startTs: Ts): boolean {
+    const { table, concurrency } = this.#parts;
+    const holder = table.holder(startTs);
+    return (holder?.locks.length === 0 && holder.intents.length === 0) || concurrency.isAbandoned(startTs);
+  }
+}

@@ -1,0 +1,52 @@
+/**
+ * The stored form of range locks and write intents, in which a leader hands them to its successor through the Raft log.
+ *
+ *   key:    g escape(first key) ~number ~start_ts
+ *   value:  format(1) { kind(1) start [end] }*
+ *
+ * The kind is the index of the lock's mode, or INTENT. Keys are length-prefixed, and an empty end means no end. The
+ * number only keeps the records of one transaction apart.
+ */
+
+import { ByteReader, ByteWriter, type Key, type KvPair, type Ts } from '../../base/index.ts';
+import { rangeLockKey, versionedTs } from '../mvcc/keys.ts';
+import { RANGE_LOCK_MODES, type RangeLock } from '../mvcc/range-lock.ts';
+
+const FORMAT = 1;
+const INTENT = 0xff;
+
+export interface RangeLockRecord {
+  readonly startTs: Ts;
+  readonly locks: readonly RangeLock[];
+  readonly intents: readonly Key[];
+}
+
+/** The record must have a lock or an intent. */
+export function encodeRangeLocks({ startTs, locks, intents }: RangeLockRecord, number: number): KvPair {
+  const writer = new ByteWriter();
+  writer.u8(FORMAT);
+  for (const { range, mode } of locks) {
+    writer.u8(RANGE_LOCK_MODES.indexOf(mode));
+    writer.key(range.start);
+    writer.key(range.end ?? ('' as Key));
+  }
+  for (const key of intents) {
+    writer.u8(INTENT);
+    writer.key(key);
+  }
+  return { key: rangeLockKey(locks[0]?.range.start ?? intents[0]!, number, startTs), value: writer.toBytes() };
+}
+
+/** A record of an unknown format has no locks. Their transaction then finds out at its commit whether that mattered. */
+export function decodeRangeLocks({ key, value }: KvPair): RangeLockRecord {
+  const reader = new ByteReader(value);
+  const locks: RangeLock[] = [];
+  const intents: Key[] = [];
+  for (const isKnown = reader.u8() === FORMAT; isKnown && !reader.atEnd; ) {
+    const mode = RANGE_LOCK_MODES[reader.u8()];
+    const start = reader.key();
+    if (mode === undefined) intents.push(start);
+    else locks.push({ range: { start, end: reader.key() || undefined }, mode });
+  }
+  return { startTs: versionedTs(key), locks, intents };
+}
