@@ -142,6 +142,8 @@ export class BindContext {
   readonly #steps: BinderSteps;
   /** The ids of the stored tables that the statement uses, directly or through views. */
   readonly namedTables = new Set<number>();
+  /** The statement changes rows, and so locks those that it reads. */
+  isWrite = false;
   /** The tables that are read FOR UPDATE ('write') or only FOR SHARE ('read'), by id. */
   readonly lockingReads = new Map<number, 'read' | 'write'>();
   /** The aliases of the temporary tables that the statement uses, by table id. */

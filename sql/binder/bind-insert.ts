@@ -75,6 +75,7 @@ export interface BoundInsert {
 
 export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Steps<BoundInsert> {
   const context = newBindContext(environment);
+  context.isWrite = true;
   context.write = node;
   const target = insertTarget(context, node, node.columns, node.replace ? 'REPLACE' : 'INSERT');
   const { database, table, named } = target;

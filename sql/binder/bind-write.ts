@@ -10,7 +10,7 @@ import type * as ast from '../../parser/index.ts';
 import { Resolver } from '../optimizer/resolve.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
 import { touches, uidsOf } from '../plan/expressions.ts';
-import type { DataSource, LogicalPlan, PlanColumn, SortItem } from '../plan/logical-plan.ts';
+import type { DataSource, LogicalPlan, PlanColumn, RowLock, SortItem } from '../plan/logical-plan.ts';
 import { applyPending, keep, limit, type PendingApply, select, sort } from '../plan/plan-builders.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
 import { needColumn } from '../statement/required-privileges.ts';
@@ -96,6 +96,7 @@ interface WriteNode {
 
 function bindSource(environment: PlanEnvironment, node: WriteNode, tables: readonly ast.TableReference[]): Source {
   const context = newBindContext(environment);
+  context.isWrite = true;
   context.write = node;
   const outer = newBlock(undefined, undefined);
   const ctes = node.with === undefined ? undefined : bindWith(context, node.with, outer);
@@ -162,10 +163,12 @@ function withOrder(source: Source, node: WriteNode, plan: LogicalPlan): LogicalP
   return ordered;
 }
 
-function lockTargets(plan: LogicalPlan, targets: ReadonlySet<LogicalPlan>): LogicalPlan {
-  if (plan.kind === 'data-source')
-    return targets.has(plan) ? { ...plan, lock: { kind: 'update', wait: 'wait' } } : plan;
-  return mapChildren(plan, (child) => lockTargets(child, targets));
+const DELETE_LOCK: RowLock = { kind: 'update', wait: 'wait' };
+const UPDATE_LOCK: RowLock = { ...DELETE_LOCK, isSemiConsistent: true };
+
+function lockTargets(plan: LogicalPlan, targets: ReadonlySet<LogicalPlan>, lock: RowLock): LogicalPlan {
+  if (plan.kind === 'data-source') return targets.has(plan) ? { ...plan, lock } : plan;
+  return mapChildren(plan, (child) => lockTargets(child, targets, lock));
 }
 
 /**
@@ -178,6 +181,7 @@ function* finish(
   targets: readonly DataSource[],
   isWanted: (target: DataSource, offset: number) => boolean,
   reads: readonly number[],
+  lock: RowLock,
 ): Steps<{ readonly prepared: PreparedPlan; readonly columns: readonly PlanColumn[] }> {
   const available = new Map(plan.columns.map((column) => [column.uid, column]));
   const wanted = new Map<number, PlanColumn>();
@@ -189,7 +193,7 @@ function* finish(
     for (const [i, column] of target.columns.entries()) if (isWanted(target, target.offsets[i] ?? -1)) want(column.uid);
   }
   for (const uid of reads) want(uid);
-  const locked = lockTargets(plan, new Set<LogicalPlan>(targets));
+  const locked = lockTargets(plan, new Set<LogicalPlan>(targets), lock);
   const prepared = yield* planLogical(keep(locked, [...wanted.values()]), source.context);
   return { prepared, columns: prepared.plan.columns };
 }
@@ -246,7 +250,7 @@ export function* bindUpdateStatement(node: ast.Update, environment: PlanEnvironm
   checkTargetNotRead(read, { operation: 'UPDATE', named: firstNamed(node.tables), targets }, environment);
   checkSafeUpdate(source.context, source.plan, targets, node.limit !== undefined);
   const plan = withOrder(source, node, applyPending(source.plan, source.applies));
-  const { prepared, columns } = yield* finish(source, plan, targets, () => true, reads);
+  const { prepared, columns } = yield* finish(source, plan, targets, () => true, reads, UPDATE_LOCK);
   const resolver = new Resolver(columns, new Map());
   return {
     targets: targets.map((target) => ({
@@ -351,7 +355,7 @@ export function* bindDeleteStatement(node: ast.Delete, environment: PlanEnvironm
   const isNeeded: typeof isKeyColumn = (target, offset) =>
     isKeyColumn(target, offset) ||
     environment.catalog.triggersOf(target.table).some(({ trigger }) => trigger?.event === 'DELETE');
-  const { prepared, columns } = yield* finish(source, plan, targets, isNeeded, []);
+  const { prepared, columns } = yield* finish(source, plan, targets, isNeeded, [], DELETE_LOCK);
   return {
     targets: targets.map((target) => targetOf(target, columns)),
     plan: prepared,

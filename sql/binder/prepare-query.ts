@@ -15,8 +15,7 @@ import type { CteDefinition, FoundRowsOf, LogicalPlan } from '../plan/logical-pl
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { firstRow } from '../plan/plan-builders.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
-import type { InitialSubquery } from './bind-context.ts';
-import { BindContext, type BinderSteps, type PlanEnvironment } from './bind-context.ts';
+import { BindContext, type BinderSteps, type InitialSubquery, type PlanEnvironment } from './bind-context.ts';
 import { bindMergedView } from './bind-merged-view.ts';
 import { bindQuery } from './bind-query.ts';
 import { bindView } from './bind-view.ts';
@@ -101,7 +100,8 @@ const keepPlan = (plan: PhysicalPlan): PhysicalPlan => plan;
 /** Optimises a bound plan and its initial subqueries. */
 export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<PreparedPlan> {
   const ctes = new Map<CteDefinition, PhysicalPlan>();
-  const build = { nextSlot: () => context.nextSlot(), ctes, outer: new Map<number, number>() };
+  const locksRows = context.isWrite || context.lockingReads.size > 0;
+  const build = { nextSlot: () => context.nextSlot(), ctes, outer: new Map<number, number>(), locksRows };
   // The stores have only English month and day names, so other locales disable pushdown.
   const { environment } = context;
   const pushes = environment.pushDown === true && environment.variable('session', 'lc_time_names').value === 'en_US';

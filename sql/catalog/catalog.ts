@@ -60,6 +60,7 @@ import {
   KNOWS_LANGUAGES,
   KNOWS_PARTITIONS,
   KNOWS_PROGRAMS,
+  KNOWS_RANGE_LOCKS,
   KNOWS_STOPWORDS,
   KNOWS_WORDS,
 } from './schema-records.ts';
@@ -498,6 +499,11 @@ export class Catalog {
     if (this.#sync !== undefined && !(await this.#sync.allKnowStates(KNOWS_PARTITIONS))) return false;
     const settings = await this.storage.getLatest(binlogSettingsKey);
     return settings === undefined || (decodeBinlogSettings(settings).eventFormat ?? 1) >= PARTITION_FORMAT;
+  }
+
+  /** Whether no gateway of an earlier version, which would fail on a range lock instead of waiting, was seen last. */
+  get allKnowRangeLocks(): boolean {
+    return this.#sync === undefined || this.#sync.lowestLevel >= KNOWS_RANGE_LOCKS;
   }
 
   /** True if other gateways share the store and so may briefly use an older schema. */

@@ -40,7 +40,8 @@ export interface GatewayRecord {
   /**
    * The gateway's feature level. Each level includes the previous ones: 1 online index states, 2 the change log of
    * online copies, 3 enforcing `locks`, 4 stored programs, 5 FULLTEXT index entries, 6 partitions, 7 language-specific
-   * key order, 8 multi-valued indexes, 9 split schema diffs, 10 skipping reserved ids, 11 durable XA. Absent means 0.
+   * key order, 8 multi-valued indexes, 9 split schema diffs, 10 skipping reserved ids, 11 durable XA, 12 range
+   * locks. Absent means 0.
    */
   readonly ways?: number | undefined;
   /** For each table that an open transaction wrote under an outdated schema version, the oldest such version. */
@@ -61,7 +62,7 @@ export interface LockRecord {
 }
 
 /** The feature level of this release. */
-export const FEATURE_LEVEL = 12;
+export const FEATURE_LEVEL = 13;
 /** From this level on, a gateway enforces the locks of other gateways. */
 export const ENFORCES_LOCKS = 3;
 /** From this level on, a gateway runs stored programs. */
@@ -82,6 +83,8 @@ export const SKIPS_IDS = 10;
 export const KNOWS_XA = 11;
 /** From this level on, a gateway maintains FULLTEXT indexes that have entries for stopwords. */
 export const KNOWS_STOPWORDS = 12;
+/** From this level on, a gateway waits for range locks and announces its unlocked writes. */
+export const KNOWS_RANGE_LOCKS = 13;
 
 /** An exclusive claim of a table by DDL. It is in effect on every gateway that has acknowledged it. */
 export interface ClaimRecord {

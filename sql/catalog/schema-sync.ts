@@ -143,6 +143,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   #alertUntilMs = Number.NEGATIVE_INFINITY;
   /** The value of the claim key at the last poll. */
   #claimNews: string | undefined;
+  #lowestLevel = 0;
   #isClosed = false;
   #claims = 0;
   /** This gateway's active and pending claims. Any other stored claim of this gateway is stale and is deleted. */
@@ -330,6 +331,11 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     });
   }
 
+  /** The lowest feature level among the gateways at the last poll. */
+  get lowestLevel(): number {
+    return this.#lowestLevel;
+  }
+
   /** Returns whether every registered gateway has at least this feature level. */
   async allKnowStates(way: number): Promise<boolean> {
     return (await this.gateways()).every(({ ways = 0 }) => ways >= way);
@@ -445,6 +451,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   /** Loads a newer schema if there is one, then locks newly claimed tables and unlocks those no longer claimed. */
   async #follow(records: SchemaRecords): Promise<void> {
     const host = this.#requireHost();
+    this.#lowestLevel = Math.min(...Array.from(records.gateways.values(), ({ ways = 0 }) => ways), FEATURE_LEVEL);
     if (records.schemaVersion !== host.version() || records.claims.length > 0) this.#beAlert();
     if (records.schemaVersion !== host.version()) await host.reload();
     const claimed = new Set<string>();

@@ -52,7 +52,9 @@ export class ColumnarQueries implements PlanOffload {
       }
       if (ts === undefined || relay === undefined) {
         const reason =
-          ts === undefined ? 'the transaction has written' : 'the query depends on state in the SQL server';
+          ts === undefined
+            ? 'the transaction has written or locks its reads'
+            : 'the query depends on state in the SQL server';
         return this.#rows(execution, new ColumnsUnavailable(reason));
       }
       const query = new ColumnarQuery(plan, {

@@ -67,7 +67,11 @@ function runExecute(session: Session, statement: ExecuteStatement, answer: Answe
 /** DO evaluates its expressions and discards the results. */
 async function runDo(session: Session, statement: DoStatement, answer: Answer, source: Buffer): Promise<void> {
   const texts = statement.expressions.map(({ start, end }) => source.toString('utf8', start, end));
-  await session.statements.runText(`SELECT ${texts.join(', ')}`, { writer: new CapturingWriter(), more: false });
+  await session.statements.runText(`SELECT ${texts.join(', ')}`, {
+    writer: new CapturingWriter(),
+    more: false,
+    isExpression: true,
+  });
   session.ok(answer);
 }
 

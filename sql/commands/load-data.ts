@@ -250,7 +250,7 @@ class Loader {
       await this.#takeAll(file, this.#insert);
       transaction.releaseSavepoint(SAVEPOINT);
     } catch (error) {
-      if (transaction.hasSavepoint(SAVEPOINT)) transaction.rollbackToSavepoint(SAVEPOINT);
+      if (transaction.hasSavepoint(SAVEPOINT)) await transaction.rollbackToSavepoint(SAVEPOINT);
       throw error;
     }
   }

@@ -124,7 +124,7 @@ function afterEnd(
   if (release) session.control.disconnect();
 }
 
-function runSavepoint(session: Session, statement: SavepointStatement, answer: Answer): void {
+function runSavepoint(session: Session, statement: SavepointStatement, answer: Answer): ValueOrPromise<void> {
   const { transaction } = session;
   const { name } = statement.name;
   if (statement.kind === 'savepoint') {
@@ -138,12 +138,12 @@ function runSavepoint(session: Session, statement: SavepointStatement, answer: A
       });
     transaction.savepoint(name);
   }
-  if (statement.kind === 'rollback-to-savepoint') {
-    transaction.rollbackToSavepoint(name);
-    warnOfIncompleteRollback(session);
-  }
   if (statement.kind === 'release-savepoint') transaction.releaseSavepoint(name);
-  session.ok(answer);
+  if (statement.kind !== 'rollback-to-savepoint') return session.ok(answer);
+  return chain(transaction.rollbackToSavepoint(name), () => {
+    warnOfIncompleteRollback(session);
+    session.ok(answer);
+  });
 }
 
 /** Without a scope, SET TRANSACTION applies to the next transaction only. With one, it sets the system variables. */

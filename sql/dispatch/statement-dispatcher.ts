@@ -251,7 +251,11 @@ export class StatementDispatcher implements StatementRunner {
 
   async evaluate(expression: string | Buffer): Promise<TypedValue> {
     const writer = new CapturingWriter();
-    await this.runText(Buffer.concat([Buffer.from('SELECT '), Buffer.from(expression)]), { writer, more: false });
+    await this.runText(Buffer.concat([Buffer.from('SELECT '), Buffer.from(expression)]), {
+      writer,
+      more: false,
+      isExpression: true,
+    });
     const type = writer.resultColumns[0]?.type;
     if (type === undefined || writer.resultColumns.length !== 1) throw sqlErrors.operandColumns(1);
     return { value: writer.resultRows[0]?.[0] ?? null, type };

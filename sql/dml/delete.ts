@@ -70,16 +70,19 @@ export class DeletePlan {
       affectedRows += rows.length;
       return target.changer.remove(session, rows);
     };
-    return chain(eachBatch(source, context.evaluation, removeBatch), () => this.#outcome([[target, affectedRows]]));
+    return chain(eachBatch(source, context.evaluation, removeBatch), () =>
+      this.#outcome(session, [[target, affectedRows]]),
+    );
   }
 
-  #outcome(removed: readonly (readonly [TargetRows, number])[]): StatementOutcome {
-    let affectedRows = 0;
-    for (const [{ changer }, count] of removed) {
-      this.#catalogOf(changer.table).statistics.add(changer.table.id, -count);
-      affectedRows += count;
-    }
-    return okOutcome({ affectedRows });
+  #outcome({ statement }: WriteSession, removed: readonly (readonly [TargetRows, number])[]): StatementOutcome {
+    const count = (sign: number): void => {
+      for (const [{ changer }, rows] of removed)
+        this.#catalogOf(changer.table).statistics.add(changer.table.id, sign * rows);
+    };
+    count(-1);
+    statement.whenRedone(() => count(1));
+    return okOutcome({ affectedRows: removed.reduce((sum, [, rows]) => sum + rows, 0) });
   }
 
   /** Deletes the buffered rows from each target table in turn. */
@@ -92,7 +95,7 @@ export class DeletePlan {
       await eachBatch(held.reader(), session.evaluation, (batch) => remove(target, session, rowsOf(batch), seen));
       removed.push([target, seen.size]);
     }
-    return this.#outcome(removed);
+    return this.#outcome(session, removed);
   }
 
   /** `seen` holds the rows that have already been deleted. */

@@ -1,6 +1,6 @@
 /**
- * Wraps a write plan with metadata locks. The transaction takes a shared lock on every table that the statement may
- * change. If the schema has changed by the time the locks are granted, the statement must be replanned.
+ * Wraps a write plan with metadata locks. The transaction takes a shared lock on every table that the statement reads
+ * or may change. If the schema has changed by the time the locks are granted, the statement must be replanned.
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
@@ -35,6 +35,7 @@ export interface GuardedWriteOptions {
   readonly namedTables: ReadonlySet<number>;
   /** Tables that its queries read FOR UPDATE or FOR SHARE. */
   readonly lockingReads?: GuardedTables;
+  readonly locksReads?: ExecutablePlan['locksReads'];
   readonly plan: Pick<ExecutablePlan, 'execute'>;
 }
 
@@ -74,6 +75,7 @@ export class GuardedWrite implements ExecutablePlan {
   /** The tables to lock. Temporary tables are excluded, because they have no other writers. */
   readonly #tables: GuardedTables;
   readonly writesOwnOnly: boolean;
+  readonly locksReads: ExecutablePlan['locksReads'];
   readonly namedTables: ReadonlySet<number>;
 
   constructor(options: GuardedWriteOptions) {
@@ -82,8 +84,10 @@ export class GuardedWrite implements ExecutablePlan {
     this.fixedSlots = options.fixedSlots;
     this.needs = options.needs;
     this.namedTables = options.namedTables;
+    this.locksReads = options.locksReads ?? 'always';
     const written = reachedTables(options.snapshot, options.targets).filter(({ table }) => !isTemporaryTable(table));
     this.#tables = new Map([
+      ...Array.from(options.namedTables, (id) => [id, 'read'] as const),
       ...(options.lockingReads ?? []),
       ...written.map(({ table }) => [table.id, 'write'] as const),
     ]);

@@ -1,8 +1,7 @@
 /** Executes INSERT and REPLACE, with rows from a VALUES list or from a query. */
 
 import { chain, isPromise, mapInSteps, type Steps, type ValueOrPromise } from '../../base/index.ts';
-import type { Operator, SqlWarning } from '../../engine/index.ts';
-import { countWarnings, ignoring, SqlError } from '../../engine/index.ts';
+import { countWarnings, ignoring, type Operator, SqlError, type SqlWarning } from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import type { BoundInsert, InsertItem } from '../binder/bind-insert.ts';
 import type { Catalog } from '../catalog/catalog.ts';
@@ -144,10 +143,10 @@ export class InsertPlan {
     return isPromise(inserted) ? inserted.then(finish, fail) : finish();
   }
 
-  /** Undoes the row count and ids after the commit found a duplicate key, because the statement is retried. */
+  /** Undoes the row count and ids after the commit met a duplicate key or a lock, because the statement is retried. */
   #takeBack(run: InsertRun): void {
     this.#catalog.statistics.add(this.#bound.table.id, -run.added);
-    run.ids.takeBack();
+    if (run.claimsAtCommit) run.ids.takeBack();
   }
 
   #outcome(run: InsertRun, lastInsertId: number | bigint, warnings: () => number): StatementOutcome {
@@ -155,7 +154,7 @@ export class InsertPlan {
     const records = run.records - run.omitted;
     const { ignore, context, table } = this.#bound;
     this.#catalog.statistics.add(table.id, run.added);
-    if (run.claimsAtCommit) run.session.statement.whenRedone(() => this.#takeBack(run));
+    run.session.statement.whenRedone(() => this.#takeBack(run));
     const updated = context.environment.countFoundRows ? run.touched : run.updated;
     // For INSERT … SELECT, only rows that changed count as duplicates.
     const duplicates = ignore ? records - copied : deleted + (this.#source === undefined ? updated : run.updated);

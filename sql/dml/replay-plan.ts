@@ -157,7 +157,7 @@ class EventApplier {
 
   async #makeWay(row: NewRow): Promise<void> {
     const { writer } = this.#changer;
-    for (const { handle } of await writer.conflicts(this.#session, row, { all: true })) {
+    for (const { handle } of await writer.conflicts(this.#session, row, { all: true, isKept: false })) {
       const existing = await writer.read(this.#session, handle);
       if (existing !== undefined) await this.#changer.remove(this.#session, [existing]);
     }

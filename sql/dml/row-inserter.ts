@@ -555,7 +555,10 @@ export class RowInserter {
       if (mark !== undefined) mark = session.transaction.checkpoint();
     };
     try {
-      const conflicts = await this.#changer.writer.conflicts(session, row, { all: replace });
+      const conflicts = await this.#changer.writer.conflicts(session, row, {
+        all: replace,
+        isKept: !replace && this.#onDuplicate.length === 0,
+      });
       const [first] = conflicts;
       if (first === undefined) {
         await this.#changer.insertClaimed(session, row);
@@ -608,7 +611,7 @@ export class RowInserter {
     afterTriggers: () => void,
   ): Promise<void> {
     const { session, records: number } = run;
-    const before = await this.#changer.writer.read(session, handle, session.readsMore);
+    const before = await this.#changer.writer.read(session, handle, session.locks.readsMore);
     if (before === undefined) return;
     const values = before.values.slice();
     const both = [...values, ...wanted.values, ...(input?.slice(this.#bound.offsets.length) ?? [])];

@@ -19,7 +19,6 @@ import {
   Filter,
   type FoundRows,
   HashAggregation,
-  HashJoin,
   JsonTable,
   Limit,
   type Operator,
@@ -53,6 +52,7 @@ import { compileIndexJoin } from './index-join-operator.ts';
 import type { OperatorWatch } from './instrumented-operator.ts';
 import { compileJoinOptions, compileMarkOptions } from './join-options.ts';
 import { MaxOneRow } from './max-one-row.ts';
+import { hashJoin } from './outer-first-join.ts';
 import { compilePointGet } from './point-get-operator.ts';
 import { compileReader } from './reader-operator.ts';
 import { compileScan, type RowGoal } from './scan-operator.ts';
@@ -100,7 +100,7 @@ export function compileWith<T>(compiler: PlanCompiler, compile: () => T): T {
   }
 }
 
-/** `goal` is the maximum number of rows that the consumer takes. */
+/** `goal` is the number of rows that the consumer is expected to take. */
 export function compilePlan(plan: PhysicalPlan, goal?: RowGoal): OperatorFactory {
   const make = other?.(plan, () => compileStep(plan, goal)) ?? compileStep(plan, goal);
   const watched = watch;
@@ -141,7 +141,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       return compileTextSearch(plan);
     case 'filter': {
       if (plan.isConstant === true) return compileConstantFilter(plan, compilePlan(plan.child, goal));
-      const child = pacedFor(plan, compilePlan(plan.child));
+      const child = pacedFor(plan, compilePlan(plan.child, goal));
       const predicate = compileConjunction(plan.conditions);
       if (!predicate.sequential) {
         return (context) => new Filter(child(context), predicate, context.evaluation);
@@ -155,11 +155,11 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
     }
     case 'hash-join':
     case 'loop-join':
-      return compileJoin(plan);
+      return compileJoin(plan, goal);
     case 'index-join':
-      return compileIndexJoin(plan, pacedFor(plan, compilePlan(plan.left)), compilePlan(plan.right));
+      return compileIndexJoin(plan, pacedFor(plan, compilePlan(plan.left, goal)), compilePlan(plan.right), goal);
     case 'apply':
-      return compileApply(plan);
+      return compileApply(plan, goal);
     case 'aggregate': {
       const child = pacedFor(plan, compilePlan(plan.child));
       const groupBy = plan.groupBy.map(compileExpression);
@@ -270,19 +270,21 @@ function foundBy({ statement }: ExecutionContext, found: FoundRowsOf | undefined
 
 /* ------------------------------------------------------------------ joins */
 
-function compileJoin(plan: PhysicalHashJoin | PhysicalLoopJoin): OperatorFactory {
-  const left = pacedFor(plan, compilePlan(plan.left));
+function compileJoin(plan: PhysicalHashJoin | PhysicalLoopJoin, goal: RowGoal | undefined): OperatorFactory {
+  const left = pacedFor(plan, compilePlan(plan.left, goal));
   const right = pacedFor(plan, compilePlan(plan.right));
   const options = compileJoinOptions(plan);
-  return (context) => new HashJoin(left(context), right(context), options, context.evaluation);
+  const isLeftOuter =
+    plan.type !== 'inner' || (plan.left.estimatedRows <= plan.right.estimatedRows && plan.right.kind !== 'point-get');
+  return (context) => hashJoin(left(context), right(context), options, context, isLeftOuter);
 }
 
-function compileApply(plan: PhysicalApply): OperatorFactory {
-  const left = pacedFor(plan, compilePlan(plan.left));
+function compileApply(plan: PhysicalApply, goal: RowGoal | undefined): OperatorFactory {
+  const left = pacedFor(plan, compilePlan(plan.left, goal));
   const inner = pacedFor(plan, compilePlan(plan.right));
   if (plan.keys !== undefined) {
     const options = compileMarkOptions(plan.keys);
-    return (context) => new HashJoin(left(context), inner(context), options, context.evaluation);
+    return (context) => hashJoin(left(context), inner(context), options, context, true);
   }
   const innerOutput = typesOf(plan.right);
   const { mode } = plan;

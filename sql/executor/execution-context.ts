@@ -1,23 +1,24 @@
 /** The state of one execution of a plan: the statement's context, its parameters and its reader. */
 
 import { chain, defined, isPromise, type KeyRange, type ValueOrPromise } from '../../base/index.ts';
-import type { Datum, EvaluationContext, Operator, Spool } from '../../engine/index.ts';
-import { deriveEvaluation } from '../../engine/index.ts';
+import { type Datum, deriveEvaluation, type EvaluationContext, type Operator, type Spool } from '../../engine/index.ts';
 import type { Reader } from '../../tikv-lite/index.ts';
 import type { PreparedPlan } from '../binder/prepare-query.ts';
 import type { CteDefinition } from '../plan/logical-plan.ts';
 import { type PhysicalPlan, physicalChildren } from '../plan/physical-plan.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
-import type { LockContext } from '../table/write-session.ts';
+import { LockingReader } from '../table/locking-reader.ts';
+import { StatementLocks } from '../table/statement-locks.ts';
 
 export interface ExecutionContext {
   readonly statement: StatementContext;
   readonly evaluation: EvaluationContext;
   /** The statement's parameters, followed by the slots that Apply operators and initial subqueries fill. */
   readonly parameters: Datum[];
+  /** It takes shared locks if the statement locks all that it reads. */
   readonly reader: Reader;
   /** Present for statements that lock rows. */
-  readonly locks: LockContext | undefined;
+  readonly locks: StatementLocks | undefined;
   /** Common table expressions that several references share. */
   readonly spools: Map<CteDefinition, Spool>;
   /** The key ranges that each index join requests from its right side, by join number. */
@@ -27,7 +28,7 @@ export interface ExecutionContext {
 }
 
 /** Returns the lock context of a statement that was opened for locking. */
-export function locksOf(context: ExecutionContext): LockContext {
+export function locksOf(context: ExecutionContext): StatementLocks {
   return defined(context.locks, 'a write has a transaction');
 }
 
@@ -60,7 +61,7 @@ class Execution implements ExecutionContext {
   readonly evaluation: EvaluationContext;
   readonly parameters: Datum[];
   readonly reader: Reader;
-  readonly locks: LockContext | undefined;
+  readonly locks: StatementLocks | undefined;
   /** The parent context that owns the maps, if this context is derived from another. */
   readonly #whole: ExecutionContext | undefined;
   #spools: Map<CteDefinition, Spool> | undefined;
@@ -71,7 +72,7 @@ class Execution implements ExecutionContext {
     statement: StatementContext,
     evaluation: EvaluationContext,
     reader: Reader,
-    locks: LockContext | undefined,
+    locks: StatementLocks | undefined,
     whole?: ExecutionContext,
   ) {
     this.statement = statement;
@@ -124,26 +125,23 @@ export function openExecution(
       ? withSlots(statement.evaluation, slotCount)
       : statement.evaluation;
   if (tableReads === 0 && access === 'read') return new Execution(statement, evaluation, noReader, undefined);
-  if (access === 'read') {
-    const reader = statement.transaction.consistentReader();
+  const { transaction: control } = statement;
+  if (access === 'read' && control.locksReads !== true) {
+    const reader = control.consistentReader();
     if (isPromise(reader)) return reader.then((late) => new Execution(statement, evaluation, late, undefined));
     return new Execution(statement, evaluation, reader, undefined);
   }
-  const { transaction: own } = statement;
-  return chain(access === 'share' ? own.lockable() : own.writable(), (transaction) =>
-    chain(own.forUpdateTs(), (forUpdateTs) => {
-      const reader = transaction.currentReader(forUpdateTs);
-      const waitTimeoutMs = own.lockWaitTimeoutMs;
-      // With autocommit, a lock on a missing key would be released immediately, so it is not taken.
-      const locksMissingKeys = !(access === 'write-one' && own.isAutocommit) && own.locksMissingKeys;
-      const locks = {
+  return chain(access === 'read' || access === 'share' ? control.lockable() : control.writable(), (transaction) =>
+    chain(control.forUpdateTs(), (forUpdateTs) => {
+      const skipsMissingKey = access === 'write-one' && control.isAutocommit;
+      const locks = new StatementLocks({
         transaction,
         forUpdateTs,
-        waitTimeoutMs,
-        locksMissingKeys,
+        control,
         readsMore: tableReads > 1,
-        evaluation,
-      };
+        skipsMissingKey,
+      });
+      const reader = locks.locksReads ? new LockingReader(locks, { mode: 'shared' }) : locks.first.reader;
       return new Execution(statement, evaluation, reader, locks);
     }),
   );

@@ -15,6 +15,8 @@ import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { callsLong } from './expensive-calls.ts';
 import { compileJoinOptions } from './join-options.ts';
 import { compileRanges, type RangeFunction } from './key-ranges.ts';
+import { rowLocks } from './scan-locker.ts';
+import type { RowGoal } from './scan-operator.ts';
 
 const MAX_TOGETHER = 1024;
 const GROWTH = 4;
@@ -36,11 +38,13 @@ export function compileIndexJoin(
   plan: PhysicalIndexJoin,
   left: OperatorFactory,
   right: OperatorFactory,
+  goal: RowGoal | undefined,
 ): OperatorFactory {
   const scan = scanOf(plan.right, plan.number) as PhysicalScan;
   const output = plan.columns.map((column) => column.type);
   const options = compileJoinOptions(plan);
-  const maxTogether = callsLong(plan) ? 1 : MAX_TOGETHER;
+  // Reading ahead under a LIMIT would lock rows that the statement does not return.
+  const maxTogether = callsLong(plan) || (goal !== undefined && rowLocks(plan.left).length > 0) ? 1 : MAX_TOGETHER;
   const compiled = { plan, options, left, right, ranges: compileRanges(scan), maxTogether, output };
   return (context) => new IndexJoin(compiled, context);
 }

@@ -19,6 +19,7 @@ import { tableCodec } from '../table/table-codec.ts';
 import { countPairs } from './examined-rows.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { compileRanges } from './key-ranges.ts';
+import { ScanLocker } from './scan-locker.ts';
 
 /**
  * A number for `givenRanges` that no join or text search uses. It can be shared, because the ranges are consumed as
@@ -89,11 +90,13 @@ function arraySeeker(plan: PhysicalScan, { wanted, needsAll }: ArraySearch): See
 
 /** Returns the records as disjoint ranges in key order, or undefined if there are too many. */
 async function recordsOf(
-  { table }: PhysicalScan,
+  plan: PhysicalScan,
   sought: readonly Sought[],
-  { reader, evaluation, statement }: ExecutionContext,
+  context: ExecutionContext,
 ): Promise<readonly KeyRange[] | undefined> {
-  const codec = tableCodec(table);
+  const { evaluation, statement } = context;
+  const reader = ScanLocker.of(plan, context, Number.POSITIVE_INFINITY, false) ?? context.reader;
+  const codec = tableCodec(plan.table);
   const keys: Key[] = [];
   for (const { index, ranges } of sought) {
     if (index === undefined) continue;

@@ -4,7 +4,7 @@ import { chain, isPromise, type Key, type KeyRange, type KvPair, type ValueOrPro
 import type { Reader, Scanner } from '../../tikv-lite/index.ts';
 
 /** Returns the pairs of the keys that exist, in the order of `keys`. */
-export function getPairs(reader: Reader, keys: readonly Key[]): ValueOrPromise<readonly KvPair[]> {
+export function getPairs(reader: Pick<Reader, 'batchGet'>, keys: readonly Key[]): ValueOrPromise<readonly KvPair[]> {
   return chain(reader.batchGet(keys), (found) => {
     const pairs: KvPair[] = [];
     for (const key of keys) {
@@ -16,12 +16,12 @@ export function getPairs(reader: Reader, keys: readonly Key[]): ValueOrPromise<r
 }
 
 export class KeyListScanner implements Scanner {
-  readonly #reader: Reader;
+  readonly #reader: Pick<Reader, 'batchGet'>;
   readonly #ranges: readonly KeyRange[];
   #at = 0;
 
   /** Each range starts at a whole key and holds no other. */
-  constructor(reader: Reader, ranges: readonly KeyRange[]) {
+  constructor(reader: Pick<Reader, 'batchGet'>, ranges: readonly KeyRange[]) {
     this.#reader = reader;
     this.#ranges = ranges;
   }

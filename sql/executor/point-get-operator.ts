@@ -10,22 +10,17 @@ import {
   compileConjunction,
   emptyVectors,
   type FieldType,
-  type IndexCodec,
   type Operator,
   type RowAppender,
   recordAppender,
 } from '../../engine/index.ts';
-import { TransactionError } from '../../tikv-lite/index.ts';
 import type { PhysicalPointGet } from '../plan/physical-plan.ts';
 import { type TableCodec, tableCodec } from '../table/table-codec.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { compileKey, type KeyFunction } from './key-function.ts';
+import { PointLocker } from './point-locker.ts';
+import { lockOf } from './scan-locker.ts';
 import { batchOf } from './table-access.ts';
-
-interface IndexEntry {
-  readonly index: IndexCodec;
-  readonly key: Key;
-}
 
 interface CompiledPointGet {
   readonly plan: PhysicalPointGet;
@@ -33,6 +28,8 @@ interface CompiledPointGet {
   /** The record key, or the index key where the row is found through a unique index. */
   readonly key: KeyFunction;
   readonly viaIndex: boolean;
+  /** The index entry determines all the columns that are read. */
+  readonly isCovered: boolean;
   readonly append: RowAppender;
   readonly predicate: CompiledPredicate | undefined;
   readonly output: readonly FieldType[];
@@ -44,11 +41,20 @@ export function compilePointGet(plan: PhysicalPointGet): OperatorFactory {
     codec: tableCodec(plan.table),
     key: compileKey(plan),
     viaIndex: plan.index !== undefined && !plan.index.primary,
+    isCovered: isCovered(plan),
     append: recordAppender(plan.table, plan.offsets),
     predicate: plan.conditions.length === 0 ? undefined : compileConjunction(plan.conditions),
     output: plan.columns.map((column) => column.type),
   };
   return (context) => new PointGet(compiled, context);
+}
+
+function isCovered({ table, index, offsets }: PhysicalPointGet): boolean {
+  const clustered = table.pkIsHandle || table.isCommonHandle ? table.indexes.find(({ primary }) => primary) : undefined;
+  const parts = [...(index?.columns ?? []), ...(clustered?.columns ?? [])].filter(
+    ({ prefixLength }) => prefixLength < 0,
+  );
+  return offsets.every((offset) => offset < 0 || parts.some(({ columnOffset }) => columnOffset === offset));
 }
 
 class PointGet implements Operator {
@@ -72,49 +78,34 @@ class PointGet implements Operator {
     this.#done = true;
     const key = this.#get.key(this.#context.evaluation);
     if (key === undefined) return null;
-    if (!this.#get.viaIndex) return this.#readRecord(key, undefined);
-    return chain(this.#context.reader.get(key), (entry) => {
+    const { locks, reader } = this.#context;
+    const lock = lockOf(this.#get.plan.lock, locks);
+    if (lock !== undefined && locks !== undefined) return this.#readLocked(new PointLocker(locks, lock), key);
+    if (!this.#get.viaIndex) return chain(reader.get(key), (value) => this.#decode(key, value));
+    return chain(reader.get(key), (entry) => {
       if (entry === undefined) return null;
-      const { plan, codec } = this.#get;
-      const index = codec.indexCodec(plan.index as NonNullable<typeof plan.index>);
-      return this.#readRecord(codec.recordKey(index.decodeHandle(key, entry)), { index, key });
+      const record = this.#recordKey(key, entry);
+      return chain(reader.get(record), (value) => this.#decode(record, value));
     });
   }
 
-  /** `via` is the unique index entry that led to the record. */
-  #readRecord(key: Key, via: IndexEntry | undefined): ValueOrPromise<Batch | null> {
-    const { locks } = this.#context;
-    const { lock } = this.#get.plan;
-    if (lock === undefined || locks === undefined) {
-      return chain(this.#context.reader.get(key), (value) => this.#decode(key, value));
-    }
-    // The lock is taken on the newest version, so a statement that reads nothing else needs no retry.
-    const { transaction, forUpdateTs } = locks;
-    const taken = transaction.lockKeys([key], {
-      forUpdateTs,
-      waitTimeoutMs: lock.wait === 'wait' ? locks.waitTimeoutMs : 0,
-      skipLocked: lock.wait === 'skip-locked',
-      returnValues: true,
-      failsIfChanged: locks.readsMore,
-      onlyIfExists: via === undefined && !locks.locksMissingKeys,
-    });
-    return chain(taken, ({ locked, values }) => {
-      if (locked.length === 0) return null;
-      const buffered = transaction.buffered(key);
-      const value = buffered === undefined ? values.get(key) : (buffered ?? undefined);
-      if (via !== undefined) this.#checkEntry(key, value, via);
-      return this.#decode(key, value);
+  #readLocked(locker: PointLocker, key: Key): ValueOrPromise<Batch | null> {
+    const finish = (record: Key, value: Uint8Array | undefined): ValueOrPromise<Batch | null> =>
+      this.#decode(record, value) ?? chain(locker.reject(), () => null);
+    return chain(locker.read(key), (found) => {
+      if (!this.#get.viaIndex || found === undefined) return finish(key, found);
+      const record = this.#recordKey(key, found);
+      return chain(this.#get.isCovered ? locker.readCovered(record) : locker.read(record), (value) =>
+        finish(record, value),
+      );
     });
   }
 
-  /** The locked row may be newer than the index entry. If they no longer match, the statement must be retried. */
-  #checkEntry(key: Key, value: Uint8Array | undefined, via: IndexEntry): void {
-    const { codec } = this.#get;
-    const zone = this.#context.evaluation.timeZone;
-    const handle = codec.handleOf(key);
-    const row = value === undefined ? undefined : codec.rowDecoder().decode(handle, value, zone);
-    if (row !== undefined && via.index.encodeKey(row, handle, zone) === via.key) return;
-    throw new TransactionError('write-conflict', 'the locked row no longer matches its index entry', key);
+  #recordKey(entryKey: Key, entry: Uint8Array): Key {
+    const { plan, codec } = this.#get;
+    return codec.recordKey(
+      codec.indexCodec(plan.index as NonNullable<typeof plan.index>).decodeHandle(entryKey, entry),
+    );
   }
 
   #decode(key: Key, value: Uint8Array | undefined): Batch | null {

@@ -1,7 +1,7 @@
 /**
  * Scans many small ranges, such as those of an IN list. Entries are collected across ranges before decoding, and each
  * batch's records are fetched together. If every range is a single full key, a batch get is used. Rows are returned in
- * key order and are not locked.
+ * key order. A scan with a lock of its own uses `ScanOperator` instead.
  */
 
 import { chain, isPromise, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
@@ -30,9 +30,9 @@ const MAX_AHEAD = 16;
 const MAX_KNOWN = 128;
 
 export function hasManyRanges({ lock, ranges, givenBy }: PhysicalScan): boolean {
-  if (givenBy !== undefined) return true;
+  if (lock !== undefined) return false;
   return (
-    lock === undefined && (ranges.condition !== undefined || ranges.points.some(({ values }) => values.length > 1))
+    givenBy !== undefined || ranges.condition !== undefined || ranges.points.some(({ values }) => values.length > 1)
   );
 }
 

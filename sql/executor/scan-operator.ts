@@ -1,8 +1,7 @@
 /**
  * Table and index scans. Rows are decoded from key-value pairs straight into column vectors. Batches start small, so
  * that short queries read little, and then grow. A scan of a non-covering index fetches the table rows in batches and
- * returns them in index order. A locking scan locks only the rows that pass its conditions, and no more of them than a
- * LIMIT above it needs.
+ * returns them in index order. `scan-locker.ts` takes the locks of a locking scan.
  */
 
 import {
@@ -38,12 +37,12 @@ import { type TableCodec, tableCodec } from '../table/table-codec.ts';
 import { countPacked, countPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { compileIndexMerge } from './index-merge-operator.ts';
-import { KeyListScanner } from './key-list-scanner.ts';
+import { getPairs, KeyListScanner } from './key-list-scanner.ts';
 import { compileScanRanges } from './key-ranges.ts';
 import { type PackedReader, packedReader } from './packed-reader.ts';
 import { compilePartitionMerge } from './partition-merge.ts';
 import { hasManyRanges, RangesOperator, READ_PER_WANTED } from './ranges-operator.ts';
-import { lockRows } from './row-locker.ts';
+import { ScanLocker } from './scan-locker.ts';
 import { compileSkipping } from './skipping-operator.ts';
 import { batchOf, gather } from './table-access.ts';
 
@@ -67,7 +66,7 @@ export interface CompiledScan {
   readonly hasWholeKeys: boolean;
 }
 
-/** How many rows of an operator the plan above it takes at most, in one execution. */
+/** How many rows of an operator the plan above it is expected to take, in one execution. It may take more. */
 export type RowGoal = (context: ExecutionContext) => number;
 
 /** `boundedColumn` is the sort column of a top-N above, whose current threshold lets the scan drop rows early. */
@@ -127,8 +126,7 @@ class ScanOperator implements Operator {
   #pace: Pace | undefined;
   #scanner: Scanner | undefined;
   #batchSize: number;
-  /** The number of rows that the plan above will still take, which limits how many are locked. */
-  #wanted: number;
+  readonly #locker: ScanLocker | undefined;
 
   constructor(scan: CompiledScan, context: ExecutionContext, wanted: number, bound: RowBound | undefined) {
     this.#scan = scan;
@@ -140,7 +138,7 @@ class ScanOperator implements Operator {
       1,
       Math.min(MAX_BATCH, isExact ? wanted : Math.min(FIRST_BATCH, wanted * READ_PER_WANTED)),
     );
-    this.#wanted = wanted;
+    this.#locker = ScanLocker.of(scan.plan, context, wanted, scan.hasWholeKeys);
   }
 
   open(): void {
@@ -150,10 +148,11 @@ class ScanOperator implements Operator {
 
   next(): ValueOrPromise<Batch | null> {
     for (;;) {
+      if (this.#locker?.hasPending === true) return chain(this.#locker.nextPending(), (rows) => rows ?? this.next());
       const scanner = this.#currentScanner();
       if (scanner === undefined) return null;
       this.#context.evaluation.checkInterrupted();
-      const packed = this.#readsBytes() ? scanner.nextPacked?.(this.#batchSize) : undefined;
+      const packed = this.#readsBytes() ? scanner.nextPacked?.(this.#pageSize()) : undefined;
       const batch = chain(packed, (rows) => this.#read(rows, scanner));
       if (isPromise(batch)) return batch.then((ready) => ready ?? this.next());
       if (batch !== undefined) return batch;
@@ -163,8 +162,12 @@ class ScanOperator implements Operator {
   /** Returns whether to read packed rows and decode only the needed columns, which pays for large batches. */
   #readsBytes(): boolean {
     const { plan, lookup, hasWholeKeys } = this.#scan;
-    if (lookup || plan.reverse || hasWholeKeys || this.#batchSize < FIRST_BATCH) return false;
-    return plan.index === undefined || plan.lock === undefined;
+    if (lookup || plan.reverse || hasWholeKeys || this.#pageSize() < FIRST_BATCH) return false;
+    return plan.index === undefined || !this.#needsKeys();
+  }
+
+  #pageSize(): number {
+    return this.#locker?.pageSize(this.#batchSize) ?? this.#batchSize;
   }
 
   /**
@@ -173,15 +176,16 @@ class ScanOperator implements Operator {
    */
   #read(rows: PackedRows | undefined, scanner: Scanner): ValueOrPromise<Batch | undefined> {
     if (rows !== undefined) return this.#takePacked(rows);
-    return chain(scanner.next(this.#batchSize), (page) => this.#take(page));
+    return chain(scanner.next(this.#pageSize()), (page) => this.#take(page));
   }
 
   #takePacked(rows: PackedRows): ValueOrPromise<Batch | undefined> {
     const { evaluation } = this.#context;
     countPacked(this.#context.statement, rows);
+    this.#locker?.countRead(rows.count);
     this.#batchSize = Math.min(MAX_BATCH, this.#batchSize * 2);
     const { batch, rows: passing } = this.#scan.readPacked(rows, evaluation, this.#bound);
-    const keys = this.#isLocking() ? keysOf(passing) : undefined;
+    const keys = this.#needsKeys() ? keysOf(passing) : undefined;
     rows.release?.();
     return batch.length === 0 ? this.#pause() : this.#finish(batch, keys);
   }
@@ -191,36 +195,23 @@ class ScanOperator implements Operator {
     return this.#context.evaluation.yieldIfDue?.()?.then(() => undefined);
   }
 
-  /** Applies the slow conditions, and takes locks if `keys` are given. Returns undefined if no row remains. */
+  /** Applies the slow conditions, and takes locks. Returns undefined if no row remains. */
   #finish(batch: Batch, keys: readonly Key[] | undefined): ValueOrPromise<Batch | undefined> {
     const { slowPredicate } = this.#scan;
-    if (slowPredicate === undefined) return keys === undefined ? batch : this.#lock(batch, keys);
+    if (slowPredicate === undefined) return this.#lock(batch, keys);
     this.#pace ??= new Pace(this.#context.evaluation);
     return chain(this.#pace.select(slowPredicate, batch), (rows) => {
       if (rows.length === 0) return undefined;
-      const passing = gather(batch, rows);
-      return keys === undefined
-        ? passing
-        : this.#lock(
-            passing,
-            rows.map((row) => keys[row] as Key),
-          );
+      return this.#lock(gather(batch, rows), keys && rows.map((row) => keys[row] as Key));
     });
   }
 
-  #isLocking(): boolean {
-    return this.#scan.plan.lock !== undefined && this.#context.locks !== undefined;
+  #needsKeys(): boolean {
+    return this.#locker?.needsKeys === true;
   }
 
-  /** Locks as many rows as the plan above still wants, and returns those. Returns undefined if there are none. */
-  #lock(batch: Batch, keys: readonly Key[]): ValueOrPromise<Batch | undefined> {
-    const { lock } = this.#scan.plan;
-    const { locks } = this.#context;
-    if (lock === undefined || locks === undefined) return batch;
-    return chain(lockRows(locks, lock, keys, this.#wanted), (locked) => {
-      this.#wanted -= locked.length;
-      return locked.length === 0 ? undefined : gather(batch, locked);
-    });
+  #lock(batch: Batch, keys: readonly Key[] | undefined): ValueOrPromise<Batch | undefined> {
+    return this.#locker === undefined ? batch : this.#locker.lockRows(batch, keys);
   }
 
   #currentScanner(): Scanner | undefined {
@@ -230,10 +221,13 @@ class ScanOperator implements Operator {
     if (this.#scan.hasWholeKeys) {
       // One scanner serves all the ranges.
       this.#rangeAt = this.#ranges.length - 1;
-      this.#scanner = new KeyListScanner(this.#context.reader, this.#ranges);
+      this.#scanner = new KeyListScanner(this.#locker?.listReader ?? this.#context.reader, this.#ranges);
       return this.#scanner;
     }
-    this.#scanner = this.#context.reader.scan(range, { reverse: this.#scan.plan.reverse, limit: this.#batchSize });
+    this.#scanner = (this.#locker ?? this.#context.reader).scan(range, {
+      reverse: this.#scan.plan.reverse,
+      limit: this.#pageSize(),
+    });
     return this.#scanner;
   }
 
@@ -246,6 +240,7 @@ class ScanOperator implements Operator {
       return undefined;
     }
     countPairs(this.#context.statement, pairs);
+    this.#locker?.countRead(pairs.length);
     this.#batchSize = Math.min(MAX_BATCH, this.#batchSize * 2);
     return this.#scan.lookup ? this.#lookUp(pairs) : this.#decode(pairs);
   }
@@ -254,14 +249,8 @@ class ScanOperator implements Operator {
     const { plan, codec } = this.#scan;
     const index = codec.indexCodec(plan.index as NonNullable<typeof plan.index>);
     const keys = entries.map((entry) => codec.recordKey(index.decodeHandle(entry.key, entry.value)));
-    return chain(this.#context.reader.batchGet(keys), (found) => {
-      const records: KvPair[] = [];
-      for (const key of keys) {
-        const value = found.get(key);
-        if (value !== undefined) records.push({ key, value });
-      }
-      return this.#decode(records);
-    });
+    const reader = this.#locker?.recordReader ?? this.#context.reader;
+    return chain(getPairs(reader, keys), (records) => this.#decode(records));
   }
 
   #decode(pairs: readonly KvPair[]): ValueOrPromise<Batch | undefined> {
@@ -276,7 +265,7 @@ class ScanOperator implements Operator {
       if (rows.length === 0) return pairs.length < FIRST_BATCH ? undefined : this.#pause();
       batch = gather(batch, rows);
     }
-    if (!this.#isLocking()) return this.#finish(batch, undefined);
+    if (!this.#needsKeys()) return this.#finish(batch, undefined);
     const keys = (rows?.map((row) => pairs[row] as KvPair) ?? pairs).map((pair) => this.#recordKey(pair));
     return this.#finish(batch, keys);
   }

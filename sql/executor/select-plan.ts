@@ -6,14 +6,13 @@ import type { PreparedQuery } from '../binder/prepare-query.ts';
 import { resultColumn } from '../binder/result-columns.ts';
 import type { MetadataLocks } from '../catalog/metadata-locks.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
-import type { RowLock } from '../plan/logical-plan.ts';
-import type { PhysicalPlan } from '../plan/physical-plan.ts';
-import { findsRecords, physicalChildren } from '../plan/physical-plan.ts';
+import { findsRecords, type PhysicalPlan, physicalChildren } from '../plan/physical-plan.ts';
 import type { Need } from '../statement/required-privileges.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { ExecutablePlan, StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import { CompiledQuery } from './compiled-query.ts';
 import type { RowAccess } from './execution-context.ts';
+import { rowLocks } from './scan-locker.ts';
 import { lockTables } from './table-guard.ts';
 
 export class SelectPlan implements ExecutablePlan {
@@ -101,11 +100,6 @@ export function callsPrograms(plan: PhysicalPlan): boolean {
 function isOneRow(plan: PhysicalPlan): boolean {
   if (plan.kind === 'values') return plan.rows.length === 1;
   return (plan.kind === 'project' || plan.kind === 'limit') && isOneRow(plan.child);
-}
-
-function rowLocks(plan: PhysicalPlan): readonly RowLock[] {
-  if (plan.kind === 'scan' || plan.kind === 'point-get') return plan.lock === undefined ? [] : [plan.lock];
-  return physicalChildren(plan).flatMap(rowLocks);
 }
 
 /** Returns whether the plan has a full table scan that no index, key range or LIMIT shortens. */

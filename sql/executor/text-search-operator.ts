@@ -22,6 +22,7 @@ import {
   type SearchStatistics,
   type Words,
 } from '../../engine/index.ts';
+import type { Reader } from '../../tikv-lite/index.ts';
 import type { PhysicalTextSearch } from '../plan/physical-plan.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import { searchedWords, type WordIndex } from '../table/word-index.ts';
@@ -54,6 +55,7 @@ class TextSearchOperator implements Operator {
   readonly output: readonly FieldType[];
   readonly #plan: PhysicalTextSearch;
   readonly #context: ExecutionContext;
+  readonly #reader: Reader;
   readonly #against: () => Datum | undefined;
   readonly #words: Words;
   readonly #index: WordIndex | undefined;
@@ -70,6 +72,9 @@ class TextSearchOperator implements Operator {
     this.#plan = plan;
     this.#context = context;
     this.#against = against;
+    // Shared locks on the words would make two writers of the rows that they find deadlock.
+    const isWrite = context.evaluation.statementKind !== 'select';
+    this.#reader = (isWrite ? context.locks?.first.reader : undefined) ?? context.reader;
     this.#words = searchedWords(plan.table, plan.index);
     this.#index = tableCodec(plan.table).texts.find(({ index }) => index.id === plan.index.id);
   }
@@ -161,8 +166,12 @@ class TextSearchOperator implements Operator {
   }
 
   /** Scans the range until `visit` returns false. */
-  async #eachPair(range: KeyRange, visit: (key: Key, value: Uint8Array) => unknown): Promise<void> {
-    const { reader, evaluation } = this.#context;
+  async #eachPair(
+    range: KeyRange,
+    visit: (key: Key, value: Uint8Array) => unknown,
+    reader = this.#reader,
+  ): Promise<void> {
+    const { evaluation } = this.#context;
     const scanner = reader.scan(range, { limit: PAGE });
     try {
       for (;;) {
@@ -179,7 +188,12 @@ class TextSearchOperator implements Operator {
 
   async #rows(): Promise<number> {
     let rows = 0;
-    await this.#eachPair(recordRange(this.#plan.table.id), () => ++rows < COUNTED_ROWS);
+    // The count only affects the ranking, so it takes no locks.
+    await this.#eachPair(
+      recordRange(this.#plan.table.id),
+      () => ++rows < COUNTED_ROWS,
+      this.#context.locks?.first.reader,
+    );
     return rows < COUNTED_ROWS ? rows : Math.max(rows, this.#plan.rows);
   }
 
@@ -190,7 +204,7 @@ class TextSearchOperator implements Operator {
     const names = new Set(namesIn(nodes));
     const keys = [...handles].slice(0, MAX_EXPANDED).map((handle) => (recordPrefix + handle) as Key);
     for (let at = 0; at < keys.length; at += PAGE) {
-      for (const [key, value] of await this.#context.reader.batchGet(keys.slice(at, at + PAGE)))
+      for (const [key, value] of await this.#reader.batchGet(keys.slice(at, at + PAGE)))
         for (const word of decode(key.slice(recordPrefix.length), value).counts.keys()) names.add(word);
       await this.#context.evaluation.yieldIfDue?.();
     }

@@ -277,6 +277,6 @@ function readingTransaction(reader: RelayedReader): StatementTransaction {
     isAutocommit: false,
     readsNewest: false,
     lockWaitTimeoutMs: 0,
-    locksMissingKeys: false,
+    locksGaps: false,
   };
 }

@@ -64,7 +64,8 @@ export function chooseOrdered(
   if (ordered === undefined) return undefined;
   const { source, path, cost } = ordered;
   // A sort reads and locks every row that matches, which leaves none for the other sessions of a queue.
-  if (wanted !== undefined && source.lock?.wait === 'skip-locked') return ordered;
+  if (wanted !== undefined && source.lock !== undefined && (source.lock.wait === 'skip-locked' || !isDirect))
+    return ordered;
   const hasRange = isNarrowed(choosePath(source));
   if (isDirect && !hasRange && (source.lock !== undefined || (wanted !== undefined && isNarrowed(path))))
     return ordered;

@@ -15,6 +15,8 @@ export interface BuildContext {
   /** Each common table expression is planned once. */
   readonly ctes: Map<CteDefinition, PhysicalPlan>;
   readonly outer: OuterSlots;
+  /** The statement locks what it reads. */
+  readonly locksRows?: boolean | undefined;
   /** The tables whose ranges are supplied by an index join, with their access paths. */
   readonly given?: ReadonlyMap<DataSource, GivenScan> | undefined;
 }

@@ -17,6 +17,9 @@ import type { BuildContext } from './physical-inner.ts';
 import { asAntiJoin, extremeRows } from './quantified-subquery.ts';
 import { Resolver } from './resolve.ts';
 
+/** Up to this many outer rows, a statement that locks what it reads prefers lookups to a scan of the inner table. */
+const MAX_LOCKING_LOOKUPS = 1000;
+
 interface Candidate {
   readonly cost: number;
   build(): PhysicalPlan;
@@ -31,6 +34,7 @@ export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): 
   const candidates = joins.map(
     (join): Candidate => ({ cost: plainCost(join), build: () => buildPlainJoin(join, context, build) }),
   );
+  const scans = candidates.length;
   for (const join of joins) {
     const applied = (cost: number): Candidate => ({
       cost: readCost(join.left) + cost,
@@ -50,7 +54,20 @@ export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): 
         build: () => buildIndexJoin(join, lookup, context, build),
       });
   }
-  return candidates.reduce((best, next) => (next.cost < best.cost ? next : best)).build();
+  const avoidsScan = context.locksRows === true && joins.some(looksUpFewRows);
+  return candidates
+    .slice(avoidsScan ? scans : 0)
+    .reduce((best, next) => (next.cost < best.cost ? next : best))
+    .build();
+}
+
+function looksUpFewRows(join: Join): boolean {
+  const rows = estimateRows(join.left);
+  return (
+    rows <= MAX_LOCKING_LOOKUPS &&
+    (join.type !== 'inner' || rows <= estimateRows(join.right)) &&
+    findLookup(join) !== undefined
+  );
 }
 
 /** Builds a semi or anti join that reads only the subquery rows that can decide its result. */

@@ -23,6 +23,8 @@ export interface PreparedStatement {
   isRunning?: boolean;
   /** The query's result is assigned to a stored program's variable, so invalid data is handled as for a column. */
   readonly isStrict?: boolean | undefined;
+  /** See `Answer.isExpression`. */
+  readonly isExpression?: boolean | undefined;
   summary?: StatementSummary;
   /** The database for which `summary` was looked up. */
   summarizedIn?: string | null;

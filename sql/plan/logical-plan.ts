@@ -98,6 +98,8 @@ export const noIndexHints: IndexHints = { use: undefined, force: undefined, igno
 export interface RowLock {
   readonly kind: 'update' | 'share';
   readonly wait: 'wait' | 'nowait' | 'skip-locked';
+  /** Under READ COMMITTED, a table scan does not wait for rows whose committed version does not match (UPDATE). */
+  readonly isSemiConsistent?: boolean | undefined;
 }
 
 export interface VirtualSource {

@@ -147,12 +147,15 @@ export class SqlPlanner implements StatementPlanner {
     return this.#environment(request, this.schema());
   }
 
+  /** `readsSnapshot` is for the statements that InnoDB lets read without locks under READ COMMITTED. */
   #guard(
     context: BindContext,
     plan: Pick<ExecutablePlan, 'execute'>,
     targets: readonly WrittenTable[],
+    readsSnapshot = false,
   ): ExecutablePlan {
     return new GuardedWrite({
+      locksReads: readsSnapshot ? 'above-read-committed' : 'always',
       catalog: this.catalog,
       newest: () => this.schema(),
       snapshot: context.environment.catalog,
@@ -224,12 +227,18 @@ export class SqlPlanner implements StatementPlanner {
       }
       case 'insert': {
         const bound = yield* bindInsert(statement, environment);
-        return this.#guard(bound.context, yield* InsertPlan.of(bound, this.#catalogOf(bound.table)), [bound]);
+        return this.#guard(
+          bound.context,
+          yield* InsertPlan.of(bound, this.#catalogOf(bound.table)),
+          [bound],
+          bound.source !== undefined,
+        );
       }
       case 'update': {
         const bound = yield* bindUpdate(statement, environment);
         const plan = new UpdatePlan(bound, (table) => this.#catalogOf(table));
-        return renewed(this.#guard(bound.context, plan, bound.targets), values);
+        const isSingle = statement.tables.length === 1 && statement.tables[0]?.kind === 'table';
+        return renewed(this.#guard(bound.context, plan, bound.targets, isSingle), values);
       }
       case 'delete': {
         const bound = yield* bindDelete(statement, environment);

@@ -91,7 +91,9 @@ export class BodyExpression {
     this.#untyped = variables.filter(({ isUntyped }) => isUntyped === true);
     this.#userVariables = found.userVariables;
     this.#readsSystemVariables = found.readsSystemVariables;
-    this.#query = found.needsQuery ? { ...asQuery(tree, source, variables.length), isStrict } : undefined;
+    this.#query = found.needsQuery
+      ? { ...asQuery(tree, source, variables.length), isStrict, isExpression: true }
+      : undefined;
   }
 
   /** Returns the compiled expression, or undefined if it must be run with `query`. Throws SqlError. */

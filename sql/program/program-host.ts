@@ -17,6 +17,8 @@ export interface BodySql {
   readonly parameterCount: number;
   /** If true, invalid values are errors, as when storing into a column. Otherwise they are warnings. */
   readonly isStrict?: boolean | undefined;
+  /** The query stands for an expression, and so locks what it reads. */
+  readonly isExpression?: boolean | undefined;
 }
 
 export interface BufferedRows {

@@ -3,7 +3,7 @@
  * on errors. It stays synchronous as long as the store does and the client keeps reading.
  */
 
-import { isPromise, type ValueOrPromise, withFinally } from '../../base/index.ts';
+import { chain, isPromise, type ValueOrPromise, withFinally } from '../../base/index.ts';
 import {
   type Batch,
   type Datum,
@@ -13,6 +13,8 @@ import {
   sliceBatch,
 } from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
+import { FIRST_TEMPORARY_ID } from '../catalog/temporary-ids.ts';
+import { lockTables } from '../executor/table-guard.ts';
 import {
   type ExecutablePlan,
   SchemaMoved,
@@ -41,7 +43,7 @@ const STAGES: Readonly<Partial<Record<StatementKind, string>>> = {
 interface PlanningSession extends RunningSession {
   readonly transaction: TransactionControl;
   readonly locks: Pick<HeldLocks, 'untilReadable'>;
-  readonly planner: Pick<StatementPlanner, 'schema'>;
+  readonly planner: Pick<StatementPlanner, 'schema' | 'locks'>;
 }
 
 export class PlanRunner {
@@ -128,7 +130,7 @@ export class PlanRunner {
     else this.waits.clear(deadlineMs);
     this.#keepsWaits = false;
     state.keepUserVariables();
-    transaction.startStatement(plan);
+    transaction.startStatement(plan, answer.isExpression);
     const { tracer } = this.#session.env;
     if (tracer === undefined) return this.#runToEnd(plan, run, answer);
     return tracer.span('execute', {}, () => this.#runToEnd(plan, run, answer));
@@ -152,7 +154,7 @@ export class PlanRunner {
     transaction.enterStatement();
     return withFinally(
       () => {
-        transaction.startStatement(plan);
+        transaction.startStatement(plan, answer.isExpression);
         return this.#runToEnd(plan, run, answer);
       },
       () => {
@@ -194,8 +196,10 @@ export class PlanRunner {
   #attempt(plan: ExecutablePlan, run: StatementRun, answer: Answer, attempt: number): ValueOrPromise<void> {
     try {
       run.checkInterrupted();
-      const elsewhere = this.#session.server.offload?.execute(plan, run, this.#session, answer.writer);
-      const outcome = elsewhere ?? plan.execute(run);
+      const guarded = this.#session.transaction.locksReads ? this.#lockReadTables(plan, run) : undefined;
+      const outcome = isPromise(guarded)
+        ? guarded.then(() => this.#execute(plan, run, answer))
+        : this.#execute(plan, run, answer);
       const done = isPromise(outcome)
         ? outcome.then((ready) => this.#deliver(plan, run, ready, answer))
         : this.#deliver(plan, run, outcome, answer);
@@ -203,6 +207,21 @@ export class PlanRunner {
     } catch (error) {
       return this.#recover(error, plan, run, answer, attempt);
     }
+  }
+
+  #execute(plan: ExecutablePlan, run: StatementRun, { writer }: Answer): ValueOrPromise<StatementOutcome> {
+    return this.#session.server.offload?.execute(plan, run, this.#session, writer) ?? plan.execute(run);
+  }
+
+  /** Takes the metadata locks of a query whose plain reads lock rows. A write takes its own. */
+  #lockReadTables(plan: ExecutablePlan, run: StatementRun): ValueOrPromise<void> {
+    const ids = plan.locksReads === undefined ? [...(plan.namedTables ?? plan.readTables ?? [])] : [];
+    const tables = new Map(ids.filter((id) => id < FIRST_TEMPORARY_ID).map((id) => [id, 'read'] as const));
+    if (tables.size === 0) return undefined;
+    return chain(this.#session.transaction.lockable(), (transaction) => {
+      const wait = lockTables(this.#session.planner.locks.metadataLocks, tables, transaction, run);
+      return isPromise(wait) ? wait.then(() => this.#lockReadTables(plan, run)) : undefined;
+    });
   }
 
   #deliver(plan: ExecutablePlan, run: StatementRun, outcome: StatementOutcome, answer: Answer): ValueOrPromise<void> {
@@ -289,7 +308,8 @@ export class PlanRunner {
   ): ValueOrPromise<void> {
     if (error instanceof StatementSuspended) return this.#resume(error, plan, run, answer, attempt);
     const isTransactionError = error instanceof TransactionError;
-    if (isTransactionError && error.kind === 'write-conflict' && plan.isWrite && attempt < MAX_STATEMENT_ATTEMPTS) {
+    const canRetry = plan.isWrite || (this.#session.transaction.locksReads && run.sentRows === 0);
+    if (isTransactionError && error.kind === 'write-conflict' && canRetry && attempt < MAX_STATEMENT_ATTEMPTS) {
       this.#session.transaction.prepareRedo();
       this.#forgetEffects(run);
       return this.#attempt(plan, run, answer, attempt + 1);

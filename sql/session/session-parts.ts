@@ -80,6 +80,7 @@ export function openTransactionControl(session: Session): TransactionControl {
     }),
     serverError: () => readOnlyServerError(server.globals, session.access),
     lockWaitTimeoutMs: () => state.number('innodb_lock_wait_timeout') * 1000,
+    allKnowRangeLocks: () => server.sharedPlanner.catalog.allKnowRangeLocks,
     maxBytes: server.transactionBytes,
     spill: server.memory.files && {
       files: server.memory.files,

@@ -35,6 +35,8 @@ import { XaState } from './xa-state.ts';
 export interface Answer {
   readonly writer: ResultWriter;
   readonly more: boolean;
+  /** The query evaluates an expression of another statement, such as SET or IF, and so locks what it reads. */
+  readonly isExpression?: boolean | undefined;
 }
 
 /** The parts of a session that run statements. They are implemented in higher layers. */

@@ -19,6 +19,12 @@ export class StatementScope {
   /** The statement waited for a metadata lock after its transaction had begun. */
   hasWaited = false;
   writesOwnOnly = false;
+  /** It takes shared locks on all that it reads. */
+  locksReads = false;
+  /** It has sent nothing to the client when it commits, so it can be retried if the commit fails. */
+  canRetryCommit = false;
+  /** `forUpdateTs`, once it is known. */
+  lockedAt: Ts | undefined;
   /** The schema version for which the statement was planned. */
   schemaVersion = 0;
   /** The statement reads as of this timestamp. */

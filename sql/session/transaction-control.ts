@@ -2,10 +2,10 @@
  * Controls a session's transaction: lazy start, savepoints, statement rollback and statement retry. A session has one
  * storage transaction at a time.
  *
- * REPEATABLE READ and SERIALIZABLE read at the time of the transaction's first consistent read, which may come after
- * its first lock. READ COMMITTED and READ UNCOMMITTED take a new timestamp for each statement. Reads always include the
- * transaction's own writes. Writes use pessimistic locks at `forUpdateTs`, which is new for each attempt of a
- * statement.
+ * REPEATABLE READ reads at the time of the transaction's first consistent read, which may come after its first lock.
+ * READ COMMITTED and READ UNCOMMITTED take a new timestamp for each statement. SERIALIZABLE reads the newest rows with
+ * shared locks. Reads always include the transaction's own writes. Writes use pessimistic locks at `forUpdateTs`, which
+ * is new for each attempt of a statement.
  */
 
 import {
@@ -31,7 +31,9 @@ import {
   SchemaMoved,
   type StatementTransaction,
 } from '../statement/statement-context.ts';
+import { LockingReader } from '../table/locking-reader.ts';
 import { RepairedView } from '../table/repaired-view.ts';
+import { StatementLocks } from '../table/statement-locks.ts';
 import { changesCluster, type RoutedStorage } from '../temporary/routed-storage.ts';
 import type { HeldLocks } from './held-locks.ts';
 import { MAX_SAVEPOINTS } from './limits.ts';
@@ -55,6 +57,8 @@ export interface TransactionSettings {
   /** Returns the error for writes if the server is read-only and the account is not exempt. */
   serverError(): SqlError | undefined;
   lockWaitTimeoutMs(): number;
+  /** Returns whether every gateway knows range locks. */
+  allKnowRangeLocks(): boolean;
   /** The server-wide locks of FLUSH TABLES WITH READ LOCK, and the session's own explicit locks. */
   readonly serverLocks: ServerLocks;
   readonly heldLocks: Pick<HeldLocks, 'keepsOthersFromWriting' | 'patience'>;
@@ -78,10 +82,14 @@ export interface TransactionSettings {
   ended(transaction: Transaction): void;
 }
 
+type StartedPlan = Pick<ExecutablePlan, 'readTables' | 'writesOwnOnly' | 'locksReads' | 'columnarTables'>;
+
 interface Savepoint {
   readonly name: string;
   /** Undefined if the storage transaction had not begun yet, which means rolling back to its start. */
   readonly checkpoint: Checkpoint | undefined;
+  /** The transaction had not used a table yet. */
+  readonly isAtStart: boolean;
 }
 
 export class TransactionControl implements StatementTransaction {
@@ -158,7 +166,16 @@ export class TransactionControl implements StatementTransaction {
   }
 
   get readsNewest(): boolean {
-    return this.#statement.ts === undefined && this.isAutocommit && this.#settings.reads() === undefined;
+    const { ts, locksReads } = this.#statement;
+    return ts === undefined && !locksReads && this.isAutocommit && this.#settings.reads() === undefined;
+  }
+
+  get locksReads(): boolean {
+    return this.#statement.locksReads;
+  }
+
+  get attempt(): number {
+    return this.#statement.attempt;
   }
 
   /** The explicit AS OF timestamp of the open or next transaction. */
@@ -210,7 +227,7 @@ export class TransactionControl implements StatementTransaction {
     return this.#settings.lockWaitTimeoutMs();
   }
 
-  get locksMissingKeys(): boolean {
+  get locksGaps(): boolean {
     return !this.#readsCommitted();
   }
 
@@ -244,8 +261,11 @@ export class TransactionControl implements StatementTransaction {
   }
 
   /** Starts a statement whose plan matches the current schema. */
-  startStatement({ readTables, writesOwnOnly }: Pick<ExecutablePlan, 'readTables' | 'writesOwnOnly'> = {}): void {
+  startStatement(plan: StartedPlan = {}, isExpression = false): void {
+    const { readTables, writesOwnOnly } = plan;
     this.#statement.writesOwnOnly = writesOwnOnly === true;
+    this.#statement.canRetryCommit = plan.locksReads !== undefined;
+    this.#statement.lockedAt = undefined;
     this.#statement.leaveReader();
     this.#statement.schemaVersion = this.#settings.schema().version;
     this.#statement.forUpdateTs = undefined;
@@ -257,6 +277,17 @@ export class TransactionControl implements StatementTransaction {
     );
     if (this.isAutocommit) this.#characteristics = undefined;
     else if (readTables !== undefined) this.#noteReads(readTables);
+    this.#statement.locksReads = this.#statement.ts === undefined && this.#locksReadsOf(plan, isExpression);
+  }
+
+  /** InnoDB's rules. A query in a trigger or function locks only if the statement that has invoked it does. */
+  #locksReadsOf({ locksReads, columnarTables }: StartedPlan, isExpression: boolean): boolean {
+    if (locksReads !== undefined) return locksReads === 'always' || !this.#readsCommitted();
+    const { outer } = this.#statement;
+    if (outer !== undefined) return outer.locksReads && (isExpression || this.isolation === 'SERIALIZABLE');
+    // Locks that end with the statement are not worth giving up a columnar replica for.
+    if (this.isAutocommit) return isExpression && (columnarTables?.length ?? 0) === 0;
+    return isExpression || this.isolation === 'SERIALIZABLE';
   }
 
   #noteReads(tables: readonly number[]): void {
@@ -289,6 +320,7 @@ export class TransactionControl implements StatementTransaction {
       return this.#statement.reader;
     }
     if (this.#statement.reader !== undefined) return this.#statement.reader;
+    if (this.#statement.locksReads) return (this.#statement.reader = this.#lockingReader());
     if (this.isAutocommit) {
       if (this.#transaction !== undefined) return this.#transaction;
     } else if (!this.#readsCommitted()) {
@@ -296,7 +328,7 @@ export class TransactionControl implements StatementTransaction {
     }
     this.#touched = true;
     const statement = this.#statement.readersLeft;
-    const reader = chain(this.#freshTs(), (ts): Reader => {
+    const reader = chain(this.freshTs(), (ts): Reader => {
       this.#planned(ts);
       const own = this.#transaction;
       if (own !== undefined) return own.currentReader(ts);
@@ -305,6 +337,15 @@ export class TransactionControl implements StatementTransaction {
     });
     this.#statement.reader = reader;
     return reader;
+  }
+
+  #lockingReader(): ValueOrPromise<Reader> {
+    return chain(this.lockable(), (transaction) =>
+      chain(this.forUpdateTs(), (forUpdateTs) => {
+        const locks = new StatementLocks({ transaction, forUpdateTs, control: this, readsMore: false });
+        return new LockingReader(locks, { mode: 'shared' });
+      }),
+    );
   }
 
   noteWrite(table: IndexedTable, recordKey: Key): void {
@@ -334,6 +375,7 @@ export class TransactionControl implements StatementTransaction {
 
   get committedReadTs(): Ts | undefined {
     const transaction = this.#transaction;
+    if (this.#statement.locksReads) return undefined;
     if (transaction !== undefined && (transaction.activity?.writeCount ?? 1) > 0) return undefined;
     const { ts, readTs } = this.#statement;
     if (ts !== undefined) return ts;
@@ -352,7 +394,7 @@ export class TransactionControl implements StatementTransaction {
       });
     }
     if (transaction === undefined) return chain(this.#begin(), (begun) => (this.#view ??= begun));
-    return chain(this.#freshTs(), (ts) => {
+    return chain(this.freshTs(), (ts) => {
       if (this.#view !== undefined) return this.#view;
       const schema = this.#settings.schema();
       if (ts < schema.since) return this.#openView();
@@ -374,7 +416,7 @@ export class TransactionControl implements StatementTransaction {
   }
 
   /** Gets a new timestamp. The wait ends if the statement is killed or times out. */
-  #freshTs(): ValueOrPromise<Ts> {
+  freshTs(): ValueOrPromise<Ts> {
     return this.#settings.waits.until(this.#storage.currentTs(), this.#checkInterrupted);
   }
 
@@ -406,14 +448,15 @@ export class TransactionControl implements StatementTransaction {
     if (this.#statement.forUpdateTs === undefined) {
       const { attempt, checkpoint, hasWaited } = this.#statement;
       const begunHere = attempt === 1 && checkpoint === undefined && !hasWaited ? this.#transaction : undefined;
-      const ts = begunHere?.startTs ?? this.#freshTs();
-      this.#statement.forUpdateTs = isPromise(ts) ? ts.then((late) => this.#planned(late)) : this.#planned(ts);
+      const ts = begunHere?.startTs ?? this.freshTs();
+      const scope = this.#statement;
+      scope.forUpdateTs = chain(ts, (ready) => (scope.lockedAt = this.#planned(ready)));
     }
-    return this.#statement.forUpdateTs;
+    return this.#statement.forUpdateTs as ValueOrPromise<Ts>;
   }
 
   #begin(): ValueOrPromise<Transaction> {
-    return chain(this.#freshTs(), (ts) => {
+    return chain(this.freshTs(), (ts) => {
       if (this.#transaction !== undefined) return this.#transaction;
       const schema = this.#settings.schema();
       // The schema changed while the timestamp was being fetched, so the schema at that timestamp is unknown. Get a new
@@ -424,6 +467,8 @@ export class TransactionControl implements StatementTransaction {
         maxMemoryBytes: this.#settings.maxBytes,
         spill: this.#settings.spill,
         reads: this.#settings.reads(),
+        withoutRangeLocks: !this.#settings.allKnowRangeLocks(),
+        lockWaitTimeoutMs: this.#settings.lockWaitTimeoutMs,
         checkInterrupted: this.#checkInterrupted,
       });
       this.#transaction = transaction;
@@ -435,11 +480,21 @@ export class TransactionControl implements StatementTransaction {
 
   /** Ends a successful statement, and commits it in autocommit mode. Throws TransactionError. */
   finishStatement(): ValueOrPromise<void> {
+    const { outer, canRetryCommit } = this.#statement;
     this.#statement.leaveReader();
-    if (!this.isAutocommit) return undefined;
+    if (outer !== undefined) return undefined;
+    // Range locks are rarely in the way, so an autocommit statement first leaves the check to its commit.
+    const announced = canRetryCommit && this.claimsAtCommit ? undefined : this.#transaction?.ranges?.announceWrites();
+    if (!this.isAutocommit) return announced;
+    return isPromise(announced) ? announced.then(() => this.#commitStatement()) : this.#commitStatement();
+  }
+
+  #commitStatement(): ValueOrPromise<void> {
     this.#next = undefined;
     if (this.#statement.ts !== undefined) this.#nextAsOf = undefined;
-    return this.#transaction === undefined ? this.#forget() : this.commit();
+    if (this.#transaction === undefined) return this.#forget();
+    // Locks of a statement without writes protect nothing after it, so whether they were lost does not matter.
+    return this.#transaction.isDirty ? this.commit() : this.rollback();
   }
 
   /** Undoes a failed statement's changes. An explicit transaction stays open. */
@@ -451,6 +506,8 @@ export class TransactionControl implements StatementTransaction {
 
   /** Undoes the statement's changes so that it can run again on newer data. */
   prepareRedo(): void {
+    const { lockedAt } = this.#statement;
+    if (lockedAt !== undefined) this.#transaction?.ranges?.forgetSince(lockedAt);
     this.#statement.attempt++;
     this.#statement.forUpdateTs = undefined;
     this.#statement.leaveReader();
@@ -507,7 +564,7 @@ export class TransactionControl implements StatementTransaction {
     const transaction = this.#transaction;
     this.#forget();
     if (transaction === undefined) return undefined;
-    return this.#end(transaction, () => (transaction.isDirty ? this.#commit(transaction) : transaction.rollback()));
+    return this.#end(transaction, () => (transaction.isDirty ? this.#commit(transaction) : transaction.commit()));
   }
 
   #commit(transaction: Transaction): ValueOrPromise<unknown> {
@@ -637,7 +694,8 @@ export class TransactionControl implements StatementTransaction {
     const at = this.#findSavepoint(name);
     if (at >= 0) this.#savepoints.splice(at, 1);
     if (this.#savepoints.length >= MAX_SAVEPOINTS) throw sqlErrors.outOfResources();
-    this.#savepoints.push({ name: name.toLowerCase(), checkpoint: this.#transaction?.checkpoint() });
+    const isAtStart = this.#transaction === undefined && !this.#touched && this.#statement.outer === undefined;
+    this.#savepoints.push({ name: name.toLowerCase(), checkpoint: this.#transaction?.checkpoint(), isAtStart });
   }
 
   /** Logs a statement as text between the row events. It is omitted if no rows precede it. */
@@ -692,12 +750,21 @@ export class TransactionControl implements StatementTransaction {
     return this.#findSavepoint(name) >= 0;
   }
 
-  /** Throws 1305. */
-  rollbackToSavepoint(name: string): void {
+  /** Locks are kept, unless the savepoint precedes the transaction's first access to a table. Throws 1305. */
+  rollbackToSavepoint(name: string): ValueOrPromise<void> {
     const at = this.#requireSavepoint(name);
     const savepoint = this.#savepoints[at];
     this.#savepoints.length = at + 1;
+    if (savepoint?.isAtStart === true) return this.#startOver();
     this.#rollBackTo((savepoint?.checkpoint ?? this.#beginCheckpoint) as Checkpoint);
+  }
+
+  /** Rolls the storage transaction back, while the session's transaction stays open. */
+  #startOver(): ValueOrPromise<void> {
+    const kept = [this.#explicit, this.#characteristics, this.#asOf, this.#savepoints, this.inTransaction] as const;
+    const ended = this.rollback();
+    [this.#explicit, this.#characteristics, this.#asOf, this.#savepoints, this.#touched] = kept;
+    return ended;
   }
 
   /** Forgets the savepoint and those after it. Throws 1305. */

@@ -63,7 +63,7 @@ export function inTransaction(
       readsNewest: false,
       getLatest: (key) => transaction.get(key),
       lockWaitTimeoutMs: context.transaction.lockWaitTimeoutMs,
-      locksMissingKeys: context.transaction.locksMissingKeys,
+      locksGaps: context.transaction.locksGaps,
     },
   };
 }

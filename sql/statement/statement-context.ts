@@ -65,8 +65,14 @@ export interface StatementTransaction {
   /** The statement is an autocommit statement that reads the latest data, not a stale snapshot. */
   readonly readsNewest: boolean;
   readonly lockWaitTimeoutMs: number;
-  /** Whether a locking read of a missing key blocks inserts of it, as in REPEATABLE READ and above. */
-  readonly locksMissingKeys: boolean;
+  /** Whether locking reads also lock ranges and missing keys, as in REPEATABLE READ and above. */
+  readonly locksGaps: boolean;
+  /** The statement takes shared locks on all that it reads, and so reads the newest rows. */
+  readonly locksReads?: boolean | undefined;
+  /** The number of the statement's attempt, from 1. */
+  readonly attempt?: number | undefined;
+  /** Returns a new timestamp. Absent if the statement must read at `forUpdateTs`; it then takes no range locks. */
+  freshTs?(): ValueOrPromise<Ts>;
 }
 
 export interface IdSettings {
@@ -159,6 +165,10 @@ export interface ExecutablePlan {
   readonly fixedSlots: readonly number[];
   /** DML that may be redone with a newer forUpdateTs after a write conflict in a pessimistic transaction. */
   readonly isWrite: boolean;
+  /** The isolation levels at which a write takes shared locks on the rows that it only reads. */
+  readonly locksReads?: 'always' | 'above-read-committed' | undefined;
+  /** The ids of the tables that the plan reads from columnar replicas, if those are available. */
+  readonly columnarTables?: readonly number[] | undefined;
   /** It writes temporary tables only, which a READ ONLY transaction allows. */
   readonly writesOwnOnly?: boolean | undefined;
   /** The required privileges. They are checked at each execution, because plans are shared. */

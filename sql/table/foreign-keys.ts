@@ -1,7 +1,7 @@
 /**
  * Foreign key checks for one table. It verifies that a child row has a parent, and finds the children of a parent row
  * that is deleted or changes its key. The children's `RowChanger` applies the referential action. Nothing is checked
- * while foreign_key_checks is off. The rows that are read are locked.
+ * while foreign_key_checks is off. A parent gets a shared lock, and the search for children locks its range.
  */
 
 import { type Key, prefixRange, type Ts, type ValueOrPromise } from '../../base/index.ts';
@@ -16,6 +16,7 @@ import {
   type TableInfo,
 } from '../../engine/index.ts';
 import type { CatalogSnapshot, ReferencingKey } from '../catalog/catalog-snapshot.ts';
+import { LockingReader } from './locking-reader.ts';
 import { isSameValue, type StoredRow } from './stored-row.ts';
 import { tableCodec } from './table-codec.ts';
 import { TableWriter } from './table-writer.ts';
@@ -108,10 +109,11 @@ export class ForeignKeys {
     referenced: readonly number[],
     wanted: readonly Datum[],
   ): Promise<boolean> {
-    const found = await findRows(session, parent, referenced, wanted, 1, session.forUpdateTs);
-    if (found.length > 0) return true;
-    // The parent may have been inserted since the statement began.
-    return (await findRows(session, parent, referenced, wanted, 1, await this.#currentTs())).length > 0;
+    const search = { table: parent, offsets: referenced, wanted, limit: 1, needsRows: false, locksGaps: false };
+    if ((await findRows(session, search, session.forUpdateTs)).length > 0) return true;
+    // Without a gap lock, the search misses a parent that has been inserted since the statement began.
+    const { hasSharedLocks, locksGaps } = session.locks;
+    return !(hasSharedLocks && locksGaps) && (await findRows(session, search, await this.#currentTs())).length > 0;
   }
 
   /** Returns whether the update changes the columns that the foreign key references. */
@@ -121,7 +123,8 @@ export class ForeignKeys {
 
   /**
    * Returns up to `limit` rows that reference the key in `values`. The parent row must have been locked by `ts`, so
-   * that no child can have been added since.
+   * that no child can have been added since. Unless the rows are to be changed, which is the case without a limit, they
+   * may have no values.
    */
   async childrenOf(
     session: WriteSession,
@@ -131,7 +134,10 @@ export class ForeignKeys {
     ts: Ts,
   ): Promise<readonly StoredRow[]> {
     const wanted = referenced.map((offset) => values[offset] ?? null);
-    return wanted.includes(null) ? [] : findRows(session, table, own, wanted, limit, ts);
+    const needsRows = limit === Number.POSITIVE_INFINITY;
+    return wanted.includes(null)
+      ? []
+      : findRows(session, { table, offsets: own, wanted, limit, needsRows, locksGaps: true }, ts);
   }
 }
 
@@ -166,18 +172,29 @@ function offsetsOf(table: TableInfo, names: readonly string[]): number[] {
   return names.map((name) => table.columns.findIndex((column) => column.name.toLowerCase() === name.toLowerCase()));
 }
 
+interface RowSearch {
+  readonly table: TableInfo;
+  readonly offsets: readonly number[];
+  readonly wanted: readonly Datum[];
+  readonly limit: number;
+  /** The rows are locked exclusively and read. Otherwise a shared lock on their index entries is enough. */
+  readonly needsRows: boolean;
+  /** The absence of further rows is locked even under READ COMMITTED. */
+  readonly locksGaps: boolean;
+}
+
 /**
  * Finds and locks the rows of `table` whose columns at `offsets` have the wanted values, using an index that starts
- * with those columns.
+ * with those columns. Without shared locks, the rows are always locked exclusively.
  */
-async function findRows(
-  session: WriteSession,
-  table: TableInfo,
-  offsets: readonly number[],
-  wanted: readonly Datum[],
-  limit: number,
-  ts: Ts,
-): Promise<readonly StoredRow[]> {
+async function findRows(session: WriteSession, search: RowSearch, ts: Ts): Promise<readonly StoredRow[]> {
+  const { table, offsets, wanted, limit, locksGaps } = search;
+  const { locks } = session;
+  const needsRows = search.needsRows || !locks.hasSharedLocks;
+  locks.advance(ts);
+  const reader = locks.hasSharedLocks
+    ? new LockingReader(locks, { mode: needsRows ? 'exclusive' : 'shared', isCheck: true, locksGaps })
+    : session.transaction.currentReader(ts);
   const codec = tableCodec(table);
   const writer = new TableWriter(table);
   const indexes = table.indexes.filter((candidate) => isOrderedIndex(candidate) && startsWith(candidate, offsets));
@@ -189,7 +206,11 @@ async function findRows(
   });
   const isHandle = index.primary && (table.pkIsHandle || table.isCommonHandle);
   if (isHandle && index.columns.length === offsets.length) {
-    const row = await writer.read(session, codec.handle(values, 0n, session.zone));
+    const handle = codec.handle(values, 0n, session.zone);
+    if (!needsRows) return (await reader.get(codec.recordKey(handle))) === undefined ? [] : [{ handle, values: [] }];
+    const row = await writer.read(session, handle);
+    if (row === undefined && locks.hasSharedLocks && (await reader.get(codec.recordKey(handle))) !== undefined)
+      return findRows(session, search, ts);
     return row === undefined ? [] : [row];
   }
   const prefixOf = (row: readonly Datum[]): Key => {
@@ -199,7 +220,7 @@ async function findRows(
       : codec.indexCodec(index).encodePrefix(inIndexOrder, session.zone);
   };
   const prefix = prefixOf(values);
-  const scanner = session.transaction.currentReader(ts).scan(prefixRange(prefix), {});
+  const scanner = reader.scan(prefixRange(prefix), {});
   const rows: StoredRow[] = [];
   try {
     while (rows.length < limit) {
@@ -207,7 +228,7 @@ async function findRows(
       if (page.length === 0) break;
       for (const { key, value } of page) {
         const handle = isHandle ? codec.handleOf(key) : codec.indexCodec(index).decodeHandle(key, value);
-        const row = await writer.read(session, handle);
+        const row = needsRows ? await writer.read(session, handle) : { handle, values };
         // Another transaction may have changed the row's key while this one waited for the lock.
         if (row !== undefined && prefixOf(row.values) === prefix) rows.push(row);
         await session.pause();

@@ -32,6 +32,7 @@ import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import type { ArrayEntry } from './array-index.ts';
 import { isSameValue, type StoredRow } from './stored-row.ts';
 import { type TableCodec, tableCodec } from './table-codec.ts';
+import { claimAndRead, claimOrShare, shareDuplicate } from './unique-key-locks.ts';
 import { WORD_VALUE } from './word-index.ts';
 import { KEYS_PER_LOCK, type WriteSession } from './write-session.ts';
 
@@ -399,18 +400,23 @@ export class TableWriter {
 
   /**
    * Returns the rows that conflict with `row`, one per unique key or only the first, for IGNORE, REPLACE and ON
-   * DUPLICATE KEY UPDATE. Keys are checked in index order, primary key first, and stay locked.
+   * DUPLICATE KEY UPDATE. Keys are checked in index order, primary key first, and stay locked. With `isKept` the caller
+   * does not change a conflicting row, so its key gets a shared lock.
    */
-  async conflicts(session: WriteSession, row: NewRow, { all }: { readonly all: boolean }): Promise<Conflict[]> {
-    const { transaction, forUpdateTs, waitTimeoutMs, readsMore } = session;
-    const locking = { forUpdateTs, waitTimeoutMs, returnValues: true, failsIfChanged: readsMore };
+  async conflicts(
+    session: WriteSession,
+    row: NewRow,
+    { all, isKept }: { readonly all: boolean; readonly isKept: boolean },
+  ): Promise<Conflict[]> {
+    const { transaction, locks } = session;
+    const read = isKept && locks.hasSharedLocks && !this.#isOwn ? claimOrShare : claimAndRead;
     const conflicts: Conflict[] = [];
     // Each element of an array may conflict with another row.
     const hasUniqueArray = this.codec.arrays.some(({ index }) => index.unique);
     const lastUnique = hasUniqueArray ? null : this.codec.indexes.findLast(({ index }) => index.unique);
     for (const { key, index } of this.#uniqueKeys(row)) {
       const buffered = transaction.buffered(key);
-      const value = buffered === undefined ? (await transaction.lockKeys([key], locking)).values.get(key) : buffered;
+      const value = buffered === undefined ? await read(locks, key) : buffered;
       if (value === undefined || value === null) continue;
       const handle = index === undefined ? this.codec.handleOf(key) : index.decodeHandle(key, value);
       // An index that is still being built may yet be rolled back, so it must not cause a row to be replaced or
@@ -434,7 +440,7 @@ export class TableWriter {
       waitTimeoutMs: session.waitTimeoutMs,
       returnValues: true,
       failsIfChanged,
-      onlyIfExists: !session.statement.transaction.locksMissingKeys,
+      onlyIfExists: !session.locks.locksGaps || session.locks.hasSharedLocks,
     });
     return chain(locked, ({ values }) => {
       const value = values.get(key);
@@ -493,10 +499,12 @@ export class TableWriter {
       }
     }
     if (open.length === 0) return;
-    const fail = (error: unknown): never => {
+    const fail = (error: unknown): ValueOrPromise<never> => {
       if (!(error instanceof TransactionError) || error.kind !== 'key-exists') throw error;
       const taken = keys.find(({ key }) => key === error.key) ?? keys.find(({ key }) => open.includes(key));
-      throw this.dupEntry(row, taken?.index);
+      return chain(taken && shareDuplicate(session, taken.key), () => {
+        throw this.dupEntry(row, taken?.index);
+      });
     };
     try {
       const locked = session.transaction.lockKeys(open, {
@@ -507,7 +515,7 @@ export class TableWriter {
       });
       return locked instanceof Promise ? locked.then(() => undefined, fail) : undefined;
     } catch (error) {
-      fail(error);
+      return fail(error);
     }
   }
 

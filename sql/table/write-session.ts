@@ -9,21 +9,7 @@ import type { StatementOrder, Transaction } from '../../tikv-lite/index.ts';
 import { writeBinlogNote } from '../catalog/binlog-records.ts';
 import type { ChangeNotes, NotedSession } from '../statement/binlog-metadata.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
-
-/** The locks of a statement that writes or reads for update. */
-export interface LockContext {
-  readonly transaction: Transaction;
-  readonly forUpdateTs: Ts;
-  readonly waitTimeoutMs: number;
-  readonly locksMissingKeys: boolean;
-  /**
-   * The statement reads more than the row that it locks by its key. If that row is newer than `forUpdateTs`, the rest would be
-   * from before it, so the statement has to run again.
-   */
-  readonly readsMore: boolean;
-  /** The evaluation context of the locking statement. */
-  readonly evaluation: EvaluationContext;
-}
+import type { StatementLocks } from './statement-locks.ts';
 
 /** The number of keys per lock request, small enough not to block the event loop. */
 export const KEYS_PER_LOCK = 256;
@@ -41,8 +27,7 @@ export class WriteSession {
   readonly forUpdateTs: Ts;
   readonly waitTimeoutMs: number;
   readonly zone: TimeZone;
-  /** See `LockContext`. */
-  readonly readsMore: boolean;
+  readonly locks: StatementLocks;
   /** The timestamp by which all target rows were locked, if they were all read first. */
   lockedSince: Ts | undefined;
   #hasChanged: boolean;
@@ -59,7 +44,7 @@ export class WriteSession {
   #rowsPerLook = 2;
 
   /** `goesOn` means that an earlier WriteSession has changed rows for the same statement. */
-  constructor(statement: StatementContext, evaluation: EvaluationContext, locks: LockContext, goesOn = false) {
+  constructor(statement: StatementContext, evaluation: EvaluationContext, locks: StatementLocks, goesOn = false) {
     this.#hasChanged = goesOn;
     if (goesOn) {
       this.#notes = statement.changeNotes;
@@ -69,8 +54,8 @@ export class WriteSession {
     this.evaluation = evaluation;
     this.transaction = locks.transaction;
     this.forUpdateTs = locks.forUpdateTs;
-    this.readsMore = locks.readsMore;
-    this.waitTimeoutMs = statement.transaction.lockWaitTimeoutMs;
+    this.locks = locks;
+    this.waitTimeoutMs = locks.waitTimeoutMs;
     this.zone = evaluation.timeZone;
   }
 

@@ -4,7 +4,7 @@
  * A transaction commits in the cluster first, because only that commit can fail.
  */
 
-import { chain, type Key, type KeyRange, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import type { Key, KeyRange, Ts, ValueOrPromise } from '../../base/index.ts';
 import { tablePrefix } from '../../engine/index.ts';
 import {
   type BulkWrite,
@@ -26,6 +26,7 @@ import {
   type Transaction,
   TransactionalBulkWrite,
   type TransactionOptions,
+  type TransactionRanges,
 } from '../../tikv-lite/index.ts';
 import { FIRST_TEMPORARY_ID } from '../catalog/temporary-ids.ts';
 import type { TemporaryStorage, TemporaryTransaction } from './temporary-storage.ts';
@@ -236,6 +237,24 @@ class RoutedTransaction implements Transaction {
     return this.#of(keys[0]).lockKeys(keys, options);
   }
 
+  unlockLast(keys: readonly Key[]): ValueOrPromise<void> {
+    return this.#of(keys[0]).unlockLast?.(keys);
+  }
+
+  holdsLock(key: Key): boolean {
+    return this.#of(key).holdsLock?.(key) ?? true;
+  }
+
+  /** Temporary tables need no range locks. */
+  get ranges(): TransactionRanges | undefined {
+    const { ranges } = this.#main;
+    if (ranges === undefined) return undefined;
+    return {
+      ...ranges,
+      lock: (locks, options) => (isTemporary(locks[0]?.range.start) ? undefined : ranges.lock(locks, options)),
+    };
+  }
+
   checkpoint(isOnly = false): Checkpoint {
     if (isOnly) {
       this.#forgotten += this.#marks.length;
@@ -252,10 +271,6 @@ class RoutedTransaction implements Transaction {
   }
 
   commit(): ValueOrPromise<{ readonly commitTs: Ts }> {
-    if (!this.#main.isDirty) {
-      const answer = this.#own.commit();
-      return chain(this.#main.rollback(), () => answer);
-    }
     const undo = (error: unknown): never => {
       this.#own.rollback();
       throw error;

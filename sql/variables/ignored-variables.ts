@@ -97,8 +97,8 @@ const IGNORED: readonly IgnoredVariables[] = [
   { names: ['slave_type_conversions'], instead: 'replica_type_conversions applies' },
   {
     names: ['transaction_isolation'],
-    instead: 'SERIALIZABLE runs as REPEATABLE READ, and READ UNCOMMITTED as READ COMMITTED',
-    holds: (value) => value === 'REPEATABLE-READ' || value === 'READ-COMMITTED',
+    instead: 'READ UNCOMMITTED runs as READ COMMITTED',
+    holds: (value) => value !== 'READ-UNCOMMITTED',
   },
   {
     names: ['session_track_gtids', 'session_track_transaction_info'],

@@ -18,7 +18,7 @@ import {
   yieldNow,
 } from '../../base/index.ts';
 import { isRecordKey } from '../../engine/index.ts';
-import { isIndexKey } from '../feed/index-keys.ts';
+import { isIndexKey } from '../mvcc/index-keys.ts';
 import { MAX_STATEMENT_ORDER, nextStatement, type StatementOrder, sessionKindOf } from '../mvcc/statement-order.ts';
 import type { Done, PessimisticLockReply, RecordCount, RegionService } from '../txn/region-service.ts';
 import { MAX_CLEAN_UP_BACK_OFF_MS } from './back-off.ts';

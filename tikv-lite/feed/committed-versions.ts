@@ -12,6 +12,7 @@ import { PLACES } from '../kv/entries.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { keyCountOf, type SortedBatch } from '../kv/sorted-batch.ts';
 import { isOutOfOrderVersion } from '../mvcc/cached-versions.ts';
+import { isIndexKey } from '../mvcc/index-keys.ts';
 import {
   DATA_FAMILY,
   HISTORY_FAMILY,
@@ -34,7 +35,6 @@ import {
   valueOffset,
 } from '../mvcc/version.ts';
 import type { CommittedChange } from './change-feed.ts';
-import { isIndexKey } from './index-keys.ts';
 import type { PrewrittenKeys } from './prewritten-versions.ts';
 
 const DATA = DATA_FAMILY.charCodeAt(0);

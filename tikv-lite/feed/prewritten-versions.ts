@@ -7,12 +7,12 @@
 import type { Key, Ts } from '../../base/index.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import { keyCountOf, type SortedBatch } from '../kv/sorted-batch.ts';
+import { areIndexKeys } from '../mvcc/index-keys.ts';
 import { historyRange, LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
 import { decodeLock, decodeLockedChange, forUpdateTsOf, hasManyKeys } from '../mvcc/lock.ts';
 import { fetchNewest } from '../mvcc/read.ts';
 import { commitTsOf, isPut, valueBytesOf } from '../mvcc/version.ts';
 import type { CommittedChange } from './change-feed.ts';
-import { areIndexKeys } from './index-keys.ts';
 
 /** A change whose transaction may still roll back. */
 export type PrewrittenChange = Omit<CommittedChange, 'commitTs'>;

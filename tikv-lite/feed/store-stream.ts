@@ -9,13 +9,13 @@
 import { type Key, type RegionId, type Timers, type Ts, yieldNow } from '../../base/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
+import { isIndexKey } from '../mvcc/index-keys.ts';
 import { historyRange } from '../mvcc/keys.ts';
 import { isPut, valueBytesOf } from '../mvcc/version.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import type { CommittedChange } from './change-feed.ts';
 import type { AppliedWrite, FoundChange } from './committed-versions.ts';
-import { isIndexKey } from './index-keys.ts';
 import { LargeTransactions } from './large-transactions.ts';
 import { MAX_BYTES_AT_ONCE, MAX_CHANGES_AT_ONCE, PREWRITE_WEIGHT } from './limits.ts';
 import type {

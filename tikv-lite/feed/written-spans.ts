@@ -7,9 +7,9 @@
 import { type Key, type KeyRange, MAX_TS, NO_TS, prefixNextKey, type Ts } from '../../base/index.ts';
 import { HANDLE_START } from '../../engine/index.ts';
 import { clip, endOf } from '../kv/key-tree.ts';
+import { areIndexKeys, isIndexKey } from '../mvcc/index-keys.ts';
 import { DATA_FAMILY } from '../mvcc/keys.ts';
 import { commitTsOf } from '../mvcc/version.ts';
-import { areIndexKeys, isIndexKey } from './index-keys.ts';
 
 /** New spans begin after this many bytes of entries. */
 const PERIOD_BYTES = 4 << 20;

@@ -560,7 +560,10 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     const onApplied = (): void => {
       this.#unguarded.delete(request.startTs);
       if (isGuarded) this.#locks.unguard(keysOf(request), request.startTs);
-      if (result.kind !== 'one-pc') return this.#arrivals.get(result.changes)?.();
+      if (result.kind !== 'one-pc') {
+        this.#arrivals.get(result.changes)?.();
+        return;
+      }
       if (request.forUpdateTs !== NO_TS) this.#concurrency.committed.add(request.startTs);
       this.#ranges.decided(request.startTs, result.commitTs);
     };

@@ -215,7 +215,11 @@ export class BodyHost implements ProgramHost {
     };
     statements.begin();
     try {
-      const done = statements.runPrepared(prepared, parameters, { writer, more: true });
+      const done = statements.runPrepared(prepared, parameters, {
+        writer,
+        more: true,
+        isExpression: prepared.isExpression,
+      });
       return isPromise(done) ? done.catch(fail) : done;
     } catch (error) {
       return fail(error);

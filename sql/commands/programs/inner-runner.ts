@@ -58,7 +58,11 @@ export class InnerRunner implements InnerStatements {
       throw error;
     };
     try {
-      const done = this.#session.statements.runPrepared(prepared, parameters, { writer, more: false });
+      const done = this.#session.statements.runPrepared(prepared, parameters, {
+        writer,
+        more: false,
+        isExpression: prepared.isExpression,
+      });
       return isPromise(done) ? done.catch(fail) : done;
     } catch (error) {
       return fail(error);

@@ -24,6 +24,7 @@ class Settings {
   autocommit = (): boolean => this.isAutocommit;
   defaults = (): TransactionCharacteristics => this.current;
   lockWaitTimeoutMs = (): number => 0;
+  allKnowRangeLocks = (): boolean => true;
   readonly serverLocks = new ServerLocks(realEnv);
   readonly heldLocks = {
     keepsOthersFromWriting: false,
@@ -171,12 +172,12 @@ test('savepoints nest, are replaced by name, and 1305 names a missing one', asyn
   await write(control, A, '2');
   control.savepoint('two');
   await write(control, A, '3');
-  control.rollbackToSavepoint('TWO');
+  await control.rollbackToSavepoint('TWO');
   assert.equal(await read(control, A), '2');
-  control.rollbackToSavepoint('one');
+  await control.rollbackToSavepoint('one');
   assert.equal(await read(control, A), '1');
   assert.throws(() => control.rollbackToSavepoint('two'), { errno: 1305, message: 'SAVEPOINT two does not exist' });
-  control.rollbackToSavepoint('start');
+  await control.rollbackToSavepoint('start');
   assert.equal(await read(control, A), undefined);
   control.releaseSavepoint('start');
   assert.throws(() => control.releaseSavepoint('one'), { errno: 1305 });

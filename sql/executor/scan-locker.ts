@@ -1,0 +1,204 @@
+/**
+ * The locks of one table or index scan.
+ *
+ * Under REPEATABLE READ the scan locks everything that it reads, so it reads no more than the plan above still wants.
+ * Under READ COMMITTED and with SKIP LOCKED it locks only the rows that pass its conditions, and only as they are taken.
+ */
+
+import { chain, isPromise, type Key, type KeyRange, type ValueOrPromise } from '../../base/index.ts';
+import type { Batch, EvaluationContext } from '../../engine/index.ts';
+import { type Reader, type Scanner, type ScanOptions, TransactionError } from '../../tikv-lite/index.ts';
+import type { RowLock } from '../plan/logical-plan.ts';
+import { type PhysicalPlan, type PhysicalScan, physicalChildren } from '../plan/physical-plan.ts';
+import { LockingReader } from '../table/locking-reader.ts';
+import type { StatementLocks } from '../table/statement-locks.ts';
+import { KEYS_PER_LOCK } from '../table/write-session.ts';
+import type { ExecutionContext } from './execution-context.ts';
+import { gather } from './table-access.ts';
+
+/** A scan that has gone through more rows than were wanted takes this share of that surplus in its next step. */
+const SURPLUS_SHARE = 0.25;
+
+const IMPLICIT_LOCK: RowLock = { kind: 'share', wait: 'wait' };
+
+/** Returns the lock of a table access: its own, or the shared lock that the statement takes on all that it reads. */
+export function lockOf(own: RowLock | undefined, locks: StatementLocks | undefined): RowLock | undefined {
+  return locks === undefined ? undefined : (own ?? (locks.locksReads ? IMPLICIT_LOCK : undefined));
+}
+
+export function waitTimeoutOf({ wait }: RowLock, locks: StatementLocks): number {
+  return wait === 'wait' ? locks.waitTimeoutMs : 0;
+}
+
+/** Returns whether the rows get pessimistic locks. An explicit shared lock needs them on stores that have no other. */
+export function takesKeyLocks(lock: RowLock, locks: StatementLocks): boolean {
+  return lock.kind === 'update' || (lock !== IMPLICIT_LOCK && !locks.hasSharedLocks);
+}
+
+/** Takes shared locks on the keys that no other transaction holds exclusively, and returns those keys. */
+export async function shareUnlocked(locks: StatementLocks, keys: readonly Key[]): Promise<readonly Key[]> {
+  for (let left = keys; ; ) {
+    try {
+      await locks.shareKeys(left, 0);
+      return left;
+    } catch (error) {
+      if (!(error instanceof TransactionError) || error.kind !== 'lock-not-available') throw error;
+      const { length } = left;
+      left = left.filter((key) => key !== error.key);
+      if (left.length === length) throw error;
+    }
+  }
+}
+
+/** Rows that have passed the conditions and are not locked yet. */
+interface Pending {
+  readonly batch: Batch;
+  /** The record key of each row. */
+  readonly keys: readonly Key[];
+  from: number;
+}
+
+export class ScanLocker {
+  readonly #locks: StatementLocks;
+  readonly #lock: RowLock;
+  readonly #plan: PhysicalScan;
+  readonly #evaluation: EvaluationContext;
+  /** Undefined if the reads neither lock nor wait. */
+  readonly #reader: LockingReader | undefined;
+  /** All that is read is locked. */
+  readonly #locksRanges: boolean;
+  /** The lookups of records take the pessimistic locks, because the rows are expected to pass. */
+  readonly #claimsRecords: boolean;
+  readonly #wanted: number;
+  #returned = 0;
+  /** The number of rows that have been locked. */
+  #locked = 0;
+  #pending: Pending | undefined;
+
+  /** `wanted` is the number of rows that the plan above is expected to take. */
+  static of(plan: PhysicalScan, context: ExecutionContext, wanted: number, readsKeys: boolean): ScanLocker | undefined {
+    const lock = lockOf(plan.lock, context.locks);
+    return lock && context.locks && new ScanLocker(plan, lock, context.locks, context.evaluation, wanted, readsKeys);
+  }
+
+  private constructor(
+    plan: PhysicalScan,
+    lock: RowLock,
+    locks: StatementLocks,
+    evaluation: EvaluationContext,
+    wanted: number,
+    hasWholeKeys: boolean,
+  ) {
+    this.#plan = plan;
+    this.#lock = lock;
+    this.#locks = locks;
+    this.#evaluation = evaluation;
+    this.#wanted = wanted;
+    const isOfRecords = plan.index === undefined;
+    const isSemiConsistent = lock.isSemiConsistent === true && !locks.locksGaps && isOfRecords && !hasWholeKeys;
+    const waits = lock.wait !== 'skip-locked' && !isSemiConsistent && locks.protectsRanges;
+    const mode = lock.kind === 'update' ? 'exclusive' : 'shared';
+    const waitTimeoutMs = waitTimeoutOf(lock, locks);
+    this.#reader = waits ? new LockingReader(locks, { mode, waitTimeoutMs, leavesRows: true }) : undefined;
+    this.#locksRanges = waits && locks.locksGaps;
+    const getsRecords = isOfRecords ? hasWholeKeys : !plan.covering;
+    const passes = hasWholeKeys || plan.conditions.length === 0;
+    this.#claimsRecords = this.#locksRanges && getsRecords && passes && takesKeyLocks(lock, locks);
+  }
+
+  scan(range: KeyRange, options: ScanOptions): Scanner {
+    return (this.#reader ?? this.#locks.first.reader).scan(range, options);
+  }
+
+  /** Reads the keys of a list, which are records or the entries of a unique index. */
+  get listReader(): Pick<Reader, 'batchGet'> {
+    return this.#plan.index === undefined ? this.recordReader : (this.#reader ?? this.#locks.first.reader);
+  }
+
+  get recordReader(): Pick<Reader, 'batchGet'> {
+    const reader = this.#reader;
+    if (reader !== undefined && this.#claimsRecords) return { batchGet: (keys) => reader.claimAll(keys) };
+    return reader ?? this.#locks.first.reader;
+  }
+
+  /** Whether `lockRows` needs the keys of the rows. */
+  get needsKeys(): boolean {
+    return takesKeyLocks(this.#lock, this.#locks) ? !this.#claimsRecords : !this.#locksRanges;
+  }
+
+  /** Returns how many pairs to read next, at most `batchSize`. */
+  pageSize(batchSize: number): number {
+    return this.#locksRanges ? Math.min(batchSize, this.#allowance()) : batchSize;
+  }
+
+  /** Counts the pairs of a page. */
+  countRead(pairs: number): void {
+    if (this.#locksRanges) this.#locked += pairs;
+  }
+
+  #allowance(): number {
+    const surplus = this.#locked - Math.min(this.#returned, this.#wanted);
+    return Math.max(1, this.#wanted - this.#returned, Math.floor(surplus * SURPLUS_SHARE));
+  }
+
+  get hasPending(): boolean {
+    return this.#pending !== undefined;
+  }
+
+  /** Returns the first of the rows that have passed the conditions, locked. `nextPending` returns the others. */
+  lockRows(batch: Batch, keys: readonly Key[] | undefined): ValueOrPromise<Batch | undefined> {
+    if (keys === undefined) {
+      this.#returned += batch.length;
+      return batch;
+    }
+    this.#pending = { batch, keys, from: 0 };
+    return this.nextPending();
+  }
+
+  /** Returns undefined if all rows were skipped. */
+  nextPending(): ValueOrPromise<Batch | undefined> {
+    const pending = this.#pending;
+    if (pending === undefined) return undefined;
+    const wanted = this.#locksRanges ? pending.keys.length : this.#allowance();
+    return chain(this.#lockPending(pending, wanted, []), (rows) => {
+      if (pending.from === pending.keys.length) this.#pending = undefined;
+      this.#returned += rows.length;
+      if (!this.#locksRanges) this.#locked += rows.length;
+      return rows.length === 0 ? undefined : gather(pending.batch, rows);
+    });
+  }
+
+  /** Appends the indexes of locked rows to `rows` until it has `wanted`. Later rows replace those that are skipped. */
+  #lockPending(pending: Pending, wanted: number, rows: number[]): ValueOrPromise<readonly number[]> {
+    for (;;) {
+      const { keys, from } = pending;
+      const end = Math.min(keys.length, from + wanted - rows.length, from + KEYS_PER_LOCK);
+      if (end <= from) return rows;
+      const asked = from === 0 && end === keys.length ? keys : keys.slice(from, end);
+      const taken = chain(this.#lockKeys(asked), (locked) => {
+        const held = locked.length === asked.length ? undefined : new Set(locked);
+        for (let i = from; i < end; i++) if (held?.has(keys[i] as Key) !== false) rows.push(i);
+        pending.from = end;
+        return end < keys.length ? this.#evaluation.yieldIfDue?.() : undefined;
+      });
+      if (isPromise(taken)) return taken.then(() => this.#lockPending(pending, wanted, rows));
+    }
+  }
+
+  /** Returns the keys that are locked now. */
+  #lockKeys(keys: readonly Key[]): ValueOrPromise<readonly Key[]> {
+    const locks = this.#locks;
+    const skipLocked = this.#lock.wait === 'skip-locked';
+    const waitTimeoutMs = waitTimeoutOf(this.#lock, locks);
+    if (!takesKeyLocks(this.#lock, locks))
+      return skipLocked ? shareUnlocked(locks, keys) : chain(locks.shareKeys(keys, waitTimeoutMs), () => keys);
+    const forUpdateTs = this.#reader?.view.ts ?? locks.forUpdateTs;
+    return chain(locks.transaction.lockKeys(keys, { forUpdateTs, waitTimeoutMs, skipLocked }), ({ locked }) => locked);
+  }
+}
+
+/** Returns the locks of the plan's own locking clauses and write targets. */
+export function rowLocks(plan: PhysicalPlan): readonly RowLock[] {
+  if (plan.kind === 'scan' || plan.kind === 'point-get') return plan.lock === undefined ? [] : [plan.lock];
+  return physicalChildren(plan).flatMap(rowLocks);
+}

@@ -1,0 +1,258 @@
+/**
+ * A reader that locks what it reads before it returns it: the keys that exist in the given mode, and the gaps between
+ * them. Under READ COMMITTED it locks no gaps, and only waits for the transactions that are writing in the range.
+ */
+
+import {
+  chain,
+  defined,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  nextKey,
+  readBinary,
+  type Ts,
+  type ValueOrPromise,
+} from '../../base/index.ts';
+import type { Batch, PackedRows } from '../../engine/index.ts';
+import {
+  type DagSelect,
+  type DagStream,
+  type RangeLock,
+  type Reader,
+  type Scanner,
+  type ScanOptions,
+  TransactionError,
+} from '../../tikv-lite/index.ts';
+import { changedWhileLocking, keyLocks, type ReadView, type StatementLocks } from './statement-locks.ts';
+
+export type ReadLockMode = 'shared' | 'exclusive';
+
+export interface LockingOptions {
+  readonly mode: ReadLockMode;
+  /** The default is the statement's timeout. */
+  readonly waitTimeoutMs?: number | undefined;
+  /** The read checks a constraint. It locks the rows that it finds at every isolation level, and never retries. */
+  readonly isCheck?: boolean | undefined;
+  /** Gaps are locked at every isolation level. */
+  readonly locksGaps?: boolean | undefined;
+  /** Under READ COMMITTED, the caller locks the rows that it keeps, so that lookups only have to wait. */
+  readonly leavesRows?: boolean | undefined;
+}
+
+export class LockingReader implements Reader {
+  readonly #locks: StatementLocks;
+  readonly #options: LockingOptions;
+  readonly #waitTimeoutMs: number;
+  readonly #locksGaps: boolean;
+  /** A change cannot be caught up with, because the statement has read other data without locking it. */
+  readonly #retries: boolean;
+
+  constructor(locks: StatementLocks, options: LockingOptions) {
+    this.#locks = locks;
+    this.#options = options;
+    this.#waitTimeoutMs = options.waitTimeoutMs ?? locks.waitTimeoutMs;
+    this.#locksGaps = locks.locksGaps || options.locksGaps === true;
+    const readsUnlocked = locks.readsMore && !locks.locksReads && locks.isCareful;
+    this.#retries = options.isCheck !== true && (!locks.locksGaps || readsUnlocked);
+  }
+
+  /** The view from which this reader reads now. It takes no locks. */
+  get view(): ReadView {
+    return this.#retries ? this.#locks.first : this.#locks.latest;
+  }
+
+  get(key: Key): ValueOrPromise<Uint8Array | undefined> {
+    const { ts, reader } = this.view;
+    return chain(reader.get(key), (value) =>
+      chain(
+        this.#lockKeys([key], () => value !== undefined, ts),
+        (isUnchanged) => (isUnchanged ? value : this.get(key)),
+      ),
+    );
+  }
+
+  batchGet(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>> {
+    const { ts, reader } = this.view;
+    return chain(reader.batchGet(keys), (found) =>
+      chain(
+        this.#lockKeys(keys, (key) => found.has(key), ts),
+        (isUnchanged) => (isUnchanged ? found : this.batchGet(keys)),
+      ),
+    );
+  }
+
+  /** Like `batchGet`, with pessimistic locks on the keys that exist, because the caller expects to write them. */
+  claimAll(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>> {
+    const { ts, reader } = this.view;
+    return chain(reader.batchGet(keys), (found) => {
+      const existing = found.size === keys.length ? keys : keys.filter((key) => found.has(key));
+      const missing = found.size === keys.length ? [] : keys.filter((key) => !found.has(key));
+      const lockMissing = (): ValueOrPromise<boolean> => this.#lockKeys(missing, () => false, ts);
+      const locked = chain(this.#claim(existing, ts), (isUnchanged) => isUnchanged && lockMissing());
+      return chain(locked, (isUnchanged) => (isUnchanged ? found : this.claimAll(keys)));
+    });
+  }
+
+  #claim(keys: readonly Key[], forUpdateTs: Ts): ValueOrPromise<boolean> {
+    const { transaction, hasSharedLocks } = this.#locks;
+    const changed = (error: unknown): ValueOrPromise<boolean> => {
+      const isChange = error instanceof TransactionError && error.kind === 'write-conflict';
+      if (!isChange || this.#retries || !hasSharedLocks) throw error;
+      return chain(this.#locks.advanceToNow(), () => false);
+    };
+    try {
+      const taken = transaction.lockKeys(keys, { forUpdateTs, waitTimeoutMs: this.#waitTimeoutMs });
+      return taken instanceof Promise ? taken.then(() => true, changed) : true;
+    } catch (error) {
+      return changed(error);
+    }
+  }
+
+  #lockKeys(keys: readonly Key[], exists: (key: Key) => boolean, ts: Ts): ValueOrPromise<boolean> {
+    const { mode, leavesRows = false } = this.#options;
+    const locks = keyLocks(keys, (key) => (exists(key) ? mode : 'gap'));
+    return this.lock(locks, ts, !leavesRows);
+  }
+
+  /**
+   * Locks ranges that were read at `ts`. Returns false if they must be read again. Without gap locks, it only waits for
+   * the ranges, except for the rows among them if `keepsRows` is set.
+   */
+  lock(locks: readonly RangeLock[], ts: Ts, keepsRows = this.#options.isCheck === true): ValueOrPromise<boolean> {
+    const lock = (some: readonly RangeLock[], isInstant: boolean): ValueOrPromise<boolean> =>
+      some.length === 0 || this.#settle(this.#locks.lockRanges(some, ts, this.#waitTimeoutMs, isInstant));
+    if (this.#locksGaps) return lock(locks, false);
+    const kept = keepsRows ? locks.filter(({ mode }) => mode !== 'gap') : [];
+    const awaited = keepsRows ? locks.filter(({ mode }) => mode === 'gap') : locks;
+    const waits = this.#locks.isCareful || !this.#retries;
+    return chain(!waits || lock(awaited, true), (isUnchanged) => isUnchanged && lock(kept, false));
+  }
+
+  #settle(locked: ValueOrPromise<boolean>): ValueOrPromise<boolean> {
+    return chain(locked, (isUnchanged) => {
+      if (!isUnchanged && this.#retries) throw changedWhileLocking();
+      return isUnchanged;
+    });
+  }
+
+  scan(range: KeyRange, options: ScanOptions): Scanner {
+    return new LockingScanner(this, range, options, this.#options.mode);
+  }
+
+  /** The stores return no keys, so the ranges are locked whole. A request with a limit is left to `scan`. */
+  select(request: DagSelect): DagStream | undefined {
+    if (request.dag.executors.some(({ kind }) => kind === 'limit')) return undefined;
+    const { ts, reader } = this.view;
+    const first = reader.select?.(request);
+    if (first === undefined) return undefined;
+    let stream = first;
+    let isLocked = false;
+    const { mode } = this.#options;
+    const locks = request.ranges
+      .map((range) => ({ range, mode }))
+      .sort((a, b) => (a.range.start < b.range.start ? -1 : 1));
+    const begin = (isUnchanged: boolean): ValueOrPromise<Batch | null> => {
+      isLocked = true;
+      if (!isUnchanged) {
+        stream.close();
+        stream = defined(this.view.reader.select?.(request), 'a request that could be pushed down still can');
+      }
+      return stream.next();
+    };
+    return { next: () => (isLocked ? stream.next() : chain(this.lock(locks, ts), begin)), close: () => stream.close() };
+  }
+}
+
+/** Locks each page, together with the gap before it. The last page also locks the rest of the range. */
+class LockingScanner implements Scanner {
+  readonly #owner: LockingReader;
+  readonly #options: ScanOptions;
+  readonly #mode: ReadLockMode;
+  /** The part that is not locked yet, or undefined at the end. */
+  #rest: KeyRange | undefined;
+  #source: { readonly scanner: Scanner; readonly ts: Ts } | undefined;
+  #hasRows = false;
+
+  constructor(owner: LockingReader, range: KeyRange, options: ScanOptions, mode: ReadLockMode) {
+    this.#owner = owner;
+    this.#rest = range;
+    this.#options = options;
+    this.#mode = mode;
+  }
+
+  next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
+    const scanner = this.#scanner();
+    if (scanner === undefined) return [];
+    const lock = (pairs: readonly KvPair[], isLast: boolean): ValueOrPromise<readonly KvPair[]> =>
+      chain(this.#lock(pairs[0]?.key, pairs.at(-1)?.key, isLast), (isUnchanged) =>
+        isUnchanged ? pairs : this.next(maxPairs),
+      );
+    return chain(scanner.next(maxPairs), (page) => {
+      if (page.length === 0 || page.length >= maxPairs) return lock(page, page.length === 0);
+      // A short page is usually the last one, and knowing that saves a lock request.
+      return chain(scanner.next(maxPairs - page.length), (more) => lock(page.concat(more), more.length === 0));
+    });
+  }
+
+  nextPacked(maxPairs: number): ValueOrPromise<PackedRows | undefined> {
+    return chain(this.#scanner()?.nextPacked?.(maxPairs), (rows) => {
+      if (rows === undefined) return undefined;
+      const { bytes, places, count } = rows;
+      const keyAt = (row: number): Key => readBinary(bytes, places[4 * row]!, places[4 * row + 1]!) as Key;
+      return chain(this.#lock(keyAt(0), keyAt(count - 1), false), (isUnchanged) => {
+        if (!isUnchanged) rows.release?.();
+        return isUnchanged ? rows : undefined;
+      });
+    });
+  }
+
+  #scanner(): Scanner | undefined {
+    if (this.#rest === undefined) return undefined;
+    if (this.#source === undefined) {
+      const { ts, reader } = this.#owner.view;
+      this.#source = { scanner: reader.scan(this.#rest, this.#options), ts };
+    }
+    return this.#source.scanner;
+  }
+
+  /** `first` and `last` are in scan order. Returns false if the page must be read again. */
+  #lock(first: Key | undefined, last: Key | undefined, isLast: boolean): ValueOrPromise<boolean> {
+    const rest = this.#rest;
+    const source = this.#source;
+    if (rest === undefined || source === undefined) return true;
+    const reverse = this.#options.reverse === true;
+    const [low, high] = reverse ? [last, first] : [first, last];
+    let locks: RangeLock[] = [{ range: rest, mode: 'gap' }];
+    let next: KeyRange | undefined;
+    if (low !== undefined && high !== undefined) {
+      const below = { start: rest.start, end: low };
+      const above = { start: nextKey(high), end: rest.end };
+      const [before, after] = reverse ? [above, below] : [below, above];
+      // The gap between two pages gets the mode of the rows, so that the pages merge into one lock.
+      locks = [
+        { range: before, mode: this.#hasRows ? this.#mode : 'gap' },
+        { range: { start: low, end: above.start }, mode: this.#mode },
+      ];
+      if (isLast) locks.push({ range: after, mode: 'gap' });
+      else next = after;
+      if (reverse) locks.reverse();
+    }
+    return chain(this.#owner.lock(locks, source.ts), (isUnchanged) => {
+      if (isUnchanged && this.#rest !== undefined) this.#rest = next;
+      if (isUnchanged) this.#hasRows = true;
+      if (!isUnchanged || next === undefined) this.#closeSource();
+      return isUnchanged;
+    });
+  }
+
+  #closeSource(): void {
+    this.#source?.scanner.close();
+    this.#source = undefined;
+  }
+
+  close(): void {
+    this.#rest = undefined;
+    this.#closeSource();
+  }
+}

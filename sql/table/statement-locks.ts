@@ -1,0 +1,122 @@
+/**
+ * The locks of one attempt of a statement. `README.md` in this folder tells which statement takes which locks.
+ *
+ * A statement reads first and locks afterwards, so what it locks may have changed in between. Under REPEATABLE READ it
+ * then reads that part again at a newer timestamp and continues, which is safe because all that it has read before is
+ * locked. Where that does not hold, it throws a write conflict and the session runs it again.
+ */
+
+import { chain, type Key, nextKey, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { type RangeLock, type Reader, type Transaction, TransactionError } from '../../tikv-lite/index.ts';
+import type { StatementTransaction } from '../statement/statement-context.ts';
+
+/** A statement that need not be retried for its correctness is retried only in this many attempts, so that it ends. */
+const CAREFUL_ATTEMPTS = 3;
+
+/** The committed data at a timestamp, with the transaction's writes on top. */
+export interface ReadView {
+  readonly ts: Ts;
+  readonly reader: Reader;
+}
+
+export interface StatementLocksOptions {
+  readonly transaction: Transaction;
+  readonly forUpdateTs: Ts;
+  readonly control: StatementTransaction;
+  /** The statement reads more than one table, or one table more than once. */
+  readonly readsMore: boolean;
+  /** The statement reads one key and its locks end with it, so a lock on a missing key would protect nothing. */
+  readonly skipsMissingKey?: boolean;
+}
+
+export class StatementLocks {
+  readonly transaction: Transaction;
+  readonly forUpdateTs: Ts;
+  readonly waitTimeoutMs: number;
+  /** The isolation level is REPEATABLE READ or SERIALIZABLE, so ranges and missing keys are locked. */
+  readonly locksGaps: boolean;
+  /** Rows that the statement only reads get shared locks. */
+  readonly locksReads: boolean;
+  /**
+   * The statement reads more than the row that it locks by its key. If that row is newer than `forUpdateTs`, the rest
+   * would be from before it, so the statement has to run again.
+   */
+  readonly readsMore: boolean;
+  /** The view at `forUpdateTs`. */
+  readonly first: ReadView;
+  /** The newest view that a lock has called for. */
+  latest: ReadView;
+  readonly #control: StatementTransaction;
+
+  constructor({ transaction, forUpdateTs, control, readsMore, skipsMissingKey = false }: StatementLocksOptions) {
+    this.transaction = transaction;
+    this.forUpdateTs = forUpdateTs;
+    this.waitTimeoutMs = control.lockWaitTimeoutMs;
+    this.locksGaps = control.locksGaps && !skipsMissingKey;
+    this.locksReads = control.locksReads === true;
+    this.readsMore = readsMore;
+    this.first = { ts: forUpdateTs, reader: transaction.currentReader(forUpdateTs) };
+    this.latest = this.first;
+    this.#control = control;
+  }
+
+  /** The statement's ranges are protected, by locks or by a check at the commit. */
+  get protectsRanges(): boolean {
+    return this.#control.freshTs !== undefined && this.transaction.ranges !== undefined;
+  }
+
+  /** False on stores without range locks. Rows that need a shared lock are then locked exclusively. */
+  get hasSharedLocks(): boolean {
+    return this.protectsRanges && this.transaction.ranges?.areLocked === true;
+  }
+
+  /** The statement may still be retried where that only makes its result more consistent. */
+  get isCareful(): boolean {
+    return (this.#control.attempt ?? 1) <= CAREFUL_ATTEMPTS;
+  }
+
+  /** Makes `latest` at least as new as `ts`. */
+  advance(ts: Ts): void {
+    if (ts > this.latest.ts) this.latest = { ts, reader: this.transaction.currentReader(ts) };
+  }
+
+  advanceToNow(): ValueOrPromise<void> {
+    return chain(this.#control.freshTs?.() ?? this.forUpdateTs, (ts) => this.advance(ts));
+  }
+
+  /**
+   * Locks ranges, in key order, that were read at `readTs`. Returns whether they are unchanged. If not, they are locked
+   * all the same, and must be read again from `latest`.
+   */
+  lockRanges(
+    locks: readonly RangeLock[],
+    readTs: Ts,
+    waitTimeoutMs: number,
+    isInstant = false,
+  ): ValueOrPromise<boolean> {
+    const ranges = this.protectsRanges ? this.transaction.ranges : undefined;
+    return chain(ranges?.lock(locks, { readTs, waitTimeoutMs, isInstant }), (changedTs) => {
+      if (changedTs !== undefined) this.advance(changedTs);
+      return changedTs === undefined;
+    });
+  }
+
+  /** Takes shared locks on rows that were read at `forUpdateTs`. Throws a write conflict if one has changed since. */
+  shareKeys(keys: readonly Key[], waitTimeoutMs: number): ValueOrPromise<void> {
+    const locks = keyLocks(keys, () => 'shared');
+    return chain(this.lockRanges(locks, this.forUpdateTs, waitTimeoutMs), (isUnchanged) => {
+      if (!isUnchanged) throw changedWhileLocking();
+    });
+  }
+}
+
+/** Returns range locks on single keys, in key order. */
+export function keyLocks(keys: readonly Key[], modeOf: (key: Key) => RangeLock['mode']): RangeLock[] {
+  const sorted = keys.length === 1 ? keys : [...new Set(keys)].sort();
+  return sorted.map((start) => ({ range: { start, end: nextKey(start) }, mode: modeOf(start) }));
+}
+
+/** The error that makes the session run the statement again. The locks are kept, so the retry finds them unchanged. */
+export function changedWhileLocking(): TransactionError {
+  return new TransactionError('write-conflict', 'rows changed between the read and the lock');
+}
