@@ -23,7 +23,7 @@ import { isExpired, type LockInfo, NEVER_EXPIRES } from '../mvcc/lock.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { BackOff } from './back-off.ts';
 import { isRetryable, keyFailure, mayTryAgain, regionFailure } from './failures.ts';
-import { groupByRegion } from './region-groups.ts';
+import { groupByRegion, inParallel } from './region-groups.ts';
 import type { RegionRouter } from './region-router.ts';
 
 export type Resolution =
@@ -36,6 +36,13 @@ export type Resolution =
 
 /** The number of transaction outcomes that are cached. */
 const MAX_REMEMBERED = 2048;
+const MAX_PREPARED = 4096;
+/**
+ * Each push is a Raft write. A read that has met this many prepared transactions is probably a scan that will meet the
+ * others too, so they are all pushed concurrently.
+ */
+const PUSHED_SINGLY = 3;
+const PUSHED_AT_ONCE = 128;
 /** For transactions of at least this size the following locks are cleared too, because a scan would meet them next. */
 export const LITE_TXN_KEYS = 16;
 export const CLEARED_TOGETHER = 256;
@@ -50,7 +57,10 @@ export class LockResolver {
   readonly #timers: Timers;
   readonly #random: Random | undefined;
   readonly #decided = new LruCache<Ts, Decision>(MAX_REMEMBERED);
-  readonly #prepared = new LruCache<Ts, true>(MAX_REMEMBERED);
+  /** The primary locks of the prepared transactions that were met, as they were last seen. */
+  readonly #prepared = new LruCache<Ts, LockInfo>(MAX_PREPARED);
+  /** For recent read timestamps, the number of prepared transactions that had to be pushed above them. */
+  readonly #pushes = new LruCache<Ts, number>(MAX_REMEMBERED);
 
   constructor(parts: {
     readonly router: RegionRouter;
@@ -76,7 +86,7 @@ export class LockResolver {
 
   /** Returns whether a recent call of `resolve` found that the transaction is prepared, so that it may last for days. */
   isPrepared(startTs: Ts): boolean {
-    return this.#prepared.get(startTs) === true;
+    return this.#prepared.get(startTs) !== undefined;
   }
 
   async #resolve(lock: LockInfo, callerTs: Ts): Promise<Resolution> {
@@ -85,7 +95,25 @@ export class LockResolver {
       await this.#clear(lock, known.commitTs);
       return 'resolved';
     }
+    const isRead = callerTs !== NO_TS && callerTs !== MAX_TS;
+    if (isRead && this.isPrepared(lock.startTs) && (await this.#isAbove(lock.startTs, callerTs))) return 'bypass';
     return this.#ask(lock, callerTs, false);
+  }
+
+  /** Returns whether a prepared transaction is known to commit above `readTs`, if it commits at all. */
+  async #isAbove(startTs: Ts, readTs: Ts): Promise<boolean> {
+    const isKnown = (): boolean => (this.#prepared.get(startTs)?.minCommitTs ?? NO_TS) > readTs;
+    if (isKnown()) return true;
+    const pushes = (this.#pushes.get(readTs) ?? 0) + 1;
+    this.#pushes.set(readTs, pushes);
+    if (pushes !== PUSHED_SINGLY + 1) return false;
+    const behind = [...this.#prepared.entries.values()].filter(({ minCommitTs }) => minCommitTs <= readTs);
+    // A failure is left to the read that meets that transaction.
+    await inParallel(behind, PUSHED_AT_ONCE, async (primary) => {
+      const resolution = await this.#ask(primary, readTs, false).catch(() => undefined);
+      if (resolution !== 'bypass') this.#prepared.delete(primary.startTs);
+    });
+    return isKnown();
   }
 
   async #ask(lock: LockInfo, callerTs: Ts, forceSyncCommit: boolean): Promise<Resolution> {
@@ -124,7 +152,7 @@ export class LockResolver {
         await this.#dropPessimistic(lock);
         return 'resolved';
       case 'alive': {
-        if (status.lock.ttlMs >= NEVER_EXPIRES) this.#prepared.set(lock.startTs, true);
+        if (status.lock.ttlMs >= NEVER_EXPIRES) this.#prepared.set(lock.startTs, status.lock);
         if (status.lock.secondaries !== undefined) {
           if (!isExpired(status.lock, currentTs)) return 'wait';
           return this.#decideAsyncCommit(lock, status.lock, callerTs);
@@ -217,6 +245,7 @@ export class LockResolver {
   }
 
   #remember(startTs: Ts, commitTs: Ts): void {
+    this.#prepared.delete(startTs);
     this.#decided.set(startTs, { commitTs });
   }
 }

@@ -89,19 +89,17 @@ export async function settleLocksIn(
   isWanted?: IsWanted,
 ): Promise<readonly PushedTransaction[]> {
   const push = { above: await oracle.getTs(), transactions: [] };
-  // Prepared transactions can pile up, and pushing only one in each call would delay a change feed for each of them.
-  const lasting = resolver.isPrepared(upTo) ? earlierTs(push.above, LASTING_MS) : upTo;
+  const lasting = earlierTs(push.above, LASTING_MS);
   for (let start: Key | undefined = range.start; start !== undefined; ) {
     const region = await router.locate(start);
     const part = clip({ start, end: range.end }, region.range);
     try {
       // The locks of the transaction at `upTo` may come after those of a large transaction.
-      const isDone = await settleLocks(region, resolver, lasting > upTo ? lasting : upTo, {
-        within: part,
-        push,
-        isWanted,
-      });
+      const isDone = await settleLocks(region, resolver, upTo, { within: part, push, isWanted });
       if (!isDone) await settleLocks(region, resolver, upTo, { within: part, push, only: upTo, isWanted });
+      // Prepared transactions can pile up, and pushing one in each call would delay a change feed for each of them.
+      if (resolver.isPrepared(upTo) && lasting > upTo)
+        await settleLocks(region, resolver, lasting, { within: part, push });
     } catch (error) {
       if (!isRetryable(error)) throw error;
       router.failed(region, error);

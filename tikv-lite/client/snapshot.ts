@@ -38,8 +38,11 @@ import {
   type Snapshot,
 } from './storage.ts';
 
-/** The number of transactions whose locks one snapshot may bypass. It waits for any further ones. */
-const MAX_BYPASSED = 1024;
+/**
+ * The number of transactions whose locks one snapshot may bypass. It waits for any further ones, so this must exceed the
+ * number of prepared transactions.
+ */
+const MAX_BYPASSED = 8192;
 /** The number of concurrent batch gets per reader. */
 const PARALLEL_BATCHES = 8;
 
@@ -307,7 +310,7 @@ export class SnapshotReader implements Snapshot {
     attempt: (region: RegionService) => ValueOrPromise<T | LockedRead>,
     first: FirstTry<T | LockedRead> | undefined,
   ): Promise<T> {
-    const settleLock = (lock: LockedRead, backOff: BackOff): Promise<void> => this.#settleLock(lock, backOff);
+    const settleLock = (lock: LockedRead, backOff: BackOff): Promise<boolean> => this.#settleLock(lock, backOff);
     return settle(this.#context, { locate, attempt, settleLock, checkInterrupted: this.#checkInterrupted }, first);
   }
 
@@ -320,13 +323,16 @@ export class SnapshotReader implements Snapshot {
     return this.#context.waits.until(work, this.#checkInterrupted);
   }
 
-  async #settleLock(locked: LockedRead, backOff: BackOff): Promise<void> {
+  /** Returns true if the read bypasses one more transaction from now on. */
+  async #settleLock(locked: LockedRead, backOff: BackOff): Promise<boolean> {
     const { lock } = locked;
     const resolution = await this.#context.resolver.resolve(lock, this.#at.ts);
     if (resolution === 'bypass' && (this.#bypass?.size ?? 0) < MAX_BYPASSED) {
       this.#bypass ??= new Set();
-      this.#bypass.add(lock.startTs);
-    } else if (resolution !== 'resolved') await backOff.wait('lock', 'a lock');
+      return this.#bypass.size < this.#bypass.add(lock.startTs).size;
+    }
+    if (resolution !== 'resolved') await backOff.wait('lock', 'a lock');
+    return false;
   }
 }
 
@@ -344,7 +350,8 @@ interface FirstTry<T> {
 interface PatientRead<T> {
   readonly locate: () => ValueOrPromise<RegionService>;
   readonly attempt: (region: RegionService) => ValueOrPromise<T | LockedRead>;
-  readonly settleLock: (locked: LockedRead, backOff: BackOff) => Promise<void>;
+  /** Returns true if the read has made progress that cannot be lost, so that the retry needs no backoff. */
+  readonly settleLock: (locked: LockedRead, backOff: BackOff) => Promise<boolean>;
   readonly checkInterrupted: (() => void) | undefined;
 }
 
@@ -366,8 +373,7 @@ async function settle<T>(
       if (made !== undefined && 'error' in made) throw made.error;
       const value = await until(made === undefined ? attempt(region) : made.value!);
       if (!(value instanceof LockedRead)) return value;
-      await until(settleLock(value, backOff));
-      await until(backOff.afterSettledLocks());
+      if (!(await until(settleLock(value, backOff)))) await until(backOff.afterSettledLocks());
     } catch (error) {
       if (!isRetryable(error)) throw regionFailure(error);
       context.router.failed(region, error);
@@ -389,10 +395,12 @@ export function getLatestSlowly(
     locate: () => context.router.locate(key),
     attempt: (region) => (snapshot === undefined ? region.getLatest(key) : snapshot.get(key)),
     settleLock: async (locked, backOff) => {
-      if ((await context.resolver.resolve(locked.lock, MAX_TS)) === 'resolved') return;
+      if ((await context.resolver.resolve(locked.lock, MAX_TS)) === 'resolved') return false;
       // A prepared transaction may keep its lock for days, and only a read with a timestamp can bypass it.
-      if (!context.resolver.isPrepared(locked.lock.startTs)) return backOff.wait('lock', 'a lock');
-      snapshot = new SnapshotReader(context, await context.oracle.getTs(), checkInterrupted);
+      if (context.resolver.isPrepared(locked.lock.startTs))
+        snapshot = new SnapshotReader(context, await context.oracle.getTs(), checkInterrupted);
+      else await backOff.wait('lock', 'a lock');
+      return false;
     },
     checkInterrupted,
   };

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { defined, NO_TS, type StoreId } from '../../../base/index.ts';
+import { defined, NO_TS, type StoreId, type Ts } from '../../../base/index.ts';
 import { KEEPS_PREPARED_LOCKS, StoreFeatures, withFeatureLevel } from '../../../tikv-lite/client/store-features.ts';
 import type { PreparedLocks, Transaction } from '../../../tikv-lite/index.ts';
 import { aStore } from '../../pd/support/fixtures.ts';
@@ -90,6 +90,47 @@ test('a rollback removes all locks of a large transaction, and rules out a commi
   assert.equal(storage.state.locks, 0);
   assert.equal(await world.settle(storage.prepared.commit(locks)), NO_TS);
   assert.equal(await read(cluster, 'k4999'), undefined);
+});
+
+test('a scan passes many prepared transactions, and pushes the known ones concurrently', async () => {
+  const count = 1100;
+  const cluster = await openCluster();
+  const { world, storage } = cluster;
+  for (let i = 0; i < count; i++) {
+    const transaction = await cluster.begin('optimistic');
+    transaction.put(key(`k${i}`), bytes('new'));
+    await world.settle(prepare(transaction));
+  }
+  const scan = async () =>
+    storage
+      .snapshot(await storage.currentTs())
+      .scan({ start: key('k') }, {})
+      .next(1);
+  assert.deepEqual(await world.settle(scan()), []);
+
+  const region = defined(cluster.regions[0], 'a region');
+  const propose = region.propose.bind(region);
+  let [running, most] = [0, 0];
+  region.propose = async (...args) => {
+    most = Math.max(most, ++running);
+    await propose(...args);
+    running--;
+  };
+  assert.deepEqual(await world.settle(scan()), []);
+  assert.ok(most > 10, `${most} at once`);
+});
+
+test('a change feed that one prepared transaction holds up pushes the later ones too', async () => {
+  const cluster = await openCluster();
+  const started: Ts[] = [];
+  for (const name of ['a', 'b', 'c']) {
+    const transaction = await cluster.begin('optimistic');
+    for (let i = 0; i < 20; i++) transaction.put(key(`${name}${i}`), bytes('new'));
+    started.push((await cluster.world.settle(prepare(transaction))).startTs);
+  }
+  await cluster.world.run(1000);
+  const pushed = await cluster.world.settle(cluster.storage.settleLocks({ start: key('') }, started[0] ?? NO_TS));
+  assert.deepEqual([...new Set(pushed.map(({ startTs }) => startTs))], started);
 });
 
 test('a feature is on once every store that is not removed announces it', async () => {
