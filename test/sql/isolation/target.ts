@@ -1,5 +1,8 @@
 /** The servers that scenarios and random interleavings run on, and how to ask them which connections wait for a lock. */
 
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import mysql, { type Connection } from 'mysql2/promise';
 import { startMySql } from '../../support/mysql-server.ts';
 import { PlaygroundProcess } from '../../support/playground-process.ts';
@@ -53,10 +56,14 @@ export class Target {
       const server = await startStoreServer();
       return Target.at([`mysql://root@127.0.0.1:${server.port}`], server.close);
     }
-    const playground = await PlaygroundProcess.start(['--sql', '2']);
+    const directory = await mkdtemp(join(tmpdir(), 'shoal-isolation-'));
+    const playground = await PlaygroundProcess.start(['--data-dir', directory, '--sql', '2']);
     const gateways = playground.parts.filter(({ role }) => role === 'sql');
     const urls = gateways.map(({ host, port }) => `mysql://root@${host}:${port}`);
-    return Target.at(urls, () => playground.end('SIGTERM'));
+    return Target.at(urls, async () => {
+      await playground.end('SIGTERM');
+      await rm(directory, { recursive: true, force: true });
+    });
   }
 
   /** Consecutive numbers connect to different gateways. */
