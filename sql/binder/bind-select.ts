@@ -26,7 +26,7 @@ import {
   usedBy,
 } from './block-expressions.ts';
 import { needingPlace } from './evaluation-order.ts';
-import { outputUids, readsInBranch } from './evaluation-steps.ts';
+import { outputUids, readsInBranch, withOperands } from './evaluation-steps.ts';
 import { finishSelect } from './finish-select.ts';
 import { groupBlock } from './grouping.ts';
 import { obeyHints } from './optimizer-hints.ts';
@@ -354,7 +354,8 @@ function addHaving(context: BindContext, child: LogicalPlan, { applies, having }
   const [used, others] = splitApplies(applies, usedBy(having, []));
   const plan = select(applyPending(child, used), having);
   const placed = outputUids(needingPlace(context, used, having).keys());
-  if (!having.some((condition) => readsInBranch(condition, placed))) return { plan, applies: others };
+  if (!withOperands(having, used).some((condition) => readsInBranch(condition, placed)))
+    return { plan, applies: others };
   // A row can pass without a result for an aliased subquery, so the select list runs that again.
   return { plan: keep(plan, child.columns), applies };
 }

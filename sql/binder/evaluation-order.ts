@@ -13,7 +13,7 @@ import { applyPending, type PendingApply, select } from '../plan/plan-builders.t
 import { expressionsOf, mapChildren, mapOwnExpressions } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 import { columnsOfApply } from './block-expressions.ts';
-import { EvaluationSteps, outputUids, readsInBranch } from './evaluation-steps.ts';
+import { EvaluationSteps, outputUids, readsInBranch, withOperands } from './evaluation-steps.ts';
 import { type Effects, effectsOf, isQuiet } from './subquery-effects.ts';
 
 export function fixEvaluationOrder(root: LogicalPlan, context: BindContext): LogicalPlan {
@@ -87,10 +87,11 @@ export function needingPlace(
 ): Map<PendingApply, Effects> {
   const placed = new Map<PendingApply, Effects>();
   const results = new Set<number>();
+  const all = withOperands(expressions, applies);
   for (const pending of applies) {
     const effects = effectsOf(context, pending);
     const readsPlaced = results.size > 0 && [...columnsOfApply(pending)].some((uid) => results.has(uid));
-    if (effects === 'none' && !readsPlaced && !hasOperandInBranch(pending, expressions)) continue;
+    if (effects === 'none' && !readsPlaced && !hasOperandInBranch(pending, all)) continue;
     placed.set(pending, effects);
     for (const { uid } of pending.output) results.add(uid);
   }

@@ -16,7 +16,7 @@ import { type CallExpression, coercibilityOf, type Expression, fieldTypes } from
 import { columnOf, isVolatile, rewrite, substituteColumns, touches, uidsOf } from '../plan/expressions.ts';
 import type { LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import { apply, type PendingApply, valueStep } from '../plan/plan-builders.ts';
-import { freeUids, mapExpressions, mapMode } from '../plan/plan-walk.ts';
+import { expressionsOf, freeUids, mapExpressions, mapMode } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 import { type Effects, isQuiet, isSequential } from './subquery-effects.ts';
 
@@ -39,6 +39,15 @@ export function readsInBranch(expression: Expression, uids: ReadonlySet<number>)
   if (expression.kind !== 'call') return false;
   const skips = CONDITIONAL.has(expression.name);
   return expression.args.some((arg, i) => (skips && i > 0 ? touches(arg, uids) : readsInBranch(arg, uids)));
+}
+
+/** Returns the expressions, and the arguments and comparisons of their subqueries, which can have branches too. */
+export function withOperands(expressions: readonly Expression[], applies: readonly PendingApply[]): Expression[] {
+  const operands = applies.flatMap(({ mode, plan }) => [
+    ...(mode.kind === 'quantified' ? [mode.comparison] : []),
+    ...(plan.kind === 'stored-call' || plan.kind === 'values' ? expressionsOf(plan) : []),
+  ]);
+  return [...expressions, ...operands];
 }
 
 export function outputUids(applies: Iterable<PendingApply>): Set<number> {

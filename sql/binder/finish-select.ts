@@ -28,7 +28,7 @@ import {
   usedBy,
 } from './block-expressions.ts';
 import { needingPlace } from './evaluation-order.ts';
-import { outputUids, readsInBranch } from './evaluation-steps.ts';
+import { outputUids, readsInBranch, withOperands } from './evaluation-steps.ts';
 import { qualifiedName } from './grouping.ts';
 import type { FromScope } from './scope.ts';
 import { isSequential } from './subquery-effects.ts';
@@ -116,7 +116,7 @@ function evaluatedLast(
   const placed = needingPlace(end.context, rows.applies, [...values, ...keys]);
   const ofKeys = outputUids(forKeys.filter((pending) => placed.has(pending)));
   const isShared = [...usedBy(values, others)].some((uid) => ofKeys.has(uid));
-  if (isShared && keys.some((key) => readsInBranch(key, ofKeys))) return undefined;
+  if (isShared && withOperands(keys, forKeys).some((key) => readsInBranch(key, ofKeys))) return undefined;
   const hasEffects = others.some((pending) => isSequential(placed.get(pending) ?? 'none'));
   const maySkipErrors = end.limit !== undefined && others.some((pending) => placed.has(pending));
   if (!isVolatileList && !hasEffects && !maySkipErrors) return undefined;

@@ -35,7 +35,13 @@ export function outerJoin(
     return apply(applyPending(outer, early), matches, { kind: 'join', outer: true, conditions: [] }, matches.columns);
   }
   const left = computeOperands(context, applyPending(outer, ofOuter), conditions, results, innerUids);
-  const right = computeOperands(context, applyPending(inner, others), left.conditions, results, outerUids);
+  const right = computeOperands(
+    context,
+    applyPending(inner, others),
+    left.conditions,
+    results,
+    uidsOf(left.plan.columns),
+  );
   return join('left', left.plan, right.plan, right.conditions);
 }
 
