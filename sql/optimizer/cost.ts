@@ -76,6 +76,7 @@ export function probeCost({ type, right, conditions }: Join, asking: number): nu
   const tables = [...nodesOf(right)].filter(({ kind }) => kind === 'data-source').length;
   if (tables > MAX_PROBED_TABLES || whole < PLANNING_COST * 2 ** tables) return undefined;
   if (hasSideEffects(right) || readsAnyColumns(right)) return undefined;
-  const cost = RUN_COST * tables + readCost(pushDownPredicates(select(right, conditions)));
+  // Each probe starts a scan for each table, and a join between each two.
+  const cost = RUN_COST * Math.max(1, 2 * tables - 1) + readCost(pushDownPredicates(select(right, conditions)));
   return cost <= whole * MAX_PROBED_SHARE ? cost : undefined;
 }

@@ -6,13 +6,13 @@
  */
 
 import type { Expression } from '../../engine/index.ts';
-import { columnOf, coveredBy, uidsOf } from '../plan/expressions.ts';
+import { columnOf, coveredBy, isVolatile, uidsOf } from '../plan/expressions.ts';
 import { dependentColumns, determinedKeys } from '../plan/functional-dependency.ts';
 import type { Aggregation, Apply, DataSource, Join, LogicalPlan, Projection, SortItem } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
-import { bothWays } from '../plan/plan-builders.ts';
-import { isPipeline } from '../plan/plan-walk.ts';
-import type { AccessPath } from './access-path.ts';
+import { bothWays, keep, limit, sort } from '../plan/plan-builders.ts';
+import { hasSideEffects, isPipeline, mapChildren } from '../plan/plan-walk.ts';
+import { type AccessPath, readsAnyColumns } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { lookupCost, readCost, rowByRowCost } from './cost.ts';
 import { JOINED_ROW, RUN_COST, sortCost } from './cost-units.ts';
@@ -44,6 +44,8 @@ interface Request {
 
 /** A full scan finds its first rows late if the matching rows are clustered, whereas a range has a known size. */
 const FULL_SCAN_RISK = 4;
+/** The assumed chance that too few rows match, so that row-by-row joins run for the whole table. */
+const WORST_CASE_CHANCE = 0.01;
 /** A scan that is expected to deliver more rows than this starts with batches of the usual size. */
 const MAX_EXPECTED_ROWS = 512;
 
@@ -71,7 +73,25 @@ export function chooseOrdered(
     return ordered;
   const risk = order.length === 0 || (hasRange && !isNarrowed(path)) ? FULL_SCAN_RISK : 1;
   const sorting = order.length === 0 ? 0 : sortCost(rows, wanted);
-  return cost * Math.min(1, risk * (share ?? 1)) <= readCost(plan) + sorting ? ordered : undefined;
+  const worstCase = isDirect ? 0 : (cost - path.cost) * WORST_CASE_CHANCE;
+  return Math.min(cost, cost * risk * (share ?? 1) + worstCase) <= readCost(plan) + sorting ? ordered : undefined;
+}
+
+/**
+ * Returns the plan with each branch of a UNION ALL reduced to its own first `count` rows in the order, so that each
+ * can use an index. The plan is returned unchanged if it is no such union.
+ */
+export function withLimitedBranches(plan: LogicalPlan, order: readonly SortItem[], count: Expression): LogicalPlan {
+  if (plan.kind === 'projection') {
+    const below = plan.expressions.some(isVolatile) ? undefined : orderBelow(plan, order);
+    return below === undefined ? plan : mapChildren(plan, (child) => withLimitedBranches(child, below, count));
+  }
+  if (plan.kind !== 'set-operation' || plan.operator !== 'union' || !plan.all) return plan;
+  if (hasSideEffects(plan) || readsAnyColumns(plan)) return plan;
+  return mapChildren(plan, (branch) => {
+    const below = orderBelow({ columns: plan.columns, expressions: branch.columns.map(columnOf) }, order);
+    return below === undefined ? branch : keep(limit(sort(branch, below), count, undefined), branch.columns);
+  });
 }
 
 function inOrder(plan: LogicalPlan, request: Request): OrderedPlan | undefined {
@@ -132,7 +152,7 @@ function orderedScan(source: DataSource, { order, share, isDirect }: Request): O
 }
 
 /** Returns the order in terms of the projection's input, or undefined if it has a computed column. */
-function orderBelow({ columns, expressions }: Projection, order: readonly SortItem[]): SortItem[] | undefined {
+function orderBelow({ columns, expressions }: Pick<Projection, 'columns' | 'expressions'>, order: readonly SortItem[]): SortItem[] | undefined {
   const items: SortItem[] = [];
   for (const { expression: key, descending } of order) {
     const expression = expressions[columns.findIndex(({ uid }) => key.kind === 'column' && uid === key.index)];

@@ -30,6 +30,7 @@ import { searchPath } from './text-search-path.ts';
 const MAX_PREFERRED_KEYS = 4096;
 /** Up to this size, a statement that locks rows prefers every index range to a full scan. */
 const SMALL_TABLE_ROWS = 1000;
+const TINY_TABLE_ROWS = 100;
 
 const knownPaths = new WeakMap<DataSource, readonly AccessPath[]>();
 
@@ -95,7 +96,9 @@ function cheapest(paths: readonly AccessPath[]): AccessPath | undefined {
 /** Returns the paths that may be chosen for reading all rows that match. */
 function preferredPaths(source: DataSource): readonly AccessPath[] {
   const paths = withKeyLists(accessPaths(source));
-  if (source.lock === undefined) return paths;
+  // The row count of a table that was never analyzed may lag far behind, and an index merge costs little on a tiny one.
+  const isTiny = !source.figures.isCollected && source.figures.rows <= TINY_TABLE_ROWS;
+  if (source.lock === undefined) return isTiny && paths.some(findsRecords) ? preferring(paths, isNarrowed) : paths;
   const avoidsScan = source.figures.rows <= SMALL_TABLE_ROWS || paths.some(({ ranges }) => ranges.points.length > 0);
   return avoidsScan ? preferring(paths, isNarrowed) : paths;
 }

@@ -14,7 +14,7 @@ import { select } from '../plan/plan-builders.ts';
 import { firstSource, isPipeline } from '../plan/plan-walk.ts';
 import { estimateRows } from './cardinality.ts';
 import { extremeRowsOf } from './min-max.ts';
-import { chooseOrdered } from './ordered-plan.ts';
+import { chooseOrdered, withLimitedBranches } from './ordered-plan.ts';
 import { choosePath, groupedPath } from './path-choice.ts';
 import { buildApply } from './physical-apply.ts';
 import type { BuildContext } from './physical-inner.ts';
@@ -178,7 +178,8 @@ function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
   const limit = { estimatedRows: Math.round(estimateRows(plan)), count, offset, found: plan.found };
   const [rows, order] = plan.child.kind === 'sort' ? [plan.child.child, plan.child.items] : [plan.child, []];
   const ordered = order.length > 0 || !isPipeline(rows) ? chooseOrdered(rows, order, wantedRows(plan)) : undefined;
-  const child = ordered?.build(context, buildPhysical) ?? buildPhysical(rows, context);
+  const takesFirst = order.length > 0 && plan.offset === undefined && plan.found !== 'all';
+  const child = ordered?.build(context, buildPhysical) ?? buildPhysical(takesFirst ? withLimitedBranches(rows, order, plan.count) : rows, context);
   if (ordered !== undefined || order.length === 0) return { kind: 'limit', columns: child.columns, child, ...limit };
   const items = new Resolver(child.columns, context.outer).order(order);
   return { kind: 'top-n', columns: child.columns, child, items, ...limit };

@@ -4,12 +4,13 @@
  * side.
  */
 
+import { isPipeline } from '../plan/plan-walk.ts';
 import type { Join } from '../plan/logical-plan.ts';
 import type { PhysicalHashJoin, PhysicalPlan } from '../plan/physical-plan.ts';
 import { bothWays } from '../plan/plan-builders.ts';
 import { estimateRows } from './cardinality.ts';
 import { probeCost, readCost } from './cost.ts';
-import { APPLIED_ROW, COMPARED_PAIR, HASHED_ROW } from './cost-units.ts';
+import { APPLIED_ROW, COMPARED_PAIR, HASHED_ROW, RUN_COST } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
 import { buildNestedLoopJoin, mergedLookupCost } from './nested-loop-join.ts';
 import { type BuildStep, buildIndexJoin, buildLockedLookup, findLookup, outputColumns } from './physical-index-join.ts';
@@ -24,6 +25,9 @@ interface Candidate {
   readonly cost: number;
   build(): PhysicalPlan;
 }
+
+/** The cost of finding the first match of one row, with a margin for left rows that repeat a key. */
+const FIRST_MATCH = 4 * RUN_COST;
 
 export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan {
   const locked = buildLockedLookup(plan, context, build);
@@ -46,6 +50,9 @@ export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): 
     const probe = lookup === undefined ? probeCost(join, estimateRows(join.left)) : undefined;
     if (probe !== undefined) candidates.push(applied(estimateRows(join.left) * probe));
     if (lookup === undefined) continue;
+    // A semi or anti join needs only the first match, whereas a batched lookup reads them all.
+    const needsOne = join.type !== 'inner' && join.type !== 'left' && isPipeline(join.right);
+    if (needsOne && lookup.path.residual.length === 0) candidates.push(applied(estimateRows(join.left) * FIRST_MATCH));
     // Without an equality, a batched lookup would compare each left row with every row that the batch found.
     if (equiKeys(join).left.length === 0) candidates.push(applied(lookup.cost + estimateRows(join.left) * APPLIED_ROW));
     else

@@ -5,7 +5,7 @@
 
 import type { Expression, TableInfo } from '../../engine/index.ts';
 import { isExecutionConstant, touches } from './expressions.ts';
-import { type CteReference, childrenOf, type DataSource, type LogicalPlan } from './logical-plan.ts';
+import { type CteReference, childrenOf, type DataSource, type Join, type LogicalPlan } from './logical-plan.ts';
 
 /** An upper bound on the number of uids in a statement. */
 const MAX_UIDS = 2 ** 24;
@@ -56,6 +56,7 @@ function collectKeys(plan: LogicalPlan, into: Dependency[]): void {
     // A column that equals a constant may also be NULL above an outer join.
     into.push(...equalities.filter(({ determinants }) => determinants.length > 0));
   }
+  if (plan.kind === 'join' && plan.type === 'left') into.push(...ofUniqueMatch(plan));
   if (plan.kind === 'projection') {
     plan.expressions.forEach((expression, i) => {
       const output = plan.columns[i];
@@ -66,6 +67,17 @@ function collectKeys(plan: LogicalPlan, into: Dependency[]): void {
   }
   if (plan.kind === 'set-operation' || plan.kind === 'cte-reference' || plan.kind === 'recursive-cte') return;
   for (const child of childrenOf(plan)) collectKeys(child, into);
+}
+
+/** If an outer join finds at most one row by equalities of columns, those columns determine the row or its absence. */
+function ofUniqueMatch({ right, conditions }: Join): readonly Dependency[] {
+  const isPlain = (condition: Expression): boolean =>
+    condition.kind === 'call' && condition.name === '=' && condition.args.every(({ kind }) => kind === 'column');
+  if (!conditions.every(isPlain) || !hasOneRowPerKey(right, conditions)) return [];
+  const determined = right.columns.map(({ uid }) => uid);
+  const used: number[] = [];
+  for (const condition of conditions) collectUids(condition, used);
+  return [{ determinants: used.filter((uid) => !determined.includes(uid)), determined }];
 }
 
 function closure(dependencies: readonly Dependency[], groupBy: readonly Expression[]): Set<number> {
