@@ -152,7 +152,10 @@ function orderedScan(source: DataSource, { order, share, isDirect }: Request): O
 }
 
 /** Returns the order in terms of the projection's input, or undefined if it has a computed column. */
-function orderBelow({ columns, expressions }: Pick<Projection, 'columns' | 'expressions'>, order: readonly SortItem[]): SortItem[] | undefined {
+function orderBelow(
+  { columns, expressions }: Pick<Projection, 'columns' | 'expressions'>,
+  order: readonly SortItem[],
+): SortItem[] | undefined {
   const items: SortItem[] = [];
   for (const { expression: key, descending } of order) {
     const expression = expressions[columns.findIndex(({ uid }) => key.kind === 'column' && uid === key.index)];

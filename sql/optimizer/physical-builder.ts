@@ -179,7 +179,9 @@ function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
   const [rows, order] = plan.child.kind === 'sort' ? [plan.child.child, plan.child.items] : [plan.child, []];
   const ordered = order.length > 0 || !isPipeline(rows) ? chooseOrdered(rows, order, wantedRows(plan)) : undefined;
   const takesFirst = order.length > 0 && plan.offset === undefined && plan.found !== 'all';
-  const child = ordered?.build(context, buildPhysical) ?? buildPhysical(takesFirst ? withLimitedBranches(rows, order, plan.count) : rows, context);
+  const child =
+    ordered?.build(context, buildPhysical) ??
+    buildPhysical(takesFirst ? withLimitedBranches(rows, order, plan.count) : rows, context);
   if (ordered !== undefined || order.length === 0) return { kind: 'limit', columns: child.columns, child, ...limit };
   const items = new Resolver(child.columns, context.outer).order(order);
   return { kind: 'top-n', columns: child.columns, child, items, ...limit };

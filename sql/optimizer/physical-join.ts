@@ -4,10 +4,10 @@
  * side.
  */
 
-import { isPipeline } from '../plan/plan-walk.ts';
 import type { Join } from '../plan/logical-plan.ts';
 import type { PhysicalHashJoin, PhysicalPlan } from '../plan/physical-plan.ts';
 import { bothWays } from '../plan/plan-builders.ts';
+import { isPipeline } from '../plan/plan-walk.ts';
 import { estimateRows } from './cardinality.ts';
 import { probeCost, readCost } from './cost.ts';
 import { APPLIED_ROW, COMPARED_PAIR, HASHED_ROW, RUN_COST } from './cost-units.ts';

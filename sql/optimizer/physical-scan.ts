@@ -50,7 +50,7 @@ export function buildPath(
     covering: path.covering,
     reverse: order.length > 0 && providesOrder(plan, path, order) === 'reverse',
     conditions: rows.all(path.residual),
-    ...(expectedRows === undefined || lock !== undefined ? {} : { expectedRows }),
+    ...(expectedRows === undefined ? {} : { expectedRows }),
     ...(across && { partitionOrder: across === 'sequence' ? across : rows.order(leadingColumns(order, columns)) }),
     ...(givenBy === undefined ? {} : { givenBy }),
     ...(path.search?.readsAllIf && { readsAllIf: values.expression(path.search.readsAllIf) }),

@@ -44,7 +44,7 @@ test('a cached plan is replaced when its LIMIT grows', async () => {
 
 test('a locking join reads its driving table in order', async () => {
   const next = 'SELECT s.id FROM sale s JOIN buyer b ON b.id = s.buyer WHERE s.shop = 1 ORDER BY s.at, s.id LIMIT 1';
-  await checker.examines(300, `${next} FOR UPDATE OF s SKIP LOCKED`);
+  await checker.examines(40, `${next} FOR UPDATE OF s SKIP LOCKED`);
 });
 
 test('partitions are read in order', async () => {
