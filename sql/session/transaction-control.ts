@@ -762,7 +762,9 @@ export class TransactionControl implements StatementTransaction {
   /** Rolls the storage transaction back, while the session's transaction stays open. */
   #startOver(): ValueOrPromise<void> {
     const kept = [this.#explicit, this.#characteristics, this.#asOf, this.#savepoints, this.inTransaction] as const;
+    const temporaryChanges = this.#temporaryChanges;
     const ended = this.rollback();
+    this.#temporaryChanges = temporaryChanges;
     [this.#explicit, this.#characteristics, this.#asOf, this.#savepoints, this.#touched] = kept;
     return ended;
   }
