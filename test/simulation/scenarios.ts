@@ -4,13 +4,15 @@ import { planBinlogCluster, runBinlogCluster } from './binlog/cluster-run.ts';
 import { STEP_MARKS } from './binlog/cluster-steps.ts';
 import { planBinlog, runBinlog } from './binlog/run.ts';
 import { planCluster } from './cluster/faults.ts';
-import { REGION_MARKS, TRANSACTION_MARKS } from './cluster/marks.ts';
+import { RANGE_MARKS, REGION_MARKS, TRANSACTION_MARKS } from './cluster/marks.ts';
 import { runRegions } from './cluster/regions-run.ts';
 import { runTransactions } from './cluster/transactions-run.ts';
 import { COLUMNAR_MARKS, runColumnar } from './columnar/run.ts';
 import { DRIVER_MARKS, planDrivers, runDrivers } from './drivers/run.ts';
 import { planHistory, runHistory } from './history/run.ts';
 import { HISTORY_MARKS } from './history/workload.ts';
+import { planLocks, runLocks } from './locks/run.ts';
+import { LOCK_MARKS } from './locks/workload.ts';
 import { planOneStore, runOneStore } from './one-store/run.ts';
 import { OPERATION_MARKS, planOperations, runOperations } from './operations/run.ts';
 import { planReplicated, runReplicated } from './replicated/run.ts';
@@ -54,6 +56,13 @@ export const SCENARIOS: readonly Scenario[] = [
     plan: planOperations,
     run: (plan) => runOperations(plan),
     marks: [...OPERATION_MARKS, ...REGION_MARKS],
+  },
+  {
+    name: 'locks',
+    seconds: 6,
+    plan: planLocks,
+    run: (plan) => runLocks(plan),
+    marks: [...LOCK_MARKS, ...RANGE_MARKS, ...REGION_MARKS],
   },
   { name: 'history', seconds: 40, plan: planHistory, run: (plan) => runHistory(plan), marks: HISTORY_MARKS },
   { name: 'regions', plan: planCluster, run: (plan) => runRegions(plan), marks: REGION_MARKS },

@@ -52,9 +52,11 @@ export const TRANSACTION_MARKS = [
   'scanLocks',
 ] as const;
 
+export const RANGE_MARKS = ['lockRanges', 'checkRanges', 'releaseRanges'] as const;
+
 type Mark = (typeof REGION_MARKS)[number] | (typeof TRANSACTION_MARKS)[number];
 
-const MARKS: ReadonlySet<string> = new Set<string>([...REGION_MARKS, ...TRANSACTION_MARKS]);
+const MARKS: ReadonlySet<string> = new Set<string>([...REGION_MARKS, ...TRANSACTION_MARKS, ...RANGE_MARKS]);
 
 export class ClusterMarks {
   readonly #trace: Trace;

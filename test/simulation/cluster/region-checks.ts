@@ -15,7 +15,8 @@ import type { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import { CheckFailed, check } from '../support/outcome.ts';
 import { AppliedEntries } from './applied-entries.ts';
 import type { ClusterMarks } from './marks.ts';
-import { FAMILIES, type StoreProcess } from './store-process.ts';
+import { FAMILIES } from '../../../tikv-lite/mvcc/keys.ts';
+import type { StoreProcess } from './store-process.ts';
 
 interface Replica {
   readonly store: StoreProcess;

@@ -24,14 +24,7 @@ import {
   type StoreNode,
   type StoreTransport,
 } from '../../../tikv-lite/index.ts';
-import {
-  DATA_FAMILY,
-  type Family,
-  familyRange,
-  HISTORY_FAMILY,
-  LOCK_FAMILY,
-  STATUS_FAMILY,
-} from '../../../tikv-lite/mvcc/keys.ts';
+import { FAMILIES, type Family, familyRange } from '../../../tikv-lite/mvcc/keys.ts';
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import { openRaftLog } from '../../../tikv-lite/raftstore/log/replay.ts';
 import { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
@@ -51,7 +44,6 @@ import { withSlowReads } from './slow-reads.ts';
 
 const DIRECTORY = '/data';
 const SEGMENT_BYTES = 1 << 18;
-export const FAMILIES = [LOCK_FAMILY, DATA_FAMILY, HISTORY_FAMILY, STATUS_FAMILY] as const;
 
 /** The parts of a store that a run may replace by faulty ones; the defaults are the production parts. */
 export interface StoreComponents {

@@ -13,7 +13,6 @@ import { rangesOverlap } from '../../../tikv-lite/raftstore/peer-directory.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { GatewayClients } from '../binlog/gateway-clients.ts';
 import { type GatewayLife, GatewayProcess } from '../binlog/gateway-process.ts';
-import { isRefusal } from '../binlog/tables.ts';
 import { checkPercolator } from '../check/percolator.ts';
 import { clusterRecords } from '../cluster/cluster-records.ts';
 import { type ClusterFaultKind, ClusterFaults, planCluster } from '../cluster/faults.ts';
@@ -21,6 +20,7 @@ import type { Schedule } from '../cluster/pd-processes.ts';
 import { requirePlacement } from '../cluster/placement-checks.ts';
 import { describe } from '../cluster/region-checks.ts';
 import { requireRest, state } from '../cluster/rest.ts';
+import { retry } from '../cluster/retries.ts';
 import type { StoreComponents } from '../cluster/store-process.ts';
 import { ClusterWorld } from '../cluster/world.ts';
 import type { DriverComponents } from '../drivers/driver-process.ts';
@@ -77,7 +77,6 @@ const LOOK_EVERY_MS = 100;
 const LOOKS_PER_COMPARISON = 10;
 const PROGRESS_STEPS = 5;
 const LIMIT_MS = 120_000;
-const POLL_MS = 500;
 
 /** Shortens PD's timeouts from minutes to seconds. Stores send a heartbeat every ten seconds. */
 const HURRIED: Schedule = {
@@ -288,7 +287,7 @@ class OperationsRun {
     const { cluster } = this;
     const { sql, storage } = this.#gateway;
     let left = 'unknown';
-    await this.#attempt(
+    await retry(cluster, 
       'the jobs do not end',
       async () => {
         left = (await this.#definitions.unfinished(storage))
@@ -299,20 +298,20 @@ class OperationsRun {
       () => left,
     );
     let changes = 0;
-    await this.#attempt('the jobs cannot be read', async () => {
+    await retry(cluster, 'the jobs cannot be read', async () => {
       changes = await this.#definitions.verify(sql, storage);
       return true;
     });
     for (let i = 0; i < changes; i++) cluster.trace.mark('a definition changed');
     for (const { life, host } of this.#gateways) {
       if (life === undefined) continue;
-      await this.#attempt(`the tables cannot be read at ${host.name}`, async () => {
+      await retry(cluster, `the tables cannot be read at ${host.name}`, async () => {
         await this.#accounts.verify(this.#clients.open(life));
         return true;
       });
     }
     for (const ts of this.#administrator?.held ?? [])
-      await this.#attempt(`what was held back since ${ts} cannot be read`, async () => {
+      await retry(cluster, `what was held back since ${ts} cannot be read`, async () => {
         await storage.snapshot(ts).get(tablePrefix(1 as TableInfo['id']));
         return true;
       });
@@ -335,30 +334,6 @@ class OperationsRun {
     check(areGone, () => `stores that were to be emptied are still there: ${states()}`);
     await requireRest(cluster);
     await checkPercolator(clusterRecords(cluster));
-  }
-
-  /** Retries `work` until it returns true. Errors caused by faults are retried too. */
-  async #attempt(failure: string, work: () => Promise<boolean>, why: () => string = () => ''): Promise<void> {
-    const { cluster } = this;
-    const endMs = this.nowMs() + LIMIT_MS;
-    let reason = '';
-    for (;;) {
-      let isDone: boolean | undefined;
-      work().then(
-        (answer) => {
-          isDone = answer;
-        },
-        (error: unknown) => {
-          if (isRefusal(error)) reason = String(error);
-          else cluster.fail(error);
-          isDone = false;
-        },
-      );
-      await cluster.run(LIMIT_MS, () => isDone !== undefined);
-      if (isDone === true) return;
-      check(this.nowMs() < endMs, () => `${failure}: ${why()} ${reason}; ${state(cluster)}`);
-      await cluster.run(POLL_MS);
-    }
   }
 
   async #until(condition: () => boolean, failure: string): Promise<void> {

@@ -17,6 +17,7 @@ import { CLUSTER_BUGS } from './cluster-bugs.ts';
 import { COLUMNAR_BUGS } from './columnar-bugs.ts';
 import { DRIVER_BUGS } from './driver-bugs.ts';
 import { forgetfulLog, skippingDisk } from './faulty-parts.ts';
+import { LOCK_BUGS } from './lock-bugs.ts';
 import { OPERATION_BUGS } from './operation-bugs.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
@@ -82,6 +83,7 @@ export const PLANTED_BUGS: readonly PlantedBug[] = [
   ...DRIVER_BUGS,
   ...COLUMNAR_BUGS,
   ...OPERATION_BUGS,
+  ...LOCK_BUGS,
   oneStore('a disk that skips syncs', { disk: (disk, random) => skippingDisk(disk, random) }, { firstSeed: 22 }),
   oneStore('an engine whose flush does nothing', { engine: forgetfulEngine }, { kinds: ['crash', 'restart'] }),
   oneStore('an acknowledgement ahead of the log', { region: hastyRegion }),

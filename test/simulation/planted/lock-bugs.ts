@@ -1,0 +1,60 @@
+/** Planted bugs in shared locks and range locks. */
+
+import type { KeyRange } from '../../../base/index.ts';
+import type { KvService, RegionArguments, RegionMethod } from '../../../tikv-lite/index.ts';
+import type { RangeLock, RangeRead } from '../../../tikv-lite/mvcc/range-lock.ts';
+import type { ClusterFaultKind } from '../cluster/faults.ts';
+import { planLocks, runLocks } from '../locks/run.ts';
+import type { PlantedBug } from './planted-bug.ts';
+
+interface Omissions {
+  /** The store reports these locks as granted without taking them. */
+  dropsLock(lock: RangeLock): boolean;
+  /** The store lets a transaction commit without checking these ranges. */
+  dropsCheck(read: RangeRead): boolean;
+}
+
+function omitting({ dropsLock, dropsCheck }: Omissions): (service: KvService) => KvService {
+  const altered = <M extends RegionMethod>(method: M, args: RegionArguments<M>): RegionArguments<M> => {
+    if (!['lockRanges', 'checkRanges', 'prewrite'].includes(method)) return args;
+    const [request, ...rest] = args as unknown as [{ locks?: RangeLock[]; reads?: RangeRead[] }];
+    const locks = request.locks?.filter((lock) => !dropsLock(lock));
+    const reads = request.reads?.filter((read) => !dropsCheck(read));
+    return [{ ...request, locks, reads }, ...rest] as unknown as RegionArguments<M>;
+  };
+  return (service) => ({
+    check: (context) => service.check(context),
+    lead: (context) => service.lead(context),
+    handle: (context, method, args) => service.handle(context, method, altered(method, args)),
+  });
+}
+
+function isOneKey({ start, end }: KeyRange): boolean {
+  return end === `${start}\0`;
+}
+
+function locks(name: string, omissions: Omissions, kinds: readonly ClusterFaultKind[], longestPauseMs: number): PlantedBug {
+  const options = { components: { service: omitting(omissions) }, longestPauseMs };
+  return { name, firstSeed: 1, run: (seed) => runLocks(planLocks(seed, 6, kinds), options) };
+}
+
+export const LOCK_BUGS: readonly PlantedBug[] = [
+  locks(
+    'a commit that does not check the ranges whose locks were lost',
+    { dropsLock: () => false, dropsCheck: () => true },
+    ['crash-store'],
+    1500,
+  ),
+  locks(
+    'a shared lock on one row that is dropped',
+    { dropsLock: ({ mode, range }) => mode === 'shared' && isOneKey(range), dropsCheck: ({ range }) => isOneKey(range) },
+    ['slow-network'],
+    60,
+  ),
+  locks(
+    'a gap lock that is dropped',
+    { dropsLock: ({ mode }) => mode === 'gap', dropsCheck: ({ range }) => !isOneKey(range) },
+    ['slow-network'],
+    60,
+  ),
+];
