@@ -39,6 +39,7 @@ export {
   type Spill,
   type Storage,
   type Transaction,
+  DeadlockError,
   TransactionError,
   type TransactionErrorKind,
   type TransactionOptions,

@@ -1,13 +1,15 @@
 /**
  * Operations that span all gateways: globally unique connection ids, KILL of any connection, and the cluster-wide lists
- * of connections and replicas. Connection ids use TiDB's 32-bit layout: 11 bits of server id, 20 bits of local id, and
+ * of connections, locks and replicas. Connection ids use TiDB's 32-bit layout: 11 bits of server id, 20 bits of local id, and
  * a zero bit.
  */
 
-import { type Timers, within } from '../../base/index.ts';
+import { type Clock, type Timers, within } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { SchemaSync } from '../catalog/schema-sync.ts';
 import { MAX_SENT_SLOW_STATEMENTS } from '../monitoring/limits.ts';
+import type { Deadlock, DeadlockLog } from '../monitoring/locks/deadlock-log.ts';
+import { type ReportOptions, type TransactionReport, transactionReports } from '../monitoring/locks/transaction-reports.ts';
 import type { ServerLogs } from '../monitoring/logs/server-logs.ts';
 import type { SlowStatement } from '../monitoring/logs/slow-log.ts';
 import type { Process, ProcessList } from '../monitoring/process-list.ts';
@@ -39,6 +41,8 @@ export interface ProcessEntry {
 type Question =
   | { readonly kind: 'kill'; readonly connectionId: number; readonly target: 'connection' | 'query' }
   | { readonly kind: 'processes' }
+  | { readonly kind: 'transactions'; readonly options: ReportOptions }
+  | { readonly kind: 'deadlock' }
   | { readonly kind: 'replicas' }
   | { readonly kind: 'reports' }
   | { readonly kind: 'slow-statements' }
@@ -68,6 +72,8 @@ export interface GatewayParts {
   readonly replicas: ReplicaList;
   readonly members: ClusterMembers | undefined;
   readonly logs: Pick<ServerLogs, 'slow'>;
+  readonly deadlocks: Pick<DeadlockLog, 'latest'>;
+  readonly clock: Clock;
   /** Applies a SET GLOBAL from another gateway. */
   readonly setGlobal: (name: string, value: string) => void;
 }
@@ -78,12 +84,16 @@ export class GatewayGroup {
   readonly #replicas: ReplicaList;
   readonly #members: ClusterMembers | undefined;
   readonly #logs: Pick<ServerLogs, 'slow'>;
+  readonly #deadlocks: GatewayParts['deadlocks'];
+  readonly #clock: Clock;
   readonly #setGlobal: GatewayParts['setGlobal'];
   /** By name, in the order in which they were set. */
   readonly #globals = new Map<string, string>();
   #lastLocalId = 0;
 
-  constructor(sync: SchemaSync, { processes, replicas, members, logs, setGlobal }: GatewayParts) {
+  constructor(sync: SchemaSync, { processes, replicas, members, logs, deadlocks, clock, setGlobal }: GatewayParts) {
+    this.#deadlocks = deadlocks;
+    this.#clock = clock;
     this.#sync = sync;
     this.#processes = processes;
     this.#replicas = replicas;
@@ -133,6 +143,17 @@ export class GatewayGroup {
     return lists
       .flatMap(([address, list]) => list.map((entry) => ({ ...entry, instance: address })))
       .sort((left, right) => left.id - right.id);
+  }
+
+  /** Returns the open transactions of the other gateways that respond. */
+  async otherTransactions(options: ReportOptions): Promise<readonly TransactionReport[]> {
+    const lists = await this.#askAll<readonly TransactionReport[]>({ kind: 'transactions', options }, false);
+    return lists.flatMap(([, list]) => list);
+  }
+
+  /** Returns the latest deadlock of each other gateway. */
+  async deadlocks(): Promise<readonly Deadlock[]> {
+    return (await this.#askAll<readonly Deadlock[]>({ kind: 'deadlock' }, false)).flatMap(([, list]) => list);
   }
 
   /** Returns the replicas that are registered with any gateway. */
@@ -236,6 +257,9 @@ export class GatewayGroup {
 
   #answer(question: Question): unknown {
     if (question.kind === 'processes') return this.#list();
+    if (question.kind === 'transactions')
+      return transactionReports(this.#processes.all(), this.#clock, question.options).slice(0, MAX_LISTED);
+    if (question.kind === 'deadlock') return this.#deadlocks.latest === undefined ? [] : [this.#deadlocks.latest];
     if (question.kind === 'replicas') return this.#replicas.registered();
     if (question.kind === 'reports') return this.#members === undefined ? [] : [this.#members.own()];
     if (question.kind === 'slow-statements') return this.#slowStatements();

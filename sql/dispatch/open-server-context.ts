@@ -136,7 +136,14 @@ export async function openServerContext(
   resources.limitStatements(globals.number('innodb_thread_concurrency'));
   const logs = new ServerLogs({ env, globals, status, version, directory });
   const accounts = await AccountStore.open(storage);
-  return {
+  const deadlocks = new DeadlockLog({
+    env,
+    processes,
+    globals,
+    logger: options.logger,
+    elsewhere: (ids) => context.gateways?.otherTransactions({ ids, lockBytes: DEADLOCK_LOCK_BYTES }),
+  });
+  const context: ServerContext = {
     sharedPlanner,
     env,
     storage,
@@ -151,6 +158,7 @@ export async function openServerContext(
     activities: new AccountActivities(),
     usage: new AccountUsage(env.clock),
     userLocks,
+    deadlocks,
     branches: new XaTransactions({
       env,
       storage,
@@ -167,6 +175,8 @@ export async function openServerContext(
         processes,
         replicas,
         logs,
+        deadlocks,
+        clock: env.clock,
         members: options.members,
         setGlobal: (name, value) => {
           const definition = findVariable(name);
@@ -208,6 +218,7 @@ export async function openServerContext(
     replicas,
     version,
   };
+  return context;
 }
 
 function serverFilesOf({ outsideFiles, variables }: SessionLayerOptions): ServerFiles | undefined {

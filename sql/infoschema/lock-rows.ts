@@ -1,44 +1,28 @@
 /**
- * The rows of `innodb_trx`, `data_locks` and `data_lock_waits`: open transactions, their row locks and their lock
- * waits. They cover only this server's connections. A transaction's id is its start timestamp.
+ * The rows of `innodb_trx`, `data_locks` and `data_lock_waits`: the open transactions of all gateways, their locks and
+ * their lock waits. A transaction's id is its start timestamp.
  */
 
-import { type Key, physicalMsOf, type Ts } from '../../base/index.ts';
-import {
-  DateTime,
-  decodeIntHandle,
-  decodeKeyPart,
-  handleOfRecordKey,
-  type IndexInfo,
-  indexIdOfKey,
-  isRecordKey,
-  needsRestoredData,
-  type TableInfo,
-  tableIdOfKey,
-  textFunction,
-} from '../../engine/index.ts';
+import { chain, type Key, physicalMsOf, type Ts } from '../../base/index.ts';
+import { DateTime } from '../../engine/index.ts';
 import { hex } from '../cluster/region-keys.ts';
-import type { Process } from '../monitoring/process-list.ts';
-import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
+import { clusterTransactions } from '../monitoring/locks/cluster-transactions.ts';
+import { lockText, tablesById } from '../monitoring/locks/lock-text.ts';
+import {
+  coversKey,
+  type ReportedLock,
+  type ReportedWait,
+  type TransactionReport,
+} from '../monitoring/locks/transaction-reports.ts';
+import { mayKnow, type RowProvider, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
-/** The maximum number of locks listed per transaction. INNODB_TRX counts all of them. */
-const MAX_LISTED_LOCKS = 100_000;
-/** The length of the LOCK_DATA column. */
-const MAX_LOCK_DATA = 8192;
-const MAX_KEY_IN_ID = 80;
-const INDEX_PREFIX_BYTES = 19;
+const MAX_KEY_BYTES_IN_ID = 40;
 
-interface Holder {
-  readonly process: Process;
-  readonly startTs: Ts;
-  readonly activity: NonNullable<NonNullable<Process['transaction']['open']>['activity']>;
-}
+type Reports = readonly TransactionReport[];
 
-function* holders(context: VirtualContext): Generator<Holder> {
-  for (const process of context.server.processes.all().filter(mayKnow(context))) {
-    const { open } = process.transaction;
-    if (open?.activity !== undefined) yield { process, startTs: open.startTs, activity: open.activity };
-  }
+function provider(withLocks: boolean, rows: (reports: Reports, context: VirtualContext) => Iterable<VirtualRow>): RowProvider {
+  return (context) =>
+    chain(clusterTransactions(context.server, withLocks), (reports) => rows(reports.filter(mayKnow(context)), context));
 }
 
 /** Converts a time to the session's time zone. */
@@ -47,124 +31,98 @@ export function timeOf(epochMs: number, { statement }: VirtualContext): DateTime
   return DateTime.fromEpochMicros(seconds * 1_000_000) ?? null;
 }
 
-function lockId(startTs: Ts, key: Key): string {
-  return `${startTs}:${hex(key.slice(-MAX_KEY_IN_ID / 2) as Key)}`;
+function lockId(transaction: string, { mode, start }: ReportedLock): string {
+  return `${transaction}:${hex(start.slice(-MAX_KEY_BYTES_IN_ID) as Key)}${mode === 'key' ? '' : `:${mode}`}`;
 }
 
-function* transactions(context: VirtualContext): Generator<VirtualRow> {
-  const { clock } = context.server.env;
-  for (const { process, startTs, activity } of holders(context)) {
-    const { lockCount, writeCount, waitsFor } = activity;
-    const { isolation, isReadOnly } = process.transaction;
-    const waitedMs = waitsFor === undefined ? 0 : clock.monotonicMs() - waitsFor.sinceMs;
+function* transactions(reports: Reports, context: VirtualContext): Generator<VirtualRow> {
+  const nowMs = context.server.env.clock.nowMicros() / 1000;
+  for (const report of reports) {
+    const { id, lockCount, writeCount, waitsFor } = report;
     yield {
-      trx_id: startTs,
+      trx_id: BigInt(id),
       trx_state: waitsFor === undefined ? 'RUNNING' : 'LOCK WAIT',
-      trx_started: timeOf(physicalMsOf(startTs), context),
-      trx_requested_lock_id: waitsFor === undefined ? null : lockId(startTs, waitsFor.key),
-      trx_wait_started: waitsFor === undefined ? null : timeOf(clock.nowMicros() / 1000 - waitedMs, context),
+      trx_started: timeOf(physicalMsOf(BigInt(id) as Ts), context),
+      trx_requested_lock_id: waitsFor === undefined ? null : lockId(id, waitsFor),
+      trx_wait_started: waitsFor === undefined ? null : timeOf(nowMs - waitsFor.waitedMs, context),
       trx_weight: lockCount + writeCount,
-      trx_mysql_thread_id: process.connectionId,
-      trx_query: process.info()?.slice(0, 1024) ?? null,
-      trx_operation_state: process.command() === 'Sleep' ? null : process.stage(),
+      trx_mysql_thread_id: report.connectionId,
+      trx_query: report.statement,
+      trx_operation_state: report.stage,
       trx_rows_locked: lockCount,
       trx_rows_modified: writeCount,
-      trx_isolation_level: isolation.replace('-', ' '),
+      trx_isolation_level: report.isolation.replace('-', ' '),
       trx_unique_checks: 1,
       trx_foreign_key_checks: 1,
-      trx_is_read_only: isReadOnly ? 1 : 0,
+      trx_is_read_only: report.isReadOnly ? 1 : 0,
     };
   }
 }
 
-interface NamedTable {
-  readonly database: string;
-  readonly info: TableInfo;
+/** Returns the holder's lock that causes a wait. As in InnoDB, an uncommitted write is an implicit exclusive lock. */
+function blockingLock({ start }: ReportedWait, holder: TransactionReport | undefined): ReportedLock {
+  return holder?.locks.findLast((lock) => coversKey(lock, start)) ?? { mode: 'key', start };
 }
 
-function tablesById({ catalog }: VirtualContext): ReadonlyMap<number, NamedTable> {
-  const tables = new Map<number, NamedTable>();
-  for (const { info: database, tables: own } of catalog.databases.values()) {
-    for (const info of own.values()) tables.set(info.id, { database: database.name, info });
-  }
-  return tables;
-}
-
-/** Returns MySQL's name for the key's index, and the key's values as text. */
-function describeKey(key: Key, { info }: NamedTable): readonly [string, string] {
-  if (!isRecordKey(key)) {
-    const index = info.indexes.find(({ id }) => id === indexIdOfKey(key));
-    return [index?.name ?? '', index === undefined ? '' : partsText(key.slice(INDEX_PREFIX_BYTES), info, index)];
-  }
-  const handle = handleOfRecordKey(key);
-  const primary = info.indexes.find((index) => index.primary);
-  if (info.isCommonHandle && primary !== undefined) return ['PRIMARY', partsText(handle, info, primary)];
-  return [info.pkIsHandle ? 'PRIMARY' : 'GEN_CLUST_INDEX', String(decodeIntHandle(handle))];
-}
-
-/** Formats a key's values. A string whose key holds only collation weights is shown as those weights. */
-function partsText(parts: string, info: TableInfo, index: IndexInfo): string {
-  const texts: string[] = [];
-  let at = 0;
-  for (const { columnOffset, descending } of index.columns) {
-    const type = info.columns[columnOffset]?.type;
-    if (type === undefined || at >= parts.length) break;
-    const { value, end } = decodeKeyPart(parts, at, type, descending);
-    if (value === null) texts.push('NULL');
-    else if (needsRestoredData(type)) texts.push(`0x${hex(parts.slice(at + 1, end) as Key)}`);
-    else texts.push(type.class === 'string' ? `'${value}'` : textFunction(type)(value));
-    at = end;
-  }
-  return texts.join(', ').slice(0, MAX_LOCK_DATA);
-}
-
-function* locks(context: VirtualContext): Generator<VirtualRow> {
-  const tables = tablesById(context);
-  for (const { process, startTs, activity } of holders(context)) {
-    const common = { ENGINE: 'INNODB', ENGINE_TRANSACTION_ID: startTs, THREAD_ID: process.connectionId, EVENT_ID: 1 };
+function* locks(reports: Reports, context: VirtualContext): Generator<VirtualRow> {
+  const tables = tablesById(context.catalog);
+  const waits = reports.flatMap(({ waitsFor }) => waitsFor ?? []);
+  for (const report of reports) {
+    const { id, connectionId, waitsFor } = report;
+    const blocking = waits.filter(({ holder }) => holder === id).map((wait) => blockingLock(wait, report));
+    const granted = new Map([...report.locks, ...blocking].map((lock) => [`${lock.mode} ${lock.start}`, lock]));
+    const listed = [...granted.values(), ...(waitsFor === undefined ? [] : [waitsFor])].flatMap((lock) => {
+      const text = lockText(lock, tables);
+      return text === undefined ? [] : [{ lock, ...text }];
+    });
+    const written = new Set(listed.filter(({ mode }) => mode.startsWith('X')).map(({ table }) => table));
     const named = new Set<number>();
-    const describe = function* (key: Key, LOCK_STATUS: string): Generator<VirtualRow> {
-      const table = tables.get(tableIdOfKey(key) ?? -1);
-      if (table === undefined) return;
-      const place = { OBJECT_SCHEMA: table.database, OBJECT_NAME: table.info.name };
+    for (const { lock, table, index, mode, data } of listed) {
+      const common = {
+        ENGINE: 'INNODB',
+        ENGINE_TRANSACTION_ID: BigInt(id),
+        THREAD_ID: connectionId,
+        EVENT_ID: 1,
+        OBJECT_SCHEMA: table.database,
+        OBJECT_NAME: table.info.name,
+      };
       if (!named.has(table.info.id)) {
         named.add(table.info.id);
-        const ENGINE_LOCK_ID = `${startTs}:${table.info.id}`;
-        yield { ...common, ...place, ENGINE_LOCK_ID, LOCK_TYPE: 'TABLE', LOCK_MODE: 'IX', LOCK_STATUS: 'GRANTED' };
+        const intention = { LOCK_TYPE: 'TABLE', LOCK_MODE: written.has(table) ? 'IX' : 'IS', LOCK_STATUS: 'GRANTED' };
+        yield { ...common, ...intention, ENGINE_LOCK_ID: `${id}:${table.info.id}` };
       }
-      const [INDEX_NAME, LOCK_DATA] = describeKey(key, table);
-      const record = { LOCK_TYPE: 'RECORD', LOCK_MODE: 'X,REC_NOT_GAP', LOCK_STATUS, INDEX_NAME, LOCK_DATA };
-      yield { ...common, ...place, ENGINE_LOCK_ID: lockId(startTs, key), ...record };
-    };
-    let listed = 0;
-    for (const key of activity.lockedKeys) {
-      if (++listed > MAX_LISTED_LOCKS) break;
-      yield* describe(key, 'GRANTED');
+      yield {
+        ...common,
+        ENGINE_LOCK_ID: lockId(id, lock),
+        INDEX_NAME: index,
+        LOCK_TYPE: index === null ? 'TABLE' : 'RECORD',
+        LOCK_MODE: mode,
+        LOCK_STATUS: lock === waitsFor ? 'WAITING' : 'GRANTED',
+        LOCK_DATA: data,
+      };
     }
-    if (activity.waitsFor !== undefined) yield* describe(activity.waitsFor.key, 'WAITING');
   }
 }
 
-function* lockWaits(context: VirtualContext): Generator<VirtualRow> {
-  const all = [...holders(context)];
-  const threads = new Map(all.map(({ startTs, process }) => [startTs, process.connectionId]));
-  for (const { process, startTs, activity } of all) {
-    if (activity.waitsFor === undefined) continue;
-    const { key, holderTs } = activity.waitsFor;
+function* lockWaits(reports: Reports): Generator<VirtualRow> {
+  const byId = new Map(reports.map((report) => [report.id, report]));
+  for (const { id, connectionId, waitsFor } of reports) {
+    if (waitsFor === undefined) continue;
+    const holder = byId.get(waitsFor.holder);
     yield {
       ENGINE: 'INNODB',
-      REQUESTING_ENGINE_LOCK_ID: lockId(startTs, key),
-      REQUESTING_ENGINE_TRANSACTION_ID: startTs,
-      REQUESTING_THREAD_ID: process.connectionId,
+      REQUESTING_ENGINE_LOCK_ID: lockId(id, waitsFor),
+      REQUESTING_ENGINE_TRANSACTION_ID: BigInt(id),
+      REQUESTING_THREAD_ID: connectionId,
       REQUESTING_EVENT_ID: 1,
-      BLOCKING_ENGINE_LOCK_ID: lockId(holderTs, key),
-      BLOCKING_ENGINE_TRANSACTION_ID: holderTs,
-      // Unknown for a connection of another server.
-      BLOCKING_THREAD_ID: threads.get(holderTs) ?? null,
+      BLOCKING_ENGINE_LOCK_ID: lockId(waitsFor.holder, blockingLock(waitsFor, holder)),
+      BLOCKING_ENGINE_TRANSACTION_ID: BigInt(waitsFor.holder),
+      // A prepared XA transaction, or one of a dead gateway, has no connection.
+      BLOCKING_THREAD_ID: holder?.connectionId ?? null,
       BLOCKING_EVENT_ID: 1,
     };
   }
 }
 
-export const transactionRows: RowProviders = { innodb_trx: transactions };
-export const lockRows: RowProviders = { data_locks: locks, data_lock_waits: lockWaits };
+export const transactionRows: RowProviders = { innodb_trx: provider(false, transactions) };
+export const lockRows: RowProviders = { data_locks: provider(true, locks), data_lock_waits: provider(true, lockWaits) };

@@ -12,7 +12,7 @@ import {
   StatementSuspended,
   sliceBatch,
 } from '../../engine/index.ts';
-import { TransactionError } from '../../tikv-lite/index.ts';
+import { DeadlockError, TransactionError } from '../../tikv-lite/index.ts';
 import { FIRST_TEMPORARY_ID } from '../catalog/temporary-ids.ts';
 import { lockTables } from '../executor/table-guard.ts';
 import {
@@ -319,13 +319,19 @@ export class PlanRunner {
     if (run.parent !== undefined && failure?.endsTransaction === true) throw error;
     const undone =
       failure?.endsTransaction === true
-        ? this.#session.transaction.rollback()
+        ? chain(this.#recordDeadlock(error), () => this.#session.transaction.rollback())
         : this.#session.transaction.rollbackStatement();
     const answerError = failure?.error ?? error;
     if (!isPromise(undone)) throw answerError;
     return undone.then(() => {
       throw answerError;
     });
+  }
+
+  #recordDeadlock(error: unknown): ValueOrPromise<void> {
+    const { server, transaction } = this.#session;
+    if (!(error instanceof DeadlockError) || transaction.open === undefined) return undefined;
+    return server.deadlocks.record(transaction.open.startTs, error.waitChain, error.key);
   }
 
   /**

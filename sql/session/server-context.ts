@@ -11,6 +11,7 @@ import type { GatewayGroup } from '../cluster/gateway-group.ts';
 import type { UserLocks } from '../cluster/user-locks.ts';
 import type { ServerFiles } from '../files/server-files.ts';
 import type { AccountActivities } from '../monitoring/account-activity.ts';
+import type { DeadlockLog } from '../monitoring/locks/deadlock-log.ts';
 import type { ServerLogs } from '../monitoring/logs/server-logs.ts';
 import type { ProcessList } from '../monitoring/process-list.ts';
 import type { ServerStatus } from '../monitoring/server-status.ts';
@@ -54,6 +55,7 @@ export interface ServerContext {
   readonly usage: AccountUsage;
   /** The user-level locks of this server's connections. */
   readonly userLocks: UserLocks;
+  readonly deadlocks: DeadlockLog;
   readonly branches: XaTransactions;
   /** Implements GET_LOCK across gateways. */
   readonly clusterLocks: ClusterLocks | undefined;

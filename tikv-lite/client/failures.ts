@@ -6,7 +6,7 @@ import type { KeyError } from '../mvcc/key-error.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
 import { StoreUnreachableError } from '../txn/kv-service.ts';
 import type { BackOff } from './back-off.ts';
-import { TransactionError } from './storage.ts';
+import { DeadlockError, TransactionError } from './storage.ts';
 
 export type RetryableError = RegionError | StoreUnreachableError;
 
@@ -97,7 +97,7 @@ export function keyFailure(error: KeyError): TransactionError {
     case 'already-exist':
       return new TransactionError('key-exists', 'the key exists', error.key);
     case 'deadlock':
-      return new TransactionError('deadlock', `deadlock of the transactions ${error.waitChain.join(', ')}`, error.key);
+      return new DeadlockError(error.waitChain, error.key);
     case 'key-is-locked':
       return new TransactionError(
         'lock-wait-timeout',

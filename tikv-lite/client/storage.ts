@@ -464,3 +464,12 @@ export class TransactionError extends Error {
     this.key = key;
   }
 }
+
+export class DeadlockError extends TransactionError {
+  /** The start timestamps of the transactions that wait for each other. */
+  readonly waitChain: readonly Ts[];
+  constructor(waitChain: readonly Ts[], key: Key) {
+    super('deadlock', `deadlock of the transactions ${waitChain.join(', ')}`, key);
+    this.waitChain = waitChain;
+  }
+}

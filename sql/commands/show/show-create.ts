@@ -19,6 +19,7 @@ import { resolveAccount } from '../accounts/account-names.ts';
 import { showCreatePolicy } from '../change-policies.ts';
 import { showCreateGroup } from '../resource-groups.ts';
 import { answerRows, textColumn } from '../rows.ts';
+import { showEngineStatus } from './show-engine-status.ts';
 import { showFixed } from './show-fixed.ts';
 import { showProgram } from './show-programs.ts';
 
@@ -63,6 +64,10 @@ export function showCreate(session: Session, what: ShowTarget, answer: Answer): 
       return showProgram(session, 'trigger', what.name, answer);
     case 'create event':
       return showProgram(session, 'event', what.name, answer);
+    case 'engine':
+      return what.about === 'status' && what.engine.toLowerCase() === 'innodb'
+        ? showEngineStatus(session, answer)
+        : showFixed(session, what, answer);
     default:
       return showFixed(session, what, answer);
   }
