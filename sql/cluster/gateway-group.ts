@@ -9,7 +9,11 @@ import { sqlErrors } from '../../engine/index.ts';
 import type { SchemaSync } from '../catalog/schema-sync.ts';
 import { MAX_SENT_SLOW_STATEMENTS } from '../monitoring/limits.ts';
 import type { Deadlock, DeadlockLog } from '../monitoring/locks/deadlock-log.ts';
-import { type ReportOptions, type TransactionReport, transactionReports } from '../monitoring/locks/transaction-reports.ts';
+import {
+  type ReportOptions,
+  type TransactionReport,
+  transactionReports,
+} from '../monitoring/locks/transaction-reports.ts';
 import type { ServerLogs } from '../monitoring/logs/server-logs.ts';
 import type { SlowStatement } from '../monitoring/logs/slow-log.ts';
 import type { Process, ProcessList } from '../monitoring/process-list.ts';

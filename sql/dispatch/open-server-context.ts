@@ -12,6 +12,7 @@ import { GatewayGroup } from '../cluster/gateway-group.ts';
 import { UserLocks } from '../cluster/user-locks.ts';
 import { ServerFiles } from '../files/server-files.ts';
 import { AccountActivities } from '../monitoring/account-activity.ts';
+import { DEADLOCK_LOCK_BYTES, DeadlockLog } from '../monitoring/locks/deadlock-log.ts';
 import { defaultLogFiles, ServerLogs } from '../monitoring/logs/server-logs.ts';
 import { ProcessList } from '../monitoring/process-list.ts';
 import { ServerStatus } from '../monitoring/server-status.ts';

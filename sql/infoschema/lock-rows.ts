@@ -20,7 +20,10 @@ const MAX_KEY_BYTES_IN_ID = 40;
 
 type Reports = readonly TransactionReport[];
 
-function provider(withLocks: boolean, rows: (reports: Reports, context: VirtualContext) => Iterable<VirtualRow>): RowProvider {
+function provider(
+  withLocks: boolean,
+  rows: (reports: Reports, context: VirtualContext) => Iterable<VirtualRow>,
+): RowProvider {
   return (context) =>
     chain(clusterTransactions(context.server, withLocks), (reports) => rows(reports.filter(mayKnow(context)), context));
 }
@@ -64,6 +67,12 @@ function blockingLock({ start }: ReportedWait, holder: TransactionReport | undef
   return holder?.locks.findLast((lock) => coversKey(lock, start)) ?? { mode: 'key', start };
 }
 
+/** Only a new key can have to wait for a gap lock. */
+function isInsert(wait: ReportedWait, reports: Reports): boolean {
+  const holder = reports.find(({ id }) => id === wait.holder);
+  return blockingLock(wait, holder).mode === 'gap';
+}
+
 function* locks(reports: Reports, context: VirtualContext): Generator<VirtualRow> {
   const tables = tablesById(context.catalog);
   const waits = reports.flatMap(({ waitsFor }) => waitsFor ?? []);
@@ -72,7 +81,10 @@ function* locks(reports: Reports, context: VirtualContext): Generator<VirtualRow
     const blocking = waits.filter(({ holder }) => holder === id).map((wait) => blockingLock(wait, report));
     const granted = new Map([...report.locks, ...blocking].map((lock) => [`${lock.mode} ${lock.start}`, lock]));
     const listed = [...granted.values(), ...(waitsFor === undefined ? [] : [waitsFor])].flatMap((lock) => {
-      const text = lockText(lock, tables);
+      const text = lockText(
+        lock === waitsFor && isInsert(waitsFor, reports) ? { ...lock, mode: 'insert' } : lock,
+        tables,
+      );
       return text === undefined ? [] : [{ lock, ...text }];
     });
     const written = new Set(listed.filter(({ mode }) => mode.startsWith('X')).map(({ table }) => table));

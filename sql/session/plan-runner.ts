@@ -331,7 +331,7 @@ export class PlanRunner {
   #recordDeadlock(error: unknown): ValueOrPromise<void> {
     const { server, transaction } = this.#session;
     if (!(error instanceof DeadlockError) || transaction.open === undefined) return undefined;
-    return server.deadlocks.record(transaction.open.startTs, error.waitChain, error.key);
+    return server.deadlocks?.record(transaction.open.startTs, error.waitChain, error.key);
   }
 
   /**

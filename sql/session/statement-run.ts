@@ -84,7 +84,8 @@ export interface RunningSession extends FrameHost {
   outliveKill(): void;
   /** Runs nested statements and stored programs. It is undefined in read-only sessions. */
   readonly programs?: InnerPrograms | undefined;
-  readonly server: Pick<ServerContext, 'memory' | 'statementMemoryBytes' | 'globals' | 'offload' | 'files'>;
+  readonly server: Pick<ServerContext, 'memory' | 'statementMemoryBytes' | 'globals' | 'offload' | 'files'> &
+    Partial<Pick<ServerContext, 'deadlocks'>>;
 }
 
 const [insertId, idIncrement, idOffset] = ['insert_id', 'auto_increment_increment', 'auto_increment_offset'].map(

@@ -581,7 +581,13 @@ export class ClientTransaction implements Transaction {
   #endWithoutWrites(): ValueOrPromise<void> {
     const mayHaveLost = this.mode === 'pessimistic' && this.#locked !== undefined && this.#context.router.isRemote;
     if (!mayHaveLost && this.#rangeLocks?.needsValidation !== true) return this.rollback();
-    return this.#validate(mayHaveLost).finally(() => this.rollback());
+    return this.#validate(mayHaveLost).then(
+      () => this.rollback(),
+      async (error: unknown) => {
+        await this.rollback();
+        throw error;
+      },
+    );
   }
 
   async #validate(withKeys: boolean): Promise<void> {

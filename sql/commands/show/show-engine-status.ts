@@ -2,9 +2,9 @@
 
 import { physicalMsOf, type Ts } from '../../../base/index.ts';
 import { fieldTypes } from '../../../engine/index.ts';
+import { clusterTransactions } from '../../monitoring/locks/cluster-transactions.ts';
 import type { Deadlock } from '../../monitoring/locks/deadlock-log.ts';
 import { lockText, type NamedTable, tablesById } from '../../monitoring/locks/lock-text.ts';
-import { clusterTransactions } from '../../monitoring/locks/cluster-transactions.ts';
 import type { ReportedLock, TransactionReport } from '../../monitoring/locks/transaction-reports.ts';
 import { quoteIdentifier } from '../../plan/quoting.ts';
 import type { Answer, Session } from '../../session/session.ts';
@@ -19,7 +19,9 @@ const COLUMNS = [textColumn('Type', 10), textColumn('Name', 512), resultColumn('
 export async function showEngineStatus(session: Session, answer: Answer): Promise<void> {
   const { server } = session;
   const [open, others] = await Promise.all([clusterTransactions(server, false), server.gateways?.deadlocks()]);
-  const deadlock = [server.deadlocks.latest, ...(others ?? [])].reduce((a, b) => ((a?.atMs ?? 0) < (b?.atMs ?? 0) ? b : a));
+  const deadlock = [server.deadlocks.latest, ...(others ?? [])].reduce((a, b) =>
+    (a?.atMs ?? 0) < (b?.atMs ?? 0) ? b : a,
+  );
   const tables = tablesById(server.sharedPlanner.catalog.snapshot());
   const nowMs = server.env.clock.nowMicros() / 1000;
   const lines = [
@@ -52,7 +54,9 @@ function deadlockLines({ atMs, cycle, victim, key, reports }: Deadlock, tables: 
       ...['', `${mark} TRANSACTION:`, ...transactionLines(report, atMs)],
       ...['', `${mark} HOLDS THE LOCK(S):`],
       ...report.locks.slice(0, MAX_LISTED_LOCKS).flatMap((lock) => lockLines(lock, id, tables)),
-      ...(wanted === undefined ? [] : ['', `${mark} WAITING FOR THIS LOCK TO BE GRANTED:`, ...lockLines(wanted, id, tables)]),
+      ...(wanted === undefined
+        ? []
+        : ['', `${mark} WAITING FOR THIS LOCK TO BE GRANTED:`, ...lockLines(wanted, id, tables)]),
     ];
   });
   const end = `*** WE ROLL BACK TRANSACTION (${cycle.indexOf(victim) + 1})`;

@@ -52,7 +52,11 @@ export class DeadlockLog {
     const deadlock = { atMs: env.clock.nowMicros() / 1000, cycle, victim: String(victim), key, reports };
     const others = reports.length < cycle.length && this.#mayAsk() ? elsewhere(cycle) : undefined;
     if (others === undefined) return this.#keep(deadlock);
-    const answered = within(env.timers, INQUIRY_TIMEOUT_MS, others.catch(() => []));
+    const answered = within(
+      env.timers,
+      INQUIRY_TIMEOUT_MS,
+      others.catch(() => []),
+    );
     return answered.then((more) => this.#keep({ ...deadlock, reports: [...reports, ...(more ?? [])] }));
   }
 

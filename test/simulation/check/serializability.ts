@@ -86,10 +86,16 @@ class History {
   hasCommitted(transaction: Transaction): boolean {
     const { statements, committedAt, commitStartedAt, isRejected } = transaction;
     if (committedAt === undefined && !statements.some(({ id }) => this.#written.has(id))) return false;
-    check(commitStartedAt !== undefined && isRejected !== true, () => `${describe(transaction)} was rolled back, but wrote`);
+    check(
+      commitStartedAt !== undefined && isRejected !== true,
+      () => `${describe(transaction)} was rolled back, but wrote`,
+    );
     for (const { id, writes } of statements) {
       const found = this.#written.get(id) ?? 0;
-      check(found === (writes ?? found), () => `statement ${id} of ${describe(transaction)} left ${found} rows, not ${writes}`);
+      check(
+        found === (writes ?? found),
+        () => `statement ${id} of ${describe(transaction)} left ${found} rows, not ${writes}`,
+      );
     }
     return true;
   }
@@ -118,13 +124,16 @@ class History {
   #visible(transaction: Transaction, statement: Statement, list: readonly Version[]): number[] {
     const written = list.findIndex(({ writer }) => writer === statement.id);
     if (written > 0) return [written - 1];
-    const own = list.findLastIndex((version) => this.#ownerOf(version) === transaction && version.writer < statement.id);
+    const own = list.findLastIndex(
+      (version) => this.#ownerOf(version) === transaction && version.writer < statement.id,
+    );
     if (own >= 0) return [own];
     const found: number[] = [];
     for (const [i, version] of list.entries()) {
       const owner = this.#ownerOf(version);
       if (owner === transaction || (owner?.commitStartedAt ?? 0) > statement.endedAt) break;
-      if (owner === undefined || (owner.committedAt ?? Number.POSITIVE_INFINITY) < statement.startedAt) found.length = 0;
+      if (owner === undefined || (owner.committedAt ?? Number.POSITIVE_INFINITY) < statement.startedAt)
+        found.length = 0;
       found.push(i);
     }
     return found;

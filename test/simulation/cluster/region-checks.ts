@@ -11,11 +11,11 @@
 import { DiskError, type PeerId, type RegionId, type StoreId } from '../../../base/index.ts';
 import { compareEpochs, type Region } from '../../../pd/index.ts';
 import type { RegionMessage, Store } from '../../../tikv-lite/index.ts';
+import { FAMILIES } from '../../../tikv-lite/mvcc/keys.ts';
 import type { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import { CheckFailed, check } from '../support/outcome.ts';
 import { AppliedEntries } from './applied-entries.ts';
 import type { ClusterMarks } from './marks.ts';
-import { FAMILIES } from '../../../tikv-lite/mvcc/keys.ts';
 import type { StoreProcess } from './store-process.ts';
 
 interface Replica {

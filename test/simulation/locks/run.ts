@@ -126,7 +126,10 @@ class LocksRun {
 
   async #requireProgress(): Promise<void> {
     const before = this.#clients.steps;
-    await this.#until(() => this.#areUp && this.#clients.steps >= before + PROGRESS_STEPS, 'the clients make no progress');
+    await this.#until(
+      () => this.#areUp && this.#clients.steps >= before + PROGRESS_STEPS,
+      'the clients make no progress',
+    );
     this.#clients.stop();
     await this.#until(() => this.#clients.areDone, 'the clients do not finish');
   }

@@ -54,7 +54,8 @@ export function readOf(random: Random, id: number, clause: string): PlannedState
       : `SELECT id, writer FROM items ${hint} WHERE ${where} ${order} ${clause}`;
   const run = async (session: ClientSession): Promise<Result> => {
     const answer = await query(session, text);
-    const { resultRows } = dice === 1 ? await query(session, `SELECT id, writer FROM copies WHERE statement = ${id}`) : answer;
+    const { resultRows } =
+      dice === 1 ? await query(session, `SELECT id, writer FROM copies WHERE statement = ${id}`) : answer;
     const found = new Map(resultRows.map(([key, writer]) => [Number(key), Number(writer)]));
     const last = found.size === limit ? Number(resultRows.at(-1)?.[0]) : undefined;
     const isBeyond = (key: number): boolean => last !== undefined && (isDescending ? key < last : key > last);

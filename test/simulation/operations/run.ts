@@ -287,7 +287,8 @@ class OperationsRun {
     const { cluster } = this;
     const { sql, storage } = this.#gateway;
     let left = 'unknown';
-    await retry(cluster, 
+    await retry(
+      cluster,
       'the jobs do not end',
       async () => {
         left = (await this.#definitions.unfinished(storage))

@@ -33,7 +33,12 @@ function isOneKey({ start, end }: KeyRange): boolean {
   return end === `${start}\0`;
 }
 
-function locks(name: string, omissions: Omissions, kinds: readonly ClusterFaultKind[], longestPauseMs: number): PlantedBug {
+function locks(
+  name: string,
+  omissions: Omissions,
+  kinds: readonly ClusterFaultKind[],
+  longestPauseMs: number,
+): PlantedBug {
   const options = { components: { service: omitting(omissions) }, longestPauseMs };
   return { name, firstSeed: 1, run: (seed) => runLocks(planLocks(seed, 6, kinds), options) };
 }
@@ -47,7 +52,10 @@ export const LOCK_BUGS: readonly PlantedBug[] = [
   ),
   locks(
     'a shared lock on one row that is dropped',
-    { dropsLock: ({ mode, range }) => mode === 'shared' && isOneKey(range), dropsCheck: ({ range }) => isOneKey(range) },
+    {
+      dropsLock: ({ mode, range }) => mode === 'shared' && isOneKey(range),
+      dropsCheck: ({ range }) => isOneKey(range),
+    },
     ['slow-network'],
     60,
   ),
