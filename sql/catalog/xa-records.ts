@@ -16,7 +16,7 @@ import type { HeldTable } from './metadata-locks.ts';
 
 const PREFIX = 'mshoal:xa:';
 const BUCKETS = 4096;
-const FORMAT = 1;
+export const FORMAT = 1;
 const PAGE = 256;
 
 export type Xid = NonNullable<XaStatement['xid']>;

@@ -11,6 +11,7 @@ import { FORMAT as EMBEDDED_SNAPSHOT } from '../../embedded/snapshot.ts';
 import { FORMAT as PD_MEMBERS } from '../../pd/replica/open-member.ts';
 import { MEMBER_FORMAT as PD_DIRECTORY, FORMAT as PD_STATE } from '../../pd/state/durable-state.ts';
 import { EVENT_FORMAT as BINLOG_EVENTS } from '../../sql/catalog/binlog-records.ts';
+import { FORMAT as XA_RECORDS } from '../../sql/catalog/xa-records.ts';
 import { FORMAT as COLUMNAR_REPLICA_FILES } from '../../sql/columnar/worker/replica-files.ts';
 import { FORMAT as TABLE_STATISTICS } from '../../sql/statistics/collected-table.ts';
 import { FORMAT as CHANGE_FEED_CHECKPOINT } from '../../tikv-lite/feed/persisted-writes.ts';
@@ -18,6 +19,7 @@ import { FORMAT_VERSION as RAFT_COMMANDS } from '../../tikv-lite/raftstore/comma
 import { LOG_FORMAT_VERSION as RAFT_LOG } from '../../tikv-lite/raftstore/log/segment-format.ts';
 import { STORE_FORMAT_VERSION as STORE_DIRECTORY } from '../../tikv-lite/raftstore/open-store.ts';
 import { FORMAT_VERSION as RAFT_SNAPSHOTS } from '../../tikv-lite/raftstore/snapshot/format.ts';
+import { FORMAT as RANGE_LOCK_RECORDS } from '../../tikv-lite/txn/range-lock-records.ts';
 
 const FORMATS = {
   'Store directory': STORE_DIRECTORY,
@@ -34,6 +36,8 @@ const FORMATS = {
   'Embedded snapshot': EMBEDDED_SNAPSHOT,
   'Columnar replica files': COLUMNAR_REPLICA_FILES,
   'Table statistics': TABLE_STATISTICS,
+  'Range lock records': RANGE_LOCK_RECORDS,
+  'XA records': XA_RECORDS,
 };
 
 const root = join(import.meta.dirname, '..', '..', '..');

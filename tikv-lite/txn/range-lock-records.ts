@@ -12,7 +12,7 @@ import { ByteReader, ByteWriter, type Key, type KvPair, type Ts } from '../../ba
 import { rangeLockKey, versionedTs } from '../mvcc/keys.ts';
 import { RANGE_LOCK_MODES, type RangeLock } from '../mvcc/range-lock.ts';
 
-const FORMAT = 1;
+export const FORMAT = 1;
 const INTENT = 0xff;
 
 export interface RangeLockRecord {

@@ -1,0 +1,10 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { planLocks, runLocks } from '../locks/run.ts';
+
+test('locking transactions are serializable, and two runs of one seed are the same', async () => {
+  const first = await runLocks(planLocks(3, 6));
+  assert.equal(first.failure, undefined, first.tail.join('\n'));
+  for (const mark of ['lockRanges', 'checkRanges', 'split']) assert.ok(first.marks.has(mark), `there was no ${mark}`);
+  assert.deepEqual(await runLocks(planLocks(3, 6)), first);
+});
