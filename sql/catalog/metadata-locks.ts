@@ -113,6 +113,11 @@ export class MetadataLocks {
     this.#version = version;
   }
 
+  /** Returns the owners of the table's shared locks, that is, the open transactions that have written it. */
+  writersOf(tableId: number): readonly object[] {
+    return [...(this.#tables.get(tableId)?.holders.keys() ?? [])];
+  }
+
   /** Whether a transaction is open that wrote the table under a schema version before `version`. */
   isWrittenBefore(tableId: number, version: number): boolean {
     for (const since of this.#tables.get(tableId)?.holders.values() ?? []) if (since < version) return true;

@@ -14,11 +14,11 @@ import { bothWays, keep, limit, sort } from '../plan/plan-builders.ts';
 import { hasSideEffects, isPipeline, mapChildren } from '../plan/plan-walk.ts';
 import { type AccessPath, readsAnyColumns } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
-import { lookupCost, readCost, rowByRowCost } from './cost.ts';
-import { JOINED_ROW, RUN_COST, sortCost } from './cost-units.ts';
+import { readCost, rowByRowCost } from './cost.ts';
+import { JOINED_ROW, sortCost } from './cost-units.ts';
 import { buildNestedLoopJoin } from './nested-loop-join.ts';
 import { chooseOrderedPath, choosePath, isNarrowed } from './path-choice.ts';
-import { buildApply, keepsOrder } from './physical-apply.ts';
+import { buildApply, orderedApplyCost } from './physical-apply.ts';
 import type { BuildStep } from './physical-index-join.ts';
 import type { BuildContext } from './physical-inner.ts';
 import { buildAggregate, buildFilter, buildProjection } from './physical-nodes.ts';
@@ -190,8 +190,10 @@ function orderedJoin(plan: Join, request: Request): OrderedPlan | undefined {
   if (left === undefined) return undefined;
   const rows = estimateRows(plan.left);
   const asking = rows * (request.share ?? 1);
-  const join = plan.type === 'null-aware-anti' ? asAntiJoin(plan, asking) : plan;
-  const perRow = join === plan ? rowByRowCost(plan, asking) : RUN_COST + lookupCost({ ...plan, type: 'anti' }, asking);
+  const { join, cost: perRow } =
+    plan.type === 'null-aware-anti'
+      ? (asAntiJoin(plan, asking) ?? {})
+      : { join: plan, cost: rowByRowCost(plan, asking) };
   if (join === undefined || perRow === undefined) return undefined;
   const cost = rows * perRow + estimateRows(plan) * JOINED_ROW;
   return above(left, cost, (input, context, build) => buildNestedLoopJoin(join, input, context, build));
@@ -200,8 +202,8 @@ function orderedJoin(plan: Join, request: Request): OrderedPlan | undefined {
 function orderedApply(plan: Apply, request: Request): OrderedPlan | undefined {
   const left = orderedLeft(plan, request);
   const asking = estimateRows(plan.left) * (request.share ?? 1);
-  if (left === undefined || !keepsOrder(plan, asking)) return undefined;
-  const cost = readCost(plan) - readCost(plan.left);
+  const cost = left && orderedApplyCost(plan, asking);
+  if (cost === undefined) return undefined;
   return above(left, cost, (input, context, build) => buildApply(plan, input, context, build, asking));
 }
 

@@ -96,8 +96,8 @@ function cheapest(paths: readonly AccessPath[]): AccessPath | undefined {
 /** Returns the paths that may be chosen for reading all rows that match. */
 function preferredPaths(source: DataSource): readonly AccessPath[] {
   const paths = withKeyLists(accessPaths(source));
-  // The row count of a table that was never analyzed may lag far behind, and an index merge costs little on a tiny one.
-  const isTiny = !source.figures.isCollected && source.figures.rows <= TINY_TABLE_ROWS;
+  // The row count may lag far behind, and an index merge costs little if the table really is tiny.
+  const isTiny = source.figures.rows <= TINY_TABLE_ROWS;
   if (source.lock === undefined) return isTiny && paths.some(findsRecords) ? preferring(paths, isNarrowed) : paths;
   const avoidsScan = source.figures.rows <= SMALL_TABLE_ROWS || paths.some(({ ranges }) => ranges.points.length > 0);
   return avoidsScan ? preferring(paths, isNarrowed) : paths;

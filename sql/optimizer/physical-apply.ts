@@ -11,6 +11,7 @@ import type { PhysicalApply, PhysicalApplyMode, PhysicalPlan } from '../plan/phy
 import { firstRow, join } from '../plan/plan-builders.ts';
 import { freeUids, hasSideEffects } from '../plan/plan-walk.ts';
 import { estimateRows } from './cardinality.ts';
+import { readCost } from './cost.ts';
 import { equiKeys } from './equi-keys.ts';
 import type { BuildStep } from './physical-index-join.ts';
 import { type BuildContext, buildInner } from './physical-inner.ts';
@@ -62,18 +63,28 @@ function buildInPlace(plan: Apply, left: PhysicalPlan, context: BuildContext, bu
   };
 }
 
-/** Returns whether the operator preserves the order of its left input. One that hashes the subquery may spill. */
-export function keepsOrder(plan: Apply, asking: number): boolean {
-  if (plan.mode.kind !== 'quantified') return true;
-  const left = uidsOf(plan.left.columns);
-  return [...freeUids(narrowed(plan, asking))].some((uid) => left.has(uid));
+/**
+ * Returns the operator's cost without that of its left input, or undefined if it does not preserve the order of that
+ * input. One that hashes the subquery may spill.
+ */
+export function orderedApplyCost(plan: Apply, asking: number): number | undefined {
+  const { left, right, mode } = plan;
+  const asUnordered = readCost(plan) - readCost(left);
+  if (mode.kind !== 'quantified') return asUnordered;
+  const outer = uidsOf(left.columns);
+  const isCorrelated = (inner: LogicalPlan): boolean => [...freeUids(inner)].some((uid) => outer.has(uid));
+  if (isCorrelated(right)) return asUnordered;
+  const deciding = decidingRow(left, right, mode.comparison, asking);
+  return deciding && isCorrelated(deciding.plan) ? estimateRows(left) * deciding.cost : undefined;
 }
 
 /** Returns the rows of the subquery that can decide the result. */
 function narrowed({ left, right, mode }: Apply, asking: number): LogicalPlan {
   if (mode.kind === 'exists') return hasSideEffects(right) ? right : firstRow(right);
   if (mode.kind !== 'quantified') return right;
-  return decidingRow(left, right, mode.comparison, asking) ?? extremeRows(left, right, mode.comparison, true) ?? right;
+  return (
+    decidingRow(left, right, mode.comparison, asking)?.plan ?? extremeRows(left, right, mode.comparison, true) ?? right
+  );
 }
 
 function keysOf({ left, right }: Apply, comparison: Expression): PhysicalApply['keys'] {

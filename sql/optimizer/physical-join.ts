@@ -86,7 +86,7 @@ function buildNarrowed(plan: Join, context: BuildContext, build: BuildStep): Phy
     return right && buildPlainJoin({ ...plan, right }, context, build);
   }
   const anti = asAntiJoin(plan, estimateRows(plan.left));
-  return anti && buildNestedLoopJoin(anti, build(plan.left, context), context, build);
+  return anti && buildNestedLoopJoin(anti.join, build(plan.left, context), context, build);
 }
 
 function plainCost(plan: Join): number {

@@ -10,6 +10,12 @@ import { lookupCost, readCost } from './cost.ts';
 import { RUN_COST } from './cost-units.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
+export interface DecidingRow {
+  readonly plan: LogicalPlan;
+  /** The cost for one left row. */
+  readonly cost: number;
+}
+
 /**
  * For `value IN (subquery)`, returns a correlated plan for the one row that decides between TRUE, NULL and FALSE: a
  * match, or else a NULL, or else any row if the value is NULL. Returns undefined unless running it for `asking` left
@@ -20,7 +26,7 @@ export function decidingRow(
   right: LogicalPlan,
   comparison: Expression,
   asking: number,
-): LogicalPlan | undefined {
+): DecidingRow | undefined {
   const [value, column] = comparison.kind === 'call' && comparison.name === '=' ? comparison.args : [];
   if (value === undefined || column?.kind !== 'column' || isVolatile(value) || hasSideEffects(right)) return undefined;
   if (touches(value, uidsOf(right.columns))) return undefined;
@@ -30,13 +36,14 @@ export function decidingRow(
   const branches: LogicalPlan[] = [firstRow(where(comparison))];
   if (mayBeNull(column, right)) {
     const nulls = where(isNull(column));
-    cost += RUN_COST + readCost(nulls) / Math.max(1, estimateRows(nulls));
+    cost += 2 * RUN_COST + readCost(nulls) / Math.max(1, estimateRows(nulls));
     branches.push(firstRow(nulls));
   }
   if (mayBeNull(value, left)) branches.push(fixedSelect(firstRow(right), [isNull(value)]));
   if (asking * cost >= readCost(right)) return undefined;
   const compared = right.columns.filter(({ uid }) => uid === column.index);
-  return branches.length === 1 ? branches[0] : firstRow(unionAll(branches, compared));
+  const rows = unionAll(branches, compared);
+  return { plan: branches.length === 1 ? rows : firstRow(rows), cost };
 }
 
 /** The type of an expression may be older than an outer join that made its column nullable. */
@@ -46,10 +53,13 @@ function mayBeNull(value: Expression, input: LogicalPlan): boolean {
 }
 
 /** Converts NOT IN to an anti join with a correlated right side, if `decidingRow` finds that worthwhile. */
-export function asAntiJoin({ left, right, conditions }: Join, asking: number): Join | undefined {
+export function asAntiJoin(
+  { left, right, conditions }: Join,
+  asking: number,
+): { readonly join: Join; readonly cost: number } | undefined {
   const [comparison, ...others] = conditions;
   const deciding = comparison && others.length === 0 ? decidingRow(left, right, comparison, asking) : undefined;
-  return deciding && join('anti', left, deciding, []);
+  return deciding && { join: join('anti', left, deciding.plan, []), cost: deciding.cost };
 }
 
 /** For each operator, whether the largest right-hand value is the one most likely to satisfy it. */

@@ -49,6 +49,12 @@ const LOOKS = 10;
 const LOOK_MS = 50;
 /** The longest time that a collection is postponed during a load. */
 const FILLING_SECONDS = 60;
+/**
+ * Rows are counted before they are committed, so a collection during a long transaction would erase them from the count.
+ * If this fraction of the table has changed, it waits for the transactions that write the table, up to the given time.
+ */
+const UNCOMMITTED_SHARE = 0.5;
+const UNCOMMITTED_SECONDS = 3_600;
 const CLAIM_SECONDS = 300;
 /** Sample sizes. Background collections use the smaller one, because a larger sample would slow down writers. */
 const ANALYZED_ROWS = 30_000;
@@ -483,10 +489,16 @@ export class StatisticsManager {
     const { env, catalog } = this.#options;
     const since = this.#fillingSince.get(tableId) ?? nowSeconds;
     const before = catalog.statistics.changes(tableId);
-    const looks = nowSeconds - since < FILLING_SECONDS ? LOOKS : 0;
-    for (let look = 0; look < looks && !this.#isClosed; look++) await pause(env.timers, LOOK_MS);
+    const writers = catalog.metadataLocks.writersOf(tableId);
+    for (let look = 0; look < LOOKS && !this.#isClosed; look++) await pause(env.timers, LOOK_MS);
+    const rows = catalog.statistics.rows(tableId) ?? 0;
     const changed = catalog.statistics.changes(tableId) - before;
-    const isFilling = changed > 0 && changed > (catalog.statistics.rows(tableId) ?? 0) * FILLING_SHARE;
+    const isGrowing = changed > 0 && changed > rows * FILLING_SHARE && nowSeconds - since < FILLING_SECONDS;
+    const isUncommitted =
+      before > rows * UNCOMMITTED_SHARE &&
+      nowSeconds - since < UNCOMMITTED_SECONDS &&
+      writers.some((writer) => catalog.metadataLocks.holds(writer, tableId));
+    const isFilling = isGrowing || isUncommitted;
     if (isFilling) this.#fillingSince.set(tableId, since);
     else this.#fillingSince.delete(tableId);
     return isFilling;

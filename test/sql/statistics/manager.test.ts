@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Env, realEnv } from '../../../base/index.ts';
 import { tableCounts } from '../../../sql/catalog/meta-keys.ts';
+import { openSql } from '../../../sql/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTestStorage } from '../support/test-storage.ts';
@@ -59,6 +60,31 @@ test('statistics come by themselves, and follow the table', async () => {
   await sql.query('TRUNCATE TABLE u');
   assert.deepEqual(await rowsOf(sql), ['u 0']);
   await sql.close();
+});
+
+test('a collection does not erase the rows of an open transaction from the count', async () => {
+  const layer = await openSql({
+    env: hurried,
+    storage: await openTestStorage(),
+    version: '0.1.0',
+    systemTimeZone: 'UTC',
+    variables: {},
+  });
+  const [loader, other] = [SqlHarness.over(layer, 1), SqlHarness.over(layer, 2)];
+  await loader.query('CREATE DATABASE db');
+  for (const table of ['t', 'u']) await loader.query(`CREATE TABLE db.${table} (id INT PRIMARY KEY, k INT)`);
+  await loader.query('USE db');
+  await loader.query('BEGIN');
+  await loader.query(`INSERT INTO t ${NUMBERS}`);
+  // Tables are collected in the order of their changes, so `t` has had its turn once `u` is collected.
+  await other.query('USE db');
+  await other.query(`INSERT INTO u ${NUMBERS}`);
+  await until(() => isCollected(other, 'u', 200));
+  await loader.query('COMMIT');
+  assert.deepEqual(await rowsOf(loader), ['t 200', 'u 200']);
+  await until(() => isCollected(other, 't', 200));
+  await other.session.close();
+  await loader.close();
 });
 
 test('counts are there after a restart', async () => {
