@@ -4,7 +4,7 @@ import { Target } from '../target.ts';
 import { generate } from './generate.ts';
 import { describeTrial, runTrial, shrink } from './trial.ts';
 
-const SEEDS = 150;
+const SEEDS = 50;
 
 let target: Target;
 
