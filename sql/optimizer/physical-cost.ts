@@ -126,6 +126,8 @@ function readsWholeKeys(plan: PhysicalPlan): boolean {
 /** Whether the plan returns its first rows before it has read its last. */
 function isStreaming(plan: PhysicalPlan): boolean {
   if (plan.kind === 'filter' || plan.kind === 'project' || plan.kind === 'limit') return isStreaming(plan.child);
+  if (plan.kind === 'aggregate') return plan.isOrdered === true && isStreaming(plan.child);
+  if (plan.kind === 'set-operation') return plan.operator === 'union' && plan.all && plan.children.every(isStreaming);
   return plan.kind === 'scan' || plan.kind === 'reader' || (plan.kind === 'apply' && isStreaming(plan.left));
 }
 
