@@ -4,6 +4,7 @@ import { runBackup } from './backup/main.ts';
 import { runBinlog } from './binlog/main.ts';
 import { runClusterBench } from './cluster/main.ts';
 import { runColumnar } from './columnar/main.ts';
+import { runContention } from './contention/main.ts';
 import { runEmbedded } from './embedded/main.ts';
 import { runFollowers } from './followers/main.ts';
 import { runGrowth } from './growth/main.ts';
@@ -23,6 +24,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   binlog: runBinlog,
   cluster: runClusterBench,
   columnar: runColumnar,
+  contention: runContention,
   embedded: runEmbedded,
   followers: runFollowers,
   growth: runGrowth,
