@@ -3,8 +3,9 @@
  * client can resolve the locks of dead transactions, follow the region and notice that its statement was killed.
  */
 
-import { isPromise, type Key, NO_TS, type ValueOrPromise } from '../../base/index.ts';
+import { isPromise, type Key, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
+import { isExpired } from '../mvcc/lock.ts';
 import type { Failed, RegionService } from '../txn/region-service.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { isRetryable, mayHaveRun, regionFailure, waitAfter } from './failures.ts';
@@ -17,8 +18,8 @@ const WAIT_SLICE_MS = 200;
 export interface Patience {
   /** On the monotonic clock. Undefined if the call does not wait. */
   readonly deadlineMs: number | undefined;
-  /** A key that another transaction holds is skipped instead of causing an error. */
-  readonly skipsLocked: boolean;
+  /** If set, a key that another transaction holds is skipped instead of causing an error. It is a recent timestamp. */
+  readonly skipsAt: Ts | undefined;
 }
 
 export interface LockRequest<Reply> {
@@ -45,9 +46,9 @@ export class LockWaiter {
     this.#checkInterrupted = checkInterrupted;
   }
 
-  patience(waitTimeoutMs: number, skipsLocked = false): Patience {
-    const waits = waitTimeoutMs > 0 && !skipsLocked;
-    return { deadlineMs: waits ? this.#context.clock.monotonicMs() + waitTimeoutMs : undefined, skipsLocked };
+  patience(waitTimeoutMs: number, skipsAt?: Ts): Patience {
+    const waits = waitTimeoutMs > 0 && skipsAt === undefined;
+    return { deadlineMs: waits ? this.#context.clock.monotonicMs() + waitTimeoutMs : undefined, skipsAt };
   }
 
   /**
@@ -75,6 +76,7 @@ export class LockWaiter {
   ): Promise<Reply | Failed | undefined> {
     const { router, resolver } = this.#context;
     const { patience } = request;
+    const { skipsAt } = patience;
     const backOff = newBackOff(this.#context);
     try {
       for (let attempt = 0, sent = first; ; attempt++, sent = undefined) {
@@ -94,13 +96,13 @@ export class LockWaiter {
         if (blocked === undefined) return reply;
         const { key } = this.#noteWait(request, blocked);
         this.#checkInterrupted?.();
-        if (patience.skipsLocked && attempt > 0) return undefined;
+        if (skipsAt !== undefined && (attempt > 0 || isSurelyHeld(blocked, skipsAt))) return undefined;
         // The stores themselves remove the range locks of dead transactions.
         if (blocked.kind === 'key-is-locked' && (await resolver.resolve(blocked.lock, NO_TS)) === 'resolved') {
           await backOff.afterSettledLocks();
           continue;
         }
-        if (patience.skipsLocked) return undefined;
+        if (skipsAt !== undefined) return undefined;
         if (patience.deadlineMs === undefined)
           throw new TransactionError('lock-not-available', 'another transaction holds the lock', key);
         if (this.#waitMs(patience) <= 0)
@@ -133,6 +135,11 @@ export class LockWaiter {
     const leftMs = this.#waitMs(patience);
     return this.#checkInterrupted === undefined ? leftMs : Math.min(leftMs, WAIT_SLICE_MS);
   }
+}
+
+/** Other locks may be left over from a transaction that has committed or died, so their primary lock must be asked. */
+function isSurelyHeld(blocked: Blocked, ts: Ts): boolean {
+  return blocked.kind === 'key-is-locked' && blocked.lock.kind === 'pessimistic' && !isExpired(blocked.lock, ts);
 }
 
 function blockedBy(reply: { readonly kind: 'locked' } | Failed): Blocked | undefined {

@@ -416,7 +416,10 @@ export interface LockOptions {
   readonly forUpdateTs: Ts;
   /** Milliseconds to wait for other holders; 0 does not wait. */
   readonly waitTimeoutMs: number;
-  /** Skips keys that other transactions hold (SKIP LOCKED). The result lists the keys that were locked. */
+  /**
+   * Skips keys that other transactions hold (SKIP LOCKED), and without `returnValues` those that they have changed since
+   * `forUpdateTs`. The result lists the keys that were locked.
+   */
   readonly skipLocked?: boolean;
   /**
    * Returns the newest values as of the lock, overlaid with the transaction's own writes. The lock is then taken on the

@@ -264,7 +264,7 @@ export class ClientTransaction implements Transaction {
     const locking: Locking = {
       keys,
       options,
-      patience: this.#waiter.patience(options.waitTimeoutMs, options.skipLocked),
+      patience: this.#waiter.patience(options.waitTimeoutMs, options.skipLocked ? options.forUpdateTs : undefined),
       locked: [],
       values: options.returnValues === true ? new Map() : (NO_VALUES as Map<Key, Uint8Array>),
     };
@@ -407,7 +407,10 @@ export class ClientTransaction implements Transaction {
   }
 
   #locksTaken(key: Key, locking: Locking, reply: PessimisticLockReply): void {
-    if (reply.kind === 'failed') throw keyFailure(reply.error);
+    if (reply.kind === 'failed') {
+      if (reply.error.kind === 'write-conflict' && skipsChanged(locking.options)) return;
+      throw keyFailure(reply.error);
+    }
     const heldAt = this.#locked?.get(key);
     if (!reply.isLocked && heldAt === undefined) return;
     if (heldAt !== undefined && reply.lockedWithConflictTs > heldAt) throw lostLock(key, reply.lockedWithConflictTs);
@@ -454,7 +457,7 @@ export class ClientTransaction implements Transaction {
       shouldNotExist: options.shouldNotExist === true && own === undefined,
       returnValues: options.returnValues === true,
       lockOnlyIfExists: options.onlyIfExists === true,
-      allowLockWithConflict: true,
+      allowLockWithConflict: !skipsChanged(options),
       isSentOnce: this.#context.router.hasShortcuts === true,
     };
   }
@@ -740,4 +743,9 @@ async function releaseSlowly(context: ClientContext, startTs: Ts, keys: readonly
   } catch {
     // The locks will expire.
   }
+}
+
+/** A key that has changed since `forUpdateTs` was locked while the statement ran, so SKIP LOCKED may pass it. */
+function skipsChanged({ skipLocked, returnValues }: LockOptions): boolean {
+  return skipLocked === true && returnValues !== true;
 }
