@@ -105,6 +105,9 @@ class LocksRun {
     cluster.trace.note('healed');
     churn.stop();
     faults.end();
+    // Other stores keep running, because a restart would also clear locks that have leaked.
+    cluster.checks.look({ compareContents: false });
+    for (const store of cluster.stores) if (store.life?.store.failure !== undefined) cluster.powerCycle(store, 0);
     await this.#requireProgress();
     await this.#verify();
   }
