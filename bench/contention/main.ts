@@ -34,7 +34,8 @@ function connect({ host, port }: Target, database?: string): Promise<Connection>
 
 async function setUp(target: Target, workload: Workload, rounds: number): Promise<void> {
   const connection = await connect(target);
-  for (const verb of ['DROP DATABASE IF EXISTS', 'CREATE DATABASE', 'USE']) await connection.query(`${verb} ${DATABASE}`);
+  for (const verb of ['DROP DATABASE IF EXISTS', 'CREATE DATABASE', 'USE'])
+    await connection.query(`${verb} ${DATABASE}`);
   await workload.setUp(connection, rounds * workload.count);
   await connection.end();
 }

@@ -80,7 +80,12 @@ const INCREMENT = 'UPDATE counter SET total = total + 1';
 export const WORKLOADS: readonly Workload[] = [
   hotRow('by key', [`${INCREMENT} WHERE id = 1`]),
   hotRow('by index', [`${INCREMENT} WHERE label = 'visits'`]),
-  hotRow('FOR UPDATE', ['BEGIN', 'SELECT total FROM counter WHERE id = 1 FOR UPDATE', `${INCREMENT} WHERE id = 1`, 'COMMIT']),
+  hotRow('FOR UPDATE', [
+    'BEGIN',
+    'SELECT total FROM counter WHERE id = 1 FOR UPDATE',
+    `${INCREMENT} WHERE id = 1`,
+    'COMMIT',
+  ]),
   children,
   queue('deleting jobs', 'DELETE FROM job'),
   queue('marking jobs', "UPDATE job SET state = 'done'"),

@@ -6,7 +6,6 @@
 import { chain, type Key, physicalMsOf, type Ts } from '../../base/index.ts';
 import { DateTime } from '../../engine/index.ts';
 import { hex } from '../cluster/region-keys.ts';
-import { clusterTransactions } from '../monitoring/locks/cluster-transactions.ts';
 import { lockText, tablesById } from '../monitoring/locks/lock-text.ts';
 import {
   coversKey,
@@ -14,6 +13,7 @@ import {
   type ReportedWait,
   type TransactionReport,
 } from '../monitoring/locks/transaction-reports.ts';
+import { clusterTransactions } from '../session/cluster-transactions.ts';
 import { mayKnow, type RowProvider, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
 const MAX_KEY_BYTES_IN_ID = 40;

@@ -1,8 +1,8 @@
 /** Collects the open transactions of this server and of the other gateways. */
 
-import type { ValueOrPromise } from '../../../base/index.ts';
-import type { ServerContext } from '../../session/server-context.ts';
-import { type TransactionReport, transactionReports } from './transaction-reports.ts';
+import type { ValueOrPromise } from '../../base/index.ts';
+import { type TransactionReport, transactionReports } from '../monitoring/locks/transaction-reports.ts';
+import type { ServerContext } from './server-context.ts';
 
 const LOCAL_LOCK_BYTES = 16 << 20;
 /** Another gateway sends its locks in one KV record. */

@@ -14,7 +14,6 @@ import {
   tableIdOfKey,
   textFunction,
 } from '../../../engine/index.ts';
-import { hex } from '../../cluster/region-keys.ts';
 import type { ReportedLock } from './transaction-reports.ts';
 
 /** The length of the LOCK_DATA column. */
@@ -64,6 +63,10 @@ export function lockText(lock: ReportedLock, tables: ReadonlyMap<number, NamedTa
   return { table, index: name, mode, data: data.slice(0, MAX_LOCK_DATA) };
 }
 
+function hexText(bytes: string): string {
+  return `0x${Buffer.from(bytes, 'latin1').toString('hex').toUpperCase()}`;
+}
+
 function modeText({ mode, end }: ReportedLock): string {
   if (mode === 'insert') return 'X,GAP,INSERT_INTENTION';
   if (mode === 'gap') return 'S,GAP';
@@ -84,7 +87,7 @@ class KeyTexts {
 
   key(key: Key): string {
     const encoded = key.slice(this.#prefix.length);
-    return this.#values(encoded)?.join(', ') ?? `0x${hex(encoded as Key)}`;
+    return this.#values(encoded)?.join(', ') ?? hexText(encoded);
   }
 
   range(start: Key, end: Key): string {
@@ -104,7 +107,7 @@ class KeyTexts {
     return (
       text(atKey, encoded) ??
       text(afterKey, last === 0 || last === 0xff ? stem : stem + String.fromCharCode(last - 1)) ??
-      `${atKey} 0x${hex(encoded as Key)}`
+      `${atKey} ${hexText(encoded)}`
     );
   }
 
@@ -121,7 +124,7 @@ class KeyTexts {
         const { value, end } = decodeKeyPart(encoded, at, type, descending);
         if (value === null) texts.push('NULL');
         // Such a key holds only the collation weights of the string.
-        else if (needsRestoredData(type)) texts.push(`0x${hex(encoded.slice(at + 1, end) as Key)}`);
+        else if (needsRestoredData(type)) texts.push(hexText(encoded.slice(at + 1, end)));
         else texts.push(type.class === 'string' ? `'${value}'` : textFunction(type)(value));
         at = end;
       }
