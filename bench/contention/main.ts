@@ -7,7 +7,7 @@
  */
 
 import { parseArgs } from 'node:util';
-import { type Connection, createConnection } from 'mysql2/promise';
+import { type Connection, createConnection, type QueryError } from 'mysql2/promise';
 import { startServer } from '../../test/support/server-process.ts';
 import { cpuMicros } from '../oltp/cpu-time.ts';
 import { openPeer } from '../oltp/peer.ts';
@@ -15,10 +15,13 @@ import { untilAtRest } from '../oltp/rest.ts';
 import type { Target } from '../oltp/sysbench.ts';
 import { WORKLOADS, type Workload } from './workloads.ts';
 
+const DEADLOCK = 1213;
 const DATABASE = 'contention';
 
 interface Round {
   readonly perSecond: number;
+  /** Their victims are retried. */
+  readonly deadlocks: number;
   /** The server's CPU microseconds per transaction, including background work. */
   readonly cpuMicros: number;
 }
@@ -40,19 +43,30 @@ async function setUp(target: Target, workload: Workload, rounds: number): Promis
   await connection.end();
 }
 
+async function isDeadlocked(transaction: Promise<void>): Promise<boolean> {
+  try {
+    await transaction;
+    return false;
+  } catch (error) {
+    if ((error as QueryError).errno === DEADLOCK) return true;
+    throw error;
+  }
+}
+
 async function measure(target: Target, { clients, count, transact }: Workload): Promise<Round> {
   const connections = await Promise.all(Array.from({ length: clients }, () => connect(target, DATABASE)));
   const [cpuBefore, startedAt] = [cpuMicros(target.pid) ?? Number.NaN, performance.now()];
   let started = 0;
+  let deadlocks = 0;
   await Promise.all(
     connections.map(async (connection) => {
-      while (started++ < count) await transact(connection);
+      while (started++ < count) while (await isDeadlocked(transact(connection))) deadlocks++;
       await connection.end();
     }),
   );
   const perSecond = (count * 1000) / (performance.now() - startedAt);
   await untilAtRest(target.pid);
-  return { perSecond, cpuMicros: ((cpuMicros(target.pid) ?? Number.NaN) - cpuBefore) / count };
+  return { perSecond, deadlocks, cpuMicros: ((cpuMicros(target.pid) ?? Number.NaN) - cpuBefore) / count };
 }
 
 async function compare(shoal: Target, peer: Target, workload: Workload, count: number): Promise<Result> {
@@ -68,7 +82,10 @@ function print({ name, rounds }: Result): void {
     const ratios = rounds.map(({ shoal, peer }) => shoal[figure] / peer[figure]).sort((a, b) => a - b);
     return `${ratios[ratios.length >> 1]?.toFixed(2)}×`;
   };
-  const costs = (side: 'shoal' | 'peer'): string => rounds.map((round) => round[side].cpuMicros.toFixed(0)).join(' ');
+  const costs = (side: 'shoal' | 'peer'): string => {
+    const deadlocks = rounds.reduce((sum, round) => sum + round[side].deadlocks, 0);
+    return `${rounds.map((round) => round[side].cpuMicros.toFixed(0)).join(' ')} (${deadlocks} deadlocks)`;
+  };
   const ratios = `throughput ${medianRatio('perSecond')}, CPU ${medianRatio('cpuMicros')}`;
   console.log(`${name.padEnd(24)} ${ratios}; µs by round: Shoal ${costs('shoal')}, MySQL ${costs('peer')}`);
 }
