@@ -27,6 +27,7 @@ test('a transaction waits for the safe point as it does for its timestamp', asyn
   let refusals = 3;
   const pd = {
     getTs: () => 5n as Ts,
+    getAllStores: () => Promise.resolve([]),
     getGcState: () => {
       if (refusals-- > 0) return Promise.reject(new PdError('unavailable', 'not leader'));
       return Promise.resolve({ gcSafePoint: 0n as Ts, txnSafePoint: 0n as Ts });
