@@ -10,7 +10,8 @@ export interface Segment<V> {
   readonly value: V;
 }
 
-const STOP = { break: undefined };
+/** The tree ends an iteration only if `break` is defined. */
+const STOP = { break: true };
 
 export class RangeMap<V> {
   /** The segments by their end, so that the first one at or after a key is found with one lookup. */

@@ -155,7 +155,7 @@ export class LockTable implements LockView {
       this.#written.forRange(range.start, endOf(range), false, (key, lock) => {
         if (lock.startTs === ownTs) return undefined;
         first = { key, lock };
-        return { break: undefined };
+        return { break: true };
       });
     }
     const consider = (key: Key, lock: Lock): void => {
@@ -181,7 +181,7 @@ export class LockTable implements LockView {
     const wants = (lock: Lock): boolean => lock.startTs <= maxTs && (startTs === undefined || lock.startTs === startTs);
     this.#written.forRange(range.start, endOf(range), false, (key, lock) => {
       if (wants(lock)) found.push(lockInfo(key, lock));
-      return found.length >= limit ? { break: undefined } : undefined;
+      return found.length >= limit ? { break: true } : undefined;
     });
     for (const [key, lock] of this.#guarded.entries(range)) if (wants(lock)) found.push(lockInfo(key, lock));
     const end = range.end ?? ABOVE_ALL_KEYS;

@@ -16,7 +16,8 @@ test('a range map agrees with an array, and merges equal neighbors', () => {
     const change = (value: number | undefined) => (amount === 0 ? undefined : Math.max(value ?? 0, amount));
     if (from < to) {
       const found = map.find(range, ({ value }) => value === amount);
-      assert.equal(found !== undefined, model.slice(from, to).includes(amount));
+      const first = model.findIndex((value, i) => i >= from && i < to && value === amount);
+      assert.equal(found !== undefined && found.start <= keyAt(first) && keyAt(first) < found.end, first >= 0);
     }
     map.update(range, change);
     for (let i = from; i < to; i++) model[i] = change(model[i]);
