@@ -79,7 +79,7 @@ await attempt('parameters of all kinds', () =>
     // A statement of its own for each: MySQL keeps the types that parameters had first.
     for (const [i, value] of values.entries()) printAnswer(...(await to.execute(`SELECT ? AS value${i}`, [value])));
     printAnswer(...(await to.execute('SELECT id FROM numbers WHERE big_u = ?', ['18446744073709551615'])));
-    printAnswer(...(await to.execute('SELECT id FROM texts WHERE name = ? OR id = ?', ['Zoë', 2])));
+    printAnswer(...(await to.execute('SELECT id FROM texts WHERE name = ? OR id = ? ORDER BY id', ['Zoë', 2])));
     printAnswer(...(await to.execute('SELECT id FROM moments WHERE at6 = ?', ['2026-02-28 23:59:59.123456'])));
   }),
 );

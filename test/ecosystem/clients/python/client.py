@@ -76,7 +76,7 @@ def parameters(connection, cursor):
               datetime.datetime(2026, 2, 28, 10, 11, 12, 345), datetime.timedelta(hours=-30, seconds=4)]
     for value in values:
         ask(cursor, 'SELECT %s AS value', (value,))
-    ask(cursor, 'SELECT id FROM texts WHERE id IN %s', ((1, 2, 3),))
+    ask(cursor, 'SELECT id FROM texts WHERE id IN %s ORDER BY id', ((1, 2, 3),))
     ask(cursor, 'SELECT id, name FROM texts WHERE name = %(name)s', {'name': 'Zoë'})
 
 
