@@ -24,10 +24,13 @@ export function connect(port: number, database?: string): Promise<Connection> {
   return mysql.createConnection(database === undefined ? options : { ...options, database });
 }
 
+/** The table options that describe how the source allocates ids, which a replica does not share. */
+const ID_ALLOCATION = / AUTO_INCREMENT=\d+| \/\*T!\[auto_id_cache\] AUTO_ID_CACHE=1 \*\//g;
+
 /** Returns the rows as lines of bytes, sorted. */
 async function linesOf(connection: Connection, sql: string): Promise<string[]> {
   const [rows] = await connection.query({ sql, rowsAsArray: true, typeCast: (field) => field.string('latin1') });
-  return (rows as unknown[]).map((row) => JSON.stringify(row).replace(/ AUTO_INCREMENT=\d+/, '')).sort();
+  return (rows as unknown[]).map((row) => JSON.stringify(row).replace(ID_ALLOCATION, '')).sort();
 }
 
 function catalogQueries(database: string): readonly string[] {
