@@ -120,8 +120,11 @@ export class LockingReader implements Reader {
    * the ranges, except for the rows among them if `keepsRows` is set.
    */
   lock(locks: readonly RangeLock[], ts: Ts, keepsRows = this.#options.isCheck === true): ValueOrPromise<boolean> {
+    // After a wait for another table's lock, the ranges may lack rows that the awaited transaction has committed.
+    const instant = { reportsChanges: this.#retries && this.#locks.readsMore };
     const lock = (some: readonly RangeLock[], isInstant: boolean): ValueOrPromise<boolean> =>
-      some.length === 0 || this.#settle(this.#locks.lockRanges(some, ts, this.#waitTimeoutMs, isInstant));
+      some.length === 0 ||
+      this.#settle(this.#locks.lockRanges(some, ts, this.#waitTimeoutMs, isInstant ? instant : undefined));
     if (this.#locksGaps) return lock(locks, false);
     const kept = keepsRows ? locks.filter(({ mode }) => mode !== 'gap') : [];
     const awaited = keepsRows ? locks.filter(({ mode }) => mode === 'gap') : locks;

@@ -86,16 +86,22 @@ export class StatementLocks {
 
   /**
    * Locks ranges, in key order, that were read at `readTs`. Returns whether they are unchanged. If not, they are locked
-   * all the same, and must be read again from `latest`.
+   * all the same, and must be read again from `latest`. With `instant`, it only waits until they could be locked.
    */
   lockRanges(
     locks: readonly RangeLock[],
     readTs: Ts,
     waitTimeoutMs: number,
-    isInstant = false,
+    instant?: { readonly reportsChanges: boolean },
   ): ValueOrPromise<boolean> {
     const ranges = this.protectsRanges ? this.transaction.ranges : undefined;
-    return chain(ranges?.lock(locks, { readTs, waitTimeoutMs, isInstant }), (changedTs) => {
+    const options = {
+      readTs,
+      waitTimeoutMs,
+      isInstant: instant !== undefined,
+      reportsChanges: instant?.reportsChanges,
+    };
+    return chain(ranges?.lock(locks, options), (changedTs) => {
       if (changedTs !== undefined) this.advance(changedTs);
       return changedTs === undefined;
     });

@@ -31,6 +31,8 @@ export interface LockRequest<Reply> {
   modeAt(key: Key): LockWaitState['mode'];
   /** Called if a request may have been granted although its response was lost. */
   mayHold?(): void;
+  /** Called for each reply that names another transaction's lock. */
+  blocked?(kind: Blocked['kind']): void;
 }
 
 type Blocked = Extract<KeyError, { kind: 'key-is-locked' | 'range-locked' }>;
@@ -94,6 +96,7 @@ export class LockWaiter {
         }
         const blocked = blockedBy(reply);
         if (blocked === undefined) return reply;
+        request.blocked?.(blocked.kind);
         const { key } = this.#noteWait(request, blocked);
         this.#checkInterrupted?.();
         if (skipsAt !== undefined && (attempt > 0 || isSurelyHeld(blocked, skipsAt))) return undefined;

@@ -93,7 +93,7 @@ export class RangeLocks {
     const reply = this.#request(first.range.start, patience, (region) => {
       // The router of a single process may return a region that ends before the key, while a split is applied.
       [batch, rest] = rangeContains(region, first.range.start) ? splitAtRegion(locks, region) : [locks, NONE];
-      return { locks: batch, intents: NONE, readTs, isInstant };
+      return { locks: batch, intents: NONE, readTs: isInstant && !options.reportsChanges ? NO_TS : readTs, isInstant };
     });
     const unchangedSince = chain(reply, (mayHaveChanged) => (mayHaveChanged ? this.freshTs() : readTs));
     return chain(unchangedSince, (ts) => {

@@ -316,6 +316,8 @@ export interface RangeLockOptions {
   readonly waitTimeoutMs: number;
   /** Only waits until the locks could be granted, and takes none. A timestamp is returned only after a wait. */
   readonly isInstant?: boolean | undefined;
+  /** With `isInstant`: a timestamp is also returned if the ranges have changed. */
+  readonly reportsChanges?: boolean | undefined;
 }
 
 /**
@@ -426,7 +428,10 @@ export interface LockOptions {
    * newest version and never fails with 'write-conflict'.
    */
   readonly returnValues?: boolean;
-  /** With `returnValues`: still fails with 'write-conflict', because the caller reads other keys at `forUpdateTs`. */
+  /**
+   * With `returnValues`: still fails with 'write-conflict', because the caller reads other keys at `forUpdateTs`. It also
+   * fails after a wait for a range lock, whose holder may have changed those keys.
+   */
   readonly failsIfChanged?: boolean;
   /** 'key-exists' when a committed value exists (INSERT's duplicate check). */
   readonly shouldNotExist?: boolean;

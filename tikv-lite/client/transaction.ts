@@ -385,11 +385,18 @@ export class ClientTransaction implements Transaction {
   /** Locks one key or throws. Returns a promise if it has to wait. */
   #lockKey(key: Key, locking: Locking): ValueOrPromise<void> {
     let mayHold = false;
+    let metRangeLock = false;
+    // A store does not report a wait that has ended, so the first request does not wait if the caller needs to know.
+    let probes = locking.options.failsIfChanged === true;
     const reply = this.#waiter.request<Extract<PessimisticLockReply, { kind: 'locked' }>>({
       key,
       patience: locking.patience,
-      send: (region, waitMs) => region.pessimisticLock(this.#lockRequest(key, locking.options), waitMs),
+      send: (region, waitMs) => region.pessimisticLock(this.#lockRequest(key, locking.options), probes ? 0 : waitMs),
       modeAt: keyMode,
+      blocked: (kind) => {
+        probes = false;
+        metRangeLock ||= kind === 'range-locked';
+      },
       mayHold: () => {
         mayHold = true;
       },
@@ -398,7 +405,11 @@ export class ClientTransaction implements Transaction {
     return reply
       .then((late) => {
         if (late === undefined) return undefined;
-        return this.#isFinished ? this.#dropLateLocks([key]) : this.#locksTaken(key, locking, late);
+        if (this.#isFinished) return this.#dropLateLocks([key]);
+        this.#locksTaken(key, locking, late);
+        if (metRangeLock && locking.options.failsIfChanged === true)
+          throw new TransactionError('write-conflict', 'the key was locked after a wait for a range lock', key);
+        return undefined;
       })
       .catch(async (error: unknown) => {
         if (mayHold && this.#locked?.has(key) !== true) await this.#releaseInBackground([key]);

@@ -6,7 +6,7 @@
  * its locks at first. Once a second transaction blocks it, it takes those before the obstacle, so that it cannot starve.
  */
 
-import { chain, type Key, type KeyRange, type Timers, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { chain, type Key, type KeyRange, NO_TS, type Timers, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { endOf, rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
@@ -201,18 +201,18 @@ export class LeaderRangeLocks {
 
   #grant(request: RangeLockRequest, hasWaited: boolean): ValueOrPromise<RangeLockReply> {
     const { locks, intents, startTs, readTs } = request;
-    if (request.isInstant || locks.length + intents.length === 0) return hasWaited ? CHANGED : UNCHANGED;
+    const reply = (): ValueOrPromise<RangeLockReply> =>
+      chain(hasWaited || (readTs !== NO_TS && this.#checks.mayHaveChanged(locks, readTs, startTs)), (isChanged) =>
+        isChanged ? CHANGED : UNCHANGED,
+      );
+    if (request.isInstant || locks.length + intents.length === 0) return reply();
     if (this.#hasEnded(request))
       return failed({ kind: 'pessimistic-lock-rolled-back', key: locks[0]?.range.start ?? intents[0]! });
     const holder = this.#holderOf(request);
     for (const lock of locks) this.#parts.table.grant(holder, lock);
     for (const key of intents) holder.intents.add(key);
     const persisted = this.#parts.isHandingOver() ? this.lifetime.persist(holder, request) : undefined;
-    return chain(persisted, () =>
-      chain(hasWaited || this.#checks.mayHaveChanged(locks, readTs, startTs), (isChanged) =>
-        isChanged ? CHANGED : UNCHANGED,
-      ),
-    );
+    return chain(persisted, reply);
   }
 
   /** A request may arrive or be granted after its transaction has released its locks. */

@@ -56,7 +56,7 @@ export interface RangeLockRequest {
   /** Disjoint and in key order. */
   readonly locks: readonly RangeLock[];
   readonly intents: readonly Key[];
-  /** The timestamp at which the transaction has read the ranges. */
+  /** The timestamp at which the transaction has read the ranges, or NO_TS if changes do not matter. */
   readonly readTs: Ts;
   /** The request only waits until the locks could be granted, and takes none. */
   readonly isInstant: boolean;
