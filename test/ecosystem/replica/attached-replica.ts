@@ -25,7 +25,7 @@ export function connect(port: number, database?: string): Promise<Connection> {
 }
 
 /** The table options that describe how the source allocates ids, which a replica does not share. */
-const ID_ALLOCATION = / AUTO_INCREMENT=\d+| \/\*T!\[auto_id_cache\] AUTO_ID_CACHE=1 \*\//g;
+const ID_ALLOCATION = / AUTO_INCREMENT=\d+| \/\*T!\[auto_id_cache\] AUTO_ID_CACHE=\d+ \*\//g;
 
 /** Returns the rows as lines of bytes, sorted. */
 async function linesOf(connection: Connection, sql: string): Promise<string[]> {
