@@ -35,6 +35,7 @@ tests:
         eval_time: 0s
         exp_samples:
           - { labels: '{alertname="ShoalBinlogHistoryLost"}', value: 1 }
+          - { labels: '{alertname="ShoalXaTransactionForgotten"}', value: 1 }
           - { labels: '{alertname="ShoalCertificateExpires"}', value: 1 }
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 200m
