@@ -1,6 +1,6 @@
 /** Describes a lock in InnoDB's terms: its table, index and mode, and the values of its key or range. */
 
-import type { Key } from '../../../base/index.ts';
+import { type Key, keyToBytes } from '../../../base/index.ts';
 import {
   decodeIntHandle,
   decodeKeyPart,
@@ -64,7 +64,7 @@ export function lockText(lock: ReportedLock, tables: ReadonlyMap<number, NamedTa
 }
 
 function hexText(bytes: string): string {
-  return `0x${Buffer.from(bytes, 'latin1').toString('hex').toUpperCase()}`;
+  return `0x${keyToBytes(bytes as Key).toString('hex')}`;
 }
 
 function modeText({ mode, end }: ReportedLock): string {

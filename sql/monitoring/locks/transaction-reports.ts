@@ -1,6 +1,6 @@
 /** Describes open transactions and their locks as plain JSON, so that gateways can send them to each other. */
 
-import type { Clock, Key } from '../../../base/index.ts';
+import { type Clock, type Key, nextKey } from '../../../base/index.ts';
 import type { LockWaitState, TransactionActivity } from '../../../tikv-lite/index.ts';
 import type { Process } from '../process-list.ts';
 
@@ -90,7 +90,7 @@ function firstLocks(activity: TransactionActivity, bytes: number): ReportedLock[
 
 function* locksOf(activity: TransactionActivity): Generator<ReportedLock> {
   for (const { mode, range } of activity.rangeLocks())
-    yield range.end === `${range.start}\0` ? { mode, start: range.start } : { mode, ...range };
+    yield range.end === nextKey(range.start) ? { mode, start: range.start } : { mode, ...range };
   for (const start of activity.lockedKeys) yield { mode: 'key', start };
 }
 
