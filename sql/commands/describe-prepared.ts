@@ -2,28 +2,27 @@
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { FieldType } from '../../engine/index.ts';
-import type { PreparedStatement } from '../plan-cache/prepared-statements.ts';
-import type { Description, SharedPlans } from '../plan-cache/shared-plans.ts';
+import type { Description, PreparedText } from '../plan-cache/prepared-texts.ts';
 import type { Session } from '../session/session.ts';
 import { isLong } from '../session/statement-kinds.ts';
 import { validationTarget } from './prepare-validation.ts';
 import { findProcedure } from './programs/program-settings.ts';
 import { hasInto } from './select-into.ts';
 
-/** Resolves the names in the statement. `shared` caches the description for other sessions. */
+/** Resolves the names in the statement. A shared text caches the description for other sessions. */
 export function describePrepared(
   session: Session,
-  { statement, source, parameterCount }: PreparedStatement,
-  shared?: SharedPlans,
+  text: PreparedText,
 ): ValueOrPromise<Pick<Description, 'parameterTypes' | 'columns'>> {
+  const { statement, source, parameterCount } = text;
   const types = new Array<FieldType | undefined>(parameterCount).fill(undefined);
   const lookedUp = validationTarget(statement);
   if (statement.kind === 'call') findProcedure(session, statement.procedure);
   if (lookedUp === undefined) return { parameterTypes: types, columns: [] };
   const { version } = session.planner.schema();
-  if (shared?.description?.schemaVersion === version) {
-    session.access.check(shared.description.needs);
-    return shared.description;
+  if (text.description?.schemaVersion === version) {
+    session.access.check(text.description.needs);
+    return text.description;
   }
   const unknown = new Array<undefined>(parameterCount).fill(undefined);
   const request = session.plans.request(unknown);
@@ -41,7 +40,7 @@ export function describePrepared(
     const columns = statement.kind === 'query' && !hasInto(statement) ? ready.columns : [];
     const description = { schemaVersion: version, parameterTypes: types, columns, needs };
     const isForAll = ready.cacheable && request.fitsKey() && session.state.warningCount === 0;
-    if (shared !== undefined && isForAll) shared.description = description;
+    if (text.key !== undefined && isForAll) text.description = description;
     return description;
   });
 }

@@ -33,7 +33,7 @@ function runPrepare(session: Session, statement: PrepareStatement, answer: Answe
   const text = source.kind === 'text' ? source.text : textOf(session.functions.userVariable(source.name));
   const prepared = session.statements.parsePrepared(Buffer.from(text, 'utf8'));
   if (!traitsOf(prepared.statement).isPreparable) throw sqlErrors.unsupportedPs();
-  return chain(describePrepared(session, prepared), () => {
+  return chain(describePrepared(session, prepared.text), () => {
     session.prepared.addNamed(name.name, prepared);
     session.ok(answer, 0, 'Statement prepared');
   });

@@ -3,7 +3,7 @@
 import { type Expression, queryOf, type SetStatement, type Statement } from '../../parser/index.ts';
 
 /** Returns whether the statement keeps the column and parameter metadata of the plan made at PREPARE. */
-export function isPlannedAtPrepare({ kind }: Statement): boolean {
+function isPlannedAtPrepare({ kind }: Statement): boolean {
   return kind === 'query' || kind === 'insert' || kind === 'update' || kind === 'delete';
 }
 

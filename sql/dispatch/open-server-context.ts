@@ -18,7 +18,7 @@ import { ProcessList } from '../monitoring/process-list.ts';
 import { ServerStatus } from '../monitoring/server-status.ts';
 import { StatementSummaries } from '../monitoring/statement-summaries.ts';
 import { PlanCache } from '../plan-cache/plan-cache.ts';
-import { PreparedAstCache } from '../plan-cache/prepared-statement-memory.ts';
+import { PreparedTextCache } from '../plan-cache/prepared-texts.ts';
 import { RunningStatementMemory } from '../plan-cache/running-statement-memory.ts';
 import { AccountStore } from '../privilege/account-store.ts';
 import { AccountUsage } from '../privilege/account-usage.ts';
@@ -192,7 +192,7 @@ export async function openServerContext(
       }),
     sharedPlans: new PlanCache(shares.keptPlansBytes),
     runningStatementMemory: new RunningStatementMemory(shares.planBytes, env.host),
-    preparedAsts: new PreparedAstCache(shares.keptPlansBytes),
+    preparedTexts: new PreparedTextCache(shares.keptPlansBytes),
     normalizer: new Normalizer(),
     systemTimeZone: findTimeZone(options.systemTimeZone) ?? findTimeZone('+00:00') ?? FALLBACK_ZONE,
     temporaryMemory: {

@@ -12,7 +12,8 @@ import type { LoadBatch } from '../dml/load-rows.ts';
 import type { ReplaySettings } from '../dml/replay-plan.ts';
 import { type LiteralValues, literalValues } from '../plan-cache/plan-cache.ts';
 import type { PlanRequest } from '../plan-cache/plan-settings.ts';
-import { keepPlan, knownPlan, type PreparedStatement } from '../plan-cache/prepared-statements.ts';
+import { knownPlan, withPlan } from '../plan-cache/prepared-plans.ts';
+import type { PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import type { BoundParameter, ResultWriter } from '../server/session-port.ts';
 import { CapturingWriter } from '../session/capture.ts';
 import { hasByteFrom } from '../session/client-text.ts';
@@ -161,17 +162,17 @@ export class PlannedStatements {
     const { statement, source } = prepared;
     const behind = this.#session.transaction.behindSchema;
     // Temporary tables can shadow table names, so a session that has any does not share plans.
-    const shared = this.#session.plans.temporary === undefined ? prepared.shared : undefined;
+    if (this.#session.plans.temporary !== undefined) prepared.stopSharing?.();
     const schemaVersion = this.#session.planner.schema().version;
     const settings = this.#session.state.planSettings;
     const execution = { schemaVersion, settings, parameters, values };
-    const known = behind === undefined ? knownPlan(prepared, shared, execution) : undefined;
+    const known = behind === undefined ? knownPlan(prepared.plan, execution) : undefined;
     if (known !== undefined) return this.#runStatementPlan(known, values, statement, answer, prepared.isStrict);
     const types = parameters.map(({ type }) => type);
     const request = { ...this.#session.plans.request(types), parameterValues: values };
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
       if (behind === undefined && ready.cacheable && request.fitsKey())
-        keepPlan(prepared, shared, { schemaVersion, settings, plan: ready, types });
+        prepared.plan = withPlan(prepared.plan, { schemaVersion, settings, plan: ready, types });
       return this.#runStatementPlan(ready, values, statement, answer, prepared.isStrict);
     };
     const { plans, planner } = this.#session;

@@ -19,11 +19,9 @@ import {
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { createInTransaction, startsTransaction } from '../commands/create-in-transaction.ts';
 import { describePrepared } from '../commands/describe-prepared.ts';
-import { isPlannedAtPrepare } from '../commands/prepare-validation.ts';
 import { truncatesSummary } from '../commands/truncate-summary.ts';
 import type { LoadBatch } from '../dml/load-rows.ts';
-import { CachedPreparedStatement } from '../plan-cache/prepared-statement-memory.ts';
-import type { PreparedStatement } from '../plan-cache/prepared-statements.ts';
+import { CachedPreparedStatement, type PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import type { BoundParameter, PreparedStatementInfo, ResultWriter } from '../server/session-port.ts';
 import { textWithValues, trimmedText } from '../session/binlog-metadata.ts';
 import { CapturingWriter } from '../session/capture.ts';
@@ -186,13 +184,11 @@ export class StatementDispatcher implements StatementRunner {
     const { server, state } = session;
     state.startDiagnostics();
     const prepared = this.parsePrepared(text);
-    const isShared = session.plans.temporary === undefined && isPlannedAtPrepare(prepared.statement);
-    const shared = isShared ? server.sharedPlans.prepared.get(text, state.planSettings) : undefined;
     const described = server.runningStatementMemory.hold(prepared.memoryBytes, () =>
-      chain(this.#yieldAfterParsing(prepared.statement), () => describePrepared(session, prepared, shared)),
+      chain(this.#yieldAfterParsing(prepared.statement), () => describePrepared(session, prepared.text)),
     );
     return chain(described, ({ parameterTypes, columns }) => ({
-      statementId: session.prepared.add(prepared, shared),
+      statementId: session.prepared.add(prepared),
       parameterTypes,
       columns,
       warnings: state.warningCount,
@@ -200,13 +196,16 @@ export class StatementDispatcher implements StatementRunner {
   }
 
   parsePrepared(text: Buffer): CachedPreparedStatement {
-    const { login, plans, server } = this.#session;
-    const { parsing } = plans;
+    const { login, planner, plans, server, state } = this.#session;
     server.runningStatementMemory.admit(text.length);
-    const prepared = new CachedPreparedStatement(text, () => parseMeasured(text, parsing), server.preparedAsts);
+    // Temporary tables can shadow table names, so a session that has any does not share texts.
+    const settings = plans.temporary === undefined ? state.planSettings : undefined;
+    const prepared = new CachedPreparedStatement(server.preparedTexts.get(text, plans.parsing, settings));
     const { statement } = prepared;
     login.limits?.checkPassword(statement);
-    if (traitsOf(statement).runsAs !== 'command') this.authorize(statement);
+    const { description } = prepared.text;
+    if (description?.schemaVersion === planner.schema().version) this.#session.access.check(description.needs);
+    else if (traitsOf(statement).runsAs !== 'command') this.authorize(statement);
     return prepared;
   }
 

@@ -12,14 +12,11 @@ import { registerHeapCache } from '../../base/index.ts';
 import { type Datum, Decimal, type FieldType, fieldTypes } from '../../engine/index.ts';
 import { type Normalized, type Normalizer, SLOT } from '../../parser/index.ts';
 import type { ExecutablePlan, StatementKind } from '../statement/statement-context.ts';
+import { MAX_PLANS_FOR_VALUES, MAX_PLANS_PER_TEXT } from './limits.ts';
 import { type PlanSettings, PlanSettingsPool } from './plan-settings.ts';
-import { SharedPlansPool } from './shared-plans.ts';
 
-/** The maximum number of hashes in a generation, and of variants (types, settings, fixed values) per hash. */
+/** The maximum number of hashes in a generation. */
 const GENERATION_SIZE = 4096;
-const MAX_VARIANTS = 16;
-/** The maximum number of value-specific plans for one text. Beyond it, the newest plan serves all other values. */
-const MAX_FOR_VALUES = 8;
 
 export interface CachedStatement {
   readonly plan: ExecutablePlan;
@@ -48,7 +45,6 @@ export interface LiteralValues {
 
 export class PlanCache {
   readonly settings = new PlanSettingsPool();
-  readonly prepared = new SharedPlansPool();
   #young = new Map<number, Entry[]>();
   #old = new Map<number, Entry[]>();
   /** The hashes of uncached texts that have been seen once. */
@@ -102,7 +98,7 @@ export class PlanCache {
           other ??= entry;
         }
       }
-      if (others >= MAX_FOR_VALUES) {
+      if (others >= MAX_PLANS_FOR_VALUES) {
         this.hits++;
         return other;
       }
@@ -157,7 +153,7 @@ export class PlanCache {
       fixed: statement.plan.fixedSlots.map((slot) => values[slot] ?? null),
     };
     const known = this.#entries(key.hash)?.filter((other) => other.schemaVersion === schemaVersion) ?? [];
-    const variants = Math.min(MAX_VARIANTS, this.#generationBytes / statement.memoryBytes);
+    const variants = Math.min(MAX_PLANS_PER_TEXT, this.#generationBytes / statement.memoryBytes);
     this.#put(key.hash, [entry, ...known].slice(0, variants));
   }
 }

@@ -36,6 +36,8 @@ const PLAN_VARIABLES = [
 ] as const;
 
 export interface PlanSettings {
+  /** Unique within the server, for use in string keys. */
+  readonly id: number;
   readonly database: string | null;
   /** CLIENT_FOUND_ROWS. */
   readonly countFoundRows: boolean;
@@ -52,13 +54,14 @@ export interface PlanSettings {
 const MAX_SETTINGS = 4096;
 
 /** The inputs from which a session's settings are built. */
-export type SettingsSource = Omit<PlanSettings, 'variables'> & {
+export type SettingsSource = Omit<PlanSettings, 'id' | 'variables'> & {
   variable(name: string): TypedValue;
 };
 
 /** Interns equal settings across all sessions of a server. */
 export class PlanSettingsPool {
   readonly #known = new Map<string, PlanSettings>();
+  #lastId = 0;
 
   get(source: SettingsSource): PlanSettings {
     const { database, countFoundRows, sqlMode, collationConnection } = source;
@@ -67,7 +70,7 @@ export class PlanSettingsPool {
     const key = JSON.stringify([database, countFoundRows, collationConnection.name, values]);
     let settings = this.#known.get(key);
     if (settings === undefined) {
-      settings = { database, countFoundRows, sqlMode, collationConnection, variables };
+      settings = { id: ++this.#lastId, database, countFoundRows, sqlMode, collationConnection, variables };
       if (this.#known.size >= MAX_SETTINGS) this.#known.clear();
       this.#known.set(key, settings);
     }

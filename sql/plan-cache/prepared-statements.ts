@@ -1,24 +1,21 @@
 /** A session's prepared statements: by id for the binary protocol, and by name for PREPARE. */
 
-import { type Datum, type FieldType, sqlErrors } from '../../engine/index.ts';
+import { sqlErrors } from '../../engine/index.ts';
 import type { ParserMode, Statement } from '../../parser/index.ts';
 import type { StatementSummaries, StatementSummary } from '../monitoring/statement-summaries.ts';
-import type { BoundParameter } from '../server/session-port.ts';
-import type { ExecutablePlan } from '../statement/statement-context.ts';
 import { MAX_PREPARED_STATEMENTS } from './limits.ts';
-import type { PlanSettings } from './plan-settings.ts';
-import type { CachedPreparedStatement } from './prepared-statement-memory.ts';
-import type { SharedPlans } from './shared-plans.ts';
+import type { PlanFor } from './prepared-plans.ts';
+import type { PreparedText } from './prepared-texts.ts';
 
 export interface PreparedStatement {
   readonly statement: Statement;
   /** A private copy of the text, in UTF-8. */
   readonly source: Buffer;
   readonly parameterCount: number;
-  /** The last plan and the conditions for which it is valid. */
+  /** The newest plan, which links to the older ones. */
   plan: PlanFor | undefined;
-  /** The plans shared by all sessions that have prepared this text. */
-  shared?: SharedPlans | undefined;
+  /** Gives the statement plans of its own from now on. */
+  stopSharing?(): void;
   /** EXECUTE is running the statement, so a procedure that it calls must not execute it again. */
   isRunning?: boolean;
   /** The query's result is assigned to a stored program's variable, so invalid data is handled as for a column. */
@@ -42,69 +39,52 @@ export function summaryOf(
   return prepared.summary;
 }
 
-export interface PlanFor {
-  readonly plan: ExecutablePlan;
-  readonly schemaVersion: number;
-  readonly settings: PlanSettings;
-  readonly types: readonly FieldType[];
-  /** Earlier plans for other values of the same types. */
-  readonly others: readonly ExecutablePlan[];
-}
+/** A statement that a client has prepared. Its AST and plans are in the server's cache. */
+export class CachedPreparedStatement implements PreparedStatement {
+  readonly source: Buffer;
+  readonly parameterCount: number;
+  readonly memoryBytes: number;
+  text: PreparedText;
+  isRunning = false;
+  #isOpen = false;
 
-/** The maximum number of additional plans per statement. Beyond it, the newest plan serves all values. */
-const MAX_OTHERS = 7;
+  constructor(text: PreparedText) {
+    this.text = text;
+    this.source = text.source;
+    this.parameterCount = text.parameterCount;
+    this.memoryBytes = text.memoryBytes;
+  }
 
-/** The execution for which a plan must be valid. */
-interface Execution extends Pick<PlanFor, 'schemaVersion' | 'settings'> {
-  readonly parameters: readonly BoundParameter[];
-  readonly values: readonly Datum[];
-}
+  get statement(): Statement {
+    return this.text.statement;
+  }
 
-/** Returns the session's own plan if it is valid, or else one that another session has made since. */
-export function knownPlan(
-  prepared: PreparedStatement,
-  shared: SharedPlans | undefined,
-  execution: Execution,
-): ExecutablePlan | undefined {
-  const own = goodPlan(prepared.plan, execution);
-  if (own !== undefined || shared === undefined || shared.plans === prepared.plan) return own;
-  const other = goodPlan(shared.plans, execution);
-  if (other !== undefined) prepared.plan = shared.plans;
-  return other;
-}
+  get plan(): PlanFor | undefined {
+    return this.text.plan;
+  }
 
-function goodPlan(
-  known: PlanFor | undefined,
-  { schemaVersion, settings, parameters, values }: Execution,
-): ExecutablePlan | undefined {
-  if (known?.schemaVersion !== schemaVersion || known.settings !== settings) return undefined;
-  for (let i = 0; i < parameters.length; i++) if (known.types[i] !== parameters[i]?.type) return undefined;
-  return fittingPlan(known, values);
-}
+  set plan(plan: PlanFor | undefined) {
+    this.text.plan = plan;
+  }
 
-function fittingPlan({ plan, others }: PlanFor, values: readonly Datum[]): ExecutablePlan | undefined {
-  if (plan.fits === undefined || plan.fits(values)) return plan;
-  if (plan.isOutdated?.() === true) return undefined;
-  return others.find((other) => other.fits?.(values) !== false) ?? (others.length >= MAX_OTHERS ? plan : undefined);
-}
+  stopSharing(): void {
+    const shared = this.text;
+    if (shared.key === undefined) return;
+    this.text = shared.privateCopy();
+    if (!this.#isOpen) return;
+    shared.cache.close(shared);
+    shared.cache.open(this.text);
+  }
 
-export function keepPlan(
-  prepared: PreparedStatement,
-  shared: SharedPlans | undefined,
-  made: Omit<PlanFor, 'others'>,
-): void {
-  prepared.plan = { ...made, others: otherPlans(prepared.plan, made) };
-  if (shared !== undefined) shared.plans = prepared.plan;
-}
+  open(): void {
+    this.#isOpen = true;
+    this.text.cache.open(this.text);
+  }
 
-/** Returns the earlier plans that are kept alongside a new one. */
-function otherPlans(
-  before: PlanFor | undefined,
-  { schemaVersion, settings, types }: Omit<PlanFor, 'others'>,
-): readonly ExecutablePlan[] {
-  if (before?.schemaVersion !== schemaVersion || before.settings !== settings) return [];
-  if (before.types.some((type, i) => type !== types[i])) return [];
-  return [before.plan, ...before.others].filter((plan) => plan.isOutdated?.() !== true).slice(0, MAX_OTHERS);
+  close(): void {
+    this.#isOpen = false;
+    this.text.cache.close(this.text);
+  }
 }
 
 export class PreparedStatements {
@@ -118,12 +98,11 @@ export class PreparedStatements {
     }
   }
 
-  /** `shared` holds the plans that other sessions have for the same text. */
-  add(prepared: CachedPreparedStatement, shared?: SharedPlans): number {
+  add(prepared: CachedPreparedStatement): number {
     this.#checkCount();
     const id = this.#nextId++;
     this.#byId.set(id, prepared);
-    prepared.keep(shared);
+    prepared.open();
     return id;
   }
 
@@ -135,7 +114,7 @@ export class PreparedStatements {
   }
 
   delete(id: number): void {
-    this.#byId.get(id)?.release();
+    this.#byId.get(id)?.close();
     this.#byId.delete(id);
   }
 
@@ -143,7 +122,7 @@ export class PreparedStatements {
   addNamed(name: string, prepared: CachedPreparedStatement): void {
     this.#checkCount();
     this.#byName.set(name.toLowerCase(), prepared);
-    prepared.keep(undefined);
+    prepared.open();
   }
 
   /** Throws 1243. */
@@ -166,26 +145,13 @@ export class PreparedStatements {
   forgetNamed(name: string): void {
     const prepared = this.#byName.get(name.toLowerCase());
     if (prepared?.isRunning === true) throw sqlErrors.psNoRecursion();
-    prepared?.release();
+    prepared?.close();
     this.#byName.delete(name.toLowerCase());
   }
 
   clear(): void {
-    for (const prepared of [...this.#byId.values(), ...this.#byName.values()]) prepared.release();
+    for (const prepared of [...this.#byId.values(), ...this.#byName.values()]) prepared.close();
     this.#byId.clear();
     this.#byName.clear();
   }
-}
-
-/** The number of `?` in a statement: one more than the largest index. */
-export function countParameters(statement: Statement): number {
-  let count = 0;
-  const pending: unknown[] = [statement];
-  while (pending.length > 0) {
-    const node = pending.pop();
-    if (typeof node !== 'object' || node === null || node instanceof Uint8Array) continue;
-    if ('kind' in node && node.kind === 'parameter' && 'index' in node) count = Math.max(count, Number(node.index) + 1);
-    else for (const child of Object.values(node)) if (typeof child === 'object') pending.push(child);
-  }
-  return count;
 }

@@ -17,7 +17,7 @@ import type { ProcessList } from '../monitoring/process-list.ts';
 import type { ServerStatus } from '../monitoring/server-status.ts';
 import type { StatementSummaries } from '../monitoring/statement-summaries.ts';
 import type { PlanCache } from '../plan-cache/plan-cache.ts';
-import type { PreparedAstCache } from '../plan-cache/prepared-statement-memory.ts';
+import type { PreparedTextCache } from '../plan-cache/prepared-texts.ts';
 import type { RunningStatementMemory } from '../plan-cache/running-statement-memory.ts';
 import type { AccountStore } from '../privilege/account-store.ts';
 import type { AccountUsage } from '../privilege/account-usage.ts';
@@ -72,7 +72,7 @@ export interface ServerContext {
   /** The memory of all running statements. */
   readonly memory: MemoryAccount;
   readonly runningStatementMemory: RunningStatementMemory;
-  readonly preparedAsts: PreparedAstCache;
+  readonly preparedTexts: PreparedTextCache;
   /** The limit on the keys and values that one transaction writes. */
   readonly transactionBytes: number;
   /** The memory limit of one statement. Exceeding it gives error 1037. */

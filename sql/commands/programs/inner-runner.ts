@@ -3,7 +3,8 @@
 import { isPromise, type ValueOrPromise, withFinally } from '../../../base/index.ts';
 import { type Batch, batchBytes, type MemoryTracker, SqlError, type TypedValue } from '../../../engine/index.ts';
 import type { Statement } from '../../../parser/index.ts';
-import { countParameters, type PreparedStatement } from '../../plan-cache/prepared-statements.ts';
+import type { PreparedStatement } from '../../plan-cache/prepared-statements.ts';
+import { countParameters } from '../../plan-cache/prepared-texts.ts';
 import type { ResultWriter } from '../../server/session-port.ts';
 import { CapturingWriter } from '../../session/capture.ts';
 import type { Session } from '../../session/session.ts';

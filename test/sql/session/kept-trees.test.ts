@@ -2,31 +2,49 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { parseMeasured } from '../../../parser/index.ts';
-import { CachedPreparedStatement, PreparedAstCache } from '../../../sql/plan-cache/prepared-statement-memory.ts';
+import { MAX_CLOSED_TEXTS } from '../../../sql/plan-cache/limits.ts';
+import type { PlanSettings } from '../../../sql/plan-cache/plan-settings.ts';
+import { type PreparedText, PreparedTextCache } from '../../../sql/plan-cache/prepared-texts.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
-test('trees that were not used go first, and are made again', () => {
-  const text = Buffer.from('SELECT ? + 1');
-  const { memoryBytes, statement } = parseMeasured(text, {});
-  const trees = new PreparedAstCache(3 * memoryBytes);
-  const parsed: string[] = [];
-  const keep = (name: string): CachedPreparedStatement => {
-    const parse = () => {
-      parsed.push(name);
-      return parseMeasured(text, {});
-    };
-    const kept = new CachedPreparedStatement(text, parse, trees);
-    kept.keep(undefined);
-    return kept;
-  };
-  const [used, unused] = [keep('used'), keep('unused')];
-  keep('third');
-  assert.deepEqual(used.statement, statement);
-  keep('fourth');
-  parsed.length = 0;
-  assert.deepEqual([used.statement, unused.statement], [statement, statement]);
-  assert.deepEqual(parsed, ['unused']);
+const SETTINGS = { id: 1 } as PlanSettings;
+
+function find(cache: PreparedTextCache, sql: string): PreparedText {
+  return cache.get(Buffer.from(sql), {}, SETTINGS);
+}
+
+function open(cache: PreparedTextCache, sql: string): PreparedText {
+  const text = find(cache, sql);
+  cache.open(text);
+  return text;
+}
+
+test('unused texts are evicted first, and are parsed again', () => {
+  const cache = new PreparedTextCache(3 * find(new PreparedTextCache(0), 'SELECT 0').sizeBytes);
+  const [used, unused] = [open(cache, 'SELECT 1'), open(cache, 'SELECT 2')];
+  const [usedTree, unusedTree] = [used.statement, unused.statement];
+  unused.wasUsed = false;
+  open(cache, 'SELECT 3');
+  open(cache, 'SELECT 4');
+  assert.equal(used.statement, usedTree);
+  assert.notEqual(unused.statement, unusedTree);
+  assert.deepEqual(unused.statement, unusedTree);
+});
+
+test('the number of closed texts is bounded', () => {
+  const cache = new PreparedTextCache(Infinity);
+  const stillOpen = open(cache, 'SELECT -1');
+  const closed = Array.from({ length: MAX_CLOSED_TEXTS + 1 }, (_, i) => open(cache, `SELECT ${i}`));
+  for (const text of closed) cache.close(text);
+  assert.notEqual(find(cache, 'SELECT 0'), closed[0]);
+  assert.equal(find(cache, 'SELECT 1'), closed[1]);
+  assert.equal(find(cache, 'SELECT -1'), stillOpen);
+});
+
+test('a statement that may contain a password is not shared', () => {
+  const cache = new PreparedTextCache(Infinity);
+  const sql = "CREATE USER u IDENTIFIED BY 'secret'";
+  assert.notEqual(open(cache, sql), find(cache, sql));
 });
 
 test('parser_max_mem_size refuses what would take more, also to prepare', async () => {

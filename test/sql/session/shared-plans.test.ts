@@ -3,12 +3,13 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Connection, QueryResult, ResultSetHeader, RowDataPacket } from 'mysql2/promise';
-import { type SqlServer, startSqlServer } from './sql-server.ts';
+import { rowsOf, type SqlServer, startSqlServer } from './sql-server.ts';
 
 /** A statement is planned on first use, cached on the second, and read from the cache after that. */
 const TIMES_UNTIL_CACHED = 3;
 
 type Way = 'query' | 'execute';
+type Value = string | number | null;
 
 async function run<T extends QueryResult>(connection: Connection, way: Way, sql: string): Promise<T> {
   const [result] = way === 'query' ? await connection.query<T>(sql) : await connection.execute<T>(sql);
@@ -72,7 +73,8 @@ describe('plans of several sessions', () => {
     });
   }
 
-  it('one session plans a prepared statement for all', async () => {
+  /** Returns how often the server ran the planner during `work`. */
+  const countPlanning = async (work: () => Promise<unknown>): Promise<number> => {
     const { sharedPlanner: planner } = server.sql.context;
     const { plan } = planner;
     let made = 0;
@@ -80,14 +82,135 @@ describe('plans of several sessions', () => {
       made++;
       return plan.apply(planner, request);
     };
-    const counts = [];
-    for (const connection of [await server.connect({ database: 'shop' }), await server.connect({ database: 'shop' })]) {
-      await connection.execute('SELECT n FROM item WHERE id = ? AND n > 1', [1]);
-      counts.push(made);
+    try {
+      await work();
+    } finally {
+      planner.plan = plan;
     }
-    planner.plan = plan;
-    // Once to describe it, once for the types of its values.
-    assert.deepEqual(counts, [2, 2]);
+    return made;
+  };
+
+  /** Runs a statement on a new connection, closes both, and returns the first value. */
+  const once = async (sql: string, values: Value[], setup: string[] = [], user = 'root'): Promise<unknown> => {
+    const connection = await server.connect({ database: 'shop', user });
+    for (const statement of setup) await connection.query(statement);
+    const [rows] = await connection.execute<RowDataPacket[]>(sql, values);
+    connection.unprepare(sql);
+    await connection.ping();
+    await connection.end();
+    return Object.values(rows[0] ?? {})[0];
+  };
+
+  it('a prepared statement is not planned again after it was closed', async () => {
+    const run = (): Promise<unknown> => once('SELECT n FROM item WHERE id = ? AND n > 1', [1]);
+    // The first connection plans once to describe the statement, and once for the types of its values.
+    assert.deepEqual([await countPlanning(run), await countPlanning(run)], [2, 0]);
+  });
+
+  it('a text statement is not planned again on a new connection', async () => {
+    const run = async (): Promise<void> => {
+      const connection = await server.connect({ database: 'shop' });
+      await connection.query('SELECT n FROM item WHERE id = 1 AND n > 2');
+    };
+    assert.deepEqual([await countPlanning(run), await countPlanning(run), await countPlanning(run)], [1, 1, 0]);
+  });
+
+  it('plans for several parameter types are kept', async () => {
+    const run = async (): Promise<void> => {
+      for (const text of ['a', 'a longer text', null, 5]) {
+        assert.equal(await once('SELECT CONCAT(?, n) FROM item WHERE id = 1', [text]), text && `${text}7`);
+      }
+    };
+    assert.deepEqual([await countPlanning(run), await countPlanning(run)], [5, 0]);
+  });
+
+  it('PREPARE shares plans too, also for decimal values', async () => {
+    const run = async (): Promise<void> => {
+      await one.query("PREPARE s FROM 'SELECT n * ? AS v FROM item WHERE id = 1'");
+      assert.deepEqual(await rowsOf(one, 'EXECUTE s USING @factor'), [{ v: '10.5' }]);
+      await one.query('DEALLOCATE PREPARE s');
+    };
+    await one.query('SET @factor = 1.5');
+    await run();
+    await one.query('SET @factor = 1.5');
+    assert.equal(await countPlanning(run), 0);
+  });
+
+  it('a closed statement is not reused under other settings', async () => {
+    await one.query('CREATE DATABASE depot');
+    await one.query('CREATE TABLE depot.item (id INT PRIMARY KEY)');
+    const cases: [sql: string, setup: string, usual: unknown, changed: unknown][] = [
+      ['SELECT COUNT(*) FROM item', 'USE depot', 2, 0],
+      ["SELECT '1' || '2'", "SET sql_mode = 'PIPES_AS_CONCAT'", 1, '12'],
+      ["SELECT 'a' = 'A'", 'SET NAMES utf8mb4 COLLATE utf8mb4_bin', 1, 0],
+      ["SELECT CHARSET('a')", 'SET NAMES latin1', 'utf8mb4', 'latin1'],
+      ['SELECT HOUR(FROM_UNIXTIME(0))', "SET time_zone = '+02:00'", 0, 2],
+      ["SELECT MONTHNAME('2020-05-01')", "SET lc_time_names = 'de_DE'", 'May', 'Mai'],
+      ['SELECT COUNT(*) FROM item WHERE id > 0', 'CREATE TEMPORARY TABLE item (id INT)', 2, 0],
+    ];
+    for (const [sql, setup, usual, changed] of cases) {
+      const found = [await once(sql, []), await once(sql, [], [setup]), await once(sql, [])];
+      assert.deepEqual(found, [usual, changed, usual], sql);
+    }
+  });
+
+  it('sessions with different temporary tables do not share plans', async () => {
+    const sql = 'SELECT * FROM item LIMIT 1';
+    const connections = [await server.connect({ database: 'shop' }), await server.connect({ database: 'shop' })];
+    for (const connection of connections) await connection.execute(sql);
+    for (const [i, connection] of connections.entries()) {
+      await connection.query(`CREATE TEMPORARY TABLE item SELECT ${i} AS c${i}`);
+      assert.deepEqual((await connection.execute(sql))[0], [{ [`c${i}`]: i }]);
+    }
+    assert.equal(await once(sql, []), 1);
+  });
+
+  it('a closed statement follows changes of the schema and of statistics', async () => {
+    const sql = 'SELECT * FROM stock WHERE a > ?';
+    await one.query('CREATE TABLE stock (a INT, KEY (a)) SELECT 1 AS a');
+    assert.equal(await once(sql, [0]), 1);
+    await one.query('ALTER TABLE stock ADD b INT DEFAULT 9 FIRST');
+    assert.equal(await once(sql, [0]), 9);
+    await one.query('ANALYZE TABLE stock');
+    assert.notEqual(await countPlanning(() => once(sql, [0])), 0);
+    await one.query('DROP TABLE stock');
+    await assert.rejects(one.prepare(sql), { errno: 1146 });
+  });
+
+  it('privileges and roles are checked when a closed statement is prepared again', async () => {
+    const sql = 'SELECT n + 1 FROM item WHERE id = ?';
+    for (const statement of [
+      'CREATE USER clerk',
+      'CREATE ROLE reader',
+      'GRANT SELECT (id) ON shop.item TO clerk',
+      'GRANT SELECT ON shop.item TO reader',
+      'GRANT reader TO clerk',
+    ]) {
+      await one.query(statement);
+    }
+    assert.equal(await once(sql, [1], ['SET ROLE reader'], 'clerk'), 8);
+    const clerk = await server.connect({ database: 'shop', user: 'clerk' });
+    await assert.rejects(clerk.prepare(sql), { errno: 1143 });
+    await clerk.query('SET ROLE reader');
+    const statement = await clerk.prepare(sql);
+    await clerk.query('SET ROLE NONE');
+    await assert.rejects(statement.execute([1]), { errno: 1143 });
+  });
+
+  it('two connections run the same plan at once', async () => {
+    const sql = 'SELECT SUM(a.n * ?) FROM item a JOIN item b ON a.n = b.n WHERE a.id = ? FOR UPDATE OF a';
+    await once(sql, [1, 1]);
+    await one.query('BEGIN');
+    await one.query('SELECT n FROM item WHERE id = 1 FOR UPDATE');
+    const [first, second] = [await server.connect({ database: 'shop' }), await server.connect({ database: 'shop' })];
+    const made = await countPlanning(async () => {
+      const statement = await first.prepare(sql);
+      const waiting = statement.execute([10, 1]);
+      assert.deepEqual(Object.values((await second.execute<RowDataPacket[]>(sql, [100, 2]))[0][0] ?? {}), ['1400']);
+      await one.query('COMMIT');
+      assert.deepEqual(Object.values(((await waiting)[0] as RowDataPacket[])[0] ?? {}), ['140']);
+    });
+    assert.equal(made, 0);
   });
 
   it('a prepared text means to each session what it meant when that prepared it', async () => {
