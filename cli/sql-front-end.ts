@@ -143,6 +143,8 @@ async function openLayer(
     binlog,
     backups,
     openDecoder: () => new SessionDecoder(),
+    onBackfillFailure: (table, err) =>
+      log.warn({ table, err }, 'failed to backfill a spatial index; queries scan the table, will retry in a minute'),
     onEventFailure: (event, error) => {
       // The message of an SQL error may quote data.
       const cause = error instanceof SqlError ? { errno: error.errno } : { err: error };

@@ -185,6 +185,7 @@ export { prefixName, SearchedRow, type SearchStatistics } from './fulltext/relev
 export { parseSearch, type SearchNode } from './fulltext/search-query.ts';
 export { STOPWORDS, type Words, wordsOf } from './fulltext/words.ts';
 export { findReferenceSystem, REFERENCE_SYSTEMS } from './geometry/reference-systems.ts';
+export { SPATIAL_INDEX_FORMAT, SpatialWindow, spatialGroupOf, spatialKeyOf } from './geometry/spatial-key.ts';
 export { LENGTH_UNITS } from './geometry/units.ts';
 export { Apply, type ApplyKind, type ApplyOptions } from './operator/apply.ts';
 export { columnExpressions } from './operator/columns.ts';
@@ -229,10 +230,12 @@ export {
   type ColumnInfo,
   type DatabaseInfo,
   type ForeignKeyInfo,
+  hasEntryPerRow,
   type IndexColumn,
   type IndexInfo,
   identityOf,
   isOrderedIndex,
+  lacksSpatialEntries,
   type ReferentialAction,
   type SchemaState,
   type TableInfo,

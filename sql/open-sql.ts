@@ -4,6 +4,7 @@ import { type Env, PeriodicTask, type ValueOrPromise } from '../base/index.ts';
 import type { TableInfo } from '../engine/index.ts';
 import { DdlJobRunner } from './background/ddl-job-runner.ts';
 import { type EventFailureListener, EventScheduler } from './background/event-scheduler.ts';
+import type { BackfillFailureListener } from './background/spatial-backfill.ts';
 import { Catalog } from './catalog/catalog.ts';
 import { autoIncrementKey, rowIdKey } from './catalog/meta-keys.ts';
 import { SchemaSync } from './catalog/schema-sync.ts';
@@ -32,6 +33,7 @@ const ACCOUNTS_LOOK_MS = 1000;
 
 export interface SqlOptions extends SessionLayerOptions {
   readonly onEventFailure?: EventFailureListener | undefined;
+  readonly onBackfillFailure?: BackfillFailureListener | undefined;
   /** Enables helper processes for expensive queries. Without it, all queries run in this process. */
   readonly helpers?: HelperSettings | undefined;
   /** Enables columnar replicas. */
@@ -115,7 +117,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   const slots = context.binlog && new SlotTracker(context, storage, context.binlog);
   slots?.start();
   const sessions = new SqlSessionFactory(context);
-  const jobs = new DdlJobRunner(env, catalog, sessions);
+  const jobs = new DdlJobRunner(env, catalog, sessions, options.onBackfillFailure);
   jobs.start();
   const events = new EventScheduler(env, catalog, context, sessions, options.onEventFailure);
   events.start();

@@ -168,6 +168,8 @@ export interface IndexInfo {
   readonly hasWords?: boolean | undefined;
   /** The FULLTEXT index was created with innodb_ft_enable_stopword off, so it treats stopwords like other words. */
   readonly hasStopwords?: boolean | undefined;
+  /** The format of a SPATIAL index's entries. It is absent if the index has none, and is then neither read nor written. */
+  readonly spatialFormat?: number | undefined;
   /** The parser of a FULLTEXT index. */
   readonly parser?: 'ngram' | undefined;
   /** Whether the definition says USING BTREE, which SHOW CREATE TABLE reproduces. */
@@ -195,4 +197,14 @@ export interface CheckInfo {
 /** Returns true for an index that has one entry for each row, ordered by its columns. */
 export function isOrderedIndex({ kind }: IndexInfo): boolean {
   return kind === 'btree' || kind === 'hash';
+}
+
+/** Returns true for an index that has exactly one entry for each row. */
+export function hasEntryPerRow(index: IndexInfo): boolean {
+  return isOrderedIndex(index) || index.spatialFormat !== undefined;
+}
+
+/** Returns true for a SPATIAL index that awaits its backfill. */
+export function lacksSpatialEntries({ kind, spatialFormat }: IndexInfo): boolean {
+  return kind === 'spatial' && spatialFormat === undefined;
 }

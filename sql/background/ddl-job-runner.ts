@@ -1,7 +1,8 @@
 /**
  * Resumes DDL jobs whose owner process has died. One server takes over each job in a transaction and re-executes its
  * statement with the original session settings. The statement then continues the job from its saved progress
- * (`ddl/online-job.ts`). A job that cannot be resumed is rolled back.
+ * (`ddl/online-job.ts`). A job that cannot be resumed is rolled back. The runner also starts the backfill of old
+ * spatial indexes.
  */
 
 import { type Env, PeriodicTask } from '../../base/index.ts';
@@ -18,6 +19,7 @@ import { openInternalSession, resultOf } from '../dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../dispatch/session-factory.ts';
 import { OWN_CONNECTION } from '../session/limits.ts';
 import { STRICT_COMPATIBILITY } from '../statement/compatibility.ts';
+import { type BackfillFailureListener, SpatialBackfill } from './spatial-backfill.ts';
 
 const POLL_MS = 2_000;
 const RECORD_BYTES = 16 << 20;
@@ -25,10 +27,12 @@ const RECORD_BYTES = 16 << 20;
 export class DdlJobRunner {
   readonly #catalog: Catalog;
   readonly #sessions: SqlSessionFactory;
+  readonly #spatial: SpatialBackfill;
   readonly #rounds: PeriodicTask;
   #session: ClientSession | undefined;
 
-  constructor(env: Env, catalog: Catalog, sessions: SqlSessionFactory) {
+  constructor(env: Env, catalog: Catalog, sessions: SqlSessionFactory, onBackfillFailure?: BackfillFailureListener) {
+    this.#spatial = new SpatialBackfill(env.clock, catalog, sessions, onBackfillFailure);
     this.#catalog = catalog;
     this.#sessions = sessions;
     this.#rounds = new PeriodicTask({ timers: env.timers, intervalMs: POLL_MS, round: () => this.#look() });
@@ -44,6 +48,7 @@ export class DdlJobRunner {
     this.#catalog.isClosing = true;
     this.#session?.kill('query');
     await this.#rounds.untilIdle();
+    await this.#spatial.close();
   }
 
   async #look(): Promise<void> {
@@ -53,6 +58,7 @@ export class DdlJobRunner {
       const own = await this.#takeOver(job);
       if (own !== undefined) await this.#finish(own);
     }
+    if (!this.#rounds.isClosed) await this.#spatial.poll();
   }
 
   /** Returns undefined if another server took the job first. */

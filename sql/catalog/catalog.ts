@@ -61,6 +61,7 @@ import {
   KNOWS_PARTITIONS,
   KNOWS_PROGRAMS,
   KNOWS_RANGE_LOCKS,
+  KNOWS_SPATIAL_ENTRIES,
   KNOWS_STOPWORDS,
   KNOWS_WORDS,
 } from './schema-records.ts';
@@ -492,6 +493,11 @@ export class Catalog {
   /** Returns whether every gateway supports multi-valued indexes. */
   async allKnowArrays(): Promise<boolean> {
     return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_ARRAYS));
+  }
+
+  /** Returns whether every gateway maintains the entries of SPATIAL indexes. */
+  async allKnowSpatialEntries(): Promise<boolean> {
+    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_SPATIAL_ENTRIES));
   }
 
   /** Returns whether every gateway and the binlog format support partitions. An older one would not find their rows. */

@@ -115,6 +115,8 @@ interface TableJson {
     readonly ngrams?: readonly number[];
     /** The ids of the FULLTEXT indexes that have entries for stopwords. */
     readonly stopwords?: readonly number[];
+    /** By index id: the entry formats of the SPATIAL indexes that have entries. */
+    readonly spatial?: Readonly<Record<string, number>>;
     /** Ids of the indexes whose definitions say USING BTREE. */
     readonly btree?: readonly number[];
     readonly filledFrom?: number;
@@ -185,6 +187,9 @@ export function encodeTable(info: TableInfo): Buffer {
   const words = info.indexes.filter((index) => index.hasWords === true).map(({ id }) => id);
   const stopwords = info.indexes.filter((index) => index.hasStopwords === true).map(({ id }) => id);
   const ngrams = info.indexes.filter((index) => index.parser === 'ngram').map(({ id }) => id);
+  const spatial = info.indexes.flatMap(({ id, spatialFormat }) =>
+    spatialFormat === undefined ? [] : [[id, spatialFormat] as const],
+  );
   const declared = info.columns.flatMap(({ id, declaredType }) =>
     declaredType === undefined ? [] : [[id, declaredType] as const],
   );
@@ -224,6 +229,7 @@ export function encodeTable(info: TableInfo): Buffer {
       ...(words.length > 0 ? { words } : {}),
       ...(stopwords.length > 0 ? { stopwords } : {}),
       ...(ngrams.length > 0 ? { ngrams } : {}),
+      ...(spatial.length > 0 ? { spatial: Object.fromEntries(spatial) } : {}),
       ...(expressions.length > 0 ? { expressions } : {}),
       ...(elements.length > 0 ? { elements: Object.fromEntries(elements) } : {}),
       ...(declared.length > 0 ? { declaredTypes: Object.fromEntries(declared) } : {}),
@@ -268,6 +274,7 @@ export function decodeTable(databaseId: DatabaseId, bytes: Uint8Array): TableInf
       ...(json.shoal.btree?.includes(index.id) === true ? { namesBtree: true } : {}),
       ...(json.shoal.words?.includes(index.id) === true ? { hasWords: true } : {}),
       ...(json.shoal.stopwords?.includes(index.id) === true ? { hasStopwords: true } : {}),
+      ...(json.shoal.spatial?.[index.id] === undefined ? {} : { spatialFormat: json.shoal.spatial[index.id] }),
       ...(json.shoal.ngrams?.includes(index.id) === true ? { parser: 'ngram' as const } : {}),
     })),
     foreignKeys: json.fk_info,

@@ -4,6 +4,7 @@
  */
 
 import { type Key, type KeyRange, type KvPair, keyOf, nextKey, prefixRange } from '../../base/index.ts';
+import type { TableInfo } from '../../engine/index.ts';
 import type { Storage, Transaction } from '../../tikv-lite/index.ts';
 import { decodeProgram, type ProgramInfo } from '../statement/program-info.ts';
 import { type BinlogSettings, binlogSettingsKey, decodeBinlogSettings, encodeBinlogRecord } from './binlog-records.ts';
@@ -74,7 +75,7 @@ export function reserveTables(catalog: Catalog, last: bigint): Promise<boolean> 
 export function restoreSchema(catalog: Catalog, pairs: readonly KvPair[]): Promise<boolean> {
   return catalog.change(async (schema) => {
     if (schema.snapshot.databases.size > 0) return false;
-    await putAll(schema, pairs);
+    await putAll(schema, pairs, await catalog.allKnowSpatialEntries());
     return true;
   });
 }
@@ -113,7 +114,12 @@ function changeEvents(
   });
 }
 
-async function putAll(schema: SchemaEdit, pairs: readonly KvPair[]): Promise<void> {
+/** An older gateway would let the entries go stale, so the indexes are backfilled again after its upgrade. */
+function withoutSpatialEntries(table: TableInfo): TableInfo {
+  return { ...table, indexes: table.indexes.map(({ spatialFormat: _, ...index }) => index) };
+}
+
+async function putAll(schema: SchemaEdit, pairs: readonly KvPair[], keepsSpatialEntries: boolean): Promise<void> {
   const { transaction } = schema;
   for (const prefix of KEPT_SERVICE) await clear(transaction, prefixRange(keyOf(prefix)));
   const databases = pairs.filter(({ key }) => isWithin(key, databasesRange)).map(({ value }) => decodeDatabase(value));
@@ -125,8 +131,10 @@ async function putAll(schema: SchemaEdit, pairs: readonly KvPair[]): Promise<voi
     if (!isKept(key) || isWithin(key, databasesRange)) continue;
     const definition = definitionOf(key);
     const owner = definition?.kind === 'table' ? byId.get(definition.databaseId) : undefined;
-    if (owner !== undefined) schema.putTable(owner, decodeTable(owner.id, value));
-    else if (isWithin(key, programsRange)) {
+    if (owner !== undefined) {
+      const table = decodeTable(owner.id, value);
+      schema.putTable(owner, keepsSpatialEntries ? table : withoutSpatialEntries(table));
+    } else if (isWithin(key, programsRange)) {
       const program = decodeProgram(value);
       const home = byId.get(program.databaseId);
       if (home !== undefined) schema.putProgram(home, program);

@@ -85,6 +85,8 @@ export const KNOWS_XA = 11;
 export const KNOWS_STOPWORDS = 12;
 /** From this level on, a gateway waits for range locks and announces its unlocked writes. */
 export const KNOWS_RANGE_LOCKS = 13;
+/** From this level on, a gateway maintains SPATIAL index entries. */
+export const KNOWS_SPATIAL_ENTRIES = 14;
 
 /** An exclusive claim of a table by DDL. It is in effect on every gateway that has acknowledged it. */
 export interface ClaimRecord {

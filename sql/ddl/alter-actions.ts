@@ -415,7 +415,7 @@ function addIndex(context: DdlContext, draft: TableDraft, request: IndexRequest)
       return column;
     },
   };
-  draft.addIndex(buildIndex(request, table, existing, serving?.info.id ?? draft.nextIndexId, context.indexesStopwords));
+  draft.addIndex(buildIndex(request, table, existing, serving?.info.id ?? draft.nextIndexId, context));
 }
 
 /** The columns of a primary key become NOT NULL. */

@@ -12,6 +12,7 @@ import {
   type IndexInfo,
   identityOf,
   implicitDefault,
+  lacksSpatialEntries,
   sqlErrors,
   type TableInfo,
   tableRanges,
@@ -41,7 +42,7 @@ import { checkAlgorithm, checkedForReplicas } from './compatibility/table-checks
 import { changeSchema, type DdlContext, databaseFor, qualify } from './ddl-context.ts';
 import { exchangePartition } from './exchange-partition.ts';
 import { checkExistingRows } from './existing-rows.ts';
-import { warnOfDuplicateIndexes } from './index-definition.ts';
+import { warnOfDuplicateIndexes, withSpatialEntries } from './index-definition.ts';
 import { isPartitionAction, managePartitions } from './manage-partitions.ts';
 import { onlineChange } from './online-change.ts';
 import { dropIndexes, isSmall, mayDropOnline, requireUnchanged } from './online-index.ts';
@@ -77,12 +78,16 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   }
   const before = resumed === undefined ? currentTable(context, database, name) : tableBefore(resumed);
   const draft = new TableDraft(before);
-  applyActions({ context, database }, draft, node.actions);
+  // The gateway that began a copy may have written no spatial entries. Its new indexes are then backfilled later.
+  const hasSpatialEntries = context.hasSpatialEntries === true && resumed?.work?.kind !== 'copy';
+  applyActions({ context: { ...context, hasSpatialEntries }, database }, draft, node.actions);
   const partitioned = await withPartitioning(context, draft.finish(), node.actions);
   const drafted = withInstantChange(before, withOriginDefaults(context, before, partitioned));
   await checkAltered(context, node, before, drafted);
   if (resumed === undefined) checkAlgorithm(node, before, drafted);
-  const after = checkedForReplicas(context, database, drafted, before);
+  const checked = checkedForReplicas(context, database, drafted, before);
+  const enablesKeys = node.actions.length === 1 && node.actions[0]?.kind === 'enable-keys';
+  const after = enablesKeys && hasSpatialEntries ? withSpatialEntries(checked) : checked;
   const rename = node.actions.findLast((action) => action.kind === 'rename-table');
   const named = rename && qualify(context, rename.to);
   const target = named?.name === name && named.database === database ? undefined : named;
@@ -340,7 +345,7 @@ async function addIndexes(
   context.job?.reach({ state: 'running', schemaState: 'write-only' });
   await changeSchema(context, (schema) => replaceUnchanged(context, schema, database, before, writeOnly));
   const zone = context.statement.evaluation.timeZone;
-  const stored = added.filter(({ kind }) => kind !== 'spatial');
+  const stored = added.filter((index) => !lacksSpatialEntries(index));
   try {
     await backfillIndexes(context.catalog.storage, writeOnly, stored, zone);
     context.job?.reach({ state: 'synced', schemaState: 'public' });

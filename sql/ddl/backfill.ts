@@ -7,6 +7,7 @@ import { type Key, type KeyRange, type KvPair, nextKey, prefixRange, type Ts } f
 import {
   type Datum,
   decodeIntHandle,
+  hasEntryPerRow,
   type IndexInfo,
   recordRanges,
   sqlErrors,
@@ -76,9 +77,7 @@ export async function addEntries(
   const writer = new TableWriter(table);
   const { codec } = writer;
   const decoder = codec.rowDecoder();
-  const added = indexes
-    .filter(({ kind }) => kind === 'btree' || kind === 'hash')
-    .map((index) => codec.indexCodec(index));
+  const added = indexes.filter(hasEntryPerRow).map((index) => codec.indexCodec(index));
   const texts = indexes.filter(({ hasWords }) => hasWords === true);
   const scanner = scanRecords(transaction, table, {});
   try {

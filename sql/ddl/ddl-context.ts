@@ -31,6 +31,8 @@ export interface DdlContext {
   readonly knowsArrays?: boolean;
   /** Whether a new FULLTEXT index has entries for stopwords. */
   readonly indexesStopwords?: boolean;
+  /** Whether a new SPATIAL index has entries. It requires support on every gateway. */
+  readonly hasSpatialEntries?: boolean;
   /** Records the statement's DDL job. Absent for temporary tables. */
   readonly job?: JobRecorder | undefined;
   /** The placement policies. Loaded only if the statement may name one. */

@@ -39,9 +39,10 @@ export async function executeDdl(
   const byLanguage = await context.catalog.allKnowLanguages();
   const knowsArrays = await context.catalog.allKnowArrays();
   const indexesStopwords = await wantsStopwords(context);
+  const hasSpatialEntries = await context.catalog.allKnowSpatialEntries();
   const affectedRows = await run(
     statement,
-    await withPolicies({ ...context, byLanguage, knowsArrays, indexesStopwords }),
+    await withPolicies({ ...context, byLanguage, knowsArrays, indexesStopwords, hasSpatialEntries }),
     copier,
   );
   const changed = changedTables(statement);

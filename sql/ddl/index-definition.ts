@@ -6,6 +6,8 @@ import {
   findCharset,
   type IndexColumn,
   type IndexInfo,
+  lacksSpatialEntries,
+  SPATIAL_INDEX_FORMAT,
   sqlErrors,
   type TableInfo,
 } from '../../engine/index.ts';
@@ -39,7 +41,10 @@ export function buildIndex(
   table: IndexedTable,
   existing: readonly IndexInfo[],
   id: number,
-  indexesStopwords = false,
+  {
+    indexesStopwords = false,
+    hasSpatialEntries = false,
+  }: Pick<DdlContext, 'indexesStopwords' | 'hasSpatialEntries'> = {},
 ): IndexInfo {
   const maxParts = request.type === 'spatial' ? 1 : MAX_KEY_PARTS;
   if (request.parts.length > maxParts) throw sqlErrors.tooManyKeyParts(maxParts);
@@ -81,8 +86,20 @@ export function buildIndex(
     ...(request.options?.using === 'btree' ? { namesBtree: true } : {}),
     ...(request.type === 'fulltext' ? { hasWords: true } : {}),
     ...(request.type === 'fulltext' && indexesStopwords ? { hasStopwords: true } : {}),
+    ...(request.type === 'spatial' && hasSpatialEntries ? { spatialFormat: SPATIAL_INDEX_FORMAT } : {}),
     ...(parserOf(request) === undefined ? {} : { parser: parserOf(request) }),
   };
+}
+
+/** Replaces each SPATIAL index that has no entries with a new one of the same definition, which will be backfilled. */
+export function withSpatialEntries(table: TableInfo): TableInfo {
+  let { nextIndexId } = table;
+  const indexes = table.indexes.map((index) =>
+    lacksSpatialEntries(index)
+      ? { ...index, id: nextIndexId++ as IndexId, spatialFormat: SPATIAL_INDEX_FORMAT }
+      : index,
+  );
+  return { ...table, indexes, nextIndexId };
 }
 
 /** Returns the full-text parser. Throws 1128 if it is unknown. */

@@ -24,7 +24,7 @@ import {
   type FixedWidthPairs,
   fieldTypes,
   type Handle,
-  type IndexCodec,
+  IndexCodec,
   type IndexInfo,
   indexRange,
   nullRow,
@@ -33,6 +33,7 @@ import {
   type RowDecoder,
   recordRange,
   Sort,
+  spatialKeyOf,
   type TableInfo,
 } from '../../engine/index.ts';
 import { type BulkWrite, type Scanner, type Snapshot, type Storage, TransactionError } from '../../tikv-lite/index.ts';
@@ -126,8 +127,7 @@ class WindowLoader {
     const bulk = storage.beginBulkWrite(ts);
     const limit = Math.min(maxRows, bulk.preferredPairs);
     try {
-      const { columnOffsets } = this.#index;
-      const rows = new IndexedRows(storage.snapshot(ts), range, limit, this.#writer.codec, columnOffsets, evaluation);
+      const rows = new IndexedRows(storage.snapshot(ts), range, limit, this.#writer.codec, this.#index, evaluation);
       await this.#writeSorted(rows, bulk);
       const isCommitted = committed(bulk.commit());
       // The caller may fail for another reason before it awaits this.
@@ -174,8 +174,8 @@ async function committed(commit: ValueOrPromise<unknown>): Promise<boolean> {
 }
 
 /**
- * An operator that outputs the indexed columns (`offsets`) of each row, followed by its handle. An integer handle is
- * output as a number.
+ * An operator that outputs the indexed columns of each row, followed by its handle. An integer handle is output as a
+ * number, and the geometry of a spatial index as its spatial key.
  */
 class IndexedRows implements Operator {
   readonly output: readonly FieldType[];
@@ -184,6 +184,7 @@ class IndexedRows implements Operator {
   readonly #decoder: RowDecoder;
   readonly #evaluation: EvaluationContext;
   readonly #limit: number;
+  readonly #isSpatial: boolean;
   #lastHandle: Datum | undefined;
   count = 0;
 
@@ -192,7 +193,7 @@ class IndexedRows implements Operator {
     range: KeyRange,
     limit: number,
     codec: TableCodec,
-    offsets: readonly number[],
+    { columnOffsets: offsets, index }: IndexCodec,
     evaluation: EvaluationContext,
   ) {
     const { table } = codec;
@@ -202,6 +203,7 @@ class IndexedRows implements Operator {
     ];
     this.#scanner = snapshot.scan(range, Number.isFinite(limit) ? { limit } : {});
     this.#limit = limit;
+    this.#isSpatial = index.kind === 'spatial';
     this.#codec = codec;
     this.#decoder = codec.decoder(offsets);
     this.#evaluation = evaluation;
@@ -236,6 +238,7 @@ class IndexedRows implements Operator {
       }
     }
     if (handles.length === 0) return null;
+    if (this.#isSpatial) columns[0] = columns[0]!.map(spatialKeyOf);
     this.count += handles.length;
     this.#lastHandle = handles.at(-1);
     return {
@@ -285,7 +288,8 @@ class EntryWriter {
   constructor(load: IndexLoad, writer: TableWriter, codec: IndexCodec, bulk: BulkWrite) {
     this.#load = load;
     this.#writer = writer;
-    this.codec = codec;
+    // The geometries of a spatial index have already been replaced by their keys.
+    this.codec = codec.index.kind === 'spatial' ? new IndexCodec(writer.table, codec.index) : codec;
     this.#bulk = bulk;
     this.#offsets = this.codec.columnOffsets;
     this.#values = nullRow(writer.table.columns.length);
@@ -389,7 +393,12 @@ class EntryWriter {
       const record = await transaction.get(codec.recordKey(handle));
       if (record === undefined) return true;
       const values = codec.rowDecoder().decode(handle, record, evaluation.timeZone);
-      await this.#writer.addEntry(transaction, this.codec, { handle, values }, evaluation.timeZone);
+      await this.#writer.addEntry(
+        transaction,
+        codec.indexCodec(this.codec.index),
+        { handle, values },
+        evaluation.timeZone,
+      );
       return await committed(transaction.commit());
     } finally {
       await transaction.rollback();

@@ -3,6 +3,7 @@
  * place and copying the table.
  */
 
+import { lacksSpatialEntries } from '../../engine/index.ts';
 import type { JobWork } from '../catalog/ddl-job.ts';
 import type { JobRecorder } from '../catalog/job-recorder.ts';
 import { RowNumbering } from './auto-increment.ts';
@@ -42,8 +43,8 @@ function kindOf(context: DdlContext, { before, after }: IndexChange): JobWork['k
   const addsIndexes = addedIndexes(before, after).length > 0;
   if (changesIndexesOnly(before, after)) {
     // Other gateways keep reading a dropped index until they load the new schema, so it cannot be dropped in the same
-    // step.
-    const dropsIndexes = addedIndexes(after, before).length > 0;
+    // step. An index without entries is never read.
+    const dropsIndexes = !addedIndexes(after, before).every(lacksSpatialEntries);
     return addsIndexes && !(context.catalog.isShared && dropsIndexes) ? 'index' : undefined;
   }
   if (!needsCopy(before, after) && !addsIndexes) return undefined;

@@ -3,6 +3,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Key, keyFromBytes, keyToBytes } from '../../base/index.ts';
 import type { IndexInfo, SchemaState, TableInfo } from '../../engine/index.ts';
+import { hasEntryPerRow, lacksSpatialEntries } from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../catalog/catalog.ts';
 import type { JobWork } from '../catalog/ddl-job.ts';
@@ -12,13 +13,13 @@ import { changeSchema, type DdlContext } from './ddl-context.ts';
 import { loadIndexes } from './index-load.ts';
 import { isSameTable, type OnlineChange, type OnlineContext } from './online-job.ts';
 
-/** Returns whether the two tables differ only in ordinary secondary indexes. */
+/** Returns whether the two tables differ only in ordinary secondary indexes and spatial indexes. */
 export function changesIndexesOnly(before: TableInfo, after: TableInfo): boolean {
   const { indexes, nextIndexId } = before;
   if (!encodeTable({ ...after, indexes, nextIndexId }).equals(encodeTable(before))) return false;
   const [added, dropped] = [addedIndexes(before, after), addedIndexes(after, before)];
-  if ([...added, ...dropped].some(({ kind, primary }) => primary || (kind !== 'btree' && kind !== 'hash')))
-    return false;
+  const isPlain = (index: IndexInfo): boolean => !index.primary && hasEntryPerRow(index);
+  if (!added.every(isPlain) || !dropped.every((index) => isPlain(index) || lacksSpatialEntries(index))) return false;
   return added.length + dropped.length > 0;
 }
 

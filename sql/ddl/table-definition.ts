@@ -158,8 +158,7 @@ function buildIndexes(
     },
   };
   const indexes: IndexInfo[] = [];
-  for (const request of needed)
-    indexes.push(buildIndex(request, table, indexes, indexes.length + 1, context.indexesStopwords));
+  for (const request of needed) indexes.push(buildIndex(request, table, indexes, indexes.length + 1, context));
   return indexes;
 }
 

@@ -1,20 +1,36 @@
 /**
- * Index merge. The scan first collects distinct record keys, either from a multi-valued index or from several indexes
- * for the branches of an OR, and then reads the records in key order. All conditions remain as filters, so finding too
- * many records or falling back to a full scan only costs time.
+ * Index merge. The scan first collects distinct record keys, from a multi-valued index, a spatial index, or several
+ * indexes for the branches of an OR, and then reads the records in key order. All conditions remain as filters, so
+ * finding too many records or falling back to a full scan only costs time.
  */
 
-import { defined, type Key, type KeyRange, nextKey, prefixNextKey, type ValueOrPromise } from '../../base/index.ts';
+import {
+  assert,
+  defined,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  nextKey,
+  prefixNextKey,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import {
   type Batch,
   compileExpression,
+  type Datum,
+  type Expression,
   type FieldType,
   type IndexInfo,
   type Json,
   type Operator,
+  SpatialWindow,
+  SqlError,
+  spatialGroupOf,
 } from '../../engine/index.ts';
+import type { Reader } from '../../tikv-lite/index.ts';
 import type { ArraySearch, KeyAccess, PhysicalScan } from '../plan/physical-plan.ts';
 import { elementsOf } from '../table/array-index.ts';
+import { SpatialIndexCodec } from '../table/spatial-index.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import { countPairs } from './examined-rows.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
@@ -34,38 +50,102 @@ const PAGE_ENTRIES = 128;
 interface Sought {
   readonly index: IndexInfo | undefined;
   readonly ranges: readonly KeyRange[];
+  /** Returns false for an entry whose row cannot match. */
+  readonly keeps?: (entry: KvPair) => boolean;
 }
 
 /** Returns undefined if no index can narrow down the records. */
-type Seeker = (context: ExecutionContext) => readonly Sought[] | undefined;
+type Seeker = (context: ExecutionContext) => ValueOrPromise<readonly Sought[] | undefined>;
 
 export function compileIndexMerge(
   plan: PhysicalScan,
   compile: (records: PhysicalScan) => OperatorFactory,
 ): OperatorFactory {
   const everything = { points: [], low: undefined, high: undefined };
-  const records: PhysicalScan = { ...plan, index: undefined, array: undefined, merged: undefined, ranges: everything };
+  const records: PhysicalScan = {
+    ...plan,
+    index: undefined,
+    array: undefined,
+    window: undefined,
+    merged: undefined,
+    ranges: everything,
+  };
   const scan = compile({ ...records, givenBy: GIVEN_BY_FINDER });
   const allRecords = compileRanges(records);
-  const seek = plan.array === undefined ? mergeSeeker(plan, plan.merged ?? []) : arraySeeker(plan, plan.array);
+  const seek = plan.merged === undefined ? seekerOf(plan) : mergeSeeker(plan, plan.merged);
   return (context) =>
     new IndexMergeOperator(scan(context), context, async () => {
-      const sought = seek(context);
+      const sought = await seek(context);
       return (sought && (await recordsOf(plan, sought, context))) ?? allRecords(context.evaluation);
     });
 }
 
+function seekerOf(plan: PhysicalScan): Seeker {
+  if (plan.array !== undefined) return arraySeeker(plan, plan.array);
+  if (plan.window !== undefined) return spatialSeeker(plan, plan.window);
+  const rangesOf = compileRanges(plan);
+  return ({ evaluation }) => [{ index: plan.index, ranges: rangesOf(evaluation) }];
+}
+
 function mergeSeeker(plan: PhysicalScan, merged: readonly KeyAccess[]): Seeker {
-  const seekers = merged.map((side): Seeker => {
-    const scan = { ...plan, ...side };
-    if (side.array !== undefined) return arraySeeker(scan, side.array);
-    const rangesOf = compileRanges(scan);
-    return ({ evaluation }) => [{ index: side.index, ranges: rangesOf(evaluation) }];
-  });
-  return (context) => {
-    const sought = seekers.map((seek) => seek(context));
-    return sought.includes(undefined) ? undefined : sought.flatMap((side) => side ?? []);
+  const seekers = merged.map((side) => seekerOf({ ...plan, ...side }));
+  return async (context) => {
+    const all: Sought[] = [];
+    for (const seek of seekers) {
+      const sought = await seek(context);
+      if (sought === undefined) return undefined;
+      all.push(...sought);
+    }
+    return all;
   };
+}
+
+/** Skips from one group of the index to the next, and returns the ranges of all groups that the window meets. */
+function spatialSeeker(plan: PhysicalScan, geometry: Expression): Seeker {
+  const codec = tableCodec(plan.table).indexCodec(defined(plan.index, 'a spatial search has an index'));
+  assert(codec instanceof SpatialIndexCodec, 'a spatial index that is read has entries');
+  const { evaluateRow } = compileExpression(geometry);
+  // Every search reads the first entry of each group, so an exclusive lock on it would make all searches conflict.
+  const skipping: PhysicalScan = { ...plan, lock: plan.lock && { ...plan.lock, kind: 'share' } };
+  return async (context) => {
+    const { evaluation } = context;
+    const { timeZone } = evaluation;
+    let wanted: Datum;
+    try {
+      wanted = evaluateRow([], evaluation);
+    } catch (error) {
+      // The filter raises the error again if a row reaches the relation.
+      if (error instanceof SqlError) return undefined;
+      throw error;
+    }
+    if (wanted === null) return [];
+    const window = SpatialWindow.of(wanted);
+    if (window === undefined) return undefined;
+    const reader = ScanLocker.of(skipping, context, 1, false) ?? context.reader;
+    const keyIn = ({ key, value }: KvPair): Buffer => codec.spatialKeyIn(key, value, timeZone);
+    const ranges: KeyRange[] = [];
+    const end = prefixNextKey(codec.prefix);
+    for (let start: Key | undefined = codec.prefix; start !== undefined; ) {
+      const first = await firstIn(reader, { start, end });
+      if (first === undefined) break;
+      countPairs(context.statement, [first]);
+      const inGroup = window.rangesIn(keyIn(first));
+      if (inGroup === undefined) return undefined;
+      ranges.push(...inGroup);
+      start = codec.entriesIn(spatialGroupOf(keyIn(first)), timeZone).end;
+    }
+    const entries = joined(ranges).map((range) => codec.entriesIn(range, timeZone));
+    return [{ index: codec.index, ranges: entries, keeps: (entry) => window.meets(keyIn(entry)) }];
+  };
+}
+
+async function firstIn(reader: Pick<Reader, 'scan'>, range: KeyRange): Promise<KvPair | undefined> {
+  const scanner = reader.scan(range, { limit: 1 });
+  try {
+    return (await scanner.next(1))[0];
+  } finally {
+    scanner.close();
+  }
 }
 
 function arraySeeker(plan: PhysicalScan, { wanted, needsAll }: ArraySearch): Seeker {
@@ -98,7 +178,7 @@ async function recordsOf(
   const reader = ScanLocker.of(plan, context, Number.POSITIVE_INFINITY, false) ?? context.reader;
   const codec = tableCodec(plan.table);
   const keys: Key[] = [];
-  for (const { index, ranges } of sought) {
+  for (const { index, ranges, keeps } of sought) {
     if (index === undefined) continue;
     const entries = codec.indexCodec(index);
     for (const range of ranges) {
@@ -106,7 +186,8 @@ async function recordsOf(
       try {
         for (let page = await scanner.next(PAGE_ENTRIES); page.length > 0; page = await scanner.next(PAGE_ENTRIES)) {
           countPairs(statement, page);
-          for (const { key, value } of page) keys.push(codec.recordKey(entries.decodeHandle(key, value)));
+          for (const { key, value } of keeps === undefined ? page : page.filter(keeps))
+            keys.push(codec.recordKey(entries.decodeHandle(key, value)));
           if (keys.length > MAX_FOUND) return undefined;
           await evaluation.yieldIfDue?.();
         }

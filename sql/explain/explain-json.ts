@@ -103,9 +103,9 @@ function attached(conditions: readonly Expression[]): JsonObject {
   return { attached_condition: conditions.map((condition) => printExpression(condition)).join(' and ') };
 }
 
-function accessOf({ ranges, index, merged, skipping }: PhysicalScan): string {
+function accessOf({ ranges, index, merged, skipping, window }: PhysicalScan): string {
   if (merged !== undefined) return 'index_merge';
-  if (skipping !== undefined) return 'range';
+  if (skipping !== undefined || window !== undefined) return 'range';
   if (ranges.low !== undefined || ranges.high !== undefined || ranges.condition !== undefined) return 'range';
   if (ranges.points.length > 0) return ranges.points.length === 1 ? 'ref' : 'range';
   return index === undefined ? 'ALL' : 'index';

@@ -252,7 +252,7 @@ function indexUse(plan: Access): readonly string[] {
 function accessType(plan: Access): string {
   if (plan.kind === 'point-get') return 'const';
   if (plan.merged !== undefined) return 'index_merge';
-  if (plan.skipping !== undefined) return 'range';
+  if (plan.skipping !== undefined || plan.window !== undefined) return 'range';
   if (plan.array !== undefined) return plan.array.needsAll ? 'ref' : 'range';
   const { points, low, high, condition } = plan.ranges;
   const isRange = low !== undefined || high !== undefined || condition !== undefined;

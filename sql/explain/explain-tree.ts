@@ -233,6 +233,7 @@ function scanText(scan: PhysicalScan): string {
   const order = reverse ? ' (reverse)' : '';
   if (scan.isColumnar === true) return `Columnar scan on ${alias}`;
   if (scan.merged !== undefined) return `Index merge on ${alias} using ${mergedKeys(scan)}`;
+  if (scan.window !== undefined) return `Index range scan on ${alias} using ${keyName(scan)}`;
   if (scan.array !== undefined) return `Index lookup on ${alias} using ${keyName(scan)} (${list([scan.array.wanted])})`;
   if (scan.skipping !== undefined) {
     const purpose = scan.skipping.loose === undefined ? '' : ' for grouping';

@@ -10,6 +10,7 @@ import {
   type FieldType,
   fieldTypes,
   type IndexInfo,
+  lacksSpatialEntries,
   needsRestoredData,
   type TableInfo,
 } from '../../engine/index.ts';
@@ -36,6 +37,7 @@ export interface AccessPath {
   /** Set if a full-text search supplies the rows. The ranges are then ignored. */
   readonly search?: TextSearchAccess | undefined;
   readonly array?: ArraySearch | undefined;
+  readonly window?: Expression | undefined;
   readonly merged?: readonly KeyAccess[] | undefined;
   readonly skipping?: KeySkipping | undefined;
   /** Every part of a unique key equals a single value, so there is at most one row. */
@@ -173,7 +175,7 @@ export function usableIndexes(source: DataSource): readonly IndexInfo[] {
   const wanted = force ?? use;
   return source.table.indexes.filter((index) => {
     const name = index.name.toLowerCase();
-    if (index.state !== 'public' || index.kind === 'fulltext' || index.kind === 'spatial') return false;
+    if (index.state !== 'public' || index.kind === 'fulltext' || lacksSpatialEntries(index)) return false;
     if (index.primary && hasOwnHandle(source.table)) return false;
     if (index.invisible && wanted === undefined) return false;
     if (ignore.includes(name)) return false;

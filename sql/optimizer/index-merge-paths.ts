@@ -1,13 +1,22 @@
-/** Access paths that collect the keys of their rows first: from a multi-valued index, or for the branches of an OR. */
+/** Access paths that collect the keys of their rows first: from a multi-valued or spatial index, or for an OR. */
 
-import { type Expression, fieldTypes, type IndexInfo, operandsOf, resolveCast } from '../../engine/index.ts';
+import {
+  type Expression,
+  fieldTypes,
+  type IndexInfo,
+  isOrderedIndex,
+  operandsOf,
+  resolveCast,
+} from '../../engine/index.ts';
 import { columnUids, conjuncts as conjunctsIn, isVolatile } from '../plan/expressions.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
+import { findsRecords } from '../plan/physical-plan.ts';
 import { arrayPosition } from '../table/array-index.ts';
 import { type AccessPath, type Conjunct, conjunctsOf, offsetOf, pathOver, usableIndexes } from './access-path.ts';
 import { keyFacts } from './column-conditions.ts';
 import { LOOKUP_COST, SEEK_COST } from './cost-units.ts';
+import { relatedGeometries, SPATIAL_SHARE } from './spatial-conditions.ts';
 
 /** The limits for index merge: the number of OR conditions considered, and the number of branches in each. */
 const MAX_MERGED = 2;
@@ -28,13 +37,15 @@ export function mergedPaths(source: DataSource): readonly AccessPath[] {
       const facts = conjunctsOf(keyFacts(narrowed));
       const paths = [undefined, ...indexes]
         .flatMap((index) =>
-          index?.kind === 'array' ? arrayPaths(narrowed, index, facts) : pathOver(narrowed, index, facts),
+          index === undefined || isOrderedIndex(index)
+            ? pathOver(narrowed, index, facts)
+            : searchPaths(narrowed, index, facts),
         )
-        .filter(({ ranges, array }) => array !== undefined || isRestricted(ranges));
+        .filter((path) => findsRecords(path) || isRestricted(path.ranges));
       if (paths.length === 0) return [];
       merged.push(paths.reduce((left, right) => (right.estimatedRows < left.estimatedRows ? right : left)));
     }
-    if (merged.every(({ index, array }) => array === undefined && index === merged[0]?.index)) return [];
+    if (merged.every((path) => !findsRecords(path) && path.index === merged[0]?.index)) return [];
     const estimatedRows = merged.reduce((rows, path) => rows + path.estimatedRows, 0);
     return {
       index: undefined,
@@ -49,6 +60,45 @@ export function mergedPaths(source: DataSource): readonly AccessPath[] {
   });
 }
 
+/** Returns the paths over a multi-valued or spatial index. */
+export function searchPaths(
+  source: DataSource,
+  index: IndexInfo,
+  conjuncts: readonly Conjunct[],
+): readonly AccessPath[] {
+  return index.kind === 'spatial' ? spatialPaths(source, index) : arrayPaths(source, index, conjuncts);
+}
+
+/** The assumed number of ranges that a search reads in a spatial index. */
+const SPATIAL_SEEKS = 8;
+
+/** Returns a path for each relation between the indexed column and a geometry that is constant during the scan. */
+function spatialPaths(source: DataSource, index: IndexInfo): readonly AccessPath[] {
+  const isIndexed = (side: Expression): boolean =>
+    side.kind === 'column' && offsetOf(source, side.index) === index.columns[0]?.columnOffset;
+  const estimatedRows = Math.max(1, source.figures.rows * SPATIAL_SHARE);
+  return source.conditions.flatMap((condition) => {
+    const sides = relatedGeometries(condition);
+    const window = sides?.some(isIndexed) === true ? sides.find((side) => isFixed(source, side)) : undefined;
+    if (window === undefined) return [];
+    return {
+      index,
+      ranges: { points: [], low: undefined, high: undefined },
+      window,
+      isPoint: false,
+      covering: false,
+      residual: source.conditions,
+      estimatedRows,
+      cost: SEEK_COST * SPATIAL_SEEKS + estimatedRows * (1 + LOOKUP_COST),
+    };
+  });
+}
+
+/** Returns whether the value is the same for all rows of the table. */
+function isFixed(source: DataSource, value: Expression): boolean {
+  return !isVolatile(value) && [...columnUids(value)].every((uid) => offsetOf(source, uid) === undefined);
+}
+
 /** The assumed fraction of rows whose array contains a given element. */
 const ELEMENT_SHARE = 0.01;
 
@@ -56,11 +106,7 @@ const ELEMENT_SHARE = 0.01;
  * Returns a path for each condition on the array of a multi-valued index, provided that the preceding key parts have
  * equalities.
  */
-export function arrayPaths(
-  source: DataSource,
-  index: IndexInfo,
-  conjuncts: readonly Conjunct[],
-): readonly AccessPath[] {
+function arrayPaths(source: DataSource, index: IndexInfo, conjuncts: readonly Conjunct[]): readonly AccessPath[] {
   const position = arrayPosition(source.table, index);
   const offset = index.columns[position]?.columnOffset ?? -1;
   const leading = pathOver(source, { ...index, columns: index.columns.slice(0, position), unique: false }, conjuncts);
@@ -73,7 +119,7 @@ export function arrayPaths(
     const [array, wanted] = [condition.args[argument], condition.args[1 - argument]] as [Expression, Expression];
     const isOwn = (uid: number): boolean => offsetOf(source, uid) !== undefined;
     const isAsBound = [...columnUids(array)].join() === uids.join() && uids.every(isOwn);
-    if (!isAsBound || isVolatile(wanted) || [...columnUids(wanted)].some(isOwn)) return [];
+    if (!isAsBound || !isFixed(source, wanted)) return [];
     return {
       index,
       ranges: { points, low: undefined, high: undefined },

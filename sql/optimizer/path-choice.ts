@@ -5,6 +5,7 @@
  */
 
 import type { Expression } from '../../engine/index.ts';
+import { isOrderedIndex } from '../../engine/index.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type { DataSource, SortItem } from '../plan/logical-plan.ts';
 import { findsRecords } from '../plan/physical-plan.ts';
@@ -21,7 +22,7 @@ import {
 import { estimateRows } from './cardinality.ts';
 import { keyFacts } from './column-conditions.ts';
 import { HASHED_ROW } from './cost-units.ts';
-import { arrayPaths, mergedPaths } from './index-merge-paths.ts';
+import { mergedPaths, searchPaths } from './index-merge-paths.ts';
 import { partitionOrder } from './partition-access.ts';
 import { skippingPaths } from './skipping-paths.ts';
 import { searchPath } from './text-search-path.ts';
@@ -50,7 +51,7 @@ function findPaths(source: DataSource): readonly AccessPath[] {
   const withSkipping = (path: AccessPath): readonly AccessPath[] => [path, ...skippingPaths(source, path, facts)];
   const records = withSkipping(pathOver(source, undefined, facts));
   const indexes = usableIndexes(source).flatMap((index) =>
-    index.kind === 'array' ? arrayPaths(source, index, facts) : withSkipping(pathOver(source, index, facts)),
+    !isOrderedIndex(index) ? searchPaths(source, index, facts) : withSkipping(pathOver(source, index, facts)),
   );
   if (source.indexHints.force !== undefined && indexes.length > 0) return indexes;
   const search = searchPath(source);

@@ -64,8 +64,9 @@ export function buildPath(
   return { kind: 'sort', columns, estimatedRows, child: scan, items };
 }
 
-function resolved({ index, ranges, array }: KeyAccess, values: Resolver): KeyAccess {
+function resolved({ index, ranges, array, window }: KeyAccess, values: Resolver): KeyAccess {
   const access = { index, ranges: mapRanges(ranges, values.expression) };
+  if (window !== undefined) return { ...access, window: values.expression(window) };
   return array === undefined ? access : { ...access, array: { ...array, wanted: values.expression(array.wanted) } };
 }
 

@@ -148,6 +148,8 @@ export interface KeyAccess {
   readonly index: IndexInfo | undefined;
   readonly ranges: KeyRanges;
   readonly array?: ArraySearch | undefined;
+  /** For a spatial index, the geometry whose bounding box the rows must meet. */
+  readonly window?: Expression | undefined;
 }
 
 /** A skip scan or loose index scan, which seeks from one value of the leading key parts (a group) to the next. */
@@ -170,10 +172,11 @@ export interface Extremes {
 /** Returns whether a scan or access path finds its ranges by reading an index, so that they are not known in advance. */
 export function findsRecords({
   array,
+  window,
   merged,
   skipping,
-}: Pick<PhysicalScan, 'array' | 'merged' | 'skipping'>): boolean {
-  return array !== undefined || merged !== undefined || skipping !== undefined;
+}: Pick<PhysicalScan, 'array' | 'window' | 'merged' | 'skipping'>): boolean {
+  return array !== undefined || window !== undefined || merged !== undefined || skipping !== undefined;
 }
 
 export interface PhysicalScan extends PhysicalBase, TableAccess {
@@ -190,6 +193,8 @@ export interface PhysicalScan extends PhysicalBase, TableAccess {
   /** For a full-text search, a constant condition that is true if rows that it does not find can match too. */
   readonly readsAllIf?: Expression | undefined;
   readonly array?: ArraySearch | undefined;
+  /** See `KeyAccess`. */
+  readonly window?: Expression | undefined;
   /** For an index merge, the accesses whose rows are united. */
   readonly merged?: readonly KeyAccess[] | undefined;
   readonly skipping?: KeySkipping | undefined;

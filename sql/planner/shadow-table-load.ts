@@ -8,9 +8,9 @@
 import type { TableId } from '../../base/index.ts';
 import {
   callsFunction,
+  hasEntryPerRow,
   type IndexInfo,
   identityOf,
-  isOrderedIndex,
   recordRange,
   sqlErrors,
   type TableInfo,
@@ -95,7 +95,7 @@ export async function loadThroughShadowTable(
  * and repeated compaction. Unique indexes are needed from the start, because they decide which rows are accepted.
  */
 function mayComeLater(index: IndexInfo): boolean {
-  return !index.unique && isOrderedIndex(index);
+  return !index.unique && hasEntryPerRow(index);
 }
 
 async function fillAndSettle(table: NewTable, fill: (insert: InsertBatch) => Promise<void>): Promise<void> {

@@ -9,9 +9,9 @@ import {
   encodeIntHandle,
   type Handle,
   handleLayoutOf,
+  hasEntryPerRow,
   IndexCodec,
   type IndexInfo,
-  isOrderedIndex,
   isStoredInHandle,
   RowDecoder,
   RowEncoder,
@@ -23,6 +23,7 @@ import {
 import { type PartitionFunction, partitionFunction } from '../partition/partition-function.ts';
 import { idInHandle, idInKey, LocalIndexCodec, recordKeyIn } from '../partition/partition-keys.ts';
 import { ArrayIndex } from './array-index.ts';
+import { SpatialIndexCodec } from './spatial-index.ts';
 import { WordIndex } from './word-index.ts';
 
 export class TableCodec {
@@ -130,6 +131,7 @@ export class TableCodec {
 }
 
 function newIndexCodec(table: TableInfo, index: IndexInfo): IndexCodec {
+  if (index.spatialFormat !== undefined) return new SpatialIndexCodec(table, index);
   return table.partitioning === undefined ? new IndexCodec(table, index) : new LocalIndexCodec(table, index);
 }
 
@@ -169,7 +171,7 @@ class PartitionedTableCodec extends TableCodec {
 }
 
 function hasEntries(table: TableInfo, index: IndexInfo): boolean {
-  if (index.state === 'none' || !isOrderedIndex(index)) return false;
+  if (index.state === 'none' || !hasEntryPerRow(index)) return false;
   return !(index.primary && (table.pkIsHandle || table.isCommonHandle));
 }
 

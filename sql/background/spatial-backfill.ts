@@ -1,0 +1,92 @@
+/**
+ * Backfills the SPATIAL indexes that have no entries, because they were created while a gateway of version 0.3.0 or
+ * older was running. It runs `ALTER TABLE … ENABLE KEYS` on one table at a time, so each backfill is an ordinary DDL job.
+ */
+
+import type { Clock } from '../../base/index.ts';
+import { lacksSpatialEntries, type TableInfo } from '../../engine/index.ts';
+import type { Catalog } from '../catalog/catalog.ts';
+import type { ClientSession } from '../dispatch/client-session.ts';
+import { openInternalSession, resultOf } from '../dispatch/internal-session.ts';
+import type { SqlSessionFactory } from '../dispatch/session-factory.ts';
+import { quoteIdentifier } from '../plan/quoting.ts';
+import { STRICT_COMPATIBILITY } from '../statement/compatibility.ts';
+
+const RETRY_MS = 60_000;
+
+/** The statement changes no definition, so it is not logged, and the rules for new definitions do not apply. */
+const SETTINGS = `SET sql_log_bin = OFF, sql_mode = '', sql_require_primary_key = OFF, ${STRICT_COMPATIBILITY} = OFF`;
+
+export type BackfillFailureListener = (table: string, error: unknown) => void;
+
+export class SpatialBackfill {
+  readonly #clock: Clock;
+  readonly #catalog: Catalog;
+  readonly #sessions: SqlSessionFactory;
+  readonly #onFailure: BackfillFailureListener | undefined;
+  /** The last schema version in which every index had entries. */
+  #completeVersion: number | undefined;
+  #retryAtMs = 0;
+  #running: Promise<void> | undefined;
+  #session: ClientSession | undefined;
+
+  constructor(clock: Clock, catalog: Catalog, sessions: SqlSessionFactory, onFailure?: BackfillFailureListener) {
+    this.#clock = clock;
+    this.#catalog = catalog;
+    this.#sessions = sessions;
+    this.#onFailure = onFailure;
+  }
+
+  /** Starts a backfill if one is due, and does not wait for it. */
+  async poll(): Promise<void> {
+    const { version, databases } = this.#catalog.snapshot();
+    if (version === this.#completeVersion || this.#running !== undefined) return;
+    if (this.#clock.monotonicMs() < this.#retryAtMs) return;
+    const tables = [...databases.values()].flatMap(({ info, tables }) =>
+      [...tables.values()].filter(needsBackfill).map((table) => ({ database: info.name, name: table.name })),
+    );
+    if (tables.length === 0) this.#completeVersion = version;
+    else if (await this.#catalog.allKnowSpatialEntries()) {
+      this.#running = this.#backfillAll(tables).finally(() => {
+        this.#running = undefined;
+      });
+    }
+  }
+
+  /** The catalog must be closing, so that a running job keeps its progress. */
+  async close(): Promise<void> {
+    this.#session?.kill('query');
+    await this.#running;
+  }
+
+  async #backfillAll(tables: readonly { readonly database: string; readonly name: string }[]): Promise<void> {
+    for (const { database, name } of tables) {
+      // Another gateway may have begun or finished this table in the meantime.
+      const table = this.#catalog.snapshot().table(database, name);
+      if (table === undefined || table.job !== undefined || !needsBackfill(table)) continue;
+      try {
+        await this.#backfill(`${quoteIdentifier(database)}.${quoteIdentifier(name)}`);
+      } catch (error) {
+        if (this.#catalog.isClosing) return;
+        this.#retryAtMs = this.#clock.monotonicMs() + RETRY_MS;
+        this.#onFailure?.(`${database}.${name}`, error);
+      }
+    }
+  }
+
+  async #backfill(table: string): Promise<void> {
+    const session = openInternalSession(this.#sessions);
+    this.#session = session;
+    try {
+      await resultOf(session, SETTINGS);
+      if (!this.#catalog.isClosing) await resultOf(session, `ALTER TABLE ${table} ENABLE KEYS`);
+    } finally {
+      this.#session = undefined;
+      await session.close();
+    }
+  }
+}
+
+function needsBackfill({ indexes }: TableInfo): boolean {
+  return indexes.some(lacksSpatialEntries);
+}
