@@ -3,6 +3,7 @@
  * older was running. It runs `ALTER TABLE … ENABLE KEYS` on one table at a time, so each backfill is an ordinary DDL job.
  */
 
+import { UNION_OPTION } from '../catalog/merged-tables.ts';
 import type { Clock } from '../../base/index.ts';
 import { lacksSpatialEntries, type TableInfo } from '../../engine/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
@@ -87,6 +88,7 @@ export class SpatialBackfill {
   }
 }
 
-function needsBackfill({ indexes }: TableInfo): boolean {
-  return indexes.some(lacksSpatialEntries);
+/** A MERGE table has no rows of its own. */
+function needsBackfill({ indexes, options }: TableInfo): boolean {
+  return options[UNION_OPTION] === undefined && indexes.some(lacksSpatialEntries);
 }

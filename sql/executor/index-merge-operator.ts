@@ -18,7 +18,6 @@ import {
   type Batch,
   compileExpression,
   type Datum,
-  type Expression,
   type FieldType,
   type IndexInfo,
   type Json,
@@ -28,7 +27,7 @@ import {
   spatialGroupOf,
 } from '../../engine/index.ts';
 import type { Reader } from '../../tikv-lite/index.ts';
-import type { ArraySearch, KeyAccess, PhysicalScan } from '../plan/physical-plan.ts';
+import type { ArraySearch, KeyAccess, PhysicalScan, WindowSearch } from '../plan/physical-plan.ts';
 import { elementsOf } from '../table/array-index.ts';
 import { SpatialIndexCodec } from '../table/spatial-index.ts';
 import { tableCodec } from '../table/table-codec.ts';
@@ -101,10 +100,11 @@ function mergeSeeker(plan: PhysicalScan, merged: readonly KeyAccess[]): Seeker {
 }
 
 /** Skips from one group of the index to the next, and returns the ranges of all groups that the window meets. */
-function spatialSeeker(plan: PhysicalScan, geometry: Expression): Seeker {
+function spatialSeeker(plan: PhysicalScan, { geometry, readsAllIf }: WindowSearch): Seeker {
   const codec = tableCodec(plan.table).indexCodec(defined(plan.index, 'a spatial search has an index'));
   assert(codec instanceof SpatialIndexCodec, 'a spatial index that is read has entries');
   const { evaluateRow } = compileExpression(geometry);
+  const readsAll = readsAllIf && compileExpression(readsAllIf);
   // Every search reads the first entry of each group, so an exclusive lock on it would make all searches conflict.
   const skipping: PhysicalScan = { ...plan, lock: plan.lock && { ...plan.lock, kind: 'share' } };
   return async (context) => {
@@ -112,6 +112,7 @@ function spatialSeeker(plan: PhysicalScan, geometry: Expression): Seeker {
     const { timeZone } = evaluation;
     let wanted: Datum;
     try {
+      if (readsAll?.evaluateRow([], evaluation)) return undefined;
       wanted = evaluateRow([], evaluation);
     } catch (error) {
       // The filter raises the error again if a row reaches the relation.

@@ -18,6 +18,7 @@ import { listedParts } from '../plan/key-ranges.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type SortItem } from '../plan/logical-plan.ts';
 import {
   type ArraySearch,
+  type WindowSearch,
   findsRecords,
   type KeyAccess,
   type KeyCondition,
@@ -37,7 +38,7 @@ export interface AccessPath {
   /** Set if a full-text search supplies the rows. The ranges are then ignored. */
   readonly search?: TextSearchAccess | undefined;
   readonly array?: ArraySearch | undefined;
-  readonly window?: Expression | undefined;
+  readonly window?: WindowSearch | undefined;
   readonly merged?: readonly KeyAccess[] | undefined;
   readonly skipping?: KeySkipping | undefined;
   /** Every part of a unique key equals a single value, so there is at most one row. */

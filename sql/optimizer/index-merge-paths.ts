@@ -16,7 +16,7 @@ import { arrayPosition } from '../table/array-index.ts';
 import { type AccessPath, type Conjunct, conjunctsOf, offsetOf, pathOver, usableIndexes } from './access-path.ts';
 import { keyFacts } from './column-conditions.ts';
 import { LOOKUP_COST, SEEK_COST } from './cost-units.ts';
-import { relatedGeometries, SPATIAL_SHARE } from './spatial-conditions.ts';
+import { spatialRelation, SPATIAL_SHARE } from './spatial-conditions.ts';
 
 /** The limits for index merge: the number of OR conditions considered, and the number of branches in each. */
 const MAX_MERGED = 2;
@@ -78,13 +78,13 @@ function spatialPaths(source: DataSource, index: IndexInfo): readonly AccessPath
     side.kind === 'column' && offsetOf(source, side.index) === index.columns[0]?.columnOffset;
   const estimatedRows = Math.max(1, source.figures.rows * SPATIAL_SHARE);
   return source.conditions.flatMap((condition) => {
-    const sides = relatedGeometries(condition);
-    const window = sides?.some(isIndexed) === true ? sides.find((side) => isFixed(source, side)) : undefined;
-    if (window === undefined) return [];
+    const { geometries = [], holdsApart: readsAllIf } = spatialRelation(condition) ?? {};
+    const geometry = geometries.some(isIndexed) ? geometries.find((side) => isFixed(source, side)) : undefined;
+    if (geometry === undefined || (readsAllIf !== undefined && !source.figures.isFalse(readsAllIf))) return [];
     return {
       index,
       ranges: { points: [], low: undefined, high: undefined },
-      window,
+      window: { geometry, readsAllIf },
       isPoint: false,
       covering: false,
       residual: source.conditions,

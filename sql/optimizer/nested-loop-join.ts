@@ -13,7 +13,7 @@ import { choosePath } from './path-choice.ts';
 import { type BuildStep, joinRowByRow, lookupSource } from './physical-index-join.ts';
 import { type BuildContext, buildInner } from './physical-inner.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
-import { relatedGeometries } from './spatial-conditions.ts';
+import { spatialRelation } from './spatial-conditions.ts';
 
 /**
  * Returns the total cost of finding each left row's matches by index merge, as in `ON b.x = a.id OR b.y = a.id`, or in a
@@ -21,7 +21,7 @@ import { relatedGeometries } from './spatial-conditions.ts';
  */
 export function mergedLookupCost(plan: Join): number | undefined {
   const hasAlternatives = plan.conditions.some((condition) => condition.kind === 'call' && condition.name === 'or');
-  const isSpatial = plan.conditions.some((condition) => relatedGeometries(condition) !== undefined);
+  const isSpatial = plan.conditions.some((condition) => spatialRelation(condition) !== undefined);
   const asked = hasAlternatives || isSpatial ? lookupSource(plan) : undefined;
   const path = asked && asked.lock === undefined ? choosePath(asked) : undefined;
   if (path?.merged === undefined && path?.window === undefined) return undefined;

@@ -5,7 +5,7 @@ import type { ColumnOrigin, ColumnOrigins } from '../plan/column-origins.ts';
 import { conjuncts, isExecutionConstant } from '../plan/expressions.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
 import type { ColumnEstimates, TableEstimates, ValueBound } from '../statistics/table-estimates.ts';
-import { relatedGeometries, SPATIAL_SHARE } from './spatial-conditions.ts';
+import { spatialRelation, SPATIAL_SHARE } from './spatial-conditions.ts';
 
 const EQUALITY = 0.05;
 const RANGE = 0.33;
@@ -129,7 +129,7 @@ export function originOf(expression: Expression, origins: ColumnOrigins): Column
 }
 
 export function shareOf(condition: Expression, origins: ColumnOrigins): number {
-  if (relatedGeometries(condition) !== undefined) return SPATIAL_SHARE;
+  if (spatialRelation(condition) !== undefined) return SPATIAL_SHARE;
   if (condition.kind !== 'call') return OTHER;
   const { args } = condition;
   switch (condition.name) {

@@ -7,16 +7,23 @@ export const SPATIAL_SHARE = 0.001;
 
 const RELATIONS = /^(st_|mbr)(contains|within|intersects|covers|coveredby|equals|overlaps|touches|crosses)$/;
 
-/** Returns the two geometries of a relation, which may be compared with 1 or TRUE. */
-export function relatedGeometries(condition: Expression): readonly [Expression, Expression] | undefined {
-  if (condition.kind !== 'call') return undefined;
-  const [left, right] = condition.args;
-  if (left === undefined || right === undefined) return undefined;
-  if (RELATIONS.test(condition.name)) return [left, right];
-  if (condition.name !== '=') return undefined;
-  return isOne(right) ? relatedGeometries(left) : isOne(left) ? relatedGeometries(right) : undefined;
+export interface SpatialRelation {
+  readonly geometries: readonly Expression[];
+  /** If the relation is compared with a value, this is the comparison's result for geometries that are apart. */
+  readonly holdsApart: Expression | undefined;
 }
 
-function isOne(expression: Expression): boolean {
-  return expression.kind === 'constant' && expression.value === 1;
+/** Matches a relation, also in the form `relation = 1`, where the 1 may be a parameter of a cached plan. */
+export function spatialRelation(condition: Expression): SpatialRelation | undefined {
+  if (condition.kind !== 'call') return undefined;
+  const { name, args } = condition;
+  if (RELATIONS.test(name)) return { geometries: args, holdsApart: undefined };
+  const relation = name === '=' ? args.find((arg) => arg.kind === 'call' && RELATIONS.test(arg.name)) : undefined;
+  if (relation?.kind !== 'call' || !args.some(mayBeOne)) return undefined;
+  const zero: Expression = { kind: 'constant', value: 0, type: relation.type };
+  return { geometries: relation.args, holdsApart: { ...condition, args: args.with(args.indexOf(relation), zero) } };
+}
+
+function mayBeOne(value: Expression): boolean {
+  return value.kind === 'parameter' || (value.kind === 'constant' && value.value === 1);
 }

@@ -143,13 +143,19 @@ export interface ArraySearch {
   readonly needsAll: boolean;
 }
 
+/** A search in a spatial index for the rows that meet the bounding box of a geometry. */
+export interface WindowSearch {
+  readonly geometry: Expression;
+  /** If this is true, other rows may match too, and the whole table is read. */
+  readonly readsAllIf: Expression | undefined;
+}
+
 /** Ranges of an index, or of the table's rows. */
 export interface KeyAccess {
   readonly index: IndexInfo | undefined;
   readonly ranges: KeyRanges;
   readonly array?: ArraySearch | undefined;
-  /** For a spatial index, the geometry whose bounding box the rows must meet. */
-  readonly window?: Expression | undefined;
+  readonly window?: WindowSearch | undefined;
 }
 
 /** A skip scan or loose index scan, which seeks from one value of the leading key parts (a group) to the next. */
@@ -193,8 +199,7 @@ export interface PhysicalScan extends PhysicalBase, TableAccess {
   /** For a full-text search, a constant condition that is true if rows that it does not find can match too. */
   readonly readsAllIf?: Expression | undefined;
   readonly array?: ArraySearch | undefined;
-  /** See `KeyAccess`. */
-  readonly window?: Expression | undefined;
+  readonly window?: WindowSearch | undefined;
   /** For an index merge, the accesses whose rows are united. */
   readonly merged?: readonly KeyAccess[] | undefined;
   readonly skipping?: KeySkipping | undefined;

@@ -1,0 +1,6 @@
+CREATE DATABASE geo;
+CREATE TABLE geo.place (id INT PRIMARY KEY, p POINT NOT NULL SRID 0, v INT, SPATIAL KEY by_p (p) COMMENT 'kept', KEY (v));
+SET cte_max_recursion_depth = 2000;
+INSERT INTO geo.place WITH RECURSIVE n (i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < 1199) SELECT i, POINT(i % 40, i DIV 40), NULL FROM n;
+CREATE TABLE geo.zone (name VARCHAR(9) PRIMARY KEY, area GEOMETRY NOT NULL, SPATIAL KEY by_area (area));
+INSERT INTO geo.zone VALUES ('Fiji', ST_GeomFromText('POLYGON((-20 177,-20 -178,-15 -178,-15 177,-20 177))', 4326)), ('Malta', ST_GeomFromText('POINT(36 14)', 4326));
