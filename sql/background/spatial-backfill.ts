@@ -3,10 +3,10 @@
  * older was running. It runs `ALTER TABLE … ENABLE KEYS` on one table at a time, so each backfill is an ordinary DDL job.
  */
 
-import { UNION_OPTION } from '../catalog/merged-tables.ts';
 import type { Clock } from '../../base/index.ts';
 import { lacksSpatialEntries, type TableInfo } from '../../engine/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
+import { UNION_OPTION } from '../catalog/merged-tables.ts';
 import type { ClientSession } from '../dispatch/client-session.ts';
 import { openInternalSession, resultOf } from '../dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../dispatch/session-factory.ts';

@@ -18,13 +18,13 @@ import { listedParts } from '../plan/key-ranges.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type SortItem } from '../plan/logical-plan.ts';
 import {
   type ArraySearch,
-  type WindowSearch,
   findsRecords,
   type KeyAccess,
   type KeyCondition,
   type KeyPoint,
   type KeyRanges,
   type KeySkipping,
+  type WindowSearch,
 } from '../plan/physical-plan.ts';
 import type { KeyFact } from './column-conditions.ts';
 import { COLUMNAR_ROW, SEEK_COST, scannedRowCost } from './cost-units.ts';

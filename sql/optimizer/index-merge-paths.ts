@@ -16,7 +16,7 @@ import { arrayPosition } from '../table/array-index.ts';
 import { type AccessPath, type Conjunct, conjunctsOf, offsetOf, pathOver, usableIndexes } from './access-path.ts';
 import { keyFacts } from './column-conditions.ts';
 import { LOOKUP_COST, SEEK_COST } from './cost-units.ts';
-import { spatialRelation, SPATIAL_SHARE } from './spatial-conditions.ts';
+import { SPATIAL_SHARE, spatialRelation } from './spatial-conditions.ts';
 
 /** The limits for index merge: the number of OR conditions considered, and the number of branches in each. */
 const MAX_MERGED = 2;

@@ -67,9 +67,9 @@ export function buildPath(
 function resolved({ index, ranges, array, window }: KeyAccess, values: Resolver): KeyAccess {
   const access = { index, ranges: mapRanges(ranges, values.expression) };
   if (window !== undefined) {
-const readsAllIf = window.readsAllIf && values.expression(window.readsAllIf);
-return { ...access, window: { geometry: values.expression(window.geometry), readsAllIf } };
-}
+    const readsAllIf = window.readsAllIf && values.expression(window.readsAllIf);
+    return { ...access, window: { geometry: values.expression(window.geometry), readsAllIf } };
+  }
   return array === undefined ? access : { ...access, array: { ...array, wanted: values.expression(array.wanted) } };
 }
 

@@ -5,7 +5,7 @@ import type { ColumnOrigin, ColumnOrigins } from '../plan/column-origins.ts';
 import { conjuncts, isExecutionConstant } from '../plan/expressions.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
 import type { ColumnEstimates, TableEstimates, ValueBound } from '../statistics/table-estimates.ts';
-import { spatialRelation, SPATIAL_SHARE } from './spatial-conditions.ts';
+import { SPATIAL_SHARE, spatialRelation } from './spatial-conditions.ts';
 
 const EQUALITY = 0.05;
 const RANGE = 0.33;

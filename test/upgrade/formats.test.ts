@@ -8,6 +8,7 @@ import { FORMAT as BACKUP } from '../../backup/layout.ts';
 import { version } from '../../base/index.ts';
 import { FORMAT as BINLOG_CHECKPOINT } from '../../binlog/files/checkpoint.ts';
 import { FORMAT as EMBEDDED_SNAPSHOT } from '../../embedded/snapshot.ts';
+import { SPATIAL_INDEX_FORMAT } from '../../engine/index.ts';
 import { FORMAT as PD_MEMBERS } from '../../pd/replica/open-member.ts';
 import { MEMBER_FORMAT as PD_DIRECTORY, FORMAT as PD_STATE } from '../../pd/state/durable-state.ts';
 import { EVENT_FORMAT as BINLOG_EVENTS } from '../../sql/catalog/binlog-records.ts';
@@ -38,6 +39,7 @@ const FORMATS = {
   'Table statistics': TABLE_STATISTICS,
   'Range lock records': RANGE_LOCK_RECORDS,
   'XA records': XA_RECORDS,
+  'Spatial index entries': SPATIAL_INDEX_FORMAT,
 };
 
 const root = join(import.meta.dirname, '..', '..', '..');

@@ -31,7 +31,10 @@ async function assertBackfilled(rows: (sql: string) => Promise<readonly string[]
     }
     assert.match((await rows(`CHECK TABLE geo.${table}`)).join(), /status OK$/);
   }
-  assert.match((await rows('SHOW CREATE TABLE geo.place')).join(), /SPATIAL KEY `by_p` \(`p`\) COMMENT 'kept',\s+KEY `v`/);
+  assert.match(
+    (await rows('SHOW CREATE TABLE geo.place')).join(),
+    /SPATIAL KEY `by_p` \(`p`\) COMMENT 'kept',\s+KEY `v`/,
+  );
 }
 
 test('the indexes of an old snapshot are backfilled', { timeout: 120_000 }, async () => {

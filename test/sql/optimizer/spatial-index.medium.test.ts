@@ -61,7 +61,9 @@ const SEED = 1;
 
 const RELATIONS = [
   ...['Contains', 'Within', 'Intersects', 'Equals', 'Overlaps', 'Touches', 'Crosses'].map((name) => `ST_${name}`),
-  ...['Contains', 'Within', 'Intersects', 'Equals', 'Overlaps', 'Touches', 'Covers', 'CoveredBy'].map((name) => `MBR${name}`),
+  ...['Contains', 'Within', 'Intersects', 'Equals', 'Overlaps', 'Touches', 'Covers', 'CoveredBy'].map(
+    (name) => `MBR${name}`,
+  ),
 ];
 
 type Position = readonly [number, number];
