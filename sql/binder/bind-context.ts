@@ -16,6 +16,7 @@ import {
   type TableInfo,
   type TypedValue,
 } from '../../engine/index.ts';
+import type * as ast from '../../parser/index.ts';
 import type { QueryExpression, Select } from '../../parser/index.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
@@ -68,6 +69,8 @@ export interface PlanEnvironment {
   readonly needs: Need[];
   /** Returns the statistics of a table. */
   figures(table: TableInfo): TableEstimates;
+  /** Collects the hints that had an effect. */
+  readonly obeyedHints?: Set<ast.Hint | ast.IndexHint> | undefined;
   /** Receives the plan after each logical optimizer rule. */
   trace?(rule: string, plan: LogicalPlan): void;
 }

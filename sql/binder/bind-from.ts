@@ -238,6 +238,7 @@ function indexHints(context: BindContext, table: TableInfo, hints: readonly ast.
   const names = (action: ast.IndexHint['action']): string[] | undefined => {
     const chosen = hints.filter((hint) => hint.action === action && (hint.scope ?? 'join') === 'join');
     if (chosen.length === 0) return undefined;
+    for (const hint of chosen) context.environment.obeyedHints?.add(hint);
     return chosen.flatMap((hint) => hint.indexes.map((index) => checkIndexName(table, index.name, action)));
   };
   return { use: names('use'), force: names('force'), ignore: names('ignore') ?? [] };

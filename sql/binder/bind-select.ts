@@ -55,7 +55,7 @@ interface Stages {
 
 export function bindSelect(context: BindContext, block: Block, node: ast.Select, tail: QueryTail): BoundQuery {
   const bound = bindFrom(context, block, node.from, tail.locking);
-  const from = { ...bound, plan: obeyHints(bound.plan, node.hints, context) };
+  const from = { ...bound, plan: obeyHints(bound.plan, node, context) };
   block.scope = from.scope;
   const { leadingSelect } = context;
   if (node.calcFoundRows && leadingSelect !== undefined && leadingSelect !== node) {

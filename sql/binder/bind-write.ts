@@ -31,6 +31,7 @@ import {
   viewChecks,
   type WrittenColumn,
 } from './merged-view.ts';
+import { obeyHints } from './optimizer-hints.ts';
 import { valueFor } from './parameter-types.ts';
 import { newBindContext, type PreparedPlan, planLogical } from './prepare-query.ts';
 import { updateValue } from './row-subquery.ts';
@@ -86,6 +87,7 @@ interface Source {
 }
 
 interface WriteNode {
+  readonly hints: readonly ast.Hint[];
   readonly with: ast.WithClause | undefined;
   readonly where: ast.Expression | undefined;
   readonly orderBy: readonly ast.OrderItem[];
@@ -103,7 +105,10 @@ function bindSource(environment: PlanEnvironment, node: WriteNode, tables: reado
   const block = newBlock(undefined, ctes);
   const views = new Map<Relation, MergedView>();
   context.mergedViews = views;
-  const from = bindFrom(context, block, tables);
+  const bound = bindFrom(context, block, tables);
+  // A write always reads the row store.
+  const hints = node.hints.filter(({ name }) => name !== 'READ_FROM_STORAGE');
+  const from = { ...bound, plan: obeyHints(bound.plan, { hints }, context) };
   context.mergedViews = undefined;
   block.scope = from.scope;
   for (const target of node.targets ?? []) context.needsDelete(targetRelation(from.scope, target).guarded);

@@ -61,7 +61,7 @@ export function* prepareInSteps(query: QueryExpression, environment: PlanEnviron
   const bound: BoundQuery = context.bindQuery(query, newBlock(undefined, undefined));
   const found = context.leadingSelect?.calcFoundRows === true ? 'all' : 'limit';
   const plan = hasLimit(query) ? withFoundRows(bound.plan, found) : bound.plan;
-  const maxExecutionTimeMs = timeLimit(context.leadingSelect);
+  const maxExecutionTimeMs = timeLimit(context);
   return {
     ...(yield* planLogical(plan, context)),
     output: bound.output,
@@ -79,8 +79,9 @@ export function leadingSelect(body: QueryBody): Select | undefined {
 }
 
 /** Returns the MAX_EXECUTION_TIME hint, or undefined if it is absent or 0. */
-function timeLimit(select: Select | undefined): number | undefined {
+function timeLimit({ leadingSelect: select, environment }: BindContext): number | undefined {
   const hint = select?.hints.find(({ name, argument }) => name === 'MAX_EXECUTION_TIME' && /^\d{1,10}$/.test(argument));
+  if (hint !== undefined) environment.obeyedHints?.add(hint);
   return Number(hint?.argument ?? 0) || undefined;
 }
 
