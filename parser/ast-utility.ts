@@ -118,6 +118,15 @@ export type RoleSelection =
   | { readonly kind: 'all'; readonly except: readonly AccountName[] }
   | { readonly kind: 'roles'; readonly roles: readonly AccountName[] };
 
+/** CREATE BINDING, DROP BINDING and SET BINDING (TiDB). The statements inside them are kept as text. */
+export type BindingStatement = Span & { readonly kind: 'binding'; readonly scope: 'global' | 'session' } & (
+    | { readonly action: 'create'; readonly original: string; readonly hinted: string }
+    | {
+        readonly action: 'drop' | 'enable' | 'disable';
+        readonly target: { readonly digest: string } | { readonly text: string };
+      }
+  );
+
 /** SET RESOURCE GROUP name [FOR thread…]. */
 export interface SetResourceGroup extends Span {
   readonly kind: 'set-resource-group';
@@ -209,6 +218,7 @@ export type ShowTarget =
     }
   | { readonly kind: 'index'; readonly extended: boolean; readonly table: TableName }
   | { readonly kind: 'variables' | 'status'; readonly scope: 'global' | 'session' | undefined }
+  | { readonly kind: 'bindings'; readonly scope: 'global' | 'session' }
   | { readonly kind: 'processlist'; readonly full: boolean }
   | { readonly kind: 'warnings' | 'errors'; readonly limit: ShowLimit | undefined }
   | { readonly kind: 'warning count' | 'error count' }
@@ -668,6 +678,7 @@ export type UtilityStatement =
   | RenameUser
   | ReplicationStatement
   | ResetStatement
+  | BindingStatement
   | ResourceGroupStatement
   | RevokePrivileges
   | RevokeRoles

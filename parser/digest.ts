@@ -1,7 +1,7 @@
 /**
  * Computes statement digests like MySQL's STATEMENT_DIGEST_TEXT(). Values become placeholders, names are quoted,
  * keyword synonyms are unified, and lists of values are collapsed. Statements that differ only in their values have the
- * same digest. Hints are kept as written.
+ * same digest. Hints are kept as written, except in the variant by which plan bindings match statements.
  */
 
 import { tokenize } from './lexer.ts';
@@ -66,6 +66,45 @@ export function digestText(text: Uint8Array | string, mode: ParserMode = DEFAULT
   if (isLong) pieces.length = 1 + pieces.findLastIndex((piece) => piece.endsWith(MORE));
   const joined = pieces.join(' ').replaceAll('@ ', '@');
   return joined.length > MAX_DIGEST_CHARACTERS ? `${joined.slice(0, MAX_DIGEST_CHARACTERS)}...` : joined;
+}
+
+/**
+ * Returns the text by which a plan binding matches statements. It is the whole digest in lower case, without optimizer
+ * hints, index hints and STRAIGHT_JOIN, and it does not depend on whether names are quoted.
+ */
+export function bindingText(text: Uint8Array | string, mode: ParserMode): string {
+  const tokens = tokenize(sourceOf(text), 0, mode);
+  const plain: TokenList = { ...tokens, types: [], starts: [], ends: [], symbols: [] };
+  for (let at = 0; at < tokens.types.length; at++) {
+    const last = lastHintToken(tokens, at, plain.symbols.at(-1) ?? '');
+    if (last !== undefined) {
+      at = last;
+      continue;
+    }
+    const symbol = tokens.types[at] === TOKEN.word ? '' : tokens.symbols[at]!;
+    plain.types.push(tokens.types[at]!);
+    plain.starts.push(tokens.starts[at]!);
+    plain.ends.push(tokens.ends[at]!);
+    plain.symbols.push(symbol === 'STRAIGHT_JOIN' ? 'JOIN' : symbol);
+  }
+  return new Digest(plain).pieces().join(' ').toLowerCase();
+}
+
+/** The keywords after which STRAIGHT_JOIN is an option of SELECT instead of a join. */
+const BEFORE_SELECT_OPTION = /^(SELECT|ALL|DISTINCT|DISTINCTROW|HIGH_PRIORITY|SQL_\w+)$/;
+
+/**
+ * If a hint starts at token `at`, returns the index of its last token. INNER and CROSS count as hints, so that any inner
+ * join matches a STRAIGHT_JOIN. `before` is the symbol of the previous token that is not part of a hint.
+ */
+function lastHintToken({ types, symbols }: TokenList, at: number, before: string): number | undefined {
+  const symbol = symbols[at]!;
+  if (types[at] === TOKEN.hint || symbol === 'INNER' || symbol === 'CROSS') return at;
+  if (symbol === 'STRAIGHT_JOIN') {
+    return BEFORE_SELECT_OPTION.test(before) || BEFORE_SELECT_OPTION.test(symbols[at - 1] ?? '') ? at : undefined;
+  }
+  const isIndexHint = /^(USE|FORCE|IGNORE)$/.test(symbol) && /^(INDEX|KEY)$/.test(symbols[at + 1] ?? '');
+  return isIndexHint ? Math.max(at, symbols.indexOf(')', at)) : undefined;
 }
 
 class Digest {

@@ -5,7 +5,7 @@ export type * from './ast-ddl.ts';
 export type * from './ast-program.ts';
 export type * from './ast-utility.ts';
 export { DefinitionEditor } from './definition-editor.ts';
-export { digestText, KEYWORD_FUNCTIONS } from './digest.ts';
+export { bindingText, digestText, KEYWORD_FUNCTIONS } from './digest.ts';
 export { firstStatement, type TypedStatement } from './first-statement.ts';
 export { NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.ts';
 export { isLeafKind, isLiteralKind } from './literals.ts';

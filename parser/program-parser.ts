@@ -20,8 +20,8 @@ import type {
   RoutineParameter,
   TriggerDefinition,
 } from './ast-program.ts';
+import { BindingParser } from './binding-parser.ts';
 import { tokenizeNextStatement } from './lexer.ts';
-import { ResourceParser } from './resource-parser.ts';
 import type { Statement } from './statement.ts';
 import { TOKEN } from './tokens.ts';
 
@@ -30,7 +30,7 @@ type Changeable<T> = { -readonly [K in keyof T]: T[K] };
 
 const CONTAINER_ENDS = ['END', 'ELSE', 'ELSEIF', 'WHEN', 'UNTIL'] as const;
 
-export abstract class ProgramParser extends ResourceParser {
+export abstract class ProgramParser extends BindingParser {
   /** Parses a statement that is also allowed outside stored programs. */
   protected abstract anyStatement(): Statement;
 

@@ -78,7 +78,7 @@ export abstract class ResourceParser extends MaintenanceParser {
   /** Parses QUERY WATCH ADD or REMOVE. Returns undefined for any other statement. */
   protected queryWatch(): UtilityStatement | undefined {
     const { start } = this;
-    if (!this.is('QUERY') || this.#textAt(1) !== 'WATCH') return undefined;
+    if (!this.is('QUERY') || this.wordAt(1) !== 'WATCH') return undefined;
     this.index += 2;
     const verb = this.#word();
     if (verb === 'REMOVE') return { kind: 'query-watch', action: 'remove', id: this.integer(), start, end: this.end };
@@ -87,7 +87,7 @@ export abstract class ResourceParser extends MaintenanceParser {
     while (!this.atEnd) {
       if (this.accept(',')) continue;
       if (this.acceptAll('RESOURCE', 'GROUP')) options.push({ name: 'GROUP', value: this.#groupName() });
-      else if (this.#textAt(0) === 'SQL' || this.#textAt(0) === 'PLAN') options.push(this.#watched());
+      else if (this.wordAt(0) === 'SQL' || this.wordAt(0) === 'PLAN') options.push(this.#watched());
       else options.push(this.#option());
     }
     return { kind: 'query-watch', action: 'add', options, start, end: this.end };
@@ -103,7 +103,8 @@ export abstract class ResourceParser extends MaintenanceParser {
     return { name, value: this.stringText() };
   }
 
-  #textAt(offset: number): string {
+  /** Returns the text of a token in upper case, for words that are not keywords. */
+  protected wordAt(offset: number): string {
     const at = this.index + offset;
     return this.source.slice(this.tokens.starts[at], this.tokens.ends[at]).toUpperCase();
   }

@@ -45,7 +45,6 @@ const BARE_TARGETS: readonly (readonly [BareShowKind, ...Keyword[]])[] = [
 
 /** The first keywords of the forms that are accepted but kept as text. */
 const OTHER_TARGETS = [
-  'BINDINGS',
   'IMPORT',
   'IMPORTS',
   'STATS_EXTENDED',
@@ -92,6 +91,7 @@ export abstract class ShowParser extends AccountParser {
       case 'GLOBAL':
       case 'SESSION':
       case 'LOCAL':
+      case 'BINDINGS':
       case 'VARIABLES':
       case 'STATUS':
         return this.#scoped();
@@ -141,7 +141,7 @@ export abstract class ShowParser extends AccountParser {
   #scoped(): ShowTarget {
     const word = this.acceptOneOf('GLOBAL', 'SESSION', 'LOCAL');
     const scope = word === undefined ? undefined : word === 'GLOBAL' ? 'global' : 'session';
-    if (word !== undefined && this.accept('BINDINGS')) return { kind: 'other', text: `${word} BINDINGS` };
+    if (this.accept('BINDINGS')) return { kind: 'bindings', scope: scope ?? 'session' };
     const kind = this.expectOneOf('VARIABLES', 'STATUS') === 'VARIABLES' ? 'variables' : 'status';
     return { kind, scope };
   }

@@ -126,7 +126,7 @@ export class StatementParser extends ProgramParser {
       case 'DELETE':
         return this.delete(this.start, undefined);
       case 'SET':
-        return this.set();
+        return this.setBinding() ?? this.set();
       case 'BEGIN':
         return this.begin();
       case 'COMMIT':
@@ -159,7 +159,7 @@ export class StatementParser extends ProgramParser {
         if (this.accept('USER')) return this.createUser(start);
         if (this.accept('ROLE')) return this.role(start, 'create-role');
         if (this.acceptAll('RESOURCE', 'GROUP')) return this.resourceGroup(start, 'create');
-        return this.createObject(start) ?? this.#otherObject(start, 'CREATE');
+        return this.binding(start, 'create') ?? this.createObject(start) ?? this.#otherObject(start, 'CREATE');
       case 'ALTER':
         this.index++;
         if (this.accept('USER')) return this.alterUser(start);
@@ -174,7 +174,7 @@ export class StatementParser extends ProgramParser {
         }
         if (this.accept('ROLE')) return this.role(start, 'drop-role');
         if (this.acceptAll('RESOURCE', 'GROUP')) return this.resourceGroup(start, 'drop');
-        return this.dropObject(start) ?? this.#otherObject(start, 'DROP');
+        return this.binding(start, 'drop') ?? this.dropObject(start) ?? this.#otherObject(start, 'DROP');
       case 'RENAME':
         this.index++;
         return this.accept('USER') ? this.renameUser(start) : this.renameTable(start);

@@ -86,6 +86,7 @@ const SUBFOLDER_ORDER = {
     'replication',
     'cluster',
     'resource-groups',
+    'plan-bindings',
     'plan-cache',
     'session',
     'commands',

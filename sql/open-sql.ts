@@ -111,6 +111,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
       await context.accounts.refresh();
       await context.logSettings?.refresh();
       if (await context.resources.groups.refresh()) context.resources.groupsChanged();
+      await context.bindings.refresh();
     },
   });
   if (sync !== undefined) accounts.start();
@@ -144,6 +145,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
       context.logs.settingsChanged();
       await context.logSettings?.refresh();
       if (await context.resources.groups.refresh()) context.resources.groupsChanged();
+      await context.bindings.refresh();
       await statistics.reload();
     },
     close: async () => {

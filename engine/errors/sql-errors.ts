@@ -148,6 +148,17 @@ export const sqlErrors = {
   xpathSyntax: (rest: string) => error(1105, 'HY000', `XPATH syntax error: '${cut(rest, 32)}'`),
   xpathError: (reason: string) => error(1105, 'HY000', `XPATH error: ${reason}`),
   unknownError: (message = 'Unknown error') => error(1105, 'HY000', message),
+  bindingMismatch: (original: string, hinted: string) =>
+    error(
+      1105,
+      'HY000',
+      `The statements of a binding must differ only in hints, but they are '${cut(original, 200)}' and '${cut(hinted, 200)}'`,
+    ),
+  statementNotBindable: () =>
+    error(1105, 'HY000', 'A binding must be for SELECT, UPDATE, DELETE, INSERT ... SELECT or REPLACE ... SELECT'),
+  bindingTooLong: (bytes: number) => error(1105, 'HY000', `The statement of a binding is longer than ${bytes} bytes`),
+  tooManyBindings: (limit: number) => error(1105, 'HY000', `There are ${limit} bindings already; drop one first`),
+  noSuchBinding: (scope: string) => error(1105, 'HY000', `There is no ${scope} binding for this statement`),
   helperEnded: (how: string) => error(1105, 'HY000', `The helper process that ran the query ${how}; try again`),
   unknownProcedure: (name: string) => error(1106, '42000', `Unknown procedure '${name}'`),
   unknownTable: (table: string, clause: string) => error(1109, '42S02', `Unknown table '${table}' in ${clause}`),

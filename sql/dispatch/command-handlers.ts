@@ -7,6 +7,7 @@ import { ACCOUNT_COMMANDS } from '../commands/accounts/account-statements.ts';
 import { runAdmin } from '../commands/admin.ts';
 import { runBackup } from '../commands/backup.ts';
 import { controlReplica, purgeBinaryLogs } from '../commands/binary-logs.ts';
+import { runBinding } from '../commands/bindings.ts';
 import { runBinlog } from '../commands/binlog.ts';
 import { runPlacementPolicy } from '../commands/change-policies.ts';
 import type { CommandKind, Commands, Handler } from '../commands/command.ts';
@@ -57,6 +58,7 @@ const HANDLERS: Required<Commands> = {
   split: runSplit,
   'set-config': runSetConfig,
   'placement-policy': runPlacementPolicy,
+  binding: runBinding,
   batch: notSupported,
   sequence: notSupported,
 };

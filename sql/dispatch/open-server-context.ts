@@ -17,6 +17,7 @@ import { defaultLogFiles, ServerLogs } from '../monitoring/logs/server-logs.ts';
 import { ProcessList } from '../monitoring/process-list.ts';
 import { ServerStatus } from '../monitoring/server-status.ts';
 import { StatementSummaries } from '../monitoring/statement-summaries.ts';
+import { BindingStore } from '../plan-bindings/binding-store.ts';
 import { PlanCache } from '../plan-cache/plan-cache.ts';
 import { PreparedTextCache } from '../plan-cache/prepared-texts.ts';
 import { RunningStatementMemory } from '../plan-cache/running-statement-memory.ts';
@@ -191,6 +192,7 @@ export async function openServerContext(
         },
       }),
     sharedPlans: new PlanCache(shares.keptPlansBytes),
+    bindings: await BindingStore.open(storage),
     runningStatementMemory: new RunningStatementMemory(shares.planBytes, env.host),
     preparedTexts: new PreparedTextCache(shares.keptPlansBytes),
     normalizer: new Normalizer(),

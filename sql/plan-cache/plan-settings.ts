@@ -8,6 +8,7 @@
  */
 
 import type { Collation, Datum, FieldType, SessionFunctions, SqlMode, TypedValue } from '../../engine/index.ts';
+import type { PlanBinding } from '../plan-bindings/plan-binding.ts';
 import type { Need } from '../statement/required-privileges.ts';
 import type { TemporaryTables } from '../temporary/temporary-tables.ts';
 
@@ -43,6 +44,9 @@ export interface PlanSettings {
   readonly countFoundRows: boolean;
   readonly sqlMode: SqlMode;
   readonly collationConnection: Collation;
+  /** The ids of the sets of plan bindings that are in effect, or 0 for none. */
+  readonly sessionBindings: number;
+  readonly globalBindings: number;
   /** By lower-case name: the session's values of `PLAN_VARIABLES`. */
   readonly variables: ReadonlyMap<string, TypedValue>;
 }
@@ -64,13 +68,29 @@ export class PlanSettingsPool {
   #lastId = 0;
 
   get(source: SettingsSource): PlanSettings {
-    const { database, countFoundRows, sqlMode, collationConnection } = source;
+    const { database, countFoundRows, sqlMode, collationConnection, sessionBindings, globalBindings } = source;
     const variables = new Map<string, TypedValue>(PLAN_VARIABLES.map((name) => [name, source.variable(name)]));
     const values = [...variables.values()].map(({ value }) => String(value));
-    const key = JSON.stringify([database, countFoundRows, collationConnection.name, values]);
+    const key = JSON.stringify([
+      database,
+      countFoundRows,
+      collationConnection.name,
+      values,
+      sessionBindings,
+      globalBindings,
+    ]);
     let settings = this.#known.get(key);
     if (settings === undefined) {
-      settings = { id: ++this.#lastId, database, countFoundRows, sqlMode, collationConnection, variables };
+      settings = {
+        id: ++this.#lastId,
+        database,
+        countFoundRows,
+        sqlMode,
+        collationConnection,
+        sessionBindings,
+        globalBindings,
+        variables,
+      };
       if (this.#known.size >= MAX_SETTINGS) this.#known.clear();
       this.#known.set(key, settings);
     }
@@ -95,6 +115,8 @@ export interface PlanRequest {
   readonly countFoundRows: boolean;
   /** The privileges that the statement requires. The planner fills this list, and the plan keeps it. */
   readonly needs: Need[];
+  /** Returns the binding for a statement's `bindingText`. Undefined if no bindings are in effect. */
+  readonly findBinding: ((normalizedSql: string) => PlanBinding | undefined) | undefined;
   /** Returns false once the planner has read something that is not part of the plan cache key. */
   fitsKey(): boolean;
   /** Returns the session's temporary tables. The first call creates their storage. */
@@ -106,7 +128,7 @@ export function requestPlan(
   settings: PlanSettings,
   functions: Pick<SessionFunctions, 'systemVariable' | 'userVariable'>,
   parameterTypes: readonly (FieldType | undefined)[],
-  temporaryTables: PlanRequest['temporaryTables'],
+  { temporaryTables, findBinding }: Pick<PlanRequest, 'temporaryTables' | 'findBinding'>,
 ): PlanRequest {
   let readsBeyondKey = false;
   return {
@@ -127,6 +149,7 @@ export function requestPlan(
       return functions.userVariable(name);
     },
     temporaryTables,
+    findBinding: settings.sessionBindings === 0 && settings.globalBindings === 0 ? undefined : findBinding,
     fitsKey: () => !readsBeyondKey,
   };
 }

@@ -4,8 +4,8 @@
  */
 
 import { runToCompletion, type Steps, type TableId, type Ts } from '../../base/index.ts';
-import { type FieldType, sqlErrors, type TableInfo, type TimeZone } from '../../engine/index.ts';
-import type { LoadData, QueryExpression, Statement } from '../../parser/index.ts';
+import { type FieldType, SqlError, sqlErrors, type TableInfo, type TimeZone } from '../../engine/index.ts';
+import { bindingText, type LoadData, type QueryExpression, type Statement } from '../../parser/index.ts';
 import type { BindContext, PlanEnvironment } from '../binder/bind-context.ts';
 import { bindInsert, bindLoad, type LoadOptions } from '../binder/bind-insert.ts';
 import { lockedTables } from '../binder/prelocked-tables.ts';
@@ -35,6 +35,7 @@ import { pointSelect } from '../executor/point-select.ts';
 import { SelectPlan } from '../executor/select-plan.ts';
 import { explainPlan } from '../explain/explain.ts';
 import { readEngines } from '../plan/read-engines.ts';
+import { boundStatement, isBindable } from '../plan-bindings/bound-statement.ts';
 import type { PlanRequest } from '../plan-cache/plan-settings.ts';
 import { requiredPrivileges } from '../privilege/required-privileges.ts';
 import type { CreateText, OlderTransaction, StatementPlanner } from '../session/statement-planner.ts';
@@ -180,9 +181,42 @@ export class SqlPlanner implements StatementPlanner {
     request: PlanRequest,
     catalog = this.schema(),
   ): Steps<ExecutablePlan> {
-    const plan = yield* this.#tryPlan(statement, source, request, catalog);
+    const plan =
+      (yield* this.#tryBinding(statement, source, request, catalog)) ??
+      (yield* this.#tryPlan(statement, source, request, catalog));
     if (plan === undefined) throw sqlErrors.notSupportedYet(statement.kind.toUpperCase());
     return plan;
+  }
+
+  /**
+   * Plans the statement with the hints of its binding. Returns undefined if it has none, or if planning fails, for
+   * example because a hinted index was dropped. The caller then plans the statement as it was written.
+   */
+  *#tryBinding(
+    statement: Statement,
+    source: Uint8Array,
+    request: PlanRequest,
+    catalog: CatalogSnapshot,
+  ): Steps<ExecutablePlan | undefined> {
+    if (request.findBinding === undefined) return undefined;
+    const isExplain = statement.kind === 'explain' && statement.target.kind === 'statement';
+    const target = isExplain ? statement.target.statement : statement;
+    if (!isBindable(target)) return undefined;
+    const binding = request.findBinding(bindingText(source.subarray(target.start, target.end), request.sqlMode));
+    if (binding === undefined) return undefined;
+    const needsBefore = request.needs.length;
+    try {
+      const bound = boundStatement(target, binding);
+      if (bound === undefined) return undefined;
+      const hinted: Statement = isExplain ? { ...statement, target: { kind: 'statement', statement: bound } } : bound;
+      const plan = yield* this.#tryPlan(hinted, source, request, catalog);
+      if (plan !== undefined) plan.isFromBinding = true;
+      return plan;
+    } catch (error) {
+      if (!(error instanceof SqlError)) throw error;
+      request.needs.length = needsBefore;
+      return undefined;
+    }
   }
 
   *#tryPlan(

@@ -119,6 +119,9 @@ export function showStatementPrivileges(
       return ofAccount(what.account, { kind: 'table', database: 'mysql', table: 'user', privileges: ['SELECT'] });
     case 'create user':
       return ofAccount(what.account, { kind: 'database', database: 'mysql', privileges: ['SELECT'] });
+    case 'bindings':
+      // A global binding shows the names and values of another account's statement.
+      return what.scope === 'global' ? [{ kind: 'global', anyOf: ['SUPER'] }] : NO_NEEDS;
     case 'engine':
       return PROCESS;
     case 'backups':

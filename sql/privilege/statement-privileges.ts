@@ -106,6 +106,7 @@ const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
   backup: ({ action }) => (action === 'restore' ? RESTORE_NEEDS : BACKUP_NEEDS),
   split: ({ table }, database) => eachTable([table], database, 'SELECT', 'INSERT'),
   admin: globally('SUPER'),
+  binding: globally('SUPER'),
   'set-resource-group': () => [RESOURCE_GROUP],
   'resource-group': globally('RESOURCE_GROUP_ADMIN'),
   'query-watch': globally('RESOURCE_GROUP_ADMIN'),

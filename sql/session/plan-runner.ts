@@ -170,16 +170,17 @@ export class PlanRunner {
     this.#running = run;
     try {
       const done = this.#attempt(plan, run, answer, 1);
-      if (isPromise(done)) return done.finally(() => this.#end(run, outer));
-      this.#end(run, outer);
+      if (isPromise(done)) return done.finally(() => this.#end(plan, run, outer));
+      this.#end(plan, run, outer);
       return done;
     } catch (error) {
-      this.#end(run, outer);
+      this.#end(plan, run, outer);
       throw error;
     }
   }
 
-  #end(run: StatementRun, outer: StatementRun | undefined): void {
+  #end(plan: ExecutablePlan, run: StatementRun, outer: StatementRun | undefined): void {
+    this.#session.state.isLastPlanFromBinding = plan.isFromBinding === true;
     this.#running = outer;
     const counter = outer ?? this;
     counter.rowsExamined += run.rowsExamined;

@@ -16,6 +16,7 @@ import type { ServerLogs } from '../monitoring/logs/server-logs.ts';
 import type { ProcessList } from '../monitoring/process-list.ts';
 import type { ServerStatus } from '../monitoring/server-status.ts';
 import type { StatementSummaries } from '../monitoring/statement-summaries.ts';
+import type { BindingStore } from '../plan-bindings/binding-store.ts';
 import type { PlanCache } from '../plan-cache/plan-cache.ts';
 import type { PreparedTextCache } from '../plan-cache/prepared-texts.ts';
 import type { RunningStatementMemory } from '../plan-cache/running-statement-memory.ts';
@@ -64,6 +65,7 @@ export interface ServerContext {
   /** The other gateways on the same storage; undefined when there are none. */
   readonly gateways: GatewayGroup | undefined;
   readonly sharedPlans: PlanCache;
+  readonly bindings: BindingStore;
   /** It can be shared, because each use completes without yielding. */
   readonly normalizer: Normalizer;
   readonly systemTimeZone: TimeZone;

@@ -23,12 +23,14 @@ export function openState(session: Session): SessionState {
     ['warning_count', () => state.previousWarningCount],
     ['error_count', () => state.previousErrorCount],
     ['last_insert_id', () => state.lastInsertId],
+    ['last_plan_from_binding', () => Number(state.isLastPlanFromBinding)],
     ['identity', () => state.lastInsertId],
     ['max_user_connections', () => login.limits?.maxConnections ?? server.globals.number('max_user_connections')],
   ]);
   const variables = new SessionVariables(server.globals, computed);
   const state: SessionState = new SessionState(variables, identity.database ?? null, server.systemTimeZone, {
     settings: server.sharedPlans.settings,
+    bindings: server.bindings,
     countFoundRows: (identity.capabilities & Capability.FOUND_ROWS) !== 0,
     memory: server.memory,
     kinds: server.logSettings?.kinds,

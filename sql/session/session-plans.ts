@@ -4,6 +4,7 @@ import { chain, isPromise, relieveHeap, runSteps, type Steps, type ValueOrPromis
 import type { FieldType } from '../../engine/index.ts';
 import type { ParseOptions, Statement } from '../../parser/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
+import { findBinding, type PlanBinding } from '../plan-bindings/plan-binding.ts';
 import { PlanCache } from '../plan-cache/plan-cache.ts';
 import { type PlanRequest, requestPlan } from '../plan-cache/plan-settings.ts';
 import { LogBehind } from '../replication/binlog-variables.ts';
@@ -52,6 +53,11 @@ export class SessionPlans {
       this.cache = new PlanCache(OWN_PLANS_BYTES);
     }
     return this.temporary;
+  };
+
+  readonly #findBinding = (normalizedSql: string): PlanBinding | undefined => {
+    const { server, state } = this.#session;
+    return findBinding(state.bindings, server.bindings.global, state.database, normalizedSql);
   };
 
   /** Must be called outside a transaction. */
@@ -143,11 +149,9 @@ export class SessionPlans {
   }
 
   request(parameterTypes: readonly (FieldType | undefined)[]): PlanRequest {
-    return requestPlan(
-      this.#session.state.planSettings,
-      this.#session.functions,
-      parameterTypes,
-      this.#temporaryTables,
-    );
+    return requestPlan(this.#session.state.planSettings, this.#session.functions, parameterTypes, {
+      temporaryTables: this.#temporaryTables,
+      findBinding: this.#findBinding,
+    });
   }
 }

@@ -22,6 +22,8 @@ import {
 } from '../../engine/index.ts';
 import type { ReadOptions, ReplicaRead } from '../../tikv-lite/index.ts';
 import type { SessionKinds } from '../catalog/interned-settings.ts';
+import type { BindingStore } from '../plan-bindings/binding-store.ts';
+import { type BindingSet, NO_BINDINGS } from '../plan-bindings/plan-binding.ts';
 import type { PlanSettings, PlanSettingsPool } from '../plan-cache/plan-settings.ts';
 import type { SessionStateChange } from '../server/session-port.ts';
 import type { ChangeNotes } from '../statement/binlog-metadata.ts';
@@ -45,6 +47,7 @@ import { LongVariables } from './user-variable-memory.ts';
 /** The server-wide objects that a session's state uses. */
 export interface PlanSharing {
   readonly settings: PlanSettingsPool;
+  readonly bindings?: BindingStore | undefined;
   /** CLIENT_FOUND_ROWS. */
   readonly countFoundRows: boolean;
   /** The tracker that large user variables are charged to. */
@@ -96,11 +99,16 @@ export class SessionState {
   changeNotes: ChangeNotes | undefined;
   /** `binlog_rows_query_log_events`: the statement's text is logged too. */
   logsTexts = false;
+  /** `last_plan_from_binding`: the last statement with a plan took its hints from a binding. */
+  isLastPlanFromBinding = false;
   readonly #systemZone: TimeZone;
   readonly #plans: PlanSharing;
   #database: string | null;
   #sqlModeText = '';
   #planSettings: PlanSettings | undefined;
+  #bindings = NO_BINDINGS;
+  /** The id of the global bindings when `#planSettings` was built. */
+  #globalBindings = 0;
   #changes: SessionStateChange[] | undefined;
 
   constructor(variables: SessionVariables, database: string | null, systemZone: TimeZone, plans: PlanSharing) {
@@ -159,7 +167,13 @@ export class SessionState {
 
   /** The settings that affect this session's plans. They are part of the plan cache key. */
   get planSettings(): PlanSettings {
-    this.#planSettings ??= this.#plans.settings.get({
+    const globalBindings = this.#plans.bindings?.global.id ?? 0;
+    if (this.#planSettings !== undefined && globalBindings === this.#globalBindings) return this.#planSettings;
+    const usesBindings = this.variables.getByName('tidb_use_plan_baselines') === 1;
+    this.#globalBindings = globalBindings;
+    this.#planSettings = this.#plans.settings.get({
+      sessionBindings: usesBindings ? this.#bindings.id : 0,
+      globalBindings: usesBindings ? globalBindings : 0,
       database: this.#database,
       countFoundRows: this.#plans.countFoundRows,
       sqlMode: this.sqlMode,
@@ -170,6 +184,16 @@ export class SessionState {
       },
     });
     return this.#planSettings;
+  }
+
+  /** The session's own plan bindings. */
+  get bindings(): BindingSet {
+    return this.#bindings;
+  }
+
+  useBindings(bindings: BindingSet): void {
+    this.#bindings = bindings;
+    this.#planSettings = undefined;
   }
 
   number(name: string): number {
@@ -334,6 +358,8 @@ export class SessionState {
   /** COM_RESET_CONNECTION. */
   reset(): void {
     this.variables.reset();
+    this.#bindings = NO_BINDINGS;
+    this.isLastPlanFromBinding = false;
     this.forgetUserVariables();
     this.lastInsertId = 0;
     this.rowCount = 0;

@@ -187,6 +187,8 @@ export interface ExecutablePlan {
    * The tables that the statement and its triggers and functions may write. Absent if it has no triggers or functions.
    */
   lockedTables?: readonly number[] | undefined;
+  /** The plan follows the hints of a plan binding. */
+  isFromBinding?: boolean | undefined;
   /** Ids of the stored tables that a query reads at the transaction's snapshot. */
   readonly readTables?: readonly number[] | undefined;
   /**

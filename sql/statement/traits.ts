@@ -187,6 +187,7 @@ const TRAITS: {
   'resource-group': { ...GLOBAL_CHANGE, logged: 'never' },
   'set-resource-group': COMMAND,
   'query-watch': COMMAND,
+  binding: ({ scope }) => (scope === 'global' ? { ...GLOBAL_CHANGE, logged: 'never' } : COMMAND),
   backup: COMMAND,
   split: COMMAND,
   admin: COMMAND,

@@ -334,6 +334,7 @@ large_files_support|g|bool!|ON
 large_page_size|g|int!|0|0|4294967295
 large_pages|g|bool!|OFF
 last_insert_id|s|int|0|0|18446744073709551615
+last_plan_from_binding|s|bool!|OFF
 lc_messages|b|str|en_US
 lc_messages_dir|g|str!|
 lc_time_names|b|str|en_US
@@ -645,6 +646,7 @@ tidb_placement_mode|b|enum|STRICT|STRICT,IGNORE
 tidb_read_staleness|s|int|0|-2147483647|0
 tidb_replica_read|b|enum|leader|leader,prefer-leader,follower,leader-and-follower,closest-replicas,closest-adaptive,learner
 tidb_snapshot|s|str|
+tidb_use_plan_baselines|b|bool|ON
 time_zone|b|str|SYSTEM
 timestamp|s|real|0|0|0
 tls_certificates_enforced_validation|g|bool!|OFF

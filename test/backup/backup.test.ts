@@ -70,6 +70,7 @@ const SCHEMA = [
   'DELETE FROM item WHERE id = 2',
   'CREATE VIEW names AS SELECT name FROM item',
   'CREATE TRIGGER loud BEFORE INSERT ON item FOR EACH ROW SET NEW.name = UPPER(NEW.name)',
+  'CREATE GLOBAL BINDING USING SELECT name FROM item USE INDEX ()',
 ];
 const LATER = [
   "INSERT INTO item (name) VALUES ('milk')",
@@ -84,6 +85,7 @@ const CHECKS = [
   'SHOW CREATE TABLE shop.item',
   'SELECT * FROM shop.names ORDER BY 1',
   'SHOW GRANTS FOR anna',
+  'SHOW GLOBAL BINDINGS',
   "SELECT authentication_string FROM mysql.user WHERE user = 'anna'",
   'SELECT @@GLOBAL.wait_timeout, @@GLOBAL.gtid_executed',
 ];

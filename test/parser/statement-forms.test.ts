@@ -82,7 +82,7 @@ const TIDB: readonly (readonly [string, Statement['kind']])[] = [
   ['FLASHBACK TABLE t TO t2', 'other'],
   ['EXPLAIN FORMAT = "brief" SELECT 1', 'explain'],
   ['TRACE SELECT 1', 'other'],
-  ['CREATE GLOBAL BINDING FOR SELECT 1 USING SELECT 1', 'other'],
+  ['CREATE GLOBAL BINDING FOR SELECT 1 USING SELECT 1', 'binding'],
   ['CREATE PLACEMENT POLICY p PRIMARY_REGION = "x"', 'placement-policy'],
   ['BACKUP DATABASE * TO "x" RATE_LIMIT = 10 MB/SECOND CONCURRENCY = 4', 'backup'],
   ["RESTORE DATABASE * FROM 'x' RESTORED_TS = '2026-01-01'", 'backup'],

@@ -14,6 +14,7 @@ import { MEMBER_FORMAT as PD_DIRECTORY, FORMAT as PD_STATE } from '../../pd/stat
 import { EVENT_FORMAT as BINLOG_EVENTS } from '../../sql/catalog/binlog-records.ts';
 import { FORMAT as XA_RECORDS } from '../../sql/catalog/xa-records.ts';
 import { FORMAT as COLUMNAR_REPLICA_FILES } from '../../sql/columnar/worker/replica-files.ts';
+import { FORMAT as PLAN_BINDINGS } from '../../sql/plan-bindings/binding-store.ts';
 import { FORMAT as TABLE_STATISTICS } from '../../sql/statistics/collected-table.ts';
 import { FORMAT as CHANGE_FEED_CHECKPOINT } from '../../tikv-lite/feed/persisted-writes.ts';
 import { FORMAT_VERSION as RAFT_COMMANDS } from '../../tikv-lite/raftstore/command-codec.ts';
@@ -40,6 +41,7 @@ const FORMATS = {
   'Range lock records': RANGE_LOCK_RECORDS,
   'XA records': XA_RECORDS,
   'Spatial index entries': SPATIAL_INDEX_FORMAT,
+  'Plan bindings': PLAN_BINDINGS,
 };
 
 const root = join(import.meta.dirname, '..', '..', '..');

@@ -3,7 +3,6 @@
  * scheduling state.
  */
 
-import type { ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors, storedIds, type TableInfo, tableRange } from '../../../engine/index.ts';
 import type { ShowTarget } from '../../../parser/index.ts';
 import { type HexRange, PdError, type PlacementState } from '../../../pd/index.ts';
@@ -13,7 +12,7 @@ import { newestPolicies, type Policies } from '../../catalog/policy-store.ts';
 import { hex, policyOf } from '../../placement/placed-table.ts';
 import type { Answer, Session } from '../../session/session.ts';
 import { requestFromPd, sqlErrorOfPd } from '../placement.ts';
-import { quoteName, quoteText } from '../quoted.ts';
+import { answerShown } from './shown-rows.ts';
 
 type PlacementTarget =
   | { readonly kind: 'placement' | 'placement labels' }
@@ -44,21 +43,6 @@ export async function showPlacement(
   const rows = what.kind === 'placement' ? [...(await clusterRows(session)), ...places.policies()] : [];
   rows.push(...(await places.rows(what)));
   return answerShown(session, ['Target', 'Placement', 'Scheduling_State'], rows, where, answer);
-}
-
-function answerShown(
-  session: Session,
-  titles: readonly string[],
-  rows: readonly (readonly string[])[],
-  where: string,
-  answer: Answer,
-): ValueOrPromise<void> {
-  const lines = (rows.length === 0 ? [titles.map(() => '')] : rows).map(
-    (row) =>
-      `SELECT ${row.map((text, at) => `${quoteText(session, text)} AS ${quoteName(titles[at] ?? '')}`).join(', ')}`,
-  );
-  const limit = rows.length === 0 ? ' LIMIT 0' : '';
-  return session.statements.runText(`SELECT * FROM (${lines.join(' UNION ALL ')}${limit}) AS shown${where}`, answer);
 }
 
 /** Returns the row for the cluster's default rule, which applies to data without a policy. */

@@ -8,6 +8,7 @@ import { sqlErrors } from '../../../engine/index.ts';
 import type { DescribeTable, ShowFilter, ShowStatement, ShowTarget, TableName } from '../../../parser/index.ts';
 import type { Answer, Session } from '../../session/session.ts';
 import { showBackups } from '../backup.ts';
+import { showBindings } from '../bindings.ts';
 import { quoteName, quoteText } from '../quoted.ts';
 import { showBinaryLogs } from './show-binary-logs.ts';
 import { showCreate } from './show-create.ts';
@@ -35,6 +36,10 @@ export function runShow(
   if (isPlacement(statement.what)) {
     const first = statement.what.kind === 'placement labels' ? 'Key' : 'Target';
     return showPlacement(session, statement.what, condition(session, statement.filter, first, source), answer);
+  }
+  if (statement.what.kind === 'bindings') {
+    const where = condition(session, statement.filter, 'Original_sql', source);
+    return showBindings(session, statement.what.scope, where, answer);
   }
   const { kind } = statement.what;
   if (kind === 'backups' || kind === 'restores' || kind === 'backup logs status') {

@@ -834,6 +834,14 @@ const SERVER: readonly StatementCase[] = [
     onlyHere: true,
   },
   {
+    kind: 'binding',
+    sql: 'CREATE BINDING USING SELECT 1',
+    needs: ['SUPER ON *.*'],
+    refusal: globally('SUPER'),
+    onlyHere: true,
+  },
+  { kind: 'show', sql: 'SHOW GLOBAL BINDINGS', needs: ['SUPER ON *.*'], refusal: globally('SUPER'), onlyHere: true },
+  {
     kind: 'query-watch',
     sql: "QUERY WATCH ADD RESOURCE GROUP default ACTION DRYRUN SQL TEXT EXACT TO 'SELECT 5'",
     needs: ['RESOURCE_GROUP_ADMIN ON *.*'],
