@@ -300,7 +300,11 @@ function nameOf(plan: PhysicalPlan, position: number): string {
 
 /* ------------------------------------------------------------------ key lengths */
 
+/** MySQL counts a bounding box of four doubles, and two bytes for its length. */
+const SPATIAL_KEY_LENGTH = 34;
+
 function keyLength(table: TableInfo, index: IndexInfo, parts: number): number {
+  if (index.kind === 'spatial') return SPATIAL_KEY_LENGTH;
   let bytes = 0;
   for (const { columnOffset, prefixLength } of index.columns.slice(0, parts)) {
     const { type } = table.columns[columnOffset] as ColumnInfo;

@@ -54,7 +54,7 @@ test('a search examines the rows near its geometry', async (t) => {
     assert.deepEqual(await checker.rows('EXECUTE search USING @square'), [`["${61 * (corner + 1)}"]`]);
   }
   const [explained = ''] = await checker.rows('EXPLAIN SELECT id FROM place WHERE MBRContains(@square, p)');
-  assert.deepEqual(JSON.parse(explained).slice(4, 7), ['range', 'p', 'p']);
+  assert.deepEqual(JSON.parse(explained).slice(4, 8), ['range', 'p', 'p', '34']);
 });
 
 const SEED = 1;
