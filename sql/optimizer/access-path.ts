@@ -232,9 +232,7 @@ export function pathOver(source: DataSource, index: IndexInfo | undefined, conju
   const isUnique = index === undefined ? hasOwnHandle(source.table) : index.unique;
   const full = isUnique && parts.length > 0 && points.length === parts.length;
   const isPoint = full && points.every((point) => point.values.length === 1 && !point.nullSafe) && noPrefix(parts);
-  const open = new Set(conjuncts.filter((conjunct) => !answered.has(conjunct)).map(({ fact }) => fact.source));
-  const exact = new Set([...answered].filter(({ fact }) => fact.exact && !open.has(fact.source)).map(sourceOf));
-  const residual = source.conditions.filter((condition) => !exact.has(condition));
+  const residual = residualOf(source, conjuncts, answered);
   const covering = index !== undefined && covers(source, index);
   const offsets = parts.map(({ offset }) => offset);
   const found = rowsInRanges(source, offsets, ranges);
@@ -245,6 +243,18 @@ export function pathOver(source: DataSource, index: IndexInfo | undefined, conju
   const saved = covering && source.lock === undefined ? 0.1 : 0;
   const cost = (isPoint ? 0 : SEEK_COST * Math.min(seeks, 100)) + rows * perRow - saved;
   return { index, ranges, isPoint, listedKeys, covering, residual, estimatedRows: rows, cost };
+}
+
+/** Returns the conditions that must still be evaluated on the rows of the ranges. */
+function residualOf(
+  { conditions }: DataSource,
+  conjuncts: readonly Conjunct[],
+  answered: ReadonlySet<Conjunct>,
+): readonly Expression[] {
+  if (answered.size === 0) return conditions;
+  const open = new Set(conjuncts.filter((conjunct) => !answered.has(conjunct)).map(sourceOf));
+  const exact = new Set([...answered].filter(({ fact }) => fact.exact && !open.has(fact.source)).map(sourceOf));
+  return conditions.filter((condition) => !exact.has(condition));
 }
 
 function sourceOf({ fact }: Conjunct): Expression {

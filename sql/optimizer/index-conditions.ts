@@ -33,7 +33,7 @@ export function rangesAfterPoints<C extends { readonly condition: KeyCondition }
   alternatives: number,
 ): KeyTail<C> {
   const part = parts[first];
-  if (part === undefined) return NOTHING;
+  if (part === undefined || !conjuncts.some(({ condition }) => leads(condition, part.offset))) return NOTHING;
   const positions = new Map(parts.slice(first).map(({ offset }, i) => [offset, first + i]));
   const placed = conjuncts.flatMap((conjunct) => {
     const condition = place(conjunct.condition, positions);
