@@ -2,6 +2,7 @@
  * Runs random statements on Shoal and on MySQL 8.0, which is started unless its address is given.
  *
  *   npm run fuzz -- diff [--minutes 10 | --statements N] [--seed 1] [--round N] [--first] [--oddness 400] [--excused] [--mysql URL]
+ *   npm run fuzz -- plans [--statements 2000] [--seed 1] [--mysql URL] [--shoal URL [--loaded]]      compares rows examined
  *   npm run fuzz -- planted [--mysql URL]      checks that the fuzzer finds the faults in `planted.ts`
  */
 
@@ -10,8 +11,9 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Shoal } from '../../embedded/index.ts';
 import { startMySql } from '../support/mysql-server.ts';
-import { openServer } from './answers.ts';
+import { openServer, type Servers } from './answers.ts';
 import { Differ, type Finding } from './diff.ts';
+import { comparePlans } from './plans/compare.ts';
 import { PLANTED } from './planted.ts';
 
 const { values, positionals } = parseArgs({
@@ -25,6 +27,7 @@ const { values, positionals } = parseArgs({
     oddness: { type: 'string', default: '400' },
     shoal: { type: 'string' },
     mysql: { type: 'string' },
+    loaded: { type: 'boolean', default: false },
     excused: { type: 'boolean', default: false },
   },
 });
@@ -32,6 +35,7 @@ const { values, positionals } = parseArgs({
 const PLANTED_STATEMENTS = 4000;
 
 const DEFAULT_MINUTES = 10;
+const DEFAULT_PLAN_STATEMENTS = 2000;
 /** The exit code of a run that found a difference. Node exits with 1 if the fuzzer itself fails. */
 const FOUND_DIFFERENCES = 2;
 
@@ -41,10 +45,13 @@ function print({ sql, difference: { aspect, ours, theirs }, definitions, round, 
   for (const definition of definitions) console.log(`  ${definition}`);
 }
 
-async function compare(mysql: string): Promise<number> {
+async function withServers<T>(mysql: string, run: (servers: Servers) => Promise<T>): Promise<T> {
   await using shoal = await Shoal.create();
   const url = values.shoal ?? (await shoal.listen()).url;
-  const servers = { ours: await openServer('Shoal', url), theirs: await openServer('MySQL', mysql) };
+  return await run({ ours: await openServer('Shoal', url), theirs: await openServer('MySQL', mysql) });
+}
+
+async function compare(servers: Servers): Promise<number> {
   const differ = new Differ(servers, Number(values.oddness), (finding) => {
     if (finding.excuse === undefined || values.excused) print(finding);
   });
@@ -92,5 +99,10 @@ const OPTIONS = ['--innodb-autoinc-lock-mode=0', '--performance-schema=OFF'];
 
 // The server stops when this process exits.
 const mysql = values.mysql ?? (await startMySql(OPTIONS)).url;
-const failures = positionals[0] === 'planted' ? missedPlants(mysql) : await compare(mysql);
+if (positionals[0] === 'plans') {
+  const statements = Number(values.statements ?? DEFAULT_PLAN_STATEMENTS);
+  const run = { seed: Number(values.seed), statements, isLoaded: values.loaded };
+  process.exit((await withServers(mysql, (servers) => comparePlans(servers, run))) ? 0 : 1);
+}
+const failures = positionals[0] === 'planted' ? missedPlants(mysql) : await withServers(mysql, compare);
 process.exit(failures === 0 ? 0 : FOUND_DIFFERENCES);
