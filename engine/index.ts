@@ -52,6 +52,7 @@ export {
   encodeIntHandle,
   HANDLE_START,
   type Handle,
+  handleInIndexKey,
   handleOfRecordKey,
   indexIdOfKey,
   indexPrefix,

@@ -82,6 +82,7 @@ export const MORE = [
   { ...isolation('random-mysql', 'random', '--on', 'mysql', '--count', '1000', '--jobs', '2'), installs: true },
   { ...isolation('random-cluster', 'random', '--on', 'cluster', '--count', '300', '--jobs', '3'), alone: true },
   { name: 'full-disk', command: npmRun('test:full-disk'), minutes: 10 },
+  { name: 'fuzz-plans', command: npmRun('fuzz', 'plans', '--seed', '1'), minutes: 20, installs: true },
   { name: 'fuzz-planted', command: npmRun('fuzz', 'planted'), minutes: 20, installs: true },
   ...['tikv', 'tikv-pd', 'tikv-gateway', 'dumps', 's3', 'alerts', 'orm', 'tpch', 'flight', 'kubernetes'].map((name) =>
     ecosystem(name),

@@ -44,8 +44,17 @@ export interface ApplyOptions {
   readonly guard?: CompiledPredicate | undefined;
   /** The result for each outer row is returned before the inner plan runs for the next one. */
   readonly isSequential?: boolean | undefined;
+  /** The number of rows that the consumer is expected to take. It sizes the first batch. */
+  readonly expectedRows?: number | undefined;
   /** Kind 'any' only. */
   readonly test?: CompiledExpression;
+}
+
+/** A run of the inner plan of a join, which has more rows than have been returned. */
+interface OpenRun {
+  readonly inner: Operator;
+  readonly outer: Datum[];
+  hasRows: boolean;
 }
 
 export class Apply implements Operator {
@@ -60,12 +69,16 @@ export class Apply implements Operator {
   #answer: Datum | undefined;
   #answeredFor: readonly Datum[] = [];
   #warningsBefore = 0;
+  #open: OpenRun | undefined;
+  /** A batch is returned as soon as it has this many rows. */
+  #wanted: number;
 
   constructor(outer: Operator, options: ApplyOptions, context: EvaluationContext) {
     this.#outer = outer;
     this.#options = options;
     this.#context = context;
     this.output = outputOf(outer.output, options);
+    this.#wanted = Math.max(1, Math.min(MAX_BATCH_ROWS, options.expectedRows ?? MAX_BATCH_ROWS));
   }
 
   open(): ValueOrPromise<void> {
@@ -78,8 +91,13 @@ export class Apply implements Operator {
   async next(): Promise<Batch | null> {
     if (this.#overflow !== null) return this.#takeOverflow(this.#overflow);
     const result = new RowStore(this.output);
-    const wanted = this.#options.isSequential === true ? 1 : MAX_BATCH_ROWS;
+    const wanted = this.#options.isSequential === true ? 1 : this.#wanted;
+    this.#wanted = Math.min(MAX_BATCH_ROWS, 2 * this.#wanted);
     while (result.length < wanted) {
+      if (this.#open !== undefined) {
+        await this.#combine(this.#open, result, wanted);
+        continue;
+      }
       if (this.#batch === null || this.#row >= this.#batch.length) {
         if (result.length > 0) break;
         this.#batch = await this.#outer.next();
@@ -116,6 +134,11 @@ export class Apply implements Operator {
     for (const { column, parameter } of bindings) parameters[parameter] = outer[column]!;
     this.#warningsBefore = warnings?.() ?? 0;
     const inner = this.#options.inner();
+    const { kind } = this.#options;
+    if (kind === 'inner' || kind === 'left') {
+      this.#open = { inner, outer, hasRows: false };
+      return inner.open();
+    }
     try {
       const opening = inner.open();
       if (opening !== undefined) await opening;
@@ -134,7 +157,6 @@ export class Apply implements Operator {
 
   async #consume(inner: Operator, outer: Datum[], result: RowStore): Promise<void> {
     const { kind, warnings, bindings } = this.#options;
-    if (kind === 'inner' || kind === 'left') return this.#combine(inner, outer, result);
     if (kind === 'any') return this.#any(inner, outer, result);
     const answer = kind === 'scalar' ? await scalarOf(inner) : (await inner.next()) === null ? 0 : 1;
     this.#answer = undefined;
@@ -151,13 +173,24 @@ export class Apply implements Operator {
     else if ((answer === 1) === (kind === 'semi')) result.appendRow(outer);
   }
 
-  async #combine(inner: Operator, outer: Datum[], result: RowStore): Promise<void> {
-    let found = false;
+  /** Adds the rows of a run until the result has `wanted` rows or the run ends. */
+  async #combine(run: OpenRun, result: RowStore, wanted: number): Promise<void> {
+    const { inner, outer } = run;
     for (let batch = await inner.next(); batch !== null; batch = await inner.next()) {
-      found = true;
+      run.hasRows = true;
       for (let i = 0; i < batch.length; i++) result.appendRow([...outer, ...rowAt(batch, i)]);
+      if (result.length >= wanted) return;
     }
-    if (!found) this.#addEmpty(outer, result);
+    if (!run.hasRows) this.#addEmpty(outer, result);
+    await this.#closeRun();
+    const pause = this.#context.yieldIfDue?.();
+    if (pause !== undefined) await pause;
+  }
+
+  #closeRun(): ValueOrPromise<void> {
+    const run = this.#open;
+    this.#open = undefined;
+    return run?.inner.close();
   }
 
   /** Adds the result for an outer row for which the inner plan has no row. */
@@ -183,7 +216,7 @@ export class Apply implements Operator {
   close(): ValueOrPromise<void> {
     this.#batch = null;
     this.#overflow = null;
-    return chain(this.#outer.close(), () => undefined);
+    return chain(this.#closeRun(), () => this.#outer.close());
   }
 }
 

@@ -269,7 +269,7 @@ function bindView(context: BindContext, view: TableInfo, relation: Relation): Bo
     const stored = item.origin.stored ?? item.origin;
     return { ...item, origin: { ...item.origin, table: view.name, column, stored } };
   });
-  return { plan: bound.plan, scope: derivedScope(output, names, relation) };
+  return { plan: bound.plan, scope: derivedScope({ ...bound, output }, names, relation) };
 }
 
 function bindDerived(
@@ -288,7 +288,7 @@ function bindDerived(
   const relation = { alias: reference.alias.name, database: '' };
   const names = reference.columns.map((column) => column.name);
   if (names.length > 0 && names.length !== bound.output.length) throw sqlErrors.viewWrongList();
-  return { plan: bound.plan, scope: derivedScope(bound.output, names, relation) };
+  return { plan: bound.plan, scope: derivedScope(bound, names, relation) };
 }
 
 function keptRows(context: BindContext, { query, alias }: ast.DerivedTable, bound: BoundQuery): BoundQuery {
@@ -303,16 +303,25 @@ function withOwnUids(context: BindContext, output: readonly OutputColumn[]): rea
   return output.map((item) => ({ ...item, column: { ...item.column, uid: context.nextUid() } }));
 }
 
-function derivedScope(output: readonly OutputColumn[], names: readonly string[], relation: Relation): FromScope {
+function derivedScope(
+  { output, passed }: Omit<BoundQuery, 'plan'>,
+  names: readonly string[],
+  relation: Relation,
+): FromScope {
   const seen = new Set<string>();
   const columns = output.map(({ column, name, origin }, i): ScopeColumn => {
     const shown = names[i] ?? name;
     if (seen.has(shown.toLowerCase())) throw sqlErrors.dupFieldName(shown);
     seen.add(shown.toLowerCase());
     const { uid, type, coercibility } = column;
-    return { uid, type, coercibility, name: shown, relation, origin, hidden: false };
+    const inner = passed?.columns[i];
+    return { uid, type, coercibility, name: shown, relation, origin, hidden: false, base: inner?.base ?? inner };
   });
-  return FromScope.of(columns, relation);
+  const indexed = passed?.indexed.flatMap((expression) => {
+    const column = columns[passed.columns.indexOf(expression.column)];
+    return column === undefined ? [] : [{ ...expression, column }];
+  });
+  return FromScope.of(columns, relation, indexed);
 }
 
 function bindCteReference(context: BindContext, named: CteBinding, alias: string): BoundFrom {
@@ -324,7 +333,7 @@ function bindCteReference(context: BindContext, named: CteBinding, alias: string
   const columns = output.map((item) => item.column);
   return {
     plan: { kind: 'cte-reference', definition: cte.definition, alias, columns },
-    scope: derivedScope(output, [], relation),
+    scope: derivedScope({ output }, [], relation),
   };
 }
 

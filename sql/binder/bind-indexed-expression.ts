@@ -70,7 +70,7 @@ export function bindIndexedExpression(
 ): Expression | undefined {
   if (PLAIN.has(node.kind) || !CLAUSES.has(binder.clause)) return undefined;
   // In ORDER BY, the replacement would no longer match the same expression in GROUP BY or DISTINCT.
-  const isOrder = binder.clause === 'order clause';
+  const isOrder = binder.clause === 'order clause' && binder.block.isUngrouped !== true;
   const found = matching(
     binder,
     indexed.filter(({ arrayOffset, isConverted }) => arrayOffset === undefined && !(isOrder && isConverted === true)),
@@ -141,19 +141,23 @@ function matching(
       const column = block.scope.find(reference, clause);
       if (column === undefined) isForeign = true;
       else named.push(column);
-      return quoteIdentifier(column?.origin?.column ?? '');
+      return quoteIdentifier((column?.base ?? column)?.origin?.column ?? '');
     },
   });
   const text = printer.print(node);
   const [first] = named;
   if (isForeign || first === undefined) return [];
   const found = indexed.filter(
-    ({ text: known, column }) => known === text && named.every(({ relation }) => relation === column.relation),
+    ({ text: known, column }) => known === text && named.every((other) => isOfSameRow(other, column)),
   );
   if (found.length === 0) return found;
   for (const column of named) context.needsColumn(column);
   fixLiterals(context, node);
   return found;
+}
+
+function isOfSameRow(one: ScopeColumn, other: ScopeColumn): boolean {
+  return one.relation === other.relation && one.base?.relation === other.base?.relation;
 }
 
 /** Marks the plan as valid only for the current values of these literals. */

@@ -78,6 +78,7 @@ export function bindSelect(context: BindContext, block: Block, node: ast.Select,
   if (node.windows.length > 0) checkNamedWindows(windows);
   const having = bindHaving(node, items, groupBy, { ...clauses, clause: 'having clause', applies: stages.having });
   const isAggregated = node.groupBy !== undefined || aggregates.calls.length > 0;
+  block.isUngrouped = !isAggregated && !node.distinct;
   const requests = bindOrderBy(tail.orderBy, items, { ...clauses, clause: 'order clause' }, isAggregated);
 
   const anyValues = new Set(requests.flatMap(({ item }) => argumentsOfAnyValue(item.expression)));
@@ -112,11 +113,17 @@ export function bindSelect(context: BindContext, block: Block, node: ast.Select,
   const windowed = addWindows(context, filtered.plan, stage.windows, filtered.applies);
   const distinct = node.distinct && !isDistinctByGroups(node, items, groupBy);
   const isKept = block.isBranch === true || node.distinct || node.groupBy !== undefined || windows.windows.length > 0;
-  return finishSelect(
+  const query = finishSelect(
     { context, scope: from.scope, distinct, isKept, anyValues, limit: tail.limit, aggregates: aggregates.calls },
     windowed,
     stage,
   );
+  const { indexed } = from.scope;
+  if (indexed.length === 0 || isAggregated || node.distinct) return query;
+  const columns = items.map(({ expression }) =>
+    from.scope.columns.find(({ uid }) => expression.kind === 'column' && uid === expression.index),
+  );
+  return { ...query, passed: { indexed, columns } };
 }
 
 function newStages(node: ast.Select): Stages {

@@ -9,7 +9,7 @@ import { type Expression, sqlErrors, type TableInfo } from '../../engine/index.t
 import type * as ast from '../../parser/index.ts';
 import { Resolver } from '../optimizer/resolve.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
-import { touches, uidsOf } from '../plan/expressions.ts';
+import { isExecutionConstant, touches, uidsOf } from '../plan/expressions.ts';
 import type { DataSource, LogicalPlan, PlanColumn, RowLock, SortItem } from '../plan/logical-plan.ts';
 import { applyPending, keep, limit, type PendingApply, select, sort } from '../plan/plan-builders.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
@@ -127,7 +127,7 @@ function bindSource(environment: PlanEnvironment, node: WriteNode, tables: reado
 
 /**
  * Builds the WHERE filter. Conversion failures are errors in DML, so the order of conditions matters. As in MySQL,
- * columns are compared with constants first, and in a join, strings are converted to numbers only for rows that the
+ * columns are compared with constants first, and in a join, string columns are converted to numbers only for rows that the
  * join produces.
  */
 function filter(plan: LogicalPlan, conditions: readonly Expression[], tables: readonly DataSource[]): LogicalPlan {
@@ -148,7 +148,7 @@ function isKeyComparison(condition: Expression): boolean {
 }
 
 function readsTextAsNumber(expression: Expression): boolean {
-  if (expression.kind !== 'call') return false;
+  if (expression.kind !== 'call' || isExecutionConstant(expression)) return false;
   const { type, args } = expression;
   const isNumber = type.class === 'real' || type.class === 'decimal' || type.class === 'int';
   const isText = args[0]?.type.class === 'string' || args[0]?.type.class === 'bytes';

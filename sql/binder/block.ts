@@ -16,7 +16,7 @@ import type {
   WindowFrame,
 } from '../plan/logical-plan.ts';
 import type { PendingApply } from '../plan/plan-builders.ts';
-import { type ClauseName, type ColumnOrigin, FromScope } from './scope.ts';
+import { type ClauseName, type ColumnOrigin, FromScope, type IndexedExpression, type ScopeColumn } from './scope.ts';
 import { SelectAliases } from './select-aliases.ts';
 
 /** The services that a clause provides to its subqueries. */
@@ -48,6 +48,8 @@ export interface Block {
   readonly ctes: CteScope | undefined;
   /** FOR UPDATE and FOR SHARE, while FROM is bound. */
   readonly locking?: readonly LockingClause[] | undefined;
+  /** Set before ORDER BY is bound, if the block has neither grouping nor DISTINCT. */
+  isUngrouped?: boolean;
   /** True for a branch of a set operation. */
   readonly isBranch?: boolean;
 }
@@ -97,6 +99,11 @@ export interface OutputColumn {
 export interface BoundQuery {
   readonly plan: LogicalPlan;
   readonly output: readonly OutputColumn[];
+  /** Set if the query reads indexed expressions: those, and for each output column the one that it passes through. */
+  readonly passed?: {
+    readonly indexed: readonly IndexedExpression[];
+    readonly columns: readonly (ScopeColumn | undefined)[];
+  };
 }
 
 export interface AggregateCollector {

@@ -28,6 +28,8 @@ export interface ScopeColumn {
   readonly origin: ColumnOrigin | undefined;
   /** The coercibility of the expression that a view or derived table computes for the column. */
   readonly coercibility?: Coercibility | undefined;
+  /** For a column of a view or derived table that passes a table's column through, that column. */
+  readonly base?: ScopeColumn | undefined;
   /** Not part of `*` (invisible columns, the hidden row id). */
   readonly hidden: boolean;
 }

@@ -281,7 +281,7 @@ function compileJoin(plan: PhysicalHashJoin | PhysicalLoopJoin, goal: RowGoal | 
 
 function compileApply(plan: PhysicalApply, goal: RowGoal | undefined): OperatorFactory {
   const left = pacedFor(plan, compilePlan(plan.left, goal));
-  const inner = pacedFor(plan, compilePlan(plan.right));
+  const inner = pacedFor(plan, compilePlan(plan.right, plan.mode.kind === 'join' ? goal : undefined));
   if (plan.keys !== undefined) {
     const options = compileMarkOptions(plan.keys);
     return (context) => hashJoin(left(context), inner(context), options, context, true);
@@ -308,7 +308,7 @@ function compileApply(plan: PhysicalApply, goal: RowGoal | undefined): OperatorF
     }
     const { parameters } = context;
     const forget = correlatedCtes.length === 0 ? undefined : () => forgetSpools(context, correlatedCtes);
-    const options = { ...fixed, inner: makeInner, parameters, forget, warnings };
+    const options = { ...fixed, inner: makeInner, parameters, forget, warnings, expectedRows: goal?.(context) };
     const apply = new Apply(left(context), test === undefined ? options : { ...options, test }, context.evaluation);
     return predicate === undefined ? apply : new Filter(apply, predicate, context.evaluation);
   };

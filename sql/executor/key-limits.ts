@@ -3,7 +3,7 @@
  * byte range. This runs for each execution, because bounds may depend on parameters.
  */
 
-import { decodeBytes, encodeBytes, invertBytes, type Key, prefixNextKey } from '../../base/index.ts';
+import { decodeBytes, encodeBytes, invertBytes, type Key, type KeyRange, prefixNextKey } from '../../base/index.ts';
 import {
   type CompiledExpression,
   compileExpression,
@@ -131,4 +131,14 @@ export function evaluateBound(
   if (value === null) return null;
   if (typeof value === 'string' && isPadded(column) && CONTROL.test(value)) return { kind: unbounded };
   return keyBound(value, bound.type, column);
+}
+
+/** Returns the parts of the ranges that lie within `limits`. */
+export function within(ranges: readonly KeyRange[], limits: KeyRange): readonly KeyRange[] {
+  return ranges
+    .map(({ start, end }) => ({
+      start: start > limits.start ? start : limits.start,
+      end: end === undefined || (limits.end !== undefined && limits.end < end) ? limits.end : end,
+    }))
+    .filter(({ start, end }) => end === undefined || start < end);
 }

@@ -9,6 +9,9 @@ import {
   type EvaluationContext,
   encodeHandleValues,
   encodeIntHandle,
+  encodeKeyDatum,
+  fieldTypes,
+  handleInIndexKey,
   type IndexInfo,
   keyUnder,
   storedIds,
@@ -16,8 +19,9 @@ import {
   type TimeZone,
   tablePrefix,
 } from '../../engine/index.ts';
-import { hasWholeKeys, type KeyPart, keyParts } from '../optimizer/access-path.ts';
-import type { KeyRanges, KeySkipping, PhysicalScan } from '../plan/physical-plan.ts';
+import { hasUnsignedSuffix, hasWholeKeys, type KeyPart, rangeParts } from '../optimizer/access-path.ts';
+import { skippingParts } from '../optimizer/skipping-paths.ts';
+import type { KeyCondition, KeyRanges, KeySkipping, PhysicalScan } from '../plan/physical-plan.ts';
 import { keyBound } from '../table/key-bounds.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import type { ExecutionContext } from './execution-context.ts';
@@ -71,13 +75,35 @@ function rangeUnder(prefix: Key, { start, end }: KeyRange): KeyRange {
 
 function compileTableRanges(table: TableInfo, index: IndexInfo | undefined, ranges: KeyRanges): RangeFunction {
   if (index === undefined && !table.isCommonHandle) return compileIntRanges(table, ranges);
-  const keepsKeys = hasWholeKeys({ table, index, ranges });
+  const parts = rangeParts(table, index);
+  const [prefix, encode] = [keyPrefix(table, index), partEncoder(table, index)];
+  if (hasUnsignedSuffix(table, index)) return compileUnsignedSuffixRanges(parts, ranges, prefix, encode);
+  return compileKeyRanges(parts, ranges, prefix, encode, hasWholeKeys({ table, index, ranges }));
+}
+
+/** Compiles the ranges of an index whose last part is an unsigned handle. Within a group, they are in value order. */
+function compileUnsignedSuffixRanges(
+  parts: readonly KeyPart[],
+  ranges: KeyRanges,
+  prefix: string,
+  encode: PartEncoder,
+): RangeFunction {
+  const part = parts.length - 1;
+  const { points, low, high } = ranges;
+  const point = points[part];
+  const isBounded = points.length === part && (low !== undefined || high !== undefined);
+  const bounds: KeyCondition | undefined = isBounded ? { kind: 'bounds', part, low, high } : undefined;
+  const ofHandle: KeyCondition | undefined = point === undefined ? bounds : { kind: 'points', part, ...point };
   return compileKeyRanges(
-    keyParts(table, index),
-    ranges,
-    keyPrefix(table, index),
-    partEncoder(table, index),
-    keepsKeys,
+    parts,
+    ofHandle === undefined
+      ? ranges
+      : { points: points.slice(0, part), low: undefined, high: undefined, condition: ofHandle },
+    prefix,
+    (position, value, zone) =>
+      position === part ? inValueOrder(encodeIntHandle(value as number | bigint), true) : encode(position, value, zone),
+    false,
+    part,
   );
 }
 
@@ -97,7 +123,7 @@ export function compileGroupRanges(
 ): (context: EvaluationContext) => (group: Key) => readonly KeyRange[] {
   const encode = partEncoder(table, index);
   const encodeRest: PartEncoder = (position, value, zone) => encode(parts + position, value, zone);
-  const rangesOf = compileKeyRanges(keyParts(table, index).slice(parts), ranges, ANY_GROUP, encodeRest, false);
+  const rangesOf = compileKeyRanges(skippingParts(table, index).slice(parts), ranges, ANY_GROUP, encodeRest, false);
   return (context) => {
     const found = rangesOf(context);
     return (group) =>
@@ -111,7 +137,13 @@ export function compileGroupRanges(
 function partEncoder(table: TableInfo, index: IndexInfo | undefined): PartEncoder {
   if (index === undefined) return handlePartEncoder(table);
   const codec = tableCodec(table).indexCodec(index);
-  return (position, value, zone) => codec.encodeColumn(position, value, zone);
+  const { length } = index.columns;
+  // An integer handle follows the index columns as a signed number, whatever its type.
+  const ofHandle: PartEncoder = table.isCommonHandle
+    ? handlePartEncoder(table)
+    : (_position, value) => encodeKeyDatum(value, fieldTypes.bigint());
+  return (position, value, zone) =>
+    position < length ? codec.encodeColumn(position, value, zone) : ofHandle(position - length, value, zone);
 }
 
 /** Returns an encoder for the individual parts of a common handle. */
@@ -130,11 +162,15 @@ function compileKeyRanges(
   prefix: string,
   encode: PartEncoder,
   keepsKeys: boolean,
+  unsignedPart?: number,
 ): RangeFunction {
   const points = ranges.points.map((point) => ({ ...point, values: point.values.map(compileValue) }));
   const low = compileBound(ranges.low);
   const high = compileBound(ranges.high);
-  const space: KeySpace = { parts: parts.map((part) => ({ ...part, minimum: MIN_NOT_NULL })), encode };
+  const space: KeySpace = {
+    parts: parts.map((part, position) => ({ ...part, minimum: position === unsignedPart ? '' : MIN_NOT_NULL })),
+    encode,
+  };
   const condition = ranges.condition && compileKeyCondition(ranges.condition, space);
   /** This is the common case for joins, which look up one value per part for each row. */
   const isPlain = points.every(({ values }) => values.length === 1);
@@ -172,8 +208,9 @@ function compileKeyRanges(
     if (condition !== undefined) {
       const tree = condition(context);
       const [only, second] = prefixes;
-      if (only !== undefined && second === undefined) return treeRanges(only, tree, points.length, keepsKeys);
-      return prefixes.flatMap((start) => treeRanges(start, tree, points.length, keepsKeys));
+      if (only !== undefined && second === undefined)
+        return treeRanges(only, tree, points.length, keepsKeys, unsignedPart);
+      return prefixes.flatMap((start) => treeRanges(start, tree, points.length, keepsKeys, unsignedPart));
     }
     if (low === undefined && high === undefined) return prefixes.map(wholePrefix);
     const position = points.length;
@@ -204,16 +241,24 @@ function limitEnd(prefix: string, end: string | undefined): Key | undefined {
 /**
  * Returns the ranges of a tree under `prefix`, which covers the parts before `part`. A part's condition is usable only
  * if all earlier parts are points. Adjacent ranges are merged, unless `keepsKeys` asks for one range per key.
+ * `unsignedPart` is the position of an unsigned handle in an index entry.
  */
-function treeRanges(prefix: string, tree: KeyTree | undefined, part: number, keepsKeys: boolean): KeyRange[] {
+function treeRanges(
+  prefix: string,
+  tree: KeyTree | undefined,
+  part: number,
+  keepsKeys: boolean,
+  unsignedPart?: number,
+): KeyRange[] {
   if (tree?.intervals.length === 0) return [];
   if (tree?.part !== part) return [wholePrefix(prefix)];
+  if (part === unsignedPart) return unsignedRanges(prefix + handleInIndexKey('', false), tree);
   const ranges: KeyRange[] = [];
   let before: string | undefined;
   for (const { start, end, isPoint, next } of tree.intervals) {
     const found =
       isPoint && next !== undefined
-        ? treeRanges(prefix + start, next, part + 1, keepsKeys)
+        ? treeRanges(prefix + start, next, part + 1, keepsKeys, unsignedPart)
         : [{ start: (prefix + start) as Key, end: limitEnd(prefix, end === END ? undefined : end) }];
     for (const range of found) {
       const last = before === start && !keepsKeys ? ranges.at(-1) : undefined;

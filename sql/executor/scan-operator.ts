@@ -45,6 +45,7 @@ import { hasManyRanges, RangesOperator, READ_PER_WANTED } from './ranges-operato
 import { ScanLocker } from './scan-locker.ts';
 import { compileSkipping } from './skipping-operator.ts';
 import { batchOf, gather } from './table-access.ts';
+import { UnsignedHandleScanner } from './unsigned-handle-scanner.ts';
 
 const FIRST_BATCH = 128;
 const MAX_BATCH = 1024;
@@ -98,7 +99,7 @@ export function compileScan(
     lookup,
     hasWholeKeys: hasWholeKeys(plan),
   };
-  const isScattered = hasManyRanges(plan);
+  const isScattered = hasManyRanges(plan) && plan.ordersUnsignedHandles !== true;
   return (context, bound) => {
     const wanted = goal?.(context) ?? plan.expectedRows ?? Number.POSITIVE_INFINITY;
     if (!isScattered) return new ScanOperator(compiled, context, wanted, bound);
@@ -224,10 +225,12 @@ class ScanOperator implements Operator {
       this.#scanner = new KeyListScanner(this.#locker?.listReader ?? this.#context.reader, this.#ranges);
       return this.#scanner;
     }
-    this.#scanner = (this.#locker ?? this.#context.reader).scan(range, {
-      reverse: this.#scan.plan.reverse,
-      limit: this.#pageSize(),
-    });
+    const reader = this.#locker ?? this.#context.reader;
+    const { reverse, ordersUnsignedHandles } = this.#scan.plan;
+    this.#scanner =
+      ordersUnsignedHandles === true
+        ? new UnsignedHandleScanner(reader, range, reverse)
+        : reader.scan(range, { reverse, limit: this.#pageSize() });
     return this.#scanner;
   }
 

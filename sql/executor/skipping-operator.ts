@@ -6,12 +6,12 @@
 
 import { type Key, type KeyRange, prefixNextKey } from '../../base/index.ts';
 import { type Batch, type FieldType, type Operator, skipKeyPart, sliceBatch } from '../../engine/index.ts';
-import { type KeyPart, keyParts } from '../optimizer/access-path.ts';
+import { hasUnsignedSuffix, type KeyPart, rangeParts } from '../optimizer/access-path.ts';
 import type { KeySkipping, PhysicalScan } from '../plan/physical-plan.ts';
 import { countPairs } from './examined-rows.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { GIVEN_BY_FINDER } from './index-merge-operator.ts';
-import { DESCENDING_NULL, MIN_NOT_NULL } from './key-limits.ts';
+import { DESCENDING_NULL, MIN_NOT_NULL, within } from './key-limits.ts';
 import { compileGroupRanges, compileRanges, keyPrefix, type RangeFunction } from './key-ranges.ts';
 
 /** Skipping ends after this multiple of the estimated number of groups, but not before `MIN_GROUPS`. */
@@ -41,10 +41,14 @@ export function compileSkipping(
     skipping: undefined,
     givenBy: GIVEN_BY_FINDER,
     expectedRows: skipping.loose && 1,
+    ordersUnsignedHandles:
+      (skipping.loose?.min === true || skipping.loose?.max === true) &&
+      skipping.parts === plan.index?.columns.length &&
+      hasUnsignedSuffix(plan.table, plan.index),
   };
   const compiled: CompiledSkipping = {
     skipping,
-    parts: keyParts(plan.table, plan.index),
+    parts: rangeParts(plan.table, plan.index),
     firstPart: keyPrefix(plan.table, plan.index).length,
     ranges: compileRanges(plan),
     groupRanges: compileGroupRanges(plan, skipping),
@@ -159,14 +163,4 @@ class SkippingOperator implements Operator {
 function notNullRange(group: Key, descending: boolean): KeyRange {
   if (descending) return { start: group, end: (group + DESCENDING_NULL) as Key };
   return { start: (group + MIN_NOT_NULL) as Key, end: undefined };
-}
-
-/** Returns the parts of the ranges that lie within `limits`. */
-function within(ranges: readonly KeyRange[], limits: KeyRange): readonly KeyRange[] {
-  return ranges
-    .map(({ start, end }) => ({
-      start: start > limits.start ? start : limits.start,
-      end: end === undefined || (limits.end !== undefined && limits.end < end) ? limits.end : end,
-    }))
-    .filter(({ start, end }) => end === undefined || start < end);
 }

@@ -13,6 +13,7 @@ import {
   type TableInfo,
 } from '../../engine/index.ts';
 import { compilePartitions } from '../executor/partition-pruning.ts';
+import { suffixColumns } from '../optimizer/access-path.ts';
 import { columnUids } from '../plan/expressions.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type { KeyCondition } from '../plan/physical-plan.ts';
@@ -306,7 +307,7 @@ const SPATIAL_KEY_LENGTH = 34;
 function keyLength(table: TableInfo, index: IndexInfo, parts: number): number {
   if (index.kind === 'spatial') return SPATIAL_KEY_LENGTH;
   let bytes = 0;
-  for (const { columnOffset, prefixLength } of index.columns.slice(0, parts)) {
+  for (const { columnOffset, prefixLength } of [...index.columns, ...suffixColumns(table, index)].slice(0, parts)) {
     const { type } = table.columns[columnOffset] as ColumnInfo;
     bytes += valueBytes(type, prefixLength) + (type.nullable ? 1 : 0);
   }

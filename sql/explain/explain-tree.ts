@@ -5,6 +5,7 @@
 import { assertNever } from '../../base/index.ts';
 import type { Expression } from '../../engine/index.ts';
 import type { OperatorWatch } from '../executor/instrumented-operator.ts';
+import { rangeParts } from '../optimizer/access-path.ts';
 import { shownCost } from '../optimizer/physical-cost.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type {
@@ -248,9 +249,9 @@ function scanText(scan: PhysicalScan): string {
   if (!isLookup || points.some(({ values }) => values.length !== 1)) {
     return `${start} range scan ${name} over ${rangeText(ranges).replace(/`(\w+)`/g, '$1')}${order}`;
   }
-  const columns = (index ?? table.indexes.find(({ primary }) => primary))?.columns ?? [];
+  const columns = rangeParts(table, index);
   const parts = points.map(({ values }, i) => {
-    const column = table.columns[columns[i]?.columnOffset ?? -1]?.name ?? '';
+    const column = table.columns[columns[i]?.offset ?? -1]?.name ?? '';
     return `${column} = ${list(values)}`;
   });
   return `${start} lookup ${name} (${parts.join(', ')})${order}`;

@@ -9,6 +9,7 @@ import {
   type Expression,
   type FieldType,
   fieldTypes,
+  type IndexColumn,
   type IndexInfo,
   lacksSpatialEntries,
   needsRestoredData,
@@ -103,7 +104,7 @@ const ROW_ID: KeyPart = { offset: -1, type: fieldTypes.bigint(), prefix: false, 
 
 /** Returns the parts of an index, or of the clustered primary key. A hidden row id has none. */
 export function keyParts(table: TableInfo, index: IndexInfo | undefined): readonly KeyPart[] {
-  const chosen = index ?? (hasOwnHandle(table) ? table.indexes.find((candidate) => candidate.primary) : undefined);
+  const chosen = index ?? clusteredKey(table);
   return (chosen?.columns ?? []).map((part) => ({
     offset: part.columnOffset,
     type: (table.columns[part.columnOffset] as { readonly type: FieldType }).type,
@@ -111,6 +112,55 @@ export function keyParts(table: TableInfo, index: IndexInfo | undefined): readon
     // Rows are stored in ascending order even if the primary key is declared DESC.
     descending: index !== undefined && part.descending,
   }));
+}
+
+function clusteredKey(table: TableInfo): IndexInfo | undefined {
+  return hasOwnHandle(table) ? table.indexes.find((candidate) => candidate.primary) : undefined;
+}
+
+/** MySQL's limit on the parts of a key, which also applies to one that is extended by the primary key. */
+const MAX_KEY_PARTS = 16;
+
+/**
+ * Returns the primary key columns that follow the columns of a non-unique index in its entries, and that ranges can
+ * therefore restrict. They end before the first one that is a prefix or that the index has itself.
+ */
+export function suffixColumns(table: TableInfo, index: IndexInfo | undefined): readonly IndexColumn[] {
+  if (index === undefined || index.unique || (index.kind !== 'btree' && index.kind !== 'hash')) return [];
+  if (index.columns.some(({ prefixLength }) => prefixLength >= 0)) return [];
+  const columns = clusteredKey(table)?.columns.slice(0, Math.max(0, MAX_KEY_PARTS - index.columns.length)) ?? [];
+  const end = columns.findIndex(
+    ({ columnOffset, prefixLength }) =>
+      prefixLength >= 0 || index.columns.some((own) => own.columnOffset === columnOffset),
+  );
+  return end < 0 ? columns : columns.slice(0, end);
+}
+
+/** Returns the parts that ranges can restrict: the key parts, followed by those of `suffixColumns`. */
+export function rangeParts(table: TableInfo, index: IndexInfo | undefined): readonly KeyPart[] {
+  const parts = keyParts(table, index);
+  const { length } = suffixColumns(table, index);
+  return length === 0 ? parts : [...parts, ...keyParts(table, undefined).slice(0, length)];
+}
+
+/**
+ * Returns whether the entries of the index end with a BIGINT UNSIGNED handle. It is stored as a signed number, so the
+ * values from 2^63 on come first.
+ */
+export function hasUnsignedSuffix(table: TableInfo, index: IndexInfo | undefined): boolean {
+  return hasUnsignedHandle(table) && suffixColumns(table, index).length > 0;
+}
+
+function hasUnsignedHandle(table: TableInfo): boolean {
+  const type = table.pkIsHandle ? keyParts(table, undefined)[0]?.type : undefined;
+  return type?.name === 'bigint' && type.unsigned;
+}
+
+/** Returns whether the order depends on such a handle, which needs a scan that corrects for its encoding. */
+export function ordersByUnsignedSuffix(source: DataSource, { index }: AccessPath, order: readonly SortItem[]): boolean {
+  if (order.length === 0 || !hasUnsignedSuffix(source.table, index)) return false;
+  const handle = keyParts(source.table, undefined)[0]?.offset;
+  return order.some(({ expression }) => expression.kind === 'column' && offsetOf(source, expression.index) === handle);
 }
 
 /** Returns the storage order of an index or of the table: its key parts, followed by the handle. */
@@ -123,9 +173,7 @@ function entryOrder(
   if (isWhole && (index === undefined || index.unique)) return { parts, isUnique: true };
   const known = new Set(parts.map(({ offset }) => offset));
   const handle = hasOwnHandle(table) ? keyParts(table, undefined) : [ROW_ID];
-  // In an index entry, unsigned handles are ordered as signed values, so those from 2^63 on come first.
-  const [first] = handle;
-  if (table.pkIsHandle && first?.type.name === 'bigint' && first.type.unsigned) return { parts, isUnique: false };
+  if (hasUnsignedHandle(table) && !hasUnsignedSuffix(table, index)) return { parts, isUnique: false };
   return { parts: [...parts, ...handle.filter(({ offset }) => !known.has(offset))], isUnique: true };
 }
 
@@ -226,7 +274,7 @@ export function rangesOver(parts: readonly KeyPart[], conjuncts: readonly Conjun
 }
 
 export function pathOver(source: DataSource, index: IndexInfo | undefined, conjuncts: readonly Conjunct[]): AccessPath {
-  const parts = keyParts(source.table, index);
+  const parts = rangeParts(source.table, index);
   const { ranges, answered, seeks } = rangesOver(parts, conjuncts);
   const { points } = ranges;
   const isUnique = index === undefined ? hasOwnHandle(source.table) : index.unique;
@@ -276,9 +324,16 @@ function pickEquality(conjuncts: readonly Conjunct[], part: KeyPart, alternative
     const { condition } = conjunct;
     if (condition.kind !== 'points' || condition.part !== part.offset) continue;
     if (condition.values.length * alternatives > MAX_RANGES) continue;
+    // NULL may be most of a column, so IS NULL is intersected with the other conditions on it.
+    if (condition.nullSafe && conjuncts.some((other) => other !== conjunct && isOnPart(other.condition, part)))
+      continue;
     if (best === undefined || condition.values.length < best.condition.values.length) best = { conjunct, condition };
   }
   return best;
+}
+
+function isOnPart(condition: KeyCondition, { offset }: KeyPart): boolean {
+  return 'part' in condition && condition.part === offset;
 }
 
 /** Returns whether the index covers all columns that are read. */

@@ -107,7 +107,7 @@ function unmatchedShare(plan: LogicalPlan, uid: number): number | undefined {
   }
   if (plan.kind === 'join' && plan.type === 'left' && hasColumn(plan.right)) {
     const [left, right] = sidesOf(plan);
-    return (left.rows * (1 - matchingShare(left, right, plan.conditions))) / Math.max(1, estimateRows(plan));
+    return (left.rows * unmatchedLeft(left, right, plan.conditions)) / Math.max(1, estimateRows(plan));
   }
   const input = childrenOf(plan).find(hasColumn);
   return input && unmatchedShare(input, uid);
@@ -148,6 +148,7 @@ function estimateJoin(plan: Join): number {
   const [left, right] = sidesOf(plan);
   if (plan.type === 'inner') return joinRows(left, right, plan.conditions);
   if (plan.type === 'left') return Math.max(left.rows, joinRows(left, right, plan.conditions));
+  if (plan.type === 'anti') return Math.max(1, left.rows * unmatchedLeft(left, right, plan.conditions));
   const matching = left.rows * matchingShare(left, right, plan.conditions);
   return Math.max(1, plan.type === 'semi' ? matching : left.rows - matching);
 }
@@ -230,16 +231,26 @@ function combinations({ figures, table }: DataSource, offsets: readonly number[]
   return isKey ? Math.max(figures.rows, 1) : Math.min(figures.rows, rows) / 2;
 }
 
-/** Returns the fraction of left rows that have a match. */
+/** Returns the fraction of left rows that have a match. Filters of the right side are taken to be independent of the key. */
 function matchingShare(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
-  const pair = conditions.map((condition) => columnPair(condition, left.plan, right.plan)).find((found) => found);
-  if (pair === undefined || !pair.left.source.figures.isCollected || !pair.right.source.figures.isCollected) {
+  const key = conditions.find((condition) => columnPair(condition, left.plan, right.plan) !== undefined);
+  const pair = key && columnPair(key, left.plan, right.plan);
+  if (key === undefined || !pair?.left.source.figures.isCollected || !pair.right.source.figures.isCollected) {
     return MATCHING;
   }
   const wanted = pair.left.source.figures.column(pair.left.offset).distinct;
   const { figures } = pair.right.source;
-  const there = seen(figures.column(pair.right.offset).distinct, right.rows, figures.rows);
-  return Math.min(1, there / Math.max(1, wanted));
+  const stored = figures.column(pair.right.offset).distinct;
+  const passing = conditions.length === 1 ? 1 : joinRows(left, right, conditions) / joinRows(left, right, [key]);
+  return seen(stored, right.rows * Math.min(1, passing), figures.rows) / Math.max(1, wanted, stored);
+}
+
+/** Returns the fraction of left rows without a match, which includes those whose key is NULL. */
+function unmatchedLeft(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
+  const key = conditions.map((condition) => columnPair(condition, left.plan, right.plan)?.left).find((found) => found);
+  const figures = key?.source.figures;
+  const nulls = key && figures?.isCollected ? figures.column(key.offset).nullRows / Math.max(1, figures.rows) : 0;
+  return 1 - (1 - nulls) * matchingShare(left, right, conditions);
 }
 
 /* ------------------------------------------------------------------ groups */

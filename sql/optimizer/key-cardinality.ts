@@ -26,7 +26,8 @@ export function rowsInRanges({ figures }: DataSource, offsets: readonly number[]
     const column = figures.column(offsets[node.part] ?? -1);
     switch (node.kind) {
       case 'points':
-        return column.rowsIn(node.values) + (node.nullSafe ? column.nullRows : 0);
+        if (!node.nullSafe) return column.rowsIn(node.values);
+        return figures.rowsInKey([offsets[node.part] ?? -1], { points: [node], low: undefined, high: undefined });
       case 'bounds':
         return column.rowsBetween(node.low, node.high);
       case 'others':

@@ -6,24 +6,26 @@
  */
 
 import type { Expression } from '../../engine/index.ts';
-import { columnOf, coveredBy, isVolatile, uidsOf } from '../plan/expressions.ts';
+import { columnOf, coveredBy, isNotNull, isVolatile, uidsOf } from '../plan/expressions.ts';
 import { dependentColumns, determinedKeys } from '../plan/functional-dependency.ts';
 import type { Aggregation, Apply, DataSource, Join, LogicalPlan, Projection, SortItem } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
-import { bothWays, keep, limit, sort } from '../plan/plan-builders.ts';
+import { bothWays, keep, limit, select, sort } from '../plan/plan-builders.ts';
 import { hasSideEffects, isPipeline, mapChildren } from '../plan/plan-walk.ts';
-import { type AccessPath, readsAnyColumns } from './access-path.ts';
+import { type AccessPath, keyParts, readsAnyColumns } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { readCost, rowByRowCost } from './cost.ts';
 import { JOINED_ROW, sortCost } from './cost-units.ts';
 import { buildNestedLoopJoin } from './nested-loop-join.ts';
-import { chooseOrderedPath, choosePath, isNarrowed } from './path-choice.ts';
+import { chooseOrderedLoosePath, chooseOrderedPath, choosePath, isNarrowed } from './path-choice.ts';
 import { buildApply, orderedApplyCost } from './physical-apply.ts';
 import type { BuildStep } from './physical-index-join.ts';
 import type { BuildContext } from './physical-inner.ts';
 import { buildAggregate, buildFilter, buildProjection } from './physical-nodes.ts';
 import { buildPath } from './physical-scan.ts';
 import { asAntiJoin } from './quantified-subquery.ts';
+import { rejectsNull } from './rules/null-rejection.ts';
+import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
 export interface OrderedPlan {
   /** The table that provides the order, and how it is read. */
@@ -65,10 +67,10 @@ export function chooseOrdered(
   const ordered = inOrder(plan, { order, share, isDirect });
   if (ordered === undefined) return undefined;
   const { source, path, cost } = ordered;
-  // A sort reads and locks every row that matches, which leaves none for the other sessions of a queue.
-  if (wanted !== undefined && source.lock !== undefined && (source.lock.wait === 'skip-locked' || !isDirect))
-    return ordered;
   const hasRange = isNarrowed(choosePath(source));
+  // A sort reads and locks every row that matches, which leaves none for the other sessions of a queue.
+  const locksFewer = source.lock?.wait === 'skip-locked' || (!isDirect && (isNarrowed(path) || !hasRange));
+  if (wanted !== undefined && source.lock !== undefined && locksFewer) return ordered;
   if (isDirect && !hasRange && (source.lock !== undefined || (wanted !== undefined && isNarrowed(path))))
     return ordered;
   const risk = order.length === 0 || (hasRange && !isNarrowed(path)) ? FULL_SCAN_RISK : 1;
@@ -139,8 +141,9 @@ function above(
 }
 
 function orderedScan(source: DataSource, { order, share, isDirect }: Request): OrderedPlan | undefined {
-  const path = chooseOrderedPath(source, order, share !== undefined);
-  if (path === undefined) return undefined;
+  const plain = chooseOrderedPath(source, order, share !== undefined);
+  if (plain === undefined) return undefined;
+  const path = (share === undefined ? undefined : cheaperLoosePath(source, plain, order, share)) ?? plain;
   const isShort = share !== undefined && !isDirect && share * path.estimatedRows <= MAX_EXPECTED_ROWS;
   const expectedRows = isShort ? Math.max(1, Math.ceil(share * estimateRows(source))) : undefined;
   return {
@@ -149,6 +152,22 @@ function orderedScan(source: DataSource, { order, share, isDirect }: Request): O
     cost: path.cost,
     build: (context) => buildPath(source, path, context, { order, expectedRows }),
   };
+}
+
+/** Returns a loose index scan that reaches the wanted groups sooner than `plain`, which begins with all the NULLs. */
+function cheaperLoosePath(
+  source: DataSource,
+  plain: AccessPath,
+  order: readonly SortItem[],
+  share: number,
+): AccessPath | undefined {
+  const loose = chooseOrderedLoosePath(source, order);
+  if (loose === undefined) return undefined;
+  const { figures, table } = source;
+  const { points, low, high } = plain.ranges;
+  const part = low === undefined && high === undefined ? keyParts(table, plain.index)[points.length] : undefined;
+  const nulls = part === undefined ? 0 : figures.column(part.offset).nullRows / Math.max(1, figures.rows);
+  return loose.cost * share < plain.cost * (share + nulls) ? loose : undefined;
 }
 
 /** Returns the order in terms of the projection's input, or undefined if it has a computed column. */
@@ -185,8 +204,18 @@ function orderedLeft(plan: Join | Apply, request: Request): OrderedPlan | undefi
   return order.every(isLeft) ? inOrder(plan.left, { ...request, order }) : undefined;
 }
 
+/** An order may begin with many NULLs, which a join on its first column would drop one by one. */
+function withoutNullKeys(plan: Join, [first]: readonly SortItem[]): Join {
+  const key = first?.expression;
+  if (key?.kind !== 'column' || (plan.type !== 'inner' && plan.type !== 'semi')) return plan;
+  const column = plan.left.columns.find(({ uid }) => uid === key.index);
+  if (column?.type.nullable !== true || hasSideEffects(plan.left)) return plan;
+  if (!plan.conditions.some((condition) => rejectsNull(condition, new Set([column.uid])))) return plan;
+  return { ...plan, left: pushDownPredicates(select(plan.left, [isNotNull(columnOf(column))])) };
+}
+
 function orderedJoin(plan: Join, request: Request): OrderedPlan | undefined {
-  const left = request.share === undefined ? undefined : orderedLeft(plan, request);
+  const left = request.share === undefined ? undefined : orderedLeft(withoutNullKeys(plan, request.order), request);
   if (left === undefined) return undefined;
   const rows = estimateRows(plan.left);
   const asking = rows * (request.share ?? 1);

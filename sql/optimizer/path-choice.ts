@@ -14,6 +14,8 @@ import {
   columnarPath,
   conjunctsOf,
   keyParts,
+  offsetOf,
+  ordersByUnsignedSuffix,
   pathOver,
   providesOrder,
   readsColumns,
@@ -75,14 +77,28 @@ export function chooseOrderedPath(
   isLimited: boolean,
 ): AccessPath | undefined {
   const candidates = isLimited && !prefersAnyRange(source) ? withKeyLists(accessPaths(source)) : preferredPaths(source);
-  // A merge holds a batch of each partition, which pays only if it stops early.
+  // Merging partitions, and restoring the order of unsigned handles, pay only if the scan stops early.
   const ordered = candidates.filter(
     (path) =>
       providesOrder(source, path, order) !== undefined &&
-      (isLimited || partitionOrder(source, path, order) !== 'merge'),
+      (isLimited || (partitionOrder(source, path, order) !== 'merge' && !ordersByUnsignedSuffix(source, path, order))),
   );
-  // In the same order, a range reaches the last wanted row no later than a full scan does.
-  return cheapest(isLimited ? preferring(ordered, isNarrowed) : ordered);
+  if (!isLimited) return cheapest(ordered);
+  // In the same order, a range reaches the last wanted row no later than a full scan does. A range on the sorted column
+  // applies to every such path, so one with more equalities is narrower still.
+  const equalities = Math.max(...ordered.map(({ ranges }) => ranges.points.length));
+  return cheapest(preferring(ordered, isNarrowed).filter(({ ranges }) => ranges.points.length === equalities));
+}
+
+/** Returns the best loose index scan whose groups come in `order`, or undefined if there is none. */
+export function chooseOrderedLoosePath(source: DataSource, order: readonly SortItem[]): AccessPath | undefined {
+  const { groups, table } = source;
+  const isGrouped = ({ expression }: SortItem): boolean =>
+    expression.kind === 'column' && groups?.offsets.includes(offsetOf(source, expression.index) ?? Number.NaN) === true;
+  if (groups === undefined || table.partitioning !== undefined || !order.every(isGrouped)) return undefined;
+  const isOrdered = (path: AccessPath): boolean =>
+    path.skipping?.loose !== undefined && providesOrder(source, { ...path, skipping: undefined }, order) === 'forward';
+  return cheapest(accessPaths(source).filter(isOrdered));
 }
 
 /** Returns whether the path reads only a part of the table. */

@@ -5,7 +5,7 @@ import { columnUids } from '../plan/expressions.ts';
 import { mapRanges } from '../plan/key-ranges.ts';
 import type { DataSource, PlanColumn, SortItem } from '../plan/logical-plan.ts';
 import { findsRecords, type KeyAccess, type PhysicalPlan } from '../plan/physical-plan.ts';
-import { type AccessPath, providesOrder, readsColumns } from './access-path.ts';
+import { type AccessPath, ordersByUnsignedSuffix, providesOrder, readsColumns } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { partitionAccess, partitionOrder } from './partition-access.ts';
 import type { BuildContext } from './physical-inner.ts';
@@ -52,6 +52,7 @@ export function buildPath(
     conditions: rows.all(path.residual),
     ...(expectedRows === undefined ? {} : { expectedRows }),
     ...(across && { partitionOrder: across === 'sequence' ? across : rows.order(leadingColumns(order, columns)) }),
+    ...(ordersByUnsignedSuffix(plan, path, order) ? { ordersUnsignedHandles: true } : {}),
     ...(givenBy === undefined ? {} : { givenBy }),
     ...(path.search?.readsAllIf && { readsAllIf: values.expression(path.search.readsAllIf) }),
     ...(path.merged && { merged: path.merged.map((side) => resolved(side, values)) }),

@@ -102,10 +102,11 @@ class PushDown {
   /**
    * Converts a scan to a reader if possible. Not pushed down are lists of whole keys, which are batch gets, locking
    * scans, indexes with descending parts, which tipb does not support, and index lookups in tables with a common handle
-   * or partitions. Neither are scans that must stop after a few rows or keep an order across partitions.
+   * or partitions. Neither are scans that must stop after a few rows or restore an order that the keys lack.
    */
   #scan(plan: PhysicalScan): PhysicalPlan {
     if (findsRecords(plan) || (plan.givenBy === undefined && hasWholeKeys(plan))) return plan;
+    if (plan.ordersUnsignedHandles === true) return plan;
     if (plan.expectedRows !== undefined || plan.partitionOrder !== undefined) return plan;
     if (plan.lock !== undefined || plan.index?.columns.some((part) => part.descending) === true) return plan;
     const isLookup = plan.index !== undefined && !plan.covering;

@@ -1,7 +1,17 @@
 /** Narrows an IN, ANY or ALL subquery to the rows that can decide the result, to avoid comparing every pair. */
 
 import type { Expression } from '../../engine/index.ts';
-import { isNotNull, isNull, isVolatile, touches, uidsOf } from '../plan/expressions.ts';
+import { columnOrigins } from '../plan/column-origins.ts';
+import {
+  columnUids,
+  conjuncts,
+  connected,
+  isNotNull,
+  isNull,
+  isVolatile,
+  touches,
+  uidsOf,
+} from '../plan/expressions.ts';
 import type { Join, LogicalPlan } from '../plan/logical-plan.ts';
 import { firstRow, fixedSelect, join, select, sort, unionAll } from '../plan/plan-builders.ts';
 import { freeUids, hasSideEffects } from '../plan/plan-walk.ts';
@@ -9,6 +19,7 @@ import { estimateRows } from './cardinality.ts';
 import { lookupCost, readCost } from './cost.ts';
 import { RUN_COST } from './cost-units.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
+import { shareOf } from './selectivity.ts';
 
 export interface DecidingRow {
   readonly plan: LogicalPlan;
@@ -27,6 +38,8 @@ export function decidingRow(
   comparison: Expression,
   asking: number,
 ): DecidingRow | undefined {
+  const equalities = conjuncts(comparison);
+  if (equalities.length > 1) return decidingRowOfSeveral(left, right, equalities, asking);
   const [value, column] = comparison.kind === 'call' && comparison.name === '=' ? comparison.args : [];
   if (value === undefined || column?.kind !== 'column' || isVolatile(value) || hasSideEffects(right)) return undefined;
   if (touches(value, uidsOf(right.columns))) return undefined;
@@ -44,6 +57,43 @@ export function decidingRow(
   const compared = right.columns.filter(({ uid }) => uid === column.index);
   const rows = unionAll(branches, compared);
   return { plan: branches.length === 1 ? rows : firstRow(rows), cost };
+}
+
+/**
+ * Does the same for a row of values. Every row that can decide the result matches an indexed one of the equalities, or
+ * has NULL on one side of it.
+ */
+function decidingRowOfSeveral(
+  left: LogicalPlan,
+  right: LogicalPlan,
+  equalities: readonly Expression[],
+  asking: number,
+): DecidingRow | undefined {
+  const comparison = connected('and', equalities);
+  if (isVolatile(comparison) || hasSideEffects(right) || asking * RUN_COST >= readCost(right)) return undefined;
+  const where = (...conditions: Expression[]): LogicalPlan => pushDownPredicates(select(right, conditions));
+  const compared = right.columns.filter(({ uid }) => columnUids(comparison).has(uid));
+  const isUnknown = isNull(comparison);
+  let best: DecidingRow | undefined;
+  for (const key of equalities) {
+    const [value, column] = key.kind === 'call' && key.name === '=' ? key.args : [];
+    if (value === undefined || column?.kind !== 'column' || touches(value, uidsOf(right.columns))) continue;
+    const others = equalities.filter((other) => other !== key);
+    const untilMatch = (rows: LogicalPlan): number => readCost(rows) / Math.max(1, estimateRows(select(rows, others)));
+    const branches: LogicalPlan[] = [firstRow(where(...equalities)), firstRow(where(key, isUnknown))];
+    let cost = 2 * (RUN_COST + lookupCost(join('semi', left, right, [key]), asking));
+    if (mayBeNull(column, right)) {
+      branches.push(firstRow(where(isNull(column), isUnknown)));
+      cost += RUN_COST + untilMatch(where(isNull(column)));
+    }
+    if (mayBeNull(value, left)) {
+      branches.push(fixedSelect(firstRow(where(isUnknown)), [isNull(value)]));
+      cost += shareOf(isNull(value), columnOrigins(left)) * untilMatch(right);
+    }
+    if (asking * cost < readCost(right) && cost < (best?.cost ?? Number.POSITIVE_INFINITY))
+      best = { plan: firstRow(unionAll(branches, compared)), cost };
+  }
+  return best;
 }
 
 /** The type of an expression may be older than an outer join that made its column nullable. */

@@ -3,10 +3,19 @@
  * of the following parts within each group. A loose index scan reads only the first or last matching row of each.
  */
 
-import { isRestricted } from '../plan/key-ranges.ts';
+import type { IndexInfo, TableInfo } from '../../engine/index.ts';
+import { isRestricted, listedParts } from '../plan/key-ranges.ts';
 import type { DataSource, NeededGroups } from '../plan/logical-plan.ts';
 import { type Extremes, findsRecords } from '../plan/physical-plan.ts';
-import { type AccessPath, type Conjunct, type KeyPart, keyParts, rangesOver } from './access-path.ts';
+import {
+  type AccessPath,
+  type Conjunct,
+  hasUnsignedSuffix,
+  type KeyPart,
+  keyParts,
+  rangeParts,
+  rangesOver,
+} from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { SEEK_COST, SKIPPING_READ, scannedRowCost } from './cost-units.ts';
 import { rowsInRanges } from './key-cardinality.ts';
@@ -23,8 +32,8 @@ export function skippingPaths(
     return [];
   const parts = keyParts(table, path.index);
   const found: AccessPath[] = [];
-  const grouped = groups && groupedParts(parts, groups);
-  if (grouped !== undefined) {
+  const grouped = groups && groupedParts(rangeParts(table, path.index), groups);
+  if (grouped !== undefined && grouped <= skippingParts(table, path.index).length) {
     const { min = false, max = false } = groups?.extremes ?? {};
     found.push(skippingPath(source, path, conjuncts, grouped, { min, max }));
   }
@@ -34,6 +43,11 @@ export function skippingPaths(
     break;
   }
   return found;
+}
+
+/** Returns the parts of a key that are stored in the order of their values. */
+export function skippingParts(table: TableInfo, index: IndexInfo | undefined): readonly KeyPart[] {
+  return hasUnsignedSuffix(table, index) ? keyParts(table, index) : rangeParts(table, index);
 }
 
 /** Returns the number of leading parts that contain all group columns and are followed by that of the extremes. */
@@ -55,12 +69,15 @@ function skippingPath(
   loose: Extremes | undefined,
 ): AccessPath {
   const { figures } = source;
-  const parts = keyParts(source.table, path.index);
+  const parts = skippingParts(source.table, path.index);
   const offsets = parts.map(({ offset }) => offset);
   const { ranges, seeks } = rangesOver(parts.slice(skipped), conjuncts);
-  const outer = rangesOver(parts.slice(0, skipped), conjuncts).ranges;
+  const { ranges: outer, seeks: outerRanges } = rangesOver(parts.slice(0, skipped), conjuncts);
   const share = rowsInRanges(source, offsets, outer) / figures.rows;
-  const estimatedGroups = Math.max(1, figures.distinct(offsets.slice(0, skipped)) * share);
+  const listed =
+    ((1 << outer.points.length) - 1) | (outer.condition === undefined ? 0 : listedParts(outer.condition, true));
+  const mostGroups = listed === (1 << skipped) - 1 ? outerRanges : Number.POSITIVE_INFINITY;
+  const estimatedGroups = Math.max(1, Math.min(mostGroups, figures.distinct(offsets.slice(0, skipped)) * share));
   const inRanges = share * rowsInRanges(source, offsets.slice(skipped), ranges);
   const reads = loose?.min === true ? 2 : 1;
   const perMatch = Math.max(1, inRanges / estimateRows(source));

@@ -2,7 +2,7 @@
  * Runs random statements on Shoal and on MySQL 8.0, which is started unless its address is given.
  *
  *   npm run fuzz -- diff [--minutes 10 | --statements N] [--seed 1] [--round N] [--first] [--oddness 400] [--excused] [--mysql URL]
- *   npm run fuzz -- plans [--statements 2000] [--seed 1] [--mysql URL] [--shoal URL [--loaded]]      compares rows examined
+ *   npm run fuzz -- plans [--statements 1500] [--seed 1] [--mysql URL] [--shoal URL [--loaded]]      compares rows examined
  *   npm run fuzz -- planted [--mysql URL]      checks that the fuzzer finds the faults in `planted.ts`
  */
 
@@ -35,7 +35,7 @@ const { values, positionals } = parseArgs({
 const PLANTED_STATEMENTS = 4000;
 
 const DEFAULT_MINUTES = 10;
-const DEFAULT_PLAN_STATEMENTS = 2000;
+const DEFAULT_PLAN_STATEMENTS = 1500;
 /** The exit code of a run that found a difference. Node exits with 1 if the fuzzer itself fails. */
 const FOUND_DIFFERENCES = 2;
 

@@ -25,6 +25,9 @@ import {
 import { bigintType, binaryCollation, stringType, withNullable } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
 
+/** A value that an earlier statement has set is constant in this one, so it can be the bound of an index range. */
+const OF_EARLIER_STATEMENT: typeof STABLE = { ...STABLE, inTableDefinitions: 'refused' };
+
 interface SessionSpec {
   readonly name: string;
   readonly traits?: FunctionTraits;
@@ -325,13 +328,13 @@ export const informationFunctions: readonly FunctionDefinition[] = [
   }),
   sessionFunction({
     name: 'row_count',
-    traits: READS_SESSION,
+    traits: OF_EARLIER_STATEMENT,
     type: integer,
     evaluate: (context) => context.session.rowCount(),
   }),
   sessionFunction({
     name: 'found_rows',
-    traits: READS_SESSION,
+    traits: OF_EARLIER_STATEMENT,
     type: integer,
     evaluate: (context) => context.session.foundRows(),
   }),
@@ -342,7 +345,7 @@ export const informationFunctions: readonly FunctionDefinition[] = [
   // The binder uses this form of LAST_INSERT_ID() in the conditions of a statement that does not set the value.
   sessionFunction({
     name: 'last insert id',
-    traits: { ...STABLE, inTableDefinitions: 'refused' },
+    traits: OF_EARLIER_STATEMENT,
     type: unsigned,
     evaluate: (context) => context.session.lastInsertId(),
   }),

@@ -17,6 +17,7 @@ import { HASHED_ROW } from '../cost-units.ts';
 import { equiKeys } from '../equi-keys.ts';
 import { type JoinStep, stepCost } from '../join-cost.ts';
 import { findLookup } from '../physical-index-join.ts';
+import { isReorderable, withOpenedInputs } from './open-join-inputs.ts';
 
 /** More inputs than this are ordered greedily. */
 const MAX_COMPARED = 10;
@@ -25,16 +26,14 @@ const MAX_COMPARED = 10;
 const NOTABLE_SHARE = 0.25;
 
 export function reorderJoins(plan: LogicalPlan): LogicalPlan {
-  if (!isPart(plan)) return mapChildren(plan, reorderJoins);
+  if (!isReorderable(plan)) return mapChildren(plan, reorderJoins);
+  const opened = withOpenedInputs(plan);
+  if (opened !== undefined) return reorderJoins(opened);
   const group = new Group();
   group.take(plan);
   const ordered = group.inputs.length > MAX_COMPARED ? group.greedy() : group.best();
   const joined = select(ordered, group.left);
   return group.hasMoreColumns ? keep(joined, plan.columns) : joined;
-}
-
-function isPart(plan: LogicalPlan): plan is Join {
-  return plan.kind === 'join' && plan.type !== 'left' && !(plan.type === 'inner' && plan.straight);
 }
 
 /** A joined table, or the subquery of a semi or anti join. */
@@ -137,7 +136,7 @@ class Group {
   }
 
   #flatten(plan: LogicalPlan): void {
-    if (!isPart(plan)) {
+    if (!isReorderable(plan)) {
       this.inputs.push({ plan: reorderJoins(plan), type: 'inner', conditions: [], needs: 0n });
       return;
     }

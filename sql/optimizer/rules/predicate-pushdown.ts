@@ -30,6 +30,7 @@ import { mapChildren } from '../../plan/plan-walk.ts';
 import { mayRejectAll } from './constant-conditions.ts';
 import { impliedBy, withoutDuplicateOrs } from './implied-conditions.ts';
 import { rejectsNull } from './null-rejection.ts';
+import { withoutRejectedNulls } from './outer-join-simplification.ts';
 
 export function pushDownPredicates(plan: LogicalPlan): LogicalPlan {
   return push(plan, []);
@@ -177,7 +178,9 @@ function pushIntoInner(plan: Join, conditions: readonly Expression[]): LogicalPl
     } else if (usesRight) toRight.push(condition);
     else toLeft.push(condition);
   }
-  const joined = join('inner', push(plan.left, toLeft), push(plan.right, toRight), between, plan.straight);
+  const side = (input: LogicalPlan, own: readonly Expression[]): LogicalPlan =>
+    push(withoutRejectedNulls(input, between), own);
+  const joined = join('inner', side(plan.left, toLeft), side(plan.right, toRight), between, plan.straight);
   return select(joined, above);
 }
 
@@ -212,7 +215,8 @@ function pushIntoSemi(plan: Join, conditions: readonly Expression[]): LogicalPla
   );
   const [toLeft, on] = split(others, (condition) => plan.type === 'semi' && !touches(condition, right));
   const kept = isNullAware && first !== undefined ? [first, ...on] : on;
-  return join(plan.type, push(plan.left, [...conditions, ...toLeft]), push(plan.right, toRight), kept);
+  const outer = plan.type === 'semi' ? withoutRejectedNulls(plan.left, on) : plan.left;
+  return join(plan.type, push(outer, [...conditions, ...toLeft]), push(plan.right, toRight), kept);
 }
 
 function pushIntoApply(plan: Apply, conditions: readonly Expression[]): LogicalPlan {

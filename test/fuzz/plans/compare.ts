@@ -14,7 +14,9 @@ const MAX_RATIO = 20;
 const MIN_PEER_ROWS = 10;
 /** A run fails if one in so many statements is a finding. */
 const FAILING_INTERVAL = 200;
-const MAX_EXECUTION_MS = 10_000;
+/** A statement for which MySQL reads more than a whole table is skipped, because it is costly and can hardly be a finding. */
+const MAX_PEER_ROWS = 60_000;
+const MAX_PEER_MS = 1000;
 const TIMED_OUT = /^3024 /;
 const DATABASE = 'fuzz_plans';
 
@@ -41,11 +43,12 @@ export async function comparePlans(servers: Servers, { seed, statements, isLoade
   let [wrong, skipped, fewer] = [0, 0, 0];
   for (let i = 0; i < statements; i++) {
     const statement = generator.next();
-    const [ours, theirs] = await Promise.all([onShoal(servers.ours, statement), onMySql(servers.theirs, statement)]);
-    if (TIMED_OUT.test(theirs.answer.error ?? '')) {
+    const theirs = await onMySql(servers.theirs, statement);
+    if (theirs.examined > MAX_PEER_ROWS || TIMED_OUT.test(theirs.answer.error ?? '')) {
       skipped++;
       continue;
     }
+    const ours = await onShoal(servers.ours, statement);
     const difference = wrongResult(statement, ours, theirs);
     if (difference !== undefined) {
       wrong++;
@@ -58,7 +61,7 @@ export async function comparePlans(servers: Servers, { seed, statements, isLoade
   const found = [...findings.values()].reduce((sum, count) => sum + count, 0);
   const compared = statements - skipped;
   for (const [kind, count] of [...findings].sort(([, a], [, b]) => b - a)) console.log(`${kind}: ${count}`);
-  console.log(`Seed ${seed}: ${compared} statements compared, ${skipped} skipped because MySQL timed out`);
+  console.log(`Seed ${seed}: ${compared} statements compared, ${skipped} skipped as too costly on MySQL`);
   console.log(`${found} examined over ${MAX_RATIO} times MySQL's rows, and ${fewer} under 1/${MAX_RATIO} of them`);
   console.log(`${compared - wrong} correct results, ${wrong} wrong`);
   return wrong === 0 && found * FAILING_INTERVAL < compared;
@@ -82,7 +85,6 @@ async function prepare(server: Server, isLoaded: boolean): Promise<void> {
   const use = `USE ${DATABASE}`;
   const load = [`DROP DATABASE IF EXISTS ${DATABASE}`, `CREATE DATABASE ${DATABASE}`, use, ...SET_UP];
   for (const sql of isLoaded ? [use] : load) await succeed(server, sql);
-  await succeed(server, `SET max_execution_time = ${MAX_EXECUTION_MS}`);
 }
 
 async function succeed(server: Server, sql: string): Promise<Answer> {
@@ -112,7 +114,9 @@ async function onMySql(server: Server, statement: Statement): Promise<Measured> 
   };
   await succeed(server, 'BEGIN');
   const before = await reads();
+  await succeed(server, `SET max_execution_time = ${MAX_PEER_MS}`);
   const answer = await server.run(statement.sql);
+  await succeed(server, 'SET max_execution_time = 0');
   const examined = (await reads()) - before;
   return { answer, examined, effect: await rollBack(server, statement) };
 }

@@ -269,7 +269,8 @@ export class Statements {
       () => `UPDATE ${join} ${assignment}${narrowed(choices.of([target, joined]))}`,
       () => `DELETE t FROM ${join}${narrowed(choices.of([target, joined]))}`,
     ])();
-    return { sql, isOrdered: false, changed: table };
+    // MySQL 8.0.33 can crash on the expression of an indexed generated column in a change.
+    return { sql: sql.replace(/CAST\((\w+)\.created AS DATE\)/g, '$1.day'), isOrdered: false, changed: table };
   }
 
   /* ---- clauses ---- */
