@@ -17,7 +17,10 @@ export function selectivityOfAll(conditions: readonly Expression[], origins: Col
   const facts = new Facts();
   let share = 1;
   for (const condition of conditions) {
-    for (const part of conjuncts(condition)) if (!facts.take(part, origins)) share *= shareOf(part, origins);
+    for (const part of conjuncts(condition)) {
+      // A constant condition, such as `1 = 1`, passes all rows or none, and the plan only matters if it passes all.
+      if (!isExecutionConstant(part) && !facts.take(part, origins)) share *= shareOf(part, origins);
+    }
   }
   return share * facts.share();
 }

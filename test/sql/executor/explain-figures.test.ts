@@ -44,6 +44,11 @@ test('EXPLAIN ANALYZE shows estimated beside actual rows, step by step', async (
   ]);
 });
 
+test('a constant condition does not lower an estimate', async () => {
+  const [top] = await linesOf('EXPLAIN FORMAT=TREE SELECT * FROM item WHERE 1 = 1 AND shop = 3');
+  assert.match(top ?? '', /\(rows=100\)$/);
+});
+
 test('what is looked up again and again is told as the average of its loops', async () => {
   const lines = await linesOf(
     'EXPLAIN ANALYZE SELECT (SELECT b.price FROM item b WHERE b.id = a.price * 200) FROM item a WHERE a.id < 10',
