@@ -6,7 +6,7 @@
  * that cannot be recovered from their sort keys ("restored data", stored as a row in format v2).
  */
 
-import { AssertionError, assert, type Key } from '../../base/index.ts';
+import { AssertionError, assert, type Key, partOf } from '../../base/index.ts';
 import type { ColumnInfo, IndexColumn, IndexInfo, TableInfo } from '../schema/schema.ts';
 import type { DateTime } from '../types/date-time.ts';
 import type { Datum } from '../types/datum.ts';
@@ -38,6 +38,8 @@ export interface IndexEntry {
   readonly distinct: boolean;
 }
 
+type EntryDecoder = (key: Key, value: Uint8Array, zone: TimeZone) => Datum[];
+
 export class IndexCodec {
   readonly index: IndexInfo;
   /** The start of all keys of this index. */
@@ -48,6 +50,7 @@ export class IndexCodec {
   readonly #restored: readonly ColumnInfo[];
   readonly #restoredEncoder: RowEncoder | undefined;
   readonly #integerKeys: IntegerKeys | undefined;
+  #wholeDecoder: EntryDecoder | undefined;
 
   constructor(table: TableInfo, index: IndexInfo) {
     this.index = index;
@@ -123,26 +126,47 @@ export class IndexCodec {
     return this.#handleInValue(value) ?? this.#handleInKey(key);
   }
 
+  /** Returns the values of all index columns. */
+  decode(key: Key, value: Uint8Array, zone: TimeZone): Datum[] {
+    this.#wholeDecoder ??= this.decoderOf(this.#columns.map((_, position) => position));
+    return this.#wholeDecoder(key, value, zone);
+  }
+
   /**
-   * Returns the values of the first `count` index columns. A prefix column yields only its prefix. Every string written
-   * by `encode` can be recovered from either the key or the value.
+   * Returns a decoder for the index columns at `positions`, which must ascend. It skips the other columns. A prefix
+   * column yields only its prefix. Every string written by `encode` can be recovered from either the key or the value.
    */
-  decode(key: Key, value: Uint8Array, zone: TimeZone, count = this.#columns.length): Datum[] {
-    const values: Datum[] = [];
-    if (count === 0) return values;
-    const restored = this.#restoredValues(value, zone);
-    let at = INDEX_VALUES_START;
-    for (let i = 0; i < count; i++) {
-      const part = this.index.columns[i] as IndexColumn;
-      const column = this.#columns[i] as ColumnInfo;
-      const decoded = decodeKeyPart(key, at, column.type, part.descending);
-      at = decoded.end;
-      const restoredAt = restored === undefined ? -1 : this.#restored.indexOf(column);
-      if (restoredAt >= 0)
-        values.push(truncateToPrefix(restored?.[restoredAt] ?? null, column.type, part.prefixLength));
-      else values.push(fromKey(decoded.value, column.type, zone));
-    }
-    return values;
+  decoderOf(positions: readonly number[]): EntryDecoder {
+    const parts = this.index.columns;
+    const columns = positions.map((position) => this.#columns[position] as ColumnInfo);
+    const inValue = this.#restored.filter((column) => columns.includes(column) && needsRestoredData(column.type));
+    const restoredAt = columns.map((column) => inValue.indexOf(column));
+    // Restored data may repeat columns of the handle, so it is decoded as a row of a table without a clustered key.
+    const plainTable = { ...this.#table, isCommonHandle: false, pkIsHandle: false };
+    const rowDecoder = inValue.length === 0 ? undefined : new RowDecoder(plainTable, inValue);
+    return (key, value, zone) => {
+      const row = rowDecoder && restoredRow(value);
+      const restored = row && rowDecoder?.decode('', row, zone);
+      const values: Datum[] = [];
+      let at = INDEX_VALUES_START;
+      let passed = 0;
+      for (let i = 0; i < positions.length; i++) {
+        const position = positions[i] as number;
+        const { descending, prefixLength } = parts[position] as IndexColumn;
+        const { type } = columns[i] as ColumnInfo;
+        const restoredValue = restoredAt[i] === -1 ? undefined : restored?.[restoredAt[i] as number];
+        if (restoredValue !== undefined) {
+          values.push(truncateToPrefix(restoredValue, type, prefixLength));
+          continue;
+        }
+        for (; passed < position; passed++) at = skipKeyPart(key, at, (parts[passed] as IndexColumn).descending);
+        const decoded = decodeKeyPart(key, at, type, descending);
+        values.push(fromKey(decoded.value, type, zone));
+        at = decoded.end;
+        passed++;
+      }
+      return values;
+    };
   }
 
   #parts(row: readonly Datum[], zone: TimeZone): { key: string; hasNull: boolean } {
@@ -190,29 +214,23 @@ export class IndexCodec {
   }
 
   #handleInKey(key: Key): Handle {
+    if (!this.#table.isCommonHandle) return key.slice(-HANDLE_BYTES);
     let at = INDEX_VALUES_START;
     for (const part of this.index.columns) at = skipKeyPart(key, at, part.descending);
     assert(at < key.length, 'an entry holds its handle');
-    return key.slice(this.#table.isCommonHandle ? at : at + 1);
+    return key.slice(at);
   }
+}
 
-  #restoredValues(value: Uint8Array, zone: TimeZone): Datum[] | undefined {
-    if (this.#restored.length === 0 || value.length <= HANDLE_BYTES) return undefined;
-    const bytes = asBuffer(value);
-    let at = 1;
-    if (bytes[at] === VERSION_FLAG) at += 2;
-    if (bytes[at] === COMMON_HANDLE_FLAG) at += 3 + bytes.readUInt16BE(at + 1);
-    const end = bytes.length - (bytes[0] as number);
-    if (at >= end || bytes[at] !== ROW_VERSION) return undefined;
-    return this.#restoredDecoder().decode('', bytes.subarray(at, end), zone);
-  }
-
-  #decoder: RowDecoder | undefined;
-  #restoredDecoder(): RowDecoder {
-    // Restored data may repeat columns of the handle, so it is decoded as a row of a table without a clustered key.
-    this.#decoder ??= new RowDecoder({ ...this.#table, isCommonHandle: false, pkIsHandle: false }, this.#restored);
-    return this.#decoder;
-  }
+/** Returns the restored data in an entry's value, if it has any. */
+function restoredRow(value: Uint8Array): Buffer | undefined {
+  if (value.length <= HANDLE_BYTES) return undefined;
+  const bytes = asBuffer(value);
+  let at = 1;
+  if (bytes[at] === VERSION_FLAG) at += 2;
+  if (bytes[at] === COMMON_HANDLE_FLAG) at += 3 + bytes.readUInt16BE(at + 1);
+  const end = bytes.length - (bytes[0] as number);
+  return at < end && bytes[at] === ROW_VERSION ? partOf(bytes, at, end) : undefined;
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Decodes many rows from one buffer (`PackedRows`) into column vectors, without allocating an object for each row. */
 
-import type { Key } from '../../base/index.ts';
+import { type Key, partOf, readBinary } from '../../base/index.ts';
 import type { ColumnInfo, IndexInfo, TableInfo } from '../schema/schema.ts';
 import type { Datum } from '../types/datum.ts';
 import type { TimeZone } from '../types/time-zone.ts';
@@ -36,8 +36,8 @@ function packedIndexAppender(table: TableInfo, index: IndexInfo, offsets: readon
   const append = indexAppender(table, index, offsets);
   return (vectors, { bytes, places, count }, zone) => {
     for (let at = 0; at < 4 * count; at += 4) {
-      const key = bytes.toString('latin1', places[at], places[at + 1]) as Key;
-      append(vectors, key, bytes.subarray(places[at + 2], places[at + 3]), zone);
+      const key = readBinary(bytes, places[at]!, places[at + 1]!) as Key;
+      append(vectors, key, partOf(bytes, places[at + 2]!, places[at + 3]!), zone);
     }
   };
 }

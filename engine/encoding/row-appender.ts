@@ -46,18 +46,20 @@ export function indexAppender(table: TableInfo, index: IndexInfo, offsets: reado
     return inIndex >= 0 ? inIndex : index.columns.length + layout.columnOffsets.indexOf(offset);
   });
   if (offsets.length === 0) return () => undefined;
-  /** The number of leading index columns that must be decoded. */
-  const wanted = Math.max(0, ...positions.map((position) => (position < index.columns.length ? position + 1 : 0)));
+  const wanted = index.columns.map((_, position) => position).filter((position) => positions.includes(position));
+  const decode = codec.decoderOf(wanted);
+  const decodedAt = positions.map((position) => wanted.indexOf(position));
   const needsHandle = positions.some((position) => position < 0 || position >= index.columns.length);
   return (vectors, key, value, zone) => {
-    const values = codec.decode(key, value, zone, wanted);
+    const values = decode(key, value, zone);
     const handle = needsHandle ? codec.decodeHandle(key, value) : '';
     const handleValues = needsHandle ? decodeHandle(handle, handleTypes, layout.isInt, zone) : values;
     for (let i = 0; i < positions.length; i++) {
       const position = positions[i] as number;
       const inHandle = position - index.columns.length;
-      const datum = inHandle < 0 ? values[position] : handleValues[inHandle];
-      (vectors[i] as Datum[]).push(position < 0 ? decodeIntHandle(handle) : (datum as Datum));
+      const vector = vectors[i] as Datum[];
+      if (position < 0) vector.push(decodeIntHandle(handle));
+      else vector.push((inHandle < 0 ? values[decodedAt[i] as number] : handleValues[inHandle]) as Datum);
     }
   };
 }

@@ -72,6 +72,10 @@ test('entries answer their columns and handle', () => {
           const entry = codec.encode(values, rowHandle, plusTwo);
           assert.equal(codec.encodeKey(values, rowHandle, plusTwo), entry.key);
           assert.deepEqual(codec.decode(entry.key, entry.value, plusTwo), [values[2], values[1], values[3]]);
+          for (const positions of [[0], [1], [2], [0, 2], [1, 2]]) {
+            const expected = positions.map((position) => values[columns[position]?.columnOffset ?? -1]);
+            assert.deepEqual(codec.decoderOf(positions)(entry.key, entry.value, plusTwo), expected);
+          }
           assert.equal(codec.decodeHandle(entry.key, entry.value), rowHandle);
           assert.ok(entry.key.startsWith(codec.encodePrefix([values[2] ?? null], plusTwo)));
           const range = indexRange(schema.id, codec.index.id);
