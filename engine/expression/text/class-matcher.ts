@@ -5,11 +5,14 @@
 
 import { isSurrogate } from '../../charset/character-classes.ts';
 import type { Collation } from '../../charset/collation.ts';
+import { PairFilter } from './pair-filter.ts';
 import { ANY_CHARACTER, ANY_SEQUENCE, type Element, isBacktrackingTooMuch } from './wildcards.ts';
 
 const SEQUENCE = -1;
 const CHARACTER = -2;
 const END = -3;
+/** A shorter rest of the string is searched without a `PairFilter`. */
+const FILTERED_LENGTH = 64;
 
 /** The matcher returns undefined for a string on which it backtracks too much. */
 export function classMatcher(
@@ -32,9 +35,16 @@ export function classMatcher(
     return collation.equalCharacters(elements[element] as string, text.slice(at, at + widthAt(text, at)));
   };
 
-  /** Skips the characters that are known to be in another class than `own`. */
-  const skip = (own: number, text: string, from: number): number => {
+  const filters: PairFilter[] = [];
+
+  /** Skips the positions at which the element after a `%` is known not to begin a match. */
+  const skip = (element: number, text: string, from: number): number => {
+    const own = wanted[element] as number;
     let at = from;
+    if (text.length - from >= FILTERED_LENGTH) {
+      filters[element] ??= new PairFilter(classes, wanted, element);
+      at = filters[element].skip(text, from);
+    }
     for (; own > 0 && at < text.length; at++) {
       const found = known[text.charCodeAt(at)];
       if (found === own || found === 0) break;
@@ -50,7 +60,7 @@ export function classMatcher(
       if (wanted[element] === SEQUENCE) {
         returnElement = ++element;
         if (wanted[element] === END) return true;
-        at = returnAt = skip(wanted[element] as number, text, at);
+        at = returnAt = skip(element, text, at);
       } else if (fits(element, text, at)) {
         element++;
         at += widthAt(text, at);
@@ -58,7 +68,7 @@ export function classMatcher(
         repeated += at - returnAt;
         if (isBacktrackingTooMuch(repeated, text.length)) return undefined;
         element = returnElement;
-        at = returnAt = skip(wanted[element] as number, text, returnAt + widthAt(text, returnAt));
+        at = returnAt = skip(element, text, returnAt + widthAt(text, returnAt));
       } else return false;
     }
     return wanted[wanted[element] === SEQUENCE ? element + 1 : element] === END;

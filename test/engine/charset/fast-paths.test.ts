@@ -57,6 +57,25 @@ test('LIKE by character classes equals LIKE by comparing each pair of characters
   );
 });
 
+test('LIKE finds a literal at any position of a long string', () => {
+  const literal = fc.array(character, { minLength: 2, maxLength: 14 });
+  fc.assert(
+    fc.property(text, literal, text, (before, characters, filler) => {
+      const elements = [ANY_SEQUENCE, ...characters, ANY_SEQUENCE] as const;
+      const word = characters.join('');
+      // The mathematical letter needs two code units, and equals `a` in some collations.
+      const variants = [word, word.toUpperCase(), word.replaceAll('a', '𝐚'), characters.slice(1).join('')];
+      for (const collation of COLLATIONS) {
+        const matches = likeMatcher(`%${word}%`, '\\', collation);
+        for (const subject of variants.map((variant) => before + filler + variant + filler + '.'.repeat(64))) {
+          const expected = fitsPattern([...subject], elements, (a, b) => collation.compare(a, b) === 0);
+          assert.equal(matches(subject), expected, `${JSON.stringify([subject, word])} in ${collation.name}`);
+        }
+      }
+    }),
+  );
+});
+
 function level(runs: string, decomposeHangul: boolean): WeightedOrderOptions['levels'][number] {
   const table = new WeightTable(runs, { computed: implicitWeights, decomposeHangul });
   return (codePoint) => table.of(codePoint);
