@@ -1,5 +1,6 @@
 /** `npm run bench -- NAME [options]`: the entry point of all benchmarks. */
 
+import { runApps } from './apps/main.ts';
 import { runBackup } from './backup/main.ts';
 import { runBinlog } from './binlog/main.ts';
 import { runClusterBench } from './cluster/main.ts';
@@ -20,6 +21,7 @@ import { runTimestampsBench } from './timestamps/main.ts';
 import { runTpch } from './tpch/main.ts';
 
 const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<number>>> = {
+  apps: runApps,
   backup: runBackup,
   binlog: runBinlog,
   cluster: runClusterBench,

@@ -84,6 +84,7 @@ export const MORE = [
   { name: 'full-disk', command: npmRun('test:full-disk'), minutes: 10 },
   { name: 'fuzz-plans', command: npmRun('fuzz', 'plans', '--seed', '1'), minutes: 20, installs: true },
   { name: 'fuzz-planted', command: npmRun('fuzz', 'planted'), minutes: 20, installs: true },
+  ecosystem('apps'),
   ...['tikv', 'tikv-pd', 'tikv-gateway', 'dumps', 's3', 'alerts', 'orm', 'tpch', 'flight', 'kubernetes'].map((name) =>
     ecosystem(name),
   ),

@@ -3,6 +3,7 @@
  * - `tikv-rust`: TiKV's Rust client
  * - `clients`: MySQL drivers
  * - `orm`: ORMs
+ * - `apps`: whole applications, compared with MySQL
  * - `dumps`: dump tools
  * - `cdc`: binlog consumers
  * - `replica`: a MySQL replica
@@ -21,6 +22,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startCluster } from '../support/cluster-process.ts';
 import { runAlerts } from './alerts/run-alerts.ts';
+import { runApps } from './apps/run-apps.ts';
 import { runCdc } from './cdc/run-cdc.ts';
 import { runClients } from './clients/run-clients.ts';
 import { runDumps } from './dumps/run-dumps.ts';
@@ -87,6 +89,7 @@ const others: Readonly<Record<string, (args: readonly string[]) => Promise<numbe
   'tikv-gateway': runTikvGateway,
   clients: runClients,
   orm: runOrm,
+  apps: runApps,
   dumps: runDumps,
   cdc: runCdc,
   replica: runReplica,
