@@ -49,7 +49,8 @@ export class Target {
   /** Starts MySQL 8.0, Shoal in this process, or a playground with two gateways. */
   static async start(system: System): Promise<Target> {
     if (system === 'mysql') {
-      const server = await startMySql();
+      // The binlog is on by default. Without it, an UPDATE does not read every column, and writes a row that it leaves unchanged.
+      const server = await startMySql(['--log-bin=binlog']);
       return Target.at([server.url], server.stop);
     }
     if (system === 'shoal') {
