@@ -6,6 +6,7 @@ import { runBinlog } from './binlog/main.ts';
 import { runClusterBench } from './cluster/main.ts';
 import { runColumnar } from './columnar/main.ts';
 import { runContention } from './contention/main.ts';
+import { runDml } from './dml/main.ts';
 import { runEmbedded } from './embedded/main.ts';
 import { runFollowers } from './followers/main.ts';
 import { runGrowth } from './growth/main.ts';
@@ -18,6 +19,7 @@ import { runRpc } from './rpc/main.ts';
 import { runSchemaChanges } from './schema-changes/main.ts';
 import { runStatements } from './statements/main.ts';
 import { runTimestampsBench } from './timestamps/main.ts';
+import { runTpcc } from './tpcc/main.ts';
 import { runTpch } from './tpch/main.ts';
 
 const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<number>>> = {
@@ -27,6 +29,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   cluster: runClusterBench,
   columnar: runColumnar,
   contention: runContention,
+  dml: runDml,
   embedded: runEmbedded,
   followers: runFollowers,
   growth: runGrowth,
@@ -39,6 +42,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   statements: runStatements,
   'schema-changes': runSchemaChanges,
   timestamps: runTimestampsBench,
+  tpcc: runTpcc,
   tpch: runTpch,
 };
 

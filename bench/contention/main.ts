@@ -7,11 +7,8 @@
  */
 
 import { parseArgs } from 'node:util';
-import { type Connection, createConnection, type QueryError } from 'mysql2/promise';
-import { startServer } from '../../test/support/server-process.ts';
-import { cpuMicros } from '../oltp/cpu-time.ts';
-import { openPeer } from '../oltp/peer.ts';
-import { untilAtRest } from '../oltp/rest.ts';
+import type { Connection, QueryError } from 'mysql2/promise';
+import { connect, connectToEmpty, costOf, median, withServers } from '../oltp/side-by-side.ts';
 import type { Target } from '../oltp/sysbench.ts';
 import { WORKLOADS, type Workload } from './workloads.ts';
 
@@ -31,14 +28,8 @@ interface Result {
   readonly rounds: readonly { readonly shoal: Round; readonly peer: Round }[];
 }
 
-function connect({ host, port }: Target, database?: string): Promise<Connection> {
-  return createConnection({ host, port, user: 'root', ...(database === undefined ? {} : { database }) });
-}
-
 async function setUp(target: Target, workload: Workload, rounds: number): Promise<void> {
-  const connection = await connect(target);
-  for (const verb of ['DROP DATABASE IF EXISTS', 'CREATE DATABASE', 'USE'])
-    await connection.query(`${verb} ${DATABASE}`);
+  const connection = await connectToEmpty(target, DATABASE);
   await workload.setUp(connection, rounds * workload.count);
   await connection.end();
 }
@@ -55,18 +46,14 @@ async function isDeadlocked(transaction: Promise<void>): Promise<boolean> {
 
 async function measure(target: Target, { clients, count, transact }: Workload): Promise<Round> {
   const connections = await Promise.all(Array.from({ length: clients }, () => connect(target, DATABASE)));
-  const [cpuBefore, startedAt] = [cpuMicros(target.pid) ?? Number.NaN, performance.now()];
   let started = 0;
   let deadlocks = 0;
-  await Promise.all(
-    connections.map(async (connection) => {
-      while (started++ < count) while (await isDeadlocked(transact(connection))) deadlocks++;
-      await connection.end();
-    }),
-  );
-  const perSecond = (count * 1000) / (performance.now() - startedAt);
-  await untilAtRest(target.pid);
-  return { perSecond, deadlocks, cpuMicros: ((cpuMicros(target.pid) ?? Number.NaN) - cpuBefore) / count };
+  const runClient = async (connection: Connection): Promise<void> => {
+    while (started++ < count) while (await isDeadlocked(transact(connection))) deadlocks++;
+    await connection.end();
+  };
+  const { seconds, cpuMicros } = await costOf(target, () => Promise.all(connections.map(runClient)));
+  return { perSecond: count / seconds, deadlocks, cpuMicros: cpuMicros / count };
 }
 
 async function compare(shoal: Target, peer: Target, workload: Workload, count: number): Promise<Result> {
@@ -78,10 +65,8 @@ async function compare(shoal: Target, peer: Target, workload: Workload, count: n
 }
 
 function print({ name, rounds }: Result): void {
-  const medianRatio = (figure: keyof Round): string => {
-    const ratios = rounds.map(({ shoal, peer }) => shoal[figure] / peer[figure]).sort((a, b) => a - b);
-    return `${ratios[ratios.length >> 1]?.toFixed(2)}×`;
-  };
+  const medianRatio = (figure: keyof Round): string =>
+    `${median(rounds.map(({ shoal, peer }) => shoal[figure] / peer[figure])).toFixed(2)}×`;
   const costs = (side: 'shoal' | 'peer'): string => {
     const deadlocks = rounds.reduce((sum, round) => sum + round[side].deadlocks, 0);
     return `${rounds.map((round) => round[side].cpuMicros.toFixed(0)).join(' ')} (${deadlocks} deadlocks)`;
@@ -100,20 +85,14 @@ export async function runContention(argv: readonly string[]): Promise<number> {
       peer: { type: 'string' },
     },
   });
-  const peer = await openPeer(flags.peer);
-  const server = await startServer();
-  const shoal: Target = { name: 'Shoal', host: server.host, port: server.sqlPort, pid: server.child.pid };
   const results: Result[] = [];
-  try {
+  await withServers(flags.peer, async (shoal, peer) => {
     for (const workload of WORKLOADS.filter(({ name }) => name.includes(flags.only))) {
       const result = await compare(shoal, peer, workload, Number(flags.rounds));
       results.push(result);
       if (!flags.json) print(result);
     }
-  } finally {
-    await server.stop();
-    await peer.close();
-  }
+  });
   if (flags.json) console.log(JSON.stringify(results));
   return 0;
 }

@@ -15,15 +15,15 @@ export interface Peer extends Target {
   close(): Promise<void>;
 }
 
-/** `url` may also name an older Shoal. */
-export async function openPeer(url: string | undefined): Promise<Peer> {
+/** `url` may also name an older Shoal. `options` apply to a MySQL that is started here. */
+export async function openPeer(url: string | undefined, options: readonly string[] = []): Promise<Peer> {
   if (url !== undefined) {
     const { hostname, port } = new URL(url);
     const number = Number(port || 3306);
     const pid = LOCAL_HOSTS.has(hostname) ? listenerOn(number) : undefined;
     return { name: 'MySQL', host: hostname, port: number, pid, restart: undefined, close: () => Promise.resolve() };
   }
-  const server = await startMySql(DURABLE);
+  const server = await startMySql([...DURABLE, ...options]);
   const target = (): Target => ({ name: 'MySQL', host: '127.0.0.1', port: server.port, pid: listenerOn(server.port) });
   return { ...target(), restart: () => server.restart().then(target), close: server.stop };
 }
