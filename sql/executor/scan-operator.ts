@@ -183,12 +183,17 @@ class ScanOperator implements Operator {
   #takePacked(rows: PackedRows): ValueOrPromise<Batch | undefined> {
     const { evaluation } = this.#context;
     countPacked(this.#context.statement, rows);
-    this.#locker?.countRead(rows.count);
-    this.#batchSize = Math.min(MAX_BATCH, this.#batchSize * 2);
+    this.#countRead(rows.count);
     const { batch, rows: passing } = this.#scan.readPacked(rows, evaluation, this.#bound);
     const keys = this.#needsKeys() ? keysOf(passing) : undefined;
     rows.release?.();
     return batch.length === 0 ? this.#pause() : this.#finish(batch, keys);
+  }
+
+  /** Pages grow by what was read. Many short ranges thus keep small pages, which the store caches. */
+  #countRead(pairs: number): void {
+    this.#locker?.countRead(pairs);
+    this.#batchSize = Math.min(MAX_BATCH, this.#batchSize + pairs);
   }
 
   /** Yields if due. The operators above cannot do that while no rows reach them. */
@@ -243,8 +248,7 @@ class ScanOperator implements Operator {
       return undefined;
     }
     countPairs(this.#context.statement, pairs);
-    this.#locker?.countRead(pairs.length);
-    this.#batchSize = Math.min(MAX_BATCH, this.#batchSize * 2);
+    this.#countRead(pairs.length);
     return this.#scan.lookup ? this.#lookUp(pairs) : this.#decode(pairs);
   }
 
