@@ -14,12 +14,17 @@ import { placementErrors } from './placement-errors.ts';
 import { programErrors } from './program-errors.ts';
 import { replicationErrors } from './replication-errors.ts';
 import { resourceErrors } from './resource-errors.ts';
-import { cut, error } from './sql-error.ts';
+import { cut, error, type SqlWarning } from './sql-error.ts';
 import { windowErrors } from './window-errors.ts';
 
 /** Escapes the NUL bytes that pad a BINARY value. */
 function withoutNuls(text: string): string {
   return text.replaceAll('\0', '\\x00');
+}
+
+/** Rounding causes this note for many rows, so it is built without an error object and its stack trace. */
+export function dataTruncatedNote(column: string, row: number): SqlWarning {
+  return { level: 'Note', errno: 1265, message: `Data truncated for column '${column}' at row ${row}` };
 }
 
 export const sqlErrors = {
@@ -334,7 +339,7 @@ export const sqlErrors = {
   warnDataOutOfRange: (column: string, row: number) =>
     error(1264, '22003', `Out of range value for column '${column}' at row ${row}`),
   warnDataTruncated: (column: string, row: number) =>
-    error(1265, '01000', `Data truncated for column '${column}' at row ${row}`),
+    error(1265, '01000', dataTruncatedNote(column, row).message),
   /** Pairs are [collation, coercibility], e.g. ['utf8mb4_bin', 'IMPLICIT']. */
   cantAggregate2Collations: (left: readonly [string, string], right: readonly [string, string], operation: string) =>
     error(1267, 'HY000', `Illegal mix of collations (${left}) and (${right}) for operation '${operation}'`),

@@ -10,7 +10,7 @@ import type { Json } from '../../types/json.ts';
 import { restIsSpace } from '../../types/number-parse.ts';
 import { timeToNumber } from '../../types/time-value.ts';
 import { textFunction } from '../cast/text-of.ts';
-import { type Assignment, isStrict, note, report, type Site, shown } from './site.ts';
+import { type Assignment, isStrict, noteTruncation, report, type Site, shown } from './site.ts';
 
 type Value = Exclude<Datum, null>;
 const MAX_FLOAT = 3.4028234663852886e38;
@@ -164,7 +164,7 @@ export function assignDecimal(from: FieldType, to: FieldType, isHexLiteral: bool
       return Decimal.limit(precision, scale, value.sign < 0);
     }
     if (value.scale > scale && rounded.compare(value) !== 0) {
-      note(site, sqlErrors.warnDataTruncated(site.column.name, site.row));
+      noteTruncation(site);
     }
     return rounded;
   };
@@ -177,7 +177,7 @@ export function assignDecimal(from: FieldType, to: FieldType, isHexLiteral: bool
       if (number === undefined) return noNumber('decimal', shown(value, given), site, Decimal.zero.round(scale));
       if (!restIsSpace(given, length)) {
         if (isStrict(site.context)) noNumber('decimal', shown(value, given), site, null);
-        note(site, sqlErrors.warnDataTruncated(site.column.name, site.row));
+        noteTruncation(site);
       }
       return fit(number, site);
     };

@@ -9,7 +9,7 @@ import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { characterCount, TEXT_BYTES } from '../../types/field-types.ts';
 import { doubleCastText, doubleTextInWidth } from '../../types/number-text.ts';
 import { textFunction } from '../cast/text-of.ts';
-import { type Assignment, isStrict, note, report, type Site } from './site.ts';
+import { type Assignment, isStrict, noteTruncation, report, type Site } from './site.ts';
 
 /** Returns the capacity of a TEXT or BLOB type in bytes, or undefined for the types with a declared length. */
 function byteLimit(type: FieldType): number | undefined {
@@ -129,7 +129,7 @@ function fitBytes(value: string, to: FieldType, limit: number, site: Site): stri
  */
 function cutText(value: string, kept: string, to: FieldType, site: Site): string {
   if (/^ *$/.test(value.slice(kept.length))) {
-    if (to.name !== 'char') note(site, sqlErrors.warnDataTruncated(site.column.name, site.row));
+    if (to.name !== 'char') noteTruncation(site);
     return kept;
   }
   reportTooLong(site);

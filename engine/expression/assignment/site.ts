@@ -4,6 +4,7 @@
  */
 
 import type { SqlError } from '../../errors/sql-error.ts';
+import { dataTruncatedNote } from '../../errors/sql-errors.ts';
 import type { DateRules } from '../../types/date-time-parse.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
@@ -34,6 +35,11 @@ export function report(site: Site, error: SqlError): void {
 /** Adds a note, which never becomes an error. */
 export function note(site: Site, error: SqlError): void {
   site.context.warn({ level: 'Note', errno: error.errno, message: error.message });
+}
+
+/** Adds the note that a value lost digits or trailing spaces. */
+export function noteTruncation({ context, column, row }: Site): void {
+  context.warn(dataTruncatedNote(column.name, row));
 }
 
 /** Returns the rules for which dates may be stored under the session's sql_mode. */
