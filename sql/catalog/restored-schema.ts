@@ -32,7 +32,7 @@ const META = 'm';
 const SERVICE = 'mshoal:';
 const ACCOUNTS_VERSION: Key = keyOf('mshoal:accounts-version');
 /** The only keys under that prefix that are restored. */
-const KEPT_SERVICE = ['mshoal:account:', 'mshoal:binding:', 'mshoal:variable:'] as const;
+const KEPT_SERVICE = ['mshoal:account:', 'mshoal:binding:', 'mshoal:resource:records', 'mshoal:variable:'] as const;
 /** The schema history is not restored, because the new cluster starts its own. */
 const HISTORY = [endedJobs, historyNeeds, schemaDiffs, schemaTimes];
 

@@ -71,6 +71,7 @@ const SCHEMA = [
   'CREATE VIEW names AS SELECT name FROM item',
   'CREATE TRIGGER loud BEFORE INSERT ON item FOR EACH ROW SET NEW.name = UPPER(NEW.name)',
   'CREATE GLOBAL BINDING USING SELECT name FROM item USE INDEX ()',
+  'CREATE RESOURCE GROUP reports RU_PER_SEC = 2000',
 ];
 const LATER = [
   "INSERT INTO item (name) VALUES ('milk')",
@@ -86,6 +87,7 @@ const CHECKS = [
   'SELECT * FROM shop.names ORDER BY 1',
   'SHOW GRANTS FOR anna',
   'SHOW GLOBAL BINDINGS',
+  'SHOW CREATE RESOURCE GROUP reports',
   "SELECT authentication_string FROM mysql.user WHERE user = 'anna'",
   'SELECT @@GLOBAL.wait_timeout, @@GLOBAL.gtid_executed',
 ];
