@@ -338,8 +338,7 @@ export const sqlErrors = {
     error(1263, '22004', `Column set to default value; NULL supplied to NOT NULL column '${column}' at row ${row}`),
   warnDataOutOfRange: (column: string, row: number) =>
     error(1264, '22003', `Out of range value for column '${column}' at row ${row}`),
-  warnDataTruncated: (column: string, row: number) =>
-    error(1265, '01000', dataTruncatedNote(column, row).message),
+  warnDataTruncated: (column: string, row: number) => error(1265, '01000', dataTruncatedNote(column, row).message),
   /** Pairs are [collation, coercibility], e.g. ['utf8mb4_bin', 'IMPLICIT']. */
   cantAggregate2Collations: (left: readonly [string, string], right: readonly [string, string], operation: string) =>
     error(1267, 'HY000', `Illegal mix of collations (${left}) and (${right}) for operation '${operation}'`),

@@ -65,6 +65,7 @@ function* statements(context: VirtualContext, ...columns: readonly Column[]): Ge
         SUM_WARNINGS: sum.warnings,
         SUM_ROWS_AFFECTED: sum.rowsAffected,
         SUM_ROWS_SENT: sum.rowsSent,
+        SUM_ROWS_EXAMINED: sum.rowsExamined,
         SUM_SELECT_SCAN: sum.scans,
         SUM_NO_INDEX_USED: sum.scans,
       };

@@ -45,6 +45,7 @@ function* summaries(context: VirtualContext): Generator<VirtualRow> {
       SUM_WARNINGS: summary.warnings,
       SUM_ROWS_AFFECTED: summary.rowsAffected,
       SUM_ROWS_SENT: summary.rowsSent,
+      SUM_ROWS_EXAMINED: summary.rowsExamined,
       SUM_SELECT_SCAN: summary.scans,
       SUM_NO_INDEX_USED: summary.scans,
       FIRST_SEEN: timeOf(summary.firstMs),

@@ -11,6 +11,7 @@ export class StatementTotals {
   warnings = 0;
   rowsAffected = 0;
   rowsSent = 0;
+  rowsExamined = 0;
   /** The number of statements that did a full table scan. */
   scans = 0;
   totalMs = 0;
@@ -34,6 +35,7 @@ export class StatementTotals {
     this.warnings += other.warnings;
     this.rowsAffected += other.rowsAffected;
     this.rowsSent += other.rowsSent;
+    this.rowsExamined += other.rowsExamined;
     this.scans += other.scans;
     this.totalMs += other.totalMs;
     this.leastMs = Math.min(this.leastMs, other.leastMs);

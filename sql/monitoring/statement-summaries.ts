@@ -62,8 +62,11 @@ export class StatementSummary extends StatementTotals {
     this.#counts[classOf(tookMs)]!++;
   }
 
-  /** Counts a full table scan. */
-  scanWith(own: StatementTotals): void {
+  /** Counts what an execution has read. */
+  readWith(own: StatementTotals, rowsExamined: number, isFullScan: boolean): void {
+    this.rowsExamined += rowsExamined;
+    own.rowsExamined += rowsExamined;
+    if (!isFullScan) return;
     this.scans++;
     own.scans++;
   }

@@ -201,7 +201,7 @@ export class SessionProcess implements Process {
     const own = this.#activity.statementsOf(summary.event);
     const tookMs = endedMs - this.sinceMs;
     summary.addWith(own, endedMs, tookMs, Math.max(0, rowCount), hasRows ? foundRows : 0, warningCount);
-    if (planRunner.readsWholeTable) summary.scanWith(own);
+    summary.readWith(own, planRunner.rowsExamined, planRunner.readsWholeTable);
     if (error !== undefined) summary.failWith(own, error, this.statementText() ?? '');
     if (server.logs.watchesEnds || tookMs > state.longQueryMs) this.logEnd(endedMs, summary, error);
   }
