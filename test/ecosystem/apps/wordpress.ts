@@ -139,6 +139,7 @@ async function administer(browser: Browser): Promise<void> {
     others.map(({ id }) => id),
     [postId(last - 2), postId(last - 3)],
   );
+  const exported = `cat=${categoryId(last)}&post_author=0&post_start_date=0&post_end_date=0&post_status=0`;
   await browser.expect([
     ['/wp-admin/', '286 Posts'],
     ['/wp-admin/edit.php', 'Drafts <span class="count">(15)</span>'],
@@ -147,8 +148,8 @@ async function administer(browser: Browser): Promise<void> {
     ['/wp-admin/edit-comments.php', '<span class="all-count">451</span>'],
     ['/wp-admin/edit-tags.php?taxonomy=category', 'Region 11'],
     ['/wp-admin/users.php', 'marina@example.com'],
-    ['/wp-admin/export.php?download=true&content=all', postTitle(last)],
-    ['/wp-admin/maint/repair.php?repair=2', 'The wp_posts table is okay.'],
+    [`/wp-admin/export.php?download=true&content=posts&${exported}`, postTitle(last)],
+    ['/wp-admin/maint/repair.php?repair=2', 'The <code>wp_posts</code> table is okay.'],
   ]);
 }
 
