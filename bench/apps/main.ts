@@ -21,7 +21,7 @@ import type { Target } from '../oltp/sysbench.ts';
 
 /** A visit requests each kind of page once. */
 const WARM_UP_VISITS = 40;
-const VISITS_PER_ROUND = 8;
+const VISITS_PER_ROUND = 6;
 
 interface Workload {
   readonly application: Application;
@@ -30,7 +30,7 @@ interface Workload {
 
 const WORKLOADS: readonly Workload[] = [
   { application: wordpress, install: (site) => installWordPress(site, 3400) },
-  { application: gitea, install: (site) => installGitea(site, 60) },
+  { application: gitea, install: (site) => installGitea(site, 30) },
 ];
 
 interface Result {
