@@ -17,6 +17,8 @@ const MICROSECONDS = 1_000;
 /** The limits of the cache from exact SQL text to summary, for statements that have no hash (SET, COMMIT, …). */
 const MAX_KNOWN_TEXTS = 1_024;
 const MAX_KNOWN_TEXT_BYTES = 256;
+/** Long prepared statements are cached too, because some drivers prepare the same text again for each execution. */
+const MAX_KNOWN_PREPARED_BYTES = 2_048;
 /** The limit of the cache from normalized-text hash to summary. Many hashes can share one digest. */
 const MAX_KNOWN_HASHES = 4 * MAX_STATEMENT_SUMMARIES;
 
@@ -125,7 +127,15 @@ export class StatementSummaries {
   }
 
   ofText(schema: string | null, text: Buffer, mode: ParserMode): StatementSummary {
-    if (text.length > MAX_KNOWN_TEXT_BYTES) return this.#ofDigest(schema, text, mode);
+    return this.#ofText(schema, text, mode, MAX_KNOWN_TEXT_BYTES);
+  }
+
+  ofPrepared(schema: string | null, text: Buffer, mode: ParserMode): StatementSummary {
+    return this.#ofText(schema, text, mode, MAX_KNOWN_PREPARED_BYTES);
+  }
+
+  #ofText(schema: string | null, text: Buffer, mode: ParserMode, maxKnownBytes: number): StatementSummary {
+    if (text.length > maxKnownBytes) return this.#ofDigest(schema, text, mode);
     const key = `${schema ?? ''}\0${text.toString('latin1')}`;
     const known = this.#byText.get(key);
     if (known !== undefined) return known;

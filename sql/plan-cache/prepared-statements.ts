@@ -33,7 +33,7 @@ export function summaryOf(
   { database, sqlMode }: { readonly database: string | null; readonly sqlMode: ParserMode },
 ): StatementSummary {
   if (prepared.summary === undefined || prepared.summarizedIn !== database) {
-    prepared.summary = summaries.ofText(database, prepared.source, sqlMode);
+    prepared.summary = summaries.ofPrepared(database, prepared.source, sqlMode);
     prepared.summarizedIn = database;
   }
   return prepared.summary;
