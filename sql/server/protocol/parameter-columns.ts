@@ -10,6 +10,14 @@ function columnOf(type: FieldType): ResultColumn {
   return { database: '', table: '', originalTable: '', name: '?', originalName: '', type, flags: 0 };
 }
 
+/** A cached statement gets the same array each time it is prepared, so that its definitions are encoded only once. */
+const cache = new WeakMap<readonly (FieldType | undefined)[], readonly ResultColumn[]>();
+
 export function parameterColumns(types: readonly (FieldType | undefined)[]): readonly ResultColumn[] {
-  return types.map((type) => (type === undefined ? TEXT : columnOf(type)));
+  let columns = cache.get(types);
+  if (columns === undefined) {
+    columns = types.map((type) => (type === undefined ? TEXT : columnOf(type)));
+    cache.set(types, columns);
+  }
+  return columns;
 }
