@@ -4,7 +4,7 @@
 
 import type { Expression } from '../../engine/index.ts';
 import { type ColumnOrigin, type ColumnOrigins, columnOrigins } from '../plan/column-origins.ts';
-import { columnUids } from '../plan/expressions.ts';
+import { columnUids, coveredBy } from '../plan/expressions.ts';
 import { uniqueKeys } from '../plan/functional-dependency.ts';
 import {
   type CteDefinition,
@@ -242,7 +242,8 @@ function matchingShare(left: JoinSide, right: JoinSide, conditions: readonly Exp
   const { figures } = pair.right.source;
   const stored = figures.column(pair.right.offset).distinct;
   const passing = conditions.length === 1 ? 1 : joinRows(left, right, conditions) / joinRows(left, right, [key]);
-  return seen(stored, right.rows * Math.min(1, passing), figures.rows) / Math.max(1, wanted, stored);
+  const there = seen(stored, right.rows * Math.min(1, passing), figures.rows);
+  return Math.min(there, allowedValues(pair.right.source, pair.right.offset)) / Math.max(1, wanted, stored);
 }
 
 /** Returns the fraction of left rows without a match, which includes those whose key is NULL. */
@@ -259,6 +260,14 @@ function unmatchedLeft(left: JoinSide, right: JoinSide, conditions: readonly Exp
 function seen(distinct: number, rows: number, total: number): number {
   if (rows >= total || distinct <= 0) return distinct;
   return distinct * (1 - (1 - rows / total) ** (total / distinct));
+}
+
+/** Returns the number of distinct values of a column that the table's conditions on that column alone allow. */
+function allowedValues(source: DataSource, offset: number): number {
+  const uid = source.columns[source.offsets.indexOf(offset)]?.uid ?? -1;
+  const own = source.conditions.filter((condition) => coveredBy(condition, new Set([uid])));
+  if (own.length === 0) return Number.POSITIVE_INFINITY;
+  return Math.max(1, source.figures.distinct([offset]) * selectivityOfAll(own, columnOrigins(source)));
 }
 
 /** Upper bounds on the distinct values of date parts and boolean expressions. */
@@ -305,8 +314,10 @@ function groups(child: LogicalPlan, groupBy: readonly Expression[]): number {
       bySource.set(origin.source, offsets.add(origin.offset));
     }
   }
-  for (const [{ figures }, offsets] of bySource) {
-    combinations *= Math.max(1, seen(figures.distinct([...offsets]), rows, figures.rows));
+  for (const [source, offsets] of bySource) {
+    const { figures } = source;
+    const allowed = [...offsets].reduce((product, offset) => product * allowedValues(source, offset), 1);
+    combinations *= Math.max(1, Math.min(allowed, seen(figures.distinct([...offsets]), rows, figures.rows)));
   }
   return Math.max(1, Math.min(rows, combinations));
 }

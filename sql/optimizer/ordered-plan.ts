@@ -6,7 +6,7 @@
  */
 
 import type { Expression } from '../../engine/index.ts';
-import { columnOf, coveredBy, isNotNull, isVolatile, uidsOf } from '../plan/expressions.ts';
+import { columnOf, coveredBy, isNotNull, isVolatile, sameExpression, uidsOf } from '../plan/expressions.ts';
 import { dependentColumns, determinedKeys } from '../plan/functional-dependency.ts';
 import type { Aggregation, Apply, DataSource, Join, LogicalPlan, Projection, SortItem } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
@@ -16,6 +16,7 @@ import { type AccessPath, keyParts, readsAnyColumns } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { readCost, rowByRowCost } from './cost.ts';
 import { JOINED_ROW, sortCost } from './cost-units.ts';
+import { equiKeys } from './equi-keys.ts';
 import { buildNestedLoopJoin } from './nested-loop-join.ts';
 import { chooseOrderedLoosePath, chooseOrderedPath, choosePath, isNarrowed } from './path-choice.ts';
 import { buildApply, orderedApplyCost } from './physical-apply.ts';
@@ -24,7 +25,7 @@ import type { BuildContext } from './physical-inner.ts';
 import { buildAggregate, buildFilter, buildProjection } from './physical-nodes.ts';
 import { buildPath } from './physical-scan.ts';
 import { asAntiJoin } from './quantified-subquery.ts';
-import { rejectsNull } from './rules/null-rejection.ts';
+import { comparisonsOfEqual } from './rules/equal-values.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
 export interface OrderedPlan {
@@ -204,18 +205,28 @@ function orderedLeft(plan: Join | Apply, request: Request): OrderedPlan | undefi
   return order.every(isLeft) ? inOrder(plan.left, { ...request, order }) : undefined;
 }
 
-/** An order may begin with many NULLs, which a join on its first column would drop one by one. */
-function withoutNullKeys(plan: Join, [first]: readonly SortItem[]): Join {
-  const key = first?.expression;
-  if (key?.kind !== 'column' || (plan.type !== 'inner' && plan.type !== 'semi')) return plan;
-  const column = plan.left.columns.find(({ uid }) => uid === key.index);
-  if (column?.type.nullable !== true || hasSideEffects(plan.left)) return plan;
-  if (!plan.conditions.some((condition) => rejectsNull(condition, new Set([column.uid])))) return plan;
-  return { ...plan, left: pushDownPredicates(select(plan.left, [isNotNull(columnOf(column))])) };
+/**
+ * Filters the left side by what the join implies for its keys, so that the scan does not begin with many rows that the
+ * join would drop one by one: NULLs, and values outside the range of the right side. With an order, only its first
+ * column can narrow the scan.
+ */
+function withNarrowedKeys(plan: Join, [first]: readonly SortItem[]): Join {
+  if (plan.type !== 'inner' && plan.type !== 'semi') return plan;
+  const { left: keys, right: others, nullSafe } = equiKeys(plan);
+  const ofRight = plan.right.kind === 'data-source' ? plan.right.conditions : [];
+  const implied = keys.flatMap((key, i) => {
+    if (key.kind !== 'column' || nullSafe[i] === true) return [];
+    if (first !== undefined && !sameExpression(first.expression, key)) return [];
+    const isNullable = plan.left.columns.find(({ uid }) => uid === key.index)?.type.nullable === true;
+    const compared = comparisonsOfEqual(ofRight, others[i] as Expression, key);
+    return isNullable && compared.length === 0 ? [isNotNull(key)] : compared;
+  });
+  if (implied.length === 0 || hasSideEffects(plan.left)) return plan;
+  return { ...plan, left: pushDownPredicates(select(plan.left, implied)) };
 }
 
 function orderedJoin(plan: Join, request: Request): OrderedPlan | undefined {
-  const left = request.share === undefined ? undefined : orderedLeft(withoutNullKeys(plan, request.order), request);
+  const left = request.share === undefined ? undefined : orderedLeft(withNarrowedKeys(plan, request.order), request);
   if (left === undefined) return undefined;
   const rows = estimateRows(plan.left);
   const asking = rows * (request.share ?? 1);

@@ -34,6 +34,8 @@ const MAX_PREFERRED_KEYS = 4096;
 /** Up to this size, a statement that locks rows prefers every index range to a full scan. */
 const SMALL_TABLE_ROWS = 1000;
 const TINY_TABLE_ROWS = 100;
+/** An index merge of at most this many rows returns its first row about as soon as a scan does. */
+const SMALL_MERGE_ROWS = 100;
 
 const knownPaths = new WeakMap<DataSource, readonly AccessPath[]>();
 
@@ -84,6 +86,11 @@ export function chooseOrderedPath(
       (isLimited || (partitionOrder(source, path, order) !== 'merge' && !ordersByUnsignedSuffix(source, path, order))),
   );
   if (!isLimited) return cheapest(ordered);
+  const unordered = order.length === 0 ? choosePath(source) : undefined;
+  if (unordered?.merged !== undefined && unordered.estimatedRows <= SMALL_MERGE_ROWS) return unordered;
+  // In an index on a filtered column the matches lie together, so a full scan of it may find the first one late.
+  if (order.length === 0 && source.conditions.length > 0 && !ordered.some(isNarrowed))
+    return cheapest(preferring(ordered, ({ index }) => index === undefined));
   // In the same order, a range reaches the last wanted row no later than a full scan does. A range on the sorted column
   // applies to every such path, so one with more equalities is narrower still.
   const equalities = Math.max(...ordered.map(({ ranges }) => ranges.points.length));

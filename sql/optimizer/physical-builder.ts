@@ -171,13 +171,19 @@ function wantedRows({ child, count, offset, found }: Limit): number | undefined 
   return firstSource(child)?.figures.rowsOfLimit(offset === undefined ? [count] : [count, offset]) ?? UNKNOWN_LIMIT;
 }
 
+/** An index merge collects all its keys first, so a scan may find a few rows sooner, unless it would lock its way there. */
+function streamsAsItIs(plan: LogicalPlan): boolean {
+  const source = isPipeline(plan) ? firstSource(plan) : undefined;
+  return source !== undefined && (source.lock !== undefined || choosePath(source).merged === undefined);
+}
+
 function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
   const resolver = new Resolver([], context.outer);
   const count = resolver.expression(plan.count);
   const offset = plan.offset === undefined ? undefined : resolver.expression(plan.offset);
   const limit = { estimatedRows: Math.round(estimateRows(plan)), count, offset, found: plan.found };
   const [rows, order] = plan.child.kind === 'sort' ? [plan.child.child, plan.child.items] : [plan.child, []];
-  const ordered = order.length > 0 || !isPipeline(rows) ? chooseOrdered(rows, order, wantedRows(plan)) : undefined;
+  const ordered = order.length > 0 || !streamsAsItIs(rows) ? chooseOrdered(rows, order, wantedRows(plan)) : undefined;
   const takesFirst = order.length > 0 && plan.offset === undefined && plan.found !== 'all';
   const child =
     ordered?.build(context, buildPhysical) ??

@@ -10,6 +10,7 @@ import {
   conjuncts,
   connected,
   coveredBy,
+  isNotNull,
   isVolatile,
   sameExpression,
   substituteColumns,
@@ -28,6 +29,7 @@ import type {
 import { fixedSelect, join, select } from '../../plan/plan-builders.ts';
 import { mapChildren } from '../../plan/plan-walk.ts';
 import { mayRejectAll } from './constant-conditions.ts';
+import { contradictionOf } from './equal-values.ts';
 import { impliedBy, withoutDuplicateOrs } from './implied-conditions.ts';
 import { rejectsNull } from './null-rejection.ts';
 import { withoutRejectedNulls } from './outer-join-simplification.ts';
@@ -52,7 +54,9 @@ function pushInto(plan: LogicalPlan, conditions: readonly Expression[]): Logical
       const movable = conditions.filter((condition) => !isVolatile(condition));
       const fixed = conditions.filter(isVolatile);
       const all = withoutDuplicateOrs([...plan.conditions, ...movable]);
-      return select({ ...plan, conditions: all }, fixed);
+      const source = { ...plan, conditions: all };
+      const contradiction = movable.length === 0 ? undefined : contradictionOf(source);
+      return select(contradiction === undefined ? source : fixedSelect(source, [contradiction]), fixed);
     }
     case 'projection':
       return pushThroughProjection(plan, conditions);
@@ -179,9 +183,31 @@ function pushIntoInner(plan: Join, conditions: readonly Expression[]): LogicalPl
     else toLeft.push(condition);
   }
   const side = (input: LogicalPlan, own: readonly Expression[]): LogicalPlan =>
-    push(withoutRejectedNulls(input, between), own);
+    push(
+      withoutRejectedNulls(input, between),
+      own.flatMap((condition) => withoutNullKeys(condition, between)),
+    );
   const joined = join('inner', side(plan.left, toLeft), side(plan.right, toRight), between, plan.straight);
   return select(joined, above);
+}
+
+/**
+ * Narrows a filter of a join's input that asks for NULL in a key whose NULLs the join rejects. `OR key IS NULL` is
+ * removed, and a plain `key IS NULL` is joined by its opposite, which leaves an empty range.
+ */
+function withoutNullKeys(condition: Expression, between: readonly Expression[]): readonly Expression[] {
+  if (condition.kind !== 'call' || (condition.name !== 'or' && condition.name !== 'is null')) return [condition];
+  const rejectedKey = (branch: Expression): Expression | undefined => {
+    const [key] = branch.kind === 'call' && branch.name === 'is null' ? branch.args : [];
+    return key?.kind === 'column' && between.some((other) => rejectsNull(other, new Set([key.index])))
+      ? key
+      : undefined;
+  };
+  const branches = disjuncts(condition);
+  const keys = branches.flatMap((branch) => rejectedKey(branch) ?? []);
+  if (keys.length === 0) return [condition];
+  const kept = branches.filter((branch) => rejectedKey(branch) === undefined);
+  return kept.length === 0 ? [condition, ...keys.map(isNotNull)] : [connected('or', kept)];
 }
 
 function implied(condition: Expression, own: ReadonlySet<number>, others: ReadonlySet<number>): readonly Expression[] {
@@ -215,8 +241,10 @@ function pushIntoSemi(plan: Join, conditions: readonly Expression[]): LogicalPla
   );
   const [toLeft, on] = split(others, (condition) => plan.type === 'semi' && !touches(condition, right));
   const kept = isNullAware && first !== undefined ? [first, ...on] : on;
-  const outer = plan.type === 'semi' ? withoutRejectedNulls(plan.left, on) : plan.left;
-  return join(plan.type, push(outer, [...conditions, ...toLeft]), push(plan.right, toRight), kept);
+  const required = plan.type === 'semi' ? on : [];
+  const outer = withoutRejectedNulls(plan.left, required);
+  const narrowed = conditions.flatMap((condition) => withoutNullKeys(condition, required));
+  return join(plan.type, push(outer, [...narrowed, ...toLeft]), push(plan.right, toRight), kept);
 }
 
 function pushIntoApply(plan: Apply, conditions: readonly Expression[]): LogicalPlan {

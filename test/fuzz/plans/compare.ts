@@ -16,6 +16,8 @@ const MIN_PEER_ROWS = 10;
 const FAILING_INTERVAL = 200;
 /** A statement for which MySQL reads more than a whole table is skipped, because it is costly and can hardly be a finding. */
 const MAX_PEER_ROWS = 60_000;
+/** Changing rows costs far more than reading them. */
+const MAX_CHANGED_ROWS = 2000;
 const MAX_PEER_MS = 1000;
 const TIMED_OUT = /^3024 /;
 const DATABASE = 'fuzz_plans';
@@ -44,7 +46,7 @@ export async function comparePlans(servers: Servers, { seed, statements, isLoade
   for (let i = 0; i < statements; i++) {
     const statement = generator.next();
     const theirs = await onMySql(servers.theirs, statement);
-    if (theirs.examined > MAX_PEER_ROWS || TIMED_OUT.test(theirs.answer.error ?? '')) {
+    if (isTooCostly(theirs)) {
       skipped++;
       continue;
     }
@@ -67,6 +69,14 @@ export async function comparePlans(servers: Servers, { seed, statements, isLoade
   return wrong === 0 && found * FAILING_INTERVAL < compared;
 }
 
+function isTooCostly({ answer, examined }: Measured): boolean {
+  return examined > MAX_PEER_ROWS || affectedRows(answer) > MAX_CHANGED_ROWS || TIMED_OUT.test(answer.error ?? '');
+}
+
+function affectedRows({ outcome = '0' }: Answer): number {
+  return Number.parseInt(outcome, 10);
+}
+
 function isFarMore(rows: number, otherRows: number): boolean {
   return rows > MAX_RATIO * Math.max(MIN_PEER_ROWS, otherRows);
 }
@@ -74,8 +84,10 @@ function isFarMore(rows: number, otherRows: number): boolean {
 /** Describes how the results differ. An error counts even if both servers raise it, because every statement is valid. */
 function wrongResult({ isOrdered }: Statement, ours: Measured, theirs: Measured): string | undefined {
   if (theirs.answer.error !== undefined) return `MySQL: ${theirs.answer.error}`;
+  // MySQL omits the summary of an UPDATE if its optimizer finds that no row can match.
+  const counted = ({ answer }: Measured): Answer => ({ ...answer, outcome: `${affectedRows(answer)} rows affected` });
   const [difference] = [
-    ...differences(ours.answer, theirs.answer, isOrdered),
+    ...differences(counted(ours), counted(theirs), isOrdered),
     ...(ours.effect && theirs.effect ? differences(ours.effect, theirs.effect, true) : []),
   ];
   return difference && `Shoal: ${difference.ours}\n  MySQL: ${difference.theirs}`;

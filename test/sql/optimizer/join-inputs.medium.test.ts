@@ -55,8 +55,29 @@ test('a join on the optional side of an outer join makes it an inner join', asyn
   await checker.agrees(`SELECT a.id ${from} WHERE NOT EXISTS (SELECT 1 FROM buyer WHERE town = s.shop)`);
 });
 
-test('an ordered join does not read the NULLs of its key', () =>
-  allExamine(25, ['SELECT s.buyer FROM sale s JOIN buyer b ON b.id = s.buyer ORDER BY s.buyer LIMIT 2']));
+test('a join does not read the keys that cannot match', () =>
+  allExamine(25, [
+    'SELECT s.id FROM sale s JOIN buyer b ON b.id = s.buyer WHERE s.buyer = 8 OR s.buyer IS NULL',
+    'SELECT id FROM sale WHERE buyer IS NULL AND buyer IN (SELECT id FROM buyer)',
+    'SELECT 1 FROM sale WHERE (id = 2999 OR twice = 2990) AND buyer NOT IN (SELECT id FROM buyer) LIMIT 1',
+    'SELECT s.buyer FROM sale s JOIN buyer b ON b.id = s.buyer ORDER BY s.buyer LIMIT 2',
+    'SELECT s.buyer FROM sale s JOIN buyer b ON b.id = s.buyer WHERE b.id < 2000 ORDER BY s.buyer DESC LIMIT 2',
+  ]));
+
+test('a subquery with few distinct keys is joined by them', () =>
+  allExamine(100, ['SELECT id FROM sale WHERE id IN (SELECT town FROM buyer WHERE town BETWEEN 7 AND 7)']));
+
+test('a LIMIT without order does not wait for an index merge', () =>
+  allExamine(25, ['SELECT 1 FROM buyer WHERE id > 2990 OR town IN (1, 2, 3) LIMIT 1']));
+
+test('contradictory comparisons read nothing, and their cached plan stays correct for other values', async () => {
+  await allExamine(0, [
+    'SELECT id FROM sale WHERE shop = 1 AND shop = 2',
+    'SELECT id FROM sale WHERE shop = 1 AND shop > 1',
+  ]);
+  await checker.agrees('SELECT id FROM sale WHERE shop = 1 AND shop = 1');
+  await checker.agrees('SELECT id FROM sale WHERE shop = 2 AND shop > 1');
+});
 
 test('NOT IN over several nullable columns looks up the rows that decide it', async () => {
   const buyers = '(SELECT id, level FROM buyer)';
