@@ -1,7 +1,6 @@
-/** Helpers shared by all processes of a cluster: address parsing, data directory locks and mutual TLS. */
+/** Helpers shared by all processes of a cluster: address parsing and data directory locks. */
 
 import { type Address, ConfigError, type Disk, DiskError, type Env } from '../base/index.ts';
-import type { RpcSecurity } from '../base/rpc/index.ts';
 import { openLevelEngine } from '../tikv-lite/index.ts';
 import type { Config } from './config.ts';
 
@@ -59,24 +58,4 @@ export async function lockInKernel({ disk, timers }: Env, directory: string): Pr
     if (error instanceof DiskError && error.code === 'ENOSPC') return { release: () => Promise.resolve() };
     throw error;
   }
-}
-
-/**
- * Reads the certificates for mutual TLS, or returns undefined if TLS is off. Throws ConfigError for an unreadable file.
- */
-export async function readSecurity(disk: Disk, config: Config): Promise<RpcSecurity | undefined> {
-  const { 'ca-path': ca, 'cert-path': cert, 'key-path': key } = config.security;
-  if (ca === '') return undefined;
-  const read = async (name: string, path: string): Promise<Uint8Array> => {
-    const bytes = await disk.readFile(path).catch((error: unknown) => {
-      throw new ConfigError(`security.${name}: ${error instanceof Error ? error.message : String(error)}`);
-    });
-    if (bytes === undefined) throw new ConfigError(`security.${name}: ${path} does not exist`);
-    return bytes;
-  };
-  return {
-    ca: await read('ca-path', ca),
-    cert: await read('cert-path', cert),
-    key: await read('key-path', key),
-  };
 }

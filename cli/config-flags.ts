@@ -32,6 +32,7 @@ function nodeFlags(table: 'pd' | 'store' | 'binlog' | 'columnar'): Flags {
     '--advertise-addr <host:port>': `${table}.advertise-addr`,
     '--status-port <port>': `${table}.status-port`,
     ...TLS,
+    '--cert-allowed-cn <name,…>': 'security.cert-allowed-cn',
     ...LOG,
   };
 }

@@ -247,9 +247,17 @@ const security = z
     ),
     'cert-path': key(path.default(''), CLUSTER, 'The certificate (PEM) of this process for mutual TLS.'),
     'key-path': key(path.default(''), CLUSTER, 'The private key (PEM) of this process for mutual TLS.'),
+    'cert-allowed-cn': key(
+      z.preprocess(parseList, z.array(z.string().min(1))).default([]),
+      ['pd', 'store', 'binlog', 'columnar'],
+      'The common names of the certificates that may connect to this process. If it is empty, any certificate of the CA may.',
+    ),
   })
-  .refine((files) => new Set(Object.values(files).map((file) => file === '')).size === 1, {
+  .refine((it) => new Set([it['ca-path'], it['cert-path'], it['key-path']].map((file) => file === '')).size === 1, {
     message: 'ca-path, cert-path and key-path must be set together',
+  })
+  .refine((it) => it['cert-allowed-cn'].length === 0 || it['ca-path'] !== '', {
+    message: 'cert-allowed-cn requires ca-path, cert-path and key-path',
   });
 
 const limits = z.strictObject({

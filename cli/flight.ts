@@ -3,9 +3,8 @@
 import type { Address, Env, Opened } from '../base/index.ts';
 import { version } from '../base/index.ts';
 import { type SessionFactory, serverVersion, type TlsCredentials } from '../sql/index.ts';
+import { isLoopback } from './certificates/exposure.ts';
 import type { Config } from './config.ts';
-
-const LOOPBACK = /^(127\.[\d.]+|::1|localhost)$/;
 
 export interface FlightFrontEnd {
   readonly sessions: SessionFactory;
@@ -22,7 +21,7 @@ export async function openFlight(
 ): Promise<Address | undefined> {
   if (flight.mode === 'off') return undefined;
   const { host, port, tls } = flight;
-  const isEncrypted = tls === 'on' || (tls === 'auto' && !LOOPBACK.test(host));
+  const isEncrypted = tls === 'on' || (tls === 'auto' && !isLoopback(host));
   const pair = isEncrypted ? await certificate() : undefined;
   const { openFlightServer } = await import('../sql/flight/index.ts');
   return openFlightServer(

@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
 import { ConfigError, loadConfig, version } from '../base/index.ts';
 import { addBackupCommands } from './backup-commands.ts';
+import { addCertCommands } from './certificates/commands.ts';
 import { type Config, type ConfigurableCommand, configSchema, type ServerCommand } from './config.ts';
 import { flagValues, helpFor, parseCount, parsePort, withConfigFlags } from './config-flags.ts';
 import { addCtlCommands } from './ctl/commands.ts';
@@ -137,6 +138,7 @@ program
     parseCount,
   )
   .option('--labels <key=a/b/…>', 'store labels, assigned round-robin, such as region=us/eu/eu')
+  .option('--tls', 'use mutual TLS between the processes, with certificates in the data directory')
   .option('--data-dir <dir>', 'the parent of all data directories', 'shoal-playground')
   .option('--base-port <port>', 'the MySQL port; the next 99 ports are used too', parsePort, 4000)
   .option('--config <file>', 'a TOML configuration file for all processes')
@@ -147,6 +149,7 @@ program
     await orExplain(() => new Playground(flags).run());
   });
 
+addCertCommands(program, orExplain);
 addBackupCommands(program, parsePort);
 
 interface ShellFlags extends LoginFlags {

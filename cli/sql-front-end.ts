@@ -78,8 +78,8 @@ export interface SqlFrontEndOptions {
   readonly members?: ((own: () => OwnMember) => ClusterMembers) | undefined;
   /** Absent if log_bin is OFF. */
   readonly binlog?: BinaryLog | undefined;
-  /** This process's certificate for mutual TLS within the cluster, in PEM. */
-  readonly clusterCertificate?: Uint8Array | undefined;
+  /** Returns this process's current certificate for mutual TLS within the cluster, in PEM. */
+  readonly clusterCertificate?: (() => Uint8Array) | undefined;
   /** The disk that stores the server certificate. The default is `env.disk`. */
   readonly certificateDisk?: Disk | undefined;
   /** Registers the metrics of the layers below SQL. */

@@ -85,7 +85,7 @@ export { openWithPassword, type PlainCredentials } from './server/auth/plain-pas
 export { MySqlServer } from './server/mysql-server.ts';
 export { boundBytes, boundText } from './server/protocol/bound-parameters.ts';
 export { QueryStatistics } from './server/query-statistics.ts';
-export { makeServerCertificate } from './server/server-certificate.ts';
+export { type CertificateRequest, makeCertificate, makeServerCertificate } from './server/server-certificate.ts';
 export { type MySqlServerOptions, serverVersion, type TlsCredentials } from './server/server-options.ts';
 export type {
   BoundParameter,

@@ -5,6 +5,7 @@
 
 import { Client, connectivityState, Metadata } from '@grpc/grpc-js';
 import type { Clock } from '../env/env.ts';
+import { ClientSecurity } from './client-security.ts';
 import { deserializerOf, serializerOf } from './grpc-server.ts';
 import { type GrpcCall, GrpcStream } from './grpc-stream.ts';
 import {
@@ -16,8 +17,8 @@ import {
   MIN_RECONNECT_MS,
   MIN_RESOLUTION_MS,
 } from './limits.ts';
-import { RpcError, rpcErrorOf } from './rpc-error.ts';
-import { clientSecurity, type RpcSecurity } from './security.ts';
+import { RpcError } from './rpc-error.ts';
+import type { RpcSecurity } from './security.ts';
 import {
   type CallOptions,
   type MethodDefinition,
@@ -39,13 +40,13 @@ export class GrpcChannel {
   readonly address: string;
   readonly #clock: Clock;
   readonly #client: Client;
+  readonly #security: ClientSecurity;
 
   constructor(options: GrpcChannelOptions) {
     this.address = options.address;
     this.#clock = options.clock;
-    const security = clientSecurity(options.security, options.address);
-    this.#client = new Client(options.address, security.credentials, {
-      ...security.options,
+    this.#security = new ClientSecurity(options.security, options.address, options.clock);
+    this.#client = new Client(options.address, this.#security, {
       'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
       'grpc.max_send_message_length': -1,
       'grpc.keepalive_time_ms': CLIENT_KEEPALIVE_TIME_MS,
@@ -100,18 +101,18 @@ export class GrpcChannel {
     if (method.requestStream && method.responseStream) {
       return () => {
         const call = this.#client.makeBidiStreamRequest(path, serialize, deserialize);
-        return streamOf(call as unknown as GrpcCall, { readable: call, writable: call });
+        return streamOf(this.#security, call as unknown as GrpcCall, { readable: call, writable: call });
       };
     }
     if (method.responseStream) {
       return (request: Message) => {
         const call = this.#client.makeServerStreamRequest(path, serialize, deserialize, request);
-        return streamOf(call as unknown as GrpcCall, { readable: call });
+        return streamOf(this.#security, call as unknown as GrpcCall, { readable: call });
       };
     }
     if (method.requestStream) {
       return (options?: CallOptions) => {
-        const { promise, callback } = settled();
+        const { promise, callback } = settled(this.#security);
         const call = this.#client.makeClientStreamRequest(
           path,
           serialize,
@@ -131,7 +132,7 @@ export class GrpcChannel {
       };
     }
     return (request: Message, options: CallOptions) => {
-      const { promise, callback } = settled();
+      const { promise, callback } = settled(this.#security);
       this.#client.makeUnaryRequest(
         path,
         serialize,
@@ -150,22 +151,26 @@ export class GrpcChannel {
   }
 }
 
-function streamOf(call: GrpcCall, sides: ConstructorParameters<typeof GrpcStream>[1]): GrpcStream<unknown, unknown> {
+function streamOf(
+  security: ClientSecurity,
+  call: GrpcCall,
+  sides: ConstructorParameters<typeof GrpcStream>[1],
+): GrpcStream<unknown, unknown> {
   const stream = new GrpcStream<unknown, unknown>(call, sides, () => call.cancel?.());
-  call.on('error', (error) => stream.closed(error));
+  call.on('error', (error) => stream.closed(security.explain(error)));
   call.on('status', (result: { code: number }) => {
     if (result.code === 0) stream.closed(undefined);
   });
   return stream;
 }
 
-function settled(): {
+function settled(security: ClientSecurity): {
   readonly promise: Promise<Message>;
   readonly callback: (error: Error | null, value?: Message) => void;
 } {
   let callback!: (error: Error | null, value?: Message) => void;
   const promise = new Promise<Message>((resolve, reject) => {
-    callback = (error, value) => (error === null ? resolve(value!) : reject(rpcErrorOf(error)));
+    callback = (error, value) => (error === null ? resolve(value!) : reject(security.explain(error)));
   });
   return { promise, callback };
 }

@@ -3,7 +3,7 @@
  * RpcError return INTERNAL. Keepalive pings from clients are not rate-limited.
  */
 
-import type { Http2Server, Settings } from 'node:http2';
+import type { Http2SecureServer, Http2Server, Settings } from 'node:http2';
 import {
   type ServiceDefinition as GrpcServiceDefinition,
   type handleBidiStreamingCall,
@@ -29,7 +29,8 @@ import {
 } from './limits.ts';
 import { encodeMessage } from './message-writer.ts';
 import { RpcError, statusCodeOf } from './rpc-error.ts';
-import { type RpcCertificate, type RpcSecurity, serverCredentials } from './security.ts';
+import { type RpcCertificate, RpcSecurity } from './security.ts';
+import { admitClients, serverCredentials } from './server-security.ts';
 import {
   type AnyMessageType,
   type Handlers,
@@ -65,6 +66,7 @@ export class GrpcServer {
       'grpc.keepalive_timeout_ms': SERVER_KEEPALIVE_TIMEOUT_MS,
     });
     widenWindows(this.#server);
+    if (this.#security instanceof RpcSecurity) requireCertificates(this.#server, this.#security);
   }
 
   /** Must be called before `listen`. */
@@ -170,6 +172,16 @@ function widenWindows(server: Server): void {
   const create = parts.createHttp2Server.bind(server);
   parts.createHttp2Server = (credentials) =>
     create(credentials).on('session', (session) => session.setLocalWindowSize(FLOW_CONTROL_WINDOW_BYTES));
+}
+
+function requireCertificates(server: Server, security: RpcSecurity): void {
+  const parts = server as unknown as ServerParts;
+  const create = parts.createHttp2Server.bind(server);
+  parts.createHttp2Server = (credentials) => {
+    const created = create(credentials);
+    admitClients(created as Http2SecureServer, security);
+    return created;
+  };
 }
 
 const serverStreaming =

@@ -31,7 +31,13 @@ export { addHealthService } from './health-service.ts';
 export { encodeMessage } from './message-writer.ts';
 export { messagesOf } from './messages-of.ts';
 export { RpcError, type RpcErrorCode, rpcErrorOf } from './rpc-error.ts';
-export type { RpcCertificate, RpcSecurity } from './security.ts';
+export {
+  type RpcCertificate,
+  type RpcCertificates,
+  RpcSecurity,
+  type TlsFailure,
+  validityProblem,
+} from './security.ts';
 export type {
   CallHeaders,
   CallOptions,

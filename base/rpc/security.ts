@@ -1,48 +1,82 @@
-/** Transport security between the nodes of a cluster: mutual TLS, or none. */
+/** Transport security between the nodes of a cluster: the certificates for mutual TLS, and the causes of its failures. */
 
-import { isIP } from 'node:net';
-import { checkServerIdentity } from 'node:tls';
-import { ChannelCredentials, type ChannelOptions, ServerCredentials } from '@grpc/grpc-js';
+import { X509Certificate } from 'node:crypto';
 
-/** PEM data. Both sides present a certificate signed by `ca`. */
-export interface RpcSecurity {
-  readonly ca: Uint8Array;
+/** The certificate and private key, in PEM, of a server whose clients authenticate with a password. */
+export interface RpcCertificate {
   readonly cert: Uint8Array;
   readonly key: Uint8Array;
 }
 
-/** The certificate of a server whose clients authenticate with a password instead of a certificate. */
-export type RpcCertificate = Omit<RpcSecurity, 'ca'>;
-
-export function serverCredentials(security: RpcSecurity | RpcCertificate | undefined): ServerCredentials {
-  if (security === undefined) return ServerCredentials.createInsecure();
-  const pair = { cert_chain: Buffer.from(security.cert), private_key: Buffer.from(security.key) };
-  return 'ca' in security
-    ? ServerCredentials.createSsl(Buffer.from(security.ca), [pair], true)
-    : ServerCredentials.createSsl(null, [pair]);
+/** PEM data for mutual TLS. Both sides present a certificate signed by `ca`. */
+export interface RpcCertificates extends RpcCertificate {
+  readonly ca: Uint8Array;
 }
 
-export interface ClientSecurity {
-  readonly credentials: ChannelCredentials;
-  readonly options: ChannelOptions;
+export interface TlsFailure {
+  /** `incoming` if this process is the server. */
+  readonly direction: 'incoming' | 'outgoing';
+  readonly peer: string;
+  readonly cause: string;
 }
 
-/** The top-level domain `invalid` is reserved, so this never selects a real virtual host. */
-const NO_SERVER_NAME = 'ip-address.invalid';
+export interface RpcSecurityOptions {
+  /** The common names that a client's certificate may have. If there are none, the CA's signature is enough. */
+  readonly allowedNames?: readonly string[];
+  /** Called for each connection that fails because of TLS. */
+  readonly onFailure?: (failure: TlsFailure) => void;
+}
 
-/**
- * grpc-js always sends the host as TLS server name (SNI). RFC 6066 forbids IP addresses there, and Node 26 refuses them. For an IP address
- * a placeholder is sent instead, and the certificate is still checked against the address.
- */
-export function clientSecurity(security: RpcSecurity | undefined, address: string): ClientSecurity {
-  if (security === undefined) return { credentials: ChannelCredentials.createInsecure(), options: {} };
-  const pems = [Buffer.from(security.ca), Buffer.from(security.key), Buffer.from(security.cert)] as const;
-  const host = address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
-  if (isIP(host) === 0) return { credentials: ChannelCredentials.createSsl(...pems), options: {} };
-  return {
-    credentials: ChannelCredentials.createSsl(...pems, {
-      checkServerIdentity: (_name, certificate) => checkServerIdentity(host, certificate),
-    }),
-    options: { 'grpc.ssl_target_name_override': NO_SERVER_NAME },
-  };
+/** The settings for mutual TLS that all servers and channels of a process share. */
+export class RpcSecurity {
+  readonly #options: RpcSecurityOptions;
+  readonly #listeners = new Set<() => void>();
+  #certificates: RpcCertificates;
+
+  constructor(certificates: RpcCertificates, options: RpcSecurityOptions = {}) {
+    this.#certificates = certificates;
+    this.#options = options;
+  }
+
+  get certificates(): RpcCertificates {
+    return this.#certificates;
+  }
+
+  /** New connections use the new certificates. Established connections stay open. */
+  replace(certificates: RpcCertificates): void {
+    this.#certificates = certificates;
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** Returns a function that removes the listener. */
+  onReplace(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  allows(commonName: string): boolean {
+    const { allowedNames = [] } = this.#options;
+    return allowedNames.length === 0 || allowedNames.includes(commonName);
+  }
+
+  report(failure: TlsFailure): void {
+    this.#options.onFailure?.(failure);
+  }
+}
+
+/** Returns a phrase such as "expired on …" if the certificate is outside its validity period. */
+export function validityProblem(pem: Uint8Array, nowMs: number): string | undefined {
+  const { validFrom, validTo } = new X509Certificate(pem);
+  if (nowMs > Date.parse(validTo)) return `expired on ${validTo}`;
+  return nowMs < Date.parse(validFrom) ? `is not valid before ${validFrom}` : undefined;
+}
+
+const UNTRUSTED = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY_LEAF)|CERT_SIGNATURE_FAILURE|CERT_UNTRUSTED/;
+
+/** Describes an error code of OpenSSL's certificate verification. Returns undefined for other codes. */
+export function verificationProblem(code: string): string | undefined {
+  if (code === 'CERT_HAS_EXPIRED') return 'has expired, or its CA has';
+  if (code === 'CERT_NOT_YET_VALID') return 'is not valid yet';
+  if (code === 'INVALID_PURPOSE') return 'was not issued for this purpose (client or server)';
+  return UNTRUSTED.test(code) ? 'is not signed by the trusted CA' : undefined;
 }

@@ -1,10 +1,11 @@
 /** Sends one `shoal ctl` request to PD and prints the response as a table or as JSON. */
 
 import { ConfigError, createLogger, realEnv, within } from '../../base/index.ts';
-import { GrpcChannel, pdpb, type RpcSecurity } from '../../base/rpc/index.ts';
+import { GrpcChannel, pdpb, type RpcSecurity, rpcErrorOf } from '../../base/rpc/index.ts';
 import type { PdAdmin, RuleGroupJson } from '../../pd/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
-import { pdEndpoints, readSecurity } from '../cluster-options.ts';
+import { readSecurity } from '../certificates/cluster-security.ts';
+import { pdEndpoints } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
 import { tableText } from '../shell/table-text.ts';
 import type { CtlQuestion } from './commands.ts';
@@ -12,6 +13,7 @@ import { type RecoverOptions, recover } from './recover.ts';
 import { ruleRows } from './rules.ts';
 
 const CONNECT_LIMIT_MS = 5000;
+const DIAGNOSIS_LIMIT_MS = 1000;
 
 interface Place {
   readonly endpoints: readonly string[];
@@ -21,7 +23,7 @@ interface Place {
 /** Rejects with ConfigError if PD is unreachable, or with PdError. */
 export async function askPd(config: Config, question: CtlQuestion, isJson: boolean): Promise<void> {
   const endpoints = pdEndpoints(config);
-  const security = await readSecurity(realEnv.disk, config);
+  const security = await readSecurity(realEnv, config);
   const answer =
     question.kind === 'members' ? await members({ endpoints, security }) : await ask({ endpoints, security }, question);
   if (isJson) process.stdout.write(`${JSON.stringify(answer)}\n`);
@@ -30,7 +32,7 @@ export async function askPd(config: Config, question: CtlQuestion, isJson: boole
 
 /** Rejects as `recover` does, or with ConfigError if PD is unreachable. */
 export async function recoverRegions(config: Config, options: RecoverOptions): Promise<void> {
-  const place = { endpoints: pdEndpoints(config), security: await readSecurity(realEnv.disk, config) };
+  const place = { endpoints: pdEndpoints(config), security: await readSecurity(realEnv, config) };
   await withPd(place, (driver) => recover(driver, options));
 }
 
@@ -43,7 +45,11 @@ async function withPd<T>({ endpoints, security }: Place, use: (driver: PdAdmin) 
   const logger = createLogger({ level: 'silent' });
   const connecting = GrpcPdClient.connect({ endpoints, clock, timers, security, logger });
   const client = await within(timers, CONNECT_LIMIT_MS, connecting);
-  if (client === undefined) throw unreachableError(endpoints);
+  if (client === undefined) {
+    // The client retries without reporting errors, so one direct request finds the cause.
+    await members({ endpoints, security }, DIAGNOSIS_LIMIT_MS);
+    throw unreachableError(endpoints, []);
+  }
   try {
     return await use(client);
   } finally {
@@ -52,12 +58,13 @@ async function withPd<T>({ endpoints, security }: Place, use: (driver: PdAdmin) 
 }
 
 /** Returns the member list from the first PD endpoint that responds. */
-async function members({ endpoints, security }: Place): Promise<readonly object[]> {
+async function members({ endpoints, security }: Place, timeoutMs = CONNECT_LIMIT_MS): Promise<readonly object[]> {
+  const failures: string[] = [];
   for (const address of endpoints) {
     const channel = new GrpcChannel({ address, clock: realEnv.clock, security });
     try {
       const request = pdpb.GetMembersRequest.create();
-      const response = await channel.client(pdpb.PDDefinition).getMembers(request, { timeoutMs: CONNECT_LIMIT_MS });
+      const response = await channel.client(pdpb.PDDefinition).getMembers(request, { timeoutMs });
       return response.members.map(({ name, memberId, clientUrls, peerUrls }) => ({
         name,
         memberId: String(memberId),
@@ -65,16 +72,18 @@ async function members({ endpoints, security }: Place): Promise<readonly object[
         peerUrls,
         isLeader: memberId === response.leader?.memberId,
       }));
-    } catch {
-      // Try the next endpoint.
+    } catch (error) {
+      failures.push(rpcErrorOf(error).message);
     } finally {
       channel.close();
     }
   }
-  throw unreachableError(endpoints);
+  throw unreachableError(endpoints, failures);
 }
 
-function unreachableError(endpoints: readonly string[]): ConfigError {
+function unreachableError(endpoints: readonly string[], failures: readonly string[]): ConfigError {
+  const tlsFailure = failures.find((message) => message.includes('TLS'));
+  if (tlsFailure !== undefined) return new ConfigError(`cannot connect to PD: ${tlsFailure}`);
   return new ConfigError(`cannot reach PD at ${endpoints.join(', ')}; use --pd to give its address`);
 }
 

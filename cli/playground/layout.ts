@@ -21,6 +21,8 @@ export interface LayoutOptions {
   readonly basePort: number;
   /** Store labels whose values are assigned round-robin, such as `region=us/eu,disk=ssd`. */
   readonly labels?: string | undefined;
+  /** The flags for mutual TLS that every process gets. */
+  readonly tlsFlags?: readonly string[];
   /** The number of PD members from an earlier run. Additional members join their cluster. */
   readonly formerPdCount: number;
 }
@@ -71,7 +73,7 @@ function labelsOf(labels: string, at: number): string {
 
 /** Returns all processes in startup order. */
 export function layOut(options: LayoutOptions): readonly PlannedProcess[] {
-  const { counts, directory, basePort, formerPdCount, labels } = options;
+  const { counts, directory, basePort, formerPdCount, labels, tlsFlags = [] } = options;
   const portOf = (role: PlaygroundRole, number: number): number => basePort + PLACES[role].offset + number - 1;
   const addresses = Array.from({ length: counts.pd }, (_, i) => `${HOST}:${portOf('pd', i + 1)}`);
   const drivers = addresses.join(',');
@@ -87,7 +89,7 @@ export function layOut(options: LayoutOptions): readonly PlannedProcess[] {
       const port = portOf(role, i + 1);
       const name = nameOf(role, i + 1);
       const place = { port, statusPort: port + STATUS_OFFSET, directory: join(directory, name) };
-      const common = ['--status-port', String(place.statusPort), '--data-dir', place.directory];
+      const common = ['--status-port', String(place.statusPort), '--data-dir', place.directory, ...tlsFlags];
       const listen = role === 'sql' ? ['--sql-port', String(port)] : ['--addr', `${HOST}:${port}`];
       const own = role === 'store' && labels !== undefined ? ['--labels', labelsOf(labels, i)] : [];
       return { role, name, ...place, words: [role, ...inCluster(role, i + 1), ...listen, ...common, ...own] };

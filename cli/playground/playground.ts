@@ -7,6 +7,7 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConfigError } from '../../base/index.ts';
 import { untilStopped } from '../run-role.ts';
+import { flagsFor, prepareCertificates } from './certificates.ts';
 import {
   HOST,
   layOut,
@@ -28,6 +29,7 @@ export interface PlaygroundFlags {
   readonly binlog?: number;
   readonly columnar?: number;
   readonly labels?: string;
+  readonly tls?: boolean;
   readonly dataDir: string;
   readonly basePort: number;
   readonly config?: string;
@@ -85,6 +87,7 @@ function plan({ dataDir, basePort, ...flags }: PlaygroundFlags): readonly Planne
     directory: dataDir,
     basePort,
     labels: flags.labels,
+    tlsFlags: flags.tls === true ? flagsFor(dataDir, 'node') : [],
     formerPdCount: formerCount(dataDir, 'pd'),
   });
 }
@@ -97,7 +100,7 @@ function say(text: string): void {
   process.stderr.write(`[playground] ${text}\n`);
 }
 
-function announce(parts: readonly Part[], { dataDir, json }: PlaygroundFlags): void {
+function announce(parts: readonly Part[], { dataDir, json, tls }: PlaygroundFlags): void {
   if (json === true) {
     const lines: object[] = parts.map(({ plan: { role, name, port, statusPort, directory }, pid }) => ({
       role,
@@ -116,6 +119,7 @@ function announce(parts: readonly Part[], { dataDir, json }: PlaygroundFlags): v
     const address = role === 'sql' ? `mysql://root@${HOST}:${port}` : `${HOST}:${port}`;
     return `  ${name.padEnd(10)}${address.padEnd(30)}http://${HOST}:${statusPort}  process ${pid}\n`;
   });
+  if (tls === true) rows.push(`Mutual TLS is on. \`shoal ctl\` needs: ${flagsFor(dataDir, 'client').join(' ')}\n`);
   process.stdout.write(`The cluster is ready; its data is in ${dataDir}/\n${rows.join('')}Press Ctrl+C to stop it.\n`);
 }
 
@@ -143,6 +147,7 @@ export class Playground {
   async run(): Promise<void> {
     const planned = plan(this.#flags);
     mkdirSync(this.#flags.dataDir, { recursive: true });
+    if (this.#flags.tls === true) await prepareCertificates(this.#flags.dataDir);
     const stopped = untilStopped();
     const started = this.#start(planned);
     const outcome = await Promise.race([started, stopped]);

@@ -12,6 +12,8 @@ import { ClockSkew, serverUuid as readServerUuid } from '../../sql/index.ts';
 import { GARBAGE_COLLECTION, hasTikvStores, openClusterStorage, untilServed } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
 import { registerBinlogMetrics } from '../binlog.ts';
+import { openSecurity } from '../certificates/cluster-security.ts';
+import { checkExposure } from '../certificates/exposure.ts';
 import { watchClock } from '../clock-watch.ts';
 import {
   addressText,
@@ -19,7 +21,6 @@ import {
   lockDirectory,
   parseAddress,
   pdEndpoints,
-  readSecurity,
   statusAddressOf,
 } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
@@ -39,7 +40,8 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
   try {
     const { clock, timers, random, disk } = env;
     opened.add(await lockDirectory(disk, settings['data-dir']), (lock) => lock.release());
-    const security = await readSecurity(disk, config);
+    const security = await openSecurity(env, config, log, opened);
+    const tlsStatus = checkExposure({ hasTls: security !== undefined, verb: 'listens on', hosts: [wanted.host] }, log);
     const pd = opened.add(
       await GrpcPdClient.connect({ endpoints: pdEndpoints(config), clock, timers, security, logger: log }),
       (it) => it.close(),
@@ -84,7 +86,7 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
     opened.add(watchClock({ timers, logger: log, metrics, skew, sample: () => skew.sample() }), (it) => it.close());
     registerBinlogMetrics(metrics, skew, node);
     const status = await openRoleStatus(
-      { opened, disk: env.disk, host: wanted.host, settings, security },
+      { opened, disk: env.disk, host: wanted.host, settings, security, tlsStatus },
       { metrics, status: () => ({ binlog: node.written.file }), health: async () => void (await node.status()) },
     );
     return {

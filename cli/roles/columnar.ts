@@ -11,13 +11,14 @@ import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { ColumnarNode } from '../../sql/index.ts';
 import { GARBAGE_COLLECTION, hasTikvStores, openClusterStorage } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
+import { openSecurity } from '../certificates/cluster-security.ts';
+import { checkExposure } from '../certificates/exposure.ts';
 import {
   addressText,
   advertised,
   lockDirectory,
   parseAddress,
   pdEndpoints,
-  readSecurity,
   statusAddressOf,
 } from '../cluster-options.ts';
 import { addColumnarService, GrpcNodeLinks, programText } from '../columnar/grpc-links.ts';
@@ -40,7 +41,8 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
     const { clock, timers, random, disk } = env;
     const directory = settings['data-dir'];
     opened.add(await lockDirectory(disk, directory), (lock) => lock.release());
-    const security = await readSecurity(disk, config);
+    const security = await openSecurity(env, config, log, opened);
+    const tlsStatus = checkExposure({ hasTls: security !== undefined, verb: 'listens on', hosts: [wanted.host] }, log);
     const pd = opened.add(
       await GrpcPdClient.connect({ endpoints: pdEndpoints(config), clock, timers, security, logger: log }),
       (it) => it.close(),
@@ -96,7 +98,7 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
     metrics.collectProcessMetrics();
     exportMetric(metrics, 'shoal_columnar_copies', () => running.replicas?.readyCount ?? 0);
     const status = await openRoleStatus(
-      { opened, disk, host: wanted.host, settings, security },
+      { opened, disk, host: wanted.host, settings, security, tlsStatus },
       {
         metrics,
         status: () => ({ columnar: running.status() }),

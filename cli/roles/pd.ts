@@ -16,13 +16,14 @@ import {
   type ReplicatedPdOptions,
   rebuiltMap,
 } from '../../pd/rpc/index.ts';
+import { openSecurity } from '../certificates/cluster-security.ts';
+import { checkExposure } from '../certificates/exposure.ts';
 import {
   addressText,
   advertised,
   lockDirectory,
   lockInKernel,
   parseAddress,
-  readSecurity,
   statusAddressOf,
 } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
@@ -153,8 +154,9 @@ export async function openPdRole(env: Env, config: Config, log: Logger): Promise
   const { clock, timers } = env;
   const opened = new Opened();
   try {
-    const security = await readSecurity(env.disk, config);
     const wanted = parseAddress(settings.addr);
+    const security = await openSecurity(env, config, log, opened);
+    const tlsStatus = checkExposure({ hasTls: security !== undefined, verb: 'listens on', hosts: [wanted.host] }, log);
     const reachedAt = advertised(settings['advertise-addr'], wanted);
     const beginning = beginningOf(env, config, reachedAt, security, log);
     opened.add(await lockDirectory(env.disk, settings['data-dir']), (lock) => lock.release());
@@ -199,7 +201,7 @@ export async function openPdRole(env: Env, config: Config, log: Logger): Promise
     member.reachableAt(advertised(settings['advertise-addr'], address));
     const metrics = metricsOf(member);
     const status = await openRoleStatus(
-      { opened, disk: env.disk, host: wanted.host, settings, security },
+      { opened, disk: env.disk, host: wanted.host, settings, security, tlsStatus },
       {
         metrics,
         status: () => clusterStatus(member),

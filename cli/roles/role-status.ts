@@ -2,6 +2,7 @@
 
 import type { Disk, Opened } from '../../base/index.ts';
 import type { RpcSecurity } from '../../base/rpc/index.ts';
+import type { TlsStatus } from '../certificates/exposure.ts';
 import { registerCertificates, registerDisk } from '../status/process-metrics.ts';
 import { type StatusServer, type StatusSource, startStatusServer } from '../status/status-server.ts';
 
@@ -11,14 +12,18 @@ export interface RoleParts {
   readonly host: string;
   readonly settings: { readonly 'data-dir': string; readonly 'status-port': number };
   readonly security: RpcSecurity | undefined;
+  readonly tlsStatus: TlsStatus;
 }
 
 /** Adds the metrics of the disk and the cluster certificate to `source`, and serves it until `opened` is closed. */
 export async function openRoleStatus(
-  { opened, disk, host, settings, security }: RoleParts,
+  { opened, disk, host, settings, security, tlsStatus }: RoleParts,
   source: StatusSource,
 ): Promise<StatusServer> {
   registerDisk(source.metrics, disk, settings['data-dir']);
-  registerCertificates(source.metrics, { cluster: security?.cert });
-  return opened.add(await startStatusServer({ host, port: settings['status-port'] }, source), (it) => it.close());
+  registerCertificates(source.metrics, { cluster: security && (() => security.certificates.cert) });
+  const status: StatusSource['status'] = () => ({ ...source.status(), ...tlsStatus });
+  return opened.add(await startStatusServer({ host, port: settings['status-port'] }, { ...source, status }), (it) =>
+    it.close(),
+  );
 }

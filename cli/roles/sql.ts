@@ -17,7 +17,9 @@ import {
   untilServed,
 } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
-import { pdEndpoints, readSecurity } from '../cluster-options.ts';
+import { openSecurity } from '../certificates/cluster-security.ts';
+import { checkExposure, type TlsStatus } from '../certificates/exposure.ts';
+import { parseAddress, pdEndpoints } from '../cluster-options.ts';
 import { GrpcNodeLinks, programText } from '../columnar/grpc-links.ts';
 import type { Config } from '../config.ts';
 import { clusterMembers } from '../members/member-service.ts';
@@ -41,11 +43,14 @@ interface Below {
   readonly binlog: RemoteLog | undefined;
   readonly members: (own: () => OwnMember) => ClusterMembers;
   readonly columnarNodes: ColumnarNodesLink;
-  readonly clusterCertificate: Uint8Array | undefined;
+  readonly clusterCertificate: (() => Uint8Array) | undefined;
+  readonly tlsStatus: TlsStatus;
 }
 
 async function openStorage(env: Env, config: Config, log: Logger, opened: Opened): Promise<Below> {
-  const security = await readSecurity(env.disk, config);
+  const security = await openSecurity(env, config, log, opened);
+  const hosts = pdEndpoints(config).map((address) => parseAddress(address).host);
+  const tlsStatus = checkExposure({ hasTls: security !== undefined, verb: 'connects to', hosts }, log);
   const { clock, timers, random, tracer } = env;
   const pd = opened.add(
     await GrpcPdClient.connect({ endpoints: pdEndpoints(config), clock, timers, security, logger: log }),
@@ -96,7 +101,8 @@ async function openStorage(env: Env, config: Config, log: Logger, opened: Opened
     binlog,
     members: (own) => clusterMembers(links, own),
     columnarNodes: { driver: pd, links: new GrpcNodeLinks({ clock, security }), build: programText() },
-    clusterCertificate: security?.cert,
+    clusterCertificate: security && (() => security.certificates.cert),
+    tlsStatus,
   };
 }
 
@@ -126,13 +132,13 @@ export async function openSqlRole(env: Env, config: Config, log: Logger): Promis
   const opened = new Opened();
   try {
     await env.disk.makeDirectory(config.server['data-dir']);
-    const { stores, ...below } = await openStorage(env, config, log, opened);
+    const { stores, tlsStatus, ...below } = await openStorage(env, config, log, opened);
     const frontEnd = await openSqlFrontEnd(env, config, log, opened, {
       ...below,
       isShared: true,
       registerMetrics: (metrics) => registerStoreMetrics(metrics, stores),
       checkHealth: () => undefined,
-      status: () => ({ labels: config.server.labels, unreachableStores: unreachable(stores) }),
+      status: () => ({ labels: config.server.labels, unreachableStores: unreachable(stores), ...tlsStatus }),
     });
     const drainMs = (config.server['graceful-wait-s'] + config.server['drain-s']) * 1000;
     return { ...frontEnd, closesWithinMs: drainMs + GOODBYE_MS };

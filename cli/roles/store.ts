@@ -12,14 +12,9 @@ import {
   GrpcLeaderCheckClient,
   GrpcStoreTransport,
 } from '../../tikv-lite/server/index.ts';
-import {
-  addressText,
-  advertised,
-  parseAddress,
-  pdEndpoints,
-  readSecurity,
-  statusAddressOf,
-} from '../cluster-options.ts';
+import { openSecurity } from '../certificates/cluster-security.ts';
+import { checkExposure } from '../certificates/exposure.ts';
+import { addressText, advertised, parseAddress, pdEndpoints, statusAddressOf } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
@@ -54,7 +49,8 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
   const statusAddress = statusAddressOf(wanted, settings['status-port']);
   const opened = new Opened();
   try {
-    const security = await readSecurity(env.disk, config);
+    const security = await openSecurity(env, config, log, opened);
+    const tlsStatus = checkExposure({ hasTls: security !== undefined, verb: 'listens on', hosts: [wanted.host] }, log);
     const { clock, timers } = env;
     // A store that already knows its cluster id opens without PD, because its regions need their replicas even while PD
     // is down.
@@ -125,7 +121,7 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
     await node.registered;
     const metrics = metricsOf(node);
     const status = await openRoleStatus(
-      { opened, disk: env.disk, host: wanted.host, settings, security },
+      { opened, disk: env.disk, host: wanted.host, settings, security, tlsStatus },
       {
         metrics,
         status: () => statusOf(node),

@@ -19,13 +19,13 @@ type Pem = string | Uint8Array;
  */
 export function registerCertificates(
   metrics: Metrics,
-  uses: Readonly<Record<string, Pem | (() => Promise<Pem>) | undefined>>,
+  uses: Readonly<Record<string, (() => Pem | Promise<Pem>) | undefined>>,
 ): void {
   exportMetric(metrics, 'shoal_certificate_expires_seconds', async () => {
     const ends = new Map<string, number>();
     for (const [use, given] of Object.entries(uses)) {
       if (given === undefined) continue;
-      const { validTo } = new X509Certificate(typeof given === 'function' ? await given() : given);
+      const { validTo } = new X509Certificate(await given());
       ends.set(use, Date.parse(validTo) / 1000);
     }
     return ends;

@@ -1,59 +1,124 @@
-/** Tests mutual TLS: a connection requires both sides to present a certificate from the same CA. */
+/** Tests mutual TLS: who gets a connection, what both sides report about a refusal, and replacing certificates. */
 import assert from 'node:assert/strict';
 import { isIP } from 'node:net';
-import { test } from 'node:test';
+import { type TestContext, test } from 'node:test';
 import tls from 'node:tls';
-import { generate } from 'selfsigned';
-import {
-  addHealthService,
-  type GrpcChannel,
-  type GrpcServer,
-  health,
-  type RpcSecurity,
-} from '../../../base/rpc/index.ts';
-import { openLoopback } from './loopback.ts';
+import { realEnv } from '../../../base/index.ts';
+import { addHealthService, GrpcChannel, health, type RpcCertificates, RpcSecurity } from '../../../base/rpc/index.ts';
+import { type CertificateRequest, makeCertificate } from '../../../sql/server/server-certificate.ts';
+import { type LoopbackOptions, openLoopback } from './loopback.ts';
 
-/** A certificate that is its own authority. */
-async function makeSecurity(ip?: string): Promise<RpcSecurity> {
-  const pems = await generate([{ name: 'commonName', value: 'localhost' }], {
-    keySize: 2048,
-    algorithm: 'sha256',
-    extensions: [
-      { name: 'subjectAltName', altNames: [ip === undefined ? { type: 2, value: 'localhost' } : { type: 7, ip }] },
-    ],
+const ourCa = await makeCertificate({ kind: 'ca', commonName: 'ours', hosts: [] });
+const otherCa = await makeCertificate({ kind: 'ca', commonName: 'other', hosts: [] });
+
+/** Returns a certificate of our CA for a node, unless `request` says otherwise. */
+async function issue(request: Partial<CertificateRequest> = {}): Promise<RpcCertificates> {
+  const made = await makeCertificate({
+    kind: 'node',
+    commonName: 'n',
+    hosts: ['localhost'],
+    issuer: ourCa,
+    ...request,
   });
-  return { ca: Buffer.from(pems.cert), cert: Buffer.from(pems.cert), key: Buffer.from(pems.private) };
+  return { ca: Buffer.from(ourCa.certificate), cert: Buffer.from(made.certificate), key: Buffer.from(made.key) };
 }
 
-function check(channel: GrpcChannel) {
-  return channel.client(health.HealthDefinition).check({ service: '' }, { timeoutMs: 5000 });
+const valid = await issue();
+const expired = await issue({ validity: { nowMs: Date.UTC(2020, 0), days: 1 } });
+const foreign = await issue({ issuer: otherCa });
+
+function check(channel: GrpcChannel): Promise<unknown> {
+  return channel.client(health.HealthDefinition).check({ service: '' }, { timeoutMs: 30_000 });
 }
 
-test('only a client with a certificate of the authority gets in', async (context) => {
-  const [ours, theirs] = await Promise.all([makeSecurity(), makeSecurity()]);
-  const prepare = (server: GrpcServer) => addHealthService(server, []);
-  const trusted = await openLoopback(context, prepare, { serverSecurity: ours, clientSecurity: ours });
-  assert.deepEqual(await check(trusted.channel), { status: 1 });
-  const plain = await openLoopback(context, prepare, { serverSecurity: ours });
-  await assert.rejects(check(plain.channel), { code: 'unavailable' });
-  const stranger = await openLoopback(context, prepare, {
-    serverSecurity: ours,
-    clientSecurity: { ...theirs, ca: ours.ca },
+async function connect(context: TestContext, options: LoopbackOptions): Promise<GrpcChannel> {
+  return (await openLoopback(context, (server) => addHealthService(server, []), options)).channel;
+}
+
+const REFUSED_CLIENTS = [
+  ['no certificate', undefined, /if it uses TLS, this process needs a certificate/, /does not use TLS/],
+  ['an expired certificate', expired, /TLS failure.*\(CN=n\) expired on Jan +2/, /\(CN=n\) has expired/],
+  ['a foreign certificate', foreign, /TLS failure.*not signed by the trusted CA/, /not signed by the trusted CA/],
+  ['an unlisted name', await issue({ commonName: 'x' }), /TLS failure.*cert-allowed-cn/, /\(CN=x\) is not listed/],
+] as const;
+
+for (const [what, certificates, atClient, atServer] of REFUSED_CLIENTS)
+  test(`a client with ${what} is refused, and both sides name the cause`, async (context) => {
+    let serverSecurity!: RpcSecurity;
+    const reported = new Promise<string>((resolve) => {
+      const onFailure = ({ peer, cause }: { peer: string; cause: string }): void => resolve(`${peer} ${cause}`);
+      serverSecurity = new RpcSecurity(valid, { allowedNames: ['n'], onFailure });
+    });
+    const channel = await connect(context, {
+      serverSecurity,
+      ...(certificates && { clientSecurity: new RpcSecurity(certificates) }),
+    });
+    await assert.rejects(check(channel), { code: 'unavailable', message: atClient });
+    assert.match(await reported, atServer);
+    assert.match(await reported, /^127\.0\.0\.1 /);
   });
-  await assert.rejects(check(stranger.channel), { code: 'unavailable' });
-  const impostor = await openLoopback(context, prepare, { serverSecurity: theirs, clientSecurity: ours });
-  await assert.rejects(check(impostor.channel), { code: 'unavailable' });
+
+test('a TLS client that sends no certificate is refused', async (context) => {
+  const causes: string[] = [];
+  const serverSecurity = new RpcSecurity(valid, { onFailure: ({ cause }) => causes.push(cause) });
+  const port = Number((await connect(context, { serverSecurity })).address.split(':')[1]);
+  const socket = tls.connect({
+    host: '127.0.0.1',
+    servername: 'localhost',
+    port,
+    ca: ourCa.certificate,
+    ALPNProtocols: ['h2'],
+  });
+  await new Promise((resolve) => socket.on('error', resolve).on('close', resolve).resume());
+  assert.equal(socket.bytesRead, 0);
+  assert.match(causes.join(), /sent no certificate/);
+});
+
+const REFUSED_SERVERS = [
+  ['no certificate', undefined, /does not use TLS/],
+  ['an expired certificate', expired, /server's certificate has expired/],
+  ['a foreign certificate', foreign, /server's certificate is not signed by the trusted CA/],
+  ['the certificate of another host', await issue({ hosts: ['elsewhere'] }), /is for another host/],
+  ['a client certificate', await issue({ kind: 'client' }), /not issued for this purpose/],
+] as const;
+
+for (const [what, certificates, message] of REFUSED_SERVERS)
+  test(`a server with ${what} is refused, and the client names the cause`, async (context) => {
+    const causes: string[] = [];
+    const channel = await connect(context, {
+      clientSecurity: new RpcSecurity(valid, { onFailure: ({ cause }) => causes.push(cause) }),
+      ...(certificates && { serverSecurity: new RpcSecurity(certificates) }),
+    });
+    await assert.rejects(check(channel), { code: 'unavailable', message });
+    assert.match(causes.join(), message);
+  });
+
+test('new connections use replaced certificates, and established ones stay open', async (context) => {
+  const serverSecurity = new RpcSecurity(valid, { allowedNames: ['n'] });
+  const clientSecurity = new RpcSecurity(valid);
+  const established = await connect(context, { serverSecurity, clientSecurity });
+  assert.deepEqual(await check(established), { status: 1 });
+  const another = (): GrpcChannel => {
+    const channel = new GrpcChannel({ address: established.address, clock: realEnv.clock, security: clientSecurity });
+    context.after(() => channel.close());
+    return channel;
+  };
+  const rotated = { ...foreign, ca: Buffer.from(otherCa.certificate) };
+  serverSecurity.replace(rotated);
+  await assert.rejects(check(another()), /not signed by the trusted CA/);
+  const openedBefore = another();
+  clientSecurity.replace(rotated);
+  assert.deepEqual([await check(openedBefore), await check(established)], [{ status: 1 }, { status: 1 }]);
 });
 
 test('an IP address is checked against the certificate, but never sent as TLS server name', async (context) => {
-  const connect = context.mock.method(tls, 'connect');
+  const connects = context.mock.method(tls, 'connect');
   const checkWith = async (ip: string): Promise<unknown> => {
-    const security = await makeSecurity(ip);
-    const options = { serverSecurity: security, clientSecurity: security, host: '127.0.0.1' };
-    return check((await openLoopback(context, (server) => addHealthService(server, []), options)).channel);
+    const security = new RpcSecurity(await issue({ hosts: [ip] }));
+    return check(await connect(context, { serverSecurity: security, clientSecurity: security, host: '127.0.0.1' }));
   };
   assert.deepEqual(await checkWith('127.0.0.1'), { status: 1 });
   await assert.rejects(checkWith('127.0.0.2'), { code: 'unavailable' });
-  const names = connect.mock.calls.map((call) => (call.arguments[0] as tls.ConnectionOptions).servername ?? '');
+  const names = connects.mock.calls.map((call) => (call.arguments[0] as tls.ConnectionOptions).servername ?? '');
   assert.ok(names.length > 0 && names.every((name) => isIP(name) === 0), names.join());
 });

@@ -1,0 +1,109 @@
+/** Loads the certificates for mutual TLS, reloads them when their files change, and logs TLS failures. */
+
+import { createPrivateKey, X509Certificate } from 'node:crypto';
+import { createSecureContext } from 'node:tls';
+import { ConfigError, type Env, type Logger, type Opened, PeriodicTask } from '../../base/index.ts';
+import { type RpcCertificates, RpcSecurity, type TlsFailure, validityProblem } from '../../base/rpc/index.ts';
+import type { Config } from '../config.ts';
+
+type Settings = Config['security'];
+type PathKey = 'ca-path' | 'cert-path' | 'key-path';
+
+const RELOAD_INTERVAL_MS = 5000;
+/** Peers reconnect several times per second, so the same failure is logged only once in this period. */
+const QUIET_MS = 60_000;
+const MAX_FAILURES_PER_PERIOD = 100;
+
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** Throws ConfigError if a file is missing or invalid, or if the certificate cannot be used now. */
+async function readCertificates({ disk, clock }: Env, settings: Settings): Promise<RpcCertificates> {
+  const invalid = (name: PathKey, problem: string): ConfigError =>
+    new ConfigError(`security.${name}: ${settings[name]} ${problem}`);
+  const read = async (name: PathKey, kind: string, parse: (pem: Buffer) => unknown): Promise<Buffer> => {
+    const bytes = await disk.readFile(settings[name]).catch((error: unknown) => {
+      throw new ConfigError(`security.${name}: ${messageOf(error)}`);
+    });
+    if (bytes === undefined) throw invalid(name, 'does not exist');
+    const pem = Buffer.from(bytes);
+    try {
+      parse(pem);
+    } catch {
+      throw invalid(name, `is not ${kind} in PEM format`);
+    }
+    return pem;
+  };
+  const ca = await read('ca-path', 'a certificate', (pem) => new X509Certificate(pem));
+  const cert = await read('cert-path', 'a certificate', (pem) => new X509Certificate(pem));
+  const key = await read('key-path', 'an unencrypted private key', createPrivateKey);
+  if (!new X509Certificate(cert).checkPrivateKey(createPrivateKey(key)))
+    throw invalid('key-path', `is not the key of ${settings['cert-path']}`);
+  const problem = validityProblem(cert, clock.nowMs());
+  if (problem !== undefined) throw invalid('cert-path', `${problem}, so TLS connections would fail`);
+  try {
+    createSecureContext({ ca, cert, key });
+  } catch (error) {
+    throw invalid('cert-path', `cannot be used for TLS: ${messageOf(error)}`);
+  }
+  return { ca, cert, key };
+}
+
+/** Returns undefined if TLS is off. Throws ConfigError if the certificates cannot be used. */
+export async function readSecurity(
+  env: Env,
+  { security: settings }: Config,
+  onFailure: (failure: TlsFailure) => void = () => undefined,
+): Promise<RpcSecurity | undefined> {
+  if (settings['ca-path'] === '') return undefined;
+  const allowedNames = settings['cert-allowed-cn'];
+  return new RpcSecurity(await readCertificates(env, settings), { allowedNames, onFailure });
+}
+
+function failureLogger({ clock }: Env, log: Logger): (failure: TlsFailure) => void {
+  const logged = new Set<string>();
+  let sinceMs = clock.monotonicMs();
+  return ({ direction, peer, cause }) => {
+    if (clock.monotonicMs() - sinceMs > QUIET_MS) {
+      logged.clear();
+      sinceMs = clock.monotonicMs();
+    }
+    const text = `${peer} ${cause}`;
+    if (logged.has(text) || logged.size === MAX_FAILURES_PER_PERIOD) return;
+    logged.add(text);
+    const outcome = direction === 'incoming' ? 'the connection was refused' : 'will retry';
+    log.warn({ peer }, `TLS failure: ${cause}; ${outcome}`);
+  };
+}
+
+/** Like `readSecurity`, for a server process: until `opened` is closed, changed files are reloaded. */
+export async function openSecurity(
+  env: Env,
+  config: Config,
+  log: Logger,
+  opened: Opened,
+): Promise<RpcSecurity | undefined> {
+  const security = await readSecurity(env, config, failureLogger(env, log));
+  if (security === undefined) return undefined;
+  let lastProblem = '';
+  const reloads = new PeriodicTask({
+    timers: env.timers,
+    intervalMs: RELOAD_INTERVAL_MS,
+    round: async () => {
+      const found = await readCertificates(env, config.security);
+      lastProblem = '';
+      const parts = ['ca', 'cert', 'key'] as const;
+      if (parts.every((part) => Buffer.compare(found[part], security.certificates[part]) === 0)) return;
+      security.replace(found);
+      log.info({ validTo: new X509Certificate(found.cert).validTo }, 'reloaded the TLS certificates');
+    },
+    failed: (error) => {
+      if (messageOf(error) === lastProblem) return;
+      lastProblem = messageOf(error);
+      log.warn(`failed to reload the TLS certificates (${lastProblem}); the previous ones stay in use`);
+    },
+  });
+  opened.add(reloads, async (it) => it.close()).start();
+  return security;
+}

@@ -1,0 +1,104 @@
+/** Tests the files that `shoal cert` writes, how a process loads and reloads them, and the warning without TLS. */
+
+import assert from 'node:assert/strict';
+import { X509Certificate } from 'node:crypto';
+import { mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { createLogger, Opened, realEnv } from '../../base/index.ts';
+import { type IssueOptions, issueCertificate } from '../../cli/certificates/certificate-directory.ts';
+import { openSecurity, readSecurity } from '../../cli/certificates/cluster-security.ts';
+import { checkExposure } from '../../cli/certificates/exposure.ts';
+import { type Config, configSchema } from '../../cli/config.ts';
+import { HandTimers } from '../support/hand-timers.ts';
+
+const CA: IssueOptions = { kind: 'ca', name: 'ca' };
+const NODE: IssueOptions = { kind: 'node', name: 'a', hosts: ['10.0.0.1', '::1', 'db.example'] };
+
+async function directoryWithNode(context: TestContext): Promise<string> {
+  const directory = mkdtempSync(join(tmpdir(), 'shoal-certs-'));
+  context.after(() => rmSync(directory, { recursive: true }));
+  for (const options of [CA, NODE]) await issueCertificate(directory, options);
+  return directory;
+}
+
+function configOf(directory: string, cert = 'a.pem', key = 'a-key.pem'): Config {
+  const [ca, certPath, keyPath] = ['ca.pem', cert, key].map((name) => join(directory, name));
+  return configSchema.parse({ security: { 'ca-path': ca, 'cert-path': certPath, 'key-path': keyPath } });
+}
+
+test('keys are private, nothing is overwritten, and a renewal keeps the key and the hosts', async (context) => {
+  const directory = await directoryWithNode(context);
+  const read = (name: string): string => readFileSync(join(directory, name), 'utf8');
+  for (const name of ['ca-key.pem', 'a-key.pem']) assert.equal(statSync(join(directory, name)).mode & 0o777, 0o600);
+  const [keys, first] = [read('ca-key.pem') + read('a-key.pem'), new X509Certificate(read('a.pem'))];
+  for (const [options, message] of [
+    [CA, /ca\.pem already exists/],
+    [NODE, /a\.pem already exists/],
+    [{ ...NODE, name: 'ca', renew: true }, /cannot be "ca"/],
+    [{ ...NODE, name: 'ca-key' }, /end with "-key"/],
+    [{ ...NODE, name: '../b' }, /a name has/],
+    [{ kind: 'node', name: 'b' }, /give the host names/],
+    [{ kind: 'node', name: 'b', hosts: ['10.0.0.1:2379'] }, /omit the port/],
+  ] as const)
+    await assert.rejects(issueCertificate(directory, options), message);
+  await assert.rejects(issueCertificate(join(directory, 'empty'), NODE), /create a CA/);
+
+  await issueCertificate(directory, { ...CA, renew: true });
+  await issueCertificate(directory, { kind: 'node', name: 'a', days: 1000, renew: true });
+  const [ca, renewed] = [new X509Certificate(read('ca.pem')), new X509Certificate(read('a.pem'))];
+  assert.equal(read('ca-key.pem') + read('a-key.pem'), keys);
+  assert.ok([first, renewed].every((it) => it.checkIssued(ca) && it.verify(ca.publicKey)));
+  assert.equal(renewed.subjectAltName, first.subjectAltName);
+  assert.ok(Date.parse(renewed.validTo) > Date.parse(first.validTo));
+});
+
+test('a process does not start with a missing, mismatched or expired certificate', async (context) => {
+  const directory = await directoryWithNode(context);
+  await issueCertificate(directory, { kind: 'client', name: 'old', days: 1 }, Date.UTC(2020, 0));
+  for (const [cert, key, message] of [
+    ['none.pem', 'a-key.pem', /cert-path: .*none\.pem does not exist/],
+    ['a-key.pem', 'a-key.pem', /is not a certificate/],
+    ['a.pem', 'old-key.pem', /is not the key of/],
+    ['old.pem', 'old-key.pem', /old\.pem expired on Jan +2/],
+  ] as const)
+    await assert.rejects(readSecurity(realEnv, configOf(directory, cert, key)), message);
+});
+
+test('a renewed certificate is reloaded, and a damaged one is not', async (context) => {
+  const directory = await directoryWithNode(context);
+  const [timers, opened] = [new HandTimers(), new Opened()];
+  let written = (_line: string): void => undefined;
+  const log = createLogger({ level: 'info', destination: { write: (line) => written(line) } });
+  const security = await openSecurity({ ...realEnv, timers }, configOf(directory), log, opened);
+  const reload = async (): Promise<string> => {
+    const line = await new Promise<string>((resolve) => {
+      written = resolve;
+      timers.ring();
+    });
+    await new Promise<void>((resolve) => timers.nextTurn(resolve));
+    return line;
+  };
+  await issueCertificate(directory, { ...NODE, renew: true });
+  const renewed = readFileSync(join(directory, 'a.pem'));
+  assert.match(await reload(), /reloaded the TLS certificates/);
+  assert.deepEqual(security?.certificates.cert, renewed);
+  writeFileSync(join(directory, 'a.pem'), 'half');
+  assert.match(await reload(), /is not a certificate.*previous ones stay in use/);
+  assert.deepEqual(security?.certificates.cert, renewed);
+  await opened.close();
+});
+
+test('only a host beyond loopback without TLS causes a warning', () => {
+  const lines: string[] = [];
+  const log = createLogger({ level: 'warn', destination: { write: (line) => void lines.push(line) } });
+  const warningsOf = (hasTls: boolean, host: string): string =>
+    checkExposure({ hasTls, verb: 'listens on', hosts: [host] }, log).warnings.join();
+  assert.deepEqual(
+    [warningsOf(true, '0.0.0.0'), warningsOf(false, '127.0.0.1'), warningsOf(false, '::1')],
+    ['', '', ''],
+  );
+  assert.match(warningsOf(false, '0.0.0.0'), /listens on 0\.0\.0\.0 without TLS/);
+  assert.equal(lines.length, 1);
+});
