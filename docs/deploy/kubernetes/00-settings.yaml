@@ -18,5 +18,11 @@ data:
     graceful-wait-s = 15
     drain-s = 30
 
+    [security]
+    # These files come from the secret shoal-tls (docs/kubernetes.md). They are reloaded when the secret changes.
+    ca-path = "/etc/shoal-tls/ca.pem"
+    cert-path = "/etc/shoal-tls/node.pem"
+    key-path = "/etc/shoal-tls/node-key.pem"
+
     [log]
     level = "info"

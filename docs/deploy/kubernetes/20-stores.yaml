@@ -52,24 +52,34 @@ spec:
           topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: { matchLabels: *labels }
-      securityContext: { runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
       # A stopping store first transfers its Raft leaders.
       terminationGracePeriodSeconds: 60
       containers:
         - name: store
           image: shoal
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           args:
             - store
             - --config=/etc/shoal/shoal.toml
             - --data-dir=/data/store
             - --addr=0.0.0.0:20160
             - --advertise-addr=$(POD_NAME).shoal-store:20160
-            - --labels=host=$(NODE_NAME)
+            - --labels=zone=$(ZONE),host=$(NODE_NAME)
           env:
             - name: POD_NAME
               valueFrom: { fieldRef: { fieldPath: metadata.name } }
             - name: NODE_NAME
               valueFrom: { fieldRef: { fieldPath: spec.nodeName } }
+            # Kubernetes 1.35 and later copy this label from the node. It is empty in earlier versions.
+            - name: ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
           ports:
             - { name: grpc, containerPort: 20160 }
             - { name: status, containerPort: 20180 }
@@ -80,11 +90,15 @@ spec:
           readinessProbe: { httpGet: { path: /health, port: status }, periodSeconds: 5, timeoutSeconds: 3 }
           resources:
             requests: { cpu: '1', memory: 4Gi }
+            limits: { memory: 4Gi }
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: settings, mountPath: /etc/shoal }
+            - { name: tls, mountPath: /etc/shoal-tls, readOnly: true }
       volumes:
         - { name: settings, configMap: { name: shoal } }
+        # The mode is 0440 in octal.
+        - { name: tls, secret: { secretName: shoal-tls, defaultMode: 288 } }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

@@ -43,11 +43,18 @@ spec:
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector: { matchLabels: *labels }
-      securityContext: { runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
       terminationGracePeriodSeconds: 30
       containers:
         - name: binlog
           image: shoal
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           args:
             - binlog
             - --config=/etc/shoal/shoal.toml
@@ -65,11 +72,15 @@ spec:
           readinessProbe: { httpGet: { path: /health, port: status }, periodSeconds: 5, timeoutSeconds: 3 }
           resources:
             requests: { cpu: 250m, memory: 1Gi }
+            limits: { memory: 2Gi }
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: settings, mountPath: /etc/shoal }
+            - { name: tls, mountPath: /etc/shoal-tls, readOnly: true }
       volumes:
         - { name: settings, configMap: { name: shoal } }
+        # The mode is 0440 in octal.
+        - { name: tls, secret: { secretName: shoal-tls, defaultMode: 288 } }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

@@ -55,17 +55,28 @@ spec:
               podAffinityTerm:
                 topologyKey: kubernetes.io/hostname
                 labelSelector: { matchLabels: *labels }
-      securityContext: { runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
+      automountServiceAccountToken: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1000
+        runAsGroup: 1000
+        fsGroup: 1000
+        seccompProfile: { type: RuntimeDefault }
       # This must exceed the sum of graceful-wait-s and drain-s.
       terminationGracePeriodSeconds: 60
       containers:
         - name: sql
           image: shoal
+          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ALL] } }
           args:
             - sql
             - --config=/etc/shoal/shoal.toml
             - --data-dir=/data/sql
+            - --labels=zone=$(ZONE)
           env:
+            # Kubernetes 1.35 and later copy this label from the node. It is empty in earlier versions.
+            - name: ZONE
+              valueFrom: { fieldRef: { fieldPath: "metadata.labels['topology.kubernetes.io/zone']" } }
             # Credentials for backups to S3. The secret is optional.
             - name: AWS_ACCESS_KEY_ID
               valueFrom: { secretKeyRef: { name: shoal-backup, key: access-key, optional: true } }
@@ -80,11 +91,15 @@ spec:
           readinessProbe: { httpGet: { path: /health, port: status }, periodSeconds: 3, timeoutSeconds: 3, failureThreshold: 2 }
           resources:
             requests: { cpu: 500m, memory: 2Gi }
+            limits: { memory: 4Gi }
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: settings, mountPath: /etc/shoal }
+            - { name: tls, mountPath: /etc/shoal-tls, readOnly: true }
       volumes:
         - { name: settings, configMap: { name: shoal } }
+        # The mode is 0440 in octal.
+        - { name: tls, secret: { secretName: shoal-tls, defaultMode: 288 } }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec:

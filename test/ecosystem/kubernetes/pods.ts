@@ -7,7 +7,10 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { issueCertificate } from '../../../cli/certificates/certificate-directory.ts';
 import { freePorts } from '../../support/free-ports.ts';
+
+export const TLS_MOUNT = '/etc/shoal-tls';
 
 const mainScript = join(import.meta.dirname, '..', '..', '..', 'cli', 'shoal.cjs');
 
@@ -20,6 +23,8 @@ interface Probe {
 
 interface Container extends Readonly<Record<ProbeKind, Probe>> {
   readonly args: readonly string[];
+  readonly resources: { readonly limits?: { readonly memory?: string } };
+  readonly volumeMounts: readonly { readonly name: string; readonly mountPath: string }[];
   readonly ports: readonly { readonly name: string; readonly containerPort: number }[];
 }
 
@@ -62,6 +67,8 @@ export class Pod {
   prepare(directory: string, settings: string, translate: (text: string) => string): void {
     const own = this.#container.args.map((arg) => {
       let text = arg.replaceAll('$(POD_NAME)', this.name).replaceAll('$(NODE_NAME)', `node-of-${this.name}`);
+      // The first pod of each set stands for a node without a zone.
+      text = text.replaceAll('$(ZONE)', this.name.endsWith('-0') ? '' : `zone-${this.name.at(-1)}`);
       for (const { name, containerPort } of this.#container.ports)
         text = text.replace(`0.0.0.0:${containerPort}`, `127.0.0.1:${this.ports.get(name)}`);
       return translate(text).replace('/etc/shoal/shoal.toml', settings).replace('=/data/', `=${directory}/`);
@@ -133,7 +140,10 @@ export async function podsOf(
   const translate = (text: string): string =>
     [...addresses].reduce((translated, [from, to]) => translated.replaceAll(from, to), text);
   const file = join(directory, 'shoal.toml');
-  await writeFile(file, translate(settings).replace('"0.0.0.0"', '"127.0.0.1"'));
+  const secret = join(directory, 'tls');
+  await issueCertificate(secret, { kind: 'ca', name: 'ca' });
+  await issueCertificate(secret, { kind: 'node', name: 'node', hosts: ['127.0.0.1'] });
+  await writeFile(file, translate(settings).replace('"0.0.0.0"', '"127.0.0.1"').replaceAll(TLS_MOUNT, secret));
   for (const pod of pods) {
     await mkdir(join(directory, pod.name));
     pod.prepare(join(directory, pod.name), file, translate);

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
 import { type ApiServer, startApiServer } from './api-server.ts';
-import { type Pod, type ProbeKind, podsOf, type StatefulSet } from './pods.ts';
+import { type Pod, type ProbeKind, podsOf, type StatefulSet, TLS_MOUNT } from './pods.ts';
 
 const MANIFESTS = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'deploy', 'kubernetes');
 const TIMEOUT_MS = 240_000;
@@ -40,6 +40,10 @@ async function probesTellTheTruth(pods: readonly Pod[]): Promise<void> {
     await until(of(role), 'startupProbe', true);
   }
   await until(pods, 'readinessProbe', true);
+  for (const { name, ports } of pods) {
+    const response = await fetch(`http://127.0.0.1:${ports.get('status')}/status`);
+    assert.match(await response.text(), /"mutualTls":true/, name);
+  }
 
   // Without a PD quorum nothing works, and restarts would not help.
   for (const pod of drivers.slice(1)) await pod.end('SIGKILL');
@@ -68,10 +72,21 @@ async function check({ kubectl }: ApiServer): Promise<void> {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-pods-'));
   let pods: readonly Pod[] = [];
   try {
-    await kubectl('apply', '--validate=strict', '--filename', MANIFESTS);
+    // The API server warns about a pod template that violates the standard, and the warning fails the command.
+    await kubectl('label', 'namespace', 'default', 'pod-security.kubernetes.io/warn=restricted');
+    await kubectl('apply', '--validate=strict', '--warnings-as-errors', '--filename', MANIFESTS);
+    await kubectl('get', 'networkpolicy', 'shoal');
     const sets = JSON.parse(await kubectl('get', 'statefulsets', '--output=json')) as { items: readonly StatefulSet[] };
     // Kubernetes' own variables of services would begin with SHOAL_, and be taken for settings.
     for (const { spec } of sets.items) assert.equal(spec.template.spec.enableServiceLinks, false);
+    for (const { metadata, spec } of sets.items) {
+      const [{ resources, volumeMounts }] = spec.template.spec.containers;
+      assert.ok(resources.limits?.memory !== undefined, `${metadata.name} has no memory limit`);
+      assert.ok(
+        volumeMounts.some(({ mountPath }) => mountPath === TLS_MOUNT),
+        `${metadata.name} has no certificates`,
+      );
+    }
     const settings = await kubectl('get', 'configmap', 'shoal', '--output=jsonpath={.data.shoal\\.toml}');
     const all = await podsOf(sets.items, settings, directory);
     pods = all.filter(({ name }) => !NOT_STARTED.includes(name));
