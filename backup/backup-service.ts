@@ -168,12 +168,12 @@ export class BackupService implements Backups {
 
   async #work(
     kind: BackupRecord['kind'],
-    { target: url, connectionId }: BackupOptions | RestoreOptions,
+    { target: url, keyFile, connectionId }: BackupOptions | RestoreOptions,
     work: (target: BackupTarget, record: Writable<BackupRecord>) => Promise<Manifest>,
   ): Promise<BackupRecord> {
     const { env } = this.#options;
     const { clock } = env;
-    const target = await openTarget(env, url);
+    const target = await openTarget(env, url, keyFile);
     const other = this.#records.find(({ state }) => state === 'Running');
     if (other !== undefined)
       throw new BackupError(
@@ -209,8 +209,8 @@ export class BackupService implements Backups {
     refuseForeignEndpoint(this.#options.env, target, isStored);
   }
 
-  shipLog(target: string): Promise<void> {
-    return this.#requireShipper().begin(target);
+  shipLog(target: string, keyFile?: string): Promise<void> {
+    return this.#requireShipper().begin(target, keyFile);
   }
 
   stopLog(): Promise<void> {

@@ -11,7 +11,9 @@ import { BackupError, type BackupTarget } from './target.ts';
 
 /** The format version of all files in a target. */
 export const FORMAT = 1;
-const MARK = 'shoal-backup.json';
+/** The format version in the marker file of an encrypted target. Its other files have FORMAT once decrypted. */
+export const ENCRYPTED_FORMAT = 2;
+export const MARK = 'shoal-backup.json';
 const COPIES = 'copies';
 /** The folder of incremental backups. */
 const INCREMENTS = 'increments';
@@ -86,15 +88,19 @@ export function encodeRecord(record: object, indent = 1): Buffer {
   return Buffer.from(`${text}\n${crc32(text).toString(16).padStart(8, '0')}\n`);
 }
 
-/** Throws BackupError if the file is corrupt or has another format version. */
-export function decodeRecord<T extends { readonly format: number }>(bytes: Buffer, name: string): T {
+/** Throws BackupError if the file is corrupt or has a format version other than FORMAT and `otherFormat`. */
+export function decodeRecord<T extends { readonly format: number }>(
+  bytes: Buffer,
+  name: string,
+  otherFormat = FORMAT,
+): T {
   const text = bytes.toString();
   const [end = '', checksum] = CHECKSUM.exec(text) ?? [];
   const json = text.slice(0, text.length - end.length);
   if (checksum === undefined || Number.parseInt(checksum, 16) !== crc32(json))
     throw new BackupError(`${name} is damaged: use another backup`);
   const record = JSON.parse(json) as T;
-  if (record.format !== FORMAT) {
+  if (record.format !== FORMAT && record.format !== otherFormat) {
     const found = `${name} has format ${record.format}, and this version of Shoal reads ${FORMAT}`;
     throw new BackupError(`${found}: use the version that made the backup, or a later one`);
   }
@@ -114,7 +120,12 @@ export async function readRecord<T extends { readonly format: number }>(
  * files.
  */
 export async function readMark(target: BackupTarget): Promise<TargetMark | undefined> {
-  const mark = await readRecord<TargetMark>(target, MARK);
+  const bytes = await target.get(MARK);
+  const mark = bytes && decodeRecord<TargetMark>(bytes, `${target.url}/${MARK}`, ENCRYPTED_FORMAT);
+  if (mark?.format === ENCRYPTED_FORMAT)
+    throw new BackupError(
+      `the backups in ${target.url} are encrypted: give their key with --key-file or ENCRYPTION_KEYFILE`,
+    );
   if (mark !== undefined) return mark;
   const names = (await target.list('')).filter((name) => name !== 'LOCK' && name !== 'lost+found');
   if (names.length === 0) return undefined;

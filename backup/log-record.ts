@@ -20,6 +20,8 @@ export interface ShippingOrder {
   readonly target: string;
   /** The id in the target's marker file. On another machine the same path may be a different directory. */
   readonly targetId: string;
+  /** The path of the key file of an encrypted target. The key itself is never stored. */
+  readonly keyFile?: string | undefined;
   /** The time of the BACKUP LOGS statement. Older transactions need not be uploaded. */
   readonly sinceMs: number;
 }

@@ -263,11 +263,11 @@ export class LogShipper {
   }
 
   /** Starts the binlog backup. Throws BackupError if the URL is not a usable target. */
-  async begin(url: string): Promise<void> {
+  async begin(url: string, keyFile: string | undefined): Promise<void> {
     const { env, storage } = this.#options;
-    const target = await openTarget(env, url);
+    const target = await openTarget(env, url, keyFile);
     const { id } = await makeMark(target, env.random);
-    const order = { target: target.url, targetId: id, sinceMs: physicalMsOf(await storage.currentTs()) };
+    const order = { target: target.url, targetId: id, keyFile, sinceMs: physicalMsOf(await storage.currentTs()) };
     const stored = withoutTemporaryCredentials(url);
     this.#temporaryAccess = stored === url ? undefined : { sinceMs: order.sinceMs, url };
     await writeOrder(storage, order, stored.includes('?') ? stored : undefined);
@@ -371,10 +371,10 @@ export class LogShipper {
     return Shipping.begin(this.#options, order, await this.#open(order));
   }
 
-  async #open({ target, sinceMs }: ShippingOrder): Promise<BackupTarget> {
+  async #open({ target, sinceMs, keyFile }: ShippingOrder): Promise<BackupTarget> {
     const { storage, env } = this.#options;
-    if (this.#temporaryAccess?.sinceMs === sinceMs) return openTarget(env, this.#temporaryAccess.url);
-    return openTarget(env, (await readAccess(storage)) ?? target);
+    if (this.#temporaryAccess?.sinceMs === sinceMs) return openTarget(env, this.#temporaryAccess.url, keyFile);
+    return openTarget(env, (await readAccess(storage)) ?? target, keyFile);
   }
 
   async #leave(): Promise<void> {

@@ -1,12 +1,19 @@
 /** Opens the backup target that a URL names: a directory or an S3 bucket. */
 
 import type { Env } from '../base/index.ts';
+import { BackupKey } from './backup-key.ts';
 import { DirectoryTarget } from './directory-target.ts';
+import { EncryptedTarget } from './encrypted-target.ts';
 import { isS3, s3LocationOf, withoutTemporaryCredentials } from './s3/s3-location.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
-/** Throws BackupError for an invalid URL. The target itself is not accessed yet. */
-export async function openTarget(env: Env, url: string): Promise<BackupTarget> {
+/** Throws BackupError for an invalid URL or key file. The target itself is not accessed yet. */
+export async function openTarget(env: Env, url: string, keyFile?: string): Promise<BackupTarget> {
+  const target = await openUnencrypted(env, url);
+  return keyFile === undefined ? target : new EncryptedTarget(target, await BackupKey.read(env, keyFile));
+}
+
+async function openUnencrypted(env: Env, url: string): Promise<BackupTarget> {
   if (!isS3(url)) return new DirectoryTarget(env.disk, url, env);
   const location = s3LocationOf(url, env.host.variables);
   const { S3Target } = await import('./s3/s3-target.ts');

@@ -3,16 +3,21 @@
  * work. `verify` reads the backup directly.
  */
 
+import { resolve } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
 import { type LoginFlags, withLoginFlags } from './shell/login-flags.ts';
 
-interface BackupFlags extends LoginFlags {
+interface KeyFlags {
+  readonly keyFile?: string;
+}
+
+interface BackupFlags extends LoginFlags, KeyFlags {
   readonly log?: boolean;
   readonly incremental?: boolean;
   readonly rateLimit?: number;
 }
 
-interface RestoreFlags extends LoginFlags {
+interface RestoreFlags extends LoginFlags, KeyFlags {
   readonly until?: string;
 }
 
@@ -27,6 +32,10 @@ function positive(text: string): number {
 
 function quote(text: string): string {
   return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
+}
+
+function keyOption({ keyFile }: KeyFlags): string {
+  return keyFile === undefined ? '' : ` ENCRYPTION_KEYFILE = ${quote(resolve(keyFile))}`;
 }
 
 async function ask(login: LoginFlags, statements: readonly string[]): Promise<void> {
@@ -44,6 +53,7 @@ export function addBackupCommands(program: Command, portOf: (text: string) => nu
     .argument('[target]', 'a directory on the server, or s3://BUCKET/FOLDER; omit it to list recent backups')
     .option('--log', 'also back up the binlog continuously, which `restore --until` needs')
     .option('--incremental', 'write only the changes since the newest backup in the target')
+    .option('--key-file <file>', 'encrypt the backup with the key in this file on the server')
     .option('--rate-limit <MB/s>', 'the maximum backup speed', positive)
     .action(async (target: string | undefined, flags: BackupFlags) => {
       if (target === undefined) return ask(flags, ['SHOW BACKUPS', 'SHOW BACKUP LOGS STATUS']);
@@ -51,27 +61,29 @@ export function addBackupCommands(program: Command, portOf: (text: string) => nu
       const url = quote(urlFor(flags, target));
       const limit = flags.rateLimit === undefined ? '' : ` RATE_LIMIT = ${flags.rateLimit} MB/SECOND`;
       const last = flags.incremental === true ? " LAST_BACKUP = 'newest'" : '';
-      const copy = `BACKUP DATABASE * TO ${url}${limit}${last}`;
+      const copy = `BACKUP DATABASE * TO ${url}${limit}${last}${keyOption(flags)}`;
       if (flags.log === true && /[?&]session[-_]token=/i.test(url)) process.stderr.write(TEMPORARY_CREDENTIALS);
-      await ask(flags, flags.log === true ? [`BACKUP LOGS TO ${url}`, copy] : [copy]);
+      await ask(flags, flags.log === true ? [`BACKUP LOGS TO ${url}${keyOption(flags)}`, copy] : [copy]);
     });
 
   withServer(program.command('restore').description('restore a backup into an empty server'))
     .argument('<target>', 'the directory or S3 URL of the backup')
     .option('--until <moment>', "replay the binlog up to a time ('2026-03-01 12:00:00'), a TSO, a GTID, or 'end'")
+    .option('--key-file <file>', 'the key of an encrypted backup, in a file on the server')
     .action(async (target: string, { until, ...server }: RestoreFlags) => {
       const name = until !== undefined && GTID.test(until) ? 'RESTORED_GTID' : 'RESTORED_TS';
       const option = until === undefined ? '' : ` ${name} = ${quote(until)}`;
       const { urlFor } = await import('./backup-targets.ts');
-      await ask(server, [`RESTORE DATABASE * FROM ${quote(urlFor(server, target))}${option}`]);
+      await ask(server, [`RESTORE DATABASE * FROM ${quote(urlFor(server, target))}${option}${keyOption(server)}`]);
     });
 
   program
     .command('verify')
     .description('verify the checksums of a backup; no server is needed')
     .argument('<target>', 'the directory or S3 URL of the backup')
-    .action(async (target: string) => {
+    .option('--key-file <file>', 'the key of an encrypted backup')
+    .action(async (target: string, { keyFile }: KeyFlags) => {
       const { printVerified } = await import('./backup-targets.ts');
-      process.exitCode = await printVerified(target);
+      process.exitCode = await printVerified(target, keyFile);
     });
 }

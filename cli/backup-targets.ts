@@ -28,9 +28,9 @@ function timeOf({ timeMs }: Pick<Manifest, 'timeMs'>): string {
  * Verifies a target and prints the result. Returns the exit code: 1 if anything is corrupt or there is no complete
  * backup.
  */
-export async function printVerified(path: string): Promise<number> {
+export async function printVerified(path: string, keyFile: string | undefined): Promise<number> {
   try {
-    const target = await openTarget(realEnv, urlOf(path));
+    const target = await openTarget(realEnv, urlOf(path), keyFile && resolve(keyFile));
     const { copies, faults, unfinished, logs } = await verifyTarget(target);
     for (const copy of copies) {
       process.stdout.write(`${timeOf(copy)}: backup verified, ${copy.pairs} keys in ${copy.bytes} bytes\n`);

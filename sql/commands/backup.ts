@@ -6,6 +6,7 @@ import type { BackupStatement } from '../../parser/index.ts';
 import type { Answer, Session } from '../session/session.ts';
 import type { BackupRecord, Backups, LogBackupStatus, RestoreOptions } from '../statement/backups.ts';
 
+const KEY_FILE = 'encryption_keyfile';
 const MEGABYTE = 1 << 20;
 const MAX_CONCURRENCY = 64;
 /** TiDB options that are ignored, because their effect is either the default or harmless to omit. */
@@ -25,12 +26,20 @@ async function checkDirectory({ access, server: { files } }: Session, target: st
 
 type Options = ReadonlyMap<string, number | string>;
 
-/** Throws error 1235 for an option that is not in `known`. */
+/** Throws error 1235 for an option that is not in `known`. Every statement takes a key file. */
 function optionsOf({ options }: BackupStatement, ...known: readonly string[]): Options {
   const given = options.filter(({ name }) => !PASSED_OVER.has(name));
-  const unknown = given.find(({ name }) => !known.includes(name));
+  const unknown = given.find(({ name }) => name !== KEY_FILE && !known.includes(name));
   if (unknown !== undefined) throw sqlErrors.notSupportedYet(unknown.name.toUpperCase());
   return new Map(given.map(({ name, value }) => [name, value]));
+}
+
+/** The key file is subject to secure_file_priv like a directory target. */
+async function keyFileOf(session: Session, { options }: BackupStatement): Promise<string | undefined> {
+  const given = options.findLast(({ name }) => name === KEY_FILE);
+  if (given === undefined) return undefined;
+  await checkDirectory(session, `local://${given.value}`);
+  return String(given.value);
 }
 
 function countIn(options: Options, name: string, max: number): number | undefined {
@@ -50,11 +59,17 @@ export async function runBackup(session: Session, statement: BackupStatement, an
     const failed = action === 'restore' ? sqlErrors.restoreFailed : sqlErrors.backupFailed;
     await told(async () => backups.refuseForeignEndpoint(target, action === 'ship-log'), failed);
   }
-  const common = { target, connectionId: session.process.connectionId, checkInterrupted: () => session.checkKilled() };
+  const keyFile = await keyFileOf(session, statement);
+  const common = {
+    target,
+    keyFile,
+    connectionId: session.process.connectionId,
+    checkInterrupted: () => session.checkKilled(),
+  };
   switch (action) {
     case 'ship-log':
       optionsOf(statement);
-      await told(() => backups.shipLog(target), sqlErrors.backupFailed);
+      await told(() => backups.shipLog(target, keyFile), sqlErrors.backupFailed);
       return session.ok(answer);
     case 'stop-log':
       await told(() => backups.stopLog(), sqlErrors.backupFailed);

@@ -6,6 +6,8 @@
 export interface BackupOptions {
   /** The destination: local:///DIRECTORY or s3://BUCKET/FOLDER?…, possibly with credentials. */
   readonly target: string;
+  /** The path, on the server, of the file with the key of an encrypted target. */
+  readonly keyFile?: string | undefined;
   /** The rate limit. If undefined, the backup runs as fast as the server's other work allows. */
   readonly maxBytesPerSecond?: number | undefined;
   /** The number of files written concurrently. */
@@ -19,7 +21,7 @@ export interface BackupOptions {
 }
 
 export interface RestoreOptions
-  extends Pick<BackupOptions, 'target' | 'concurrency' | 'connectionId' | 'checkInterrupted'> {
+  extends Pick<BackupOptions, 'target' | 'keyFile' | 'concurrency' | 'connectionId' | 'checkInterrupted'> {
   /** How far the binlog is replayed after the snapshot, or undefined for no replay. A GTID is inclusive. */
   readonly until?:
     | { readonly timeMs: number; readonly isTso?: boolean }
@@ -77,7 +79,7 @@ export interface Backups {
    * Starts continuous binlog backup to `target`, on whichever server of the cluster can reach it. The setting survives
    * restarts.
    */
-  shipLog(target: string): Promise<void>;
+  shipLog(target: string, keyFile?: string): Promise<void>;
   stopLog(): Promise<void>;
   /** Returns undefined if binlog backup is not enabled. */
   logStatus(): Promise<LogBackupStatus | undefined>;

@@ -1,0 +1,223 @@
+/**
+ * A backup target that encrypts the files of another one. Its callers see the names, offsets and contents of an
+ * unencrypted target. The README describes the stored format.
+ */
+
+import { type BackupKey, type FileCipher, OVERHEAD_BYTES } from './backup-key.ts';
+import { decodeRecord, ENCRYPTED_FORMAT, encodeRecord, FORMAT, MARK, type TargetMark } from './layout.ts';
+import { BackupError, type BackupTarget, type TargetReader, type TargetWriter } from './target.ts';
+
+/** Files are encrypted in segments of this size, so that a part can be read without the rest. */
+const SEGMENT_BYTES = 256 << 10;
+const STORED_SEGMENT_BYTES = SEGMENT_BYTES + OVERHEAD_BYTES;
+/** The suffix of the folder that holds the segments of an appendable file. */
+const SEGMENTS = '.segments';
+/** The position of the only segment of a small file. */
+const WHOLE = 'whole';
+const EMPTY = Buffer.alloc(0);
+
+interface EncryptedMark extends TargetMark {
+  /** An empty segment, in hexadecimal. It decrypts only with the right key. */
+  readonly keyCheck: string;
+}
+
+/** The state of an appendable file. */
+interface GrowingFile {
+  readonly name: string;
+  /** The length of each segment. All but the last one are full. */
+  readonly lengths: number[];
+  lastWritten?: { readonly index: number; readonly contents: Buffer };
+}
+
+const positionOf = (index: number, isLast: boolean): string => `${index}${isLast ? ' last' : ''}`;
+const segmentName = (name: string, index: number, length: number): string => `${name}${SEGMENTS}/${index}-${length}`;
+const sizeOf = ({ lengths }: GrowingFile): number => lengths.reduce((sum, length) => sum + length, 0);
+
+/** Returns a reader over decrypted segments. It caches the last one, because most reads are sequential. */
+function segmentReader(
+  bytes: number,
+  load: (index: number) => Promise<Buffer>,
+  close: () => Promise<void>,
+): TargetReader {
+  let cached: { readonly index: number; readonly contents: Buffer } | undefined;
+  const read: TargetReader['read'] = async (at, length, into) => {
+    const end = Math.max(at, Math.min(at + length, bytes));
+    const result = into?.subarray(0, end - at) ?? Buffer.alloc(end - at);
+    for (let from = at; from < end; ) {
+      const index = Math.floor(from / SEGMENT_BYTES);
+      if (cached?.index !== index) cached = { index, contents: await load(index) };
+      from += cached.contents.copy(result, from - at, from % SEGMENT_BYTES);
+    }
+    return result;
+  };
+  return { bytes, read, close };
+}
+
+export class EncryptedTarget implements BackupTarget {
+  readonly url: string;
+  readonly #stored: BackupTarget;
+  readonly #key: BackupKey;
+  /** The file that was extended last. */
+  #growing: GrowingFile | undefined;
+
+  constructor(stored: BackupTarget, key: BackupKey) {
+    this.url = stored.url;
+    this.#stored = stored;
+    this.#key = key;
+  }
+
+  async list(folder: string): Promise<readonly string[]> {
+    const names = await this.#stored.list(folder);
+    return names.map((name) => (name.endsWith(SEGMENTS) ? name.slice(0, -SEGMENTS.length) : name)).sort();
+  }
+
+  async get(name: string): Promise<Buffer | undefined> {
+    const stored = await this.#stored.get(name);
+    if (name === MARK) return stored && this.#checkMark(stored);
+    if (stored !== undefined) return this.#decrypt(this.#key.cipherFor(name), name, WHOLE, stored);
+    const reader = await this.#openGrowing(name);
+    return reader?.read(0, reader.bytes);
+  }
+
+  put(name: string, contents: Uint8Array): Promise<void> {
+    const cipher = this.#key.cipherFor(name);
+    if (name !== MARK) return this.#stored.put(name, cipher.encrypt(WHOLE, contents));
+    const { id } = decodeRecord<TargetMark>(Buffer.from(contents), name);
+    const mark: EncryptedMark = { format: ENCRYPTED_FORMAT, id, keyCheck: cipher.encrypt(id, EMPTY).toString('hex') };
+    return this.#stored.put(name, encodeRecord(mark));
+  }
+
+  /** Every operation reads the marker file first, so a wrong key is detected before anything is read or written. */
+  #checkMark(stored: Buffer): Buffer {
+    const { format, id, keyCheck } = decodeRecord<EncryptedMark>(stored, `${this.url}/${MARK}`, ENCRYPTED_FORMAT);
+    if (format !== ENCRYPTED_FORMAT)
+      throw new BackupError(
+        `the backups in ${this.url} are not encrypted: omit the key file, or choose another target`,
+      );
+    if (this.#key.cipherFor(MARK).decrypt(id, Buffer.from(keyCheck, 'hex')) === undefined)
+      throw new BackupError(`wrong key: the backups in ${this.url} were not encrypted with ${this.#key.path}`);
+    return encodeRecord({ format: FORMAT, id });
+  }
+
+  #decrypt(cipher: FileCipher, name: string, position: string, segment: Buffer): Buffer {
+    const plain = cipher.decrypt(position, segment);
+    if (plain !== undefined) return plain;
+    throw new BackupError(`${this.url}/${name} is damaged or was modified (authentication failed): use another backup`);
+  }
+
+  async open(name: string): Promise<TargetReader | undefined> {
+    const stored = await this.#stored.open(name);
+    if (stored === undefined) return this.#openGrowing(name);
+    const cipher = this.#key.cipherFor(name);
+    const count = Math.ceil(stored.bytes / STORED_SEGMENT_BYTES);
+    const load = async (index: number): Promise<Buffer> => {
+      const segment = await stored.read(index * STORED_SEGMENT_BYTES, STORED_SEGMENT_BYTES);
+      return this.#decrypt(cipher, name, positionOf(index, index === count - 1), segment);
+    };
+    return segmentReader(Math.max(0, stored.bytes - count * OVERHEAD_BYTES), load, () => stored.close());
+  }
+
+  async create(name: string): Promise<TargetWriter> {
+    const stored = await this.#stored.create(name);
+    const cipher = this.#key.cipherFor(name);
+    const segment = Buffer.allocUnsafeSlow(SEGMENT_BYTES);
+    let [index, used] = [0, 0];
+    const flush = async (isLast: boolean): Promise<void> => {
+      await stored.append(cipher.encrypt(positionOf(index++, isLast), segment.subarray(0, used)));
+      used = 0;
+    };
+    return {
+      append: async (bytes) => {
+        for (let at = 0; at < bytes.length; ) {
+          if (used === SEGMENT_BYTES) await flush(false);
+          const part = bytes.subarray(at, at + SEGMENT_BYTES - used);
+          segment.set(part, used);
+          used += part.length;
+          at += part.length;
+        }
+      },
+      commit: async () => {
+        await flush(true);
+        await stored.commit();
+      },
+      abandon: () => stored.abandon(),
+    };
+  }
+
+  /**
+   * Replaces whole segments, because a torn write inside one would destroy bytes that were already durable. A segment's
+   * length is part of its name, so an uploader that has lost its lease cannot replace a longer one.
+   */
+  async extend(name: string, at: number, parts: readonly Uint8Array[]): Promise<void> {
+    const known = this.#growing?.name === name && at <= sizeOf(this.#growing) ? this.#growing : undefined;
+    // If this write fails, the segments must be listed again.
+    this.#growing = undefined;
+    const file = known ?? (await this.#findGrowing(name));
+    if (at > sizeOf(file)) throw new BackupError(`${this.url}: a part of ${name} is missing: start a new backup`);
+    const cipher = this.#key.cipherFor(name);
+    const bytes = Buffer.concat(parts);
+    for (let done = 0; done < bytes.length; ) {
+      const [index, offset] = [Math.floor((at + done) / SEGMENT_BYTES), (at + done) % SEGMENT_BYTES];
+      const part = bytes.subarray(done, done + SEGMENT_BYTES - offset);
+      const old = file.lastWritten?.index === index ? file.lastWritten.contents : await this.#readSegment(file, index);
+      const contents = Buffer.concat([old.subarray(0, offset), part, old.subarray(offset + part.length)]);
+      await this.#stored.put(segmentName(name, index, contents.length), cipher.encrypt(String(index), contents));
+      if (old.length > 0 && old.length < contents.length)
+        await this.#stored.remove(segmentName(name, index, old.length));
+      file.lengths[index] = contents.length;
+      file.lastWritten = { index, contents };
+      done += part.length;
+    }
+    this.#growing = file;
+  }
+
+  /** Finds the longest version of each segment, up to the first gap. */
+  async #findGrowing(name: string): Promise<GrowingFile> {
+    const longest = new Map<number, number>();
+    for (const entry of await this.#stored.list(`${name}${SEGMENTS}`)) {
+      const [, index, length] = /^(\d+)-(\d+)$/.exec(entry) ?? [];
+      if (index !== undefined) longest.set(Number(index), Math.max(Number(length), longest.get(Number(index)) ?? 0));
+    }
+    const lengths: number[] = [];
+    for (let length = longest.get(0); length !== undefined; length = longest.get(lengths.length)) {
+      lengths.push(length);
+      if (length !== SEGMENT_BYTES) break;
+    }
+    return { name, lengths };
+  }
+
+  async #readSegment({ name, lengths }: GrowingFile, index: number): Promise<Buffer> {
+    let length = lengths[index];
+    if (length === undefined) return EMPTY;
+    for (;;) {
+      const stored = await this.#stored.get(segmentName(name, index, length));
+      if (stored?.length === length + OVERHEAD_BYTES)
+        return this.#decrypt(this.#key.cipherFor(name), name, String(index), stored);
+      // A running upload may have replaced the segment with a longer one since it was listed.
+      const current: number = (await this.#findGrowing(name)).lengths[index] ?? 0;
+      if (current <= length)
+        throw new BackupError(`${this.url}/${name} is damaged in segment ${index}: use another backup`);
+      length = current;
+    }
+  }
+
+  async #openGrowing(name: string): Promise<TargetReader | undefined> {
+    const file = await this.#findGrowing(name);
+    if (file.lengths.length === 0) return undefined;
+    return segmentReader(
+      sizeOf(file),
+      (index) => this.#readSegment(file, index),
+      () => Promise.resolve(),
+    );
+  }
+
+  async remove(name: string): Promise<void> {
+    this.#growing = undefined;
+    await this.#stored.remove(name);
+    await this.#stored.remove(`${name}${SEGMENTS}`);
+  }
+
+  lock(): Promise<{ release(): Promise<void> }> {
+    return this.#stored.lock();
+  }
+}
