@@ -1,12 +1,13 @@
 /**
- * `npm run bench -- cluster [inserts|failover|cut|pd|splits] [--json] [--seconds 6] [--rounds 3] [--threads 16] [--rows 10000] [--kills 5] [--stores 3]
- *                           [--regions 400] [--profile DIR]`
+ * `npm run bench -- cluster [costs|inserts|failover|cut|pd|splits] [--json] [--seconds 6] [--rounds 3] [--threads 16] [--rows 10000] [--kills 5] [--stores 3]
+ *                           [--regions 400] [--only WORD] [--profile DIR]`
  *
- * Measures the cost of replication and the failover time, with all processes on this machine. `--profile` writes a CPU
+ * Measures the CPU cost of a cluster, the cost of replication and the failover time, with all processes on this machine. `--profile` writes a CPU
  * profile of each cluster process to DIR.
  */
 
 import { parseArgs } from 'node:util';
+import { benchCosts, printCosts } from './costs.ts';
 import { benchFailover, printFailover } from './failover.ts';
 import { benchInserts, printInserts } from './inserts.ts';
 import { benchSplits, printSplits } from './splits.ts';
@@ -32,11 +33,19 @@ export async function runClusterBench(argv: readonly string[]): Promise<number> 
       stores: { type: 'string', default: '3' },
       kills: { type: 'string', default: '5' },
       regions: { type: 'string', default: '400' },
+      only: { type: 'string', default: '' },
       profile: { type: 'string' },
     },
   });
-  const parts = positionals.length === 0 ? ['inserts', 'failover', 'cut', 'pd', 'splits'] : positionals;
+  const parts = positionals.length === 0 ? ['costs', 'inserts', 'failover', 'cut', 'pd', 'splits'] : positionals;
   const { profile } = flags;
+  if (parts.includes('costs')) {
+    const [threads, seconds, rounds, rows] = [flags.threads, flags.seconds, flags.rounds, flags.rows];
+    await benchCosts(
+      { threads: +threads, seconds: +seconds, rounds: +rounds, rows: +rows, only: flags.only },
+      flags.json ? (report) => console.log(JSON.stringify(report)) : printCosts,
+    );
+  }
   if (parts.includes('inserts')) {
     const report = await benchInserts({
       threads: Number(flags.threads),
