@@ -75,13 +75,13 @@ export class DeletePlan {
     );
   }
 
-  #outcome({ statement }: WriteSession, removed: readonly (readonly [TargetRows, number])[]): StatementOutcome {
+  #outcome(session: WriteSession, removed: readonly (readonly [TargetRows, number])[]): StatementOutcome {
     const count = (sign: number): void => {
       for (const [{ changer }, rows] of removed)
-        this.#catalogOf(changer.table).statistics.add(changer.table.id, sign * rows);
+        session.countRows(this.#catalogOf(changer.table).statistics, changer.table, sign * rows);
     };
     count(-1);
-    statement.whenRedone(() => count(1));
+    session.statement.whenRedone(() => count(1));
     return okOutcome({ affectedRows: removed.reduce((sum, [, rows]) => sum + rows, 0) });
   }
 

@@ -145,7 +145,7 @@ export class InsertPlan {
 
   /** Undoes the row count and ids after the commit met a duplicate key or a lock, because the statement is retried. */
   #takeBack(run: InsertRun): void {
-    this.#catalog.statistics.add(this.#bound.table.id, -run.added);
+    run.session.countRows(this.#catalog.statistics, this.#bound.table, -run.added);
     if (run.claimsAtCommit) run.ids.takeBack();
   }
 
@@ -153,7 +153,7 @@ export class InsertPlan {
     const { copied, deleted } = run;
     const records = run.records - run.omitted;
     const { ignore, context, table } = this.#bound;
-    this.#catalog.statistics.add(table.id, run.added);
+    run.session.countRows(this.#catalog.statistics, table, run.added);
     run.session.statement.whenRedone(() => this.#takeBack(run));
     const updated = context.environment.countFoundRows ? run.touched : run.updated;
     // For INSERT … SELECT, only rows that changed count as duplicates.

@@ -86,7 +86,7 @@ export class LoadPlan {
   }
 
   #finish(run: InsertRun, { totals, count }: LoadBatch, lastInsertId: number | bigint): StatementOutcome {
-    this.#catalog.statistics.add(this.#bound.table.id, run.added);
+    run.session.countRows(this.#catalog.statistics, this.#bound.table, run.added);
     totals.records += count;
     totals.deleted += run.deleted;
     totals.skipped += count - run.copied;

@@ -105,7 +105,7 @@ class EventApplier {
       const pause = this.#session.pause();
       if (pause !== undefined) await pause;
     }
-    if (event.kind === 'delete') this.#catalog.statistics.add(this.#changer.table.id, -rows.length);
+    if (event.kind === 'delete') this.#session.countRows(this.#catalog.statistics, this.#changer.table, -rows.length);
   }
 
   #finder(rows: readonly PlacedRow[]): Promise<RowFinder> {
@@ -152,7 +152,7 @@ class EventApplier {
       session.evaluation.checkInterrupted();
       await session.evaluation.yieldIfDue?.();
     }
-    this.#catalog.statistics.add(table.id, images.length);
+    this.#session.countRows(this.#catalog.statistics, table, images.length);
   }
 
   async #makeWay(row: NewRow): Promise<void> {

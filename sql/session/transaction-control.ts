@@ -28,6 +28,7 @@ import type { ServerLocks } from '../catalog/server-locks.ts';
 import {
   type ExecutablePlan,
   type IndexedTable,
+  type RowCounts,
   SchemaMoved,
   type StatementTransaction,
 } from '../statement/statement-context.ts';
@@ -37,6 +38,7 @@ import { StatementLocks } from '../table/statement-locks.ts';
 import { changesCluster, type RoutedStorage } from '../temporary/routed-storage.ts';
 import type { HeldLocks } from './held-locks.ts';
 import { MAX_SAVEPOINTS } from './limits.ts';
+import { RowCountChanges, type RowCountMark } from './row-count-changes.ts';
 import type { OlderTransaction } from './statement-planner.ts';
 import { StatementScope } from './statement-scope.ts';
 
@@ -88,6 +90,7 @@ interface Savepoint {
   readonly name: string;
   /** Undefined if the storage transaction had not begun yet, which means rolling back to its start. */
   readonly checkpoint: Checkpoint | undefined;
+  readonly rowCounts: RowCountMark | undefined;
   /** The transaction had not used a table yet. */
   readonly isAtStart: boolean;
 }
@@ -108,6 +111,7 @@ export class TransactionControl implements StatementTransaction {
   #committing: Transaction | undefined;
   #beginCheckpoint: Checkpoint | undefined;
   #savepoints: Savepoint[] = [];
+  #rowCounts: RowCountChanges | undefined;
   #temporaryChanges: Set<'created' | 'dropped'> | undefined;
   /** The equivalent of InnoDB's read view, which all consistent reads of the transaction use. */
   #view: Reader | undefined;
@@ -617,6 +621,7 @@ export class TransactionControl implements StatementTransaction {
 
   rollback(): ValueOrPromise<void> {
     const transaction = this.#transaction;
+    this.#rowCounts?.undo();
     this.#forget();
     return transaction === undefined ? undefined : this.#end(transaction, () => transaction.rollback());
   }
@@ -634,6 +639,11 @@ export class TransactionControl implements StatementTransaction {
     if (isPromise(outcome)) return outcome.then(ended, rethrowAfter(ended));
     ended();
     return undefined;
+  }
+
+  noteRowCount(statistics: RowCounts, tableId: number, rows: number): void {
+    this.#rowCounts ??= new RowCountChanges();
+    this.#rowCounts.note(statistics, tableId, rows);
   }
 
   noteTemporaryTable(change: 'created' | 'dropped'): void {
@@ -683,6 +693,7 @@ export class TransactionControl implements StatementTransaction {
     this.#explicit = false;
     this.#touched = false;
     this.#temporaryChanges = undefined;
+    this.#rowCounts = undefined;
     if (this.#savepoints.length > 0) this.#savepoints = [];
   }
 
@@ -695,7 +706,8 @@ export class TransactionControl implements StatementTransaction {
     if (at >= 0) this.#savepoints.splice(at, 1);
     if (this.#savepoints.length >= MAX_SAVEPOINTS) throw sqlErrors.outOfResources();
     const isAtStart = this.#transaction === undefined && !this.#touched && this.#statement.outer === undefined;
-    this.#savepoints.push({ name: name.toLowerCase(), checkpoint: this.#transaction?.checkpoint(), isAtStart });
+    const [checkpoint, rowCounts] = [this.#transaction?.checkpoint(), this.#rowCounts?.mark()];
+    this.#savepoints.push({ name: name.toLowerCase(), checkpoint, rowCounts, isAtStart });
   }
 
   /** Logs a statement as text between the row events. It is omitted if no rows precede it. */
@@ -756,6 +768,7 @@ export class TransactionControl implements StatementTransaction {
     const savepoint = this.#savepoints[at];
     this.#savepoints.length = at + 1;
     if (savepoint?.isAtStart === true) return this.#startOver();
+    this.#rowCounts?.undo(savepoint?.rowCounts);
     this.#rollBackTo((savepoint?.checkpoint ?? this.#beginCheckpoint) as Checkpoint);
   }
 

@@ -27,6 +27,11 @@ export interface IndexedTable {
 }
 
 /** The transaction as one statement sees it; opened lazily, so that a statement without tables costs nothing. */
+/** The estimated row counts of tables. */
+export interface RowCounts {
+  add(tableId: number, rows: number): void;
+}
+
 export interface StatementTransaction {
   /** For consistent (non-locking) reads at the session's isolation level, with the transaction's own writes on top. */
   consistentReader(): ValueOrPromise<Reader>;
@@ -45,6 +50,8 @@ export interface StatementTransaction {
    * Declares that the statement changed the schema itself, and that its remaining work was planned for the latest one.
    */
   acceptSchema(): void;
+  /** Records a change to a table's estimated row count, so that a rollback can undo it. */
+  noteRowCount?(statistics: RowCounts, tableId: number, rows: number): void;
   /** Records a change that a rollback cannot undo, and so warns about. */
   noteTemporaryTable?(change: 'created' | 'dropped'): void;
   /** The timestamp that locking reads and writes of this attempt of the statement use; fresh per attempt. */

@@ -353,7 +353,7 @@ export class RowChanger {
     const { statistics } = this.#others.homeOf(this.table);
     const order = this.isWithoutChildren(session) ? undefined : session.orderAhead();
     if (cause.after === undefined && isCascade) {
-      statistics.add(this.table.id, -1);
+      session.countRows(statistics, this.table, -1);
       return this.#remove(session, { table: this.table, row, after: undefined, foreignKey, cause, depth, order });
     }
     if (isBeingUpdated(cause, this.table)) throw rowIsReferenced(session, key);

@@ -8,7 +8,7 @@ import type { EvaluationContext, TableInfo, TimeZone } from '../../engine/index.
 import type { StatementOrder, Transaction } from '../../tikv-lite/index.ts';
 import { writeBinlogNote } from '../catalog/binlog-records.ts';
 import type { ChangeNotes, NotedSession } from '../statement/binlog-metadata.ts';
-import type { StatementContext } from '../statement/statement-context.ts';
+import type { RowCounts, StatementContext } from '../statement/statement-context.ts';
 import type { StatementLocks } from './statement-locks.ts';
 
 /** The number of keys per lock request, small enough not to block the event loop. */
@@ -74,6 +74,12 @@ export class WriteSession {
   skipForeignKeys(): void {
     this.#checksForeignKeys = false;
     this.#about = { kind: 'statement', ...this.statement.changeNotes?.statement, skipsForeignKeys: true };
+  }
+
+  /** Changes a table's estimated row count. A rollback undoes the change. */
+  countRows(statistics: RowCounts, { id }: TableInfo, rows: number): void {
+    statistics.add(id, rows);
+    this.statement.transaction.noteRowCount?.(statistics, id, rows);
   }
 
   /**
