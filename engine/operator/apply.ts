@@ -25,6 +25,15 @@ import type { Operator } from './operator.ts';
 
 export type ApplyKind = 'inner' | 'left' | 'semi' | 'anti' | 'exists' | 'scalar' | 'any';
 
+export interface ApplyPrefetch {
+  /**
+   * Fetches what the inner plan will read for the leading outer rows from `from` to `end`, and returns their number,
+   * which is at least 1. It may overwrite the bound parameters.
+   */
+  fetch(outer: Batch, from: number, end: number): Promise<number>;
+  close?(): ValueOrPromise<void>;
+}
+
 export interface ApplyOptions {
   readonly kind: ApplyKind;
   /** Creates the inner plan for one run. Its expressions should already be compiled. */
@@ -46,6 +55,7 @@ export interface ApplyOptions {
   readonly isSequential?: boolean | undefined;
   /** The number of rows that the consumer is expected to take. It sizes the first batch. */
   readonly expectedRows?: number | undefined;
+  readonly prefetch?: ApplyPrefetch | undefined;
   /** Kind 'any' only. */
   readonly test?: CompiledExpression;
 }
@@ -64,6 +74,8 @@ export class Apply implements Operator {
   readonly #context: EvaluationContext;
   #batch: Batch | null = null;
   #row = 0;
+  /** The first row of the batch for which nothing was prefetched. */
+  #prefetchedEnd = 0;
   #overflow: Batch | null = null;
   /** The result of the last run and its parameter values, for the kinds with one result per outer row. */
   #answer: Datum | undefined;
@@ -102,8 +114,14 @@ export class Apply implements Operator {
         if (result.length > 0) break;
         this.#batch = await this.#outer.next();
         this.#row = 0;
+        this.#prefetchedEnd = 0;
         if (this.#batch === null) break;
         this.#context.checkInterrupted();
+      }
+      const { prefetch } = this.#options;
+      if (prefetch !== undefined && this.#row >= this.#prefetchedEnd) {
+        const end = Math.min(this.#batch.length, this.#row + wanted);
+        this.#prefetchedEnd = this.#row + (await prefetch.fetch(this.#batch, this.#row, end));
       }
       await this.#run(rowAt(this.#batch, this.#row++), result);
     }
@@ -216,7 +234,8 @@ export class Apply implements Operator {
   close(): ValueOrPromise<void> {
     this.#batch = null;
     this.#overflow = null;
-    return chain(this.#closeRun(), () => this.#outer.close());
+    const closed = chain(this.#closeRun(), () => this.#options.prefetch?.close?.());
+    return chain(closed, () => this.#outer.close());
   }
 }
 

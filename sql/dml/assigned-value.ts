@@ -14,6 +14,7 @@ import {
   type TableInfo,
 } from '../../engine/index.ts';
 import type { EvaluateForRow } from '../executor/row-subqueries.ts';
+import { isVolatile } from '../plan/expressions.ts';
 
 export interface AssignedValue {
   /** Undefined for the column's default. The function returns undefined if the field is missing from a loaded file. */
@@ -21,6 +22,8 @@ export interface AssignedValue {
   readonly assign: ColumnAssigner;
   /** The slot of the subquery that must run before the value is evaluated. */
   readonly subquery?: number | undefined;
+  /** The value must be evaluated exactly once, so it cannot be predicted. */
+  readonly isVolatile?: boolean | undefined;
 }
 
 /** A column, with its table name for error messages. */
@@ -42,7 +45,8 @@ export function assignedValue(
   assigners: Map<string, ColumnAssigner>,
   refusesNull: boolean,
 ): AssignedValue {
-  if (item === undefined) return { value: undefined, assign: (_context, value) => value };
+  if (item === undefined)
+    return { value: undefined, assign: (_context, value) => value, isVolatile: hasExpressionDefault(column) };
   const isHexLiteral = item.kind === 'constant' && item.isHexLiteral === true;
   const type = (item.kind === 'constant' ? item.meantAs : undefined) ?? item.type;
   const key = `${column.offset}/${typeKey(type, isHexLiteral)}`;
@@ -52,7 +56,7 @@ export function assignedValue(
     assigners.set(key, assign);
   }
   const subquery = item.kind === 'parameter' && item.isPerRow === true ? item.index : undefined;
-  return { value: compileValue(item), assign, subquery };
+  return { value: compileValue(item), assign, subquery, isVolatile: isVolatile(item) };
 }
 
 /** Calls `assign` for each value in turn, after running the value's subquery, if it has one, on `row`. */
@@ -66,6 +70,11 @@ export async function assignInOrder<T extends AssignedValue>(
     if (value.subquery !== undefined) await evaluateSubquery?.(value.subquery, row);
     assign(value, index);
   }
+}
+
+/** A default in parentheses may call a volatile function. */
+export function hasExpressionDefault(column: ColumnInfo): boolean {
+  return column.default.kind === 'expression' && column.default.text.startsWith('(');
 }
 
 function typeKey(type: FieldType, isHex: boolean): string {

@@ -11,6 +11,7 @@ import { compilePlan } from '../executor/compile-plan.ts';
 import { countReads, type ExecutionContext, locksOf, type OperatorFactory } from '../executor/execution-context.ts';
 import { type CompiledInitialSubquery, compileInitial, openWriting } from '../executor/initial-subqueries.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
+import { forEachLockingAhead, lockChildren, MIN_ROWS_AHEAD, mayLockAhead } from '../table/lock-ahead.ts';
 import { RowChangers } from '../table/row-changer.ts';
 import type { StoredRow } from '../table/stored-row.ts';
 import { WriteSession } from '../table/write-session.ts';
@@ -122,22 +123,35 @@ export class DeletePlan {
     input: readonly Row[],
     seen: Set<Handle>,
   ): Promise<void> => {
-    for (const values of input) {
-      const row = target.find(session, values);
-      if (row === undefined || seen.has(row.handle)) continue;
-      let mark = this.#bound.ignore ? session.transaction.checkpoint() : undefined;
-      const afterTriggers = (): void => {
-        if (mark !== undefined) mark = session.transaction.checkpoint();
-      };
-      try {
-        await target.changer.remove(session, [row], afterTriggers);
-        seen.add(row.handle);
-      } catch (error) {
-        if (mark === undefined || !isIgnorable(error)) throw error;
-        session.transaction.rollbackTo(mark);
-        if (error instanceof SqlError) session.evaluation.warnError(error);
-      }
-      await session.pause();
+    const { changer } = target;
+    const process = (at: number): Promise<void> => this.#removeParent(target, session, input[at] as Row, seen);
+    if (input.length < MIN_ROWS_AHEAD || !mayLockAhead(session, changer)) {
+      for (let at = 0; at < input.length; at++) await process(at);
+      return;
     }
+    const rowsAt = (from: number, end: number): readonly (StoredRow | undefined)[] =>
+      input.slice(from, end).map((values) => target.find(session, values));
+    await forEachLockingAhead(session, input.length, {
+      lock: (from, end) => lockChildren(session, changer, rowsAt(from, end)),
+      process,
+    });
   };
+
+  async #removeParent(target: TargetRows, session: WriteSession, values: Row, seen: Set<Handle>): Promise<void> {
+    const row = target.find(session, values);
+    if (row === undefined || seen.has(row.handle)) return;
+    let mark = this.#bound.ignore ? session.transaction.checkpoint() : undefined;
+    const afterTriggers = (): void => {
+      if (mark !== undefined) mark = session.transaction.checkpoint();
+    };
+    try {
+      await target.changer.remove(session, [row], afterTriggers);
+      seen.add(row.handle);
+    } catch (error) {
+      if (mark === undefined || !isIgnorable(error)) throw error;
+      session.transaction.rollbackTo(mark);
+      if (error instanceof SqlError) session.evaluation.warnError(error);
+    }
+    await session.pause();
+  }
 }

@@ -111,6 +111,13 @@ export class InsertIds {
     return used > 0n ? allocator.rebase(key, used) : undefined;
   }
 
+  /** Returns the id that the `ahead`-th following row probably gets if `given` is its value, without allocating it. */
+  predict(given: Datum | undefined, ahead: number): Datum | undefined {
+    const isZero = given === 0 && !this.#statement.evaluation.sqlMode.noAutoValueOnZero;
+    if (given !== undefined && given !== null && !isZero) return given;
+    return typeof this.#last === 'number' ? this.#last + ahead * Number(this.#increment()) : undefined;
+  }
+
   /** Records that the row was inserted. */
   kept(): void {
     this.#mark = this.#after;

@@ -88,9 +88,9 @@ export class InsertPlan {
   #ownRows({ session }: InsertRun): RowFeed {
     const { rowCount, plainRows } = this.#bound;
     const warn = (warning: SqlWarning): void => session.evaluation.warn(warning);
-    const items = (at: number): readonly AssignedValue[] =>
+    const items = (at: number, isQuiet = false): readonly AssignedValue[] =>
       plainRows !== undefined && at < plainRows.count
-        ? this.#assigned(plainRows.row(at, warn))
+        ? this.#assigned(plainRows.row(at, isQuiet ? () => undefined : warn))
         : (this.#rows[at - (plainRows?.count ?? 0)] as readonly AssignedValue[]);
     return { count: rowCount, items, input: () => undefined };
   }

@@ -6,7 +6,8 @@
  * - The first attempt of an autocommit INSERT defers the check to the commit.
  * - Other statements that only need to know that their keys are unused build a batch of rows and lock all its keys at
  *   once.
- * - All remaining statements lock the keys row by row.
+ * - All remaining statements lock the keys row by row. With remote stores, they predict the keys of the following rows
+ *   and lock them ahead.
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
@@ -24,15 +25,30 @@ import { rowBinder } from '../binder/table-expression.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { autoIncrementKey, rowIdKey } from '../catalog/meta-keys.ts';
 import { OrderedIds } from '../catalog/ordered-ids.ts';
+import { predictLeading, withoutWarnings } from '../executor/prediction.ts';
 import type { EvaluateForRow } from '../executor/row-subqueries.ts';
 import type { AscendingKeys } from '../table/ascending-keys.ts';
+import {
+  forEachLockingAhead,
+  lockNewRows,
+  MIN_ROWS_AHEAD,
+  mayLockAhead,
+  type PredictedRow,
+} from '../table/lock-ahead.ts';
 import { type RowChanger, RowChangers } from '../table/row-changer.ts';
 import { checkNulls } from '../table/row-triggers.ts';
 import { isSameRow, type StoredRow } from '../table/stored-row.ts';
 import { RowSkipped, type RowValue } from '../table/table-rules.ts';
 import type { Conflict, NewRow } from '../table/table-writer.ts';
 import type { WriteSession } from '../table/write-session.ts';
-import { type AssignedValue, assignedColumn, assignedValue, assignInOrder, ColumnValues } from './assigned-value.ts';
+import {
+  type AssignedValue,
+  assignedColumn,
+  assignedValue,
+  assignInOrder,
+  ColumnValues,
+  hasExpressionDefault,
+} from './assigned-value.ts';
 import { everyId, type IdSource, InsertIds } from './insert-ids.ts';
 import { isIgnorable } from './write-outcome.ts';
 
@@ -47,8 +63,8 @@ const MAX_UNCLAIMED_KEYS = 49_152;
 /** The rows of one call. Each is requested when it is processed, and again if the statement is retried. */
 export interface RowFeed {
   readonly count: number;
-  /** Returns the values for the listed columns. */
-  items(at: number): readonly AssignedValue[];
+  /** Returns the values for the listed columns. With `isQuiet`, it raises no warnings. */
+  items(at: number, isQuiet?: boolean): readonly AssignedValue[];
   /** Returns the input over which the items are evaluated, or undefined to use the row under construction. */
   input(at: number, evaluation: EvaluationContext): readonly Datum[] | undefined;
 }
@@ -245,6 +261,7 @@ export class RowInserter {
   /** Inserts the rows. It stays synchronous until a row has to wait or the statement must yield. */
   insert(run: InsertRun, feed: RowFeed): ValueOrPromise<void> {
     if (feed.count > 1 && this.#locksInBatches(run)) return this.#insertInBatches(run, feed);
+    if (feed.count >= MIN_ROWS_AHEAD && this.#locksAhead(run)) return this.#insertLockingAhead(run, feed);
     for (let i = 0; i < feed.count; i++) {
       const pending = this.#insertOne(run, feed, i) ?? run.session.pause();
       if (pending !== undefined) return this.#insertLater(run, feed, i + 1, pending);
@@ -272,6 +289,63 @@ export class RowInserter {
     const row = this.#assignIds(run, draft);
     if (isPromise(row)) return row.then((late) => late && this.#write(run, late, input));
     return row && this.#write(run, row, input);
+  }
+
+  /** Reading a row of a file may assign user variables, so it cannot be done twice. */
+  #locksAhead({ session, claimsAtCommit, evaluateSubquery }: InsertRun): boolean {
+    const { source, rowCount, table } = this.#bound;
+    if (claimsAtCommit || evaluateSubquery !== undefined || (source === undefined && rowCount === 0)) return false;
+    // A volatile function may wait, and must not do so with the keys of later rows locked.
+    if (this.#onDuplicate.some(({ isVolatile }) => isVolatile === true)) return false;
+    if (!mayLockAhead(session, this.#changer) || this.#ascendingKeys !== undefined) return false;
+    return (
+      this.#sets.length === 0 &&
+      !this.#computed.some(({ offset }) => hasExpressionDefault(assignedColumn(table, offset)))
+    );
+  }
+
+  #insertLockingAhead(run: InsertRun, feed: RowFeed): Promise<void> {
+    const { replace, ignore, table } = this.#bound;
+    const changesKeys = table.indexes.some(
+      ({ unique, columns }) => unique && columns.some(({ columnOffset }) => this.#updatedOffsets.has(columnOffset)),
+    );
+    const update = changesKeys ? 'replace' : 'update';
+    const onDuplicate = replace ? 'replace' : this.#onDuplicate.length > 0 ? update : ignore ? 'skip' : 'fail';
+    return forEachLockingAhead(run.session, feed.count, {
+      // The first row sets the transaction's primary key and the first generated id.
+      lock: async (from, end) =>
+        from === 0 ? 1 : lockNewRows(run.session, this.#changer, this.#predictRows(run, feed, from, end), onDuplicate),
+      process: (at) => chain(this.#insertOne(run, feed, at), () => run.session.pause()),
+    });
+  }
+
+  /** Builds the leading rows without any effect. It stops at a row that has a volatile value or an error. */
+  #predictRows(
+    { session, ids, records }: InsertRun,
+    feed: RowFeed,
+    from: number,
+    end: number,
+  ): readonly PredictedRow[] {
+    const quiet = { evaluation: withoutWarnings(session.evaluation) };
+    let generated = 0;
+    return predictLeading(from, end, (at) => {
+      const items = feed.items(at, true);
+      if (items.some(({ isVolatile }) => isVolatile === true)) return undefined;
+      const number = records + 1 + at - from;
+      const values = this.#changer.rules.initial.slice();
+      const given = this.#fill(quiet, values, items, feed.input(at, quiet.evaluation) ?? values, number);
+      for (const { offset, value } of this.#computed) values[offset] = value(values, quiet.evaluation, number);
+      this.#changer.complete(quiet, values, number);
+      const id = this.#idOffset < 0 ? null : ids.predict(given, generated + 1);
+      if (id === undefined) return undefined;
+      const guessed = id === given ? -1 : this.#idOffset;
+      if (guessed >= 0) {
+        values[guessed] = id;
+        generated++;
+      }
+      const handle = this.#changer.handleOf(session, values, 0n);
+      return { ...this.#changer.writer.encode(session, { handle, values }), guessed };
+    });
   }
 
   #locksInBatches({ session, claimsAtCommit, evaluateSubquery }: InsertRun): boolean {
@@ -580,10 +654,11 @@ export class RowInserter {
     let deleted = 0;
     const isWithoutChildren = this.#changer.isWithoutChildren(session);
     const handles = new Set<Handle>();
-    for (const { handle, isLast } of conflicts) {
+    for (const conflict of conflicts) {
+      const { handle, isLast } = conflict;
       if (handles.has(handle)) continue;
       handles.add(handle);
-      const existing = await writer.read(session, handle);
+      const existing = await writer.readConflict(session, conflict);
       if (existing === undefined) continue;
       // If the conflict is on the last unique key, MySQL turns REPLACE into an update, which compares the rows and logs
       // one change.
@@ -605,13 +680,13 @@ export class RowInserter {
 
   async #updateExisting(
     run: InsertRun,
-    { handle }: Conflict,
+    conflict: Conflict,
     wanted: StoredRow,
     input: readonly Datum[] | undefined,
     afterTriggers: () => void,
   ): Promise<void> {
     const { session, records: number } = run;
-    const before = await this.#changer.writer.read(session, handle, session.locks.readsMore);
+    const before = await this.#changer.writer.readConflict(session, conflict, session.locks.readsMore);
     if (before === undefined) return;
     const values = before.values.slice();
     const both = [...values, ...wanted.values, ...(input?.slice(this.#bound.offsets.length) ?? [])];

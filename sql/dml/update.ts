@@ -4,6 +4,7 @@
  * before it. In a multi-table UPDATE, that holds only for the columns of the first table.
  */
 
+import type { Key } from '../../base/index.ts';
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, countWarnings, type Datum, ignoring, mayTakeLong, SqlError } from '../../engine/index.ts';
 import type { BoundTarget, BoundUpdate } from '../binder/bind-write.ts';
@@ -17,9 +18,11 @@ import {
   withEvaluation,
 } from '../executor/execution-context.ts';
 import { type CompiledInitialSubquery, compileInitial, openWriting } from '../executor/initial-subqueries.ts';
+import { predictLeading, withoutWarnings } from '../executor/prediction.ts';
 import { type EvaluateForRow, RowSubqueries } from '../executor/row-subqueries.ts';
 import { positionsOf } from '../optimizer/resolve.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
+import { forEachLockingAhead, keysOfChange, MIN_ROWS_AHEAD, mayLockAhead } from '../table/lock-ahead.ts';
 import { RowChangers } from '../table/row-changer.ts';
 import type { StoredRow } from '../table/stored-row.ts';
 import type { RowValue } from '../table/table-rules.ts';
@@ -135,6 +138,7 @@ export class UpdatePlan {
 
   /** Updates the rows. It stays synchronous until a row has to wait or the statement must yield. */
   #updateAll(run: UpdateRun, rows: readonly Row[]): ValueOrPromise<void> {
+    if (rows.length >= MIN_ROWS_AHEAD && this.#locksAhead(run)) return this.#updateLockingAhead(run, rows);
     for (let t = 0; t < this.#targets.length; t++) {
       for (let i = -1; i < rows.length; i++) {
         const pending = this.#step(run, rows, t, i);
@@ -160,6 +164,51 @@ export class UpdatePlan {
       }
       i = -1;
     }
+    run.before += rows.length;
+  }
+
+  /** Returns whether the rows take and give up unique keys that can be predicted. */
+  #locksAhead({ session, evaluateSubquery }: UpdateRun): boolean {
+    const [target] = this.#targets;
+    if (target === undefined || this.#targets.length > 1 || evaluateSubquery !== undefined) return false;
+    const { changer } = target.rows;
+    if (!mayLockAhead(session, changer) || target.assignments.some(({ isVolatile }) => isVolatile === true))
+      return false;
+    const changed = changedColumns(target);
+    return changer.table.indexes.some(
+      ({ unique, columns }) => unique && columns.some(({ columnOffset }) => changed.has(columnOffset)),
+    );
+  }
+
+  async #updateLockingAhead(run: UpdateRun, rows: readonly Row[]): Promise<void> {
+    const { session } = run;
+    const target = this.#targets[0] as Target;
+    const { changer } = target.rows;
+    const evaluation = withoutWarnings(session.evaluation);
+    const changedKeys = (at: number): readonly Key[] => {
+      const input = (rows[at] as Row).slice();
+      const row = target.rows.find(session, input);
+      if (row === undefined) return [];
+      const values = row.values.slice();
+      for (const { offset, position, value, assign } of target.assignments) {
+        values[offset] =
+          value === undefined
+            ? (changer.rules.defaults[offset] as RowValue)(values, evaluation, 1)
+            : assign(evaluation, value(input, evaluation) ?? null, 1);
+        if (position >= 0) input[position] = values[offset];
+      }
+      changer.complete({ evaluation }, values, 1);
+      return keysOfChange(session, changer.writer, row, values);
+    };
+    await this.#step(run, rows, 0, -1);
+    await forEachLockingAhead(session, rows.length, {
+      lock: async (from, end) => {
+        const keys = predictLeading(from, end, changedKeys);
+        await session.locks.lockAhead(keys.flat());
+        return keys.length;
+      },
+      process: (at) => this.#step(run, rows, 0, at),
+    });
     run.before += rows.length;
   }
 

@@ -43,6 +43,7 @@ import type {
   PhysicalPlan,
   PhysicalScan,
 } from '../plan/physical-plan.ts';
+import { compileApplyPrefetch } from './apply-prefetch.ts';
 import { compileConstantFilter } from './constant-filter.ts';
 import { compileCountedRows } from './counted-rows.ts';
 import { type ExecutionContext, type OperatorFactory, withEvaluation } from './execution-context.ts';
@@ -296,6 +297,7 @@ function compileApply(plan: PhysicalApply, goal: RowGoal | undefined): OperatorF
     mode.kind === 'join' && mode.conditions.length > 0 ? compileConjunction(mode.conditions) : undefined;
   const { correlatedCtes, isRepeated, isSteady, placement } = plan;
   const guard = placement?.guard && compileConjunction([placement.guard]);
+  const prefetchFor = compileApplyPrefetch(plan, goal === undefined);
   const fixed = { kind, innerOutput, bindings, guard, isSequential: placement?.isSequential } as const;
   return (context) => {
     const { evaluation, count } = countWarnings(context.evaluation);
@@ -308,7 +310,16 @@ function compileApply(plan: PhysicalApply, goal: RowGoal | undefined): OperatorF
     }
     const { parameters } = context;
     const forget = correlatedCtes.length === 0 ? undefined : () => forgetSpools(context, correlatedCtes);
-    const options = { ...fixed, inner: makeInner, parameters, forget, warnings, expectedRows: goal?.(context) };
+    const prefetch = prefetchFor?.(context);
+    const options = {
+      ...fixed,
+      inner: makeInner,
+      prefetch,
+      parameters,
+      forget,
+      warnings,
+      expectedRows: goal?.(context),
+    };
     const apply = new Apply(left(context), test === undefined ? options : { ...options, test }, context.evaluation);
     return predicate === undefined ? apply : new Filter(apply, predicate, context.evaluation);
   };

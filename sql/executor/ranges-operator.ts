@@ -53,6 +53,8 @@ export class RangesOperator implements Operator {
   /** The next page size for the current range. */
   #pageSize = FIRST_OF_RANGE;
   #batchSize: number;
+  /** The index of the first range that was not prefetched from remote stores. */
+  #prefetchedEnd = 0;
 
   constructor(scan: CompiledScan, context: ExecutionContext, wanted: number) {
     this.#scan = scan;
@@ -106,6 +108,8 @@ export class RangesOperator implements Operator {
     while (pairs.length < this.#batchSize) {
       const range = this.#ranges[this.#at];
       if (range === undefined) return pairs.length === 0 ? undefined : pairs;
+      const prefetched = this.#scanner === undefined && this.#at >= this.#prefetchedEnd ? this.#prefetch() : undefined;
+      if (prefetched !== undefined) return prefetched.then(() => this.#fill(pairs));
       const wanted = Math.min(this.#pageSize, this.#batchSize - pairs.length);
       const page = this.#scanner === undefined ? this.#begin(range, wanted) : this.#scanner.next(wanted);
       if (isPromise(page)) {
@@ -119,12 +123,27 @@ export class RangesOperator implements Operator {
     return pairs;
   }
 
+  /** Fetches the first pages of the following ranges from remote stores, with one request per region. */
+  #prefetch(): Promise<void> | undefined {
+    const { prefetcher } = this.#context.reader;
+    const count = Math.min(this.#batchSize, this.#ranges.length - this.#at);
+    if (prefetcher?.hasRanges !== true || count < 2) {
+      this.#prefetchedEnd = Number.POSITIVE_INFINITY;
+      return undefined;
+    }
+    const ranges = this.#ranges.slice(this.#at, this.#at + count);
+    const limit = Math.min(FIRST_OF_RANGE, this.#batchSize);
+    return prefetcher.ranges(ranges, limit, this.#scan.plan.reverse).then((pages) => {
+      this.#prefetchedEnd = this.#at + (pages.length > 0 ? pages.length : MAX_AHEAD);
+    });
+  }
+
   /** Returns the range's first page. If that needs a disk read, the following ranges are prefetched too. */
   #begin(range: KeyRange, wanted: number): ValueOrPromise<readonly KvPair[]> {
     const { scanner, page } = this.#ahead.shift() ?? this.#start(range, wanted);
     this.#scanner = scanner;
     if (!isPromise(page) || this.#ahead.length > 0) return page;
-    const last = Math.min(this.#ranges.length, this.#at + Math.min(MAX_AHEAD, wanted));
+    const last = Math.min(this.#ranges.length, this.#prefetchedEnd, this.#at + Math.min(MAX_AHEAD, wanted));
     for (let at = this.#at + 1; at < last; at++) this.#ahead.push(this.#start(this.#ranges[at] as KeyRange, wanted));
     return page;
   }

@@ -5,13 +5,23 @@
  * Under READ COMMITTED and with SKIP LOCKED it locks only the rows that pass its conditions, and only as they are taken.
  */
 
-import { chain, isPromise, type Key, type KeyRange, type ValueOrPromise } from '../../base/index.ts';
+import {
+  chain,
+  defined,
+  isPromise,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import type { Batch, EvaluationContext } from '../../engine/index.ts';
 import { type Reader, type Scanner, type ScanOptions, TransactionError } from '../../tikv-lite/index.ts';
 import type { RowLock } from '../plan/logical-plan.ts';
 import { type PhysicalPlan, type PhysicalScan, physicalChildren } from '../plan/physical-plan.ts';
 import { LockingReader } from '../table/locking-reader.ts';
 import type { StatementLocks } from '../table/statement-locks.ts';
+import { inKeyOrder, keyLocks } from '../table/statement-locks.ts';
+import { tableCodec } from '../table/table-codec.ts';
 import { KEYS_PER_LOCK } from '../table/write-session.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { gather } from './table-access.ts';
@@ -108,6 +118,45 @@ export class ScanLocker {
 
   scan(range: KeyRange, options: ScanOptions): Scanner {
     return (this.#reader ?? this.#locks.first.reader).scan(range, options);
+  }
+
+  /** Whether `lockAhead` is possible: the stores are remote, and the scan locks the whole of each range. */
+  get locksAhead(): boolean {
+    if (this.#plan.reverse || this.#wanted !== Number.POSITIVE_INFINITY || !this.#locksRanges) return false;
+    const { transaction, first, hasSharedLocks } = this.#locks;
+    return hasSharedLocks && transaction.lockAhead !== undefined && first.reader.prefetcher?.hasRanges === true;
+  }
+
+  /**
+   * Reads and locks the leading ranges and their rows in batches, and returns the number of those ranges. The ranges must
+   * be disjoint, and the statement must be going to scan them all.
+   */
+  async lockAhead(ranges: readonly KeyRange[]): Promise<number> {
+    const codec = tableCodec(this.#plan.table);
+    const index = this.#plan.index && codec.indexCodec(this.#plan.index);
+    const recordKeyOf = ({ key, value }: KvPair): Key =>
+      index ? codec.recordKey(index.decodeHandle(key, value)) : key;
+    const locks = this.#locks;
+    const reader = defined(this.#reader, 'a scan that locks ranges has a locking reader');
+    await locks.releaseAhead();
+    const { ts, reader: view } = reader.view;
+    let previews = await reader.preview(ranges);
+    const isExclusive = takesKeyLocks(this.#lock, locks);
+    // The first range with rows is locked in the ordinary way, which gives the transaction its primary key.
+    const firstWithRows = previews.findIndex(({ pairs }) => pairs.length > 0);
+    const needsPrimary = isExclusive && locks.transaction.lockAhead?.isReady !== true && firstWithRows >= 0;
+    if (needsPrimary) previews = previews.slice(0, firstWithRows);
+    const keys = previews.flatMap(({ pairs }) => pairs.map(recordKeyOf));
+    const isLookup = this.#plan.index !== undefined && !this.#plan.covering;
+    if (isLookup) await view.prefetcher?.keys(keys);
+    const rowLocks = isLookup && !this.#claimsRecords ? keyLocks(keys, () => reader.mode) : [];
+    const rangeLocks = inKeyOrder([...previews.flatMap((preview) => preview.locks), ...rowLocks]);
+    if (!isExclusive || (await locks.lockAhead(keys))) await locks.lockRangesAhead(rangeLocks, ts);
+    return previews.length + (needsPrimary ? 1 : 0);
+  }
+
+  releaseAhead(): ValueOrPromise<void> {
+    return this.#locks.releaseAhead();
   }
 
   /** Reads the keys of a list, which are records or the entries of a unique index. */

@@ -33,6 +33,7 @@ import {
 import type { Scanner } from '../../tikv-lite/index.ts';
 import { hasWholeKeys } from '../optimizer/access-path.ts';
 import { findsRecords, type PhysicalScan } from '../plan/physical-plan.ts';
+import { MIN_ROWS_AHEAD, ROWS_AFTER_FAILURE, ROWS_AHEAD } from '../table/lock-ahead.ts';
 import { type TableCodec, tableCodec } from '../table/table-codec.ts';
 import { countPacked, countPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
@@ -124,6 +125,8 @@ class ScanOperator implements Operator {
   readonly #bound: RowBound | undefined;
   #ranges: readonly KeyRange[] = [];
   #rangeAt = 0;
+  /** The index of the first range that was not locked ahead, or undefined if the scan does not lock ahead. */
+  #aheadEnd: number | undefined;
   #pace: Pace | undefined;
   #scanner: Scanner | undefined;
   #batchSize: number;
@@ -145,11 +148,16 @@ class ScanOperator implements Operator {
   open(): void {
     const ranges = this.#scan.ranges(this.#context);
     this.#ranges = this.#scan.plan.reverse ? ranges.toReversed() : ranges;
+    // The inner side of an index join is read to its end before the join returns a row.
+    const isReadWhole = this.#scan.plan.givenBy !== undefined && !this.#scan.hasWholeKeys;
+    if (isReadWhole && ranges.length >= MIN_ROWS_AHEAD && this.#locker?.locksAhead === true) this.#aheadEnd = 0;
   }
 
   next(): ValueOrPromise<Batch | null> {
     for (;;) {
       if (this.#locker?.hasPending === true) return chain(this.#locker.nextPending(), (rows) => rows ?? this.next());
+      if (this.#rangeAt === this.#aheadEnd && this.#rangeAt < this.#ranges.length)
+        return this.#lockAhead().then(() => this.next());
       const scanner = this.#currentScanner();
       if (scanner === undefined) return null;
       this.#context.evaluation.checkInterrupted();
@@ -158,6 +166,12 @@ class ScanOperator implements Operator {
       if (isPromise(batch)) return batch.then((ready) => ready ?? this.next());
       if (batch !== undefined) return batch;
     }
+  }
+
+  async #lockAhead(): Promise<void> {
+    const ranges = this.#ranges.slice(this.#rangeAt, this.#rangeAt + ROWS_AHEAD);
+    const count = (await this.#locker?.lockAhead(ranges)) ?? 0;
+    this.#aheadEnd = this.#rangeAt + (count > 0 ? count : ROWS_AFTER_FAILURE);
   }
 
   /** Returns whether to read packed rows and decode only the needed columns, which pays for large batches. */
@@ -283,8 +297,9 @@ class ScanOperator implements Operator {
     return codec.recordKey(codec.indexCodec(plan.index).decodeHandle(pair.key, pair.value));
   }
 
-  close(): void {
+  close(): ValueOrPromise<void> {
     this.#scanner?.close();
     this.#scanner = undefined;
+    return this.#aheadEnd === undefined ? undefined : this.#locker?.releaseAhead();
   }
 }

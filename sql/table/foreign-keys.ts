@@ -4,7 +4,9 @@
  * while foreign_key_checks is off. A parent gets a shared lock, and the search for children locks its range.
  */
 
+import type { KvPair } from '../../base/index.ts';
 import { type Key, prefixRange, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import type { Handle } from '../../engine/index.ts';
 import {
   type Datum,
   encodeHandleValues,
@@ -103,6 +105,27 @@ export class ForeignKeys {
     }
   }
 
+  /**
+   * Returns the record keys that `checkParents` reads for a new row, or undefined if it has to search in another way.
+   */
+  parentKeys(session: WriteSession, values: readonly Datum[]): readonly Key[] | undefined {
+    if (!this.isParentNeeded(session)) return [];
+    const keys: Key[] = [];
+    for (const { own, parent, referenced } of this.#parents) {
+      const wanted = own.map((offset) => values[offset] ?? null);
+      if (wanted.includes(null)) continue;
+      if (parent === undefined) return undefined;
+      const isOwnParent =
+        parent.id === this.#table.id &&
+        referenced.every((offset, i) => isSameValue(values[offset] ?? null, wanted[i] ?? null));
+      if (isOwnParent) continue;
+      const path = searchPath(session, { table: parent, offsets: referenced, wanted });
+      if (path?.kind !== 'record') return undefined;
+      keys.push(tableCodec(parent).recordKey(path.handle));
+    }
+    return keys;
+  }
+
   async #hasParent(
     session: WriteSession,
     parent: TableInfo,
@@ -188,7 +211,7 @@ interface RowSearch {
  * with those columns. Without shared locks, the rows are always locked exclusively.
  */
 async function findRows(session: WriteSession, search: RowSearch, ts: Ts): Promise<readonly StoredRow[]> {
-  const { table, offsets, wanted, limit, locksGaps } = search;
+  const { table, limit, locksGaps } = search;
   const { locks } = session;
   const needsRows = search.needsRows || !locks.hasSharedLocks;
   locks.advance(ts);
@@ -197,37 +220,27 @@ async function findRows(session: WriteSession, search: RowSearch, ts: Ts): Promi
     : session.transaction.currentReader(ts);
   const codec = tableCodec(table);
   const writer = new TableWriter(table);
-  const indexes = table.indexes.filter((candidate) => isOrderedIndex(candidate) && startsWith(candidate, offsets));
-  const index = indexes.find(({ state }) => state === 'public') ?? indexes[0];
-  if (index === undefined) return [];
-  const values: Datum[] = table.columns.map(() => null);
-  offsets.forEach((offset, i) => {
-    values[offset] = wanted[i] ?? null;
-  });
-  const isHandle = index.primary && (table.pkIsHandle || table.isCommonHandle);
-  if (isHandle && index.columns.length === offsets.length) {
-    const handle = codec.handle(values, 0n, session.zone);
-    if (!needsRows) return (await reader.get(codec.recordKey(handle))) === undefined ? [] : [{ handle, values: [] }];
+  const path = searchPath(session, search);
+  if (path === undefined) return [];
+  if (path.kind === 'record') {
+    const { handle } = path;
+    const key = codec.recordKey(handle);
+    if (!needsRows)
+      return (locks.sharedValue(key) ?? (await reader.get(key))) === undefined ? [] : [{ handle, values: [] }];
     const row = await writer.read(session, handle);
-    if (row === undefined && locks.hasSharedLocks && (await reader.get(codec.recordKey(handle))) !== undefined)
+    if (row === undefined && locks.hasSharedLocks && (await reader.get(key)) !== undefined)
       return findRows(session, search, ts);
     return row === undefined ? [] : [row];
   }
-  const prefixOf = (row: readonly Datum[]): Key => {
-    const inIndexOrder = index.columns.slice(0, offsets.length).map((part) => row[part.columnOffset] ?? null);
-    return isHandle
-      ? ((codec.recordPrefix + encodeHandleValues(table, inIndexOrder, session.zone)) as Key)
-      : codec.indexCodec(index).encodePrefix(inIndexOrder, session.zone);
-  };
-  const prefix = prefixOf(values);
+  const { values, prefix, prefixOf, handleOf } = path;
   const scanner = reader.scan(prefixRange(prefix), {});
   const rows: StoredRow[] = [];
   try {
     while (rows.length < limit) {
       const page = await scanner.next(Math.min(limit - rows.length, SCAN_PAGE));
       if (page.length === 0) break;
-      for (const { key, value } of page) {
-        const handle = isHandle ? codec.handleOf(key) : codec.indexCodec(index).decodeHandle(key, value);
+      for (const pair of page) {
+        const handle = handleOf(pair);
         const row = needsRows ? await writer.read(session, handle) : { handle, values };
         // Another transaction may have changed the row's key while this one waited for the lock.
         if (row !== undefined && prefixOf(row.values) === prefix) rows.push(row);
@@ -238,6 +251,45 @@ async function findRows(session: WriteSession, search: RowSearch, ts: Ts): Promi
     scanner.close();
   }
   return rows;
+}
+
+/** Where the rows with given values are: in one record, or under a key prefix. */
+type SearchPath =
+  | { readonly kind: 'record'; readonly handle: Handle }
+  | {
+      readonly kind: 'prefix';
+      /** A row that has the wanted values, and NULL elsewhere. */
+      readonly values: readonly Datum[];
+      readonly prefix: Key;
+      prefixOf(row: readonly Datum[]): Key;
+      handleOf(pair: KvPair): Handle;
+    };
+
+/** Returns undefined if no index starts with the columns. */
+export function searchPath(
+  { zone }: WriteSession,
+  { table, offsets, wanted }: Pick<RowSearch, 'table' | 'offsets' | 'wanted'>,
+): SearchPath | undefined {
+  const codec = tableCodec(table);
+  const indexes = table.indexes.filter((candidate) => isOrderedIndex(candidate) && startsWith(candidate, offsets));
+  const index = indexes.find(({ state }) => state === 'public') ?? indexes[0];
+  if (index === undefined) return undefined;
+  const values: Datum[] = table.columns.map(() => null);
+  offsets.forEach((offset, i) => {
+    values[offset] = wanted[i] ?? null;
+  });
+  const isHandle = index.primary && (table.pkIsHandle || table.isCommonHandle);
+  if (isHandle && index.columns.length === offsets.length)
+    return { kind: 'record', handle: codec.handle(values, 0n, zone) };
+  const prefixOf = (row: readonly Datum[]): Key => {
+    const inIndexOrder = index.columns.slice(0, offsets.length).map((part) => row[part.columnOffset] ?? null);
+    return isHandle
+      ? ((codec.recordPrefix + encodeHandleValues(table, inIndexOrder, zone)) as Key)
+      : codec.indexCodec(index).encodePrefix(inIndexOrder, zone);
+  };
+  const handleOf = ({ key, value }: KvPair): Handle =>
+    isHandle ? codec.handleOf(key) : codec.indexCodec(index).decodeHandle(key, value);
+  return { kind: 'prefix', values, prefix: prefixOf(values), prefixOf, handleOf };
 }
 
 function startsWith(index: IndexInfo, offsets: readonly number[]): boolean {

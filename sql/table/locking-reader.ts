@@ -40,6 +40,25 @@ export interface LockingOptions {
   readonly leavesRows?: boolean | undefined;
 }
 
+/** This is less than the first page of any scan that reads its whole range. */
+const PREVIEW_PAIRS = 64;
+
+export interface RangePreview {
+  readonly pairs: readonly KvPair[];
+  readonly locks: readonly RangeLock[];
+}
+
+/** Returns the locks that `LockingScanner` takes on a range whose pairs are one page. */
+function locksOfPage(range: KeyRange, pairs: readonly KvPair[], mode: ReadLockMode): readonly RangeLock[] {
+  const [low, high] = [pairs[0]?.key, pairs.at(-1)?.key];
+  if (low === undefined || high === undefined) return [{ range, mode: 'gap' }];
+  return [
+    { range: { start: range.start, end: low }, mode: 'gap' },
+    { range: { start: low, end: nextKey(high) }, mode },
+    { range: { start: nextKey(high), end: range.end }, mode: 'gap' },
+  ];
+}
+
 export class LockingReader implements Reader {
   readonly #locks: StatementLocks;
   readonly #options: LockingOptions;
@@ -55,6 +74,10 @@ export class LockingReader implements Reader {
     this.#locksGaps = locks.locksGaps || options.locksGaps === true;
     const readsUnlocked = locks.readsMore && !locks.locksReads && locks.isCareful;
     this.#retries = options.isCheck !== true && (!locks.locksGaps || readsUnlocked);
+  }
+
+  get mode(): ReadLockMode {
+    return this.#options.mode;
   }
 
   /** The view from which this reader reads now. It takes no locks. */
@@ -137,6 +160,27 @@ export class LockingReader implements Reader {
       if (!isUnchanged && this.#retries) throw changedWhileLocking();
       return isUnchanged;
     });
+  }
+
+  /**
+   * Prefetches the leading ranges, and returns their pairs with the locks that a scan of each would take. The list ends
+   * before the first range that has too many pairs for one page.
+   */
+  async preview(ranges: readonly KeyRange[]): Promise<readonly RangePreview[]> {
+    const { reader } = this.view;
+    const pages = (await reader.prefetcher?.ranges(ranges, PREVIEW_PAIRS, false)) ?? [];
+    const previews: RangePreview[] = [];
+    for (const [i, page] of pages.entries()) {
+      const range = ranges[i] as KeyRange;
+      if (page.rest !== undefined) break;
+      // The scan adds the transaction's own writes.
+      const scanner = reader.scan(range, {});
+      const pairs = await scanner.next(PREVIEW_PAIRS + 1);
+      scanner.close();
+      if (pairs.length > PREVIEW_PAIRS) break;
+      previews.push({ pairs, locks: locksOfPage(range, pairs, this.#options.mode) });
+    }
+    return previews;
   }
 
   scan(range: KeyRange, options: ScanOptions): Scanner {

@@ -84,7 +84,7 @@ export class RowChanger {
   /** A foreign key may change rows of the table while the statement changes others. */
   readonly isReachedByCascades: boolean;
   readonly triggers: RowTriggers;
-  readonly #foreignKeys: ForeignKeys;
+  readonly foreignKeys: ForeignKeys;
   readonly #others: RowChangers;
   readonly #partitions: readonly number[] | undefined;
   /** The key of the table's AUTO_INCREMENT counter. */
@@ -97,7 +97,7 @@ export class RowChanger {
     this.writer = new TableWriter(table);
     this.triggers = new RowTriggers(others.firesTriggers ? others.schema.triggersOf(table) : [], table);
     this.isReachedByCascades = table.foreignKeys.some((key) => isCascading(key.onDelete) || isCascading(key.onUpdate));
-    this.#foreignKeys = new ForeignKeys(database, table, others.schema, () => this.#currentTs());
+    this.foreignKeys = new ForeignKeys(database, table, others.schema, () => this.#currentTs());
     this.#others = others;
     this.#partitions = written.partitions;
     this.#counter = autoIncrementKey(table.databaseId, table.id);
@@ -136,7 +136,7 @@ export class RowChanger {
    * (`TableWriter.claimAhead`).
    */
   needsOnlyKeys(session: WriteSession): boolean {
-    return !this.#foreignKeys.isParentNeeded(session) && !this.triggers.has('INSERT');
+    return !this.foreignKeys.isParentNeeded(session) && !this.triggers.has('INSERT');
   }
 
   /** Inserts a complete row. Throws errors 1062 and 1452. */
@@ -153,8 +153,8 @@ export class RowChanger {
   }
 
   #write(session: WriteSession, row: NewRow): ValueOrPromise<void> {
-    if (!this.#foreignKeys.isParentNeeded(session)) return this.writer.put(session, row);
-    return this.#foreignKeys.checkParents(session, row.values).then(() => this.writer.put(session, row));
+    if (!this.foreignKeys.isParentNeeded(session)) return this.writer.put(session, row);
+    return this.foreignKeys.checkParents(session, row.values).then(() => this.writer.put(session, row));
   }
 
   /**
@@ -235,7 +235,7 @@ export class RowChanger {
     const handle = this.writer.codec.handleAfter(row.handle, values, session.zone);
     this.#checkPartition(session, values);
     const after: StoredRow = { handle, values };
-    if (!this.#foreignKeys.isParentNeeded(session) && !this.#foreignKeys.isReferenced(session)) {
+    if (!this.foreignKeys.isParentNeeded(session) && !this.foreignKeys.isReferenced(session)) {
       const change = this.writer.claimChange(session, row, after);
       if (isPromise(change)) return change.then((claimed) => this.writer.replace(session, claimed));
       return this.writer.replace(session, change);
@@ -249,7 +249,7 @@ export class RowChanger {
     const change = await this.writer.claimChange(session, row, after);
     // A row whose handle changes is new to all its indexes, so MySQL checks all its parents again.
     const known = after.handle === row.handle ? row.values : undefined;
-    await this.#foreignKeys.checkParents(session, after.values, known, foreignKey);
+    await this.foreignKeys.checkParents(session, after.values, known, foreignKey);
     session.takeOrder(step.order);
     this.writer.replace(session, change);
   }
@@ -267,7 +267,12 @@ export class RowChanger {
 
   /** Returns whether no enforced foreign key references the table, so that deletions cannot cascade. */
   isWithoutChildren(session: WriteSession): boolean {
-    return !this.#foreignKeys.isReferenced(session);
+    return !this.foreignKeys.isReferenced(session);
+  }
+
+  /** Returns the changer of a table that references this one. */
+  childChanger(key: ChildKey): RowChanger {
+    return this.#others.of(key);
   }
 
   /** Returns whether a row change has no cascades or triggers. */
@@ -321,15 +326,15 @@ export class RowChanger {
 
   /** Applies the referential actions. Children are written before their parent in the transaction. */
   async #changeChildren(session: WriteSession, step: Step): Promise<void> {
-    if (!this.#foreignKeys.isReferenced(session)) return;
+    if (!this.foreignKeys.isReferenced(session)) return;
     const { row, after } = step;
     const ts = step.depth > 0 ? await this.#currentTs() : (session.lockedSince ?? (await this.#currentTs()));
-    for (const key of this.#foreignKeys.children) {
-      if (after !== undefined && !this.#foreignKeys.changes(key, row.values, after)) continue;
+    for (const key of this.foreignKeys.children) {
+      if (after !== undefined && !this.foreignKeys.changes(key, row.values, after)) continue;
       const action = after === undefined ? key.foreignKey.onDelete : key.foreignKey.onUpdate;
       // Rows that this cascade is already deleting do not count, so search for one more than there can be of those.
       const limit = isCascading(action) ? Number.POSITIVE_INFINITY : step.depth + 2;
-      const found = await this.#foreignKeys.childrenOf(session, key, row.values, limit, ts);
+      const found = await this.foreignKeys.childrenOf(session, key, row.values, limit, ts);
       const children = found.filter((child) => !isGoing(step, key.table, child));
       if (children.length === 0) continue;
       if (!isCascading(action)) throw rowIsReferenced(session, key);
@@ -377,7 +382,7 @@ function firstStep<After extends readonly Datum[] | undefined>(
   return { table, row, after, foreignKey: undefined, cause: undefined, depth: 0 };
 }
 
-function isCascading(action: ForeignKeyInfo['onDelete']): boolean {
+export function isCascading(action: ForeignKeyInfo['onDelete']): boolean {
   return action === 'CASCADE' || action === 'SET NULL';
 }
 

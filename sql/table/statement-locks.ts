@@ -6,7 +6,7 @@
  * locked. Where that does not hold, it throws a write conflict and the session runs it again.
  */
 
-import { chain, type Key, nextKey, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { chain, defined, type Key, nextKey, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { type RangeLock, type Reader, type Transaction, TransactionError } from '../../tikv-lite/index.ts';
 import type { StatementTransaction } from '../statement/statement-context.ts';
 
@@ -46,6 +46,8 @@ export class StatementLocks {
   readonly first: ReadView;
   /** The newest view that a lock has called for. */
   latest: ReadView;
+  /** The committed values of keys on which `shareAhead` has taken shared locks for the current batch of rows. */
+  #sharedAhead: ReadonlyMap<Key, Uint8Array> | undefined;
   readonly #control: StatementTransaction;
 
   constructor({ transaction, forUpdateTs, control, readsMore, skipsMissingKey = false }: StatementLocksOptions) {
@@ -107,6 +109,51 @@ export class StatementLocks {
     });
   }
 
+  /** Reads the committed values of keys at `forUpdateTs`, for `lockAhead` and `shareAhead`. */
+  async readAhead(keys: readonly Key[]): Promise<ReadonlyMap<Key, Uint8Array>> {
+    return defined(this.first.reader.prefetcher, 'stores that lock ahead also prefetch').keys(keys);
+  }
+
+  /**
+   * Locks keys in batches that the statement is expected to lock one by one. Returns whether all are locked.
+   * `releaseAhead` releases those that it has not requested by then.
+   */
+  async lockAhead(keys: readonly Key[], values?: ReadonlyMap<Key, Uint8Array>): Promise<boolean> {
+    const { lockAhead } = this.transaction;
+    if (lockAhead === undefined) return false;
+    return lockAhead.lock(keys, values ?? (await this.readAhead(keys)), this.forUpdateTs);
+  }
+
+  /**
+   * Takes range locks unless that needs a wait, and returns whether they are held and unchanged since `readTs`. They
+   * cannot be released, so the statement must be certain to request them, and to wait for nothing before that.
+   */
+  async lockRangesAhead(locks: readonly RangeLock[], readTs: Ts): Promise<boolean> {
+    try {
+      return await this.lockRanges(locks, readTs, 0);
+    } catch (error) {
+      if (error instanceof TransactionError && error.kind === 'lock-not-available') return false;
+      throw error;
+    }
+  }
+
+  /** Like `lockRangesAhead`, for shared locks on keys with the values that `readAhead` has returned. */
+  async shareAhead(values: ReadonlyMap<Key, Uint8Array>): Promise<void> {
+    const locks = keyLocks([...values.keys()], () => 'shared');
+    if (values.size > 0 && (await this.lockRangesAhead(locks, this.forUpdateTs))) this.#sharedAhead = values;
+  }
+
+  /** Returns the value of a key that `shareAhead` has locked and that the transaction has not written. */
+  sharedValue(key: Key): Uint8Array | undefined {
+    const value = this.#sharedAhead?.get(key);
+    return value !== undefined && this.transaction.buffered(key) === undefined ? value : undefined;
+  }
+
+  releaseAhead(): ValueOrPromise<void> {
+    this.#sharedAhead = undefined;
+    return this.transaction.lockAhead?.release();
+  }
+
   /** Takes shared locks on rows that were read at `forUpdateTs`. Throws a write conflict if one has changed since. */
   shareKeys(keys: readonly Key[], waitTimeoutMs: number): ValueOrPromise<void> {
     const locks = keyLocks(keys, () => 'shared');
@@ -120,6 +167,13 @@ export class StatementLocks {
 export function keyLocks(keys: readonly Key[], modeOf: (key: Key) => RangeLock['mode']): RangeLock[] {
   const sorted = keys.length === 1 ? keys : [...new Set(keys)].sort();
   return sorted.map((start) => ({ range: { start, end: nextKey(start) }, mode: modeOf(start) }));
+}
+
+/** Sorts locks whose ranges are equal or disjoint, and drops empty and repeated ones. */
+export function inKeyOrder(locks: readonly RangeLock[]): RangeLock[] {
+  const filled = locks.filter(({ range }) => range.start !== range.end);
+  const distinct = new Map(filled.map((lock) => [lock.range.start, lock]));
+  return [...distinct.values()].sort((a, b) => (a.range.start < b.range.start ? -1 : 1));
 }
 
 /** The error that makes the session run the statement again. The locks are kept, so the retry finds them unchanged. */

@@ -70,6 +70,8 @@ export interface Conflict {
   readonly handle: Handle;
   /** This is the table's last unique key. */
   readonly isLast: boolean;
+  /** The row's record, if the conflict is on the record key and has locked it exclusively. */
+  readonly record: Uint8Array | undefined;
   /** Returns error 1062 for this key. */
   error(): SqlError;
 }
@@ -120,7 +122,7 @@ export class TableWriter {
 
   /** Locks the unique keys of the row. Throws 1062 when one is taken. */
   claim(session: WriteSession, row: NewRow): ValueOrPromise<void> {
-    return this.#claim(session, row, this.#uniqueKeys(row));
+    return this.#claim(session, row, this.uniqueKeys(row));
   }
 
   /**
@@ -134,7 +136,7 @@ export class TableWriter {
     const claimed = new Set<Key>();
     let count = 0;
     for (const row of rows) {
-      const keys = this.#uniqueKeys(row);
+      const keys = this.uniqueKeys(row);
       if (keys.some(({ key }) => claimed.has(key) || transaction.buffered(key) !== undefined)) break;
       for (const { key, index } of keys) {
         claimed.add(key);
@@ -365,7 +367,7 @@ export class TableWriter {
   }
 
   #removeTogether(session: WriteSession, rows: readonly StoredRow[]): ValueOrPromise<void> {
-    const keys = this.codec.hasUniqueIndex ? rows.flatMap((row) => this.#heldKeys(session, row)) : [];
+    const keys = this.codec.hasUniqueIndex ? rows.flatMap((row) => this.heldKeys(session, row)) : [];
     const locked = keys.length === 0 ? undefined : this.#lock(session, keys);
     return chain(locked, () => {
       for (const row of rows) this.#deleteRow(session, row);
@@ -395,7 +397,7 @@ export class TableWriter {
   current(session: WriteSession, row: StoredRow): StoredRow | undefined {
     const value = session.transaction.buffered(this.codec.recordKey(row.handle));
     if (value === undefined) return row;
-    return value === null ? undefined : this.#decode(session, row.handle, value);
+    return value === null ? undefined : this.decode(session, row.handle, value);
   }
 
   /**
@@ -414,7 +416,7 @@ export class TableWriter {
     // Each element of an array may conflict with another row.
     const hasUniqueArray = this.codec.arrays.some(({ index }) => index.unique);
     const lastUnique = hasUniqueArray ? null : this.codec.indexes.findLast(({ index }) => index.unique);
-    for (const { key, index } of this.#uniqueKeys(row)) {
+    for (const { key, index } of this.uniqueKeys(row)) {
       const buffered = transaction.buffered(key);
       const value = buffered === undefined ? await read(locks, key) : buffered;
       if (value === undefined || value === null) continue;
@@ -424,17 +426,28 @@ export class TableWriter {
       const isUnfinished = index !== undefined && index.index.state !== 'public';
       if (isUnfinished && conflicts.some((conflict) => conflict.handle === handle)) continue;
       if (isUnfinished) throw this.dupEntry(row, index);
-      conflicts.push({ handle, isLast: index === lastUnique, error: () => this.dupEntry(row, index) });
+      const record = index === undefined && read === claimAndRead ? value : undefined;
+      conflicts.push({ handle, record, isLast: index === lastUnique, error: () => this.dupEntry(row, index) });
       if (!all) break;
     }
     return conflicts;
+  }
+
+  /** Like `read`, for the row of a conflict. */
+  readConflict(
+    session: WriteSession,
+    { handle, record }: Conflict,
+    failsIfChanged = false,
+  ): ValueOrPromise<StoredRow | undefined> {
+    if (record === undefined) return this.read(session, handle, failsIfChanged);
+    return this.current(session, this.decode(session, handle, record));
   }
 
   /** Locks and reads the row at `handle`. Returns undefined if it does not exist. */
   read(session: WriteSession, handle: Handle, failsIfChanged = false): ValueOrPromise<StoredRow | undefined> {
     const key = this.codec.recordKey(handle);
     const buffered = session.transaction.buffered(key);
-    if (buffered !== undefined) return buffered === null ? undefined : this.#decode(session, handle, buffered);
+    if (buffered !== undefined) return buffered === null ? undefined : this.decode(session, handle, buffered);
     const locked = session.transaction.lockKeys([key], {
       forUpdateTs: session.forUpdateTs,
       waitTimeoutMs: session.waitTimeoutMs,
@@ -444,16 +457,16 @@ export class TableWriter {
     });
     return chain(locked, ({ values }) => {
       const value = values.get(key);
-      return value === undefined ? undefined : this.#decode(session, handle, value);
+      return value === undefined ? undefined : this.decode(session, handle, value);
     });
   }
 
-  #decode(session: WriteSession, handle: Handle, value: Uint8Array): StoredRow {
+  decode(session: WriteSession, handle: Handle, value: Uint8Array): StoredRow {
     return { handle, values: this.codec.rowDecoder().decode(handle, value, session.zone) };
   }
 
   /** Returns the row's unique keys in index order, with the record key first. */
-  #uniqueKeys(row: NewRow): UniqueKey[] {
+  uniqueKeys(row: NewRow): UniqueKey[] {
     const keys: UniqueKey[] = [];
     if (!this.#hasRowId) keys.push({ key: this.codec.recordKey(row.handle), index: undefined });
     if (!this.codec.hasUniqueIndex) return keys;
@@ -467,7 +480,7 @@ export class TableWriter {
   /**
    * Returns the unique index keys that deleting `row` removes, except those that the transaction has already written.
    */
-  #heldKeys(session: WriteSession, row: StoredRow): Key[] {
+  heldKeys(session: WriteSession, row: StoredRow): Key[] {
     const keys: Key[] = [];
     for (const index of this.codec.indexes) {
       if (!index.index.unique) continue;

@@ -16,6 +16,8 @@ export async function claimAndRead(locks: StatementLocks, key: Key): Promise<Uin
 /** Like `claimAndRead`, but a key that exists gets a shared lock, for a statement that leaves its row alone. */
 export async function claimOrShare(locks: StatementLocks, key: Key): Promise<Uint8Array | undefined> {
   const { transaction, waitTimeoutMs } = locks;
+  const shared = locks.sharedValue(key);
+  if (shared !== undefined) return shared;
   for (;;) {
     try {
       await transaction.lockKeys([key], {

@@ -17,6 +17,8 @@ export interface ClientContext {
   readonly isTikv: boolean;
   /** Returns whether all stores are known to have range locks. */
   readonly hasRangeLocks: () => boolean;
+  /** Returns whether all stores are known to serve `scanRanges`. */
+  readonly scansRanges: () => boolean;
   readonly oracle: TimestampOracle;
   readonly clock: Clock;
   readonly timers: Timers;

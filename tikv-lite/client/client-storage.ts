@@ -55,6 +55,8 @@ export interface ClientParts {
   readonly garbage?: SafePointLease | undefined;
   /** See `ClientContext.hasRangeLocks`. The default is true. */
   readonly hasRangeLocks?: (() => boolean) | undefined;
+  /** See `ClientContext.scansRanges`. The default is false. */
+  readonly scansRanges?: (() => boolean) | undefined;
   /** See `StoreClient.tellAlive`. */
   readonly tellAlive?: (() => boolean) | undefined;
   /** See `PreparedTransactions.isSupported`. The default is true. */
@@ -76,6 +78,7 @@ export class ClientStorage implements Storage {
     this.#context = {
       router,
       isTikv,
+      scansRanges: parts.scansRanges ?? (() => false),
       hasRangeLocks: parts.hasRangeLocks ?? (() => true),
       oracle,
       clock,

@@ -12,7 +12,7 @@ import { ReaderBarrier } from './reader-barrier.ts';
 import { RegionCache } from './region-cache.ts';
 import { SafePointLease } from './safe-point-lease.ts';
 import { TransactionError } from './storage.ts';
-import { HAS_RANGE_LOCKS, KEEPS_PREPARED_LOCKS, StoreFeatures } from './store-features.ts';
+import { HAS_RANGE_LOCKS, KEEPS_PREPARED_LOCKS, SCANS_RANGES, StoreFeatures } from './store-features.ts';
 
 export interface ClusterStorageOptions {
   readonly pd: PdClient;
@@ -94,6 +94,7 @@ export class ClusterStorage extends ClientStorage {
       garbage,
       tellAlive: () => options.stores.tellAlive?.() === true,
       hasRangeLocks: () => features.allHad(HAS_RANGE_LOCKS),
+      scansRanges: () => features.allHad(SCANS_RANGES),
       keepsPreparedLocks: () => options.isTikv === true || features.allHave(KEEPS_PREPARED_LOCKS),
     });
     this.regions = regions;
@@ -150,7 +151,7 @@ export class ClusterStorage extends ClientStorage {
   async #askSafePoint(): Promise<void> {
     const askedAtMs = this.#clock.monotonicMs();
     try {
-      if (!this.isTikv) await this.#features.allHave(HAS_RANGE_LOCKS);
+      if (!this.isTikv) await this.#features.allHave(SCANS_RANGES);
       const { txnSafePoint } = await this.#pd.getGcState();
       this.#garbage.advance(txnSafePoint);
       this.#garbage.renew(askedAtMs + this.#times.leaseMs);

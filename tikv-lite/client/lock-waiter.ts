@@ -40,6 +40,8 @@ type Blocked = Extract<KeyError, { kind: 'key-is-locked' | 'range-locked' }>;
 export class LockWaiter {
   /** The current wait, for the system tables. */
   state: LockWaitState | undefined;
+  /** While it is set, no request waits at a store. It runs before the first wait, and must unset itself. */
+  beforeWait: (() => ValueOrPromise<void>) | undefined;
   readonly #context: ClientContext;
   readonly #checkInterrupted: (() => void) | undefined;
 
@@ -110,6 +112,7 @@ export class LockWaiter {
           throw new TransactionError('lock-not-available', 'another transaction holds the lock', key);
         if (this.#waitMs(patience) <= 0)
           throw new TransactionError('lock-wait-timeout', 'another transaction held the lock too long', key);
+        if (this.beforeWait !== undefined) await this.beforeWait();
       }
     } finally {
       this.state = undefined;
@@ -135,6 +138,7 @@ export class LockWaiter {
 
   /** Splits an interruptible wait into short waits. */
   #sliceMs(patience: Patience): number {
+    if (this.beforeWait !== undefined) return 0;
     const leftMs = this.#waitMs(patience);
     return this.#checkInterrupted === undefined ? leftMs : Math.min(leftMs, WAIT_SLICE_MS);
   }

@@ -95,6 +95,10 @@ export class RemoteRegion implements RegionService {
     return this.#call('scan', [range, at, limit, reverse, bypass]);
   }
 
+  scanRanges(...args: RegionArguments<'scanRanges'>) {
+    return this.#call('scanRanges', args);
+  }
+
   coprocessor(...args: RegionArguments<'coprocessor'>) {
     return this.#call('coprocessor', args, LONG_TIMEOUT_MS);
   }

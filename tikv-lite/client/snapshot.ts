@@ -28,11 +28,13 @@ import type { BackOff } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { type DagPage, divide, RegionDagStream } from './dag-stream.ts';
 import { isRetryable, type RetryableError, regionFailure, waitAfter } from './failures.ts';
+import { PrefetchedReads } from './prefetched-reads.ts';
 import { groupByRegion, inParallel } from './region-groups.ts';
 import {
   type DagSelect,
   type DagStream,
   PACKED_PAIRS,
+  type Prefetcher,
   type Scanner,
   type ScanOptions,
   type Snapshot,
@@ -51,6 +53,7 @@ export class SnapshotReader implements Snapshot {
   readonly #at: ReadTs;
   readonly #checkInterrupted: (() => void) | undefined;
   #bypass: Set<Ts> | undefined;
+  #prefetched: PrefetchedReads | undefined;
 
   constructor(context: ClientContext, ts: Ts, checkInterrupted?: () => void) {
     this.#context = context;
@@ -66,8 +69,22 @@ export class SnapshotReader implements Snapshot {
     return this.#context.active.hold(this.#at.ts);
   }
 
+  get prefetcher(): Prefetcher | undefined {
+    if (!this.#context.router.isRemote || this.#at.ts === MAX_TS) return undefined;
+    this.#prefetched ??= new PrefetchedReads({
+      context: this.#context,
+      at: this.#at,
+      bypass: () => this.#bypass,
+      batchGet: (keys) => this.batchGet(keys),
+      until: (work) => this.#until(work),
+    });
+    return this.#prefetched;
+  }
+
   get(key: Key): ValueOrPromise<Uint8Array | undefined> {
     this.#context.garbage.require(this.#at.ts);
+    const prefetched = this.#prefetched?.value(key);
+    if (prefetched !== undefined) return prefetched.value;
     const region = this.#context.router.locate(key);
     if (isPromise(region)) return this.#getSlowly(key, undefined);
     let value: ValueOrPromise<Uint8Array | undefined | LockedRead>;
@@ -104,7 +121,12 @@ export class SnapshotReader implements Snapshot {
     const { router, garbage } = this.#context;
     const found = new Map<Key, Uint8Array>();
     const backOff = newBackOff(this.#context);
-    let left: readonly Key[] = [...new Set(keys)];
+    let left: Key[] = [];
+    for (const key of new Set(keys)) {
+      const prefetched = this.#prefetched?.value(key);
+      if (prefetched === undefined) left.push(key);
+      else if (prefetched.value !== undefined) found.set(key, prefetched.value);
+    }
     while (left.length > 0) {
       garbage.require(this.#at.ts);
       const again: Key[] = [];
@@ -189,9 +211,11 @@ export class SnapshotReader implements Snapshot {
     return this.#settle(locate, attempt, first);
   }
 
-  /** Reads one page of `range` from a single region, and returns it with the remaining range. */
+  /** Reads one page of `range` from a single region, with the remaining range. A prefetched page may exceed `limit`. */
   page(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<ScanPage> {
     this.#context.garbage.require(this.#at.ts);
+    const prefetched = this.#prefetched?.page(range, reverse);
+    if (prefetched !== undefined) return prefetched;
     const located = this.#locateEdge(range, reverse);
     if (isPromise(located)) return this.#pageSlowly(range, limit, reverse, undefined);
     let page: ValueOrPromise<ScanPage | LockedRead>;

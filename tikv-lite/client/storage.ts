@@ -8,6 +8,7 @@ import type { Batch, Datum, FixedWidthPairs, PackedRows, SqlWarning } from '../.
 import type { DagRequest } from '../coprocessor/dag.ts';
 import type { DagSettings } from '../coprocessor/request.ts';
 import type { RangeLock, RangeLockMode } from '../mvcc/range-lock.ts';
+import type { ScanPage } from '../mvcc/read.ts';
 import type { StatementOrder } from '../mvcc/statement-order.ts';
 import type { RecordCount } from '../txn/region-service.ts';
 
@@ -191,7 +192,35 @@ export interface CommitBound {
   allow(commitTs: Ts): Promise<void>;
 }
 
+/**
+ * Fetches committed data with one request per region, so that later reads of the same keys and ranges through its reader
+ * usually need none. It takes no locks, and its results lack the transaction's own writes.
+ */
+export interface Prefetcher {
+  /** Returns the keys that exist. */
+  keys(keys: readonly Key[]): Promise<ReadonlyMap<Key, Uint8Array>>;
+  /** Whether the stores support `ranges`. */
+  readonly hasRanges: boolean;
+  /** Fetches up to `limit` pairs of each range. Returns the pages of the leading ranges, as many as fit. */
+  ranges(ranges: readonly KeyRange[], limit: number, reverse: boolean): Promise<readonly ScanPage[]>;
+}
+
+/** Takes locks in batches for a statement that is about to request them one by one (see `tentative-locks.ts`). */
+export interface LockAhead {
+  /** False until the transaction has a primary key, which its first ordinary lock sets. */
+  readonly isReady: boolean;
+  /**
+   * Locks the keys without waiting, so that `lockKeys` needs no request for them. `values` are their committed values at
+   * `forUpdateTs`. Returns whether all are locked. `release` must follow, also after an error.
+   */
+  lock(keys: readonly Key[], values: ReadonlyMap<Key, Uint8Array>, forUpdateTs: Ts): Promise<boolean>;
+  /** Releases the locks that `lockKeys` has not requested. */
+  release(): ValueOrPromise<void>;
+}
+
 export interface Reader {
+  /** Absent or undefined if the data is in this process. */
+  readonly prefetcher?: Prefetcher | undefined;
   get(key: Key): ValueOrPromise<Uint8Array | undefined>;
   /** Returns only the keys that exist. */
   batchGet(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>>;
@@ -381,6 +410,8 @@ export interface Transaction extends Reader {
    * Releases the keys that were locked last, none of which may have been written. Absent if there are no other transactions.
    */
   unlockLast?(keys: readonly Key[]): ValueOrPromise<void>;
+  /** Absent or undefined in optimistic transactions, and if the data is in this process. */
+  readonly lockAhead?: LockAhead | undefined;
   /** Returns whether the transaction has a pessimistic lock on the key. Absent if there are no other transactions. */
   holdsLock?(key: Key): boolean;
   /** Absent in optimistic transactions, and if there are no other transactions. */

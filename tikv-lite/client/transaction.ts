@@ -37,6 +37,7 @@ import {
   type Checkpoint,
   type CommitBound,
   type EarlierWrite,
+  type LockAhead,
   type LockOptions,
   type LockResult,
   type PreparedLocks,
@@ -49,6 +50,7 @@ import {
   type TransactionOptions,
   type TransactionRanges,
 } from './storage.ts';
+import { TentativeLocks } from './tentative-locks.ts';
 import { UnionReader } from './union-reader.ts';
 
 /** The number of keys locked or released individually between two yields. */
@@ -90,6 +92,7 @@ export class ClientTransaction implements Transaction {
   /** Locked keys with the for_update_ts of their locks. */
   #locked: Map<Key, Ts> | undefined;
   #primary: Key | undefined;
+  #tentative: TentativeLocks | undefined;
   #forUpdateTs: Ts;
   #isFinished = false;
   #hasUnlockedInserts = false;
@@ -149,6 +152,10 @@ export class ClientTransaction implements Transaction {
   /** The primary key of the transaction, which the first pessimistic lock sets. */
   get primary(): Key | undefined {
     return this.#primary;
+  }
+
+  get prefetcher(): Reader['prefetcher'] {
+    return this.#snapshot.prefetcher;
   }
 
   get(key: Key): ValueOrPromise<Uint8Array | undefined> {
@@ -282,7 +289,7 @@ export class ClientTransaction implements Transaction {
   async #lockInRuns(locking: Locking): Promise<LockResult> {
     const { keys } = locking;
     const mayHold = new Set<Key>();
-    const isSingle = (key: Key): boolean => this.#locked?.has(key) === true || this.#buffer.get(key) !== undefined;
+    const isSingle = (key: Key): boolean => this.#needsNoBatch(key);
     try {
       let obstacle: Key | undefined;
       for (let i = 0; i < keys.length; ) {
@@ -376,10 +383,67 @@ export class ClientTransaction implements Transaction {
   #isLockedAlready(key: Key, locking: Locking): boolean {
     const { options, locked } = locking;
     if (this.#locked === undefined) return false;
+    if (this.#tentative !== undefined && this.#takeTentative(key, locking)) return true;
     if (!this.#locked.has(key)) return false;
     if (options.returnValues === true || options.shouldNotExist === true) return false;
     locked.push(key);
     return true;
+  }
+
+  #needsNoBatch(key: Key): boolean {
+    return this.holdsLock(key) || this.#buffer.get(key) !== undefined || this.#tentative?.get(key) !== undefined;
+  }
+
+  get lockAhead(): LockAhead | undefined {
+    if (this.mode !== 'pessimistic' || !this.#context.router.isRemote) return undefined;
+    const hasPrimary = (): boolean => this.#primary !== undefined;
+    return {
+      get isReady() {
+        return hasPrimary();
+      },
+      lock: (keys, values, forUpdateTs) => this.#lockTentatively(keys, values, forUpdateTs),
+      release: () => this.#releaseTentative(),
+    };
+  }
+
+  async #lockTentatively(all: readonly Key[], values: ReadonlyMap<Key, Uint8Array>, forUpdateTs: Ts): Promise<boolean> {
+    this.#checkActive();
+    const keys = [...new Set(all)].filter((key) => !this.#needsNoBatch(key));
+    const primary = this.#primary;
+    if (primary === undefined) return keys.length === 0;
+    if (forUpdateTs > this.#forUpdateTs) this.#forUpdateTs = forUpdateTs;
+    this.#tentative ??= new TentativeLocks(this.#context);
+    this.#waiter.beforeWait = () => this.#releaseTentative();
+    const tentative = this.#tentative;
+    const [lockTtlMs, minCommitTs] = [this.#lockTtlMs(), this.#leastCommitTs()];
+    const request = { keys, primary, startTs: this.startTs, lockTtlMs, minCommitTs, forUpdateTs };
+    const areLocked = await tentative.lock(request, values);
+    return this.#isFinished ? this.#dropLateLocks(keys) : areLocked;
+  }
+
+  /** Serves a lock request from a tentative lock, as the store would. Returns false if there is none. */
+  #takeTentative(key: Key, { options, locked, values }: Locking): boolean {
+    const lock = this.#tentative?.get(key);
+    if (lock === undefined || lock.forUpdateTs > options.forUpdateTs) return false;
+    const own = this.#buffer.get(key);
+    const value = own === undefined ? lock.value : (own.value ?? undefined);
+    if (options.shouldNotExist === true && value !== undefined)
+      throw new TransactionError('key-exists', 'the key exists', key);
+    if (!this.holdsLock(key)) {
+      if (options.onlyIfExists === true && lock.value === undefined) return true;
+      this.#locked?.set(key, lock.forUpdateTs);
+    }
+    locked.push(key);
+    if (options.returnValues === true && value !== undefined) values.set(key, value);
+    return true;
+  }
+
+  #releaseTentative(): ValueOrPromise<void> {
+    const unused = this.#tentative?.keys().filter((key) => !this.holdsLock(key));
+    if (unused === undefined) return undefined;
+    this.#tentative = undefined;
+    this.#waiter.beforeWait = undefined;
+    return unused.length === 0 ? undefined : releaseLocks(this.#context, this.startTs, unused);
   }
 
   /** Locks one key or throws. Returns a promise if it has to wait. */
@@ -432,6 +496,7 @@ export class ClientTransaction implements Transaction {
       throw changedSince(key, locking, reply.lockedWithConflictTs);
     locking.locked.push(key);
     if (!returnValues) return;
+    this.#tentative?.remember(key, { forUpdateTs: reply.forUpdateTs, value: reply.value });
     const own = this.#buffer.get(key);
     const value = own === undefined ? reply.value : (own.value ?? undefined);
     if (value !== undefined) locking.values.set(key, value);
@@ -488,6 +553,7 @@ export class ClientTransaction implements Transaction {
   unlockLast(keys: readonly Key[]): ValueOrPromise<void> {
     const locked = this.#locked;
     if (locked === undefined || this.mode !== 'pessimistic') return undefined;
+    if (this.#tentative !== undefined) return chain(this.#releaseTentative(), () => this.unlockLast(keys));
     // Other locks name the primary, so it is released only with all of them.
     const free = keys.length < locked.size ? keys.filter((key) => key !== this.#primary) : keys;
     for (const key of free) locked.delete(key);
@@ -569,6 +635,7 @@ export class ClientTransaction implements Transaction {
 
   commit(): ValueOrPromise<{ readonly commitTs: Ts }> {
     this.#checkActive();
+    if (this.#tentative !== undefined) return chain(this.#releaseTentative(), () => this.commit());
     if (this.#buffer.size === 0) return chain(this.#endWithoutWrites(), () => ({ commitTs: this.startTs }));
     this.#isFinished = true;
     this.#behind = NOBODY;
@@ -664,6 +731,8 @@ export class ClientTransaction implements Transaction {
     this.#release();
     this.#buffer.clear();
     const locked = this.#locked;
+    for (const key of this.#tentative?.keys() ?? []) locked?.set(key, this.startTs);
+    this.#tentative = undefined;
     this.#locked = undefined;
     this.#heartBeats.delete(this);
     const ranges = this.#rangeLocks?.release(NO_TS);

@@ -26,6 +26,10 @@ export class UnionReader implements Reader {
     this.#buffer = buffer;
   }
 
+  get prefetcher(): Reader['prefetcher'] {
+    return this.#snapshot.prefetcher;
+  }
+
   get(key: Key): ValueOrPromise<Uint8Array | undefined> {
     const own = this.#buffer.get(key);
     if (own !== undefined) return own.value ?? undefined;

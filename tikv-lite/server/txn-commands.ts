@@ -32,6 +32,7 @@ import { atMostUint32, bypassOf, contextFromProto, keysFromBytes, NO_BYTES, rang
 import { keyErrorToProto, lockInfoToProto } from './convert/key-error.ts';
 import { flushFromProto, prewriteFromProto } from './convert/prewrite.ts';
 import { checkRangesFromProto, lockRangesFromProto, releaseRangesFromProto } from './convert/range-locks.ts';
+import { pagesToProto, scanRangesFromProto } from './convert/scan-ranges.ts';
 import { txnStatusToProto } from './convert/txn-status.ts';
 import { lockPessimistically } from './pessimistic-lock-command.ts';
 import { scanForClient } from './scan-command.ts';
@@ -215,6 +216,10 @@ export function txnCommands({ kv, store, owners, logger }: TxnCommandParts) {
       const reply = await kv.handle(context, 'lockRanges', [lockRangesFromProto(request), request.waitMs]);
       return reply.kind === 'locked' ? reply : { error: keyErrorToProto(reply.error), mayHaveChanged: false };
     }),
+    scanRanges: answering(kvrpcpb.ScanRangesResponse, async (request: kvrpcpb.ScanRangesRequest) =>
+      pagesToProto(await kv.handle(contextFromProto(request.context), 'scanRanges', [scanRangesFromProto(request)])),
+    ),
+
     checkRanges: answering(kvrpcpb.CheckRangesResponse, async (request: kvrpcpb.CheckRangesRequest) =>
       errorOf(await kv.handle(contextFromProto(request.context), 'checkRanges', [checkRangesFromProto(request)])),
     ),

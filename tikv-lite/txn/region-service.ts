@@ -22,6 +22,7 @@ import type { LockInfo } from '../mvcc/lock.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
 import type { RangeLock, RangeRead } from '../mvcc/range-lock.ts';
 import type { BatchRead, LockedRead, ReadTs, ScanPage } from '../mvcc/read.ts';
+import type { ScanRangesRequest } from './scan-ranges.ts';
 
 export type Failed<E = KeyError> = { readonly kind: 'failed'; readonly error: E };
 export type Done = { readonly kind: 'ok' } | Failed;
@@ -131,6 +132,8 @@ export interface RegionService {
     reverse: boolean,
     bypass: ReadonlySet<Ts> | undefined,
   ): ValueOrPromise<ScanPage | LockedRead>;
+  /** Returns the first pages of the leading ranges. Only stores with the feature `SCANS_RANGES` know it. */
+  scanRanges(request: ScanRangesRequest): Promise<readonly ScanPage[]>;
 
   /**
    * Returns the values that the transaction has flushed for `keys`, in key order and without duplicates. An empty value

@@ -19,6 +19,7 @@ import { batchOf, MAX_BATCH_BYTES } from './batch-read.ts';
 import type { RegionArguments, RegionMethod } from './kv-service.ts';
 import { checkKey, checkKeys, checkRange, epochNotMatch, refused } from './region-checks.ts';
 import { replicaGet, replicaScan } from './replica-reads.ts';
+import { scanRanges } from './scan-ranges.ts';
 
 /** The replica to read, and its connection to the store. */
 export interface ReplicaSource {
@@ -42,8 +43,9 @@ export function readTsOfCall<M extends RegionMethod>(method: M, args: RegionArgu
       return (args[1] as ReadTs).ts;
     case 'getLatest':
       return MAX_TS;
+    case 'scanRanges':
     case 'coprocessor':
-      return (args as RegionArguments<'coprocessor'>)[0].at.ts;
+      return (args as RegionArguments<'scanRanges' | 'coprocessor'>)[0].at.ts;
     default:
       return undefined;
   }
@@ -74,6 +76,8 @@ export class ReplicaRegion implements CoprocessorRegion {
         return this.batchGet(...(args as RegionArguments<'batchGet'>));
       case 'scan':
         return this.scan(...(args as RegionArguments<'scan'>));
+      case 'scanRanges':
+        return scanRanges(this, (args as RegionArguments<'scanRanges'>)[0]);
       case 'coprocessor':
         return runCoprocessor(this, (args as RegionArguments<'coprocessor'>)[0]);
       default:

@@ -77,6 +77,7 @@ import type {
   RegionShortcuts,
   ReleaseRangesRequest,
 } from './region-service.ts';
+import { type ScanRangesRequest, scanRanges } from './scan-ranges.ts';
 
 const LOAD_PAGE = 1024;
 /** A one-phase commit of more keys reads them ahead, yielding between slices. */
@@ -449,6 +450,10 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     bypass: ReadonlySet<Ts> | undefined,
   ): ReturnType<RegionService['scan']> {
     return this.#reads.scan(range, at, limit, reverse, bypass);
+  }
+
+  scanRanges(request: ScanRangesRequest): ReturnType<RegionService['scanRanges']> {
+    return scanRanges(this, request);
   }
 
   scanCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): readonly KvPair[] | undefined {

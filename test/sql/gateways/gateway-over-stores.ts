@@ -3,7 +3,7 @@
 import { CapturingWriter, type ClientSession, openSql } from '../../../sql/index.ts';
 import type { Client, Stores } from '../../tikv-lite/client/stores.ts';
 
-const CONTROL = {
+export const CONTROL = {
   disconnect: () => undefined,
   requestLocalFile: () => {
     throw new Error('no client to ask for a file');

@@ -29,6 +29,7 @@ import { keyErrorFromProto, lockInfoFromProto } from './key-error.ts';
 import { flushToProto, prewriteToProto } from './prewrite.ts';
 import { checkRangesToProto, lockRangesToProto, releaseRangesToProto } from './range-locks.ts';
 import { regionErrorFromProto } from './region-error.ts';
+import { pagesFromProto, scanRangesToProto } from './scan-ranges.ts';
 import { txnStatusFromProto } from './txn-status.ts';
 
 /** The wait timeout of a pessimistic lock request that does not wait. */
@@ -104,6 +105,8 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
   ),
 
   scan: call<'scan', 'scan'>('scan', scanToProto, (reply, args, regionId) => pageOf(reply, args, regionId)),
+
+  scanRanges: call<'scanRanges', 'scanRanges'>('scanRanges', scanRangesToProto, pagesFromProto),
 
   prewrite: call<'prewrite', 'prewrite'>('prewrite', prewriteToProto, ({ errors, minCommitTs, onePcCommitTs }) => {
     if (errors.length > 0) return { kind: 'failed', errors: errors.map(keyErrorFromProto) };

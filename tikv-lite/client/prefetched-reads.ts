@@ -1,0 +1,139 @@
+/**
+ * The prefetch cache of one snapshot of remote stores. A caller that is about to read many keys or small ranges one by
+ * one fetches them with one request per region, and its reads then find them here. The data at a timestamp never
+ * changes, so the cache needs no invalidation. The oldest entries are evicted when it is full.
+ */
+
+import type { Key, KeyRange, Ts, ValueOrPromise } from '../../base/index.ts';
+import { rangeContains } from '../kv/key-tree.ts';
+import type { ReadTs, ScanPage } from '../mvcc/read.ts';
+import type { RegionService } from '../txn/region-service.ts';
+import type { ClientContext } from './client-context.ts';
+import { isRetryable, regionFailure } from './failures.ts';
+import { inParallel, PARALLEL_REGIONS } from './region-groups.ts';
+import type { Prefetcher } from './storage.ts';
+
+/** The limit for the pages, and also for the values. One call of `ranges` fills at most half of it. */
+const MAX_BYTES = 2 << 20;
+const ENTRY_OVERHEAD_BYTES = 96;
+
+export interface PrefetchSource {
+  readonly context: ClientContext;
+  readonly at: ReadTs;
+  bypass(): ReadonlySet<Ts> | undefined;
+  batchGet(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>>;
+  /** Waits for `work`, but ends early if the read is interrupted. */
+  until<T>(work: ValueOrPromise<T>): ValueOrPromise<T>;
+}
+
+class FifoCache<T extends { readonly bytes: number }> {
+  readonly #entries = new Map<Key, T>();
+  #bytes = 0;
+
+  get(key: Key): T | undefined {
+    return this.#entries.get(key);
+  }
+
+  set(key: Key, entry: T): void {
+    this.#delete(key);
+    this.#entries.set(key, entry);
+    this.#bytes += entry.bytes;
+    if (this.#bytes <= MAX_BYTES) return;
+    for (const oldest of this.#entries.keys()) {
+      this.#delete(oldest);
+      if (this.#bytes <= MAX_BYTES) break;
+    }
+  }
+
+  #delete(key: Key): void {
+    this.#bytes -= this.#entries.get(key)?.bytes ?? 0;
+    this.#entries.delete(key);
+  }
+}
+
+interface CachedPage {
+  readonly end: Key | undefined;
+  readonly reverse: boolean;
+  readonly page: ScanPage;
+  readonly bytes: number;
+}
+
+export class PrefetchedReads implements Prefetcher {
+  readonly #source: PrefetchSource;
+  readonly #values = new FifoCache<{ readonly value: Uint8Array | undefined; readonly bytes: number }>();
+  readonly #pages = new FifoCache<CachedPage>();
+
+  constructor(source: PrefetchSource) {
+    this.#source = source;
+  }
+
+  get hasRanges(): boolean {
+    return this.#source.context.scansRanges();
+  }
+
+  /** Returns undefined if the key is not cached. */
+  value(key: Key): { readonly value: Uint8Array | undefined } | undefined {
+    return this.#values.get(key);
+  }
+
+  /** Returns the first page of exactly this range, if it is cached. */
+  page({ start, end }: KeyRange, reverse: boolean): ScanPage | undefined {
+    const cached = this.#pages.get(start);
+    return cached !== undefined && cached.end === end && cached.reverse === reverse ? cached.page : undefined;
+  }
+
+  async keys(keys: readonly Key[]): Promise<ReadonlyMap<Key, Uint8Array>> {
+    const found = await this.#source.batchGet(keys);
+    for (const key of keys) {
+      const value = found.get(key);
+      this.#values.set(key, { value, bytes: ENTRY_OVERHEAD_BYTES + key.length + (value?.length ?? 0) });
+    }
+    return found;
+  }
+
+  async ranges(ranges: readonly KeyRange[], limit: number, reverse: boolean): Promise<readonly ScanPage[]> {
+    const fetched = await this.#fetch(ranges, limit, reverse);
+    const pages: ScanPage[] = [];
+    let total = 0;
+    for (const range of ranges) {
+      const page = fetched.get(range);
+      if (page === undefined || total > MAX_BYTES / 2) break;
+      let bytes = ENTRY_OVERHEAD_BYTES + 2 * range.start.length;
+      for (const { key, value } of page.pairs) bytes += ENTRY_OVERHEAD_BYTES + key.length + value.length;
+      total += bytes;
+      if (page.pairs.length > 0 || page.rest === undefined)
+        this.#pages.set(range.start, { end: range.end, reverse, page, bytes });
+      pages.push(page);
+    }
+    return pages;
+  }
+
+  /** Nothing is retried, because the scans themselves handle locks, region errors and ranges that span regions. */
+  async #fetch(all: readonly KeyRange[], limit: number, reverse: boolean): Promise<Map<KeyRange, ScanPage>> {
+    const source = this.#source;
+    const { context, at } = source;
+    context.garbage.require(at.ts);
+    const pages = new Map<KeyRange, ScanPage>();
+    const groups = new Map<RegionService, KeyRange[]>();
+    for (const range of all) {
+      const region = await source.until(context.router.locate(range.start));
+      const { start, end } = range;
+      const isInside = end !== undefined && start < end && (region.range.end ?? end) >= end;
+      const group = groups.get(region);
+      if (!isInside || !rangeContains(region.range, start)) pages.set(range, { pairs: [], rest: range });
+      else if (group !== undefined) group.push(range);
+      else if (groups.size < PARALLEL_REGIONS) groups.set(region, [range]);
+      else break;
+    }
+    await inParallel([...groups], PARALLEL_REGIONS, async ([region, ranges]) => {
+      try {
+        const read = await source.until(region.scanRanges({ ranges, at, limit, reverse, bypass: source.bypass() }));
+        for (const [i, page] of read.entries()) pages.set(ranges[i] as KeyRange, page);
+      } catch (error) {
+        if (!isRetryable(error)) throw regionFailure(error);
+        context.router.failed(region, error);
+      }
+    });
+    return pages;
+  }
+}

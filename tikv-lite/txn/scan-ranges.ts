@@ -1,0 +1,40 @@
+/** Reads the first page of each of many small ranges of one region, so that a client needs only one request for them. */
+
+import type { KeyRange, Ts } from '../../base/index.ts';
+import { LockedRead, type ReadTs, type ScanPage } from '../mvcc/read.ts';
+import type { RegionService } from './region-service.ts';
+
+/** A response ends before it would exceed one of these limits. */
+const MAX_RANGES = 1024;
+const MAX_KEYS = 4096;
+const MAX_BYTES = 1 << 20;
+
+export interface ScanRangesRequest {
+  /** Each range lies inside the region. */
+  readonly ranges: readonly KeyRange[];
+  readonly at: ReadTs;
+  /** The number of keys to examine in each range. */
+  readonly limit: number;
+  readonly reverse: boolean;
+  readonly bypass: ReadonlySet<Ts> | undefined;
+}
+
+/** Returns the pages of the leading ranges. A range that begins with a lock is returned unread. */
+export async function scanRanges(
+  region: Pick<RegionService, 'scan'>,
+  { ranges, at, limit, reverse, bypass }: ScanRangesRequest,
+): Promise<readonly ScanPage[]> {
+  const pages: ScanPage[] = [];
+  const pageKeys = Math.max(1, Math.min(limit, MAX_KEYS));
+  let keys = 0;
+  let bytes = 0;
+  for (const range of ranges.slice(0, MAX_RANGES)) {
+    const read = await region.scan(range, at, pageKeys, reverse, bypass);
+    const page = read instanceof LockedRead ? { pairs: [], rest: range } : read;
+    keys += page.rest === undefined ? page.pairs.length : pageKeys;
+    for (const { key, value } of page.pairs) bytes += key.length + value.length;
+    if (keys > MAX_KEYS || bytes > MAX_BYTES) break;
+    pages.push(page);
+  }
+  return pages;
+}
