@@ -54,14 +54,24 @@ export class PlannedStatements {
 
   /** Runs a single query or DML statement through the plan cache. Any other text is parsed. */
   runText(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
+    return this.#runCached(text, { writer, more: false }, this.#runParsed, true);
+  }
+
+  /** Like `runText`, for one statement of a multi-statement text. `runParsed` runs it if it cannot use the cache. */
+  runPart(text: Buffer, answer: Answer, runParsed: RunParsed): ValueOrPromise<void> {
+    return this.#runCached(text, answer, runParsed, false);
+  }
+
+  #runCached(text: Buffer, answer: Answer, runParsed: RunParsed, isWhole: boolean): ValueOrPromise<void> {
+    const { writer } = answer;
     const { normalizer } = this.#session.server;
     const { cache: plans, planner } = this.#session.plans;
     const { state } = this.#session;
     const { firstDoubtfulByte } = state.charsets;
     const isDoubtful = firstDoubtfulByte <= 0xff && hasByteFrom(text, firstDoubtfulByte);
-    if (isDoubtful || !this.#mayUsePlanCache()) return this.#runParsed(text, writer);
+    if (isDoubtful || !this.#mayUsePlanCache()) return runParsed(text, writer);
     const normalized = normalizer.normalize(text, state.sqlMode);
-    if (normalized !== undefined) {
+    if (normalized !== undefined && isWhole) {
       this.#session.process.summary = this.#session.server.summaries.ofHash(
         state.database,
         normalized.hash,
@@ -70,14 +80,13 @@ export class PlannedStatements {
       );
     }
     const literals = normalized === undefined || normalized.next < text.length ? undefined : literalValues(normalizer);
-    if (normalized === undefined || literals === undefined) return this.#runParsed(text, writer);
-    const answer = { writer, more: false };
+    if (normalized === undefined || literals === undefined) return runParsed(text, writer);
     const known = plans.find(normalized, literals, state.planSettings, planner.schema().version);
-    if (known === undefined) return this.#planText(text, literals, answer);
+    if (known === undefined) return this.#planText(text, literals, answer, runParsed, isWhole);
     this.#session.server.status.queries++;
     state.startDiagnostics();
     const done = this.#runner.run(known.plan, literals.values, known.kind, known.ignore, answer);
-    return isPromise(done) ? this.#orAgain(done, () => this.runText(text, writer)) : done;
+    return isPromise(done) ? this.#orAgain(done, () => this.#runCached(text, answer, runParsed, isWhole)) : done;
   }
 
   /**
@@ -90,7 +99,13 @@ export class PlannedStatements {
   }
 
   /** Plans a normalized statement with its literals as parameters, and caches the plan. */
-  #planText(text: Buffer, literals: LiteralValues, answer: Answer): ValueOrPromise<void> {
+  #planText(
+    text: Buffer,
+    literals: LiteralValues,
+    answer: Answer,
+    runParsed: RunParsed,
+    isWhole: boolean,
+  ): ValueOrPromise<void> {
     const { normalizer } = this.#session.server;
     const { cache: plans, planner } = this.#session.plans;
     const { state } = this.#session;
@@ -101,7 +116,7 @@ export class PlannedStatements {
     const { statement, memoryBytes } =
       tracer === undefined ? parsed() : (tracer.span('parse', {}, parsed) as MeasuredStatement);
     if (traitsOf(statement).runsAs === 'command' || hasInto(statement) || namesTime(statement, text)) {
-      return this.#runParsed(text, answer.writer);
+      return runParsed(text, answer.writer);
     }
     const { hash } = normalizer;
     const key = plans.isWorthKeeping(hash) ? { hash, skeleton: normalizer.skeleton() } : undefined;
@@ -116,7 +131,7 @@ export class PlannedStatements {
         plans.keep(key, literals, state.planSettings, version, { plan: ready, kind, ignore, memoryBytes });
       }
       const done = this.#runner.run(ready, literals.values, kind, ignore, answer);
-      return isPromise(done) ? this.#orAgain(done, () => this.runText(text, answer.writer)) : done;
+      return isPromise(done) ? this.#orAgain(done, () => this.#runCached(text, answer, runParsed, isWhole)) : done;
     };
     const planAndRun = (): ValueOrPromise<void> =>
       chain(

@@ -83,9 +83,14 @@ export class StatementDispatcher implements StatementRunner {
     const { statement, next, memoryBytes } = statements.next(from, this.#textOptions());
     if (statement === undefined) throw sqlErrors.emptyQuery();
     const { process } = this.#session;
-    process.log.piece = text.subarray(from, next);
-    process.detachString = () => trimmedText(text.subarray(from, next));
-    return { done: this.#runParsed({ statement, memoryBytes }, text, { writer, more: next < text.length }), next };
+    const part = text.subarray(from, next);
+    process.log.piece = part;
+    process.detachString = () => trimmedText(part);
+    const answer = { writer, more: next < text.length };
+    const run = (): ValueOrPromise<void> => this.#runParsed({ statement, memoryBytes }, text, answer);
+    // A text with one statement has already been looked up in the plan cache.
+    const mayBeCached = part.length < text.length && traitsOf(statement).runsAs !== 'command' && !isLong(statement);
+    return { done: mayBeCached ? this.#planned.runPart(part, answer, run) : run(), next };
   }
 
   async #runOthers(

@@ -115,6 +115,17 @@ describe('plans of several sessions', () => {
     assert.deepEqual([await countPlanning(run), await countPlanning(run), await countPlanning(run)], [1, 1, 0]);
   });
 
+  it('the statements of a multi-statement text use cached plans', async () => {
+    const connection = await server.connect({ database: 'shop', multipleStatements: true });
+    const run = (id: number) => async (): Promise<void> => {
+      const text = `BEGIN; SELECT id, ${id} FROM item WHERE id = ${id} FOR UPDATE; SELECT -id AS v FROM item WHERE id = ${id}; ROLLBACK`;
+      const [[, first, second]] = await connection.query<RowDataPacket[][]>(text);
+      assert.deepEqual([first, second], [[{ id, [id]: id }], [{ v: -id }]]);
+    };
+    for (let i = 0; i < TIMES_UNTIL_CACHED; i++) for (const id of [1, 2]) await run(id)();
+    assert.deepEqual([await countPlanning(run(1)), await countPlanning(run(2))], [0, 0]);
+  });
+
   it('plans for several parameter types are kept', async () => {
     const run = async (): Promise<void> => {
       for (const text of ['a', 'a longer text', null, 5]) {
