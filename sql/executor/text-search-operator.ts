@@ -187,6 +187,7 @@ class TextSearchOperator implements Operator {
   }
 
   async #rows(): Promise<number> {
+    if (this.#plan.rows >= COUNTED_ROWS) return this.#plan.rows;
     let rows = 0;
     // The count only affects the ranking, so it takes no locks.
     await this.#eachPair(
@@ -194,7 +195,7 @@ class TextSearchOperator implements Operator {
       () => ++rows < COUNTED_ROWS,
       this.#context.locks?.first.reader,
     );
-    return rows < COUNTED_ROWS ? rows : Math.max(rows, this.#plan.rows);
+    return rows;
   }
 
   /** Returns the query extended by all words of the rows that it found, for WITH QUERY EXPANSION. */
