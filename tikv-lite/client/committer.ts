@@ -11,7 +11,16 @@
  * If that write fails too, the outcome is 'undetermined'.
  */
 
-import { isPromise, type Key, MAX_TS, NO_TS, type Ts, type ValueOrPromise, yieldNow } from '../../base/index.ts';
+import {
+  isPromise,
+  type Key,
+  MAX_TS,
+  NO_TS,
+  type Ts,
+  type ValueOrPromise,
+  within,
+  yieldNow,
+} from '../../base/index.ts';
 import type { CommitRequest } from '../mvcc/commands/commit.ts';
 import type { Mutation, PrewriteRequest } from '../mvcc/commands/prewrite.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
@@ -83,6 +92,12 @@ const MAX_LOCAL_VALUE_BYTES = 68 * 1024 * 1024;
 const OPTIMISTIC_TTL_MS = 3000;
 const TTL_PER_ROOT_MIB_MS = 6000;
 const MIB = 1024 * 1024;
+
+/**
+ * In a single process, a large transaction waits this long for its remaining keys to be committed. That work saturates
+ * the event loop, and until it ends, the session's next reads would have to resolve locks in competition with it.
+ */
+const SECONDARIES_WAIT_MS = 3000;
 
 /** A commit of this size may outlast its lock TTL, so it sends heartbeats. */
 const HEART_BEAT_BYTES = 8 * MIB;
@@ -362,7 +377,10 @@ class Committer implements HeartBeatSender {
       return { commitTs: this.#committing.startTs };
     }
     const committed = minCommitTs === undefined ? await this.#commitPrimary() : { commitTs: minCommitTs };
-    await this.#context.background.run(() => this.#commitAll(committed.commitTs));
+    const { background, router, timers } = this.#context;
+    const finished = this.#commitAll(committed.commitTs).catch(() => undefined);
+    await background.run(() => finished);
+    if (this.#many !== undefined && !router.isRemote) await within(timers, SECONDARIES_WAIT_MS, finished);
     return committed;
   }
 

@@ -31,6 +31,14 @@ for (const mode of ['pessimistic', 'optimistic'] as const) {
   });
 }
 
+test('in a single process, a large commit returns after its locks are gone', async () => {
+  const cluster = await openCluster({ splits: ['m'] });
+  const txn = await cluster.begin('optimistic');
+  for (const name of names) txn.put(keyOf(name), bytes(name));
+  const locksAtReturn = Promise.resolve(txn.commit()).then(() => cluster.storage.state.locks);
+  assert.equal(await cluster.world.settle(locksAtReturn), 0);
+});
+
 test('many keys of which the last cannot be written leave nothing behind', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   await write(cluster, { z: 'taken' });
