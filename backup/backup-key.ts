@@ -66,7 +66,11 @@ export class BackupKey {
     let text: string;
     try {
       const file = await disk.open(path, { create: false, isReadOnly: true });
-      text = Buffer.from(await file.read(0, MAX_KEY_FILE_BYTES).finally(() => file.close())).toString('latin1');
+      try {
+        text = Buffer.from(await file.read(0, MAX_KEY_FILE_BYTES)).toString('latin1');
+      } finally {
+        await file.close();
+      }
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       const problem = error.code === 'ENOENT' ? 'does not exist' : `cannot be read: ${error.message}`;

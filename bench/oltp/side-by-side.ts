@@ -24,7 +24,11 @@ export async function withServers<T>(
   try {
     const server = await startServer();
     const shoal: Target = { name: 'Shoal', host: server.host, port: server.sqlPort, pid: server.child.pid };
-    return await work(shoal, peer).finally(server.stop);
+    try {
+      return await work(shoal, peer);
+    } finally {
+      await server.stop();
+    }
   } finally {
     await peer.close();
   }
