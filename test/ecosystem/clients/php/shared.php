@@ -13,7 +13,7 @@ function shown(mixed $value): string
     if ($value === null) {
         return 'NULL';
     }
-    $text = is_string($value) && !mb_check_encoding($value, 'UTF-8') ? '0x' . bin2hex($value) : (string) $value;
+    $text = is_string($value) && preg_match('//u', $value) !== 1 ? '0x' . bin2hex($value) : (string) $value;
     return get_debug_type($value) . ' ' . substr(preg_replace('/\s+/', ' ', $text), 0, 400);
 }
 
@@ -27,7 +27,7 @@ function attempt(string $title, callable $work): void
     echo "# $title\n";
     try {
         $work();
-    } catch (Throwable $error) {
+    } catch (mysqli_sql_exception | PDOException $error) {
         echo 'error ', get_class($error), ' ', $error->getCode(), ' ', strtok($error->getMessage(), "\n"), "\n";
     }
 }
