@@ -37,6 +37,10 @@ test('statements are counted by account, user and host', async () => {
     { event: 'statement/sql/select', count: 3, errors: 1, sent: 5, affected: 0, scans: 2, ...took },
     { event: 'statement/sql/show_tables', count: 1, errors: 0, sent: 1, affected: 0, scans: 0, ...took },
   ]);
+  const examined = `SELECT sum_rows_examined AS examined FROM performance_schema.events_statements_summary_by_digest
+    WHERE digest_text LIKE 'SELECT \`a\` FROM \`t\` WHERE%' UNION ALL SELECT sum_rows_examined
+    FROM performance_schema.events_statements_summary_by_user_by_event_name WHERE user = 'app' AND event_name LIKE '%select'`;
+  assert.deepEqual(await rowsOf(root, examined), [{ examined: 3 }, { examined: 6 }]);
   const accounts =
     "SELECT current_connections AS now, total_connections AS ever FROM performance_schema.accounts WHERE user = 'app'";
   for (let now = 2; now > 1; ) now = Number((await rowsOf(root, accounts))[0]?.['now']);
