@@ -53,9 +53,9 @@ export const PLANTED: readonly Planted[] = [
   },
   {
     name: 'LIKE takes _ for a letter',
-    module: 'engine/expression/text/wildcards.js',
-    from: 'current === ANY_CHARACTER ||',
-    to: '',
+    module: 'engine/expression/functions/like.js',
+    from: 'elements.push(ANY_CHARACTER)',
+    to: "elements.push('_')",
   },
   {
     name: 'DESC sorts upwards',
