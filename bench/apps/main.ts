@@ -13,10 +13,7 @@ import { gitea, installGitea } from '../../test/ecosystem/apps/gitea.ts';
 import { installWordPress, wordpress } from '../../test/ecosystem/apps/wordpress.ts';
 import { folders } from '../../test/ecosystem/clients/folders.ts';
 import { prepareAll } from '../../test/ecosystem/tools.ts';
-import { startServer } from '../../test/support/server-process.ts';
-import { cpuMicros } from '../oltp/cpu-time.ts';
-import { openPeer } from '../oltp/peer.ts';
-import { untilAtRest } from '../oltp/rest.ts';
+import { costOf, median, withServers } from '../oltp/side-by-side.ts';
 import type { Target } from '../oltp/sysbench.ts';
 
 /** A visit requests each kind of page once. */
@@ -40,12 +37,10 @@ interface Result {
 }
 
 /** Returns the server's CPU milliseconds per page. */
-async function measure({ pid }: Target, website: Website, firstVisit: number, visits: number): Promise<number> {
+async function measure(target: Target, website: Website, firstVisit: number, visits: number): Promise<number> {
   const pages = Array.from({ length: visits }, (_, i) => website.pages(firstVisit + i)).flat();
-  const before = cpuMicros(pid) ?? Number.NaN;
-  await website.browser.expect(pages);
-  await untilAtRest(pid);
-  return ((cpuMicros(pid) ?? Number.NaN) - before) / 1000 / pages.length;
+  const { cpuMicros } = await costOf(target, () => website.browser.expect(pages));
+  return cpuMicros / 1000 / pages.length;
 }
 
 async function compare(
@@ -79,9 +74,9 @@ async function compare(
 }
 
 function print({ name, rounds }: Result): void {
-  const ratios = rounds.map(({ shoal, peer }) => shoal / peer).sort((a, b) => a - b);
+  const ratios = rounds.map(({ shoal, peer }) => shoal / peer);
   const costs = (side: 'shoal' | 'peer'): string => rounds.map((round) => round[side].toFixed(1)).join(' ');
-  const ratio = `CPU per page ${ratios[ratios.length >> 1]?.toFixed(2)}×`;
+  const ratio = `CPU per page ${median(ratios).toFixed(2)}×`;
   console.log(`${name.padEnd(10)} ${ratio}; ms by round: Shoal ${costs('shoal')}, MySQL ${costs('peer')}`);
 }
 
@@ -102,20 +97,14 @@ export async function runApps(argv: readonly string[]): Promise<number> {
   const applications = workloads.map(({ application }) => application);
   for (const missing of await Promise.all(prepareAll(applications, folders.cache)))
     if (missing !== undefined) throw new Error(missing);
-  const peer = await openPeer(flags.peer);
-  const server = await startServer();
-  const shoal: Target = { name: 'Shoal', host: server.host, port: server.sqlPort, pid: server.child.pid };
   const results: Result[] = [];
-  try {
+  await withServers(flags.peer, async (shoal, peer) => {
     for (const workload of workloads) {
       const result = await compare(shoal, peer, workload, Number(flags.rounds));
       results.push(result);
       if (!flags.json) print(result);
     }
-  } finally {
-    await server.stop();
-    await peer.close();
-  }
+  });
   if (flags.json) console.log(JSON.stringify(results));
   return 0;
 }

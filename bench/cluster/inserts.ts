@@ -8,6 +8,7 @@ import { type ClusterProcesses, startCluster } from '../../test/support/cluster-
 import { untilReplicated } from '../../test/support/cluster-view.ts';
 import { startServer } from '../../test/support/server-process.ts';
 import { cpuMicros } from '../oltp/cpu-time.ts';
+import { median } from '../oltp/side-by-side.ts';
 import { type Load, prepare, run, type Target } from '../oltp/sysbench.ts';
 
 export interface InsertOptions {
@@ -87,11 +88,6 @@ async function measure({ target, pids }: Contender, load: Load): Promise<Measure
     [...pids].map(([name, pid]) => [name, ((cpuMicros(pid) ?? 0) - (before.get(name) ?? 0)) / count]),
   );
   return { perSecond: transactionsPerSecond, p95Ms, cpu };
-}
-
-function median(numbers: readonly number[]): number {
-  const sorted = [...numbers].sort((a, b) => a - b);
-  return sorted[sorted.length >> 1] ?? Number.NaN;
 }
 
 function medianOf(measured: readonly Measured[]): Measured {

@@ -14,6 +14,7 @@ import type { Connection } from 'mysql2/promise';
 import { startServer } from '../../test/support/server-process.ts';
 import { listenerOn } from '../oltp/cpu-time.ts';
 import { openPeer } from '../oltp/peer.ts';
+import { median } from '../oltp/side-by-side.ts';
 import type { Target } from '../oltp/sysbench.ts';
 import { comparable, isSame } from './answers.ts';
 import { sizesOf } from './generate.ts';
@@ -29,10 +30,6 @@ interface Line {
   readonly peerMs: number;
   readonly isSame: boolean;
   readonly failure: string | undefined;
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((a, b) => a - b)[values.length >> 1] ?? Number.NaN;
 }
 
 function geometricMean(values: readonly number[]): number {
