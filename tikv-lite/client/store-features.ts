@@ -13,7 +13,7 @@ export const HAS_RANGE_LOCKS = 2;
 /** From this level on, a store reads several ranges in one request. */
 export const SCANS_RANGES = 3;
 /** The level of this release. Each level includes the previous ones, and a store that announces none has level 0. */
-const STORE_FEATURE_LEVEL = 3;
+const STORE_FEATURE_LEVEL = 4;
 
 /** Returns the version that a store of this release reports. */
 export function withFeatureLevel(tikvVersion: string): string {
