@@ -122,6 +122,7 @@ export {
   type RowOrder,
   singleBatch,
 } from './sort/k-way-merge.ts';
+export { type RecordOrder, SortedRuns } from './sort/sorted-runs.ts';
 export { SPILL_BLOCK_BYTES, type SpillBlock, SpillFile, SpillReader } from './spill/spill-file.ts';
 export { type TemporaryFile, TemporaryFiles, type TemporaryFilesOptions } from './spill/temporary-files.ts';
 export { TextBuilder } from './text-builder.ts';

@@ -1,12 +1,13 @@
 /**
  * Periodically deletes binlog notes, which are metadata records that transactions write to the store for the binlog. A
  * note is deleted once the binlog has consumed it and will not need it after a restart. The deletion is an ordinary
- * transaction, so a lagging binlog node can still read the note as an old MVCC version.
+ * transaction, so a lagging binlog node can still read the note as an old MVCC version. The same applies to
+ * the order records of transactions on TiKV.
  */
 
-import { type Logger, PeriodicTask, type Timers, type Ts, type ValueOrPromise } from '../base/index.ts';
+import { type KeyRange, type Logger, PeriodicTask, type Timers, type Ts, type ValueOrPromise } from '../base/index.ts';
 import { binlogNotes } from '../sql/index.ts';
-import { type Storage, TransactionError } from '../tikv-lite/index.ts';
+import { orderRecords, type Storage, TransactionError } from '../tikv-lite/index.ts';
 
 const INTERVAL_MS = 5000;
 const DELETED_TOGETHER = 1000;
@@ -27,7 +28,9 @@ export function startNoteCleanup(
     intervalMs: INTERVAL_MS,
     round: async () => {
       const ts = await readUpTo();
-      if (ts !== undefined) await forgetUpTo(storage, ts, () => rounds.isClosed);
+      if (ts === undefined) return;
+      await forgetUpTo(storage, binlogNotes, ts, () => rounds.isClosed);
+      if (storage.isTikv === true) await forgetUpTo(storage, orderRecords, ts, () => rounds.isClosed);
     },
     // A transaction error is harmless, and the next round retries. It means that another node was faster, the store is
     // busy, or the snapshot is too old after a long pause.
@@ -40,9 +43,9 @@ export function startNoteCleanup(
   return rounds;
 }
 
-/** Deletes the notes that are visible at `readUpTo`, all of which are already in the binlog. */
-async function forgetUpTo(storage: Storage, readUpTo: Ts, isOver: () => boolean): Promise<void> {
-  const scanner = storage.snapshot(readUpTo).scan(binlogNotes, {});
+/** Deletes the records of a range that are visible at `readUpTo`, all of which are already in the binlog. */
+async function forgetUpTo(storage: Storage, range: KeyRange, readUpTo: Ts, isOver: () => boolean): Promise<void> {
+  const scanner = storage.snapshot(readUpTo).scan(range, {});
   try {
     while (!isOver()) {
       const read = await scanner.next(DELETED_TOGETHER);

@@ -195,6 +195,11 @@ const pd = z.strictObject({
     SCHEDULING,
     'How long after a split a region is protected from merging.',
   ),
+  'tikv-only': key(
+    z.enum(['on', 'off']).default('off'),
+    ['pd'],
+    "For tests: serve only the methods and fields of TiKV's PD 8.5. `shoal ctl` does not work with such a PD.",
+  ),
 });
 
 const store = z.strictObject({
@@ -218,6 +223,11 @@ const store = z.strictObject({
     z.enum(['on', 'off']).default('on'),
     STORAGE,
     'Caches and shortcuts of the storage layer: on or off. They include the range cache, direct SSTable scans, stored row counts and bulk ingestion. Turning them off makes the store slower and shows whether one of them causes a wrong result.',
+  ),
+  'tikv-only': key(
+    z.enum(['on', 'off']).default('off'),
+    ['store'],
+    "For tests: identify as TiKV, serve only TiKV's methods and fields, and send the change feed as TiKV does. It must be the same on all stores from the start of the cluster.",
   ),
   'block-cache-mb': key(megabytes.default(128), STORAGE, "The size of LevelDB's block cache."),
   'region-split-mb': key(

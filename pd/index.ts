@@ -54,6 +54,12 @@ export type { OperatorRecord } from './schedule/operator-controller.ts';
 export type { RuleGroupJson, RuleJson } from './schedule/rules/rule-json.ts';
 export { durationText, type Settings } from './schedule/settings.ts';
 export { STORE_CONDITIONS, type StoreCondition } from './schedule/store-condition.ts';
+export {
+  type ColumnarNodeList,
+  columnarNodes,
+  withColumnarNode,
+  withoutColumnarNode,
+} from './server/columnar-nodes.ts';
 export { LocalOracle, type LocalOracleOptions } from './server/local-oracle.ts';
 export { LocalPdClient } from './server/local-pd-client.ts';
 export { type InstructionListener, PlacementDriver, type PlacementDriverOptions } from './server/placement-driver.ts';

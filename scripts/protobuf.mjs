@@ -41,6 +41,8 @@ const SCALARS = {
 const LABELS = { optional: 1, required: 2, repeated: 3 };
 const MESSAGE = 11;
 const ENUM = 14;
+/** Shoal's extensions of TiKV's and PD's messages have field numbers from here on. */
+const FIRST_EXTENSION_FIELD = 1000;
 
 function sourceDigest(names) {
   const hash = createHash('sha256');
@@ -165,6 +167,40 @@ function inDependencyOrder(files) {
   return ordered;
 }
 
+/** Returns the source of the tables from which base/rpc/tikv-protocol.ts finds the extension fields of a message. */
+function extensionTables(files) {
+  const messages = new Map();
+  const collect = (scope, type) => {
+    messages.set(`${scope}.${type.name}`, type.field);
+    for (const nested of type.nestedType) collect(`${scope}.${type.name}`, nested);
+  };
+  const methods = {};
+  for (const file of files) {
+    for (const type of file.messageType) collect(`.${file.package}`, type);
+    for (const service of file.service) {
+      for (const { name, inputType, outputType } of service.method)
+        methods[`${file.package}.${service.name}/${name}`] = { request: inputType, response: outputType };
+    }
+  }
+  const extended = new Set();
+  const isExtended = ({ number, typeName }) => number >= FIRST_EXTENSION_FIELD || extended.has(typeName);
+  for (let known = -1; known < extended.size; ) {
+    known = extended.size;
+    for (const [name, fields] of messages) if (fields.some(isExtended)) extended.add(name);
+  }
+  const nestedOf = (name) =>
+    Object.fromEntries(
+      messages.get(name).flatMap(({ number, typeName }) => (extended.has(typeName) ? [[number, typeName]] : [])),
+    );
+  const tables = Object.fromEntries([...extended].map((name) => [name, nestedOf(name)]));
+  return [
+    `export const FIRST_EXTENSION_FIELD = ${FIRST_EXTENSION_FIELD};`,
+    '/** The messages with an extension field at any depth, each with the types of its fields that are such messages. */',
+    `export const EXTENDED_MESSAGES: Record<string, Record<number, string>> = ${JSON.stringify(tables)};`,
+    `export const METHOD_MESSAGES: Record<string, { request: string; response: string }> = ${JSON.stringify(methods)};`,
+  ].join('\n');
+}
+
 export async function generateProtobuf() {
   const names = readdirSync(sources)
     .filter((name) => name.endsWith('.proto'))
@@ -205,6 +241,7 @@ export async function generateProtobuf() {
   for (const file of generated) {
     writeFileSync(join(target, file.name), `// @ts-nocheck\n${file.content}`);
   }
+  writeFileSync(join(target, 'extensions.ts'), extensionTables(protoFile));
   writeFileSync(stamp, digest);
 }
 

@@ -54,6 +54,7 @@ export {
   suspendEvents,
   whyNotEmpty,
 } from './catalog/restored-schema.ts';
+export { gatewaysWithoutOrderRecords } from './catalog/schema-records.ts';
 export type { VirtualSchema, VirtualTable } from './catalog/virtual-schema.ts';
 export { type ClockHistory, type SkewedPeriod, whyTimeIsUnreliable } from './cluster/clock-history.ts';
 export { ClockSkew, MAX_SKEW_MS } from './cluster/clock-skew.ts';
@@ -61,6 +62,7 @@ export type { ClusterMembers, LoadMetric, MemberReport } from './cluster/cluster
 export type { ColumnarSettings } from './columnar/columnar-replicas.ts';
 export { ColumnarNode } from './columnar/nodes/columnar-node.ts';
 export type { NodeLinks, PartRequest } from './columnar/nodes/node-links.ts';
+export { withColumnarNodeList } from './columnar/nodes/node-list.ts';
 export type { NodeStatus } from './columnar/nodes/node-status.ts';
 export { showCreateTable } from './ddl/show-create.ts';
 export { OWN_TABLES } from './ddl/statement-job.ts';

@@ -12,6 +12,7 @@ export {
 } from './client/cluster-view.ts';
 export { GARBAGE_COLLECTION, type GcOptions } from './client/garbage-collector.ts';
 export { LocalStorage, openStorage, type StorageOptions } from './client/local-storage.ts';
+export { decodeOrderRecord, isOrderRecord, ORDER_RECORD_FORMAT, orderRecords } from './client/order-records.ts';
 export { changeRetention, DEFAULT_RETENTION, readRetention } from './client/retention.ts';
 export {
   type BulkWrite,
@@ -48,7 +49,7 @@ export {
   type TransactionOptions,
   type TransactionRanges,
 } from './client/storage.ts';
-export { hasTikvStores } from './client/store-vendor.ts';
+export { areTikv, hasTikvStores } from './client/store-vendor.ts';
 export { overlayScanner } from './client/union-reader.ts';
 export { untilServed } from './client/until-served.ts';
 export type { BlockView } from './columnar/block.ts';

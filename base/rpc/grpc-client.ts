@@ -99,8 +99,10 @@ export class GrpcChannel {
     const serialize = serializerOf(method.requestType);
     const deserialize = deserializerOf(method.responseType);
     if (method.requestStream && method.responseStream) {
-      return () => {
-        const call = this.#client.makeBidiStreamRequest(path, serialize, deserialize);
+      return (headers: Readonly<Record<string, string>> = {}) => {
+        const metadata = new Metadata();
+        for (const [name, value] of Object.entries(headers)) metadata.set(name, value);
+        const call = this.#client.makeBidiStreamRequest(path, serialize, deserialize, metadata);
         return streamOf(this.#security, call as unknown as GrpcCall, { readable: call, writable: call });
       };
     }

@@ -39,6 +39,7 @@ import {
   pathOf,
   type ServiceDefinition,
 } from './service.ts';
+import { type MessageFilters, tikvFiltersOf } from './tikv-protocol.ts';
 
 type Message = object;
 type Reply = sendUnaryData<Message>;
@@ -48,16 +49,20 @@ export class GrpcServer {
   readonly #security: RpcSecurity | RpcCertificate | undefined;
   readonly #logger: Logger | undefined;
   readonly #server: Server;
+  readonly #isTikvOnly: boolean;
   readonly #closeListeners: (() => void)[] = [];
 
   constructor(
     options: {
       readonly security?: RpcSecurity | RpcCertificate | undefined;
       readonly logger?: Logger | undefined;
+      /** Serves only the methods and fields that TiKV and its PD have. */
+      readonly isTikvOnly?: boolean | undefined;
     } = {},
   ) {
     this.#security = options.security;
     this.#logger = options.logger;
+    this.#isTikvOnly = options.isTikvOnly === true;
     // channelz stays enabled, because without it the server does not track its sessions and cannot close them.
     this.#server = new Server({
       'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
@@ -75,8 +80,9 @@ export class GrpcServer {
     const implementation: Record<string, UntypedHandleCall> = {};
     for (const [name, method] of Object.entries(service.methods)) {
       const handler = handlers[name] as AnyHandler | undefined;
-      if (handler === undefined) continue;
-      definition[name] = {
+      const filters = this.#isTikvOnly ? tikvFiltersOf(service.fullName, method.name) : undefined;
+      if (handler === undefined || (this.#isTikvOnly && filters === undefined)) continue;
+      const codecs = {
         path: pathOf(service, method),
         requestStream: method.requestStream,
         responseStream: method.responseStream,
@@ -85,6 +91,7 @@ export class GrpcServer {
         responseSerialize: this.#responseSerializer(method.responseType, pathOf(service, method)),
         responseDeserialize: deserializerOf(method.responseType),
       };
+      definition[name] = filters === undefined ? codecs : withFilters(codecs, filters);
       implementation[name] = this.#handleWith(method, handler, pathOf(service, method));
     }
     if (Object.keys(definition).length > 0) this.#server.addService(definition, implementation);
@@ -153,6 +160,14 @@ export class GrpcServer {
       }
     };
   }
+}
+
+function withFilters(method: GrpcServiceDefinition[string], filters: MessageFilters): GrpcServiceDefinition[string] {
+  return {
+    ...method,
+    requestDeserialize: (bytes) => method.requestDeserialize(filters.request(bytes)),
+    responseSerialize: (message) => filters.response(method.responseSerialize(message)),
+  };
 }
 
 /** Private members of the grpc-js server. */

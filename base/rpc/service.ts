@@ -109,7 +109,7 @@ type ClientMethod<M extends MethodDefinition> = M extends { requestStream: false
           readonly stream: MessageStream<never, RequestOf<M>>;
           readonly response: Promise<ResponseOf<M>>;
         }
-      : () => MessageStream<ResponseOf<M>, RequestOf<M>>;
+      : (headers?: Readonly<Record<string, string>>) => MessageStream<ResponseOf<M>, RequestOf<M>>;
 
 /** The client-side methods of a service. Unary calls reject with RpcError. */
 export type ServiceClient<S extends ServiceDefinition> = {

@@ -5,21 +5,36 @@
 
 import type { Key, Ts } from '../../base/index.ts';
 import { placeOfBinlogNote } from '../../sql/index.ts';
-import type { CommittedChange } from '../../tikv-lite/index.ts';
+import { type CommittedChange, decodeOrderRecord, isOrderRecord } from '../../tikv-lite/index.ts';
 
 export interface GatheredChange {
   readonly commitTs: Ts;
   readonly startTs: Ts;
   readonly order: number;
   readonly isNote: boolean;
+  /** `value` is an order record, and `key` is the first key that it covers. See `recorded-order.ts`. */
+  readonly isOrderRecord: boolean;
   readonly key: Key;
   readonly value: Uint8Array | undefined;
   readonly oldValue: Uint8Array | undefined;
 }
 
-export function gathered({ commitTs, startTs, order, key, value, oldValue }: CommittedChange): GatheredChange {
+/** Returns undefined for the deletion of an order record. */
+export function gathered({
+  commitTs,
+  startTs,
+  order,
+  key,
+  value,
+  oldValue,
+}: CommittedChange): GatheredChange | undefined {
+  if (isOrderRecord(key)) {
+    const [first] = value === undefined ? [] : decodeOrderRecord(value);
+    return first && { commitTs, startTs, order: 0, isNote: false, isOrderRecord: true, key: first[0], value, oldValue };
+  }
   const place = placeOfBinlogNote(key);
-  return { commitTs, startTs, order: place?.order ?? order ?? 0, isNote: place !== undefined, key, value, oldValue };
+  const isNote = place !== undefined;
+  return { commitTs, startTs, order: place?.order ?? order ?? 0, isNote, isOrderRecord: false, key, value, oldValue };
 }
 
 /** Compares two transactions by commit timestamp and then by start timestamp. */
@@ -34,11 +49,11 @@ export interface TransactionName {
   readonly startTs: Ts;
 }
 
-/** Compares two changes of one transaction. A note sorts before the changes that it describes. */
+/** Compares two changes of one transaction. A note or an order record sorts before the changes that it describes. */
 export function compareInTransaction(left: GatheredChange, right: GatheredChange): number {
   if (left.order !== right.order) return left.order - right.order;
   if (left.isNote !== right.isNote) return left.isNote ? -1 : 1;
-  if (left.key === right.key) return 0;
+  if (left.key === right.key) return Number(right.isOrderRecord) - Number(left.isOrderRecord);
   return left.key < right.key ? -1 : 1;
 }
 
@@ -50,6 +65,7 @@ const HEADER = 33;
 const HAS_VALUE = 1;
 const HAS_OLD_VALUE = 2;
 const IS_NOTE = 4;
+const IS_ORDER_RECORD = 8;
 
 /** commit_ts(8) start_ts(8) order(8) flags(1) key length(4) value length(4) key value old value */
 export function encodeGathered(change: GatheredChange): Buffer {
@@ -61,7 +77,8 @@ export function encodeGathered(change: GatheredChange): Buffer {
   bytes[24] =
     (value === undefined ? 0 : HAS_VALUE) |
     (oldValue === undefined ? 0 : HAS_OLD_VALUE) |
-    (change.isNote ? IS_NOTE : 0);
+    (change.isNote ? IS_NOTE : 0) |
+    (change.isOrderRecord ? IS_ORDER_RECORD : 0);
   bytes.writeUInt32BE(key.length, 25);
   bytes.writeUInt32BE(value?.length ?? 0, 29);
   let at = HEADER + bytes.write(key, HEADER, 'latin1');
@@ -81,6 +98,7 @@ export function decodeGathered(record: Uint8Array): GatheredChange {
     startTs: bytes.readBigUInt64BE(8) as Ts,
     order: bytes.readDoubleBE(16),
     isNote: (flags & IS_NOTE) !== 0,
+    isOrderRecord: (flags & IS_ORDER_RECORD) !== 0,
     key: bytes.toString('latin1', HEADER, keyEnd) as Key,
     value: flags & HAS_VALUE ? bytes.subarray(keyEnd, valueEnd) : undefined,
     oldValue: flags & HAS_OLD_VALUE ? bytes.subarray(valueEnd) : undefined,

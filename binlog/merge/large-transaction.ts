@@ -1,6 +1,6 @@
 /** Reads a transaction that does not fit in memory from spill files, in statement order. */
 
-import type { Key, TemporaryFiles, ValueOrPromise } from '../../base/index.ts';
+import { type Key, type RecordOrder, SortedRuns, type TemporaryFiles, type ValueOrPromise } from '../../base/index.ts';
 import type { CommittedTransaction, TransactionItem } from './committed-transaction.ts';
 import {
   compareInTransaction,
@@ -10,12 +10,17 @@ import {
   type TransactionName,
 } from './gathered-change.ts';
 import { isOriginal, itemOf, type Reading, readingOf } from './images.ts';
-import { type RecordOrder, SortedRuns } from './sorted-runs.ts';
 
 const ITEMS_PER_PAGE = 1024;
 
 /** Returns the next change of a transaction, or undefined at the end. */
 export type ChangeSource = () => ValueOrPromise<GatheredChange | undefined>;
+
+/** The result of an external sort. `close` deletes its files. */
+export interface SortedChanges {
+  readonly source: ChangeSource;
+  readonly close: () => void;
+}
 
 export class LargeTransaction implements CommittedTransaction {
   readonly startTs: TransactionName['startTs'];
@@ -24,7 +29,7 @@ export class LargeTransaction implements CommittedTransaction {
   readonly #close: () => void;
 
   /** `source` must return the changes in order, each with its previous value. */
-  constructor(name: TransactionName, source: ChangeSource, close = (): void => undefined) {
+  constructor(name: TransactionName, source: ChangeSource, close: () => void) {
     this.startTs = name.startTs;
     this.commitTs = name.commitTs;
     this.#source = source;
@@ -73,22 +78,35 @@ export async function unfoldLarge(
   source: ChangeSource,
   files: TemporaryFiles,
   pieceBytes: number,
-): Promise<{ readonly source: ChangeSource; readonly close: () => void }> {
+): Promise<SortedChanges> {
   const chains = new PiecewiseSort(files, byKey, pieceBytes);
   for (let change = await source(); change !== undefined; change = await source()) await chains.add(change);
-  const sorted = new PiecewiseSort(files, byOrder, pieceBytes);
+  return sortInStatementOrder(withPreviousValues(chains.read()), files, pieceBytes);
+}
+
+/** Gives changes that are sorted by key their previous values. */
+async function* withPreviousValues(changes: AsyncIterable<GatheredChange>): AsyncGenerator<GatheredChange> {
   let chain: Chain | undefined;
-  for await (const change of chains.read()) {
+  for await (const change of changes) {
     const reading = readingOf(change);
     if (chain?.key !== reading.subject) {
-      for (const last of chain?.end() ?? []) await sorted.add(last);
+      yield* chain?.end() ?? [];
       chain = new Chain(reading);
       if (!change.isNote) continue;
     }
     const followed = chain.follow(reading);
-    if (followed !== undefined) await sorted.add(followed);
+    if (followed !== undefined) yield followed;
   }
-  for (const last of chain?.end() ?? []) await sorted.add(last);
+  yield* chain?.end() ?? [];
+}
+
+export async function sortInStatementOrder(
+  unsorted: AsyncIterable<GatheredChange>,
+  files: TemporaryFiles,
+  pieceBytes: number,
+): Promise<SortedChanges> {
+  const sorted = new PiecewiseSort(files, byOrder, pieceBytes);
+  for await (const change of unsorted) await sorted.add(change);
   const changes = sorted.read();
   return {
     source: async () => (await changes.next()).value ?? undefined,

@@ -6,7 +6,14 @@
  * region delays many small ones.
  */
 
-import { GcFriendlyMap, Heap, type TemporaryFiles, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import {
+  GcFriendlyMap,
+  Heap,
+  SortedRuns,
+  type TemporaryFiles,
+  type Ts,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import { isBinlogImage } from '../../sql/index.ts';
 import type { CommittedChange } from '../../tikv-lite/index.ts';
 import type { CommittedTransaction, TransactionItem } from './committed-transaction.ts';
@@ -21,8 +28,8 @@ import {
   type TransactionName,
 } from './gathered-change.ts';
 import { unfold } from './images.ts';
-import { type ChangeSource, LargeTransaction, sizeOf, unfoldLarge } from './large-transaction.ts';
-import { SortedRuns } from './sorted-runs.ts';
+import { LargeTransaction, type SortedChanges, sizeOf, unfoldLarge } from './large-transaction.ts';
+import { inRecordedOrder, inRecordedOrderOnDisk } from './recorded-order.ts';
 
 export interface MergeOptions {
   readonly files: TemporaryFiles;
@@ -34,6 +41,7 @@ export interface MergeOptions {
 export interface Gathering extends TransactionName {
   readonly changes: GatheredChange[];
   hasImages: boolean;
+  hasOrderRecords: boolean;
 }
 
 export class TransactionMerge {
@@ -43,6 +51,7 @@ export class TransactionMerge {
   readonly #runs: SortedRuns<GatheredChange>;
   /** The spilled transactions that changed a row more than once. */
   readonly #withImages = new Set<Ts>();
+  readonly #withOrderRecords = new Set<Ts>();
   #bytes = 0;
   #diskWork: Promise<void> = Promise.resolve();
   /** True while changes are being spilled and are readable neither in memory nor on disk. */
@@ -61,9 +70,11 @@ export class TransactionMerge {
   add(changes: readonly CommittedChange[]): ValueOrPromise<void> {
     for (const committed of changes) {
       const change = gathered(committed);
+      if (change === undefined) continue;
       const transaction = this.#transactionOf(change);
       transaction.changes.push(change);
       if (change.isNote && isBinlogImage(change.key)) transaction.hasImages = true;
+      if (change.isOrderRecord) transaction.hasOrderRecords = true;
       this.#bytes += sizeOf(change);
     }
     return this.#bytes > this.#options.maxBytes ? this.#putAside() : undefined;
@@ -80,7 +91,8 @@ export class TransactionMerge {
     if (head !== undefined && (first === undefined || compareTransactions(head, first) <= 0))
       return head.commitTs > ts ? undefined : this.#fromDisk(head);
     if (first === undefined || first.commitTs > ts) return undefined;
-    return new SmallTransaction(first, this.#takeFirst(first), first.hasImages);
+    const changes = this.#takeFirst(first);
+    return new SmallTransaction(first, first.hasOrderRecords ? inRecordedOrder(changes) : changes, first.hasImages);
   }
 
   close(): Promise<void> {
@@ -91,7 +103,7 @@ export class TransactionMerge {
   #transactionOf({ startTs, commitTs }: TransactionName): Gathering {
     const known = this.#open.get(startTs);
     if (known !== undefined) return known;
-    const transaction: Gathering = { startTs, commitTs, changes: [], hasImages: false };
+    const transaction: Gathering = { startTs, commitTs, changes: [], hasImages: false, hasOrderRecords: false };
     this.#open.set(startTs, transaction);
     this.#queue.add(transaction);
     return transaction;
@@ -105,11 +117,17 @@ export class TransactionMerge {
     return transaction.changes.sort(compareInTransaction);
   }
 
+  /** Like `takeFirst`, for changes that are about to be spilled. */
+  #takeForSpill(transaction: Gathering): GatheredChange[] {
+    if (transaction.hasImages) this.#withImages.add(transaction.startTs);
+    if (transaction.hasOrderRecords) this.#withOrderRecords.add(transaction.startTs);
+    return this.#takeFirst(transaction);
+  }
+
   #putAside(): Promise<void> {
     const changes: GatheredChange[] = [];
     for (let { first } = this.#queue; first !== undefined; { first } = this.#queue) {
-      if (first.hasImages) this.#withImages.add(first.startTs);
-      for (const change of this.#takeFirst(first)) changes.push(change);
+      for (const change of this.#takeForSpill(first)) changes.push(change);
     }
     this.#isPuttingAside = true;
     return this.#onDisk(async () => {
@@ -132,11 +150,11 @@ export class TransactionMerge {
   async #fromDisk({ startTs, commitTs }: TransactionName): Promise<CommittedTransaction> {
     const { first: rest } = this.#queue;
     if (rest?.startTs === startTs) {
-      if (rest.hasImages) this.#withImages.add(startTs);
-      const changes = this.#takeFirst(rest);
+      const changes = this.#takeForSpill(rest);
       await this.#onDisk(() => this.#runs.add(changes));
     }
     const hasImages = this.#withImages.delete(startTs);
+    const hasOrderRecords = this.#withOrderRecords.delete(startTs);
     const nextChange = (): Promise<GatheredChange | undefined> =>
       this.#onDisk(async () => {
         const { head } = this.#runs;
@@ -152,12 +170,12 @@ export class TransactionMerge {
       bytes += sizeOf(change);
       if (bytes <= maxBytes / 4) continue;
       const first = known.values();
-      const source: ChangeSource = () => first.next().value ?? nextChange();
-      if (!hasImages) return new LargeTransaction({ startTs, commitTs }, source);
-      const unfolded = await unfoldLarge(source, files, maxBytes / 4);
-      return new LargeTransaction({ startTs, commitTs }, unfolded.source, unfolded.close);
+      let sorted: SortedChanges = { source: () => first.next().value ?? nextChange(), close: () => undefined };
+      if (hasOrderRecords) sorted = await inRecordedOrderOnDisk(sorted.source, files, maxBytes / 4);
+      if (hasImages) sorted = await unfoldLarge(sorted.source, files, maxBytes / 4);
+      return new LargeTransaction({ startTs, commitTs }, sorted.source, sorted.close);
     }
-    return new SmallTransaction({ startTs, commitTs }, known, hasImages);
+    return new SmallTransaction({ startTs, commitTs }, hasOrderRecords ? inRecordedOrder(known) : known, hasImages);
   }
 }
 

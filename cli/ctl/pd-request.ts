@@ -2,8 +2,11 @@
 
 import { ConfigError, createLogger, realEnv, within } from '../../base/index.ts';
 import { GrpcChannel, pdpb, type RpcSecurity, rpcErrorOf } from '../../base/rpc/index.ts';
-import type { PdAdmin, RuleGroupJson } from '../../pd/index.ts';
+import type { AdminQuestion, RuleGroupJson } from '../../pd/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
+import { withColumnarNodeList } from '../../sql/index.ts';
+import { areTikv, openClusterStorage } from '../../tikv-lite/index.ts';
+import { GrpcStoreClient } from '../../tikv-lite/server/index.ts';
 import { readSecurity } from '../certificates/cluster-security.ts';
 import { pdEndpoints } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
@@ -37,10 +40,27 @@ export async function recoverRegions(config: Config, options: RecoverOptions): P
 }
 
 function ask(place: Place, question: Exclude<CtlQuestion, { kind: 'members' }>): Promise<unknown> {
-  return withPd(place, (driver) => driver.ask(question));
+  return withPd(place, async (pd) => {
+    const isAboutNodes = question.kind === 'columnar-nodes' || question.kind === 'remove-columnar-node';
+    const isTikv = isAboutNodes && areTikv(await pd.getAllStores());
+    return isTikv ? askOnTikv(pd, place, question) : pd.ask(question);
+  });
 }
 
-async function withPd<T>({ endpoints, security }: Place, use: (driver: PdAdmin) => Promise<T>): Promise<T> {
+/** On TiKV, the list of columnar nodes is in the KV store. */
+async function askOnTikv(pd: GrpcPdClient, { security }: Place, question: AdminQuestion): Promise<unknown> {
+  const { clock, timers, random } = realEnv;
+  const stores = new GrpcStoreClient({ pd, clock, timers, security });
+  const storage = openClusterStorage({ pd, stores, isTikv: true, clock, timers, random });
+  try {
+    return await withColumnarNodeList(pd, storage).ask(question);
+  } finally {
+    await storage.close();
+    await stores.close();
+  }
+}
+
+async function withPd<T>({ endpoints, security }: Place, use: (driver: GrpcPdClient) => Promise<T>): Promise<T> {
   const { clock, timers } = realEnv;
   const logger = createLogger({ level: 'silent' });
   const connecting = GrpcPdClient.connect({ endpoints, clock, timers, security, logger });

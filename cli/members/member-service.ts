@@ -8,6 +8,7 @@ import { GrpcChannel, type GrpcServer, memberinfo, pdpb, type RpcSecurity } from
 import { binlogAddresses } from '../../binlog/remote/index.ts';
 import type { GrpcPdClient } from '../../pd/rpc/index.ts';
 import type { ClusterMembers, MemberReport } from '../../sql/index.ts';
+import { withColumnarNodeList } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 import { type OwnMember, ownReport } from './own-report.ts';
 
@@ -67,8 +68,10 @@ async function stores({ pd }: MemberLinks): Promise<readonly Place[]> {
 }
 
 /** An older version of PD does not support the request, and has no columnar nodes. */
-async function columnarNodes({ pd }: MemberLinks): Promise<readonly Place[]> {
-  const nodes = await pd.ask({ kind: 'columnar-nodes' }).catch(() => []);
+async function columnarNodes({ pd, storage }: MemberLinks): Promise<readonly Place[]> {
+  const nodes = await withColumnarNodeList(pd, storage)
+    .ask({ kind: 'columnar-nodes' })
+    .catch(() => []);
   return nodes.map(({ address }) => ({ type: 'tiflash', instance: address }));
 }
 

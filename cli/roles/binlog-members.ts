@@ -30,10 +30,15 @@ export class BinlogMembers {
     this.#options = options;
   }
 
-  /** Returns the addresses of all nodes, including those that have been down for less than a day. */
+  /**
+   * Returns the addresses of all nodes, including those that have been down for less than a day. TiKV's PD reports only
+   * the oldest barrier, so there the nodes that have registered and not shut down cleanly are added.
+   */
   async addresses(): Promise<readonly string[]> {
-    const names = await this.#options.pd.gcBarriers();
-    return names.filter((name) => name.startsWith(BARRIER)).map((name) => name.slice(BARRIER.length));
+    const { pd, storage } = this.#options;
+    const names = await pd.gcBarriers();
+    const holders = names.filter((name) => name.startsWith(BARRIER)).map((name) => name.slice(BARRIER.length));
+    return storage.isTikv === true ? [...new Set([...holders, ...(await eventFormats(storage)).keys()])] : holders;
   }
 
   /** Keeps renewing the node's GC barrier, so that the versions it still needs are not collected. */

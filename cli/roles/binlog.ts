@@ -8,8 +8,14 @@ import { GrpcServer } from '../../base/rpc/index.ts';
 import { type OtherWriters, openBinlogNode } from '../../binlog/index.ts';
 import { addBinlogService, announceNode, RemoteLog } from '../../binlog/remote/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
-import { ClockSkew, serverUuid as readServerUuid } from '../../sql/index.ts';
-import { GARBAGE_COLLECTION, hasTikvStores, openClusterStorage, untilServed } from '../../tikv-lite/index.ts';
+import { ClockSkew, gatewaysWithoutOrderRecords, serverUuid as readServerUuid } from '../../sql/index.ts';
+import {
+  GARBAGE_COLLECTION,
+  hasTikvStores,
+  openClusterStorage,
+  type Storage,
+  untilServed,
+} from '../../tikv-lite/index.ts';
 import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
 import { registerBinlogMetrics } from '../binlog.ts';
 import { openSecurity } from '../certificates/cluster-security.ts';
@@ -47,13 +53,14 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
       (it) => it.close(),
     );
     const links = { pd, clock, timers, security, logger: log };
-    if (await hasTikvStores(links)) throw noOrderOfChanges(pdEndpoints(config));
+    const isTikv = await hasTikvStores(links);
     const stores = opened.add(new GrpcStoreClient(links), (it) => it.close());
     const storage = opened.add(
-      openClusterStorage({ pd, stores, clock, timers, random, gc: GARBAGE_COLLECTION }),
+      openClusterStorage({ pd, stores, isTikv, clock, timers, random, gc: GARBAGE_COLLECTION }),
       (it) => it.close(),
     );
     await untilServed({ storage, timers, logger: log });
+    if (isTikv) await requireOrderRecords(storage);
     const feed = openGrpcFeed({ ...links, storage });
     let reachedAt = advertised(settings['advertise-addr'], wanted);
     const except = (): string => reachedAt;
@@ -105,9 +112,12 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
   }
 }
 
-function noOrderOfChanges(endpoints: readonly string[]): ConfigError {
-  return new ConfigError(
-    `the stores of the cluster at ${endpoints.join(', ')} are TiKV, which does not record the order of changes within a transaction: ` +
-      'a binary log cannot be written from it',
+/** Throws ConfigError if a running gateway does not record the order of a transaction's changes on TiKV. */
+async function requireOrderRecords(storage: Storage): Promise<void> {
+  const now = await storage.currentTs();
+  const old = await gatewaysWithoutOrderRecords(storage.snapshot(now), now);
+  if (old.length === 0) return;
+  throw new ConfigError(
+    `on TiKV, the binary log requires gateways of version 0.5.0 or later; upgrade ${old.join(', ')} and start this node again`,
   );
 }

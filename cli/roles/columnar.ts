@@ -8,7 +8,7 @@ import { ConfigError, type Env, type Logger, Metrics, Opened, TemporaryFiles } f
 import { GrpcServer } from '../../base/rpc/index.ts';
 import { PdError } from '../../pd/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
-import { ColumnarNode } from '../../sql/index.ts';
+import { ColumnarNode, withColumnarNodeList } from '../../sql/index.ts';
 import { GARBAGE_COLLECTION, hasTikvStores, openClusterStorage } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
 import { openSecurity } from '../certificates/cluster-security.ts';
@@ -48,10 +48,10 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
       (it) => it.close(),
     );
     const common = { pd, clock, timers, security, logger: log };
-    if (await hasTikvStores(common)) throw new ConfigError('columnar replicas are not supported on TiKV stores');
+    const isTikv = await hasTikvStores(common);
     const stores = opened.add(new GrpcStoreClient(common), (it) => it.close());
     const storage = opened.add(
-      openClusterStorage({ pd, stores, clock, timers, random, gc: GARBAGE_COLLECTION }),
+      openClusterStorage({ pd, stores, isTikv, clock, timers, random, gc: GARBAGE_COLLECTION }),
       (it) => it.close(),
     );
     const feed = openGrpcFeed({ ...common, storage });
@@ -82,7 +82,7 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
       await ColumnarNode.open({
         env,
         storage,
-        driver: pd,
+        driver: withColumnarNodeList(pd, storage),
         links,
         address,
         build: programText(),
@@ -123,5 +123,5 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
 
 function explained(error: unknown): never {
   if (!(error instanceof PdError) || error.kind !== 'invalid-value') throw error;
-  throw new ConfigError(`PD rejected this columnar node: ${error.message}`);
+  throw new ConfigError(`this columnar node cannot join the cluster: ${error.message}`);
 }

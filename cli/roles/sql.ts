@@ -5,7 +5,7 @@ import { barrierHold } from '../../backup/index.ts';
 import { type Env, type Logger, type Metrics, Opened, type StoreId } from '../../base/index.ts';
 import { RemoteLog } from '../../binlog/remote/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
-import { type ClusterMembers, serverUuid } from '../../sql/index.ts';
+import { type ClusterMembers, serverUuid, withColumnarNodeList } from '../../sql/index.ts';
 import {
   type ChangeFeed,
   type ClusterStorage,
@@ -35,10 +35,7 @@ interface Below {
   readonly stores: GrpcStoreClient;
   readonly storage: ClusterStorage;
   readonly cluster: ClusterView;
-  /**
-   * The CDC feed. Undefined on TiKV, whose feed lacks the order of changes within a transaction and their old values.
-   */
-  readonly feed: ChangeFeed | undefined;
+  readonly feed: ChangeFeed;
   readonly garbage: GcHold;
   readonly binlog: RemoteLog | undefined;
   readonly members: (own: () => OwnMember) => ClusterMembers;
@@ -60,12 +57,13 @@ async function openStorage(env: Env, config: Config, log: Logger, opened: Opened
     it.close(),
   );
   const isTikv = await hasTikvStores({ pd, timers, logger: log });
-  if (isTikv) log.info('the stores are TiKV: the binary log, columnar replicas and coprocessor pushdown are disabled');
+  if (isTikv) log.info('the stores are TiKV: coprocessor pushdown is disabled');
   const storage = opened.add(
     openClusterStorage({
       pd,
       stores,
       isTikv,
+      recordsOrder: isTikv && config.binlog.mode === 'on',
       clock,
       timers,
       random,
@@ -76,7 +74,7 @@ async function openStorage(env: Env, config: Config, log: Logger, opened: Opened
   );
   await untilServed({ storage, timers, logger: log });
   const binlog =
-    config.binlog.mode === 'off' || isTikv
+    config.binlog.mode === 'off'
       ? undefined
       : opened.add(
           new RemoteLog({
@@ -89,7 +87,7 @@ async function openStorage(env: Env, config: Config, log: Logger, opened: Opened
           }),
           (it) => it.close(),
         );
-  const feed = isTikv ? undefined : openGrpcFeed({ pd, clock, timers, security, logger: log, storage });
+  const feed = openGrpcFeed({ pd, clock, timers, security, logger: log, storage });
   const links = { pd, endpoints: pdEndpoints(config), storage, clock, security, logger: log };
   const garbage = barrierHold(pd, Buffer.from(random.bytes(4)).toString('hex'));
   return {
@@ -100,7 +98,11 @@ async function openStorage(env: Env, config: Config, log: Logger, opened: Opened
     garbage,
     binlog,
     members: (own) => clusterMembers(links, own),
-    columnarNodes: { driver: pd, links: new GrpcNodeLinks({ clock, security }), build: programText() },
+    columnarNodes: {
+      driver: withColumnarNodeList(pd, storage),
+      links: new GrpcNodeLinks({ clock, security }),
+      build: programText(),
+    },
     clusterCertificate: security && (() => security.certificates.cert),
     tlsStatus,
   };

@@ -47,6 +47,7 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
   if (wanted.port === 0)
     throw new ConfigError('store.addr: the port cannot be 0, because the store registers this address with PD');
   const statusAddress = statusAddressOf(wanted, settings['status-port']);
+  const isTikvOnly = settings['tikv-only'] === 'on';
   const opened = new Opened();
   try {
     const security = await openSecurity(env, config, log, opened);
@@ -87,6 +88,7 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
         labels: Object.entries(settings.labels).map(([key, value]) => ({ key, value })),
         cacheBytes: Math.min(settings['range-cache-mb'] * MEGABYTE, memoryShares(env.host).cacheBytes),
         shortcuts: settings.shortcuts === 'on',
+        isTikvOnly,
         blockCacheBytes: settings['block-cache-mb'] * MEGABYTE,
         splitLimits: splitLimitsOf(config),
         regionHeartbeatSeconds: settings['pd-heartbeat-interval-s'],
@@ -94,7 +96,7 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
       }),
       (it) => it.close(),
     );
-    const server = opened.add(new GrpcServer({ security, logger: log }), (it) => it.close());
+    const server = opened.add(new GrpcServer({ security, logger: log, isTikvOnly }), (it) => it.close());
     addTikvService(server, {
       store: node.store,
       kv: node.kv,
@@ -108,7 +110,7 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
       logger: log,
       tracer: env.tracer,
     });
-    addChangeDataService(server, { feeds: node.feeds, clusterId: pd.clusterId });
+    addChangeDataService(server, { feeds: node.servedFeeds, clusterId: pd.clusterId });
     addMemberService(server, () => ({
       type: 'tikv',
       instance: advertised(settings['advertise-addr'], wanted),

@@ -8,14 +8,16 @@ import type { ColumnarNodeAnswer } from '../client/pd-admin.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { DurableState } from '../state/durable-state.ts';
 
+export type ColumnarNodeList = Pick<DurableState, 'columnarNodes'>;
+
 /** The limit is low because every node consumes the whole change feed and every query goes to all nodes. */
 const MAX_NODES = 32;
 
-export function columnarNodes({ columnarNodes: nodes = [] }: DurableState): readonly ColumnarNodeAnswer[] {
+export function columnarNodes({ columnarNodes: nodes = [] }: ColumnarNodeList): readonly ColumnarNodeAnswer[] {
   return nodes.map((address, at) => ({ share: at + 1, address }));
 }
 
-export function withColumnarNode(state: DurableState, address: string): DurableState {
+export function withColumnarNode<State extends ColumnarNodeList>(state: State, address: string): State {
   const { columnarNodes = [] } = state;
   if (columnarNodes.includes(address)) return state;
   if (columnarNodes.length >= MAX_NODES)
@@ -23,7 +25,7 @@ export function withColumnarNode(state: DurableState, address: string): DurableS
   return { ...state, columnarNodes: [...columnarNodes, address] };
 }
 
-export function withoutColumnarNode(state: DurableState, address: string): DurableState {
+export function withoutColumnarNode<State extends ColumnarNodeList>(state: State, address: string): State {
   const { columnarNodes = [] } = state;
   if (!columnarNodes.includes(address)) throw new PdError('invalid-value', `there is no columnar node ${address}`);
   return { ...state, columnarNodes: columnarNodes.filter((other) => other !== address) };

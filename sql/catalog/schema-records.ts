@@ -87,6 +87,8 @@ export const KNOWS_STOPWORDS = 12;
 export const KNOWS_RANGE_LOCKS = 13;
 /** From this level on, a gateway maintains SPATIAL index entries. */
 export const KNOWS_SPATIAL_ENTRIES = 14;
+/** From this level on, a gateway on TiKV commits the metadata and the order records that the binlog needs. */
+const WRITES_ORDER_RECORDS = 15;
 
 /** An exclusive claim of a table by DDL. It is in effect on every gateway that has acknowledged it. */
 export interface ClaimRecord {
@@ -129,6 +131,15 @@ export function decodeGateway(value: Uint8Array): GatewayRecord {
 
 export function encodeClaim(record: ClaimRecord): Buffer {
   return Buffer.from(JSON.stringify(record));
+}
+
+/** Returns the addresses of the gateways that are running at `ts` and are too old for a binlog on TiKV. */
+export async function gatewaysWithoutOrderRecords(reader: Reader, ts: Ts): Promise<readonly string[]> {
+  const { gateways } = await readSchemaRecords(reader);
+  const old = [...gateways.values()].filter(
+    ({ ways = 0, leaseUntil }) => ways < WRITES_ORDER_RECORDS && leaseUntil >= ts,
+  );
+  return old.map(({ address }) => address);
 }
 
 /** All records as `reader` sees them. */

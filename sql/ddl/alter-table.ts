@@ -21,7 +21,6 @@ import {
 import type * as ddl from '../../parser/index.ts';
 import { rowBinder } from '../binder/table-expression.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../catalog/catalog.ts';
-import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
 import type { DdlJob } from '../catalog/ddl-job.ts';
 import { encodeCounter } from '../catalog/id-allocator.ts';
 import { explainLostJob } from '../catalog/job-recorder.ts';
@@ -123,7 +122,6 @@ async function checkAltered(
   checkColumnExpressions(context, after, before);
   checkOwnIndexes(before, after);
   checkPartitionedChange(before, after);
-  checkColumnarReplicas(context, before, after);
   await checkZeroDates(context, before, after);
 }
 
@@ -203,15 +201,6 @@ async function apply(
       return copyAltered(context, database, before, after, log, order);
     return alterInPlace(context, database, before, after);
   });
-}
-
-/**
- * Rejects columnar replicas on TiKV, recognized by its lack of pushdown, because it lacks the change feed that they
- * need.
- */
-function checkColumnarReplicas({ catalog }: DdlContext, before: TableInfo, after: TableInfo): void {
-  if (catalog.storage.isTikv !== true || columnarReplicasOf(after) <= columnarReplicasOf(before)) return;
-  throw sqlErrors.unknownError('columnar replicas are not available because this cluster runs on TiKV');
 }
 
 /**

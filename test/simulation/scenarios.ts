@@ -44,10 +44,24 @@ export const SCENARIOS: readonly Scenario[] = [
     marks: [...REGION_MARKS, ...TRANSACTION_MARKS, ...STEP_MARKS],
   },
   {
+    name: 'binlog-tikv',
+    seconds: 4,
+    plan: planBinlogCluster,
+    run: (plan) => runBinlogCluster(plan, { isTikvOnly: true }),
+    marks: [...REGION_MARKS, ...TRANSACTION_MARKS, ...STEP_MARKS],
+  },
+  {
     name: 'columnar',
     seconds: 12,
     plan: planCluster,
     run: (plan) => runColumnar(plan),
+    marks: [...COLUMNAR_MARKS, ...REGION_MARKS],
+  },
+  {
+    name: 'columnar-tikv',
+    seconds: 12,
+    plan: planCluster,
+    run: (plan) => runColumnar(plan, undefined, { isTikvOnly: true }),
     marks: [...COLUMNAR_MARKS, ...REGION_MARKS],
   },
   {

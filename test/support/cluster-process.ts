@@ -104,6 +104,9 @@ export interface ClusterProcesses {
   stop(): Promise<void>;
 }
 
+/** The `environment` of a cluster whose PD and stores stand in for TiKV. */
+export const TIKV_ONLY = { SHOAL_PD_TIKV_ONLY: 'on', SHOAL_STORE_TIKV_ONLY: 'on' } as const;
+
 const LOOPBACK: Site = { host: '127.0.0.1', listenHost: '127.0.0.1', wrapper: [] };
 
 /** Starts everything and waits until it is ready; ends what was started when something fails. */

@@ -17,6 +17,7 @@ import { FORMAT as COLUMNAR_REPLICA_FILES } from '../../sql/columnar/worker/repl
 import { FORMAT as PLAN_BINDINGS } from '../../sql/plan-bindings/binding-store.ts';
 import { FORMAT as TABLE_STATISTICS } from '../../sql/statistics/collected-table.ts';
 import { FORMAT as CHANGE_FEED_CHECKPOINT } from '../../tikv-lite/feed/persisted-writes.ts';
+import { ORDER_RECORD_FORMAT } from '../../tikv-lite/index.ts';
 import { FORMAT_VERSION as RAFT_COMMANDS } from '../../tikv-lite/raftstore/command-codec.ts';
 import { LOG_FORMAT_VERSION as RAFT_LOG } from '../../tikv-lite/raftstore/log/segment-format.ts';
 import { STORE_FORMAT_VERSION as STORE_DIRECTORY } from '../../tikv-lite/raftstore/open-store.ts';
@@ -43,6 +44,7 @@ const FORMATS = {
   'XA records': XA_RECORDS,
   'Spatial index entries': SPATIAL_INDEX_FORMAT,
   'Plan bindings': PLAN_BINDINGS,
+  'Order records on TiKV': ORDER_RECORD_FORMAT,
 };
 
 const root = join(import.meta.dirname, '..', '..', '..');

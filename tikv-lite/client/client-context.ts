@@ -13,8 +13,10 @@ import type { ReadOptions } from './storage.ts';
 
 export interface ClientContext {
   readonly router: RegionRouter;
-  /** The stores are TiKV, whose coprocessor and change feed Shoal does not use. */
+  /** The stores are TiKV, whose coprocessor Shoal does not use. */
   readonly isTikv: boolean;
+  /** Transactions commit the order of their changes for the binlog (`order-records.ts`). */
+  readonly recordsOrder: boolean;
   /** Returns whether all stores are known to have range locks. */
   readonly hasRangeLocks: () => boolean;
   /** Returns whether all stores are known to serve `scanRanges`. */

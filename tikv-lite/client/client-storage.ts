@@ -44,6 +44,8 @@ import { ClientTransaction } from './transaction.ts';
 export interface ClientParts {
   readonly router: RegionRouter;
   readonly isTikv?: boolean | undefined;
+  /** See `ClientContext.recordsOrder`. The default is false. */
+  readonly recordsOrder?: boolean | undefined;
   readonly oracle: TimestampOracle;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -78,6 +80,7 @@ export class ClientStorage implements Storage {
     this.#context = {
       router,
       isTikv,
+      recordsOrder: parts.recordsOrder === true,
       scansRanges: parts.scansRanges ?? (() => false),
       hasRangeLocks: parts.hasRangeLocks ?? (() => true),
       oracle,

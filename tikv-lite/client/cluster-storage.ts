@@ -22,6 +22,8 @@ export interface ClusterStorageOptions {
   readonly random: Random;
   /** The stores are TiKV, whose coprocessor does not match MySQL's results exactly. */
   readonly isTikv?: boolean | undefined;
+  /** Transactions commit the order of their changes, which a binlog needs on TiKV (`order-records.ts`). */
+  readonly recordsOrder?: boolean | undefined;
   /**
    * If set, this process runs garbage collection, possibly alongside others, and protects its readers from their
    * rounds.
@@ -85,6 +87,7 @@ export class ClusterStorage extends ClientStorage {
     super({
       router: regions,
       isTikv: options.isTikv,
+      recordsOrder: options.recordsOrder,
       oracle,
       clock,
       timers,

@@ -23,6 +23,8 @@ export interface StorageOptions {
   readonly gc?: GcOptions;
   /** For tests of the lock table; without a host. */
   readonly lockTable?: () => LockTable;
+  /** For tests of the binlog: transactions commit order records, as they do on TiKV. */
+  readonly recordsOrder?: boolean;
 }
 
 /**
@@ -50,8 +52,8 @@ export class LocalStorage extends ClientStorage {
   readonly #host: RegionHost;
 
   constructor(options: StorageOptions, host: RegionHost, garbage: SafePointLease) {
-    const { oracle, clock, timers, gc } = options;
-    super({ router: new LocalRouter(host, timers), oracle, clock, timers, gc, garbage });
+    const { oracle, clock, timers, gc, recordsOrder } = options;
+    super({ router: new LocalRouter(host, timers), oracle, clock, timers, gc, garbage, recordsOrder });
     this.#host = host;
   }
 

@@ -4,7 +4,7 @@
  */
 
 import { type Logger, pause, type Timers } from '../../base/index.ts';
-import { type PdClient, PdError } from '../../pd/index.ts';
+import { type PdClient, PdError, type StoreDescriptor } from '../../pd/index.ts';
 
 const RETRY_MS = 200;
 
@@ -14,13 +14,17 @@ interface Question {
   readonly logger?: Logger | undefined;
 }
 
+export function areTikv(stores: readonly StoreDescriptor[]): boolean {
+  return stores.some(({ tikvBuild }) => tikvBuild !== undefined);
+}
+
 /** Waits until a first store has joined. */
 export async function hasTikvStores({ pd, timers, logger }: Question): Promise<boolean> {
   for (let isTold = false; ; isTold = true) {
     let reason = 'no store has joined';
     try {
       const stores = await pd.getAllStores();
-      if (stores.length > 0) return stores.some(({ tikvBuild }) => tikvBuild !== undefined);
+      if (stores.length > 0) return areTikv(stores);
     } catch (error) {
       if (!(error instanceof PdError)) throw error;
       reason = error.message;

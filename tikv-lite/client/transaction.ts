@@ -29,6 +29,7 @@ import { ageMsOf, type HeartBeats, keepAlive, MANAGED_TTL_MS } from './heart-bea
 import { lockBatchAt } from './lock-batch.ts';
 import { LockWaiter, type Patience } from './lock-waiter.ts';
 import { Membuffer } from './membuffer.ts';
+import { writeOrderRecords } from './order-records.ts';
 import { RangeLocks } from './range-locks.ts';
 import { validateLocks } from './range-validation.ts';
 import { forEachRegion } from './region-groups.ts';
@@ -97,6 +98,7 @@ export class ClientTransaction implements Transaction {
   #isFinished = false;
   #hasUnlockedInserts = false;
   #sharesKeys = false;
+  #needsOrderRecords: boolean;
   readonly #checkInterrupted: (() => void) | undefined;
   #lastOrder: StatementOrder = 0;
   /** The first order number of the newest statement, and the buffer position at its start. */
@@ -119,6 +121,8 @@ export class ClientTransaction implements Transaction {
     this.mode = options.mode;
     this.#bound = options.commitBound;
     this.#writesNewKeys = options.writesNewKeys === true;
+    // New keys belong to a table that is not visible yet, so the binlog does not log their writes.
+    this.#needsOrderRecords = context.recordsOrder && !this.#writesNewKeys;
     this.#behind = options.behind ?? NOBODY;
     this.#checkInterrupted = options.checkInterrupted;
     this.#waiter = new LockWaiter(context, options.checkInterrupted);
@@ -637,6 +641,7 @@ export class ClientTransaction implements Transaction {
     this.#checkActive();
     if (this.#tentative !== undefined) return chain(this.#releaseTentative(), () => this.commit());
     if (this.#buffer.size === 0) return chain(this.#endWithoutWrites(), () => ({ commitTs: this.startTs }));
+    if (this.#needsOrderRecords) return this.#recordOrder().then(() => this.commit());
     this.#isFinished = true;
     this.#behind = NOBODY;
     this.#release();
@@ -656,6 +661,17 @@ export class ClientTransaction implements Transaction {
       this.#ended(NO_TS);
       throw error;
     });
+  }
+
+  /** Rolls the transaction back if it fails, as a failed commit does. */
+  async #recordOrder(): Promise<void> {
+    this.#needsOrderRecords = false;
+    try {
+      await writeOrderRecords(this.#buffer, this.startTs, () => this.#yieldPoint());
+    } catch (error) {
+      await this.rollback();
+      throw error;
+    }
   }
 
   /** A holder of locks relies on them even if it writes nothing, so it is told if it has lost one. */
@@ -686,6 +702,7 @@ export class ClientTransaction implements Transaction {
   }
 
   async prepare(record: (locks: PreparedLocks) => Promise<void>): Promise<void> {
+    if (this.#needsOrderRecords) await this.#recordOrder();
     this.#checkActive();
     this.#isFinished = true;
     this.#release();

@@ -63,7 +63,7 @@ export interface FeedRequest {
 /** What holds back the resolved timestamp. */
 export interface FeedHoldUp {
   readonly regionId: RegionId;
-  /** The oldest open transaction there, or undefined when the region has no leader or is being scanned. */
+  /** The oldest open transaction there, or undefined on TiKV and when the region has no leader or is being scanned. */
   readonly transaction: { readonly startTs: Ts; readonly primary: Key } | undefined;
 }
 

@@ -12,11 +12,12 @@ export interface ClusterFeedParts {
   readonly timers: Timers;
   connect(storeId: StoreId, follower: FeedSubscriber): FeedStream;
   readonly settleLocks: FeedStores['settleLocks'];
+  readonly tikv?: FeedStores['tikv'];
 }
 
 const REGIONS_PER_LOOKUP = 1024;
 
-export function feedOfCluster({ pd, timers, connect, settleLocks }: ClusterFeedParts): ChangeFeed {
+export function feedOfCluster({ pd, timers, connect, settleLocks, tikv }: ClusterFeedParts): ChangeFeed {
   const regionsIn = async (wanted: KeyRange): Promise<readonly LedRegion[]> => {
     const found: LedRegion[] = [];
     for (let rest = regionRangeOf(wanted); ; ) {
@@ -29,6 +30,6 @@ export function feedOfCluster({ pd, timers, connect, settleLocks }: ClusterFeedP
     }
   };
   const gcSafePoint = async () => (await pd.getGcState()).gcSafePoint;
-  const stores: FeedStores = { regionsIn, connect, gcSafePoint, settleLocks };
+  const stores: FeedStores = { regionsIn, connect, gcSafePoint, settleLocks, tikv };
   return { subscribe: (request) => new Subscription(request, stores, timers) };
 }

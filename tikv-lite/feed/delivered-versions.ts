@@ -41,7 +41,7 @@ export class DeliveredVersions {
   }
 
   /** Returns the set of their `versionName`s. */
-  names(): ReadonlySet<string> {
+  names(): Set<string> {
     return new Set(this.#keys.map((key, i) => versionName({ key, commitTs: this.#timestamps[i] as Ts })));
   }
 }

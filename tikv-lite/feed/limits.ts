@@ -30,3 +30,11 @@ export const IDLE_MS = 5000;
 export const MAX_RETRY_MS = 1000;
 /** How often the locks that hold back a region's resolved ts are resolved. */
 export const SETTLE_MS = 500;
+
+/** The memory for the prewrites that a subscription receives from TiKV. Beyond it, the largest transactions spill. */
+export const MAX_PENDING_BYTES = 32 << 20;
+/**
+ * The interval at which a subscription on TiKV looks for regions whose resolved ts has stopped. TiKV sends one every
+ * second.
+ */
+export const STALL_CHECK_MS = 2000;

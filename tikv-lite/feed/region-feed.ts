@@ -38,8 +38,17 @@ export interface DecidedTransaction {
   readonly commitTs: Ts;
 }
 
+/** A row of TiKV's feed, in which a two-phase commit arrives as a prewrite with the values and a commit without them. */
+export interface FeedRow extends CommittedChange {
+  readonly type: 'prewrite' | 'commit' | 'rollback' | 'committed';
+  /** The number of the flush that wrote the prewrite in a pipelined transaction, and otherwise 0. */
+  readonly generation: number;
+}
+
 export type FeedEvent =
   | { readonly kind: 'changes'; readonly requestId: number; readonly changes: readonly CommittedChange[] }
+  /** TiKV sends these instead of 'changes'. It never sends 'prewritten', 'decided', 'unlocked' or 'held-up'. */
+  | { readonly kind: 'rows'; readonly requestId: number; readonly rows: readonly FeedRow[] }
   /** The initial scan is complete. From here on every change is sent once. */
   | { readonly kind: 'initialized'; readonly requestId: number }
   /**
@@ -62,6 +71,7 @@ export interface FeedSubscriber {
   lost(error: unknown): void;
 }
 
+/** `hurry`, `pushed` and `decided` must not be called on TiKV, which panics when it receives such a notification. */
 export interface FeedStream {
   register(registration: FeedRegistration): void;
   deregister(requestId: number): void;

@@ -3,13 +3,25 @@
  * region's leader. The progress is kept across region changes and reconnects.
  */
 
-import type { Key, KeyRange, RegionId, StoreId, TemporaryFiles, Ts } from '../../base/index.ts';
+import {
+  type Key,
+  type KeyRange,
+  NO_TS,
+  type RegionId,
+  type StoreId,
+  type TemporaryFiles,
+  type Ts,
+} from '../../base/index.ts';
 import { endOf, rangeContains } from '../kv/key-tree.ts';
 import type { CommittedChange } from './change-feed.ts';
 import { DeliveredVersions, versionName } from './delivered-versions.ts';
+import type { PendingRows } from './pending-rows.ts';
 import { PrewrittenChanges } from './prewritten-changes.ts';
 import type { PrewrittenChange } from './prewritten-versions.ts';
 import type { DecidedTransaction, FeedStream, OpenTransaction } from './region-feed.ts';
+
+/** The buffered changes of a committed transaction in one region. */
+export type BufferedChanges = Pick<PrewrittenChanges, 'handOver' | 'close'>;
 
 export class SubscribedRange {
   readonly range: KeyRange;
@@ -20,7 +32,9 @@ export class SubscribedRange {
   /** The number of attempts since the last successful registration. */
   failures = 0;
   /** During an initial scan, the versions that earlier registrations have already delivered. */
-  #known: ReadonlySet<string> | undefined;
+  #known: Set<string> | undefined;
+  /** The store may send a version twice in one registration, so `#known` always holds all delivered versions. */
+  #mayRepeat = false;
 
   constructor(range: KeyRange, regionId: RegionId, resolvedTs: Ts) {
     this.range = range;
@@ -41,14 +55,15 @@ export class SubscribedRange {
     return part;
   }
 
-  registered(regionId: RegionId): void {
+  registered(regionId: RegionId, mayRepeat: boolean): void {
     this.regionId = regionId;
-    this.#known = this.told.size > 0 ? this.told.names() : undefined;
+    this.#mayRepeat = mayRepeat;
+    this.#known = mayRepeat || this.told.size > 0 ? this.told.names() : undefined;
   }
 
-  /** Ends deduplication, because no duplicates arrive after the initial scan. */
+  /** Ends deduplication, because Shoal's stores send no duplicates after the initial scan. */
   initialized(): void {
-    this.#known = undefined;
+    if (!this.#mayRepeat) this.#known = undefined;
     this.failures = 0;
   }
 
@@ -56,13 +71,23 @@ export class SubscribedRange {
   takes(change: CommittedChange): boolean {
     if (change.commitTs <= this.resolvedTs || this.#known?.has(versionName(change)) === true) return false;
     this.told.add(change);
+    if (this.#mayRepeat) this.#known?.add(versionName(change));
     return true;
+  }
+
+  /** Returns a test for the changes of this range that have not been delivered so far. It outlasts the next `resolve`. */
+  undelivered(): (change: CommittedChange) => boolean {
+    const { range, resolvedTs } = this;
+    const known = this.#known;
+    return (change) =>
+      change.commitTs > resolvedTs && rangeContains(range, change.key) && known?.has(versionName(change)) !== true;
   }
 
   resolve(ts: Ts): void {
     if (ts <= this.resolvedTs) return;
     this.resolvedTs = ts;
     this.told.forget(ts);
+    if (this.#mayRepeat && this.told.size !== this.#known?.size) this.#known = this.told.names();
   }
 }
 
@@ -82,14 +107,22 @@ export class Registered {
   holder: OpenTransaction | undefined;
   /** The holder's locks are being resolved, or a retry is scheduled. */
   isSettling = false;
+  /** TiKV's resolved ts has stopped. TiKV does not report which transaction holds it back. */
+  isStalled = false;
   /** The buffered prewrites of large transactions, by start_ts. */
   readonly #prewritten = new Map<Ts, PrewrittenChanges>();
+  /** The rows that wait for their commit, if the store is TiKV. */
+  readonly pending: PendingRows | undefined;
+  /** The resolved ts and the newest pending transaction at the last call of `stalledUpTo`. */
+  #lastCheck: { readonly resolvedTs: Ts; readonly newestStartTs: Ts } | undefined;
 
   constructor(
     requestId: number,
     link: { readonly storeId: StoreId; readonly stream: FeedStream; readonly regionRange: KeyRange },
     parts: readonly SubscribedRange[],
+    pending: PendingRows | undefined,
   ) {
+    this.pending = pending;
     this.requestId = requestId;
     this.storeId = link.storeId;
     this.stream = link.stream;
@@ -99,7 +132,26 @@ export class Registered {
 
   initialized(): void {
     this.isInitialized = true;
+    this.pending?.initialized();
     for (const part of this.parts) part.initialized();
+  }
+
+  follows(key: Key): boolean {
+    return this.parts.some(({ range }) => rangeContains(range, key));
+  }
+
+  /**
+   * Returns undefined if the resolved ts has advanced since the last call. Otherwise it returns a start_ts that covers
+   * the locks that have held it back since then.
+   */
+  stalledUpTo(): Ts | undefined {
+    if (!this.isInitialized) return undefined;
+    const last = this.#lastCheck;
+    const resolvedTs = this.parts.map((part) => part.resolvedTs).reduce((least, ts) => (ts < least ? ts : least));
+    this.#lastCheck = { resolvedTs, newestStartTs: this.pending?.newestStartTs ?? NO_TS };
+    if (last?.resolvedTs !== resolvedTs) return undefined;
+    // A lock on a key that the subscriber does not follow started at the resolved ts, or right after it.
+    return last.newestStartTs > resolvedTs ? last.newestStartTs : ((resolvedTs + 1n) as Ts);
   }
 
   takes(change: CommittedChange): boolean {
@@ -133,11 +185,19 @@ export class Registered {
   }
 
   /** Yields the buffered transactions committed at or below `ts`. The caller delivers and closes them. */
-  *takeCommitted(ts: Ts): Generator<PrewrittenChanges> {
+  *takeCommitted(ts: Ts): Generator<BufferedChanges> {
     for (const [startTs, own] of this.#prewritten) {
       if (own.commitTs === undefined || own.commitTs > ts) continue;
       this.#prewritten.delete(startTs);
       yield own;
+    }
+    for (const own of this.pending?.takeCommitted(ts) ?? []) {
+      const tests = this.parts.map((part) => part.undelivered());
+      const isNew = (change: CommittedChange): boolean => tests.some((test) => test(change));
+      yield {
+        handOver: (take, timers) => own.handOver((changes) => take(changes.filter(isNew)), timers),
+        close: () => own.close(),
+      };
     }
   }
 
@@ -145,6 +205,7 @@ export class Registered {
   close(): void {
     for (const own of this.#prewritten.values()) own.close();
     this.#prewritten.clear();
+    this.pending?.close();
   }
 
   /** Advances the parts, and merges them once they have the same resolved ts. */
@@ -160,6 +221,7 @@ export class Registered {
       first.resolvedTs,
     );
     for (const { told } of this.parts) told.copyInto(whole.told);
+    if (this.pending !== undefined) whole.registered(first.regionId, true);
     this.parts = [whole];
   }
 }

@@ -17,6 +17,7 @@ import {
 } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { IsWanted } from '../client/settle-locks.ts';
+import { isIndexKey } from '../mvcc/index-keys.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import {
   ChangesGone,
@@ -26,10 +27,17 @@ import {
   type FeedSubscription,
 } from './change-feed.ts';
 import { DecidedTransactions } from './decided-transactions.ts';
-import { GATHER_MS, MAX_RETRY_MS, SETTLE_MS } from './limits.ts';
-import type { PrewrittenChanges } from './prewritten-changes.ts';
-import type { DecidedTransaction, FeedEvent, FeedStream, FeedSubscriber, OpenTransaction } from './region-feed.ts';
-import { Registered, SubscribedRange } from './subscribed-range.ts';
+import { GATHER_MS, MAX_RETRY_MS, SETTLE_MS, STALL_CHECK_MS } from './limits.ts';
+import { PendingRows, PrewriteMemory } from './pending-rows.ts';
+import type {
+  DecidedTransaction,
+  FeedEvent,
+  FeedRow,
+  FeedStream,
+  FeedSubscriber,
+  OpenTransaction,
+} from './region-feed.ts';
+import { type BufferedChanges, Registered, SubscribedRange } from './subscribed-range.ts';
 
 /** A region with the store that is believed to lead it. */
 export interface LedRegion {
@@ -51,6 +59,8 @@ export interface FeedStores {
    * with the timestamp above which it will commit.
    */
   settleLocks(range: KeyRange, upTo: Ts, isWanted: IsWanted): Promise<readonly PushedTransaction[]>;
+  /** Set if the stores are TiKV. `pendingBytes` is the memory limit for a subscription's uncommitted prewrites. */
+  readonly tikv?: { readonly pendingBytes: number } | undefined;
 }
 
 interface Waiter {
@@ -63,7 +73,7 @@ interface Waiter {
 interface Told {
   readonly changes: readonly CommittedChange[];
   /** Committed large transactions whose buffered changes are due. */
-  readonly committed: readonly PrewrittenChanges[];
+  readonly committed: readonly BufferedChanges[];
   /** Pending spill writes to wait for. */
   readonly written: readonly Promise<void>[];
 }
@@ -92,6 +102,9 @@ export class Subscription implements FeedSubscription {
   /** Set while the listener is processing changes. */
   #taking: Promise<void> | undefined;
   #end: Error | undefined;
+  /** The next two are used only on TiKV. */
+  readonly #prewriteMemory: PrewriteMemory | undefined;
+  #stallTimer: TimerHandle | undefined;
 
   constructor(request: FeedRequest, stores: FeedStores, timers: Timers) {
     this.#request = request;
@@ -105,6 +118,9 @@ export class Subscription implements FeedSubscription {
       this.#ready.push(part);
     }
     timers.nextTurn(() => this.#place());
+    if (stores.tikv === undefined) return;
+    this.#prewriteMemory = new PrewriteMemory(stores.tikv.pendingBytes, request.temporaryFiles);
+    this.#settleStalled();
   }
 
   get resolvedTs(): Ts {
@@ -114,9 +130,9 @@ export class Subscription implements FeedSubscription {
   get holdUp(): FeedHoldUp | undefined {
     for (const { regionId, resolvedTs } of this.#unregistered)
       if (resolvedTs <= this.#resolvedTs) return { regionId, transaction: undefined };
-    for (const { parts, isInitialized, holder } of this.#registered.values()) {
+    for (const { parts, isInitialized, holder, isStalled } of this.#registered.values()) {
       const last = parts.find(({ resolvedTs }) => resolvedTs <= this.#resolvedTs);
-      if (last === undefined || (isInitialized && holder === undefined)) continue;
+      if (last === undefined || (isInitialized && holder === undefined && !isStalled)) continue;
       return { regionId: last.regionId, transaction: isInitialized ? holder : undefined };
     }
     return undefined;
@@ -147,6 +163,7 @@ export class Subscription implements FeedSubscription {
     if (this.#end !== undefined) return;
     this.#end = reason;
     this.#hurryTimer?.cancel();
+    this.#stallTimer?.cancel();
     for (const stream of this.#streams.values()) stream.close();
     for (const registered of this.#registered.values()) registered.close();
     this.#registered.clear();
@@ -234,8 +251,9 @@ export class Subscription implements FeedSubscription {
     const stream = this.#streams.get(storeId) ?? this.#connect(storeId);
     const requestId = ++this.#requests;
     const { regionId, epoch } = region;
-    for (const part of parts) part.registered(regionId);
-    this.#registered.set(requestId, new Registered(requestId, { storeId, stream, regionRange }, parts));
+    const pending = this.#prewriteMemory && new PendingRows(this.#prewriteMemory);
+    for (const part of parts) part.registered(regionId, pending !== undefined);
+    this.#registered.set(requestId, new Registered(requestId, { storeId, stream, regionRange }, parts, pending));
     stream.register({
       requestId,
       regionId,
@@ -296,13 +314,13 @@ export class Subscription implements FeedSubscription {
     return this.#handOver(committed, isPromise(taken) ? [...written, taken] : written);
   }
 
-  async #handOver(committed: readonly PrewrittenChanges[], before: readonly Promise<void>[]): Promise<void> {
+  async #handOver(committed: readonly BufferedChanges[], before: readonly Promise<void>[]): Promise<void> {
     try {
       await Promise.all(before);
       const { listener } = this.#request;
       for (const prewritten of committed)
         await prewritten.handOver((changes) => {
-          if (this.#end === undefined) return listener.changes(changes);
+          if (this.#end === undefined && changes.length > 0) return listener.changes(changes);
         }, this.#timers);
     } finally {
       for (const prewritten of committed) prewritten.close();
@@ -312,7 +330,7 @@ export class Subscription implements FeedSubscription {
   /** Updates the registrations from the events, and returns the new data. */
   #sort(events: readonly FeedEvent[]): Told {
     const changes: CommittedChange[] = [];
-    const committed: PrewrittenChanges[] = [];
+    const committed: BufferedChanges[] = [];
     const written: Promise<void>[] = [];
     const scanned: Registered[] = [];
     for (const event of events) {
@@ -337,7 +355,8 @@ export class Subscription implements FeedSubscription {
           changes.push(change);
           if (change.commitTs > this.#toldTs) this.#toldTs = change.commitTs;
         }
-      } else if (event.kind === 'prewritten') {
+      } else if (event.kind === 'rows') this.#takeRows(registered, event.rows, changes);
+      else if (event.kind === 'prewritten') {
         const waits =
           this.#request.temporaryFiles && registered.prewritten(event.changes, this.#request.temporaryFiles);
         if (waits !== undefined) written.push(waits);
@@ -352,7 +371,17 @@ export class Subscription implements FeedSubscription {
       else this.#unregister(registered);
     }
     if (scanned.length > 0) this.#verify(scanned);
+    if (this.#prewriteMemory !== undefined) written.push(...this.#prewriteMemory.spillIfFull());
     return { changes, committed, written };
+  }
+
+  /** Appends the changes that TiKV's rows complete. TiKV also sends index entries, and may send keys outside the range. */
+  #takeRows(registered: Registered, rows: readonly FeedRow[], changes: CommittedChange[]): void {
+    for (const row of rows) {
+      if (!registered.follows(row.key) || (this.#request.withoutIndexes === true && isIndexKey(row.key))) continue;
+      const change = registered.pending?.take(row);
+      if (change !== undefined && registered.takes(change)) changes.push(change);
+    }
   }
 
   /** An initial scan that garbage collection has overtaken may have missed changes, and no store would say so. */
@@ -407,6 +436,27 @@ export class Subscription implements FeedSubscription {
     }, again);
   }
 
+  /**
+   * Resolves the locks of dead transactions in the regions whose resolved ts has stopped, as TiCDC does. TiKV ignores a
+   * pushed min_commit_ts, so a live transaction has to be waited for.
+   */
+  #settleStalled(): void {
+    this.#stallTimer = this.#timers.after(STALL_CHECK_MS, () => this.#settleStalled());
+    // While the listener applies backpressure, resolved timestamps wait in the streams.
+    if (this.#taking !== undefined) return;
+    for (const registered of this.#registered.values()) {
+      const upTo = registered.stalledUpTo();
+      registered.isStalled = upTo !== undefined;
+      if (upTo === undefined || registered.isSettling) continue;
+      registered.isSettling = true;
+      const done = (): void => {
+        registered.isSettling = false;
+      };
+      const isWanted = (): boolean => registered.isStalled && this.#registered.has(registered.requestId);
+      this.#stores.settleLocks(registered.regionRange, upTo, isWanted).then(done, done);
+    }
+  }
+
   #tellResolved(): void {
     if (this.#end !== undefined) return;
     let least = MAX_TS;
@@ -428,7 +478,7 @@ export class Subscription implements FeedSubscription {
 
   /** Idle regions would otherwise send their resolved ts only every few seconds. */
   #hurryLater(): void {
-    if (this.#hurryTimer !== undefined) return;
+    if (this.#hurryTimer !== undefined || this.#stores.tikv !== undefined) return;
     this.#hurryTimer = this.#timers.after(this.#hurryMs, () => {
       this.#hurryTimer = undefined;
       this.#hurryMs = Math.min(MAX_RETRY_MS, this.#hurryMs * 2);
@@ -437,6 +487,7 @@ export class Subscription implements FeedSubscription {
   }
 
   #hurry(): void {
+    if (this.#stores.tikv !== undefined) return;
     for (const stream of this.#streams.values()) stream.hurry();
     this.#hurryLater();
   }

@@ -1,7 +1,8 @@
 /**
  * The gRPC service cdcpb.ChangeData, the store's CDC endpoint. A stream may register many regions; a request id may
  * cover several regions, and a region may have several request ids. All commits are sent as COMMITTED rows, whatever
- * their commit protocol. Uncommitted prewrites are sent only to subscribers that set `ahead_of_commit`.
+ * their commit protocol. Uncommitted prewrites are sent only to subscribers that set `ahead_of_commit`. In the
+ * TiKV-only mode, the rows are those that TiKV sends.
  */
 
 import { NO_TS, type RegionId, type Ts } from '../../base/index.ts';
@@ -24,7 +25,7 @@ export function addChangeDataService(server: GrpcServer, options: ChangeDataServ
   const serve = (stream: Stream): void => {
     new Conversation(stream, options);
   };
-  server.add(cdcpb.ChangeDataDefinition, { eventFeed: serve });
+  server.add(cdcpb.ChangeDataDefinition, { eventFeed: serve, eventFeedV2: serve });
 }
 
 class Conversation implements FeedSubscriber {

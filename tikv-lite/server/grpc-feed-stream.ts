@@ -1,14 +1,17 @@
 /**
- * The gRPC client for a store's change feed (cdcpb.ChangeData/EventFeed), which works with both Shoal's stores and
- * TiKV.
+ * The gRPC client for a store's change feed (cdcpb.ChangeData), which works with both Shoal's stores and TiKV.
+ *
+ * On TiKV it calls EventFeedV2 with stream multiplexing. Without that feature, TiKV's resolved timestamps carry no
+ * request id, and would be ambiguous while two parts of one region are registered.
  */
 
 import { keyToBytes, NO_TS, type RegionId, type StoreId, type Ts } from '../../base/index.ts';
-import { cdcpb, GrpcChannel, kvrpcpb, type MessageStream } from '../../base/rpc/index.ts';
+import { cdcpb, GrpcChannel, kvrpcpb, type MessageStream, RpcError } from '../../base/rpc/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import type { ClusterStorage } from '../client/cluster-storage.ts';
-import type { ChangeFeed, CommittedChange } from '../feed/change-feed.ts';
+import type { ChangeFeed } from '../feed/change-feed.ts';
 import { feedOfCluster } from '../feed/cluster-feed.ts';
+import { MAX_PENDING_BYTES } from '../feed/limits.ts';
 import type {
   DecidedTransaction,
   FeedEvent,
@@ -19,26 +22,26 @@ import type {
 import { regionRangeOf } from '../raftstore/region-keys.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import { NO_BYTES } from './convert/basics.ts';
-import { changeFromProto, errorFromProto, transactionFromProto } from './convert/feed-events.ts';
-import { PrewrittenRows } from './prewritten-rows.ts';
+import { changeFromProto, errorFromProto, eventsFromEntries, transactionFromProto } from './convert/feed-events.ts';
 import { addressOfStore, type StoreConnections } from './store-addresses.ts';
 
 export interface GrpcFeedOptions extends StoreConnections {
   readonly pd: Pick<PdClient, 'getStore' | 'scanRegions' | 'getGcState' | 'clusterId'>;
   /** The storage of the same cluster. */
-  readonly storage: Pick<ClusterStorage, 'settleLocks'>;
+  readonly storage: Pick<ClusterStorage, 'settleLocks' | 'isTikv'>;
 }
 
 /** The change feed of a cluster, with a connection to each store for each subscription. */
 export function openGrpcFeed(options: GrpcFeedOptions): ChangeFeed {
   const { pd, timers, storage } = options;
   const connect = (storeId: StoreId, follower: FeedSubscriber): FeedStream =>
-    new GrpcFeedStream(options, pd.clusterId, storeId, follower);
+    new GrpcFeedStream(options, storeId, follower);
   return feedOfCluster({
     pd,
     timers,
     connect,
     settleLocks: (range, upTo, isWanted) => storage.settleLocks(range, upTo, isWanted),
+    tikv: storage.isTikv ? { pendingBytes: MAX_PENDING_BYTES } : undefined,
   });
 }
 
@@ -47,7 +50,6 @@ type Stream = MessageStream<cdcpb.ChangeDataEvent, cdcpb.ChangeDataRequest>;
 interface Asked {
   readonly request: FeedRegistration;
   readonly wireId: bigint;
-  readonly prewritten: PrewrittenRows;
 }
 
 const NO_REQUEST: Omit<cdcpb.ChangeDataRequest, 'header'> = {
@@ -69,23 +71,31 @@ class GrpcFeedStream implements FeedStream {
   readonly #follower: FeedSubscriber;
   /** By request id and region on the wire. */
   readonly #asked = new Map<string, Asked>();
+  /** On TiKV, the last request id of each region. Rows of a scan may follow its error, so an id is not used again. */
+  readonly #lastWireIds = new Map<RegionId, bigint>();
+  readonly #options: GrpcFeedOptions;
+  readonly #storeId: StoreId;
   #channel: GrpcChannel | undefined;
   #stream: Stream | undefined;
   /** Requests queued until the connection is open. */
   #unsent: cdcpb.ChangeDataRequest[] = [];
   #isClosed = false;
 
-  constructor(options: StoreConnections, clusterId: bigint, storeId: StoreId, follower: FeedSubscriber) {
-    this.#header = { clusterId, ticdcVersion: '8.5.0' };
+  constructor(options: GrpcFeedOptions, storeId: StoreId, follower: FeedSubscriber) {
+    // TiKV enables batched resolved timestamps and the check of the cluster id by this version.
+    this.#header = { clusterId: options.pd.clusterId, ticdcVersion: '8.5.0' };
+    this.#options = options;
+    this.#storeId = storeId;
     this.#follower = follower;
     this.#open(options, storeId).catch((error: unknown) => this.#lose(error));
   }
 
   register(request: FeedRegistration): void {
     const { regionId, epochVersion, range, after, withoutIndexes, aheadOfCommit } = request;
-    let wireId = 1n;
+    let wireId = (this.#lastWireIds.get(regionId) ?? 0n) + 1n;
     while (this.#asked.has(nameOf(wireId, regionId))) wireId++;
-    this.#asked.set(nameOf(wireId, regionId), { request, wireId, prewritten: new PrewrittenRows() });
+    this.#asked.set(nameOf(wireId, regionId), { request, wireId });
+    if (this.#options.storage.isTikv) this.#lastWireIds.set(regionId, wireId);
     const { start, end } = regionRangeOf(range);
     this.#send({
       ...NO_REQUEST,
@@ -112,7 +122,6 @@ class GrpcFeedStream implements FeedStream {
     }
   }
 
-  /** TiKV sees this as a notification with no transactions. */
   hurry(): void {
     this.#notify([]);
   }
@@ -150,7 +159,10 @@ class GrpcFeedStream implements FeedStream {
     if (this.#isClosed) return;
     const { clock, security } = options;
     this.#channel = new GrpcChannel({ address, clock, security });
-    const stream = this.#channel.client(cdcpb.ChangeDataDefinition).eventFeed();
+    const client = this.#channel.client(cdcpb.ChangeDataDefinition);
+    const stream = this.#options.storage.isTikv
+      ? client.eventFeedV2({ features: 'stream-multiplexing' })
+      : client.eventFeed();
     this.#stream = stream;
     stream.onMessage((message) => this.#receive(stream, message));
     stream.onClose((error) => this.#lose(error ?? new Error('the store ended the stream')));
@@ -160,6 +172,11 @@ class GrpcFeedStream implements FeedStream {
   #lose(error: unknown): void {
     if (this.#isClosed) return;
     this.close();
+    if (error instanceof RpcError && error.code === 'unimplemented')
+      this.#options.logger?.error(
+        { storeId: this.#storeId },
+        'the store does not serve the change feed, which requires TiKV 7.5 or later; will retry',
+      );
     this.#follower.lost(error);
   }
 
@@ -184,7 +201,7 @@ class GrpcFeedStream implements FeedStream {
       const name = nameOf(requestId, regionId);
       const asked = this.#asked.get(name);
       if (asked === undefined || event === undefined) continue;
-      const { request, prewritten } = asked;
+      const { request } = asked;
       const own = { requestId: request.requestId };
       if (event.$case === 'error') {
         this.#asked.delete(name);
@@ -199,12 +216,7 @@ class GrpcFeedStream implements FeedStream {
         else told.push({ kind: 'decided', ...own, transaction: { startTs, commitTs } });
       } else if (event.$case === 'resolvedTs') {
         told.push({ kind: 'resolved', requestIds: [request.requestId], ts: event.value as Ts });
-      } else {
-        const changes: CommittedChange[] = [];
-        const isInitialized = prewritten.take(event.value.entries, changes);
-        if (changes.length > 0) told.push({ kind: 'changes', ...own, changes });
-        if (isInitialized) told.push({ kind: 'initialized', ...own });
-      }
+      } else told.push(...eventsFromEntries(request.requestId, event.value.entries, this.#options.storage.isTikv));
     }
     if (resolvedTs !== undefined) told.push(this.#resolved(resolvedTs));
     return told;

@@ -9,6 +9,7 @@
 
 import {
   type Disk,
+  defined,
   type Env,
   type Logger,
   MIN_KEY,
@@ -20,6 +21,7 @@ import {
 import type { PdClient, StoreDescriptor } from '../../pd/index.ts';
 import { withFeatureLevel } from '../client/store-features.ts';
 import { RegionFeeds } from '../feed/region-feeds.ts';
+import { TikvOnlyFeeds } from '../feed/tikv-only-feeds.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import type { RaftLog, RaftLogOptions } from '../raftstore/log/raft-log.ts';
 import { type Bootstrap, openStore, readStoreIdentity } from '../raftstore/open-store.ts';
@@ -53,6 +55,8 @@ export interface StoreNodeOptions {
   readonly labels?: StoreDescriptor['labels'] | undefined;
   /** False turns off all caches and shortcuts (see tikv-lite/README.md). The default is true. */
   readonly shortcuts?: boolean | undefined;
+  /** The store identifies itself as TiKV does, announces no feature level, and serves TiKV's form of the change feed. */
+  readonly isTikvOnly?: boolean | undefined;
   readonly cacheBytes?: number | undefined;
   readonly blockCacheBytes?: number | undefined;
   readonly segmentBytes?: number | undefined;
@@ -78,6 +82,8 @@ export interface StoreNodeOptions {
 
 /** The TiKV version that the store reports to clients and PD. */
 const TIKV_VERSION = '8.5.0';
+/** TiKV reports the Git commit of its build, by which clients tell it from Shoal's stores. */
+const TIKV_ONLY = { version: TIKV_VERSION, tikvBuild: 'shoal-tikv-only' } as const;
 /** How long a closing store waits for others to take its regions over. */
 const HANDOVER_LIMIT_MS = 3000;
 const HANDOVER_CHECK_MS = 50;
@@ -94,6 +100,8 @@ export interface StoreNode {
   readonly gcSafePoint: Ts;
   /** The change feeds of the regions that it leads. */
   readonly feeds: RegionFeeds;
+  /** The feeds that subscribers connect to, which differ from `feeds` in the TiKV-only mode. */
+  readonly servedFeeds: Pick<RegionFeeds, 'connect' | 'close'>;
   /**
    * Resolves when PD knows the store and its address. Rejects with DiskError, or with PdError if PD refuses the store,
    * which must then stop.
@@ -132,7 +140,11 @@ export async function openStoreNode(env: Env, options: StoreNodeOptions): Promis
     logger,
   });
   const feeds = new RegionFeeds({ host, oracle: pd, timers: env.timers });
-  store = await open(env, options, bootstrap, [host, feeds, worker, ...(options.observers ?? [])]);
+  const tikvFeeds =
+    options.isTikvOnly === true
+      ? [new TikvOnlyFeeds({ feeds, timers: env.timers, store: () => defined(store, 'the store is open') })]
+      : [];
+  store = await open(env, options, bootstrap, [host, feeds, ...tikvFeeds, worker, ...(options.observers ?? [])]);
   const safe = new SafeTimestamps();
   const kv = new StoreKvService(store, host, new WriteQuota(), safe);
   const { leaderChecks: client, resolvedTsIntervalMs: intervalMs } = options;
@@ -145,7 +157,20 @@ export async function openStoreNode(env: Env, options: StoreNodeOptions): Promis
   const collector = new GcWorker({ host, pd, timers: env.timers, logger });
   const registered = register(env.disk, options.directory, { store, worker, checker });
   registered.catch(() => undefined);
-  return new OpenStoreNode(env, { store, host, kv, safe, feeds, worker, checker, collector, resolved, registered });
+  const [servedFeeds = feeds] = tikvFeeds;
+  return new OpenStoreNode(env, {
+    store,
+    host,
+    kv,
+    safe,
+    feeds,
+    servedFeeds,
+    worker,
+    checker,
+    collector,
+    resolved,
+    registered,
+  });
 }
 
 async function register(
@@ -183,13 +208,13 @@ async function identify(env: Env, options: StoreNodeOptions): Promise<Bootstrap>
 /** Returns the store metadata that is sent to PD. */
 export function descriptorOf(
   { clock }: Pick<Env, 'clock'>,
-  options: Pick<StoreNodeOptions, 'address' | 'statusAddress' | 'labels'>,
+  options: Pick<StoreNodeOptions, 'address' | 'statusAddress' | 'labels' | 'isTikvOnly'>,
 ): Omit<StoreDescriptor, 'storeId'> {
   return {
     address: options.address,
     statusAddress: options.statusAddress ?? '',
     state: 'up',
-    version: withFeatureLevel(TIKV_VERSION),
+    ...(options.isTikvOnly === true ? TIKV_ONLY : { version: withFeatureLevel(TIKV_VERSION) }),
     labels: options.labels ?? [],
     startedAtMs: clock.nowMs(),
     lastHeartbeatMs: 0,
@@ -241,6 +266,7 @@ interface NodeParts {
   readonly collector: GcWorker;
   readonly safe: SafeTimestamps;
   readonly feeds: RegionFeeds;
+  readonly servedFeeds: StoreNode['servedFeeds'];
   readonly resolved: ResolvedTsWorker | undefined;
   readonly registered: Promise<void>;
 }
@@ -252,6 +278,7 @@ class OpenStoreNode implements StoreNode {
   readonly worker: PdWorker;
   readonly safe: SafeTimestamps;
   readonly feeds: RegionFeeds;
+  readonly servedFeeds: StoreNode['servedFeeds'];
   readonly registered: Promise<void>;
   readonly #env: Env;
   readonly #checker: SplitChecker;
@@ -266,6 +293,7 @@ class OpenStoreNode implements StoreNode {
     this.#resolved = resolved;
     this.safe = safe;
     this.feeds = feeds;
+    this.servedFeeds = parts.servedFeeds;
     this.store = store;
     this.host = host;
     this.kv = kv;
@@ -302,6 +330,7 @@ class OpenStoreNode implements StoreNode {
   async close(): Promise<void> {
     this.#collector.close();
     this.#resolved?.close();
+    this.servedFeeds.close();
     this.feeds.close();
     this.#checker.close();
     this.worker.close();

@@ -6,6 +6,7 @@ import { GrpcChannel, GrpcServer, type RpcSecurity } from '../../../base/rpc/ind
 export interface LoopbackOptions {
   readonly serverSecurity?: RpcSecurity;
   readonly clientSecurity?: RpcSecurity;
+  readonly isTikvOnly?: boolean;
   /** How the channel names the server. Default localhost. */
   readonly host?: string;
 }
@@ -21,7 +22,7 @@ export async function openLoopback(
   prepare: (server: GrpcServer) => void,
   options: LoopbackOptions = {},
 ): Promise<Loopback> {
-  const server = new GrpcServer({ security: options.serverSecurity });
+  const server = new GrpcServer({ security: options.serverSecurity, isTikvOnly: options.isTikvOnly });
   prepare(server);
   const { port } = await server.listen({ host: '127.0.0.1', port: 0 });
   const address = `${options.host ?? 'localhost'}:${port}`;

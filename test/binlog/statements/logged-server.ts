@@ -10,14 +10,36 @@ import { createLogger, realEnv, TemporaryFiles } from '../../../base/index.ts';
 import { BinlogNode, type OtherWriters, type ReadEvent, SessionDecoder } from '../../../binlog/index.ts';
 import { SqlError } from '../../../engine/index.ts';
 import { openSql } from '../../../sql/index.ts';
+import type { ChangeFeed } from '../../../tikv-lite/index.ts';
 import { openMemoryStore } from '../../sql/support/memory-store.ts';
 import { SqlHarness } from '../../sql/support/sql-harness.ts';
 import { CollectingClient, REQUEST } from '../serve/collecting-client.ts';
 
-export async function openLoggedServer() {
+export interface LoggedServerOptions {
+  /** As on TiKV, transactions commit order records, and the change feed has no statement order. */
+  readonly hasOrderRecords?: boolean;
+  /** The memory limit for transactions that wait to be written. */
+  readonly memoryBytes?: number;
+}
+
+function withoutOrder(feed: ChangeFeed): ChangeFeed {
+  return {
+    subscribe: ({ listener, ...request }) =>
+      feed.subscribe({
+        ...request,
+        listener: {
+          changes: (changes) => listener.changes(changes.map((change) => ({ ...change, order: undefined }))),
+          resolved: (ts) => listener.resolved(ts),
+        },
+      }),
+  };
+}
+
+export async function openLoggedServer({ hasOrderRecords = false, memoryBytes = 1 << 26 }: LoggedServerOptions = {}) {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-logged-'));
-  const store = await openMemoryStore();
-  const { storage, feed } = store;
+  const store = await openMemoryStore({ recordsOrder: hasOrderRecords });
+  const { storage } = store;
+  const feed = hasOrderRecords ? withoutOrder(store.feed) : store.feed;
   const temporaryFiles = new TemporaryFiles(realEnv.disk, {
     directory: join(directory, 'tmp'),
     quotaBytes: 1 << 30,
@@ -31,7 +53,7 @@ export async function openLoggedServer() {
       storage,
       feed,
       temporaryFiles,
-      memoryBytes: 1 << 26,
+      memoryBytes,
       serverUuid: '11111111-2222-3333-4444-555555555555',
       settings: { serverId: 7, serverVersion: '8.0.44', maxFileBytes: 1 << 30, rowMetadata: 'full' },
       others,

@@ -1,6 +1,6 @@
 /**
- * `npm run test:ecosystem -- cdc [NAME…] [--source shoal|cluster|mysql|mysql://…] [--seed N] [--transactions N]
- * [--patience SECONDS]`
+ * `npm run test:ecosystem -- cdc [NAME…] [--source shoal|cluster|tikv-only|mysql|mysql://…] [--seed N]
+ * [--transactions N] [--patience SECONDS]`
  *
  * Real binlog consumers replicate from a server during a mixed workload, and are stopped and resumed. Then each
  * consumer's copy is compared with the source tables, row by row.

@@ -4,7 +4,7 @@
  */
 
 import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
-import { startCluster } from '../../support/cluster-process.ts';
+import { startCluster, TIKV_ONLY } from '../../support/cluster-process.ts';
 import { startServer } from '../../support/server-process.ts';
 import type { LogPosition, Source } from './consumer.ts';
 import { startWithGtids } from './mysql-replica.ts';
@@ -31,8 +31,8 @@ export interface RunningSource {
 }
 
 /** Three stores with small regions, and two processes that write the log. */
-async function openCluster(): Promise<RunningSource> {
-  const cluster = await startCluster({ stores: 3, gateways: 1, binlogs: 2, environment: SMALL_REGIONS });
+async function openCluster(environment: Readonly<Record<string, string>>): Promise<RunningSource> {
+  const cluster = await startCluster({ stores: 3, gateways: 1, binlogs: 2, environment });
   const url = cluster.gateways[0]?.url ?? '';
   await untilLogged(url);
   let rounds = 0;
@@ -64,12 +64,14 @@ async function untilLogged(url: string): Promise<void> {
   await connection.end();
 }
 
-/** `shoal`, `cluster`, `mysql` or an address. */
+/** `shoal`, `cluster`, `tikv-only` (a cluster in that mode), `mysql` or an address. */
 export async function openSource(name: string): Promise<RunningSource> {
   if (name.startsWith('mysql://')) return { url: name, stop: async () => undefined };
   if (name === 'shoal') return startServer({ environment: SMALL_REGIONS });
-  if (name === 'cluster') return openCluster();
-  if (name !== 'mysql') throw new Error(`no source ${name}: shoal, cluster, mysql or mysql://user@host:port`);
+  if (name === 'cluster') return openCluster(SMALL_REGIONS);
+  if (name === 'tikv-only') return openCluster({ ...SMALL_REGIONS, ...TIKV_ONLY });
+  if (name !== 'mysql')
+    throw new Error(`no source ${name}: shoal, cluster, tikv-only, mysql or mysql://user@host:port`);
   const server = await startWithGtids(3000, ['--binlog-row-metadata=FULL']);
   return { url: `mysql://root@127.0.0.1:${server.port}`, stop: () => server.stop() };
 }

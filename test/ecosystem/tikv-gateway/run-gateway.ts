@@ -87,7 +87,7 @@ export async function runTikvGateway(words: readonly string[]): Promise<number> 
         const connection = await gateways[0].connect();
         await run(connection, `CREATE DATABASE ${database}`);
         await connection.end();
-        await scenario({ pd: cluster.pd, gateways, database });
+        await scenario({ gateways, database });
       });
     }
   } finally {

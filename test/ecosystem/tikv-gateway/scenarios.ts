@@ -1,15 +1,10 @@
 /** Scenarios that gateways must pass on any store that speaks TiKV's protocol, in addition to the SQL cases. */
 
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { promisify } from 'node:util';
 import { ask, type Gateway, run } from './gateways.ts';
 import { checkAccounts, checkSum, openAccounts, transfer } from './transfers.ts';
 
 export interface Place {
-  readonly pd: string;
   readonly gateways: readonly [Gateway, Gateway];
   /** Empty. */
   readonly database: string;
@@ -18,7 +13,6 @@ export interface Place {
 export type Scenario = (place: Place) => Promise<void>;
 
 const LARGE_ROWS = 30_000;
-const shoal = join(import.meta.dirname, '..', '..', '..', 'cli', 'shoal.cjs');
 
 export const scenarios: Readonly<Record<string, Scenario>> = {
   'two gateways see what the other defines and writes': async ({ gateways: [one, other], database }) => {
@@ -98,19 +92,9 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     await Promise.all([again.end(), connection.end()]);
   },
 
-  'what needs our own stores is refused in plain words': async ({ pd, gateways: [gateway], database }) => {
+  'what needs our own PD is refused in plain words': async ({ gateways: [gateway], database }) => {
     const connection = await gateway.connect(database);
-    await run(connection, 'CREATE TABLE t (id INT PRIMARY KEY)');
-    assert.deepEqual(await ask(connection, 'SELECT @@log_bin'), [['0']]);
-    await assert.rejects(ask(connection, 'SHOW BINARY LOGS'), { errno: 1381 });
-    await assert.rejects(run(connection, 'ALTER TABLE t SET TIFLASH REPLICA 1'), /this cluster runs on TiKV/);
     await assert.rejects(ask(connection, 'SHOW PLACEMENT'), /pd-ctl/);
-    const binlog = ['binlog', '--pd', pd, '--addr', '127.0.0.1:0', '--status-port', '0'];
-    const directory = join(tmpdir(), `shoal-no-binlog-${process.pid}`);
-    await assert.rejects(
-      promisify(execFile)(process.execPath, [shoal, ...binlog, '--data-dir', directory]),
-      /TiKV, which does not record the order of changes within a transaction/,
-    );
     await connection.end();
   },
 };

@@ -28,6 +28,8 @@ import { isRefusal, query } from './tables.ts';
 export interface BinlogClusterOptions {
   /** Replaces the change feed that a binlog node subscribes to. */
   readonly followed?: ((feed: ChangeFeed, node: string) => ChangeFeed) | undefined;
+  /** Runs the stores in the TiKV-only mode. */
+  readonly isTikvOnly?: boolean | undefined;
 }
 
 /** Disk faults are covered by the `cluster` scenario. */
@@ -79,7 +81,7 @@ const IDLE = { leaderScheduleLimit: 0, regionScheduleLimit: 0, replicaScheduleLi
 /** Ids of rows at which regions are split. */
 const SPLIT_IDS = [0, 15, 30, 45, 200] as const;
 
-function worldOf(seed: number): ClusterWorld {
+function worldOf(seed: number, isTikvOnly: boolean): ClusterWorld {
   const dice = new SeededRandom(seed ^ 0x5be0cd19);
   return new ClusterWorld({
     seed,
@@ -88,6 +90,7 @@ function worldOf(seed: number): ClusterWorld {
     splitLimits: dice.below(2) === 0 ? SMALL_REGIONS : {},
     regionHeartbeatSeconds: 60,
     schedule: IDLE,
+    isTikvOnly,
     keepsLogs: dice.below(3) > 0,
   });
 }
@@ -115,9 +118,9 @@ class BinlogClusterRun {
   #checks = 0;
   #clientsRun = true;
 
-  constructor(plan: RunPlan, { followed = (feed) => feed }: BinlogClusterOptions) {
+  constructor(plan: RunPlan, { followed = (feed) => feed, isTikvOnly = false }: BinlogClusterOptions) {
     this.#plan = plan;
-    this.cluster = worldOf(plan.seed);
+    this.cluster = worldOf(plan.seed, isTikvOnly);
     const { cluster } = this;
     this.#random = cluster.world.random.fork();
     const first = new NodeProcess(cluster, 'binlog-a', (feed) => followed(feed, 'binlog-a'));

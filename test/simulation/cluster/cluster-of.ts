@@ -19,7 +19,11 @@ const SMALL_REGIONS: Partial<SplitLimits> = {
 /** PD merges regions that are much smaller than that. */
 const EAGER_MERGING: Schedule = { splitMergeIntervalMs: 3000, maxMergeRegionBytes: 1 << 12, maxMergeRegionKeys: 6 };
 
-export function clusterOf({ seed }: RunPlan, components: Partial<StoreComponents> | undefined): ClusterWorld {
+export function clusterOf(
+  { seed }: RunPlan,
+  components: Partial<StoreComponents> | undefined,
+  { isTikvOnly = false } = {},
+): ClusterWorld {
   const { stores, schedule, churn } = shapeOf(seed);
   const dice = new SeededRandom(seed ^ 0x3c6ef372);
   return new ClusterWorld({
@@ -29,6 +33,7 @@ export function clusterOf({ seed }: RunPlan, components: Partial<StoreComponents
     splitLimits: dice.below(2) === 0 ? SMALL_REGIONS : {},
     regionHeartbeatSeconds: dice.below(2) === 0 ? 3 : 60,
     components,
+    isTikvOnly,
     schedule: churn.merges && dice.below(2) === 0 ? { ...schedule, ...EAGER_MERGING } : schedule,
     keepsLogs: dice.below(3) > 0,
   });

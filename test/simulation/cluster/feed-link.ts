@@ -14,6 +14,8 @@ import type { ClusterWorld } from './world.ts';
 const RESEND_MS = 40;
 const PATIENCE_MS = 1500;
 const SILENCE_MS = 400;
+/** Small enough that prewrites spill to disk. */
+const PENDING_BYTES = 1 << 13;
 
 export function feedFor(
   cluster: ClusterWorld,
@@ -25,6 +27,7 @@ export function feedFor(
     timers: host.machine.timers,
     connect: (storeId, follower) => new Connection(cluster, host, cluster.store(storeId), follower),
     settleLocks: (range, upTo, isWanted) => storage.settleLocks(range, upTo, isWanted),
+    tikv: storage.isTikv ? { pendingBytes: PENDING_BYTES } : undefined,
   });
 }
 
@@ -43,7 +46,7 @@ class Connection implements FeedStream, FeedSubscriber {
     this.#store = store;
     this.#life = store?.host.life ?? 0;
     this.#follower = follower;
-    this.#stream = store?.life?.node.feeds.connect(this);
+    this.#stream = store?.life?.node.servedFeeds.connect(this);
     if (this.#stream === undefined) this.lost();
     else this.#watch();
   }

@@ -8,12 +8,16 @@ import type { ClusterWorld } from './world.ts';
 export interface Links {
   readonly pd: RemotePd;
   readonly stores: RemoteStores;
+  readonly isTikv: boolean;
+  readonly recordsOrder: boolean;
 }
 
 /** Returns connections that last until the process restarts. */
 export function linksOf(cluster: ClusterWorld, host: Host): Links {
   const { fabric, pd, marks, trace } = cluster;
   return {
+    isTikv: cluster.isTikvOnly,
+    recordsOrder: cluster.isTikvOnly,
     pd: new RemotePd(fabric, host, pd, pd.order),
     stores: new RemoteStores({
       fabric,

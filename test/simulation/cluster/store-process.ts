@@ -82,6 +82,7 @@ export interface StoreProcessOptions {
   readonly splitLimits: Partial<SplitLimits>;
   readonly regionHeartbeatSeconds: number;
   readonly keepsLogs: boolean;
+  readonly isTikvOnly: boolean;
   readonly transport: StoreTransport;
   readonly marks: ClusterMarks;
   readonly deadlocks: DeadlockClient;
@@ -153,6 +154,7 @@ export class StoreProcess {
         deadlocks,
         leaderChecks,
         address,
+        isTikvOnly: this.#options.isTikvOnly,
         segmentBytes: SEGMENT_BYTES,
         cacheBytes,
         splitLimits,

@@ -32,6 +32,8 @@ export interface ClusterOptions {
   readonly keepsLogs: boolean;
   /** PD's scheduling once the cluster is set up. A replicated PD uses it from the start. */
   readonly schedule: Schedule;
+  /** The stores run in the TiKV-only mode, and their clients treat them as TiKV. */
+  readonly isTikvOnly?: boolean | undefined;
 }
 
 /** A process cannot start yet because its dependencies are down. It is restarted later. */
@@ -134,6 +136,7 @@ export class ClusterWorld {
       splitLimits,
       regionHeartbeatSeconds,
       keepsLogs,
+      isTikvOnly: this.isTikvOnly,
       transport,
       marks: this.marks,
       deadlocks: { ask: (detectorId, request) => this.#askDetector(host, detectorId, request) },
@@ -159,6 +162,10 @@ export class ClusterWorld {
       const { node } = store.running;
       return confirmLeaderClaims(node.store, node.safe, claims);
     });
+  }
+
+  get isTikvOnly(): boolean {
+    return this.#options.isTikvOnly === true;
   }
 
   get nowMs(): number {

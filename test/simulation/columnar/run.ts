@@ -37,8 +37,12 @@ const ANSWER_LIMIT_MS = 120_000;
 
 export const COLUMNAR_MARKS = ['columns compared with rows', RESUMED] as const;
 
-export function runColumnar(plan: RunPlan, carry: Carrier = (order) => order): Promise<Outcome> {
-  const run = new ColumnarRun(plan, carry);
+export function runColumnar(
+  plan: RunPlan,
+  carry: Carrier = (order) => order,
+  { isTikvOnly = false } = {},
+): Promise<Outcome> {
+  const run = new ColumnarRun(plan, carry, isTikvOnly);
   return outcomeOf(plan.seed, run.cluster.trace, run, () => run.run());
 }
 
@@ -51,9 +55,9 @@ class ColumnarRun {
   #compared = 0;
   #isOver = false;
 
-  constructor(plan: RunPlan, carry: Carrier) {
+  constructor(plan: RunPlan, carry: Carrier, isTikvOnly: boolean) {
     this.#plan = plan;
-    this.cluster = clusterOf(plan, undefined);
+    this.cluster = clusterOf(plan, undefined, { isTikvOnly });
     const { cluster } = this;
     const { fabric, pd, world } = cluster;
     this.#copy = new ColumnarProcess(cluster, TABLE, carry);

@@ -21,3 +21,10 @@ test('a node that the cluster had forgotten gets its log when the other one is w
   const { failure, tail } = await runBinlogCluster(planBinlogCluster(82, 4));
   assert.equal(failure, undefined, tail.join('\n'));
 });
+
+test('a replica of the binlog has the rows of a cluster in the TiKV-only mode', async () => {
+  for (let seed = 1; seed <= 2; seed++) {
+    const { failure, tail } = await runBinlogCluster(planBinlogCluster(seed, 4), { isTikvOnly: true });
+    assert.equal(failure, undefined, `seed ${seed}\n${tail.join('\n')}`);
+  }
+});

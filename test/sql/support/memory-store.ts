@@ -24,7 +24,7 @@ async function settle(storage: Storage, range: KeyRange): Promise<void> {
   scanner.close();
 }
 
-export async function openMemoryStore() {
+export async function openMemoryStore({ recordsOrder = false } = {}) {
   const { clock, timers } = realEnv;
   const directory = await mkdtemp(join(tmpdir(), 'shoal-sql-'));
   const engine = new MemoryEngine();
@@ -36,7 +36,7 @@ export async function openMemoryStore() {
     openEngine: async () => engine,
     segmentBytes: 1 << 20,
   });
-  const storage = await openStorage({ host: lone.node.host, oracle: lone.pd, clock, timers });
+  const storage = await openStorage({ host: lone.node.host, oracle: lone.pd, clock, timers, recordsOrder });
   return {
     storage,
     cluster: clusterViewOf(lone.pd),

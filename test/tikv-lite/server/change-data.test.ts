@@ -8,12 +8,11 @@ import { keyOf, NO_TS, realEnv, TemporaryFiles } from '../../../base/index.ts';
 import { cdcpb, kvrpcpb } from '../../../base/rpc/index.ts';
 import { LocalPdClient } from '../../../pd/index.ts';
 import { openGrpcFeed } from '../../../tikv-lite/server/index.ts';
-import { PrewrittenRows } from '../../../tikv-lite/server/prewritten-rows.ts';
 import { Folding } from '../feed/folding.ts';
 import { type NetworkedCluster, openNetworkedCluster } from './network.ts';
 
 const NO_BYTES = new Uint8Array(0);
-const { PREWRITE, COMMIT, ROLLBACK, COMMITTED, INITIALIZED } = cdcpb.Event_LogType;
+const { COMMITTED, INITIALIZED } = cdcpb.Event_LogType;
 
 async function write(
   { storage }: NetworkedCluster,
@@ -147,23 +146,4 @@ test('requests of others', { timeout: 60_000 }, async (context) => {
   await until(() => errors().length === 4);
   assert.equal(errors()[3]?.regionNotFound?.regionId, 12345n);
   stream.cancel();
-});
-
-test('prewritten rows of a TiKV wait for their commit', () => {
-  const row = (type: cdcpb.Event_LogType, startTs: bigint, more: Partial<cdcpb.Event_Row> = {}): cdcpb.Event_Row =>
-    cdcpb.Event_Row.create({ type, startTs, key: Buffer.from('k'), opType: cdcpb.Event_Row_OpType.PUT, ...more });
-  const rows = new PrewrittenRows();
-  const told: string[] = [];
-  const take = (...some: cdcpb.Event_Row[]): boolean => {
-    const changes: Parameters<PrewrittenRows['take']>[1] = [];
-    const isInitialized = rows.take(some, changes);
-    for (const { startTs, commitTs, value } of changes) told.push(`${startTs} ${commitTs} ${value}`);
-    return isInitialized;
-  };
-  const value = Buffer.from('v');
-  assert.equal(take(row(COMMIT, 1n, { commitTs: 2n }), row(COMMITTED, 3n, { commitTs: 4n, value })), false);
-  assert.equal(take(row(PREWRITE, 1n, { value }), row(PREWRITE, 5n, { value }), row(INITIALIZED, 0n)), true);
-  assert.equal(take(row(ROLLBACK, 5n), row(PREWRITE, 6n, { value })), false);
-  take(row(COMMIT, 6n, { commitTs: 7n }));
-  assert.deepEqual(told, ['3 4 v', '1 2 v', '6 7 v']);
 });

@@ -4,7 +4,7 @@ import { type Key, keyFromBytes, keyToBytes, NO_TS, type RegionId, type Ts } fro
 import { cdcpb, errorpb } from '../../../base/rpc/index.ts';
 import type { CommittedChange } from '../../feed/change-feed.ts';
 import type { PrewrittenChange } from '../../feed/prewritten-versions.ts';
-import type { FeedEvent, OpenTransaction } from '../../feed/region-feed.ts';
+import type { FeedEvent, FeedRow, OpenTransaction } from '../../feed/region-feed.ts';
 import { RegionError } from '../../raftstore/region-kv.ts';
 import { NO_BYTES } from './basics.ts';
 import { regionErrorFromProto, regionErrorToProto } from './region-error.ts';
@@ -16,7 +16,11 @@ export interface WireRegistration {
   readonly withOldValues: boolean;
 }
 
-const { COMMITTED, INITIALIZED, PREWRITE } = cdcpb.Event_LogType;
+const { COMMIT, COMMITTED, INITIALIZED, PREWRITE, ROLLBACK } = cdcpb.Event_LogType;
+const LOG_TYPES = { prewrite: PREWRITE, commit: COMMIT, rollback: ROLLBACK, committed: COMMITTED } as const;
+const ROW_TYPES = new Map<cdcpb.Event_LogType, FeedRow['type']>(
+  Object.entries(LOG_TYPES).map(([name, type]) => [type, name as FeedRow['type']]),
+);
 const { PUT, DELETE, UNKNOWN } = cdcpb.Event_Row_OpType;
 /** A message is sent once it reaches this size. */
 const MESSAGE_BYTES = 1 << 20;
@@ -57,6 +61,32 @@ function rowToProto(change: CommittedChange | PrewrittenChange, withOldValues: b
   };
 }
 
+function tikvRowToProto(row: FeedRow, withOldValues: boolean): cdcpb.Event_Row {
+  const proto = { ...rowToProto(row, withOldValues), type: LOG_TYPES[row.type], generation: BigInt(row.generation) };
+  return row.type === 'rollback' ? { ...proto, opType: UNKNOWN } : proto;
+}
+
+/** Converts the rows of an event. The row that marks the end of the incremental scan is always the last. */
+export function eventsFromEntries(
+  requestId: number,
+  entries: readonly cdcpb.Event_Row[],
+  isTikv: boolean,
+): FeedEvent[] {
+  const isInitialized = entries.at(-1)?.type === INITIALIZED;
+  const rows = isInitialized ? entries.slice(0, -1) : entries;
+  const events: FeedEvent[] = [];
+  if (isTikv) events.push({ kind: 'rows', requestId, rows: rows.flatMap(tikvRowFromProto) });
+  else events.push({ kind: 'changes', requestId, changes: rows.map(changeFromProto) });
+  if (isInitialized) events.push({ kind: 'initialized', requestId });
+  return events;
+}
+
+/** Skips a row without a type, which TiKV sends for a key that a transaction only locked. */
+function tikvRowFromProto(row: cdcpb.Event_Row): readonly FeedRow[] {
+  const type = ROW_TYPES.get(row.type);
+  return type === undefined ? [] : [{ type, generation: Number(row.generation), ...changeFromProto(row) }];
+}
+
 /** A row with a value of its own, or none. */
 export function changeFromProto(row: cdcpb.Event_Row): CommittedChange {
   return {
@@ -90,14 +120,17 @@ export function* messagesOf(
     }
     const name = nameOf(event.requestId);
     if (name === undefined) continue;
-    if (event.kind !== 'changes' && event.kind !== 'prewritten') {
+    if (event.kind !== 'changes' && event.kind !== 'prewritten' && event.kind !== 'rows') {
       pending.push(eventOf(name, contentsOf(event)));
       continue;
     }
-    const $case = event.kind === 'changes' ? 'entries' : 'prewritten';
+    const $case = event.kind === 'prewritten' ? 'prewritten' : 'entries';
     let entries: cdcpb.Event_Row[] = [];
-    for (const change of event.changes) {
-      const row = rowToProto(change, name.withOldValues);
+    const rows =
+      event.kind === 'rows'
+        ? event.rows.map((row) => tikvRowToProto(row, name.withOldValues))
+        : event.changes.map((change) => rowToProto(change, name.withOldValues));
+    for (const row of rows) {
       entries.push(row);
       sizeBytes += ROW_OVERHEAD + row.key.length + row.value.length + row.oldValue.length;
       if (sizeBytes < MESSAGE_BYTES) continue;
@@ -114,7 +147,9 @@ function eventOf({ wireId, regionId }: WireRegistration, event: cdcpb.Event['eve
   return { regionId: BigInt(regionId), index: 0n, requestId: wireId, event };
 }
 
-function contentsOf(event: Exclude<FeedEvent, { kind: 'changes' | 'prewritten' | 'resolved' }>): cdcpb.Event['event'] {
+function contentsOf(
+  event: Exclude<FeedEvent, { kind: 'changes' | 'prewritten' | 'rows' | 'resolved' }>,
+): cdcpb.Event['event'] {
   switch (event.kind) {
     case 'initialized':
       return { $case: 'entries', value: { entries: [NO_ROW] } };

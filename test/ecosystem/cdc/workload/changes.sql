@@ -43,3 +43,20 @@ UPDATE large SET a = a + 1 WHERE id % 3 = 0;
 DELETE FROM large WHERE id % 5 = 0;
 COMMIT;
 FLUSH BINARY LOGS;
+
+-- A replica can apply the following rows only in their original order. The child table has the lower keys.
+CREATE TABLE pupils (id INT PRIMARY KEY, school INT);
+CREATE TABLE schools (id INT PRIMARY KEY, name VARCHAR(10) NOT NULL UNIQUE);
+ALTER TABLE pupils ADD FOREIGN KEY (school) REFERENCES schools (id);
+START TRANSACTION;
+INSERT INTO schools VALUES (2, 'north'), (1, 'south'), (7, 'west');
+INSERT INTO pupils VALUES (1, 2), (2, 1);
+COMMIT;
+START TRANSACTION;
+UPDATE schools SET name = 'neither' WHERE id = 2;
+UPDATE schools SET name = 'north' WHERE id = 1;
+UPDATE schools SET name = 'south' WHERE id = 2;
+DELETE FROM schools WHERE id = 7;
+INSERT INTO schools VALUES (3, 'west'), (4, 'east');
+COMMIT;
+UPDATE schools SET id = id + 1 WHERE id > 2 ORDER BY id DESC;

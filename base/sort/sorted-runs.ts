@@ -1,18 +1,13 @@
 /**
- * A disk-based priority queue of records, built on the external merge sort in `base/sort`. The caller adds sorted runs,
+ * A disk-based priority queue of records, built on the external merge sort. The caller adds sorted runs,
  * and can add more while it reads the records in order.
  */
 
-import {
-  arrayOrder,
-  ExternalSort,
-  type KWayMerge,
-  SPILL_BLOCK_BYTES,
-  type SpillBlock,
-  SpillFile,
-  type TemporaryFiles,
-  type ValueOrPromise,
-} from '../../base/index.ts';
+import { SPILL_BLOCK_BYTES, type SpillBlock, SpillFile } from '../spill/spill-file.ts';
+import type { TemporaryFiles } from '../spill/temporary-files.ts';
+import type { ValueOrPromise } from '../value-or-promise.ts';
+import { ExternalSort } from './external-sort.ts';
+import { arrayOrder, type KWayMerge } from './k-way-merge.ts';
 
 export interface RecordOrder<T> {
   compare(left: T, right: T): number;
@@ -29,7 +24,8 @@ export class SortedRuns<T> {
   readonly #sort: ExternalSort<readonly T[], SpillFile>;
   #merge: KWayMerge<readonly T[]> | undefined;
 
-  constructor(files: TemporaryFiles, order: RecordOrder<T>) {
+  /** See `ExternalSortOptions` for `isContinuous`. */
+  constructor(files: TemporaryFiles, order: RecordOrder<T>, { isContinuous } = { isContinuous: true }) {
     this.#sort = new ExternalSort({
       order: arrayOrder(order.compare),
       gather: (batches, batchOf, rows, length) => Array.from({ length }, (_, i) => batches[batchOf[i]!]![rows[i]!]!),
@@ -41,7 +37,7 @@ export class SortedRuns<T> {
         ),
       decode: (block) => Array.from(recordsIn(block), (bytes) => order.decode(bytes)),
       createFile: () => new SpillFile(files),
-      isContinuous: true,
+      isContinuous,
     });
   }
 
@@ -53,14 +49,19 @@ export class SortedRuns<T> {
 
   /** Adds a run of records that are already sorted. They may sort before the current `head`. */
   async add(records: readonly T[]): Promise<void> {
+    await this.write(records);
+    this.#merge = await this.#sort.merge();
+  }
+
+  /** Like `add`, but nothing is read back, and the records are not visible until the next `add`. */
+  write(records: readonly T[]): Promise<void> {
     let end = 0;
     const next = (): readonly T[] | null => {
       const start = end;
       end += BATCH_RECORDS;
       return start < records.length ? records.slice(start, end) : null;
     };
-    await this.#sort.addRun({ next });
-    this.#merge = await this.#sort.merge();
+    return this.#sort.addRun({ next });
   }
 
   /** Removes `head`, which must exist. */

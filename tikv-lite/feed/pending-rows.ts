@@ -1,0 +1,325 @@
+/**
+ * Assembles committed changes from the rows of TiKV's change feed, for one registration. TiKV sends the value and the
+ * old value of a key when it is prewritten, and later a commit or a rollback without them. Only one-phase commits and
+ * the versions found by the incremental scan arrive complete.
+ *
+ * Normally a change is delivered when its commit arrives. In two cases all remaining rows of a transaction are instead
+ * delivered together, when the resolved ts reaches its commit_ts:
+ *
+ * - The commit arrived during the incremental scan, so it may have overtaken the prewrite.
+ * - The prewrites were spilled to disk, because the subscription had too many in memory.
+ */
+
+import {
+  defined,
+  type Key,
+  NO_TS,
+  type RecordOrder,
+  SortedRuns,
+  type TemporaryFiles,
+  type Timers,
+  type Ts,
+  type ValueOrPromise,
+  yieldNow,
+} from '../../base/index.ts';
+import type { CommittedChange } from './change-feed.ts';
+import { MAX_BYTES_AT_ONCE, MAX_CHANGES_AT_ONCE } from './limits.ts';
+import type { FeedRow } from './region-feed.ts';
+
+type Prewrite = Pick<FeedRow, 'key' | 'value' | 'oldValue' | 'generation'>;
+
+/** The approximate memory overhead of a prewrite. */
+const ROW_OVERHEAD = 200;
+
+/** The memory that the prewrites of all registrations of a subscription share. */
+export class PrewriteMemory {
+  readonly #maxBytes: number;
+  readonly #files: TemporaryFiles | undefined;
+  readonly #holders = new Set<PendingTransaction>();
+  #bytes = 0;
+
+  constructor(maxBytes: number, files: TemporaryFiles | undefined) {
+    this.#maxBytes = maxBytes;
+    this.#files = files;
+  }
+
+  /** Records that the memory use of a transaction has changed by `bytes`. */
+  changed(transaction: PendingTransaction, bytes: number): void {
+    this.#bytes += bytes;
+    if (transaction.memoryBytes > 0) this.#holders.add(transaction);
+    else this.#holders.delete(transaction);
+  }
+
+  /** Above the limit, spills the largest transactions until half of the memory is free, and returns the writes. */
+  spillIfFull(): readonly Promise<void>[] {
+    if (this.#bytes <= this.#maxBytes) return [];
+    if (this.#files === undefined)
+      throw new Error(`uncommitted changes exceed ${this.#maxBytes} bytes, and there is no directory to spill them to`);
+    const writes: Promise<void>[] = [];
+    for (const transaction of [...this.#holders].sort((a, b) => b.memoryBytes - a.memoryBytes)) {
+      writes.push(transaction.spill(this.#files));
+      if (this.#bytes <= this.#maxBytes / 2) break;
+    }
+    return writes;
+  }
+}
+
+export class PendingRows {
+  readonly #memory: PrewriteMemory;
+  readonly #transactions = new Map<Ts, PendingTransaction>();
+  #isInitialized = false;
+
+  constructor(memory: PrewriteMemory) {
+    this.#memory = memory;
+  }
+
+  /** The largest start_ts among the transactions with undelivered rows, or NO_TS. */
+  get newestStartTs(): Ts {
+    let newest = NO_TS;
+    for (const startTs of this.#transactions.keys()) if (startTs > newest) newest = startTs;
+    return newest;
+  }
+
+  /** Returns the change that the row completes, if any. Throws if a commit has no prewrite. */
+  take(row: FeedRow): CommittedChange | undefined {
+    switch (row.type) {
+      case 'committed':
+        return row;
+      case 'prewrite':
+        this.#transactionOf(row).add(row);
+        return undefined;
+      case 'commit':
+        return this.#commit(row);
+      case 'rollback':
+        this.#rollBack(row);
+        return undefined;
+    }
+  }
+
+  /** Called at the end of the incremental scan. No prewrite arrives after its commit or rollback from now on. */
+  initialized(): void {
+    this.#isInitialized = true;
+    for (const transaction of this.#transactions.values()) this.#dropIfFinished(transaction);
+  }
+
+  /** Yields the transactions committed at or below `ts` that have undelivered rows. The caller delivers and closes them. */
+  *takeCommitted(ts: Ts): Generator<PendingTransaction> {
+    for (const [startTs, transaction] of this.#transactions) {
+      if (transaction.commitTs === undefined || transaction.commitTs > ts) continue;
+      this.#transactions.delete(startTs);
+      transaction.seal();
+      yield transaction;
+    }
+  }
+
+  close(): void {
+    for (const transaction of this.#transactions.values()) transaction.close();
+    this.#transactions.clear();
+  }
+
+  #transactionOf({ startTs }: FeedRow): PendingTransaction {
+    let transaction = this.#transactions.get(startTs);
+    if (transaction === undefined) {
+      transaction = new PendingTransaction(startTs, this.#memory);
+      this.#transactions.set(startTs, transaction);
+    }
+    return transaction;
+  }
+
+  #commit(row: FeedRow): CommittedChange | undefined {
+    const transaction = this.#transactionOf(row);
+    if (!this.#isInitialized || transaction.isSpilled) {
+      transaction.commitTs = row.commitTs;
+      if (this.#isInitialized) transaction.spilledCommits++;
+      return undefined;
+    }
+    const prewrite = transaction.remove(row.key);
+    if (prewrite === undefined) throw missingPrewrite(row.startTs);
+    this.#dropIfFinished(transaction);
+    return changeOf(prewrite, row);
+  }
+
+  /**
+   * A single key cannot be removed from a spill file or from a scan that is still running, so there a rollback counts
+   * for the whole transaction. If that transaction commits nevertheless, the missing prewrites are detected.
+   */
+  #rollBack(row: FeedRow): void {
+    const transaction = this.#transactionOf(row);
+    if (this.#isInitialized && !transaction.isSpilled) transaction.remove(row.key);
+    else transaction.isRolledBack = true;
+    if (this.#isInitialized) this.#dropIfFinished(transaction);
+  }
+
+  #dropIfFinished(transaction: PendingTransaction): void {
+    const isEmpty = transaction.memoryBytes === 0 && !transaction.isSpilled;
+    if (!isEmpty && !(transaction.isRolledBack && transaction.commitTs === undefined)) return;
+    this.#transactions.delete(transaction.startTs);
+    transaction.close();
+  }
+}
+
+/** The undelivered prewrites of one transaction in one region. */
+export class PendingTransaction {
+  readonly startTs: Ts;
+  /** Set by a commit that could not be matched at once. The remaining rows are then due at this timestamp. */
+  commitTs: Ts | undefined;
+  isRolledBack = false;
+  /** The number of commits that arrived for spilled prewrites. */
+  spilledCommits = 0;
+  memoryBytes = 0;
+  readonly #memory: PrewriteMemory;
+  readonly #prewrites = new Map<Key, Prewrite>();
+  #spilled: SortedRuns<Prewrite> | undefined;
+  #writing: Promise<void> = Promise.resolve();
+
+  constructor(startTs: Ts, memory: PrewriteMemory) {
+    this.startTs = startTs;
+    this.#memory = memory;
+  }
+
+  get isSpilled(): boolean {
+    return this.#spilled !== undefined;
+  }
+
+  add({ key, value, oldValue, generation }: Prewrite): void {
+    // The bytes are copied, so that they do not keep the whole message in memory.
+    const prewrite = {
+      key,
+      value: value && Buffer.from(value),
+      oldValue: oldValue && Buffer.from(oldValue),
+      generation,
+    };
+    const kept = validOf(this.remove(key), prewrite);
+    this.#prewrites.set(key, kept);
+    this.#grow(sizeOf(kept));
+  }
+
+  remove(key: Key): Prewrite | undefined {
+    const prewrite = this.#prewrites.get(key);
+    if (prewrite === undefined) return undefined;
+    this.#prewrites.delete(key);
+    this.#grow(-sizeOf(prewrite));
+    return prewrite;
+  }
+
+  spill(files: TemporaryFiles): Promise<void> {
+    this.#spilled ??= new SortedRuns(files, BY_KEY, { isContinuous: false });
+    const spilled = this.#spilled;
+    const run = this.#sorted();
+    this.#prewrites.clear();
+    this.seal();
+    this.#writing = this.#writing.then(() => spilled.write(run));
+    return this.#writing;
+  }
+
+  /** Stops counting the prewrites in memory, so that they are not spilled. */
+  seal(): void {
+    this.#grow(-this.memoryBytes);
+  }
+
+  /** Delivers each key once. `commitTs` must be known. Rejects if a commit had no prewrite. */
+  async handOver(take: (changes: readonly CommittedChange[]) => ValueOrPromise<void>, timers: Timers): Promise<void> {
+    const times = { startTs: this.startTs, commitTs: defined(this.commitTs, 'only committed changes are delivered') };
+    let page: CommittedChange[] = [];
+    let pageBytes = 0;
+    let count = 0;
+    for await (const prewrite of this.#spilled === undefined ? this.#sorted() : this.#merged(this.#spilled)) {
+      count++;
+      page.push(changeOf(prewrite, times));
+      pageBytes += sizeOf(prewrite);
+      if (page.length < MAX_CHANGES_AT_ONCE && pageBytes < MAX_BYTES_AT_ONCE) continue;
+      await take(page);
+      await yieldNow(timers);
+      [page, pageBytes] = [[], 0];
+    }
+    if (count < this.spilledCommits) throw missingPrewrite(this.startTs);
+    if (page.length > 0) await take(page);
+  }
+
+  close(): void {
+    this.#prewrites.clear();
+    this.seal();
+    const spilled = this.#spilled;
+    if (spilled === undefined) return;
+    // A failed write has been reported by `spill`, and a file that cannot be removed is deleted at the next start.
+    const ignore = (): void => undefined;
+    this.#writing
+      .catch(ignore)
+      .then(() => spilled.close())
+      .catch(ignore);
+  }
+
+  async *#merged(spilled: SortedRuns<Prewrite>): AsyncGenerator<Prewrite> {
+    await this.#writing;
+    await spilled.add(this.#sorted());
+    let last: Prewrite | undefined;
+    for (let { head } = spilled; head !== undefined; { head } = spilled) {
+      if (last !== undefined && last.key !== head.key) yield last;
+      last = validOf(last?.key === head.key ? last : undefined, head);
+      await spilled.shift();
+    }
+    if (last !== undefined) yield last;
+  }
+
+  #sorted(): Prewrite[] {
+    return [...this.#prewrites.values()].sort(BY_KEY.compare);
+  }
+
+  #grow(bytes: number): void {
+    this.memoryBytes += bytes;
+    this.#memory.changed(this, bytes);
+  }
+}
+
+/**
+ * Chooses between two prewrites of one key. A pipelined transaction may write a key again with a higher generation. A
+ * heartbeat rewrites the primary lock, which TiKV may send as a prewrite without the value.
+ */
+function validOf(earlier: Prewrite | undefined, later: Prewrite): Prewrite {
+  if (earlier === undefined) return later;
+  if (earlier.generation !== later.generation) return earlier.generation > later.generation ? earlier : later;
+  return earlier.value?.length === 0 ? later : earlier;
+}
+
+function changeOf(
+  { key, value, oldValue }: Prewrite,
+  { startTs, commitTs }: Pick<CommittedChange, 'startTs' | 'commitTs'>,
+): CommittedChange {
+  return { key, startTs, commitTs, value, oldValue, order: undefined };
+}
+
+function missingPrewrite(startTs: Ts): Error {
+  return new Error(`the change feed sent a commit of transaction ${startTs} without its prewrite`);
+}
+
+function sizeOf({ key, value, oldValue }: Prewrite): number {
+  return ROW_OVERHEAD + key.length + (value?.length ?? 0) + (oldValue?.length ?? 0);
+}
+
+/** generation(8), key length(4), value length plus one or 0 for a deletion(4), key, value, old value */
+const HEADER = 16;
+
+const BY_KEY: RecordOrder<Prewrite> = {
+  compare: ({ key: left }, { key: right }) => (left < right ? -1 : Number(left > right)),
+  encode({ key, value, oldValue, generation }) {
+    const head = Buffer.allocUnsafe(HEADER + key.length);
+    head.writeDoubleBE(generation, 0);
+    head.writeUInt32BE(key.length, 8);
+    head.writeUInt32BE(value === undefined ? 0 : value.length + 1, 12);
+    head.write(key, HEADER, 'latin1');
+    return Buffer.concat([head, value, oldValue].filter((part) => part !== undefined));
+  },
+  decode(record) {
+    const bytes = Buffer.from(record.buffer, record.byteOffset, record.byteLength);
+    const keyEnd = HEADER + bytes.readUInt32BE(8);
+    const valueLength = bytes.readUInt32BE(12);
+    const valueEnd = keyEnd + Math.max(0, valueLength - 1);
+    return {
+      generation: bytes.readDoubleBE(0),
+      key: bytes.toString('latin1', HEADER, keyEnd) as Key,
+      value: valueLength === 0 ? undefined : bytes.subarray(keyEnd, valueEnd),
+      // TiKV does not distinguish an empty old value from a missing one.
+      oldValue: valueEnd === bytes.length ? undefined : bytes.subarray(valueEnd),
+    };
+  },
+};

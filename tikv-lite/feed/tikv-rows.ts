@@ -1,0 +1,128 @@
+/** Produces the rows that TiKV's change feed sends for an applied Raft entry and for an incremental scan. */
+
+import { type Key, type KeyRange, NO_TS, nextKey, type Ts } from '../../base/index.ts';
+import { rangeContains } from '../kv/key-tree.ts';
+import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
+import { familyRange, LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
+import { decodeLock, type Lock } from '../mvcc/lock.ts';
+import { readTsOf, readValue } from '../mvcc/read.ts';
+import type { CommittedChange } from './change-feed.ts';
+import { committedVersions } from './committed-versions.ts';
+import { SCAN_PAGE } from './limits.ts';
+import type { FeedRow } from './region-feed.ts';
+import { versionsAbove } from './version-scan.ts';
+
+/** The locks that put or delete a value. TiKV's feed ignores all others. */
+export type LockedKeys = Map<Key, Pick<Lock, 'startTs' | 'generation'>>;
+
+/** TiKV stores a longer value apart from its lock and its commit record. */
+const SHORT_VALUE_BYTES = 255;
+const NO_BYTES = new Uint8Array(0);
+
+export async function lockedKeysIn(view: KvReader, range: KeyRange): Promise<LockedKeys> {
+  const locks: LockedKeys = new Map();
+  for await (const page of lockPages(view, range))
+    for (const [key, { startTs, generation }] of page) locks.set(key, { startTs, generation });
+  return locks;
+}
+
+/** Yields the versions committed above `after`, and then a prewrite for each lock. */
+export async function* scannedRows(
+  view: KvReader,
+  range: KeyRange,
+  after: Ts,
+): AsyncGenerator<readonly FeedRow[], void> {
+  for await (const changes of versionsAbove(view, [range], after)) yield changes.map(committedRow);
+  for await (const page of lockPages(view, range))
+    yield await Promise.all(page.map(([key, lock]) => prewriteRow(view, key, lock)));
+}
+
+/** Returns the rows of an applied entry, and updates `locks`. */
+export async function rowsOfWrite(
+  reader: KvReader,
+  { range, locks }: { readonly range: KeyRange; readonly locks: LockedKeys },
+  operations: readonly WriteOperation[],
+): Promise<readonly FeedRow[]> {
+  const rows: FeedRow[] = [];
+  for (const change of committedVersions(operations)) {
+    const { key, startTs, commitTs, value } = change;
+    if (!rangeContains(range, key)) continue;
+    if (locks.get(key)?.startTs === startTs) {
+      locks.delete(key);
+      rows.push({ ...committedRow(change), type: 'commit', value: shortValue(value), oldValue: undefined });
+    } else
+      rows.push(committedRow({ ...change, oldValue: await readValue(reader, key, readTsOf((commitTs - 1n) as Ts)) }));
+  }
+  for (const [key, lock] of lockChangesOf(operations)) {
+    if (!rangeContains(range, key)) continue;
+    const known = locks.get(key);
+    if (lock === undefined) {
+      if (known !== undefined) rows.push(rowOf('rollback', key, known.startTs));
+      locks.delete(key);
+    } else if (changesValue(lock)) {
+      const { startTs, generation } = lock;
+      const isRewritten = known?.startTs === startTs && known.generation === generation;
+      locks.set(key, { startTs, generation });
+      rows.push(await prewriteRow(reader, key, isRewritten ? { ...lock, value: shortValue(lock.value) } : lock));
+    }
+  }
+  return rows;
+}
+
+/** Yields the locks that the operations write, and undefined for those that they remove. */
+function* lockChangesOf(operations: readonly WriteOperation[]): Generator<readonly [Key, Lock | undefined]> {
+  for (const operation of operations) {
+    if (!operation.key.startsWith(LOCK_FAMILY)) continue;
+    if (operation.kind !== 'run')
+      yield [plainUserKey(operation.key), operation.kind === 'put' ? decodeLock(operation.value) : undefined];
+    else
+      for (let pair = 0; pair < operation.count; pair++)
+        yield [operation.keyAt(pair, LOCK_FAMILY.length), decodeLock(operation.valueAt(pair))];
+  }
+}
+
+async function* lockPages(view: KvReader, range: KeyRange): AsyncGenerator<readonly (readonly [Key, Lock])[]> {
+  for (let rest = familyRange(LOCK_FAMILY, range); ; ) {
+    const page = await view.scan(rest, SCAN_PAGE, false);
+    const locks = page.map(({ key, value }) => [plainUserKey(key), decodeLock(value)] as const);
+    yield locks.filter(([, lock]) => changesValue(lock));
+    const last = page[SCAN_PAGE - 1];
+    if (last === undefined) return;
+    rest = { start: nextKey(last.key), end: rest.end };
+  }
+}
+
+function changesValue({ kind }: Lock): boolean {
+  return kind === 'put' || kind === 'delete';
+}
+
+async function prewriteRow(reader: KvReader, key: Key, lock: Lock): Promise<FeedRow> {
+  const { startTs, forUpdateTs, generation, value } = lock;
+  const oldValue = await readValue(reader, key, readTsOf(forUpdateTs > startTs ? forUpdateTs : startTs));
+  return { ...rowOf('prewrite', key, startTs), value, oldValue: unlessEmpty(oldValue), generation };
+}
+
+function committedRow({ key, startTs, commitTs, value, oldValue }: CommittedChange): FeedRow {
+  return { ...rowOf('committed', key, startTs), commitTs, value, oldValue: unlessEmpty(oldValue) };
+}
+
+function rowOf(type: FeedRow['type'], key: Key, startTs: Ts): FeedRow {
+  return {
+    type,
+    key,
+    startTs,
+    commitTs: NO_TS,
+    value: undefined,
+    oldValue: undefined,
+    order: undefined,
+    generation: 0,
+  };
+}
+
+function shortValue(value: Uint8Array | undefined): Uint8Array | undefined {
+  return value !== undefined && value.length > SHORT_VALUE_BYTES ? NO_BYTES : value;
+}
+
+function unlessEmpty(value: Uint8Array | undefined): Uint8Array | undefined {
+  return value?.length === 0 ? undefined : value;
+}
