@@ -29,6 +29,14 @@ export class Outbox {
     this.messages.push(message);
   }
 
+  /** Removes and returns the heartbeats and the responses to heartbeats. */
+  takeHeartbeats(): readonly Message[] {
+    const isHeartbeat = ({ type }: Message): boolean => type === 'MsgHeartbeat' || type === 'MsgHeartbeatResp';
+    const taken = this.messages.filter(isHeartbeat);
+    if (taken.length > 0) this.messages = this.messages.filter((message) => !isHeartbeat(message));
+    return taken;
+  }
+
   /** Acknowledges that the log matches the leader's up to `index`. */
   acknowledge(to: number, term: number, index: number): void {
     const draft = this.draft('MsgAppResp', to, term);

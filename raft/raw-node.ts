@@ -213,6 +213,11 @@ export class RawNode {
     if (this.#raft.state === 'StateLeader') this.#raft.replication.broadcastHeartbeat();
   }
 
+  /** Returns the pending heartbeats and responses to heartbeats, for a host that is still busy with the last `Ready`. */
+  takeHeartbeats(): readonly Message[] {
+    return this.#raft.outbox.takeHeartbeats();
+  }
+
   /** Sends the commit index to the followers with the next `ready`, with or without entries. */
   announceCommit(): void {
     this.#raft.replication.announceCommit();

@@ -21,6 +21,8 @@ export interface ClientContext {
   readonly hasRangeLocks: () => boolean;
   /** Returns whether all stores are known to serve `scanRanges`. */
   readonly scansRanges: () => boolean;
+  /** Returns whether all stores replicate values above `MAX_REMOTE_VALUE_BYTES`. Throws TransactionError. */
+  readonly hasLargeValues: () => ValueOrPromise<boolean>;
   readonly oracle: TimestampOracle;
   readonly clock: Clock;
   readonly timers: Timers;

@@ -59,6 +59,8 @@ export interface ClientParts {
   readonly hasRangeLocks?: (() => boolean) | undefined;
   /** See `ClientContext.scansRanges`. The default is false. */
   readonly scansRanges?: (() => boolean) | undefined;
+  /** See `ClientContext.hasLargeValues`. The default is true. */
+  readonly hasLargeValues?: ClientContext['hasLargeValues'] | undefined;
   /** See `StoreClient.tellAlive`. */
   readonly tellAlive?: (() => boolean) | undefined;
   /** See `PreparedTransactions.isSupported`. The default is true. */
@@ -82,6 +84,7 @@ export class ClientStorage implements Storage {
       isTikv,
       recordsOrder: parts.recordsOrder === true,
       scansRanges: parts.scansRanges ?? (() => false),
+      hasLargeValues: parts.hasLargeValues ?? (() => true),
       hasRangeLocks: parts.hasRangeLocks ?? (() => true),
       oracle,
       clock,

@@ -12,7 +12,7 @@ import { ReaderBarrier } from './reader-barrier.ts';
 import { RegionCache } from './region-cache.ts';
 import { SafePointLease } from './safe-point-lease.ts';
 import { TransactionError } from './storage.ts';
-import { HAS_RANGE_LOCKS, KEEPS_PREPARED_LOCKS, SCANS_RANGES, StoreFeatures } from './store-features.ts';
+import { HAS_LARGE_VALUES, HAS_RANGE_LOCKS, KEEPS_PREPARED_LOCKS, SCANS_RANGES, StoreFeatures } from './store-features.ts';
 
 export interface ClusterStorageOptions {
   readonly pd: PdClient;
@@ -98,6 +98,7 @@ export class ClusterStorage extends ClientStorage {
       tellAlive: () => options.stores.tellAlive?.() === true,
       hasRangeLocks: () => features.allHad(HAS_RANGE_LOCKS),
       scansRanges: () => features.allHad(SCANS_RANGES),
+      hasLargeValues: () => options.isTikv !== true && features.allHave(HAS_LARGE_VALUES),
       keepsPreparedLocks: () => options.isTikv === true || features.allHave(KEEPS_PREPARED_LOCKS),
     });
     this.regions = regions;

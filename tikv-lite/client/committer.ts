@@ -11,6 +11,7 @@
  * If that write fails too, the outcome is 'undetermined'.
  */
 
+import { valueLimitOf, valueTooLarge } from './value-size.ts';
 import {
   isPromise,
   type Key,
@@ -87,8 +88,6 @@ const LOCAL_BATCH = { keys: 128, bytes: 128 * 1024, atOnce: 2, pieces: 8 };
 const REMOTE_BATCH = { keys: 1024, bytes: 16 * 1024, atOnce: 16, pieces: 1 };
 /** The locks of a large transaction are written as sorted batches, which is much cheaper than removing them. */
 const LOCAL_RUN = { ...LOCAL_BATCH, keys: 512 };
-/** The value limit in a single process: enough for a row that fills a packet of MySQL's default size. */
-const MAX_LOCAL_VALUE_BYTES = 68 * 1024 * 1024;
 const OPTIMISTIC_TTL_MS = 3000;
 const TTL_PER_ROOT_MIB_MS = 6000;
 const MIB = 1024 * 1024;
@@ -226,8 +225,7 @@ class Committer implements HeartBeatSender {
 
   run(): ValueOrPromise<Committed> {
     const { sizeBytes, buffer, hasUnlockedInserts, sharesKeys } = this.#committing;
-    const tooLarge = this.#valueTooLarge();
-    if (tooLarge !== undefined) return this.#giveUp(tooLarge);
+    if (buffer.longestValue > MAX_REMOTE_VALUE_BYTES) return this.#runWithLargeValue();
     const few = this.#few;
     const bytes = hasUnlockedInserts === true ? buffer.contentBytes : sizeBytes;
     if (few === undefined || bytes > ONE_PC_MAX_BYTES) return this.#runInBatches();
@@ -241,19 +239,26 @@ class Committer implements HeartBeatSender {
     );
   }
 
-  #valueTooLarge(): TransactionError | undefined {
-    const maxBytes = this.#context.router.isRemote ? MAX_REMOTE_VALUE_BYTES : MAX_LOCAL_VALUE_BYTES;
-    const key = this.#committing.buffer.keyOfValueAbove(maxBytes);
-    if (key === undefined) return undefined;
-    return new TransactionError('too-large', `a value may have at most ${maxBytes} bytes`, key);
+  #runWithLargeValue(): Promise<Committed> {
+    return this.#requireValueSizes().then(
+      () => this.#runInBatches(),
+      (error: unknown) => this.#giveUp(error),
+    );
+  }
+
+  async #requireValueSizes(): Promise<void> {
+    const { buffer } = this.#committing;
+    if (buffer.longestValue <= MAX_REMOTE_VALUE_BYTES) return;
+    const limit = await valueLimitOf(this.#context);
+    const key = buffer.keyOfValueAbove(limit.bytes);
+    if (key !== undefined) throw valueTooLarge(key, buffer.get(key)!.value!.length, limit);
   }
 
   /** Runs the prewrite of a two-phase commit, and stops there. */
   async prepare(record: (locks: PreparedLocks) => Promise<void>): Promise<void> {
     const mutations = this.#few ?? this.#many!;
     try {
-      const tooLarge = this.#valueTooLarge();
-      if (tooLarge !== undefined) throw tooLarge;
+      await this.#requireValueSizes();
       const ranges = await lockedRanges(this.#context, mutations);
       await record({ startTs: this.#committing.startTs, primary: this.#primary, keyCount: mutations.length, ranges });
       await this.#prewritePieces({ isAsync: false, minCommitTs: NO_TS });

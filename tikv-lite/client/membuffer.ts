@@ -100,10 +100,15 @@ export class Membuffer {
 
   /** Returns a key whose value is longer than `bytes`, if there is one. */
   keyOfValueAbove(bytes: number): Key | undefined {
-    if (Math.max(this.#longestValue, this.#packed?.longestValue ?? 0) <= bytes) return undefined;
+    if (this.longestValue <= bytes) return undefined;
     if (this.#packed !== undefined) return this.#packed.keyOfValueAbove(bytes);
     for (const [key, { value }] of this.#writes) if (value !== null && value.length > bytes) return key;
     return undefined;
+  }
+
+  /** An upper bound on the size of the values, because it includes those that were overwritten. */
+  get longestValue(): number {
+    return Math.max(this.#longestValue, this.#packed?.longestValue ?? 0);
   }
 
   get(key: Key): BufferedWrite | undefined {

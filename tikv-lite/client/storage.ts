@@ -12,9 +12,11 @@ import type { ScanPage } from '../mvcc/read.ts';
 import type { StatementOrder } from '../mvcc/statement-order.ts';
 import type { RecordCount } from '../txn/region-service.ts';
 
+/** The largest value: enough for a row that fills a packet of MySQL's default size. */
+export const MAX_VALUE_BYTES = 68 * 1024 * 1024;
 /**
- * The largest value over the network: TiDB's and client-go's txn-entry-size-limit. It fits into a log entry together
- * with its lock.
+ * The largest value that TiKV and stores of earlier versions accept: TiDB's and client-go's txn-entry-size-limit. It
+ * fits into their log entries together with its lock.
  */
 export const MAX_REMOTE_VALUE_BYTES = 6 * 1024 * 1024;
 

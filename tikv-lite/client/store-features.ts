@@ -12,6 +12,8 @@ export const KEEPS_PREPARED_LOCKS = 1;
 export const HAS_RANGE_LOCKS = 2;
 /** From this level on, a store reads several ranges in one request. */
 export const SCANS_RANGES = 3;
+/** From this level on, a store replicates values above 6 MiB. */
+export const HAS_LARGE_VALUES = 4;
 /** The level of this release. Each level includes the previous ones, and a store that announces none has level 0. */
 const STORE_FEATURE_LEVEL = 4;
 

@@ -1,9 +1,15 @@
 /** The size limits and timeouts of the raftstore, and what happens when they are reached. */
 
-/** The largest proposal; larger ones are refused with 'raft-entry-too-large'. TiKV's raft-entry-max-size. */
+/** The largest proposal that stores of every version accept. TiKV's raft-entry-max-size. */
 export const MAX_ENTRY_BYTES = 8 << 20;
-/** The limit in a standalone store, where entries are not sent: a 64 MiB value plus overhead. */
-export const MAX_LONE_ENTRY_BYTES = 72 << 20;
+/** The largest proposal at all, a 68 MiB value plus overhead. Larger ones are refused with 'raft-entry-too-large'. */
+export const MAX_LARGE_ENTRY_BYTES = 72 << 20;
+/**
+ * The time that a store has to write and apply a large entry. Meanwhile it sends heartbeats although its loop waits,
+ * and keeps up to `MAX_CACHED_LARGE_BYTES` more of its logs in memory, for the followers that are still writing.
+ */
+export const LARGE_ENTRY_MS = 10_000;
+export const MAX_CACHED_LARGE_BYTES = 3 * MAX_LARGE_ENTRY_BYTES;
 /**
  * The limit on proposals in flight over all regions; beyond it, 'server-is-busy'. TiKV's
  * scheduler-pending-write-threshold.
@@ -21,7 +27,7 @@ export const MAX_APPLY_BYTES = 1 << 20;
 /** Entries in one append message to a follower. */
 export const MAX_MESSAGE_BYTES = 1 << 20;
 /** Entries of one region's leader that no quorum has yet; one more proposal is refused with 'server-is-busy'. */
-export const MAX_UNCOMMITTED_BYTES = 64 << 20;
+export const MAX_UNCOMMITTED_BYTES = MAX_LARGE_ENTRY_BYTES + MAX_ENTRY_BYTES;
 /** The limits on in-flight append messages to one follower. More are sent when it responds. */
 export const MAX_INFLIGHT_MESSAGES = 256;
 export const MAX_INFLIGHT_BYTES = 16 << 20;

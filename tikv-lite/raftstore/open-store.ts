@@ -6,6 +6,7 @@
  * - `kv/`: the files of the storage engine.
  */
 
+import type { LargeEntrySupport } from './large-entries.ts';
 import {
   assert,
   type Disk,
@@ -65,6 +66,8 @@ export interface StoreOptions {
   readonly maxProposalBytes?: number | undefined;
   readonly observers?: readonly RegionObserver[];
   readonly transport?: StoreTransport;
+  /** Without it, only a standalone store proposes large entries. */
+  readonly largeEntries?: LargeEntrySupport | undefined;
   readonly logger?: Logger;
   /** The engine to use instead of LevelDB below `directory`. */
   readonly openEngine?: () => Promise<KvEngine>;
@@ -148,6 +151,7 @@ async function openLocked(env: Env, options: StoreOptions, releaseLock: () => Pr
       staging,
       replicas,
       transport: options.transport ?? noTransport,
+      largeEntries: options.transport === undefined ? () => true : options.largeEntries,
       observers: options.observers ?? [],
       logger: options.logger,
       maxProposalBytes: options.maxProposalBytes,

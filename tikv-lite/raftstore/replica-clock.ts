@@ -31,6 +31,8 @@ export interface ReplicaClockHost<P extends TickedPeer> {
   driveMerge(source: P): void;
   /** Starts a stale peer check for a replica that hears no leader. */
   doubt(peer: P): void;
+  /** Returns the memory that the logs of all replicas may use. */
+  logQuotaBytes(): number;
 }
 
 export class ReplicaClock<P extends TickedPeer> {
@@ -98,7 +100,7 @@ export class ReplicaClock<P extends TickedPeer> {
       if (peer.raft.needsTicks) this.#tickOne(peer, signals);
       else this.#ticking.delete(peer);
     }
-    if (this.#ticks % LOG_TRIM_TICKS === 0) trimLogs(this.#host.peers.all());
+    if (this.#ticks % LOG_TRIM_TICKS === 0) trimLogs(this.#host.peers.all(), this.#host.logQuotaBytes());
     if (this.#ticks % NEIGHBOUR_TICKS === 0) this.#host.prepare(neighboursOf(this.#host.peers.all()));
     this.#watchSleepers();
     this.#doubtSome();

@@ -10,6 +10,7 @@
  * rejects everything but reads.
  */
 
+import { hasLargeEntry } from './large-entries.ts';
 import type { Env, Logger } from '../../base/index.ts';
 import type { Entry, Message, Ready, Snapshot } from '../../raft/index.ts';
 import type { KvEngine, WriteOperation } from '../kv/kv-engine.ts';
@@ -18,7 +19,7 @@ import { CommitBroadcast } from './commit-broadcast.ts';
 import { DiskSpace } from './disk-space.ts';
 import type { FlowControl } from './flow-control.ts';
 import { afterGroupCommitDelay } from './group-commit.ts';
-import { MAX_ENGINE_PENDING_BYTES, MAX_ROUNDS_PER_ITERATION } from './limits.ts';
+import { LARGE_ENTRY_MS, MAX_ENGINE_PENDING_BYTES, MAX_ROUNDS_PER_ITERATION } from './limits.ts';
 import { type LogItem, writeLength } from './log/log-items.ts';
 import type { RaftLog } from './log/raft-log.ts';
 import { ApplyBatch } from './peer/apply-batch.ts';
@@ -88,6 +89,8 @@ export class StoreLoop<P extends LoopPeer> {
   #failure: string | undefined;
   #cause: Error | undefined;
   #idleWaiters: (() => void)[] = [];
+  /** When the time for the last large entry ends, or undefined if it has ended. */
+  #largeEntryUntilMs: number | undefined;
   logWrites = 0;
   appliedEntries = 0;
 
@@ -133,6 +136,13 @@ export class StoreLoop<P extends LoopPeer> {
   /** Whether a log write is in progress or pending. */
   get hasWork(): boolean {
     return this.#isWriting || this.#groupParts.length > 0 || !this.#pending.isEmpty;
+  }
+
+  /** Whether a large entry was written so recently that this store or another may still be busy with it. */
+  get hasLargeEntry(): boolean {
+    if (this.#largeEntryUntilMs === undefined) return false;
+    if (this.#host.env.clock.monotonicMs() > this.#largeEntryUntilMs) this.#largeEntryUntilMs = undefined;
+    return this.#largeEntryUntilMs !== undefined;
   }
 
   /** The engine holds what is applied. */
@@ -197,7 +207,18 @@ export class StoreLoop<P extends LoopPeer> {
     if (this.#awake.size > 0 || hasItems || this.#host.sender().wantsTurn) this.schedule();
   }
 
+  /**
+   * A loop that waits for its disk sends nothing, so that a store with a hung disk loses its leaders. A large entry can
+   * take longer than an election timeout on a healthy disk, so heartbeats and their responses do not wait for it.
+   */
+  #sendHeartbeats(): void {
+    const messages: RegionMessage[] = [];
+    for (const peer of this.#awake) this.#address(peer, peer.raft.takeHeartbeats(), messages);
+    if (messages.length > 0) this.#host.transport.send(messages);
+  }
+
   schedule(): void {
+    if ((this.#isWriting || this.#waitsForEngine) && this.hasLargeEntry) this.#sendHeartbeats();
     if (this.#isScheduled || this.#isWriting) return;
     this.#isScheduled = true;
     const { clock, timers } = this.#host.env;
@@ -272,6 +293,7 @@ export class StoreLoop<P extends LoopPeer> {
     items.push(...this.#pending.takeFoundations());
     for (const { peer, ready } of rounds) {
       if (ready.entries.length > 0) items.push({ kind: 'entries', regionId: peer.regionId, entries: ready.entries });
+      if (hasLargeEntry(ready.entries)) this.#largeEntryUntilMs = this.#host.env.clock.monotonicMs() + LARGE_ENTRY_MS;
       if (mustSync) this.#pending.remember(peer);
     }
     const hardStates = this.#pending.takeHardStates();

@@ -7,6 +7,7 @@
  * state. Recovery therefore does not depend on which of the later writes the engine persisted before a crash.
  */
 
+import { type LargeEntrySupport, refusalBySize } from './large-entries.ts';
 import {
   assert,
   defined,
@@ -38,10 +39,11 @@ import { makesRoom } from './disk-space.ts';
 import { FlowControl, type ProposalLoad, type Refusal } from './flow-control.ts';
 import { IdleCheckpoint } from './idle-checkpoint.ts';
 import {
+  MAX_CACHED_LARGE_BYTES,
+  MAX_CACHED_LOG_BYTES,
   MAX_ENTRY_BYTES,
   MAX_HELD_MESSAGES,
   MAX_LOG_SEGMENTS,
-  MAX_LONE_ENTRY_BYTES,
   MERGE_TRANSFER_TICKS,
   SNAPSHOT_BYTES_PER_SECOND,
   TICK_MS,
@@ -65,7 +67,7 @@ import type { CheckedRegion } from './split-checker.ts';
 import { StaleReplicas } from './stale-replicas.ts';
 import { StoreError } from './store-error.ts';
 import { StoreLoop } from './store-loop.ts';
-import { noTransport, type RegionMessage, type StoreTransport } from './transport.ts';
+import type { RegionMessage, StoreTransport } from './transport.ts';
 import { StoreRecovery } from './unsafe-recovery.ts';
 
 /** What `openStore` puts together. */
@@ -84,6 +86,7 @@ export interface StoreParts {
   readonly observers: readonly RegionObserver[];
   readonly logger: Logger | undefined;
   readonly maxProposalBytes?: number | undefined;
+  readonly largeEntries?: LargeEntrySupport | undefined;
   readonly releaseLock: () => Promise<void>;
 }
 
@@ -167,6 +170,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
       awaken: (peer) => this.#loop.attend(peer),
       driveMerge: (source) => this.#driveMerge(source),
       doubt: (peer) => this.#stale.ask(peer),
+      logQuotaBytes: () => MAX_CACHED_LOG_BYTES + (this.#loop.hasLargeEntry ? MAX_CACHED_LARGE_BYTES : 0),
     });
   }
 
@@ -683,11 +687,9 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     if (failure !== undefined) return { kind: 'store-failed', message: failure };
     if (this.#isClosed) return { kind: 'store-failed', message: 'the store is closing' };
     if (this.engine.state === 'damaged') return { kind: 'store-failed', message: DAMAGED };
-    const isAlone = this.#parts.transport === noTransport;
-    const limit = isAlone ? MAX_LONE_ENTRY_BYTES : Math.min(MAX_ENTRY_BYTES, this.#log.maxEntryBytes);
-    if (entryBytes > limit) {
-      return { kind: 'raft-entry-too-large', message: `a proposal of ${entryBytes} bytes; the limit is ${limit}` };
-    }
+    const ordinaryBytes = Math.min(MAX_ENTRY_BYTES, this.#log.maxEntryBytes);
+    const tooLarge = refusalBySize(entryBytes, ordinaryBytes, this.#parts.largeEntries);
+    if (tooLarge !== undefined) return tooLarge;
     const full = this.#loop.spaceProblem;
     const isHelp = makesRoom(command, this.engine.state) && entryBytes <= this.#log.roomBytes / 8;
     if (full !== undefined && !isHelp) return { kind: 'disk-full', message: full };

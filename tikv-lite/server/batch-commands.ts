@@ -5,8 +5,8 @@
  */
 
 import type { Timers, Ts } from '../../base/index.ts';
-import type { MessageStream, tikvpb } from '../../base/rpc/index.ts';
-import { fittingInFrame } from './frame-size.ts';
+import { type MessageStream, tikvpb } from '../../base/rpc/index.ts';
+import { fittingInFrame, transferMsOf } from './frame-size.ts';
 import { MAX_COMMANDS_IN_FLIGHT } from './limits.ts';
 import type { TxnOwner, TxnOwners } from './txn-owners.ts';
 
@@ -108,6 +108,8 @@ class BatchConnection {
     this.#inFlight -= responses.length;
     for (let at = 0; at < responses.length; ) {
       const end = at + fittingInFrame(responses, at);
+      const nextTransferMs = transferMsOf(responses[at]!.cmd);
+      if (nextTransferMs > 0) this.#stream.send(tikvpb.BatchCommandsResponse.create({ nextTransferMs }));
       const isAll = at === 0 && end === responses.length;
       this.#isBlocked = !this.#stream.send({
         responses: isAll ? responses : responses.slice(at, end),

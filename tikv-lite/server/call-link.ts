@@ -15,7 +15,7 @@ import { GcFriendlyMap, type StoreId, type TimerHandle } from '../../base/index.
 import { GrpcChannel, type MessageStream, tikvpb } from '../../base/rpc/index.ts';
 import { StoreUnreachableError } from '../txn/kv-service.ts';
 import type { WireRequest, WireResponse } from './convert/calls.ts';
-import { fittingInFrame } from './frame-size.ts';
+import { fittingInFrame, transferMsOf } from './frame-size.ts';
 import {
   CALL_RECONNECT_MS,
   CHECK_MS,
@@ -76,6 +76,7 @@ export class CallLink {
   #patience: TimerHandle | undefined;
   /** The number of consecutive checks with calls outstanding and nothing received. */
   #quietChecks = 0;
+  #transferUntilMs = 0;
   #lastFailure = '';
   /** The number of calls that timed out since the last response. */
   #overdue = 0;
@@ -197,8 +198,9 @@ export class CallLink {
     return this.#state === 'closed';
   }
 
-  #take({ responses, requestIds }: tikvpb.BatchCommandsResponse): void {
+  #take({ responses, requestIds, nextTransferMs }: tikvpb.BatchCommandsResponse): void {
     this.#quietChecks = 0;
+    if (nextTransferMs !== undefined) this.#allowTransfer(nextTransferMs);
     if (this.#state === 'probing') {
       this.#patience?.cancel();
       this.#state = this.#pauses > 0 ? 'trial' : 'connected';
@@ -239,15 +241,23 @@ export class CallLink {
         requests.push({ cmd });
         requestIds.push(id);
       }
+      this.#allowTransfer(transferMsOf(requests[0]!.cmd));
       this.#isBlocked = !stream.send({ requests, requestIds, clientSendTimeNs: 0n });
       if (this.#stream !== stream) return;
     }
   }
 
+  /** Suspends all timeouts while a large frame blocks the stream. gRPC's keepalive still detects a dead store. */
+  #allowTransfer(ms: number): void {
+    if (ms > 0) this.#transferUntilMs = Math.max(this.#transferUntilMs, this.#options.clock.monotonicMs() + ms);
+  }
+
   #check(): void {
     this.#nextCheck = undefined;
-    this.#watchForSilence();
-    this.#dropOverdue();
+    if (this.#options.clock.monotonicMs() >= this.#transferUntilMs) {
+      this.#watchForSilence();
+      this.#dropOverdue();
+    }
     if (this.#sent.size + this.#queue.length > 0 && !this.#isClosed()) this.#checkLater();
   }
 
@@ -323,6 +333,7 @@ export class CallLink {
 
   #fail(reason: string): void {
     this.#lastFailure = reason;
+    this.#transferUntilMs = 0;
     const stream = this.#stream;
     const sent = [...this.#sent.values()];
     const queued = this.#queue;

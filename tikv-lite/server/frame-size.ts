@@ -4,7 +4,7 @@
  */
 
 import type { kvrpcpb, tikvpb } from '../../base/rpc/index.ts';
-import { MAX_FRAME_BYTES } from './limits.ts';
+import { LARGE_FRAME_BYTES_PER_MS, MAX_FRAME_BYTES } from './limits.ts';
 
 type Message = tikvpb.BatchCommandsRequest_Request['cmd'] | tikvpb.BatchCommandsResponse_Response['cmd'];
 
@@ -18,15 +18,27 @@ export function fittingInFrame(messages: readonly { readonly cmd?: Message }[], 
   return end - start;
 }
 
+/**
+ * Returns the time to allow for a frame that begins with this message, beyond the usual timeouts. Nothing else passes
+ * on its stream meanwhile. It is 0 unless the message alone exceeds the frame size.
+ */
+export function transferMsOf(message: Message): number {
+  const bytes = valueBytes(message);
+  return bytes > MAX_FRAME_BYTES ? Math.ceil(bytes / LARGE_FRAME_BYTES_PER_MS) : 0;
+}
+
 /** Returns the size of the values in a request or response. Its other fields are small. */
 function valueBytes(message: Message): number {
   if (message === undefined) return 0;
   const { value } = message;
+  if (message.$case === 'pessimisticLock' && 'results' in message.value)
+    return sum(message.value.results) + message.value.values.reduce((bytes, { length }) => bytes + length, 0);
   if ('value' in value) return value.value.length;
   if ('data' in value) return value.data.length;
   if ('pairs' in value) return sum(value.pairs);
   if ('kvs' in value) return sum(value.kvs);
   if ('mutations' in value) return sum(value.mutations);
+  if ('pages' in value) return value.pages.reduce((bytes, { pairs }) => bytes + sum(pairs), 0);
   return 0;
 }
 

@@ -5,6 +5,11 @@ export const MAX_QUEUED_RAFT_BYTES = 64 * 1024 * 1024;
 /** Raft messages in one frame to another store. */
 export const MAX_RAFT_FRAME_BYTES = 4 * 1024 * 1024;
 export const MAX_RAFT_FRAME_MESSAGES = 1024;
+/** The appends that wait for large ones to one store, in bytes and per region. Further ones are dropped. */
+export const MAX_WAITING_APPEND_BYTES = 256 * 1024 * 1024;
+export const MAX_WAITING_APPENDS = 1024;
+/** The timeout for sending an append with a large entry. */
+export const LARGE_APPEND_TIMEOUT_MS = 60_000;
 /** After a connection to a store broke, messages to it are dropped for so long. */
 export const RAFT_RECONNECT_MS = 200;
 /** The cap on the backoff for connecting in advance to an idle store, in skipped attempts. */
@@ -29,6 +34,8 @@ export const MAX_CALLS_IN_FLIGHT = 32_768;
 export const MAX_FRAME_CALLS = 256;
 /** The limit on the values in one request or response frame. A single message may be larger. */
 export const MAX_FRAME_BYTES = 4 * 1024 * 1024;
+/** A larger frame extends the timeouts of its connection by the time that it takes at this rate. */
+export const LARGE_FRAME_BYTES_PER_MS = 4 * 1024;
 /** The default timeout of a call. */
 export const DEFAULT_CALL_TIMEOUT_MS = 20_000;
 /** The connect timeout, which retries a dropped attempt sooner than TCP would. */

@@ -7,6 +7,7 @@
  * shutdown, leadership is transferred first, so that clients need not wait for elections.
  */
 
+import { largeEntrySupport } from './large-entry-support.ts';
 import {
   type Disk,
   defined,
@@ -233,6 +234,7 @@ function open(
     transport,
     observers,
     bootstrap,
+    largeEntries: largeEntrySupport(env.clock, options.pd),
     shortcuts: options.shortcuts,
     ...(logger && { logger }),
     ...(cacheBytes !== undefined && { cacheBytes }),

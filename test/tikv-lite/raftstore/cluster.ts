@@ -33,6 +33,7 @@ export interface ClusterOptions {
   readonly maxProposalBytes?: number | undefined;
   /** Default: so small that logs are truncated all the time. */
   readonly segmentBytes?: number | undefined;
+  readonly largeEntries?: (() => boolean | undefined) | undefined;
 }
 
 export class StoreNode {
@@ -74,6 +75,7 @@ export class StoreNode {
       directory: DIRECTORY,
       segmentBytes: cluster.options.segmentBytes ?? 1 << 18,
       cacheBytes: 0,
+      largeEntries: cluster.options.largeEntries,
       maxProposalBytes: cluster.options.maxProposalBytes,
       openEngine: () => Promise.resolve(this.engine.open()),
       openLog: async (options) => (this.#log = await openRaftLog(options)),

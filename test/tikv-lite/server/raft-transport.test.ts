@@ -1,4 +1,5 @@
 /** Raft messages and snapshots between two stores over real connections. */
+import { MAX_ENTRY_BYTES } from '../../../tikv-lite/raftstore/limits.ts';
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { keyFromBytes, type PeerId, type RegionId, realEnv, type StoreId } from '../../../base/index.ts';
@@ -255,5 +256,22 @@ test('every message survives the wire', () => {
       const isEmpty = sent.message === undefined && sent.signal === undefined;
       assert.deepEqual(received, isEmpty ? undefined : structuredClone(sent));
     }),
+  );
+});
+
+test('heartbeats overtake a large entry, later appends do not, and a repeated one is sent once', async (context) => {
+  const { inbox, transport } = await openPair(context);
+  const append = (index: number, bytes: number): RegionMessage => {
+    const entries = [{ type: 'EntryNormal' as const, term: 3, index, data: Buffer.alloc(bytes) }];
+    return { ...heartbeat(0), message: newMessage('MsgApp', 12, { from: 11, term: 3, index: index - 1, entries }) };
+  };
+  transport.send([heartbeat(1)]);
+  await inbox.until(1);
+  const large = append(5, MAX_ENTRY_BYTES + 1);
+  transport.send([large, large, append(6, 10), heartbeat(2)]);
+  await inbox.until(4);
+  assert.deepEqual(
+    inbox.messages.map(({ message }) => message?.entries[0]?.index ?? message?.type),
+    ['MsgHeartbeat', 'MsgHeartbeat', 5, 6],
   );
 });

@@ -5,6 +5,7 @@ import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import {
   keyOf,
+  NO_TS,
   type PeerId,
   type RegionId,
   realEnv,
@@ -16,7 +17,7 @@ import { GrpcServer, tikvpb } from '../../../base/rpc/index.ts';
 import type { RequestContext } from '../../../tikv-lite/index.ts';
 import { serveBatchCommands } from '../../../tikv-lite/server/batch-commands.ts';
 import { GrpcStoreClient } from '../../../tikv-lite/server/index.ts';
-import { QUIET_CHECKS_BEFORE_GIVING_UP } from '../../../tikv-lite/server/limits.ts';
+import { MAX_FRAME_BYTES, QUIET_CHECKS_BEFORE_GIVING_UP } from '../../../tikv-lite/server/limits.ts';
 import { aStore } from '../../pd/support/fixtures.ts';
 import { HandTimers } from '../../support/hand-timers.ts';
 
@@ -134,6 +135,20 @@ test('a store that falls silent is given up long before a call is overdue, and u
   timers.ring();
   while (!client.isReachable(STORE)) await yieldNow(timers);
   await get('a');
+});
+
+test('a store is not given up while a large request is on its way', async (context) => {
+  const timers = new HandTimers();
+  const { client, cable, get } = await openStore(context, timers);
+  await get('a');
+  cable.cut();
+  const mutations = [{ op: 'put' as const, key: keyOf('a'), value: Buffer.alloc(2 * MAX_FRAME_BYTES) }];
+  const request = { mutations, primary: keyOf('a'), lockTtlMs: 0, txnSize: 1, tryOnePc: false };
+  const times = { startTs: NO_TS, forUpdateTs: NO_TS, minCommitTs: NO_TS, maxCommitTs: NO_TS };
+  client.call(STORE, CONTEXT, 'prewrite', [{ ...request, ...times }]).catch(() => undefined);
+  await yieldNow(timers);
+  for (let check = 0; check < 2 * QUIET_CHECKS_BEFORE_GIVING_UP; check++) timers.ring();
+  assert.equal(client.isReachable(STORE), true);
 });
 
 test('a store that takes its time for one answer gives signs of life', async (context) => {

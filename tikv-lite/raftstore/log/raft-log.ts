@@ -312,7 +312,7 @@ export class RaftLog {
     if (this.#current().writeOffset + this.#writer.length > this.#current().sizeBytes) {
       this.#writer.truncate(start);
       await this.#flush();
-      await this.#roll();
+      await this.#roll(length);
       assert(
         this.#current().writeOffset + this.#writer.length + length <= this.#current().sizeBytes,
         'a record fits a segment',
@@ -342,12 +342,15 @@ export class RaftLog {
     this.#writer.clear(KEEP_BUFFER_BYTES);
   }
 
-  async #roll(): Promise<void> {
+  /** A follower learns the size of a large entry only when it arrives, so its spare segment may be too small. */
+  async #roll(recordBytes: number): Promise<void> {
     const full = this.#current();
     if (this.#spare === undefined) {
       this.prepareSpare();
       await this.#preparing;
     }
+    const fits = recordBytes + SEGMENT_OVERHEAD_BYTES <= (this.#spare?.remainingBytes ?? 0);
+    if (!fits && this.enlargeSpare(recordBytes)) await this.#preparing;
     const next = this.#spare;
     if (next === undefined)
       throw this.#spareFailure ?? new DiskError('ENOSPC', 'not enough disk space for another raft log segment');

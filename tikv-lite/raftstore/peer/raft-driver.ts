@@ -170,6 +170,10 @@ export class RaftDriver<R extends DrivenReplica> {
     this.#node.ping();
   }
 
+  takeHeartbeats(): readonly Message[] {
+    return this.#node.takeHeartbeats();
+  }
+
   reportSnapshot(to: PeerId, outcome: 'finished' | 'failed'): void {
     this.#node.reportSnapshot(to, outcome);
   }

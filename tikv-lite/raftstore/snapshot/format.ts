@@ -7,6 +7,7 @@
  * last block is empty and carries the number of pairs instead of a checksum. All fields are little-endian.
  */
 
+import { MAX_LARGE_ENTRY_BYTES } from '../limits.ts';
 import { crc32 } from 'node:zlib';
 import { assert, ByteReader, ByteWriter, type Key, type KvPair } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
@@ -17,7 +18,7 @@ const HEADER_BYTES = 8;
 /** A block is closed once it has this much; only a single large pair makes a longer one. */
 const BLOCK_BYTES = 256 << 10;
 /** An upper bound on valid blocks. */
-const MAX_BLOCK_BYTES = 64 << 20;
+const MAX_BLOCK_BYTES = BLOCK_BYTES + MAX_LARGE_ENTRY_BYTES;
 
 export function encodeDescription(region: Region): Buffer {
   const writer = new ByteWriter(256);

@@ -1,0 +1,33 @@
+/**
+ * Large Raft entries, which hold a single value of up to 68 MiB. Stores of earlier versions cannot write them to their
+ * log, so a leader proposes one only when all stores of the cluster support them.
+ */
+
+import type { Entry } from '../../raft/index.ts';
+import type { Refusal } from './flow-control.ts';
+import { MAX_ENTRY_BYTES, MAX_LARGE_ENTRY_BYTES, MIN_BUSY_HINT_MS } from './limits.ts';
+
+/** Returns whether all stores accept large entries, or undefined while that is being looked up. */
+export type LargeEntrySupport = () => boolean | undefined;
+
+export function hasLargeEntry(entries: readonly Entry[]): boolean {
+  for (const { data } of entries) if (data.length > MAX_ENTRY_BYTES) return true;
+  return false;
+}
+
+/** Returns why an entry of this size cannot be proposed. Up to `ordinaryBytes`, every store accepts it. */
+export function refusalBySize(
+  entryBytes: number,
+  ordinaryBytes: number,
+  support: LargeEntrySupport | undefined,
+): Refusal | undefined {
+  if (entryBytes <= ordinaryBytes) return undefined;
+  const isSupported = support === undefined ? false : support();
+  if (isSupported === undefined) {
+    const message = 'checking whether all stores accept large raft entries';
+    return { kind: 'server-is-busy', message, details: { backOffMs: MIN_BUSY_HINT_MS } };
+  }
+  const limit = isSupported ? MAX_LARGE_ENTRY_BYTES : ordinaryBytes;
+  if (entryBytes <= limit) return undefined;
+  return { kind: 'raft-entry-too-large', message: `a proposal of ${entryBytes} bytes; the limit is ${limit}` };
+}

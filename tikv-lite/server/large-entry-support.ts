@@ -1,0 +1,28 @@
+/** Finds out from PD whether all stores of the cluster accept large Raft entries. */
+
+import type { Clock } from '../../base/index.ts';
+import type { PdClient } from '../../pd/index.ts';
+import { HAS_LARGE_VALUES, StoreFeatures } from '../client/store-features.ts';
+import type { LargeEntrySupport } from '../raftstore/large-entries.ts';
+
+/** How long a negative result stays valid. A positive one is final, because stores are never downgraded. */
+const REFUSAL_MS = 5000;
+
+/** PD is asked only when a large entry is proposed. If it does not respond, the next proposal asks again. */
+export function largeEntrySupport(clock: Clock, pd: Pick<PdClient, 'getAllStores'>): LargeEntrySupport {
+  const features = new StoreFeatures(pd);
+  let refusedUntilMs = Number.NEGATIVE_INFINITY;
+  let isAsking = false;
+  const ask = async (): Promise<void> => {
+    isAsking = true;
+    const isSupported = await features.allHave(HAS_LARGE_VALUES).catch(() => undefined);
+    if (isSupported === false) refusedUntilMs = clock.monotonicMs() + REFUSAL_MS;
+    isAsking = false;
+  };
+  return () => {
+    if (features.allHad(HAS_LARGE_VALUES)) return true;
+    if (clock.monotonicMs() < refusedUntilMs) return false;
+    if (!isAsking) void ask();
+    return undefined;
+  };
+}
