@@ -69,6 +69,7 @@ function openColumnarNodes(
 export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   const { env, storage } = options;
   const sync = options.isShared === true ? new SchemaSync(env, storage, addressOf(options)) : undefined;
+  if (sync !== undefined) sync.logger = options.logger;
   const catalog = await Catalog.open(storage, { clock: env.clock, timers: env.timers, sync });
   if (sync === undefined) await resumeIds(catalog, env.clock);
   const placement = new PlacementSync(env, catalog, options.isShared === true ? options.cluster : undefined);

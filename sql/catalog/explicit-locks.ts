@@ -46,7 +46,7 @@ export interface SharedLocks {
   heedless(): Promise<readonly string[]>;
   readonly gatewayId: string;
   /** Registers a callback for when the other gateways stop enforcing this gateway's locks. */
-  onLost(lost: () => void): void;
+  onLost(lost: () => boolean): void;
 }
 
 /** Acquires, or queues for, every part of a lock on this server. */
@@ -84,7 +84,9 @@ export class LockKeeper {
   constructor(options: LockKeeperOptions) {
     this.#options = options;
     options.others?.onLost(() => {
+      const hadLocks = this.#kept.size > 0;
       for (const lost of this.#kept.values()) lost();
+      return hadLocks;
     });
   }
 

@@ -45,7 +45,10 @@ export class PeerRanges {
 
   /** Handles the requests of other gateways. */
   serve(owner: RangeOwner): void {
-    this.#sync.onLost(() => owner.forgetAll());
+    this.#sync.onLost(() => {
+      owner.forgetAll();
+      return false;
+    });
     this.#sync.mail.serveKind('skip-id', async (body) => {
       const { key, id } = body as SkipRequest;
       const { first, last } = await owner.skip(key, BigInt(id));

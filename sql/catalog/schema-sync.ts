@@ -8,14 +8,16 @@
  * version. An unresponsive gateway is waited for until its lease expires, and is then evicted.
  *
  * This is safe because a commit at or below `leaseUntil` precedes everything that happens after the lease. A commit
- * above it first renews the record. That fails if the gateway was evicted, and then all of its open transactions fail
- * with error 8028. Only PD timestamps are compared, never clocks. Eviction and renewal write the same key, so only one
+ * above it first renews the record. That fails if the gateway was evicted, and then `registration.ts` decides whether
+ * its open transactions may still commit. Only PD timestamps are compared, never clocks. Eviction and renewal write the same key, so only one
  * of them can commit.
  */
 
+import { locksLost, Registration, renewalFailed } from './registration.ts';
 import {
   composeTs,
   type Env,
+  type Logger,
   NO_TS,
   PeriodicTask,
   pause,
@@ -81,29 +83,6 @@ export interface SchemaSyncHost {
   tableChanged(tableId: number): void;
 }
 
-/** One period of registration. A transaction that began in it can commit only in it. */
-class Registration implements CommitBound {
-  readonly registeredTs: Ts;
-  allowedUntil: Ts = 1n as Ts;
-  isLost = false;
-  /** The end of the lease on this machine's monotonic clock. */
-  runsUntilMs = Number.NEGATIVE_INFINITY;
-  readonly #renew: (registration: Registration, commitTs: Ts) => Promise<void>;
-
-  constructor(registeredTs: Ts, renew: (registration: Registration, commitTs: Ts) => Promise<void>) {
-    this.registeredTs = registeredTs;
-    this.#renew = renew;
-  }
-
-  allow(commitTs: Ts): Promise<void> {
-    return this.#renew(this, commitTs);
-  }
-}
-
-function renewalFailed(): TransactionError {
-  return new TransactionError('unavailable', 'the schema lease cannot be renewed');
-}
-
 /** The local lock that is held for another gateway's claim. */
 interface MadeWay {
   readonly tableId: number;
@@ -121,10 +100,12 @@ const NO_LOCKS: readonly LockRecord[] = [];
 export class SchemaSync implements SchemaLease, SharedLocks {
   readonly gatewayId: string;
   readonly mail: GatewayRpc;
+  /** Reports expired leases. */
+  logger: Logger | undefined;
   readonly #address: string;
   readonly #hasClients: boolean;
   #serverId = 0;
-  readonly #onLost: (() => void)[] = [];
+  readonly #onLost: (() => boolean)[] = [];
   readonly #storage: Storage;
   readonly #env: Env;
   #host: SchemaSyncHost | undefined;
@@ -188,8 +169,11 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     return !this.#registration.isLost;
   }
 
-  /** Registers a callback for when this gateway finds that it was evicted and so has lost its cluster-wide locks. */
-  onLost(lost: () => void): void {
+  /**
+   * Registers a callback for when this gateway finds that it was evicted and so has lost its cluster-wide locks.
+   * It returns whether it held any, in which case no open transaction may commit.
+   */
+  onLost(lost: () => boolean): void {
     this.#onLost.push(lost);
   }
 
@@ -211,7 +195,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   async extend(ts: Ts): Promise<void> {
     const deadlineMs = this.#env.clock.monotonicMs() + RENEWAL_WAIT_MS;
     while (!this.covers(ts)) {
-      if (this.#isClosed || this.#env.clock.monotonicMs() > deadlineMs) throw renewalFailed();
+      if (this.#isClosed || this.#env.clock.monotonicMs() > deadlineMs) throw this.#renewalFailed();
       await this.#look(ts).catch(() => pause(this.#env.timers, RENEWAL_RETRY_MS));
     }
   }
@@ -279,8 +263,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     }
     this.#running++;
     try {
-      if (registration !== this.#registration)
-        throw new TransactionError('schema-changed', 'the schema lease was lost');
+      if (registration !== this.#registration) throw locksLost();
       const { clock } = this.#env;
       const untilMs = Math.min(deadlineMs, clock.monotonicMs() + holdMs);
       const timeoutMs = Math.max(0, untilMs - clock.monotonicMs());
@@ -324,9 +307,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     const isDone = ({ acknowledged, ways = 0 }: GatewayRecord): boolean =>
       ways < ENFORCES_LOCKS || acknowledged.includes(name);
     return this.#untilOthers(isDone, untilMs, () => {
-      if (!this.#locks.some((lock) => lock.name === name)) {
-        throw new TransactionError('schema-changed', 'the schema lease was lost');
-      }
+      if (!this.#locks.some((lock) => lock.name === name)) throw locksLost();
       keepWaiting();
     });
   }
@@ -375,16 +356,22 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   #lostRegistration(): Registration {
     const registration = new Registration(NO_TS, (of, commitTs) => this.#allow(of, commitTs));
     registration.isLost = true;
+    registration.outcome = locksLost();
     return registration;
   }
 
   async #allow(registration: Registration, commitTs: Ts): Promise<void> {
     const deadlineMs = this.#env.clock.monotonicMs() + RENEWAL_WAIT_MS;
-    while (!registration.isLost && commitTs > registration.allowedUntil) {
-      if (this.#env.clock.monotonicMs() > deadlineMs) throw renewalFailed();
+    while (!registration.allows(commitTs)) {
+      if (this.#isClosed) throw locksLost();
+      if (this.#env.clock.monotonicMs() > deadlineMs) throw this.#renewalFailed();
       await this.#look(commitTs).catch(() => pause(this.#env.timers, RENEWAL_RETRY_MS));
     }
-    if (registration.isLost) throw new TransactionError('schema-changed', 'the schema lease was lost');
+  }
+
+  #renewalFailed(): TransactionError {
+    if (!this.#isClosed) this.logger?.warn({}, 'failed to renew the schema lease; statements fail with error 8027 until PD and the stores respond');
+    return renewalFailed();
   }
 
   /** Polls the records of other gateways and updates this gateway's own. Polls run serially. */
@@ -408,12 +395,11 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     if (isLow || leaseBeyond > own.leaseUntil || this.#hasNews()) await this.#tell();
   }
 
-  /**
-   * Starts a new registration. Open transactions can no longer commit, because their tables may have changed while this
-   * gateway was evicted.
-   */
+  /** Starts a new registration, and decides what becomes of the transactions of the previous one. */
   async #register(): Promise<void> {
-    this.#registration.isLost = true;
+    const former = this.#registration;
+    former.isLost = true;
+    if (this.#held.size > 0 || this.#locks !== NO_LOCKS) former.outcome ??= locksLost();
     if (this.#running > 0) return pause(this.#env.timers, RENEWAL_RETRY_MS);
     this.#locks = NO_LOCKS;
     const askedMs = this.#env.clock.monotonicMs();
@@ -430,10 +416,22 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     await this.#follow(records);
     registration.allowedUntil = record.leaseUntil;
     registration.runsUntilMs = askedMs + SCHEMA_LEASE_MS;
-    const isFirst = this.#registration.registeredTs === NO_TS;
+    registration.schemaVersion = record.schemaVersion;
     this.#registration = registration;
-    if (!isFirst) for (const lost of this.#onLost) lost();
+    if (former.registeredTs !== NO_TS) this.#takeOver(former, records);
     await this.#tell();
+  }
+
+  #takeOver(former: Registration, records: SchemaRecords): void {
+    for (const lost of this.#onLost) if (lost()) former.outcome ??= locksLost();
+    const hasOlderWrites = Object.keys(this.#requireHost().metadataLocks.olderWrites()).length > 0;
+    former.outcome ??= former.obstacleIn(records, hasOlderWrites) ?? this.#registration;
+    const { outcome } = former;
+    const next = outcome instanceof Registration ? 'continue' : `fail: ${outcome.message}`;
+    this.logger?.warn(
+      { expiredMs: physicalMsOf(this.registeredTs) - physicalMsOf(former.allowedUntil) },
+      `the schema lease expired because this gateway was overloaded, paused or disconnected; it is renewed, and open transactions ${next}`,
+    );
   }
 
   /** Keeps the previous server id if it is still free. Writing the counter makes concurrent registrations conflict. */
@@ -536,6 +534,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     if (record === undefined) return this.#register();
     this.#told = record;
     registration.allowedUntil = record.leaseUntil;
+    registration.schemaVersion = record.schemaVersion;
     registration.runsUntilMs = toldMs + SCHEMA_LEASE_MS;
   }
 

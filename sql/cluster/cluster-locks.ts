@@ -232,13 +232,15 @@ export class ClusterLocks {
     });
   }
 
-  #lost(): void {
+  #lost(): boolean {
     const { local, cut } = this.#options;
+    const hadLocks = this.#held.size > 0;
     for (const name of this.#held) {
       const connectionId = local.holder(name);
       if (connectionId !== null) cut(connectionId);
     }
     this.#held.clear();
+    return hadLocks;
   }
 }
 

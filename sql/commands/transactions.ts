@@ -77,7 +77,7 @@ function commitAndUnlock(session: Session): ValueOrPromise<void> {
 /** Commits the open transaction, and converts a failure to MySQL's error. */
 function commit(session: Session): ValueOrPromise<void> {
   const rethrow = (error: unknown): never => {
-    throw error instanceof TransactionError ? transactionFailure(error, true).error : error;
+    throw error instanceof TransactionError ? transactionFailure(error, true, session.planner.schema()).error : error;
   };
   try {
     const done = session.transaction.commit();

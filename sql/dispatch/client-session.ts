@@ -176,7 +176,7 @@ export class ClientSession implements SqlSession {
   }
 
   #failed(error: unknown): never {
-    const sqlError = recordFailure(this.session.state, error);
+    const sqlError = recordFailure(this.session.state, error, this.session.planner.schema());
     this.session.process.end(sqlError instanceof SqlError ? sqlError : undefined);
     throw sqlError;
   }

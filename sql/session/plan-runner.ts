@@ -315,7 +315,7 @@ export class PlanRunner {
       this.#forgetEffects(run);
       return this.#attempt(plan, run, answer, attempt + 1);
     }
-    const failure = isTransactionError ? transactionFailure(error, false) : undefined;
+    const failure = isTransactionError ? transactionFailure(error, false, this.#session.planner.schema()) : undefined;
     // An error that ends the transaction also ends the outer statement. No condition handler can catch it.
     if (run.parent !== undefined && failure?.endsTransaction === true) throw error;
     const undone =

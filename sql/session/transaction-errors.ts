@@ -2,7 +2,10 @@
  * Maps a TransactionError to a MySQL error, and decides whether it rolls back the statement or the whole transaction.
  */
 
-import { SqlError, sqlErrors } from '../../engine/index.ts';
+import { SchemaLeaseError } from '../catalog/registration.ts';
+import type { Key } from '../../base/index.ts';
+import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
+import { SqlError, sqlErrors, tableIdOfKey } from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import type { SessionState } from './session-state.ts';
 
@@ -12,7 +15,10 @@ export interface TransactionFailure {
   readonly endsTransaction: boolean;
 }
 
-export function transactionFailure(error: TransactionError, atCommit: boolean): TransactionFailure {
+/** With `schema`, an error about a row names its table. */
+export function transactionFailure(error: TransactionError, atCommit: boolean, schema?: CatalogSnapshot): TransactionFailure {
+  if (error instanceof SchemaLeaseError)
+    return { error: sqlErrors.informationSchemaOutOfDate(error.message), endsTransaction: true };
   switch (error.kind) {
     case 'write-conflict':
     case 'deadlock':
@@ -29,7 +35,7 @@ export function transactionFailure(error: TransactionError, atCommit: boolean): 
         error:
           error.key === undefined
             ? sqlErrors.transactionTooLarge(error.message)
-            : sqlErrors.entryTooLarge(error.message),
+            : sqlErrors.entryTooLarge(`${describeKey(error.key, schema)} has ${error.message}`),
         endsTransaction: true,
       };
     case 'snapshot-too-old':
@@ -46,9 +52,16 @@ export function transactionFailure(error: TransactionError, atCommit: boolean): 
 }
 
 /** Adds a statement's failure to the diagnostics area, and returns the error that the client gets. */
-export function recordFailure(state: SessionState, error: unknown): unknown {
-  const sqlError = error instanceof TransactionError ? transactionFailure(error, true).error : error;
+export function recordFailure(state: SessionState, error: unknown, schema?: CatalogSnapshot): unknown {
+  const sqlError = error instanceof TransactionError ? transactionFailure(error, true, schema).error : error;
   if (sqlError instanceof SqlError) state.warnError(sqlError);
   state.rowCount = -1;
   return sqlError;
+}
+
+function describeKey(key: Key, schema: CatalogSnapshot | undefined): string {
+  const tableId = tableIdOfKey(key);
+  if (tableId === undefined) return 'a catalog record';
+  const table = schema?.tableById(tableId);
+  return table === undefined ? 'a row' : `a row of table '${table.name}'`;
 }

@@ -1,7 +1,9 @@
+import { readSchemaRecords } from '../../../sql/catalog/schema-records.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SqlError } from '../../../engine/index.ts';
-import { openTwoGateways, type TwoGateways } from './two-gateways.ts';
+import { SCHEMA_LEASE_MS } from '../../../sql/catalog/schema-sync.ts';
+import { type GatewaySession, openTwoGateways, type TwoGateways } from './two-gateways.ts';
 
 async function withTable(run: (gateways: TwoGateways) => Promise<void>): Promise<void> {
   const gateways = await openTwoGateways();
@@ -106,6 +108,57 @@ test('a gateway that fell silent without being waited for goes on', () =>
     b.storage.release();
     await right.query('COMMIT');
     assert.deepEqual(await right.query('SELECT id FROM d.t'), [['1']]);
+  }));
+
+/** Opens a transaction with one row on gateway b, and stalls b until a has evicted it. */
+async function evictedWithTransaction({ world, b }: TwoGateways, ...first: string[]): Promise<GatewaySession> {
+  const right = b.session();
+  for (const sql of [...first, 'BEGIN', 'INSERT INTO d.t VALUES (1, 1)']) await right.query(sql);
+  b.storage.hold();
+  await world.run(SCHEMA_LEASE_MS + 2000);
+  return right;
+}
+
+test('a gateway whose lease expired without a schema change renews it, and its transactions commit', () =>
+  withTable(async (gateways) => {
+    const { a, b } = gateways;
+    const right = await evictedWithTransaction(gateways);
+    const { gateways: registered } = await gateways.world.settle(
+      readSchemaRecords(a.storage.snapshot(await gateways.world.settle(Promise.resolve(a.storage.currentTs())))),
+    );
+    assert.equal(registered.size, 1, 'it was evicted');
+    b.storage.release();
+    await right.query('COMMIT');
+    assert.deepEqual(await a.session().query('SELECT id FROM d.t'), [['1']]);
+  }));
+
+test('a transaction fails with 8027 if another gateway has locked its table while the lease was expired', () =>
+  withTable(async (gateways) => {
+    const left = gateways.a.session();
+    const right = await evictedWithTransaction(gateways);
+    await left.query('LOCK TABLES d.t READ');
+    gateways.b.storage.release();
+    await assert.rejects(right.query('COMMIT'), { errno: 8027, message: /another gateway has locked tables/ });
+    assert.deepEqual(await left.query('SELECT id FROM d.t'), []);
+  }));
+
+test('a transaction fails with 8027 if its user lock expired with the lease', () =>
+  withTable(async (gateways) => {
+    const right = await evictedWithTransaction(gateways, "SELECT GET_LOCK('job', 0)");
+    const committed = right.start('COMMIT');
+    gateways.b.storage.release();
+    await assert.rejects(gateways.world.settle(committed), isError(8027));
+    assert.deepEqual(await gateways.a.session().query('SELECT id FROM d.t'), []);
+  }));
+
+test('a gateway that cannot renew its lease fails statements with 8027', () =>
+  withTable(async ({ world, b }) => {
+    const right = b.session();
+    b.storage.broken = 'transactions';
+    await world.run(SCHEMA_LEASE_MS + 2000);
+    await assert.rejects(right.query('SELECT * FROM d.t'), { errno: 8027, message: /could not be renewed/ });
+    b.storage.broken = 'nothing';
+    await right.query('INSERT INTO d.t VALUES (1, 1)');
   }));
 
 test('a snapshot of one gateway does without what the other defined after it', () =>
