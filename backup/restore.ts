@@ -5,7 +5,15 @@
 
 import { assert, type KeyRange, type KvPair, type TableId, type Timers, yieldNow } from '../base/index.ts';
 import { tablePrefix } from '../engine/index.ts';
-import { isSchemaKey, lastIdIn, reserveTables, restoreSchema, type SqlLayer, whyNotEmpty } from '../sql/index.ts';
+import {
+  isSchemaKey,
+  lastIdIn,
+  reserveTables,
+  restoreSchema,
+  type SqlLayer,
+  tableNameIn,
+  whyNotEmpty,
+} from '../sql/index.ts';
 import { type ClusterView, type Storage, TransactionError } from '../tikv-lite/index.ts';
 import { pairsOf } from './block-file.ts';
 import { blocksOf } from './copied-file.ts';
@@ -150,6 +158,11 @@ class Filling {
       const rejected = await bulk.write(rows, false);
       assert(rejected.length === 0, 'a restore writes only keys that were never written');
       await bulk.commit();
+    } catch (error) {
+      const isLargeRow = error instanceof TransactionError && error.kind === 'too-large' && error.key !== undefined;
+      if (!isLargeRow) throw error;
+      const table = tableNameIn(this.#schema, error.key);
+      throw new BackupError(`a row${table === undefined ? '' : ` of table '${table}'`} has ${error.message}`);
     } finally {
       await bulk.abort();
     }

@@ -222,7 +222,7 @@ const store = z.strictObject({
   shortcuts: key(
     z.enum(['on', 'off']).default('on'),
     STORAGE,
-    'Caches and shortcuts of the storage layer: on or off. They include the range cache, direct SSTable scans, stored row counts and bulk ingestion. Turning them off makes the store slower and shows whether one of them causes a wrong result.',
+    'Caches and shortcuts of the storage layer: on or off. They include the range cache, direct SSTable scans, stored row counts and the bulk ingestion of a single server. Turning them off makes the store slower and shows whether one of them causes a wrong result.',
   ),
   'tikv-only': key(
     z.enum(['on', 'off']).default('off'),

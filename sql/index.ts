@@ -52,6 +52,7 @@ export {
   resumeEvents,
   settingRanges,
   suspendEvents,
+  tableNameIn,
   whyNotEmpty,
 } from './catalog/restored-schema.ts';
 export { gatewaysWithoutOrderRecords } from './catalog/schema-records.ts';

@@ -54,7 +54,10 @@ export class Registration implements CommitBound {
    * Returns why its transactions cannot continue, given the records as read after the gateway registered again.
    * `hasOlderWrites`: one of them wrote under an earlier schema version, which an index backfill must wait for.
    */
-  obstacleIn({ schemaVersion, claims, gateways }: SchemaRecords, hasOlderWrites: boolean): TransactionError | undefined {
+  obstacleIn(
+    { schemaVersion, claims, gateways }: SchemaRecords,
+    hasOlderWrites: boolean,
+  ): TransactionError | undefined {
     if (schemaVersion !== this.schemaVersion || hasOlderWrites)
       return new TransactionError('schema-changed', 'the schema changed while the schema lease was expired');
     if (claims.length > 0 || [...gateways.values()].some(({ locks = [] }) => locks.length > 0))

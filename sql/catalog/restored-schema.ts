@@ -3,8 +3,16 @@
  * been written under table ids that the schema does not reference yet, so one schema change makes everything visible.
  */
 
-import { type Key, type KeyRange, type KvPair, keyOf, nextKey, prefixRange } from '../../base/index.ts';
-import type { TableInfo } from '../../engine/index.ts';
+import {
+  type DatabaseId,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  keyOf,
+  nextKey,
+  prefixRange,
+} from '../../base/index.ts';
+import { storedIds, type TableInfo, tableIdOfKey } from '../../engine/index.ts';
 import type { Storage, Transaction } from '../../tikv-lite/index.ts';
 import { decodeProgram, type ProgramInfo } from '../statement/program-info.ts';
 import { type BinlogSettings, binlogSettingsKey, decodeBinlogSettings, encodeBinlogRecord } from './binlog-records.ts';
@@ -54,6 +62,18 @@ function isWithin(key: Key, { start, end }: KeyRange): boolean {
 export function lastIdIn(pairs: readonly KvPair[]): bigint | undefined {
   const found = pairs.find(({ key }) => key === nextGlobalIdKey);
   return found && parseCounter(found.value);
+}
+
+/** Returns the name of the table that a row belongs to, if `pairs` contains its definition. */
+export function tableNameIn(pairs: readonly KvPair[], rowKey: Key): string | undefined {
+  const storedId = tableIdOfKey(rowKey);
+  for (const { key, value } of pairs) {
+    const definition = definitionOf(key);
+    if (definition?.kind !== 'table') continue;
+    const table = decodeTable(definition.databaseId as DatabaseId, value);
+    if (storedIds(table).some((id) => id === storedId)) return table.name;
+  }
+  return undefined;
 }
 
 /**

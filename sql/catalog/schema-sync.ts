@@ -13,7 +13,6 @@
  * of them can commit.
  */
 
-import { locksLost, Registration, renewalFailed } from './registration.ts';
 import {
   composeTs,
   type Env,
@@ -33,6 +32,7 @@ import { deleteGatewayRpcs, GatewayRpc } from './gateway-rpc.ts';
 import { encodeCounter, parseCounter } from './id-allocator.ts';
 import { schemaVersionKey } from './meta-keys.ts';
 import type { ExclusiveClaim, MetadataLocks, TableWait } from './metadata-locks.ts';
+import { locksLost, Registration, renewalFailed } from './registration.ts';
 import { RemoteLocks } from './remote-locks.ts';
 import {
   claimKey,
@@ -370,7 +370,11 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   }
 
   #renewalFailed(): TransactionError {
-    if (!this.#isClosed) this.logger?.warn({}, 'failed to renew the schema lease; statements fail with error 8027 until PD and the stores respond');
+    if (!this.#isClosed)
+      this.logger?.warn(
+        {},
+        'failed to renew the schema lease; statements fail with error 8027 until PD and the stores respond',
+      );
     return renewalFailed();
   }
 

@@ -2,11 +2,11 @@
  * Maps a TransactionError to a MySQL error, and decides whether it rolls back the statement or the whole transaction.
  */
 
-import { SchemaLeaseError } from '../catalog/registration.ts';
 import type { Key } from '../../base/index.ts';
-import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { SqlError, sqlErrors, tableIdOfKey } from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
+import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
+import { SchemaLeaseError } from '../catalog/registration.ts';
 import type { SessionState } from './session-state.ts';
 
 export interface TransactionFailure {
@@ -16,7 +16,11 @@ export interface TransactionFailure {
 }
 
 /** With `schema`, an error about a row names its table. */
-export function transactionFailure(error: TransactionError, atCommit: boolean, schema?: CatalogSnapshot): TransactionFailure {
+export function transactionFailure(
+  error: TransactionError,
+  atCommit: boolean,
+  schema?: CatalogSnapshot,
+): TransactionFailure {
   if (error instanceof SchemaLeaseError)
     return { error: sqlErrors.informationSchemaOutOfDate(error.message), endsTransaction: true };
   switch (error.kind) {

@@ -1,20 +1,25 @@
 /**
- * The two implementations of `BulkWrite`, which writes many key-value pairs at once. One ingests the pairs directly
- * into the regions of this process. The other writes them in one optimistic transaction, and works with any store.
+ * The two implementations of `BulkWrite`, which writes many key-value pairs at once. One ingests the pairs as
+ * committed versions. The other writes them in one optimistic transaction, and works with any store.
  */
 
 import type { Key, KvPair, Ts, ValueOrPromise } from '../../base/index.ts';
 import { FixedWidthPairs } from '../../engine/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
+import type { IngestRequest } from '../mvcc/commands/ingest.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { MAX_COMMIT_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { isRetryable, regionFailure, waitAfter } from './failures.ts';
-import type { BulkWrite, BulkWriteOptions, Storage, Transaction } from './storage.ts';
+import type { BulkWrite, BulkWriteOptions, CommitBound, Storage, Transaction } from './storage.ts';
 
 /** A transaction of this size commits in one phase, and is cheap to repeat after a conflict. */
 const TRANSACTION_PAIRS = 1024;
 const MAX_TRANSACTION_BYTES = 1 << 30;
+/** In a cluster, this bounds the work that another gateway repeats if this one dies, and the delay of garbage collection. */
+const REMOTE_INGESTED_PAIRS = 1 << 20;
+/** The size of one request, unless it has a single pair. */
+const MAX_INGEST_BYTES = 2 << 20;
 
 /** The transaction starts at the timestamp of the bulk write, so any later change of one of its keys is a write conflict. */
 export class TransactionalBulkWrite implements BulkWrite {
@@ -50,20 +55,27 @@ export class TransactionalBulkWrite implements BulkWrite {
 
 /** Writes each pair at once as a version older than every transaction, so nothing conflicts and the size has no limit. */
 export class IngestedBulkWrite implements BulkWrite {
-  readonly preferredPairs = Number.POSITIVE_INFINITY;
+  readonly preferredPairs: number;
   readonly abort: () => void;
   readonly #context: ClientContext;
   readonly #asOf: Ts;
+  readonly #bound: CommitBound | undefined;
 
-  constructor(context: ClientContext, asOf: Ts) {
+  constructor(context: ClientContext, asOf: Ts, bound: CommitBound | undefined) {
+    this.preferredPairs = context.router.isRemote ? REMOTE_INGESTED_PAIRS : Number.POSITIVE_INFINITY;
     this.#context = context;
     this.#asOf = asOf;
+    this.#bound = bound;
     // Garbage collection must keep later deletions, because they are the only sign that a pair is out of date.
     this.abort = context.active.hold(asOf);
   }
 
-  write(pairs: readonly KvPair[] | FixedWidthPairs, areUnique: boolean): Promise<readonly Key[]> {
-    return ingestPairs(this.#context, pairs, this.#asOf, areUnique);
+  async write(given: readonly KvPair[] | FixedWidthPairs, areDistinct: boolean): Promise<readonly Key[]> {
+    const [context, asOf] = [this.#context, this.#asOf];
+    if (this.#bound !== undefined) await requireBound(context, this.#bound);
+    if (!(given instanceof FixedWidthPairs)) return ingestPairs(context, { pairs: given, asOf, areDistinct });
+    if (!areDistinct && (await ingestAsOne(context, given, asOf))) return [];
+    return ingestPairs(context, { pairs: given.toPairs(), asOf, areDistinct });
   }
 
   async commit(): Promise<void> {
@@ -71,22 +83,25 @@ export class IngestedBulkWrite implements BulkWrite {
   }
 }
 
-async function ingestPairs(
-  context: ClientContext,
-  given: readonly KvPair[] | FixedWidthPairs,
-  asOf: Ts,
-  areDistinct: boolean,
-): Promise<readonly Key[]> {
-  if (given instanceof FixedWidthPairs && !areDistinct && (await ingestAsOne(context, given, asOf))) return [];
-  const pairs = given instanceof FixedWidthPairs ? given.toPairs() : given;
+/** Stops a client that has lost its schema lease. A request that it has already sent is as harmless as a repeated one. */
+async function requireBound({ oracle }: ClientContext, bound: CommitBound): Promise<void> {
+  const nowTs = await Promise.resolve(oracle.getTs()).catch((error: unknown) => {
+    throw regionFailure(error);
+  });
+  if (nowTs > bound.allowedUntil) await bound.allow(nowTs);
+}
+
+/** Ingests region by region, and returns the rejected keys. A request that may have been executed is simply repeated. */
+export async function ingestPairs(context: ClientContext, request: IngestRequest): Promise<readonly Key[]> {
+  const { pairs, asOf } = request;
   const left: Key[] = [];
   const backOff = newBackOff(context, MAX_COMMIT_BACK_OFF_MS);
   for (let at = 0; at < pairs.length; ) {
     context.garbage.require(asOf);
     const region: RegionService = await context.router.locate(pairs[at]!.key);
-    const end = endWithin(region, pairs, at);
+    const end = endOfRequest(region, pairs, at);
     try {
-      left.push(...(await region.shortcuts!.ingest({ pairs: pairs.slice(at, end), asOf, areDistinct })));
+      left.push(...(await region.ingest({ ...request, pairs: pairs.slice(at, end) })));
       at = end;
     } catch (error) {
       if (!isRetryable(error)) throw regionFailure(error);
@@ -98,13 +113,13 @@ async function ingestPairs(
   return left;
 }
 
-/** Ingests the pairs as one batch. Returns false if other keys exist between them or if they span regions. */
+/** Ingests the pairs as one batch. Returns false if other keys exist between them, or if they are not in one local region. */
 async function ingestAsOne(context: ClientContext, pairs: FixedWidthPairs, asOf: Ts): Promise<boolean> {
   context.garbage.require(asOf);
-  const region: RegionService = await context.router.locate(pairs.first);
-  if (!rangeContains(region.range, pairs.last)) return false;
+  const { range, shortcuts }: RegionService = await context.router.locate(pairs.first);
+  if (shortcuts === undefined || !rangeContains(range, pairs.last)) return false;
   try {
-    if (!(await region.shortcuts!.ingestEven(pairs))) return false;
+    if (!(await shortcuts.ingestEven(pairs))) return false;
   } catch (error) {
     if (!isRetryable(error)) throw regionFailure(error);
     return false;
@@ -114,12 +129,15 @@ async function ingestAsOne(context: ClientContext, pairs: FixedWidthPairs, asOf:
 }
 
 /**
- * Returns the end of the pairs within the region. It includes at least one, so that a wrong region returns a region
- * error.
+ * Returns the end of the pairs that lie within the region and fit into a request. It includes at least one, so that a
+ * wrong region returns a region error.
  */
-function endWithin({ range }: RegionService, pairs: readonly KvPair[], from: number): number {
-  if (range.end === undefined || pairs.at(-1)!.key < range.end) return pairs.length;
-  let end = from + 1;
-  while (end < pairs.length && pairs[end]!.key < range.end) end++;
-  return end;
+function endOfRequest({ range }: RegionService, pairs: readonly KvPair[], from: number): number {
+  let end = from;
+  for (let bytes = 0; end < pairs.length; end++) {
+    const { key, value } = pairs[end]!;
+    bytes += key.length + value.length;
+    if (bytes > MAX_INGEST_BYTES || (range.end !== undefined && key >= range.end)) break;
+  }
+  return Math.max(end, from + 1);
 }

@@ -23,6 +23,8 @@ export interface ClientContext {
   readonly scansRanges: () => boolean;
   /** Returns whether all stores replicate values above `MAX_REMOTE_VALUE_BYTES`. Throws TransactionError. */
   readonly hasLargeValues: () => ValueOrPromise<boolean>;
+  /** Returns whether bulk writes are ingested. In a cluster, all stores must be known to support that. */
+  readonly ingests: () => boolean;
   readonly oracle: TimestampOracle;
   readonly clock: Clock;
   readonly timers: Timers;

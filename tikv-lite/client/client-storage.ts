@@ -61,6 +61,8 @@ export interface ClientParts {
   readonly scansRanges?: (() => boolean) | undefined;
   /** See `ClientContext.hasLargeValues`. The default is true. */
   readonly hasLargeValues?: ClientContext['hasLargeValues'] | undefined;
+  /** See `ClientContext.ingests`. By default, regions with shortcuts do. */
+  readonly ingests?: (() => boolean) | undefined;
   /** See `StoreClient.tellAlive`. */
   readonly tellAlive?: (() => boolean) | undefined;
   /** See `PreparedTransactions.isSupported`. The default is true. */
@@ -85,6 +87,7 @@ export class ClientStorage implements Storage {
       recordsOrder: parts.recordsOrder === true,
       scansRanges: parts.scansRanges ?? (() => false),
       hasLargeValues: parts.hasLargeValues ?? (() => true),
+      ingests: parts.ingests ?? (() => router.hasShortcuts === true),
       hasRangeLocks: parts.hasRangeLocks ?? (() => true),
       oracle,
       clock,
@@ -136,9 +139,8 @@ export class ClientStorage implements Storage {
   }
 
   beginBulkWrite(ts: Ts, options: BulkWriteOptions = {}): BulkWrite {
-    // Ingested pairs have no commit timestamp, so only a transaction can respect a commit bound.
-    const mayIngest = this.#context.router.hasShortcuts === true && options.commitBound === undefined;
-    return mayIngest ? new IngestedBulkWrite(this.#context, ts) : new TransactionalBulkWrite(this, ts, options);
+    if (!this.#context.ingests()) return new TransactionalBulkWrite(this, ts, options);
+    return new IngestedBulkWrite(this.#context, ts, options.commitBound);
   }
 
   getLatest(key: Key, check?: () => void): ValueOrPromise<Uint8Array | undefined> {

@@ -12,7 +12,14 @@ import { ReaderBarrier } from './reader-barrier.ts';
 import { RegionCache } from './region-cache.ts';
 import { SafePointLease } from './safe-point-lease.ts';
 import { TransactionError } from './storage.ts';
-import { HAS_LARGE_VALUES, HAS_RANGE_LOCKS, KEEPS_PREPARED_LOCKS, SCANS_RANGES, StoreFeatures } from './store-features.ts';
+import {
+  HAS_LARGE_VALUES,
+  HAS_RANGE_LOCKS,
+  INGESTS,
+  KEEPS_PREPARED_LOCKS,
+  SCANS_RANGES,
+  StoreFeatures,
+} from './store-features.ts';
 
 export interface ClusterStorageOptions {
   readonly pd: PdClient;
@@ -99,6 +106,7 @@ export class ClusterStorage extends ClientStorage {
       hasRangeLocks: () => features.allHad(HAS_RANGE_LOCKS),
       scansRanges: () => features.allHad(SCANS_RANGES),
       hasLargeValues: () => options.isTikv !== true && features.allHave(HAS_LARGE_VALUES),
+      ingests: () => options.isTikv !== true && features.allHad(INGESTS),
       keepsPreparedLocks: () => options.isTikv === true || features.allHave(KEEPS_PREPARED_LOCKS),
     });
     this.regions = regions;
@@ -155,7 +163,7 @@ export class ClusterStorage extends ClientStorage {
   async #askSafePoint(): Promise<void> {
     const askedAtMs = this.#clock.monotonicMs();
     try {
-      if (!this.isTikv) await this.#features.allHave(SCANS_RANGES);
+      if (!this.isTikv) await this.#features.allHave(INGESTS);
       const { txnSafePoint } = await this.#pd.getGcState();
       this.#garbage.advance(txnSafePoint);
       this.#garbage.renew(askedAtMs + this.#times.leaseMs);

@@ -11,7 +11,7 @@
  * If that write fails too, the outcome is 'undetermined'.
  */
 
-import { valueLimitOf, valueTooLarge } from './value-size.ts';
+import type { KvPair } from '../../base/index.ts';
 import {
   isPromise,
   type Key,
@@ -34,6 +34,7 @@ import {
   MAX_COMMIT_BACK_OFF_MS,
   MAX_PREWRITE_BACK_OFF_MS,
 } from './back-off.ts';
+import { ingestPairs } from './bulk-write.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { isRetryable, keyFailure, mayHaveRun, regionFailure, waitAfter } from './failures.ts';
 import { ageMsOf, type HeartBeatSender, keepAlive, MANAGED_TTL_MS } from './heart-beats.ts';
@@ -43,6 +44,7 @@ import { lockedRanges } from './prepared-transactions.ts';
 import type { RangeLocks } from './range-locks.ts';
 import { forEachRegion, inKeyBatches, inParallel, runYielding } from './region-groups.ts';
 import { type CommitBound, MAX_REMOTE_VALUE_BYTES, type PreparedLocks, TransactionError } from './storage.ts';
+import { valueLimitOf, valueTooLarge } from './value-size.ts';
 
 export interface Committing extends Writes {
   readonly startTs: Ts;
@@ -133,7 +135,28 @@ export function commitTransaction(
     return commitInPieces(context, committing);
   const mutations = mutationsOf(committing);
   if (mutations.length === 0) return { commitTs: startTs };
+  if (committing.writesNewKeys && mayIngest(context, committing, mutations))
+    return ingestNewKeys(context, committing, mutations);
   return new Committer(context, committing, mutations).run();
+}
+
+/** In one process, a commit of new keys is as cheap as ingesting them. */
+function mayIngest(context: ClientContext, { buffer }: Committing, mutations: readonly Mutation[]): boolean {
+  if (!context.router.isRemote || !context.ingests() || buffer.longestValue > MAX_REMOTE_VALUE_BYTES) return false;
+  return mutations.every(({ op }) => op === 'put' || op === 'insert');
+}
+
+/** Like `commitNewKeys`, this is not atomic. The keys that the stores reject are committed in the ordinary way. */
+async function ingestNewKeys(
+  context: ClientContext,
+  committing: Committing,
+  mutations: readonly Mutation[],
+): Promise<Committed> {
+  const pairs = mutations as readonly KvPair[];
+  const rejected = new Set(await ingestPairs(context, { pairs, asOf: committing.startTs, areDistinct: false }));
+  if (rejected.size === 0) return { commitTs: committing.startTs };
+  const left = mutations.filter(({ key }) => rejected.has(key));
+  return new Committer(context, committing, left).run();
 }
 
 async function commitInPieces(context: ClientContext, committing: Committing): Promise<{ readonly commitTs: Ts }> {

@@ -115,6 +115,10 @@ export class RemoteRegion implements RegionService {
     return this.#call('flush', args);
   }
 
+  ingest(...args: RegionArguments<'ingest'>) {
+    return this.#call('ingest', args, LONG_TIMEOUT_MS);
+  }
+
   commit(...args: RegionArguments<'commit'>) {
     return this.#call('commit', args);
   }

@@ -151,7 +151,7 @@ export interface TransactionOptions {
   readonly spill?: Spill | undefined;
   /**
    * Promises that its keys were never written and that no other transaction uses them, so the commit skips conflict
-   * checks and in-memory locks. Optimistic transactions only.
+   * checks and in-memory locks. Its commit is not atomic, and may be ingested like a `BulkWrite`. Optimistic transactions only.
    */
   readonly writesNewKeys?: boolean | undefined;
   /**

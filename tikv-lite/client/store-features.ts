@@ -14,6 +14,8 @@ export const HAS_RANGE_LOCKS = 2;
 export const SCANS_RANGES = 3;
 /** From this level on, a store replicates values above 6 MiB. */
 export const HAS_LARGE_VALUES = 4;
+/** From this level on, a store serves the command `ingest`. */
+export const INGESTS = 4;
 /** The level of this release. Each level includes the previous ones, and a store that announces none has level 0. */
 const STORE_FEATURE_LEVEL = 4;
 

@@ -6,7 +6,6 @@
  * - `kv/`: the files of the storage engine.
  */
 
-import type { LargeEntrySupport } from './large-entries.ts';
 import {
   assert,
   type Disk,
@@ -26,6 +25,7 @@ import { openLevelEngine } from '../leveldb/level-engine.ts';
 import { rewrittenBy } from '../mvcc/cached-versions.ts';
 import { checkpointItems, type RegionCheckpoint } from './checkpoint.ts';
 import { engineRangesOf } from './clear-data.ts';
+import type { LargeEntrySupport } from './large-entries.ts';
 import { DEFAULT_CACHE_BYTES, DEFAULT_SEGMENT_BYTES, MIN_SEGMENT_BYTES, WARM_PAIRS } from './limits.ts';
 import type { LogItem } from './log/log-items.ts';
 import type { RaftLog, RaftLogOptions } from './log/raft-log.ts';

@@ -10,7 +10,6 @@
  * rejects everything but reads.
  */
 
-import { hasLargeEntry } from './large-entries.ts';
 import type { Env, Logger } from '../../base/index.ts';
 import type { Entry, Message, Ready, Snapshot } from '../../raft/index.ts';
 import type { KvEngine, WriteOperation } from '../kv/kv-engine.ts';
@@ -19,6 +18,7 @@ import { CommitBroadcast } from './commit-broadcast.ts';
 import { DiskSpace } from './disk-space.ts';
 import type { FlowControl } from './flow-control.ts';
 import { afterGroupCommitDelay } from './group-commit.ts';
+import { hasLargeEntry } from './large-entries.ts';
 import { LARGE_ENTRY_MS, MAX_ENGINE_PENDING_BYTES, MAX_ROUNDS_PER_ITERATION } from './limits.ts';
 import { type LogItem, writeLength } from './log/log-items.ts';
 import type { RaftLog } from './log/raft-log.ts';

@@ -7,7 +7,6 @@
  * state. Recovery therefore does not depend on which of the later writes the engine persisted before a crash.
  */
 
-import { type LargeEntrySupport, refusalBySize } from './large-entries.ts';
 import {
   assert,
   defined,
@@ -38,6 +37,7 @@ import type { RegionCommand } from './command-codec.ts';
 import { makesRoom } from './disk-space.ts';
 import { FlowControl, type ProposalLoad, type Refusal } from './flow-control.ts';
 import { IdleCheckpoint } from './idle-checkpoint.ts';
+import { type LargeEntrySupport, refusalBySize } from './large-entries.ts';
 import {
   MAX_CACHED_LARGE_BYTES,
   MAX_CACHED_LOG_BYTES,

@@ -33,6 +33,7 @@ function valueBytes(message: Message): number {
   const { value } = message;
   if (message.$case === 'pessimisticLock' && 'results' in message.value)
     return sum(message.value.results) + message.value.values.reduce((bytes, { length }) => bytes + length, 0);
+  if ('asOf' in value) return value.pairs.length;
   if ('value' in value) return value.value.length;
   if ('data' in value) return value.data.length;
   if ('pairs' in value) return sum(value.pairs);

@@ -3,9 +3,9 @@
  * store, opened on first use.
  */
 
-import { LargeAppends } from './large-appends.ts';
 import type { StoreId } from '../../base/index.ts';
 import type { OutgoingSnapshot, RegionMessage, StoreTransport } from '../raftstore/transport.ts';
+import { LargeAppends } from './large-appends.ts';
 import type { StoreConnections } from './store-addresses.ts';
 import { StoreLink } from './store-link.ts';
 

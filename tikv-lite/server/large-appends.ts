@@ -12,7 +12,12 @@ import { entriesSize } from '../../raft/index.ts';
 import { hasLargeEntry } from '../raftstore/large-entries.ts';
 import type { RegionMessage } from '../raftstore/transport.ts';
 import { regionMessageToProto } from './convert/raft-message.ts';
-import { CONNECT_TIMEOUT_MS, LARGE_APPEND_TIMEOUT_MS, MAX_WAITING_APPEND_BYTES, MAX_WAITING_APPENDS } from './limits.ts';
+import {
+  CONNECT_TIMEOUT_MS,
+  LARGE_APPEND_TIMEOUT_MS,
+  MAX_WAITING_APPEND_BYTES,
+  MAX_WAITING_APPENDS,
+} from './limits.ts';
 import { StoreAddress, type StoreConnections } from './store-addresses.ts';
 
 export class LargeAppends {

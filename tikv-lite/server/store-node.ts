@@ -7,7 +7,6 @@
  * shutdown, leadership is transferred first, so that clients need not wait for elections.
  */
 
-import { largeEntrySupport } from './large-entry-support.ts';
 import {
   type Disk,
   defined,
@@ -41,6 +40,7 @@ import { SafeTimestamps } from '../txn/safe-timestamps.ts';
 import { StoreKvService } from '../txn/store-kv-service.ts';
 import { WriteQuota } from '../txn/write-quota.ts';
 import { joinCluster, joined } from './join-cluster.ts';
+import { largeEntrySupport } from './large-entry-support.ts';
 import { PdWorker, type StoreUsage } from './pd-worker.ts';
 
 export interface StoreNodeOptions {
@@ -147,7 +147,8 @@ export async function openStoreNode(env: Env, options: StoreNodeOptions): Promis
       : [];
   store = await open(env, options, bootstrap, [host, feeds, ...tikvFeeds, worker, ...(options.observers ?? [])]);
   const safe = new SafeTimestamps();
-  const kv = new StoreKvService(store, host, new WriteQuota(), safe);
+  const collector = new GcWorker({ host, pd, timers: env.timers, logger });
+  const kv = new StoreKvService(store, host, new WriteQuota(), safe, () => collector.safePoint);
   const { leaderChecks: client, resolvedTsIntervalMs: intervalMs } = options;
   const { timers } = env;
   const proved = (): void => feeds.proved();
@@ -155,7 +156,6 @@ export async function openStoreNode(env: Env, options: StoreNodeOptions): Promis
     client &&
     new ResolvedTsWorker({ storeId, store, host, safe, oracle: pd, client, timers, intervalMs, logger, proved });
   feeds.start(store, resolved && { safe, prove: (regionIds) => resolved.prove(regionIds) });
-  const collector = new GcWorker({ host, pd, timers: env.timers, logger });
   const registered = register(env.disk, options.directory, { store, worker, checker });
   registered.catch(() => undefined);
   const [servedFeeds = feeds] = tikvFeeds;

@@ -29,6 +29,7 @@ import {
   within,
 } from './command-support.ts';
 import { atMostUint32, bypassOf, contextFromProto, keysFromBytes, NO_BYTES, rangeOf } from './convert/basics.ts';
+import { ingestFromProto } from './convert/ingest.ts';
 import { keyErrorToProto, lockInfoToProto } from './convert/key-error.ts';
 import { flushFromProto, prewriteFromProto } from './convert/prewrite.ts';
 import { checkRangesFromProto, lockRangesFromProto, releaseRangesFromProto } from './convert/range-locks.ts';
@@ -114,6 +115,13 @@ export function txnCommands({ kv, store, owners, logger }: TxnCommandParts) {
       if (typeof decoded === 'string') return { errors: [invalid(decoded)] };
       const reply = await kv.handle(contextFromProto(request.context), 'flush', [decoded]);
       return { errors: reply.kind === 'failed' ? reply.errors.map(keyErrorToProto) : [] };
+    }),
+
+    ingest: answering(kvrpcpb.IngestResponse, async (request: kvrpcpb.IngestRequest) => {
+      const decoded = ingestFromProto(request);
+      if (typeof decoded === 'string') return { error: decoded, rejected: [] };
+      const rejected = await kv.handle(contextFromProto(request.context), 'ingest', [decoded]);
+      return { error: '', rejected: rejected.map((key) => keyToBytes(key)) };
     }),
 
     bufferBatchGet: answering(kvrpcpb.BufferBatchGetResponse, async (request: kvrpcpb.BufferBatchGetRequest) => {

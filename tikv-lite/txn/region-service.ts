@@ -110,8 +110,6 @@ export interface RegionShortcuts {
     limit: number,
     bypass: ReadonlySet<Ts> | undefined,
   ): ValueOrPromise<PackedScanPage | undefined>;
-  /** Writes pairs as versions older than every transaction. Returns the keys that it rejected. */
-  ingest(request: IngestRequest): ValueOrPromise<readonly Key[]>;
   /** Ingests all pairs or none. Returns false if any key between the first and the last exists or is being written. */
   ingestEven(pairs: FixedWidthPairs): Promise<boolean>;
 }
@@ -149,6 +147,11 @@ export interface RegionService {
    * Writes the locks of a pipelined transaction that is still running. Locks of an equal or later generation are kept.
    */
   flush(request: FlushRequest): ValueOrPromise<FlushReply>;
+  /**
+   * Writes pairs as versions older than every transaction, and returns the keys that it rejected. Only stores with the
+   * feature `INGESTS` know it.
+   */
+  ingest(request: IngestRequest): ValueOrPromise<readonly Key[]>;
   commit(request: CommitRequest): ValueOrPromise<Done>;
   batchRollback(request: { readonly keys: readonly Key[]; readonly startTs: Ts }): ValueOrPromise<Done>;
   cleanup(request: { readonly key: Key; readonly startTs: Ts; readonly currentTs: Ts }): ValueOrPromise<Done>;

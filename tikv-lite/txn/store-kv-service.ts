@@ -6,14 +6,17 @@
  * or a follower has its read index. The region itself checks the keys, and checks the epoch again after each wait.
  */
 
-import type { KvPair, RegionId, StoreId } from '../../base/index.ts';
+import type { Key, KvPair, RegionId, StoreId } from '../../base/index.ts';
+import { NO_TS, type Ts } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
+import type { IngestRequest } from '../mvcc/commands/ingest.ts';
 import type { ScanPage } from '../mvcc/read.ts';
 import { LockedRead } from '../mvcc/read.ts';
 import { RegionError, type RegionKv, type RegionReplica } from '../raftstore/region-kv.ts';
 import type { KvService, RegionArguments, RegionMethod, RegionReply, RequestContext } from './kv-service.ts';
 import { refused } from './region-checks.ts';
 import type { RegionHost } from './region-host.ts';
+import type { RegionService } from './region-service.ts';
 import { ReplicaRegion, readTsOfCall } from './replica-region.ts';
 import { SafeTimestamps } from './safe-timestamps.ts';
 import { sizeOfMutations, WriteQuota } from './write-quota.ts';
@@ -36,8 +39,16 @@ export class StoreKvService implements KvService {
   readonly #host: RegionHost;
   readonly #writes: WriteQuota;
   readonly #safe: SafeTimestamps;
+  readonly #gcSafePoint: () => Ts;
 
-  constructor(store: ServedStore, host: RegionHost, writes = new WriteQuota(), safe = new SafeTimestamps()) {
+  constructor(
+    store: ServedStore,
+    host: RegionHost,
+    writes = new WriteQuota(),
+    safe = new SafeTimestamps(),
+    gcSafePoint = (): Ts => NO_TS,
+  ) {
+    this.#gcSafePoint = gcSafePoint;
     this.#store = store;
     this.#host = host;
     this.#safe = safe;
@@ -61,6 +72,7 @@ export class StoreKvService implements KvService {
     }
     const region = this.#host.region(kv.regionId);
     if (region === undefined) throw refused('not-leader', kv, 'the region is not served yet', { leader: kv.peer });
+    if (method === 'ingest') return (await this.#ingest(kv, region, args[0] as IngestRequest)) as RegionReply<M>;
     const call = region[method] as unknown as (
       ...values: RegionArguments<M>
     ) => RegionReply<M> | Promise<RegionReply<M>>;
@@ -71,6 +83,16 @@ export class StoreKvService implements KvService {
           )
         : await call.apply(region, args);
     return pageOf(method, args, reply);
+  }
+
+  /**
+   * Rejects all pairs of a request from below the GC safe point, which a paused client may still send. The deletions
+   * that would show them to be out of date may be gone.
+   */
+  async #ingest(kv: RegionKv, region: RegionService, request: IngestRequest): Promise<readonly Key[]> {
+    const { pairs, asOf } = request;
+    if (asOf < this.#gcSafePoint()) return pairs.map(({ key }) => key);
+    return this.#writes.run(kv.regionId, sizeOfMutations({ mutations: pairs }), () => region.ingest(request));
   }
 
   /** Returns the replica that the context names. Throws RegionError if it is not here or the context is stale. */

@@ -5,7 +5,7 @@
  */
 
 import type { RegionId } from '../../base/index.ts';
-import type { PrewriteRequest } from '../mvcc/commands/prewrite.ts';
+import type { KeyedValue } from '../mvcc/sorted-batches.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
 
 /** Beyond it writes are refused with 'server-is-busy'. TiKV's scheduler-pending-write-threshold. */
@@ -49,8 +49,8 @@ export class WriteQuota {
   }
 }
 
-/** Returns the approximate memory size of the mutations of a prewrite or flush. */
-export function sizeOfMutations({ mutations }: Pick<PrewriteRequest, 'mutations'>): number {
+/** Returns the approximate memory size of the mutations of a prewrite, flush or ingestion. */
+export function sizeOfMutations({ mutations }: { readonly mutations: readonly KeyedValue[] }): number {
   let bytes = 0;
   for (const { key, value } of mutations) bytes += key.length + (value?.byteLength ?? 0);
   return bytes;

@@ -1,7 +1,7 @@
-import { readSchemaRecords } from '../../../sql/catalog/schema-records.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SqlError } from '../../../engine/index.ts';
+import { readSchemaRecords } from '../../../sql/catalog/schema-records.ts';
 import { SCHEMA_LEASE_MS } from '../../../sql/catalog/schema-sync.ts';
 import { type GatewaySession, openTwoGateways, type TwoGateways } from './two-gateways.ts';
 

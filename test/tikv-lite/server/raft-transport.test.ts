@@ -1,5 +1,5 @@
 /** Raft messages and snapshots between two stores over real connections. */
-import { MAX_ENTRY_BYTES } from '../../../tikv-lite/raftstore/limits.ts';
+
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { keyFromBytes, type PeerId, type RegionId, realEnv, type StoreId } from '../../../base/index.ts';
@@ -7,6 +7,7 @@ import { encodeMessage, GrpcServer, raft_serverpb, tikvpb } from '../../../base/
 import type { PeerDescriptor, StoreDescriptor } from '../../../pd/index.ts';
 import { type MessageType, newMessage } from '../../../raft/index.ts';
 import type { RegionMessage } from '../../../tikv-lite/index.ts';
+import { MAX_ENTRY_BYTES } from '../../../tikv-lite/raftstore/limits.ts';
 import {
   GrpcStoreTransport,
   type RaftReceiver,

@@ -13,6 +13,7 @@
 
 import { assertNever, type Key, NO_TS, type Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
+import { isIndexKey } from '../index-keys.ts';
 import type { KeyError, WriteConflictReason } from '../key-error.ts';
 import { dataKey } from '../keys.ts';
 import { type Lock, lockInfo, lockKindOf, MANY_LOCKS, type MutationOp, usesAsyncCommit } from '../lock.ts';
@@ -220,11 +221,15 @@ class Prewrite {
     return { kind: 'done', minCommitTs: usesAsyncCommit(lock) ? lock.minCommitTs : NO_TS };
   }
 
-  /** The pessimistic lock was lost with a leader's memory. The prewrite still succeeds if the key has no record at or after start_ts. */
+  /**
+   * The pessimistic lock was lost with a leader's memory. The prewrite still succeeds if the key has no record at or after start_ts.
+   * An ingested index entry has no timestamp, and may have arrived after the transaction found its unique key free.
+   */
   #amend(mutation: Mutation): Checked {
     const { key } = mutation;
     const newest = this.#reader.newest(key);
-    if (newest !== undefined && newestTsOf(newest) >= this.#request.startTs)
+    const isIngestedEntry = newest !== undefined && isIndexKey(key, 0) && isPut(newest) && commitTsOf(newest) === NO_TS;
+    if (isIngestedEntry || (newest !== undefined && newestTsOf(newest) >= this.#request.startTs))
       return failed({ kind: 'pessimistic-lock-not-found', key, reason: 'lock-missing-amend-fail' });
     return this.#checkAssertion(mutation, undefined, newest);
   }

@@ -7,10 +7,10 @@
  * last block is empty and carries the number of pairs instead of a checksum. All fields are little-endian.
  */
 
-import { MAX_LARGE_ENTRY_BYTES } from '../limits.ts';
 import { crc32 } from 'node:zlib';
 import { assert, ByteReader, ByteWriter, type Key, type KvPair } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
+import { MAX_LARGE_ENTRY_BYTES } from '../limits.ts';
 import { readRegion, writeRegion } from '../region-codec.ts';
 
 export const FORMAT_VERSION = 1;

@@ -25,6 +25,7 @@ import { RegionError } from '../../raftstore/region-kv.ts';
 import type { RegionArguments, RegionMethod, RegionReply, RequestContext } from '../../txn/kv-service.ts';
 import type { Done, Failed } from '../../txn/region-service.ts';
 import { contextToProto, NO_BYTES } from './basics.ts';
+import { ingestToProto } from './ingest.ts';
 import { keyErrorFromProto, lockInfoFromProto } from './key-error.ts';
 import { flushToProto, prewriteToProto } from './prewrite.ts';
 import { checkRangesToProto, lockRangesToProto, releaseRangesToProto } from './range-locks.ts';
@@ -117,6 +118,11 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
   flush: call<'flush', 'flush'>('flush', flushToProto, ({ errors }) =>
     errors.length > 0 ? { kind: 'failed', errors: errors.map(keyErrorFromProto) } : { kind: 'ok' },
   ),
+
+  ingest: call<'ingest', 'ingest'>('ingest', ingestToProto, ({ error, rejected }, _args, regionId) => {
+    if (error !== '') throw new RegionError('invalid-change', regionId, error);
+    return rejected.map((key) => keyFromBytes(key));
+  }),
 
   bufferBatchGet: call<'bufferBatchGet', 'bufferBatchGet'>(
     'bufferBatchGet',
