@@ -116,7 +116,7 @@ export class RemoteRegion implements RegionService {
   }
 
   ingest(...args: RegionArguments<'ingest'>) {
-    return this.#call('ingest', args, LONG_TIMEOUT_MS);
+    return this.#call('ingest', args);
   }
 
   commit(...args: RegionArguments<'commit'>) {

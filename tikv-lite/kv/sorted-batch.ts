@@ -8,6 +8,7 @@
 
 import {
   assert,
+  ByteReader,
   bufferOver,
   type Key,
   type KeyRange,
@@ -25,6 +26,8 @@ import type { KeyOperation, WriteOperation } from './kv-engine.ts';
 import { RecordAllocator } from './record-allocator.ts';
 
 export const OPERATION_PUT = 1;
+/** The size of a sorted batch, which is passed to LevelDB without yielding. */
+export const RUN_PAIRS = 1024;
 /** The overhead of a pair: its kind, its column family and two lengths. */
 const MOST_FRAME_BYTES = 10;
 /** Padding after the last pair, for code that reads whole words. */
@@ -99,6 +102,41 @@ export function fixedWidthBatch(
   return new SortedBatch(bytes.buffer, places, count * model.sizeBytes);
 }
 
+/**
+ * Reads `count` operations in the Raft log's encoding as sorted batches, which copy their bytes.
+ * Returns undefined unless all are puts of ascending keys in the column family.
+ */
+export function readSortedBatches(encoded: Buffer, count: number, family: string): SortedBatch[] | undefined {
+  const reader = new ByteReader(encoded);
+  const batches: SortedBatch[] = [];
+  let [lastStart, lastEnd] = [0, 0];
+  for (let left = count; left > 0; left -= RUN_PAIRS) {
+    const start = reader.position;
+    const places = new Int32Array(PLACES * Math.min(left, RUN_PAIRS));
+    let sizeBytes = 0;
+    for (let at = 0; at < places.length; at += PLACES) {
+      if (reader.u8() !== OPERATION_PUT) return undefined;
+      const keyBytes = reader.uvarintNumber();
+      const keyStart = reader.position;
+      const keyEnd = reader.skip(keyBytes).position;
+      if (keyBytes === 0 || encoded[keyStart] !== family.charCodeAt(0)) return undefined;
+      if (encoded.compare(encoded, lastStart, lastEnd, keyStart, keyEnd) <= 0) return undefined;
+      const valueBytes = reader.uvarintNumber();
+      places[at] = keyStart - start;
+      places[at + 1] = keyEnd - start;
+      places[at + 2] = reader.position - start;
+      places[at + 3] = reader.skip(valueBytes).position - start;
+      sizeBytes += keyBytes + valueBytes;
+      lastStart = keyStart;
+      lastEnd = keyEnd;
+    }
+    const bytes = Buffer.allocUnsafeSlow(reader.position - start + SPARE_BYTES);
+    encoded.copy(bytes, 0, start, reader.position);
+    batches.push(new SortedBatch(bytes.buffer, places, sizeBytes));
+  }
+  return batches;
+}
+
 /** Four bytes at a time; the last four may overlap those before. */
 function copyTails(tails: DataView, tailBytes: number, target: DataView, first: number, step: number): void {
   const last = tailBytes - 4;
@@ -127,7 +165,7 @@ export class SortedBatch {
   readonly places: Int32Array;
   readonly #memory: ArrayBufferLike;
 
-  /** For `SortedBatchWriter` and `fixedWidthBatch`. */
+  /** For the functions of this file. */
   constructor(memory: ArrayBufferLike, places: Int32Array, sizeBytes: number) {
     this.#memory = memory;
     this.bytes = bufferOver(memory, 0, places[places.length - 1]!);

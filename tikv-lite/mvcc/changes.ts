@@ -13,7 +13,7 @@ import { assert, type Key, NO_TS, type Ts } from '../../base/index.ts';
 import { type FixedWidthPairs, HANDLE_START, isRecordKey } from '../../engine/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { RecordAllocator } from '../kv/record-allocator.ts';
-import type { SortedBatch } from '../kv/sorted-batch.ts';
+import { RUN_PAIRS, type SortedBatch } from '../kv/sorted-batch.ts';
 import { dataKey, escapeKey, lockKey, movedCopyKey, STATUS_FAMILY } from './keys.ts';
 import { encodeLock, hasRecord, type Lock } from './lock.ts';
 import { entryBatch, type KeyedValue, type LockGroup, lockBatch, versionBatch } from './sorted-batches.ts';
@@ -57,8 +57,6 @@ export interface Growth {
   records: number | undefined;
 }
 
-/** The size of a sorted batch, which is passed to LevelDB without yielding. */
-const RUN_PAIRS = 1024;
 /** The approximate overhead of an operation in addition to its key and value. */
 const OPERATION_OVERHEAD = 8;
 /** With this many keys, records are allocated from shared buffers. */

@@ -9,7 +9,8 @@
 import { ByteReader, type Key, type KeyRange, uvarintLength, writeBinary, writeUvarint } from '../../base/index.ts';
 import type { Entry } from '../../raft/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
-import { keyCountOf, OPERATION_PUT } from '../kv/sorted-batch.ts';
+import { keyCountOf, OPERATION_PUT, readSortedBatches } from '../kv/sorted-batch.ts';
+import { DATA_FAMILY } from '../mvcc/keys.ts';
 import {
   type AdminCommand,
   COMMIT_MERGE_CODE,
@@ -27,6 +28,8 @@ export const FORMAT_VERSION = 1;
 const KIND_WRITE = 1;
 const KIND_DESTROY_RANGE = 2;
 const OPERATION_DELETE = 0;
+/** With fewer operations, decoding them as sorted batches does not pay off. */
+const MIN_SORTED_OPERATIONS = 128;
 
 function putKey(buffer: Buffer, at: number, key: Key): number {
   const start = writeUvarint(buffer, at, key.length);
@@ -103,7 +106,7 @@ export function decodeCommand(data: Uint8Array): RegionCommand {
   const epochVersion = reader.uvarintNumber();
   switch (kind) {
     case KIND_WRITE:
-      return { kind: 'write', epochVersion, operations: decodeOperations(reader) };
+      return { kind: 'write', epochVersion, operations: decodeOperations(reader, data) };
     case KIND_DESTROY_RANGE: {
       const start = reader.key();
       const end = reader.key();
@@ -117,8 +120,17 @@ export function decodeCommand(data: Uint8Array): RegionCommand {
   }
 }
 
-function decodeOperations(reader: ByteReader): WriteOperation[] {
+/**
+ * An entry that only puts ascending keys into the data column family holds first versions with one commit_ts, because
+ * replacing a version or a lock touches other families. It is decoded as sorted batches, which are cheaper to apply.
+ */
+function decodeOperations(reader: ByteReader, data: Uint8Array): WriteOperation[] {
   const count = reader.uvarintNumber();
+  if (count >= MIN_SORTED_OPERATIONS) {
+    const encoded = Buffer.from(data.buffer, data.byteOffset + reader.position, reader.remaining);
+    const batches = readSortedBatches(encoded, count, DATA_FAMILY);
+    if (batches !== undefined) return batches;
+  }
   const operations: WriteOperation[] = [];
   for (let i = 0; i < count; i++) {
     const kind = reader.u8();

@@ -2,9 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, NO_TS } from '../../../base/index.ts';
 import { CachedEngine, MemoryEngine } from '../../../tikv-lite/index.ts';
-import type { SortedBatch } from '../../../tikv-lite/kv/sorted-batch.ts';
+import { keyByKey, type SortedBatch } from '../../../tikv-lite/kv/sorted-batch.ts';
 import { TombstoneRanges } from '../../../tikv-lite/kv/tombstone-ranges.ts';
-import { encodeWrite } from '../../../tikv-lite/raftstore/command-codec.ts';
+import { decodeCommand, encodeWrite } from '../../../tikv-lite/raftstore/command-codec.ts';
 import { fc } from '../../support/fast-check.ts';
 import { put, readable, remove, runOfPairs } from './engine-conformance.ts';
 
@@ -110,4 +110,24 @@ test('the cache finds the keys of a run, and no others, where one key is the beg
     }),
     { numRuns: 30 },
   );
+});
+
+test('a Raft entry of many ascending data keys is decoded as sorted batches, and any other key by key', () => {
+  const puts = Array.from({ length: 1100 }, (_, i) => ({
+    kind: 'put' as const,
+    key: `d${String(i).padStart(5, '0')}` as Key,
+    value: Buffer.alloc(i % 200, i),
+  }));
+  const last = puts.at(-1)!;
+  for (const [operations, decodedCount] of [
+    [puts, 2],
+    [[...puts, last], 1101],
+    [[...puts, { ...last, key: 'h' as Key }], 1101],
+    [[...puts, { kind: 'delete', key: 'dz' as Key }], 1101],
+  ] as const) {
+    const command = decodeCommand(encodeWrite(1, operations));
+    assert.ok(command.kind === 'write');
+    assert.equal(command.operations.length, decodedCount);
+    assert.deepEqual(keyByKey(command.operations), operations);
+  }
 });
