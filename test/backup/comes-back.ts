@@ -18,7 +18,7 @@ const run = promisify(execFile);
 const PARTS = ['--pd', '1', '--store', '1', '--sql', '2', '--binlog', '1'];
 const LOG_CHARACTERS = 8000;
 const CHECKS = [
-  'CHECKSUM TABLE d.t, d.u',
+  'CHECKSUM TABLE d.t, d.u, d.doc',
   'SHOW COLUMNS FROM d.t',
   'SHOW GRANTS FOR anna',
   "SELECT authentication_string FROM mysql.user WHERE user = 'anna'",
@@ -52,11 +52,12 @@ async function answers(connection: Connection): Promise<unknown[]> {
 }
 
 /** `target` as the commands take it, with credentials in the variables of this process where it needs any. */
-export async function comesBack(target: string): Promise<void> {
+export async function comesBack(target: string, keyFile?: string): Promise<void> {
+  const withKey = keyFile === undefined ? [] : ['--key-file', keyFile];
   const data = await mkdtemp(join(tmpdir(), 'shoal-backed-'));
   const shoal = async (playground: PlaygroundProcess, ...words: readonly string[]): Promise<string> => {
     const { host, port } = playground.part('sql-1');
-    const args = [mainScript, ...words, '--host', host, '--port', String(port)];
+    const args = [mainScript, ...words, ...withKey, '--host', host, '--port', String(port)];
     return (await run(process.execPath, args)).stdout;
   };
   let playground = await PlaygroundProcess.start(['--data-dir', data, ...PARTS]);
@@ -67,7 +68,10 @@ export async function comesBack(target: string): Promise<void> {
     await connection.query('CREATE TABLE d.u (id INT PRIMARY KEY)');
     await connection.query("INSERT INTO d.t (v) VALUES ('a'), ('b'), ('c'), ('d')");
     for (let i = 0; i < 8; i++) await connection.query('INSERT INTO d.t (v) SELECT CONCAT(v, id) FROM d.t');
+    await connection.query('CREATE TABLE d.doc (id INT PRIMARY KEY, seen INT, body LONGBLOB)');
+    await connection.query("INSERT INTO d.doc VALUES (1, 0, REPEAT('a', 9 << 20))");
     await shoal(playground, 'backup', target, '--log');
+    await connection.query('UPDATE d.doc SET seen = 1');
     await connection.query("CREATE USER anna IDENTIFIED BY 'secret'");
     await connection.query('GRANT SELECT, INSERT ON d.* TO anna');
     await connection.query('INSERT INTO d.u SELECT id FROM d.t WHERE id % 3 = 0');
@@ -81,7 +85,7 @@ export async function comesBack(target: string): Promise<void> {
     await kill(playground);
     await rm(data, { recursive: true, force: true });
 
-    assert.match((await run(process.execPath, [mainScript, 'verify', target])).stdout, /backup verified/);
+    assert.match((await run(process.execPath, [mainScript, 'verify', target, ...withKey])).stdout, /backup verified/);
     playground = await PlaygroundProcess.start(['--data-dir', data, ...PARTS]);
     await shoal(playground, 'restore', target, '--until', moment);
     for (const name of ['sql-1', 'sql-2']) {
