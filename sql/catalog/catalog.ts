@@ -9,7 +9,6 @@
 import {
   type Clock,
   type KeyRange,
-  type KvPair,
   NO_TS,
   pause,
   type Timers,
@@ -24,8 +23,8 @@ import {
   type TableInfo,
   tableRanges,
 } from '../../engine/index.ts';
-import { type Reader, type Storage, type Transaction, TransactionError } from '../../tikv-lite/index.ts';
-import { decodeProgram, encodeProgram, programKey as nameKey, type ProgramInfo } from '../statement/program-info.ts';
+import { type Storage, type Transaction, TransactionError } from '../../tikv-lite/index.ts';
+import { encodeProgram, programKey as nameKey, type ProgramInfo } from '../statement/program-info.ts';
 import { binlogSettingsKey, decodeBinlogSettings, PARTITION_FORMAT } from './binlog-records.ts';
 import { BoundedStorage } from './bounded-storage.ts';
 import { type CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
@@ -34,25 +33,23 @@ import { DiscardedRanges, recordDiscarded } from './discarded-ranges.ts';
 import { type LocalLocks, LockKeeper } from './explicit-locks.ts';
 import { encodeCounter, IdAllocator, parseCounter } from './id-allocator.ts';
 import type { JobRecorder, PendingChange } from './job-recorder.ts';
-import { decodeDatabase, decodeTable, encodeDatabase, encodeTable } from './meta-json.ts';
+import { encodeDatabase, encodeTable } from './meta-json.ts';
 import {
   autoIncrementKey,
   databaseKey,
   databaseRange,
-  databasesRange,
   nextGlobalIdKey,
   programKey,
-  programsRange,
   rowIdKey,
   runningJobKey,
   schemaVersionKey,
   tableKey,
-  tablesRange,
 } from './meta-keys.ts';
 import { type HeldTable, MetadataLocks, type TableWait } from './metadata-locks.ts';
 import { PeerRanges } from './peer-ranges.ts';
 import type { Policies } from './policy-store.ts';
 import { forgetOldVersions, putDiff, SchemaHistory, type TouchedSchema } from './schema-history.ts';
+import { readDatabases, readDatabasesFrom, scanAll } from './schema-loader.ts';
 import {
   claimKey,
   KNOWS_ARRAYS,
@@ -74,7 +71,6 @@ import { isHeldByXa } from './xa-records.ts';
 
 const CHANGE_ATTEMPTS = 32;
 const CHANGE_BYTES = 64 << 20;
-const SCAN_PAGE = 256;
 /** The number of old schema versions that are cached for historical reads. */
 const MAX_PAST = 16;
 const MAX_WAIT_MS = 25;
@@ -115,7 +111,9 @@ export class SchemaEdit {
   readonly snapshot: CatalogSnapshot;
   /** For values that must change together with the schema. */
   readonly transaction: Transaction;
-  readonly #databases: Map<string, EditedDatabase>;
+  readonly #databases: Map<string, CatalogDatabase>;
+  /** The databases whose maps were copied for editing. The others are shared with `snapshot`. */
+  readonly #edited = new Map<string, EditedDatabase>();
   readonly #touchedDatabases = new Map<number, DatabaseInfo | undefined>();
   readonly #touchedTables = new Map<number, { readonly databaseId: number; readonly before: TableInfo | undefined }>();
   #nextId: bigint;
@@ -137,12 +135,7 @@ export class SchemaEdit {
     this.#keepsWords = keepsWords;
     this.transaction = transaction;
     this.#nextId = nextId;
-    this.#databases = new Map(
-      [...snapshot.databases].map(([name, { info, tables, programs }]) => [
-        name,
-        { info, tables: new Map(tables), programs: new Map(programs) },
-      ]),
-    );
+    this.#databases = new Map(snapshot.databases);
   }
 
   get nextId(): bigint {
@@ -203,9 +196,7 @@ export class SchemaEdit {
 
   putDatabase(info: DatabaseInfo): void {
     this.#touchDatabase(info);
-    const existing = this.#databases.get(info.name);
-    const { tables, programs } = existing ?? { tables: new Map(), programs: new Map() };
-    this.#databases.set(info.name, { info, tables, programs });
+    this.#edit({ tables: new Map(), ...this.#databases.get(info.name), info });
     this.transaction.put(databaseKey(info.id), encodeDatabase(info));
   }
 
@@ -215,6 +206,7 @@ export class SchemaEdit {
     for (const table of tables.values()) this.#touchTable(table);
     for (const program of programs.values()) this.transaction.delete(programKey(program.id));
     this.#databases.delete(info.name);
+    this.#edited.delete(info.name);
     this.transaction.delete(databaseKey(info.id));
     for (const { key } of await scanAll(this.transaction, databaseRange(info.id))) this.transaction.delete(key);
   }
@@ -255,7 +247,7 @@ export class SchemaEdit {
 
   /** Returns a database's stored programs, including the edits so far. */
   programs(database: string): readonly ProgramInfo[] {
-    return [...(this.#databases.get(database)?.programs.values() ?? [])];
+    return [...(this.#databases.get(database)?.programs?.values() ?? [])];
   }
 
   /** Returns all databases, including the edits so far. */
@@ -270,7 +262,14 @@ export class SchemaEdit {
   #entry(database: string): EditedDatabase {
     const entry = this.#databases.get(database);
     if (entry === undefined) throw new Error(`database ${database} is not in the schema`);
-    return entry;
+    return this.#edited.get(database) ?? this.#edit(entry);
+  }
+
+  #edit({ info, tables, programs }: CatalogDatabase): EditedDatabase {
+    const edited = { info, tables: new Map(tables), programs: new Map(programs) };
+    this.#edited.set(info.name, edited);
+    this.#databases.set(info.name, edited);
+    return edited;
   }
 }
 
@@ -410,7 +409,8 @@ export class Catalog {
     const reader = this.#storage.snapshot(ts);
     const version = Number(parseCounter(await reader.get(schemaVersionKey)));
     if (version === this.#snapshot.version && version !== 0) return this.#snapshot;
-    const databases = await readDatabases(reader);
+    if (version < this.#snapshot.version) return this.#snapshot;
+    const databases = await readDatabasesFrom(this.#snapshot, version, { reader, history: reader });
     if (version < this.#snapshot.version) return this.#snapshot;
     this.#snapshot = new CatalogSnapshot(version, ts, databases, new Map(this.#virtualSchemas));
     this.onChange?.();
@@ -424,7 +424,10 @@ export class Catalog {
     if (version === this.#snapshot.version) return this.#snapshot;
     const known = this.#past.get(version);
     if (known !== undefined) return known;
-    const past = new CatalogSnapshot(version, ts, await readDatabases(reader), new Map(this.#virtualSchemas));
+    const newest = this.#snapshot;
+    const history = version > newest.version ? reader : this.#storage.snapshot(await this.#storage.currentTs());
+    const databases = await readDatabasesFrom(newest, version, { reader, history });
+    const past = new CatalogSnapshot(version, ts, databases, new Map(this.#virtualSchemas));
     if (this.#past.size >= MAX_PAST) this.#past.clear();
     this.#past.set(version, past);
     return past;
@@ -674,20 +677,6 @@ export class Catalog {
   }
 }
 
-async function scanAll(reader: Reader, range: KeyRange): Promise<readonly KvPair[]> {
-  const scanner = reader.scan(range, {});
-  const all: KvPair[] = [];
-  try {
-    for (;;) {
-      const page = await scanner.next(SCAN_PAGE);
-      if (page.length === 0) return all;
-      all.push(...page);
-    }
-  } finally {
-    scanner.close();
-  }
-}
-
 /**
  * Returns the databases as of a commit timestamp, for CDC subscribers that have no catalog. Returns undefined if the
  * schema history does not go back that far.
@@ -703,30 +692,4 @@ export async function databasesAt(
   const history = new SchemaHistory(storage, timers);
   await history.mend(version);
   return history.databasesAt(ts, new CatalogSnapshot(version, now, await readDatabases(reader), new Map()));
-}
-
-async function readDatabases(reader: Reader): Promise<Map<string, CatalogDatabase>> {
-  const databases = new Map<string, CatalogDatabase>();
-  const programs = await readPrograms(reader);
-  for (const pair of await scanAll(reader, databasesRange)) {
-    const info = decodeDatabase(pair.value);
-    const tables = new Map<string, TableInfo>();
-    for (const { value } of await scanAll(reader, tablesRange(info.id))) {
-      const table = decodeTable(info.id, value);
-      tables.set(table.name, table);
-    }
-    databases.set(info.name, { info, tables, programs: programs.get(info.id) });
-  }
-  return databases;
-}
-
-/** Returns the stored programs by database id. */
-async function readPrograms(reader: Reader): Promise<ReadonlyMap<number, ReadonlyMap<string, ProgramInfo>>> {
-  const programs = new Map<number, Map<string, ProgramInfo>>();
-  for (const { value } of await scanAll(reader, programsRange)) {
-    const program = decodeProgram(value);
-    const known = programs.get(program.databaseId) ?? new Map<string, ProgramInfo>();
-    programs.set(program.databaseId, known.set(nameKey(program.kind, program.name), program));
-  }
-  return programs;
 }

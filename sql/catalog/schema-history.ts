@@ -121,6 +121,13 @@ async function readDiff(reader: Reader, version: number): Promise<SchemaDiff | u
   return toJson(Buffer.concat(parts)) as SchemaDiff;
 }
 
+/** Returns the diffs from `first` to `last`, or undefined if one is pruned, split, or of an earlier release. */
+export async function readDiffs(reader: Reader, first: number, last: number): Promise<SchemaDiff[] | undefined> {
+  const keys = Array.from({ length: last - first + 1 }, (_, i) => schemaDiffKey(first + i));
+  const diffs = [...(await reader.batchGet(keys)).values()].map((value) => toJson(value) as SchemaDiff);
+  return diffs.length === keys.length && diffs.every(({ tables }) => tables !== undefined) ? diffs : undefined;
+}
+
 /** Prunes versions that are no longer needed, together with the jobs that finished in them. */
 export async function forgetOldVersions(transaction: Transaction, newest: number): Promise<void> {
   const last = newest - KEPT_VERSIONS;

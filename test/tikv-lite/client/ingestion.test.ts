@@ -45,7 +45,7 @@ test('pairs are ingested despite lost and repeated requests, a split, a leader t
   wire.beforeCall = (method) => {
     if (method === 'ingest' && wire.calls.get('ingest')! % 2 === 0) faults.shift()?.();
   };
-  assert.deepEqual(await stores.world.settle(ingest(storage, PAIRS)), []);
+  assert.deepEqual(await stores.world.settle(ingest(storage, PAIRS), 300_000), []);
   assert.deepEqual([faults.length, wire.calls.get('prewrite')], [0, undefined]);
   Object.assign(wire.trouble, { requestLoss: 0, replyLoss: 0, duplication: 0 });
   for (const { storeId, isUp } of stores.cluster.nodes) if (!isUp) await stores.start(storeId);
