@@ -71,6 +71,11 @@ export class HashJoin implements Operator {
     this.output = outputOf(left.output, right.output, options);
   }
 
+  /** Known once `next` has returned for the first time. */
+  get hasSpilled(): boolean {
+    return this.#overflow !== undefined;
+  }
+
   open(): ValueOrPromise<void> {
     return chain(this.#release(), () => {
       this.#leftDone = false;

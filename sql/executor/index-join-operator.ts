@@ -1,10 +1,19 @@
 /**
  * A batched index nested-loop join. For each batch of left rows, it reads the matching key ranges of the right side
- * together and hash-joins the two. Rows keep the order of the left side, unless a batch's matches spill to disk.
+ * together and hash-joins the two. Rows keep the order of the left side, unless a batch's matches spill to disk. If
+ * the plan relies on the order, such a batch is joined again in halves.
  */
 
 import type { KeyRange, ValueOrPromise } from '../../base/index.ts';
-import { type Batch, type FieldType, HashJoin, type JoinOptions, type Operator, RowStore } from '../../engine/index.ts';
+import {
+  type Batch,
+  type FieldType,
+  HashJoin,
+  type JoinOptions,
+  type Operator,
+  RowStore,
+  sliceBatch,
+} from '../../engine/index.ts';
 import {
   type PhysicalIndexJoin,
   type PhysicalPlan,
@@ -44,7 +53,8 @@ export function compileIndexJoin(
   const output = plan.columns.map((column) => column.type);
   const options = compileJoinOptions(plan);
   // Reading ahead under a LIMIT would lock rows that the statement does not return.
-  const maxTogether = callsLong(plan) || (goal !== undefined && rowLocks(plan.left).length > 0) ? 1 : MAX_TOGETHER;
+  const locksUnderLimit = goal !== undefined && rowLocks(plan.left).length > 0;
+  const maxTogether = callsLong(plan) || locksUnderLimit || plan.keepsOrder === true ? 1 : MAX_TOGETHER;
   const compiled = { plan, options, left, right, ranges: compileRanges(scan), maxTogether, output };
   return (context) => new IndexJoin(compiled, context);
 }
@@ -63,7 +73,9 @@ class IndexJoin implements Operator {
   readonly #context: ExecutionContext;
   readonly #left: Operator;
   /** The hash join for the current batch of left rows. */
-  #current: Operator | undefined;
+  #current: HashJoin | undefined;
+  /** The left rows that must be joined again in smaller batches. The last one comes first. */
+  readonly #repeated: Batch[] = [];
   #isAtEnd = false;
   /** The target batch size. It starts small, in case the consumer needs only a few rows. */
   #wanted = 1;
@@ -83,9 +95,8 @@ class IndexJoin implements Operator {
     for (;;) {
       const answer = (await this.#current?.next()) ?? null;
       if (answer !== null) return answer;
-      await this.#current?.close();
-      this.#current = undefined;
-      const batch = await this.#nextLeft();
+      await this.#endBatch();
+      const batch = this.#repeated.pop() ?? (await this.#nextLeft());
       if (batch === null) return null;
       this.#context.evaluation.checkInterrupted();
       await this.#context.evaluation.yieldIfDue?.();
@@ -98,7 +109,18 @@ class IndexJoin implements Operator {
         this.#context.evaluation,
       );
       await this.#current.open();
+      const first = await this.#current.next();
+      if (plan.keepsOrder === true && this.#current.hasSpilled && batch.length > 1) {
+        const middle = batch.length >> 1;
+        this.#repeated.push(sliceBatch(batch, middle, batch.length), sliceBatch(batch, 0, middle));
+      } else if (first !== null) return first;
+      await this.#endBatch();
     }
+  }
+
+  async #endBatch(): Promise<void> {
+    await this.#current?.close();
+    this.#current = undefined;
   }
 
   /** Returns the next left batch. Small batches, such as those after a selective filter, are combined. */

@@ -1,32 +1,31 @@
 /**
  * Required order and row goals. A Sort or LIMIT asks its input for a plan that delivers rows in order and as soon as it
  * finds them. The request passes through filters, projections, joins, subqueries, groupings and DISTINCT down to one
- * table, which is read in index order. Joins then look up their other side row by row, because a batched join loses the
- * order when it spills. The cost of such a plan is proportional to the share of its rows that is consumed.
+ * table, which is read in index order. Joins then look up their other side row by row, or in batches by a unique
+ * key. The cost of such a plan is proportional to the share of its rows that is consumed.
  */
 
 import type { Expression } from '../../engine/index.ts';
-import { columnOf, coveredBy, isNotNull, isVolatile, sameExpression, uidsOf } from '../plan/expressions.ts';
+import { columnOf, coveredBy, isVolatile, touches, uidsOf } from '../plan/expressions.ts';
 import { dependentColumns, determinedKeys } from '../plan/functional-dependency.ts';
 import type { Aggregation, Apply, DataSource, Join, LogicalPlan, Projection, SortItem } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
-import { bothWays, keep, limit, select, sort } from '../plan/plan-builders.ts';
+import { bothWays, keep, limit, sort } from '../plan/plan-builders.ts';
 import { hasSideEffects, isPipeline, mapChildren } from '../plan/plan-walk.ts';
 import { type AccessPath, keyParts, readsAnyColumns } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
 import { readCost, rowByRowCost } from './cost.ts';
 import { JOINED_ROW, sortCost } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
+import { withNarrowedKeys } from './implied-key-conditions.ts';
 import { buildNestedLoopJoin } from './nested-loop-join.ts';
 import { chooseOrderedLoosePath, chooseOrderedPath, choosePath, isNarrowed } from './path-choice.ts';
 import { buildApply, orderedApplyCost } from './physical-apply.ts';
-import type { BuildStep } from './physical-index-join.ts';
+import { type BuildStep, buildIndexJoin, findLookup, type KeyLookup } from './physical-index-join.ts';
 import type { BuildContext } from './physical-inner.ts';
 import { buildAggregate, buildFilter, buildProjection } from './physical-nodes.ts';
 import { buildPath } from './physical-scan.ts';
 import { asAntiJoin } from './quantified-subquery.ts';
-import { comparisonsOfEqual } from './rules/equal-values.ts';
-import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
 export interface OrderedPlan {
   /** The table that provides the order, and how it is read. */
@@ -43,6 +42,8 @@ interface Request {
   readonly share: number | undefined;
   /** The table is directly below the LIMIT, which then tells the scan how many rows it needs. */
   readonly isDirect: boolean;
+  /** All that the plan above evaluates on the rows, if duplicate rows do not affect its result. */
+  readonly distinctOn?: readonly Expression[] | undefined;
 }
 
 /** A full scan finds its first rows late if the matching rows are clustered, whereas a range has a known size. */
@@ -51,6 +52,9 @@ const FULL_SCAN_RISK = 4;
 const WORST_CASE_CHANCE = 0.01;
 /** A scan that is expected to deliver more rows than this starts with batches of the usual size. */
 const MAX_EXPECTED_ROWS = 512;
+/** For fewer left rows, single lookups cost less than the hash table of a batch. */
+const MIN_BATCHED_ROWS = 8;
+const SAME_FOR_DUPLICATES: ReadonlySet<string> = new Set(['min', 'max', 'any_value']);
 
 /**
  * Returns a plan that delivers `order` without sorting, or undefined if there is none or it is not worthwhile. `wanted`
@@ -102,10 +106,12 @@ function inOrder(plan: LogicalPlan, request: Request): OrderedPlan | undefined {
     case 'data-source':
       return orderedScan(plan, request);
     case 'selection':
-      return above(inOrder(plan.child, request), 0, (input, context) => buildFilter(plan, input, context));
+      return above(inOrder(plan.child, alsoOn(request, plan.conditions)), 0, (input, context) =>
+        buildFilter(plan, input, context),
+      );
     case 'projection': {
       const order = orderBelow(plan, request.order);
-      const child = order && inOrder(plan.child, { ...request, order });
+      const child = order && inOrder(plan.child, { ...alsoOn(request, plan.expressions), order });
       return above(child, 0, (input, context) => buildProjection(plan, input, context));
     }
     case 'join':
@@ -205,42 +211,54 @@ function orderedLeft(plan: Join | Apply, request: Request): OrderedPlan | undefi
   return order.every(isLeft) ? inOrder(plan.left, { ...request, order }) : undefined;
 }
 
-/**
- * Filters the left side by what the join implies for its keys, so that the scan does not begin with many rows that the
- * join would drop one by one: NULLs, and values outside the range of the right side. With an order, only its first
- * column can narrow the scan.
- */
-function withNarrowedKeys(plan: Join, [first]: readonly SortItem[]): Join {
-  if (plan.type !== 'inner' && plan.type !== 'semi') return plan;
-  const { left: keys, right: others, nullSafe } = equiKeys(plan);
-  const ofRight = plan.right.kind === 'data-source' ? plan.right.conditions : [];
-  const implied = keys.flatMap((key, i) => {
-    if (key.kind !== 'column' || nullSafe[i] === true) return [];
-    if (first !== undefined && !sameExpression(first.expression, key)) return [];
-    const isNullable = plan.left.columns.find(({ uid }) => uid === key.index)?.type.nullable === true;
-    const compared = comparisonsOfEqual(ofRight, others[i] as Expression, key);
-    return isNullable && compared.length === 0 ? [isNotNull(key)] : compared;
-  });
-  if (implied.length === 0 || hasSideEffects(plan.left)) return plan;
-  return { ...plan, left: pushDownPredicates(select(plan.left, implied)) };
-}
-
-function orderedJoin(plan: Join, request: Request): OrderedPlan | undefined {
-  const left = request.share === undefined ? undefined : orderedLeft(withNarrowedKeys(plan, request.order), request);
+function orderedJoin(whole: Join, request: Request): OrderedPlan | undefined {
+  if (request.share === undefined) return undefined;
+  const plan = withFirstMatches(whole, request.distinctOn);
+  const narrowed = withNarrowedKeys(plan, request.order);
+  const left = orderedLeft(narrowed, alsoOn(request, plan.conditions));
   if (left === undefined) return undefined;
-  const rows = estimateRows(plan.left);
-  const asking = rows * (request.share ?? 1);
+  const rows = estimateRows(narrowed.left);
+  const asking = rows * request.share;
   const { join, cost: perRow } =
     plan.type === 'null-aware-anti'
       ? (asAntiJoin(plan, asking) ?? {})
       : { join: plan, cost: rowByRowCost(plan, asking) };
   if (join === undefined || perRow === undefined) return undefined;
   const cost = rows * perRow + estimateRows(plan) * JOINED_ROW;
-  return above(left, cost, (input, context, build) => buildNestedLoopJoin(join, input, context, build));
+  return above(left, cost, (input, context, build) => {
+    const lookup = asking >= MIN_BATCHED_ROWS && context.locksRows !== true ? uniqueLookup(join) : undefined;
+    if (lookup === undefined) return buildNestedLoopJoin(join, input, context, build);
+    return { ...buildIndexJoin(join, lookup, input, context, build), keepsOrder: true };
+  });
+}
+
+/** Turns an inner join into a semijoin if neither the right columns nor the number of matches affect the result. */
+function withFirstMatches(plan: Join, distinctOn: Request['distinctOn']): Join {
+  if (plan.type !== 'inner' || distinctOn === undefined) return plan;
+  const right = uidsOf(plan.right.columns);
+  if (distinctOn.some((expression) => touches(expression, right)) || plan.conditions.some(isVolatile)) return plan;
+  if (plan.right.kind !== 'data-source' || plan.right.lock !== undefined || hasSideEffects(plan)) return plan;
+  return uniqueLookup(plan) === undefined ? { ...plan, type: 'semi', columns: plan.left.columns } : plan;
+}
+
+/** Returns the request for the input of an operator that evaluates `expressions`. */
+function alsoOn(request: Request, expressions: readonly Expression[]): Request {
+  const { distinctOn } = request;
+  if (distinctOn === undefined) return request;
+  return { ...request, distinctOn: expressions.some(isVolatile) ? undefined : [...distinctOn, ...expressions] };
+}
+
+/**
+ * Returns the lookup of a join that finds at most one row per key. Only such a join is batched, because a batch reads all
+ * its matches before it returns the first.
+ */
+function uniqueLookup(plan: Join): KeyLookup | undefined {
+  const lookup = plan.right.kind === 'data-source' && plan.right.lock === undefined ? findLookup(plan) : undefined;
+  return lookup?.path.isPoint === true && equiKeys(plan).left.length > 0 ? lookup : undefined;
 }
 
 function orderedApply(plan: Apply, request: Request): OrderedPlan | undefined {
-  const left = orderedLeft(plan, request);
+  const left = orderedLeft(plan, { ...request, distinctOn: undefined });
   const asking = estimateRows(plan.left) * (request.share ?? 1);
   const cost = left && orderedApplyCost(plan, asking);
   if (cost === undefined) return undefined;
@@ -259,9 +277,12 @@ function orderedGroups(plan: Aggregation, request: Request): OrderedPlan | undef
   }
   const determined = groupBy.length > 1 ? determinedKeys(child, groupBy) : [];
   const others = groupBy.filter((_, i) => !determined.includes(i));
+  const ignoresDuplicates = plan.aggregates.every(({ descriptor }) => SAME_FOR_DUPLICATES.has(descriptor.name));
+  const evaluated = [...groupBy, ...plan.aggregates.flatMap(({ descriptor }) => descriptor.args)];
+  const distinctOn = ignoresDuplicates && !evaluated.some(isVolatile) ? evaluated : undefined;
   const withOthers = (descending: boolean): OrderedPlan | undefined => {
     const order = reducedOrder(child, [...items, ...others.map((expression) => ({ expression, descending }))]);
-    return inOrder(child, { ...request, order });
+    return inOrder(child, { ...request, order, distinctOn });
   };
   // Either direction of the other columns keeps the groups together.
   const isDescending = items[0]?.descending === true;

@@ -7,7 +7,7 @@ import type { Expression } from '../../engine/index.ts';
 import { touches, uidsOf } from '../plan/expressions.ts';
 import { rangeExpressions } from '../plan/key-ranges.ts';
 import type { Aggregation, DataSource, Join, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
-import type { PhysicalPlan } from '../plan/physical-plan.ts';
+import type { PhysicalIndexJoin, PhysicalPlan } from '../plan/physical-plan.ts';
 import { findsRecords } from '../plan/physical-plan.ts';
 import { select } from '../plan/plan-builders.ts';
 import type { AccessPath } from './access-path.ts';
@@ -91,10 +91,10 @@ function isGrouping(plan: LogicalPlan): plan is Aggregation {
 export function buildIndexJoin(
   plan: Join,
   { source, path }: KeyLookup,
+  left: PhysicalPlan,
   context: BuildContext,
   build: BuildStep,
-): PhysicalPlan {
-  const left = build(plan.left, context);
+): PhysicalIndexJoin {
   const positions = positionsOf(left.columns);
   const outer = new Map(context.outer);
   const bindings: { column: number; slot: number }[] = [];

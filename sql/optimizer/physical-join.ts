@@ -12,6 +12,7 @@ import { estimateRows } from './cardinality.ts';
 import { probeCost, readCost } from './cost.ts';
 import { APPLIED_ROW, COMPARED_PAIR, HASHED_ROW, RUN_COST } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
+import { withRangesOfRight } from './implied-key-conditions.ts';
 import { buildNestedLoopJoin, mergedLookupCost } from './nested-loop-join.ts';
 import { type BuildStep, buildIndexJoin, buildLockedLookup, findLookup, outputColumns } from './physical-index-join.ts';
 import type { BuildContext } from './physical-inner.ts';
@@ -34,7 +35,7 @@ export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): 
   if (locked !== undefined) return locked;
   const narrowed = buildNarrowed(plan, context, build);
   if (narrowed !== undefined) return narrowed;
-  const joins = bothWays(plan);
+  const joins = context.locksRows === true ? bothWays(plan) : bothWays(plan).map(withRangesOfRight);
   const candidates = joins.map(
     (join): Candidate => ({ cost: plainCost(join), build: () => buildPlainJoin(join, context, build) }),
   );
@@ -58,7 +59,7 @@ export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): 
     else
       candidates.push({
         cost: readCost(join.left) + lookup.cost,
-        build: () => buildIndexJoin(join, lookup, context, build),
+        build: () => buildIndexJoin(join, lookup, build(join.left, context), context, build),
       });
   }
   const avoidsScan = context.locksRows === true && joins.some(looksUpFewRows);

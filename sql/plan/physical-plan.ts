@@ -319,6 +319,8 @@ export interface PhysicalIndexJoin extends PhysicalBase {
   readonly rightKeys: readonly Expression[];
   readonly nullSafe: readonly boolean[];
   readonly conditions: readonly Expression[];
+  /** The plan above relies on the order of the left rows, and may stop early. */
+  readonly keepsOrder?: boolean;
 }
 
 export type PhysicalApplyMode =

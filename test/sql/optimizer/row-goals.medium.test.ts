@@ -111,3 +111,32 @@ test('IN and NOT IN look few values up, and tell NULL from FALSE', async () => {
   ]);
   await checker.agrees('SELECT id FROM pick WHERE x NOT IN (SELECT buyer FROM sale WHERE total < 0)');
 });
+
+test('a join below DISTINCT reads one match per row if its other table is only tested', async () => {
+  const joined = 'FROM buyer b JOIN sale s ON s.shop = b.id';
+  await allExamine(100, [
+    `SELECT DISTINCT b.id, b.name ${joined} ORDER BY b.id LIMIT 1`,
+    `SELECT b.id, MAX(b.name) ${joined} GROUP BY b.id ORDER BY b.id LIMIT 1`,
+  ]);
+  await checker.agrees(`SELECT b.id, COUNT(*) ${joined} GROUP BY b.id ORDER BY b.id LIMIT 2`);
+  await checker.agrees(`SELECT b.id, MAX(s.total) ${joined} GROUP BY b.id ORDER BY b.id LIMIT 2`);
+  await checker.agrees(`SELECT DISTINCT b.id, s.total ${joined} ORDER BY b.id, s.total LIMIT 5`);
+});
+
+test('a range of one join key narrows the other', async () => {
+  await checker.examines(
+    60,
+    'SELECT b.id FROM buyer b WHERE EXISTS (SELECT 1 FROM sale s WHERE s.id = b.id AND s.id > 890)',
+  );
+  await checker.examines(20, 'SELECT EXISTS (SELECT 1 FROM buyer b JOIN sale s ON s.shop = b.id WHERE b.id > 500)');
+  await checker.agrees('SELECT b.id, s.id FROM buyer b LEFT JOIN sale s ON s.id = b.id AND s.id > 890');
+});
+
+test('an ordered join looks unique keys up in batches, and keeps the order when a batch spills', async () => {
+  const page = 'SELECT s.id, b.name FROM sale s LEFT JOIN buyer b ON b.id = s.buyer ORDER BY s.id DESC LIMIT 40';
+  await checker.examines(100, page);
+  const [analyzed] = await checker.rows(`EXPLAIN ANALYZE ${page}`);
+  assert.match(analyzed ?? '', /lookup on b [^\\]* loops=1\)/);
+  await checker.run('SET join_buffer_size = 128');
+  await checker.agrees(page);
+});
