@@ -78,6 +78,11 @@ export class ClientSecurity extends ChannelCredentials {
     return new RpcError('unavailable', `${kind} ${this.#address}: ${cause}`);
   }
 
+  /** Returns the socket to use on a new connection: a TLS socket, or the connection itself. */
+  async secure(plain: Socket): Promise<Socket> {
+    return this.#security === undefined ? plain : await this.#handshake(plain, this.#security);
+  }
+
   _isSecure(): boolean {
     return this.#security !== undefined;
   }

@@ -4,25 +4,32 @@
  */
 
 import { Client, connectivityState, Metadata } from '@grpc/grpc-js';
-import type { Clock } from '../env/env.ts';
+import type { Clock, Timers } from '../env/env.ts';
 import { ClientSecurity } from './client-security.ts';
+import { DeferredStream } from './deferred-stream.ts';
+import { DirectStreamsDefinition, openDirect } from './direct-handshake.ts';
+import { DirectStream } from './direct-stream.ts';
 import { deserializerOf, serializerOf } from './grpc-server.ts';
 import { type GrpcCall, GrpcStream } from './grpc-stream.ts';
 import {
   CLIENT_KEEPALIVE_TIME_MS,
   CLIENT_KEEPALIVE_TIMEOUT_MS,
   FLOW_CONTROL_WINDOW_BYTES,
+  HANDSHAKE_TIMEOUT_MS,
   MAX_MESSAGE_BYTES,
   MAX_RECONNECT_MS,
   MIN_RECONNECT_MS,
   MIN_RESOLUTION_MS,
 } from './limits.ts';
-import { RpcError } from './rpc-error.ts';
+import { RpcError, rpcErrorOf } from './rpc-error.ts';
 import type { RpcSecurity } from './security.ts';
 import {
   type CallOptions,
+  type MessageStream,
   type MethodDefinition,
   pathOf,
+  type RequestOf,
+  type ResponseOf,
   type ServiceClient,
   type ServiceDefinition,
 } from './service.ts';
@@ -41,6 +48,7 @@ export class GrpcChannel {
   readonly #clock: Clock;
   readonly #client: Client;
   readonly #security: ClientSecurity;
+  readonly #directCalls = new Set<DeferredStream<unknown, unknown>>();
 
   constructor(options: GrpcChannelOptions) {
     this.address = options.address;
@@ -70,6 +78,59 @@ export class GrpcChannel {
     return methods as ServiceClient<S>;
   }
 
+  /**
+   * Starts a call of a method with a request stream. It uses a direct stream if the server offers one, and gRPC
+   * otherwise. The call has no headers.
+   */
+  directCall<S extends ServiceDefinition, Name extends keyof S['methods']>(
+    service: S,
+    name: Name,
+    timers: Timers,
+  ): MessageStream<ResponseOf<S['methods'][Name]>, RequestOf<S['methods'][Name]>> {
+    const call = new DeferredStream<unknown, unknown>();
+    this.#directCalls.add(call);
+    call.onClose(() => this.#directCalls.delete(call));
+    const method = service.methods[name as string] as MethodDefinition;
+    this.#negotiate(call, service, method, timers).catch((error: unknown) => call.cancel(rpcErrorOf(error)));
+    return call as MessageStream<ResponseOf<S['methods'][Name]>, unknown>;
+  }
+
+  async #negotiate(
+    call: DeferredStream<unknown, unknown>,
+    service: ServiceDefinition,
+    method: MethodDefinition,
+    timers: Timers,
+  ): Promise<void> {
+    const isOffered = await this.client(DirectStreamsDefinition)
+      .check({ service: '' }, { timeoutMs: HANDSHAKE_TIMEOUT_MS })
+      .then(
+        () => true,
+        (error: RpcError) => (error.code === 'unavailable' ? Promise.reject(error) : false),
+      );
+    const path = pathOf(service, method);
+    const socket =
+      isOffered && !call.isClosed ? await openDirect(this.address, path, this.#security, timers) : undefined;
+    if (call.isClosed) socket?.destroy();
+    else if (socket === undefined) call.attach(this.#bidirectionalCall(path, method));
+    else call.attach(new DirectStream(socket, 'client', method, timers));
+  }
+
+  #bidirectionalCall(
+    path: string,
+    { requestType, responseType }: MethodDefinition,
+    headers: Readonly<Record<string, string>> = {},
+  ): MessageStream<unknown, unknown> {
+    const metadata = new Metadata();
+    for (const [name, value] of Object.entries(headers)) metadata.set(name, value);
+    const call = this.#client.makeBidiStreamRequest(
+      path,
+      serializerOf(requestType),
+      deserializerOf(responseType),
+      metadata,
+    );
+    return streamOf(this.#security, call as unknown as GrpcCall, { readable: call, writable: call });
+  }
+
   /** Resolves once the channel is connected. Rejects with 'unavailable' if the connection fails or times out. */
   ready(options: CallOptions): Promise<void> {
     const channel = this.#client.getChannel();
@@ -91,6 +152,7 @@ export class GrpcChannel {
 
   /** Ends every call with 'cancelled' or 'unavailable'. */
   close(): void {
+    for (const call of this.#directCalls) call.cancel();
     this.#client.close();
   }
 
@@ -98,14 +160,8 @@ export class GrpcChannel {
     const path = pathOf(service, method);
     const serialize = serializerOf(method.requestType);
     const deserialize = deserializerOf(method.responseType);
-    if (method.requestStream && method.responseStream) {
-      return (headers: Readonly<Record<string, string>> = {}) => {
-        const metadata = new Metadata();
-        for (const [name, value] of Object.entries(headers)) metadata.set(name, value);
-        const call = this.#client.makeBidiStreamRequest(path, serialize, deserialize, metadata);
-        return streamOf(this.#security, call as unknown as GrpcCall, { readable: call, writable: call });
-      };
-    }
+    if (method.requestStream && method.responseStream)
+      return (headers?: Readonly<Record<string, string>>) => this.#bidirectionalCall(path, method, headers);
     if (method.responseStream) {
       return (request: Message) => {
         const call = this.#client.makeServerStreamRequest(path, serialize, deserialize, request);

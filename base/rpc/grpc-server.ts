@@ -17,9 +17,11 @@ import {
   status,
   type UntypedHandleCall,
 } from '@grpc/grpc-js';
-import type { Address } from '../env/env.ts';
+import type { Address, Timers } from '../env/env.ts';
 import type { Logger } from '../log.ts';
 import { isPromise } from '../value-or-promise.ts';
+import { DirectAcceptor, DirectStreamsDefinition } from './direct-handshake.ts';
+import { HealthCheckResponse_ServingStatus } from './generated/health.ts';
 import { type GrpcCall, GrpcStream, headerOf } from './grpc-stream.ts';
 import {
   FLOW_CONTROL_WINDOW_BYTES,
@@ -50,6 +52,7 @@ export class GrpcServer {
   readonly #logger: Logger | undefined;
   readonly #server: Server;
   readonly #isTikvOnly: boolean;
+  readonly #direct: DirectAcceptor | undefined;
   readonly #closeListeners: (() => void)[] = [];
 
   constructor(
@@ -58,6 +61,8 @@ export class GrpcServer {
       readonly logger?: Logger | undefined;
       /** Serves only the methods and fields that TiKV and its PD have. */
       readonly isTikvOnly?: boolean | undefined;
+      /** With these timers, the server also offers its methods with a request stream as direct streams. */
+      readonly directStreams?: Timers | undefined;
     } = {},
   ) {
     this.#security = options.security;
@@ -71,7 +76,20 @@ export class GrpcServer {
       'grpc.keepalive_timeout_ms': SERVER_KEEPALIVE_TIMEOUT_MS,
     });
     widenWindows(this.#server);
-    if (this.#security instanceof RpcSecurity) requireCertificates(this.#server, this.#security);
+    const timers = options.isTikvOnly === true ? undefined : options.directStreams;
+    this.#direct = timers && new DirectAcceptor(timers);
+    if (this.#direct !== undefined) this.#offerDirectStreams(this.#direct);
+    // This comes last, so that its listener runs first.
+    const security = this.#security;
+    if (security instanceof RpcSecurity)
+      onHttp2Server(this.#server, (server) => admitClients(server as Http2SecureServer, security));
+  }
+
+  #offerDirectStreams(acceptor: DirectAcceptor): void {
+    const event = this.#security === undefined ? 'connection' : 'secureConnection';
+    onHttp2Server(this.#server, (server) => acceptor.intercept(server, event));
+    this.add(DirectStreamsDefinition, { check: () => ({ status: HealthCheckResponse_ServingStatus.SERVING }) });
+    this.onClose(() => acceptor.close());
   }
 
   /** Must be called before `listen`. */
@@ -93,6 +111,7 @@ export class GrpcServer {
       };
       definition[name] = filters === undefined ? codecs : withFilters(codecs, filters);
       implementation[name] = this.#handleWith(method, handler, pathOf(service, method));
+      if (method.requestStream) this.#direct?.add(pathOf(service, method), method, handler);
     }
     if (Object.keys(definition).length > 0) this.#server.addService(definition, implementation);
   }
@@ -184,17 +203,18 @@ function widenWindows(server: Server): void {
   const parts = server as unknown as ServerParts;
   const { settings } = parts.commonServerOptions;
   parts.commonServerOptions.settings = { ...settings, initialWindowSize: FLOW_CONTROL_WINDOW_BYTES };
-  const create = parts.createHttp2Server.bind(server);
-  parts.createHttp2Server = (credentials) =>
-    create(credentials).on('session', (session) => session.setLocalWindowSize(FLOW_CONTROL_WINDOW_BYTES));
+  onHttp2Server(server, (created) =>
+    created.on('session', (session) => session.setLocalWindowSize(FLOW_CONTROL_WINDOW_BYTES)),
+  );
 }
 
-function requireCertificates(server: Server, security: RpcSecurity): void {
+/** Calls `prepare` with each HTTP/2 server that grpc-js creates, before it listens. */
+function onHttp2Server(server: Server, prepare: (created: Http2Server) => void): void {
   const parts = server as unknown as ServerParts;
   const create = parts.createHttp2Server.bind(server);
   parts.createHttp2Server = (credentials) => {
     const created = create(credentials);
-    admitClients(created as Http2SecureServer, security);
+    prepare(created);
     return created;
   };
 }

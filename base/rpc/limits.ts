@@ -24,3 +24,8 @@ export const MAX_RECONNECT_MS = 3_000;
 export const MIN_RESOLUTION_MS = 1_000;
 /** The HTTP/2 flow control window: the number of bytes that a sender may have in flight on one connection. */
 export const FLOW_CONTROL_WINDOW_BYTES = 2 * 1024 * 1024;
+
+/** The time for each step of opening a direct stream. A client then uses gRPC, and a server closes the connection. */
+export const HANDSHAKE_TIMEOUT_MS = 5_000;
+/** The idle time after which TCP probes the connection of a direct stream, so that a dead peer's socket is released. */
+export const TCP_KEEPALIVE_MS = 10_000;

@@ -17,12 +17,14 @@ class MessageWriter extends BinaryWriter {
 
 let shared = new MessageWriter();
 
-/** Encodes a message into a new buffer. */
+/** Encodes a message into a new buffer, after `headerBytes` that the caller fills in. */
 export function encodeMessage<T>(
   type: { encode(message: T, writer?: BinaryWriter): BinaryWriter },
   message: T,
+  headerBytes = 0,
 ): Buffer {
   try {
+    for (let i = 0; i < headerBytes; i++) shared.bool(false);
     const bytes = type.encode(message, shared).finish();
     if (bytes.length > KEPT_BYTES) shared = new MessageWriter();
     return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);

@@ -66,7 +66,7 @@ export async function openReplicatedStores(wire: Wire): Promise<ReplicatedStores
     const node = await openStoreNode(realEnv, { directory: join(directory, `store-${at}`), pd, transport, address });
     direct.nodes.set(node.storeId, node);
     nodes.push(node);
-    const server = new GrpcServer();
+    const server = new GrpcServer({ directStreams: realEnv.timers });
     addTikvService(server, { store: node.store, kv: node.kv, safe: node.safe, pd, timers, clock });
     await server.listen({ host: '127.0.0.1', port });
     await node.registered;

@@ -187,7 +187,8 @@ export async function openPdRole(env: Env, config: Config, log: Logger): Promise
       (it) => it.close(),
     );
     known = member;
-    const server = new GrpcServer({ security, logger: log, isTikvOnly: settings['tikv-only'] === 'on' });
+    const isTikvOnly = settings['tikv-only'] === 'on';
+    const server = new GrpcServer({ security, logger: log, isTikvOnly, directStreams: timers });
     opened.add(addReplicatedService(server, member, { clock, timers, security }), (it) => it.close());
     opened.add(server, (it) => it.close());
     addMemberService(server, () => ({

@@ -96,7 +96,9 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
       }),
       (it) => it.close(),
     );
-    const server = opened.add(new GrpcServer({ security, logger: log, isTikvOnly }), (it) => it.close());
+    const server = opened.add(new GrpcServer({ security, logger: log, isTikvOnly, directStreams: timers }), (it) =>
+      it.close(),
+    );
     addTikvService(server, {
       store: node.store,
       kv: node.kv,

@@ -8,7 +8,7 @@
  */
 
 import { pause, type Timers, type Ts } from '../../base/index.ts';
-import type { MessageStream, pdpb } from '../../base/rpc/index.ts';
+import { type MessageStream, pdpb } from '../../base/rpc/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import { timestampFromProto } from './convert-heartbeat.ts';
 import { checkHeader } from './errors.ts';
@@ -104,7 +104,7 @@ export class TsoStream {
 
   #connect(): TsoCall {
     this.#link = this.#leader.current;
-    const call = this.#link.service.tso();
+    const call = this.#link.channel.directCall(pdpb.PDDefinition, 'tso', this.#timers);
     call.onMessage((response) => this.#answered(call, response));
     call.onClose((error) => this.#broke(call, error?.message ?? 'the stream has ended'));
     return call;

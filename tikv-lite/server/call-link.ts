@@ -166,7 +166,7 @@ export class CallLink {
   }
 
   #open(channel: GrpcChannel): void {
-    const stream = channel.client(tikvpb.TikvDefinition).batchCommands();
+    const stream = channel.directCall(tikvpb.TikvDefinition, 'batchCommands', this.#options.timers);
     stream.onMessage((batch) => {
       if (stream === this.#stream) this.#take(batch);
     });

@@ -19,7 +19,7 @@ import {
 } from './limits.ts';
 import { StoreAddress, type StoreConnections } from './store-addresses.ts';
 
-type RaftStream = MessageStream<never, tikvpb.BatchRaftMessage>;
+type RaftStream = MessageStream<raft_serverpb.Done, tikvpb.BatchRaftMessage>;
 
 const NO_BYTES = new Uint8Array(0);
 
@@ -105,8 +105,9 @@ export class StoreLink {
       this.#channel = channel;
       await channel.ready({ timeoutMs: CONNECT_TIMEOUT_MS });
       if (this.#isClosed()) return channel.close();
-      const { stream, response } = channel.client(tikvpb.TikvDefinition).batchRaft();
-      response.catch(() => undefined);
+      const stream = channel.directCall(tikvpb.TikvDefinition, 'batchRaft', this.#options.timers);
+      // The call ends only once its response has been read.
+      stream.onMessage(() => undefined);
       stream.onClose((error) => this.#broke(stream, error?.message ?? 'closed by the other store'));
       stream.onDrain(() => {
         this.#isBlocked = false;

@@ -1,6 +1,6 @@
 /** A gRPC server on a loopback port and a channel to it. Both are closed when the test ends. */
 import type { TestContext } from 'node:test';
-import { realEnv } from '../../../base/index.ts';
+import { realEnv, type Timers } from '../../../base/index.ts';
 import { GrpcChannel, GrpcServer, type RpcSecurity } from '../../../base/rpc/index.ts';
 
 export interface LoopbackOptions {
@@ -9,6 +9,8 @@ export interface LoopbackOptions {
   readonly isTikvOnly?: boolean;
   /** How the channel names the server. Default localhost. */
   readonly host?: string;
+  /** By default, the server offers direct streams with real timers. */
+  readonly directStreams?: Timers | undefined;
 }
 
 export interface Loopback {
@@ -22,7 +24,8 @@ export async function openLoopback(
   prepare: (server: GrpcServer) => void,
   options: LoopbackOptions = {},
 ): Promise<Loopback> {
-  const server = new GrpcServer({ security: options.serverSecurity, isTikvOnly: options.isTikvOnly });
+  const directStreams = 'directStreams' in options ? options.directStreams : realEnv.timers;
+  const server = new GrpcServer({ security: options.serverSecurity, isTikvOnly: options.isTikvOnly, directStreams });
   prepare(server);
   const { port } = await server.listen({ host: '127.0.0.1', port: 0 });
   const address = `${options.host ?? 'localhost'}:${port}`;

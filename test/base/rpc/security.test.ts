@@ -1,10 +1,20 @@
 /** Tests mutual TLS: who gets a connection, what both sides report about a refusal, and replacing certificates. */
+
 import assert from 'node:assert/strict';
 import { isIP } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import tls from 'node:tls';
 import { realEnv } from '../../../base/index.ts';
-import { addHealthService, GrpcChannel, health, type RpcCertificates, RpcSecurity } from '../../../base/rpc/index.ts';
+import { frameOf, OPEN } from '../../../base/rpc/direct-stream.ts';
+import {
+  addHealthService,
+  GrpcChannel,
+  health,
+  pdpb,
+  type RpcCertificates,
+  RpcError,
+  RpcSecurity,
+} from '../../../base/rpc/index.ts';
 import { type CertificateRequest, makeCertificate } from '../../../sql/server/server-certificate.ts';
 import { type LoopbackOptions, openLoopback } from './loopback.ts';
 
@@ -121,4 +131,40 @@ test('an IP address is checked against the certificate, but never sent as TLS se
   await assert.rejects(checkWith('127.0.0.2'), { code: 'unavailable' });
   const names = connects.mock.calls.map((call) => (call.arguments[0] as tls.ConnectionOptions).servername ?? '');
   assert.ok(names.length > 0 && names.every((name) => isIP(name) === 0), names.join());
+});
+
+test('a direct stream needs the same certificate as gRPC', async (context) => {
+  let calls = 0;
+  const security = new RpcSecurity(valid, { allowedNames: ['n'] });
+  const { channel } = await openLoopback(
+    context,
+    (server) =>
+      server.add(pdpb.PDDefinition, {
+        tso: (stream) => stream.cancel(new RpcError('aborted', `call ${++calls} by ${stream.constructor.name}`)),
+      }),
+    { serverSecurity: security, clientSecurity: security },
+  );
+  const port = Number(channel.address.split(':')[1]);
+  for (const { cert, key } of [{ cert: '', key: '' }, foreign, expired, await issue({ commonName: 'x' })]) {
+    const options = {
+      ca: Buffer.from(valid.ca),
+      cert: Buffer.from(cert),
+      key: Buffer.from(key),
+      ALPNProtocols: ['h2'],
+    };
+    const socket = tls.connect({
+      host: '127.0.0.1',
+      servername: 'localhost',
+      port,
+      ...(cert.length > 0 ? options : { ca: options.ca }),
+    });
+    socket
+      .on('error', () => undefined)
+      .resume()
+      .write(frameOf(OPEN, Buffer.from('/pdpb.PD/Tso')));
+    await new Promise((resolve) => socket.on('close', resolve));
+  }
+  const stream = channel.directCall(pdpb.PDDefinition, 'tso', realEnv.timers);
+  const error = await new Promise<RpcError | undefined>((resolve) => stream.onClose(resolve));
+  assert.equal(error?.message, 'call 1 by DirectStream');
 });

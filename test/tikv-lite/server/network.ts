@@ -64,7 +64,7 @@ async function openNode(driver: PlacementDriver, directory: string): Promise<Net
   const cacheBytes = 1 << 20;
   const options = { directory, pd, transport, deadlocks, leaderChecks, address, cacheBytes, resolvedTsIntervalMs: 10 };
   const node = await openStoreNode(realEnv, options);
-  const server = new GrpcServer();
+  const server = new GrpcServer({ directStreams: realEnv.timers });
   addTikvService(server, {
     store: node.store,
     kv: node.kv,

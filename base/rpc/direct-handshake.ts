@@ -1,0 +1,119 @@
+/**
+ * Opens direct streams (`direct-stream.ts`) on the port of a gRPC server. A client first asks over gRPC whether the
+ * server offers them, so that TiKV and earlier versions of Shoal receive only gRPC. The first byte of a connection tells
+ * the server which protocol it speaks. With TLS, that byte is read after the client's certificate has been accepted.
+ */
+
+import { connect, type Server, type Socket } from 'node:net';
+import type { Timers } from '../env/env.ts';
+import type { ClientSecurity } from './client-security.ts';
+import { ALIVE, DirectStream, frameOf, HEADER_BYTES, OPEN } from './direct-stream.ts';
+import { HealthDefinition } from './generated/health.ts';
+import { HANDSHAKE_TIMEOUT_MS } from './limits.ts';
+import { rpcErrorOf } from './rpc-error.ts';
+import type { MessageStream, MethodDefinition } from './service.ts';
+
+/** A server implements this service if it accepts direct streams. The messages are empty. */
+export const DirectStreamsDefinition = {
+  fullName: 'shoal.DirectStreams',
+  methods: { check: HealthDefinition.methods.check },
+} as const;
+
+const MAX_PATH_BYTES = 256;
+
+/** Returns the next bytes, or undefined if the socket closes first. The rest stays in the socket. */
+function readBytes(socket: Socket, length: number): Promise<Buffer | undefined> {
+  return new Promise((resolve) => {
+    const look = (): void => {
+      const bytes = socket.read(length) as Buffer | null;
+      if (bytes === null && !socket.destroyed && !socket.readableEnded) return;
+      socket.off('readable', look).off('end', look).off('close', look);
+      resolve(bytes?.length === length ? bytes : undefined);
+    };
+    socket.on('readable', look).on('end', look).on('close', look);
+    if (socket.destroyed) look();
+  });
+}
+
+/** Returns the connected socket, or undefined if the server cannot be reached this way, as behind a gRPC proxy. */
+export async function openDirect(
+  address: string,
+  path: string,
+  security: ClientSecurity,
+  timers: Timers,
+): Promise<Socket | undefined> {
+  const [, host = '', port] = /^\[?(.*?)\]?:(\d+)$/.exec(address) ?? [];
+  if (port === undefined) return undefined;
+  const plain = connect({ host, port: Number(port) }).on('error', () => undefined);
+  const timeout = timers.after(HANDSHAKE_TIMEOUT_MS, () => plain.destroy());
+  const socket = await security.secure(plain).catch(() => undefined);
+  socket?.write(frameOf(OPEN, Buffer.from(path)));
+  const answer = socket && (await readBytes(socket, HEADER_BYTES));
+  timeout.cancel();
+  if (answer?.equals(frameOf(ALIVE)) === true) return socket;
+  plain.destroy();
+  return undefined;
+}
+
+/** The handler of a method with a request stream. It gets `reply` only if the method has a single response. */
+type StreamHandler = (stream: MessageStream<unknown, unknown>, reply?: (response: unknown) => void) => unknown;
+
+export class DirectAcceptor {
+  /** For each method path, the function that takes over the socket of a call. */
+  readonly #handlers = new Map<string, (socket: Socket) => void>();
+  readonly #timers: Timers;
+  readonly #sockets = new Set<Socket>();
+
+  constructor(timers: Timers) {
+    this.#timers = timers;
+  }
+
+  add(path: string, method: MethodDefinition, handler: StreamHandler): void {
+    this.#handlers.set(path, (socket) => {
+      const stream = new DirectStream(socket, 'server', method, this.#timers);
+      const reply = (response: unknown): void => {
+        stream.send(response);
+        stream.end();
+      };
+      try {
+        handler(stream, method.responseStream ? undefined : reply);
+      } catch (error) {
+        stream.cancel(rpcErrorOf(error));
+      }
+    });
+  }
+
+  /** Intercepts the connections that `event` delivers, and passes those of gRPC on to its present listeners. */
+  intercept(server: Server, event: 'connection' | 'secureConnection'): void {
+    const listeners = server.listeners(event);
+    server.removeAllListeners(event).on(event, async (socket: Socket) => {
+      if (await this.#isGrpc(socket)) for (const listener of listeners) listener.call(server, socket);
+    });
+  }
+
+  close(): void {
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  /** Serves or closes the connection unless it speaks gRPC. */
+  async #isGrpc(socket: Socket): Promise<boolean> {
+    this.#sockets.add(socket);
+    socket.on('error', () => undefined).once('close', () => this.#sockets.delete(socket));
+    const timeout = this.#timers.after(HANDSHAKE_TIMEOUT_MS, () => socket.destroy());
+    const header = await readBytes(socket, HEADER_BYTES);
+    const isGrpc = header !== undefined && header[0] !== OPEN;
+    const length = isGrpc ? 0 : (header?.readUInt32BE(1) ?? 0);
+    const path = length > 0 && length <= MAX_PATH_BYTES ? await readBytes(socket, length) : undefined;
+    timeout.cancel();
+    const handler = path && this.#handlers.get(path.toString());
+    if (isGrpc) {
+      this.#sockets.delete(socket);
+      socket.unshift(header);
+    } else if (handler === undefined) socket.destroy();
+    else {
+      socket.write(frameOf(ALIVE));
+      handler(socket);
+    }
+    return isGrpc;
+  }
+}
