@@ -59,6 +59,7 @@ export {
 export { pause, within } from './env/pauses.ts';
 export { PeriodicTask, type PeriodicTaskOptions } from './env/periodic-task.ts';
 export type { ChildProcess, ParentLink, ProcessEnding, Processes } from './env/processes.ts';
+export { readDirectly, writeDirectly } from './env/real/direct-socket.ts';
 export { realEnv } from './env/real/real-env.ts';
 export { realOutsideFiles } from './env/real/real-outside-files.ts';
 export { connectToParent, realProcesses } from './env/real/real-processes.ts';

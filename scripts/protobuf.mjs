@@ -201,6 +201,11 @@ function extensionTables(files) {
   ].join('\n');
 }
 
+/** ts-proto allocates an empty array for each bytes field of each decoded message, even if the field is present. */
+function withSharedEmptyBytes(code) {
+  return `const NO_BYTES = new Uint8Array(0);\n${code.replaceAll('new Uint8Array(0)', 'NO_BYTES')}`;
+}
+
 export async function generateProtobuf() {
   const names = readdirSync(sources)
     .filter((name) => name.endsWith('.proto'))
@@ -239,7 +244,7 @@ export async function generateProtobuf() {
   rmSync(target, { recursive: true, force: true });
   mkdirSync(target, { recursive: true });
   for (const file of generated) {
-    writeFileSync(join(target, file.name), `// @ts-nocheck\n${file.content}`);
+    writeFileSync(join(target, file.name), `// @ts-nocheck\n${withSharedEmptyBytes(file.content)}`);
   }
   writeFileSync(join(target, 'extensions.ts'), extensionTables(protoFile));
   writeFileSync(stamp, digest);

@@ -33,7 +33,6 @@ const IO_ADAPTERS = [
   'embedded/shoal.ts',
   'embedded/snapshot.ts',
   'embedded/watched-files.ts',
-  'sql/server/direct-socket.ts',
   'sql/server/mysql-server.ts',
   'sql/server/transport.ts',
   'tikv-lite/leveldb/level-engine.ts',

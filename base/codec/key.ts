@@ -1,14 +1,16 @@
 /** Converts between keys (binary strings) and bytes, and computes successor keys. */
 
 import type { Key, KeyRange } from '../ids.ts';
-import { writeBinary } from './bytes.ts';
+import { readBinary, writeBinary } from './bytes.ts';
 
 export function keyFromBytes(bytes: Uint8Array): Key {
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1') as Key;
+  return readBinary(bytes, 0, bytes.length) as Key;
 }
 
 export function keyToBytes(key: Key): Buffer {
-  return Buffer.from(key, 'latin1');
+  const bytes = Buffer.allocUnsafe(key.length);
+  if (key.length > 0) writeBinary(bytes, 0, key);
+  return bytes;
 }
 
 const LONGEST_LENT_KEY = 128;

@@ -8,9 +8,12 @@
  */
 
 import type { Socket } from 'node:net';
+import { TLSSocket } from 'node:tls';
+import { partOf } from '../codec/bytes.ts';
 import type { TimerHandle, Timers } from '../env/env.ts';
+import { readDirectly, writeDirectly } from '../env/real/direct-socket.ts';
 import { CLIENT_KEEPALIVE_TIME_MS, CLIENT_KEEPALIVE_TIMEOUT_MS, TCP_KEEPALIVE_MS } from './limits.ts';
-import { encodeMessage } from './message-writer.ts';
+import { decodeMessage, encodeMessage } from './message-codec.ts';
 import { RpcError, rpcErrorOf, statusCodeOf } from './rpc-error.ts';
 import type { MessageStream, MessageType, MethodDefinition } from './service.ts';
 
@@ -39,6 +42,7 @@ function withHeader(type: number, frame: Buffer): Buffer {
 export class DirectStream<In, Out> implements MessageStream<In, Out> {
   readonly peer: string;
   readonly #socket: Socket;
+  readonly #isPlain: boolean;
   readonly #isClient: boolean;
   readonly #incoming: MessageType<In>;
   readonly #outgoing: MessageType<Out>;
@@ -76,6 +80,8 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
     this.#outgoing = (this.#isClient ? requestType : responseType) as MessageType<Out>;
     this.#timers = timers;
     socket.setNoDelay(true).setKeepAlive(true, TCP_KEEPALIVE_MS);
+    this.#isPlain = !(socket instanceof TLSSocket);
+    if (this.#isPlain) readDirectly(socket, (chunk) => this.#receive(chunk));
     socket.on('data', (chunk: Buffer) => this.#receive(chunk)).resume();
     socket.once('close', () => this.#closed());
   }
@@ -149,7 +155,8 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
   #write(frame: Buffer): boolean {
     if (this.#isClient) this.#expectAnswer();
     else this.#isAnswerDue = false;
-    return this.#socket.write(frame);
+    const taken = this.#isPlain ? writeDirectly(this.#socket, frame, frame.length) : 0;
+    return taken === frame.length || this.#socket.write(frame.subarray(taken));
   }
 
   /** Sends the status after all earlier messages. The client closes the connection when it has read it. */
@@ -197,7 +204,7 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
       this.#neededBytes = HEADER_BYTES + (left < HEADER_BYTES ? 0 : data.readUInt32BE(start + 1));
       if (left < this.#neededBytes || this.#isPaused || this.#outcome !== undefined) break;
       const end = start + this.#neededBytes;
-      this.#handle(data[start] as number, data.subarray(start + HEADER_BYTES, end));
+      this.#handle(data[start] as number, partOf(data, start + HEADER_BYTES, end));
       start = end;
     }
     this.#isDelivering = false;
@@ -215,7 +222,7 @@ export class DirectStream<In, Out> implements MessageStream<In, Out> {
   #handleMessage(payload: Buffer): void {
     let message: In;
     try {
-      message = this.#incoming.decode(payload);
+      message = decodeMessage(this.#incoming, payload);
     } catch (error) {
       this.cancel(new RpcError('internal', `failed to decode a message: ${String(error)}`));
       return;

@@ -29,7 +29,7 @@ import {
   SERVER_KEEPALIVE_TIME_MS,
   SERVER_KEEPALIVE_TIMEOUT_MS,
 } from './limits.ts';
-import { encodeMessage } from './message-writer.ts';
+import { decodeMessage, encodeMessage } from './message-codec.ts';
 import { RpcError, statusCodeOf } from './rpc-error.ts';
 import { type RpcCertificate, RpcSecurity } from './security.ts';
 import { admitClients, serverCredentials } from './server-security.ts';
@@ -279,6 +279,5 @@ export function serializerOf(type: AnyMessageType): (message: Message) => Buffer
 }
 
 export function deserializerOf(type: AnyMessageType): (bytes: Buffer) => Message {
-  const { decode } = type as MessageType<Message>;
-  return (bytes) => decode.call(type, bytes);
+  return (bytes) => decodeMessage(type as MessageType<Message>, bytes);
 }

@@ -28,7 +28,7 @@ export * as tipb from './generated/tipb.ts';
 export { GrpcChannel, type GrpcChannelOptions } from './grpc-client.ts';
 export { GrpcServer } from './grpc-server.ts';
 export { addHealthService } from './health-service.ts';
-export { encodeMessage } from './message-writer.ts';
+export { encodeMessage } from './message-codec.ts';
 export { messagesOf } from './messages-of.ts';
 export { RpcError, type RpcErrorCode, rpcErrorOf } from './rpc-error.ts';
 export {

@@ -3,14 +3,14 @@
  * can use its own codec by replacing a method's message types in a copy of the definition.
  */
 
-import type { BinaryWriter } from '@bufbuild/protobuf/wire';
+import type { BinaryReader, BinaryWriter } from '@bufbuild/protobuf/wire';
 import type { ValueOrPromise } from '../value-or-promise.ts';
 import type { RpcError } from './rpc-error.ts';
 
 export interface MessageType<T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;
   /** The result may contain views of `bytes`. */
-  decode(bytes: Uint8Array): T;
+  decode(bytes: Uint8Array | BinaryReader): T;
 }
 
 /** A message type with unknown contents. */

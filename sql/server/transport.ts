@@ -6,8 +6,8 @@
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type SecureContext, TLSSocket } from 'node:tls';
+import { readDirectly, writeDirectly } from '../../base/index.ts';
 import type { ClientCertificate } from './auth/admission.ts';
-import { readDirectly, writeDirectly } from './direct-socket.ts';
 
 export interface TlsContext {
   readonly secureContext: SecureContext;

@@ -6,7 +6,7 @@
 
 import { writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
-import { partOf } from '../../base/index.ts';
+import { partOf } from '../../codec/bytes.ts';
 
 interface Handle {
   /** −1 on Windows. */

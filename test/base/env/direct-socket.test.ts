@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
-import { readDirectly, writeDirectly } from '../../../sql/server/direct-socket.ts';
+import { readDirectly, writeDirectly } from '../../../base/index.ts';
 import { Transport } from '../../../sql/server/transport.ts';
 
 async function pair(t: TestContext): Promise<{ readonly client: Socket; readonly accepted: Socket }> {
