@@ -26,6 +26,7 @@ import type { BuildContext } from './physical-inner.ts';
 import { buildAggregate, buildFilter, buildProjection } from './physical-nodes.ts';
 import { buildPath } from './physical-scan.ts';
 import { asAntiJoin } from './quantified-subquery.ts';
+import { hasOneValue } from './rules/equal-values.ts';
 
 export interface OrderedPlan {
   /** The table that provides the order, and how it is read. */
@@ -147,7 +148,10 @@ function above(
   );
 }
 
-function orderedScan(source: DataSource, { order, share, isDirect }: Request): OrderedPlan | undefined {
+function orderedScan(source: DataSource, request: Request): OrderedPlan | undefined {
+  const { share, isDirect } = request;
+  const varying = request.order.filter(({ expression }) => !hasOneValue(source, expression));
+  const order = varying.length > 0 ? varying : request.order;
   const plain = chooseOrderedPath(source, order, share !== undefined);
   if (plain === undefined) return undefined;
   const path = (share === undefined ? undefined : cheaperLoosePath(source, plain, order, share)) ?? plain;

@@ -34,6 +34,13 @@ export function comparisonsOfEqual(
   });
 }
 
+/** Returns whether the table's conditions allow only values of the column that sort as equal. */
+export function hasOneValue({ conditions }: DataSource, column: Expression): boolean {
+  return comparisonsOfEqual(conditions, column, column).some(
+    (comparison) => comparison.kind === 'call' && comparison.name === '=',
+  );
+}
+
 /** Returns a constant condition that the table's conditions imply and that is false, as in `a = 1 AND a = 2`. */
 export function contradictionOf({ conditions, figures }: DataSource): Expression | undefined {
   if (conditions.length < 2 || conditions.length > MAX_CONDITIONS) return undefined;

@@ -140,3 +140,8 @@ test('an ordered join looks unique keys up in batches, and keeps the order when 
   await checker.run('SET join_buffer_size = 128');
   await checker.agrees(page);
 });
+
+test('a column that equals a constant does not affect the order', async () => {
+  await checker.examines(300, 'SELECT id FROM sale WHERE total = 5 ORDER BY total, id DESC LIMIT 2');
+  await checker.agrees('SELECT id, name FROM buyer WHERE name = 0 ORDER BY name, id LIMIT 5');
+});
