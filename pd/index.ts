@@ -20,6 +20,7 @@ export { FLOW_KINDS, REGION_FAULTS } from './client/pd-admin.ts';
 export type { PdClient } from './client/pd-client.ts';
 export type { TimestampOracle } from './client/timestamp-oracle.ts';
 export { CATCH_UP_SHARE, SAVE_AHEAD_MS, TimestampState } from './cluster/tso.ts';
+export { LOAD_KEYS, loadOfRead, loadOfWrite } from './protocol/load.ts';
 export {
   type Flow,
   type GcState,

@@ -1,10 +1,13 @@
 /**
  * Hot region statistics, like PD's hot cache: exponentially decaying read and write rates per region, and the resulting
  * load per store. Region heartbeats keep leaders and peers up to date, so a move shifts the load immediately.
+ * A split divides a region's rates among its parts.
  */
 
-import type { RegionId, StoreId } from '../../base/index.ts';
-import type { Flow, RegionFlow, StoreHeartbeat } from '../protocol/messages.ts';
+import type { Key, RegionId, StoreId } from '../../base/index.ts';
+import { LOAD_KEYS, loadOfRead, loadOfWrite } from '../protocol/load.ts';
+import type { RegionFlow, StoreHeartbeat } from '../protocol/messages.ts';
+import type { Region } from '../protocol/meta.ts';
 import type { RegionInfo } from './region-info.ts';
 import type { RegionTree } from './region-tree.ts';
 
@@ -28,6 +31,15 @@ export interface HotRegion {
   readonly stores: readonly StoreId[];
   readonly read: Heat;
   readonly write: Heat;
+  /** The keys of the last report at which the region could be split. See `RegionFlow`. */
+  readonly loadKeys: readonly Key[];
+  /**
+   * The change of the region since its leader's last report. The next report then covers only a part of its interval,
+   * and its rates are ignored.
+   */
+  readonly change: 'split' | 'new-leader' | undefined;
+  /** True if the rates are a share of those before a split. The first complete report replaces them. */
+  readonly isEstimated: boolean;
 }
 
 const MS_PER_SECOND = 1000;
@@ -39,7 +51,7 @@ const LEAST: Readonly<Record<FlowKind, FlowRate>> = {
   write: { bytes: 1024, keys: 32, requests: 32 },
 };
 const COLD: Heat = { bytes: 0, keys: 0, requests: 0, degree: 0 };
-const NO_FLOW: Flow = {
+const NO_FLOW: Omit<RegionFlow, 'regionId'> = {
   bytesRead: 0,
   keysRead: 0,
   readRequests: 0,
@@ -49,13 +61,16 @@ const NO_FLOW: Flow = {
 };
 /** Further regions in a store heartbeat are ignored. */
 const MAX_REGIONS_PER_STORE = 1000;
-/** The number of keys, and of bytes, that count as the load of one request. */
-const KEYS_PER_REQUEST = 10;
-const BYTES_PER_REQUEST = 4096;
 
 export class HotRegions {
   readonly #regions = new Map<RegionId, HotRegion>();
   readonly #loads = new Map<StoreId, number>();
+  #totalLoad = 0;
+
+  /** The sum of the loads of all stores. */
+  get totalLoad(): number {
+    return this.#totalLoad;
+  }
 
   get size(): number {
     return this.#regions.size;
@@ -69,7 +84,7 @@ export class HotRegions {
     return this.#regions.values();
   }
 
-  /** Returns the load that hot regions put on a store, in requests per second. */
+  /** Returns the load that hot regions put on a store, in point reads per second. */
   loadOf(storeId: StoreId): number {
     return this.#loads.get(storeId) ?? 0;
   }
@@ -99,20 +114,40 @@ export class HotRegions {
       ...known,
       leader: leader?.storeId,
       stores: region.peers.map(({ storeId }) => storeId),
+      change: leader?.storeId === known.leader ? known.change : 'new-leader',
     });
   }
 
-  #update({ region, leader }: RegionInfo, flow: Flow | RegionFlow, intervalMs: number): void {
+  /** Divides the rates of a region among the parts of its split. One of the parts has the region's id. */
+  split(parts: readonly Region[]): void {
+    const whole = parts.map(({ regionId }) => this.#regions.get(regionId)).findLast((known) => known !== undefined);
+    if (whole === undefined) return;
+    for (const { regionId, range } of parts) {
+      const inside = whole.loadKeys.filter((key) => key >= range.start && (range.end === undefined || key < range.end));
+      const share = whole.loadKeys.length === 0 ? 1 / parts.length : inside.length / whole.loadKeys.length;
+      const read = { ...whole.read, ...scaled(whole.read, share) };
+      const write = { ...whole.write, ...scaled(whole.write, share) };
+      this.#set(regionId, { ...whole, regionId, read, write, loadKeys: [], change: 'split', isEstimated: true });
+    }
+  }
+
+  #update({ region, leader }: RegionInfo, flow: Omit<RegionFlow, 'regionId'>, intervalMs: number): void {
     const { regionId } = region;
     const known = this.#regions.get(regionId);
+    const place = { regionId, leader: leader?.storeId, stores: region.peers.map(({ storeId }) => storeId) };
+    if (known?.change !== undefined) {
+      this.#set(regionId, { ...known, ...place, change: undefined });
+      return;
+    }
     const perSecond = MS_PER_SECOND / intervalMs;
     const read = { bytes: flow.bytesRead, keys: flow.keysRead, requests: flow.readRequests };
     const written = { bytes: flow.bytesWritten, keys: flow.keysWritten, requests: flow.writeRequests };
-    const share = known === undefined ? 1 : 1 - 2 ** (-intervalMs / HALF_LIFE_MS);
+    const share = known === undefined || known.isEstimated ? 1 : 1 - 2 ** (-intervalMs / HALF_LIFE_MS);
     const next: HotRegion = {
-      regionId,
-      leader: leader?.storeId,
-      stores: region.peers.map(({ storeId }) => storeId),
+      ...place,
+      loadKeys: flow.loadKeys?.slice(0, LOAD_KEYS) ?? [],
+      change: undefined,
+      isEstimated: false,
       read: mixed('read', known?.read ?? COLD, scaled(read, perSecond), share),
       write: mixed('write', known?.write ?? COLD, scaled(written, perSecond), share),
     };
@@ -132,13 +167,16 @@ export class HotRegions {
 
   #count(region: HotRegion, sign: 1 | -1): void {
     for (const storeId of region.stores) {
-      this.#loads.set(storeId, this.loadOf(storeId) + sign * workOn(region, storeId));
+      const work = sign * workOn(region, storeId);
+      this.#loads.set(storeId, this.loadOf(storeId) + work);
+      this.#totalLoad += work;
     }
   }
 }
 
 function scaled({ bytes, keys, requests }: FlowRate, factor: number): FlowRate {
-  return { bytes: bytes * factor, keys: keys * factor, requests: requests * factor };
+  const scale = (rate: number): number => Math.round(rate * factor);
+  return { bytes: scale(bytes), keys: scale(keys), requests: scale(requests) };
 }
 
 function mixed(kind: FlowKind, old: Heat, now: FlowRate, share: number): Heat {
@@ -153,13 +191,14 @@ function mixed(kind: FlowKind, old: Heat, now: FlowRate, share: number): Heat {
   return { ...rate, degree: isMuch ? old.degree + 1 : 0 };
 }
 
-function workOf({ bytes, keys, requests }: FlowRate): number {
-  return Math.round(requests + keys / KEYS_PER_REQUEST + bytes / BYTES_PER_REQUEST);
+function writeWork({ write }: HotRegion): number {
+  return Math.round(loadOfWrite(write.requests, write.keys, write.bytes));
 }
 
 /** Returns the load that moves to another store with a leader transfer. */
-export function leaderWork({ read, write }: HotRegion): number {
-  return workOf(read) + workOf(write);
+export function leaderWork(region: HotRegion): number {
+  const { requests, keys, bytes } = region.read;
+  return Math.round(loadOfRead(requests, keys, bytes)) + writeWork(region);
 }
 
 /**
@@ -167,5 +206,5 @@ export function leaderWork({ read, write }: HotRegion): number {
  * and validates writes.
  */
 export function workOn(region: HotRegion, storeId: StoreId): number {
-  return workOf(region.write) + (region.leader === storeId ? leaderWork(region) : 0);
+  return writeWork(region) + (region.leader === storeId ? leaderWork(region) : 0);
 }

@@ -57,6 +57,11 @@ export interface Flow {
 
 export interface RegionFlow extends Flow {
   readonly regionId: RegionId;
+  /**
+   * Ascending region keys, each of which stands for an equal part of the load. They are present only for a store's
+   * busiest regions, and only if a split would divide the load.
+   */
+  readonly loadKeys?: readonly Key[];
 }
 
 /** The traffic of the regions that a store leads, since its previous heartbeat. */

@@ -132,6 +132,7 @@ function flowToProto({ intervalMs, total, regions }: StoreFlow): FlowFields {
       writtenBytes: BigInt(flow.bytesWritten),
       writtenKeys: BigInt(flow.keysWritten),
       queryStats: queriesToProto(flow),
+      loadKeys: flow.loadKeys?.map(keyToBytes) ?? [],
     })),
   };
 }
@@ -167,6 +168,7 @@ function flowFromProto(stats: pdpb.StoreStats): StoreFlow | undefined {
       bytesWritten: Number(peer.writtenBytes),
       keysWritten: Number(peer.writtenKeys),
       ...requestsFromProto(peer.queryStats),
+      ...(peer.loadKeys.length === 0 ? {} : { loadKeys: peer.loadKeys.map(keyFromBytes) }),
     })),
   };
 }

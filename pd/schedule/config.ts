@@ -26,6 +26,11 @@ export interface ScheduleConfig {
   readonly hotRegionScheduleLimit: number;
   /** A region is moved for its load only after it was hot in this many consecutive store heartbeats. */
   readonly hotRegionCacheHits: number;
+  /**
+   * Hot regions are split only while the load of all stores together is at least this many point reads per second. 0
+   * disables load-based splits.
+   */
+  readonly hotRegionSplitLoad: number;
   /** The peers of a store are replaced after this long without a heartbeat. */
   readonly maxStoreDownMs: number;
   /** A store receives no new peers or leaders after this long without a heartbeat. */
@@ -66,6 +71,7 @@ export const DEFAULT_SCHEDULE: ScheduleConfig = {
   mergeScheduleLimit: 8,
   hotRegionScheduleLimit: 4,
   hotRegionCacheHits: 3,
+  hotRegionSplitLoad: 1500,
   maxStoreDownMs: 30 * MINUTE_MS,
   storeDisconnectedMs: 20_000,
   maxMergeRegionBytes: 54 << 20,

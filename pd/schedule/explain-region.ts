@@ -216,6 +216,7 @@ export function refusalText({ config }: ClusterView, { store, silentMs }: StoreV
 const OBSTACLES: Readonly<Record<MergeObstacle, string>> = {
   unmeasured: 'its size is not known yet',
   'split-lately': 'it was split off less than split-merge-interval ago',
+  hot: 'it is hot',
   unheard: 'it has sent no heartbeat yet',
   operator: 'another operator is running for it',
   replicas: 'its replicas are unhealthy or violate the placement rules',

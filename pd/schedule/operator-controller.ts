@@ -173,6 +173,11 @@ export class OperatorController {
     return instructions;
   }
 
+  /** Returns the steps that the region's operator has not completed yet. */
+  stepsAhead(regionId: RegionId): Operator['rest'] {
+    return this.#operators.get(regionId)?.rest ?? [];
+  }
+
   /** Returns the changes that all running operators will still make on the store. */
   influenceOn(storeId: StoreId): Influence {
     return this.#influences.on(storeId);

@@ -410,6 +410,7 @@ export class PlacementDriver {
       regions.map(({ regionId }) => regionId),
       this.#nowMs,
     );
+    this.#hot.split(regions);
     const first = regions[0];
     const parent = first === undefined ? undefined : this.#tree.find(first.range.start);
     const storeId = parent?.leader?.storeId;

@@ -1,85 +1,148 @@
 /**
- * Load-based split, as in TiKV, for point requests. It counts a region's requests and samples their keys to decide
- * whether the region is hot and which key divides its load evenly.
+ * Key sampling for load-based splits. The leader of a region samples its requests in proportion to their load. The store
+ * heartbeat reports the quantiles of the sampled keys, and PD decides whether to split the region at some of them.
+ *
+ * No keys are reported if a split would not relieve the store: if the load is on one key, if it moves along the key
+ * space, as with increasing keys, or if most of it comes from writes that would then span two regions.
  */
 
 import type { Key } from '../../base/index.ts';
-import { RAW_FAMILY, userKeyOfRaw } from '../kv/raw-keys.ts';
-import { DATA_FAMILY, LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
+import { LOAD_KEYS, loadOfRead, loadOfWrite } from '../../pd/index.ts';
+import type { WriteOperation } from '../kv/kv-engine.ts';
+import { RAW_FAMILY } from '../kv/raw-keys.ts';
+import { DATA_FAMILY, LOCK_FAMILY } from '../mvcc/keys.ts';
 import { regionKeyOf } from './region-keys.ts';
 
-/** One key is sampled per this many requests. */
-const STRIDE = 32;
-const SAMPLES = 256;
-/** Both sides of a split have at least this share of the requests. */
-const MIN_SHARE = 0.375;
+/** The initial load per sample. It doubles whenever the samples reach their limit. */
+const FIRST_STRIDE = 4;
+const MAX_SAMPLES = 512;
+const MIN_SAMPLES = 2 * LOAD_KEYS;
+/** Longer keys are truncated, which bounds the size of a heartbeat. A prefix is a valid split key too. */
+const MAX_KEY_BYTES = 256;
+/** A split is useful if neither side keeps more than this fraction of the load. */
+const MAX_SHARE = 0.8;
+/** Multiples of the golden ratio vary the stride, so that the samples do not follow the period of a workload. */
+const GOLDEN_RATIO = 0.618_033_988_75;
+
+/** One sampled request. Its keys are user keys or raw keys. */
+export interface LoadSample {
+  readonly isRaw: boolean;
+  /** The key to which the load is attributed. */
+  readonly key: Key;
+  /** The smallest and the largest key of the request. */
+  readonly first: Key;
+  readonly last: Key;
+  /** The fraction of the request's load that does not depend on the number of its keys. */
+  readonly fixedShare: number;
+  /** True for a one-phase commit, which takes two writes per region once it spans regions. */
+  readonly isOnePhase: boolean;
+}
 
 export class LoadSampler {
-  #requests = 0;
-  #untilSample = STRIDE;
-  /** Region keys. */
-  #keys: Key[] = [];
-  #next = 0;
-  #busySeconds = 0;
+  /** In the order of their arrival. */
+  #samples: LoadSample[] = [];
+  #stride = FIRST_STRIDE;
+  #untilSample = FIRST_STRIDE;
+  #taken = 0;
 
-  /** A read at a user key, or at a raw key. */
-  note(key: Key, isRaw = false): void {
-    this.#requests++;
-    if (--this.#untilSample <= 0) this.#sample(isRaw ? key : regionKeyOf(key));
+  /** Records a read or a lock request at a user key, or at a raw key. */
+  noteRead(key: Key, keys: number, bytes: number, isRaw: boolean): void {
+    this.#untilSample -= loadOfRead(1, keys, bytes);
+    if (this.#untilSample <= 0) this.#add({ isRaw, key, first: key, last: key, fixedShare: 0, isOnePhase: false });
   }
 
-  /**
-   * Records a write by its engine key. A key that cannot be sampled is counted, and the next one is sampled instead.
-   */
-  noteWrite(engineKey: Key): void {
-    this.#requests++;
-    if (--this.#untilSample > 0) return;
-    if (engineKey.startsWith(DATA_FAMILY) || engineKey.startsWith(LOCK_FAMILY))
-      this.#sample(regionKeyOf(plainUserKey(engineKey)));
-    else if (engineKey.startsWith(RAW_FAMILY)) this.#sample(userKeyOfRaw(engineKey));
+  /** Records an applied write. It counts twice, because the leader both prepares and applies it. */
+  noteWrite(operations: readonly WriteOperation[], keys: number, bytes: number): void {
+    const load = loadOfWrite(1, keys, bytes);
+    this.#untilSample -= 2 * load;
+    if (this.#untilSample > 0) return;
+    const sample = sampleOfWrite(operations, loadOfWrite(1, 0, 0) / load, this.#nextFraction());
+    if (sample === undefined) this.#untilSample = this.#stride;
+    else this.#add(sample);
   }
 
-  #sample(regionKey: Key): void {
-    this.#untilSample = STRIDE;
-    this.#keys[this.#next] = regionKey;
-    this.#next = (this.#next + 1) % SAMPLES;
+  /** Returns the samples since the last call, and starts again. */
+  take(): readonly LoadSample[] {
+    const samples = this.#samples;
+    this.#samples = [];
+    this.#stride = FIRST_STRIDE;
+    this.#untilSample = FIRST_STRIDE;
+    return samples;
   }
 
-  /**
-   * Called once a second. Returns a split key if each of the last `seconds` seconds had at least `requestsPerSecond`
-   * requests and the samples divide evenly. Sampling then restarts.
-   */
-  second(requestsPerSecond: number, seconds: number): Key | undefined {
-    const isBusy = this.#requests >= requestsPerSecond;
-    this.#requests = 0;
-    if (!isBusy) {
-      if (this.#keys.length > 0) this.reset();
-      return undefined;
+  /** Adds the sample once for each stride that its request has covered. */
+  #add(sample: LoadSample): void {
+    while (this.#untilSample <= 0) {
+      this.#samples.push(sample);
+      if (this.#samples.length >= MAX_SAMPLES) {
+        this.#samples = this.#samples.filter((_, at) => at % 2 === 0);
+        this.#stride *= 2;
+      }
+      this.#untilSample += this.#stride * (0.5 + this.#nextFraction());
     }
-    if (++this.#busySeconds < seconds) return undefined;
-    const key = dividingKey(this.#keys);
-    this.reset();
-    return key;
   }
 
-  reset(): void {
-    this.#busySeconds = 0;
-    this.#keys = [];
-    this.#next = 0;
+  #nextFraction(): number {
+    return (++this.#taken * GOLDEN_RATIO) % 1;
   }
 }
 
-/** Returns the key nearest to the median that leaves at least MIN_SHARE of the samples on each side. */
-function dividingKey(keys: readonly Key[]): Key | undefined {
-  const sorted = keys.toSorted((a, b) => (a < b ? -1 : a > b ? 1 : 0));
-  const middle = Math.floor(sorted.length / 2);
-  const reach = Math.floor(sorted.length * (0.5 - MIN_SHARE));
-  for (let distance = 0; distance <= reach; distance++) {
-    for (const at of [middle + distance, middle - distance]) {
-      const key = sorted[at];
-      const below = sorted[at - 1];
-      if (key !== undefined && below !== undefined && below < key) return key;
-    }
+/** `position`, from 0 to 1, selects the key that represents the write. Returns undefined if it has no such key. */
+function sampleOfWrite(
+  operations: readonly WriteOperation[],
+  fixedShare: number,
+  position: number,
+): LoadSample | undefined {
+  const keys: Key[] = [];
+  const families = new Set<string>();
+  for (const { key } of operations) {
+    const family = key.charAt(0);
+    if (family !== DATA_FAMILY && family !== LOCK_FAMILY && family !== RAW_FAMILY) continue;
+    families.add(family);
+    keys.push(key.slice(1) as Key);
   }
-  return undefined;
+  const key = keys[Math.floor(position * keys.length)];
+  if (key === undefined) return undefined;
+  const first = keys.reduce((a, b) => (b < a ? b : a));
+  const last = keys.reduce((a, b) => (b > a ? b : a));
+  const isRaw = families.has(RAW_FAMILY);
+  return { isRaw, key, first, last, fixedShare, isOnePhase: !isRaw && !families.has(LOCK_FAMILY) };
+}
+
+/**
+ * Returns LOAD_KEYS ascending region keys, each of which stands for an equal part of the sampled load, or no keys if a
+ * split would not divide the load.
+ */
+export function loadKeysOf(samples: readonly LoadSample[]): readonly Key[] {
+  if (samples.length < MIN_SAMPLES) return [];
+  const located = samples.map(withRegionKeys);
+  const sorted = located.map(({ key }) => key).sort();
+  const quantiles = Array.from(
+    { length: LOAD_KEYS },
+    (_, at) => sorted[Math.floor((at * sorted.length) / LOAD_KEYS)] as Key,
+  );
+  // A key must divide both the earlier and the later requests. Otherwise, the load has already moved past it.
+  const halves = [located.slice(0, located.length >> 1), located.slice(located.length >> 1)];
+  return quantiles.some((key) => halves.every((half) => largerShare(half, key) <= MAX_SHARE)) ? quantiles : [];
+}
+
+function withRegionKeys(sample: LoadSample): LoadSample {
+  const convert = (key: Key): Key => {
+    const prefix = key.slice(0, MAX_KEY_BYTES) as Key;
+    return sample.isRaw ? prefix : regionKeyOf(prefix);
+  };
+  return { ...sample, key: convert(sample.key), first: convert(sample.first), last: convert(sample.last) };
+}
+
+/** Returns the load of the busier side after a split at the key, as a fraction of the present load. */
+function largerShare(samples: readonly LoadSample[], splitKey: Key): number {
+  let [left, right] = [0, 0];
+  for (const { key, first, last, fixedShare, isOnePhase } of samples) {
+    const isCut = first < splitKey && splitKey <= last;
+    const onBoth = isCut ? fixedShare * (isOnePhase ? 2 : 1) : 0;
+    const onOne = isCut ? 1 - fixedShare : 1;
+    left += onBoth + (key < splitKey ? onOne : 0);
+    right += onBoth + (key < splitKey ? 0 : onOne);
+  }
+  return Math.max(left, right) / samples.length;
 }

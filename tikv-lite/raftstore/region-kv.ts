@@ -19,6 +19,7 @@ import type {
   SplitIds,
 } from '../../pd/index.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
+import type { LoadSample } from './load-sampler.ts';
 
 export interface RegionKv {
   readonly regionId: RegionId;
@@ -66,7 +67,7 @@ export interface RegionKv {
 
   /**
    * Records a read of `keys` pairs and `bytes` bytes, starting at the user key or raw key `from`, for statistics and
-   * load-based splits.
+   * load-based splits. A lock request counts as a read, because it also costs only the leader.
    */
   noteRead?(from: Key, keys: number, bytes: number, isRaw?: boolean): void;
 
@@ -119,7 +120,13 @@ export interface RegionAdmin extends RegionReplica {
   /** Returns the data for a region heartbeat to PD, with the flow since the last call. */
   report(): RegionReport;
   /** Returns the flow since the last call for the store heartbeat, or undefined if there was none. */
-  takeFlow(): Flow | undefined;
+  takeFlow(): SampledFlow | undefined;
+}
+
+/** A region's traffic during an interval, with a sample of its requests. */
+export interface SampledFlow {
+  readonly flow: Flow;
+  readonly samples: readonly LoadSample[];
 }
 
 export type RegionReport = Omit<RegionHeartbeat, 'region' | 'leader' | 'term'>;

@@ -1,6 +1,6 @@
 /**
  * The split checker, which requests splits of the regions that a store leads. A region that is too large in bytes or
- * keys is split into equal parts. A region under heavy load is split at the key that divides its requests evenly.
+ * keys is split into equal parts. Load-based splits are PD's decision: see `load-sampler.ts`.
  *
  * A region's size is checked again after a sixteenth of the split size has been written to it. Regions are checked one
  * at a time.
@@ -9,7 +9,6 @@
 import { type Key, type Logger, PeriodicTask, type RegionId, type Timers } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
-import type { LoadSampler } from './load-sampler.ts';
 import type { FlowMeter } from './peer/region-report.ts';
 import type { RegionKv } from './region-kv.ts';
 import { estimateBytes, estimateKeys, findSplitKeys } from './split-keys.ts';
@@ -25,9 +24,6 @@ export interface SplitLimits {
   readonly splitKeys: number;
   /** False: regions are measured, and stay whole however large they are. */
   readonly splitsBySize: boolean;
-  /** The request rate that triggers a split if it lasts for `busySeconds`. TiKV's split.qps-threshold. */
-  readonly requestsPerSecond: number;
-  readonly busySeconds: number;
   /** TiKV's split-region-check-tick-interval. */
   readonly secondsPerSizeCheck: number;
 }
@@ -36,14 +32,12 @@ export const DEFAULT_SPLIT_LIMITS: SplitLimits = {
   splitBytes: 256 << 20,
   splitKeys: 2_560_000,
   splitsBySize: true,
-  requestsPerSecond: 3000,
-  busySeconds: 10,
   secondsPerSizeCheck: 10,
 };
 
 /** A replica as the checker sees it. */
 export interface CheckedRegion extends RegionKv {
-  readonly statistics: { readonly flow: FlowMeter; readonly load: LoadSampler };
+  readonly statistics: { readonly flow: FlowMeter };
 }
 
 export interface CheckedStore {
@@ -67,13 +61,16 @@ export class SplitChecker {
   #store: CheckedStore | undefined;
   #requests: SplitRequests | undefined;
   readonly #rounds: PeriodicTask;
-  #seconds = 0;
   #isChecking = false;
 
   constructor(options: SplitCheckerOptions) {
     this.#options = options;
     this.#limits = { ...DEFAULT_SPLIT_LIMITS, ...options.limits };
-    this.#rounds = new PeriodicTask({ timers: options.timers, intervalMs: SECOND_MS, round: () => this.#check() });
+    this.#rounds = new PeriodicTask({
+      timers: options.timers,
+      intervalMs: this.#limits.secondsPerSizeCheck * SECOND_MS,
+      round: () => void this.#checkSizes(),
+    });
   }
 
   start(store: CheckedStore, requests: SplitRequests): void {
@@ -89,22 +86,6 @@ export class SplitChecker {
   /** Returns the middle key of a region for a split without given keys, or no key if the region is too small. */
   async findMiddle(region: { readonly region: Region }): Promise<readonly Key[]> {
     return this.#store === undefined ? [] : await findSplitKeys(this.#store.engine, region.region.range, 2);
-  }
-
-  #check(): void {
-    this.#seconds++;
-    this.#checkLoads();
-    if (this.#seconds % this.#limits.secondsPerSizeCheck === 0) void this.#checkSizes();
-  }
-
-  #checkLoads(): void {
-    const { requestsPerSecond, busySeconds } = this.#limits;
-    for (const region of this.#store?.checkedRegions ?? []) {
-      const splitKey = region.statistics.load.second(requestsPerSecond, busySeconds);
-      if (splitKey === undefined || !region.isLeader) continue;
-      const { start, end } = region.region.range;
-      if (splitKey > start && (end === undefined || splitKey < end)) void this.#ask(region, [splitKey], 'load');
-    }
   }
 
   async #checkSizes(): Promise<void> {
@@ -144,17 +125,17 @@ export class SplitChecker {
     if (!splitsBySize || (bytes < splitBytes * 1.5 && keys < splitKeys * 1.5)) return;
     const parts = Math.min(MAX_NEW_REGIONS + 1, Math.ceil(Math.max(bytes / splitBytes, keys / splitKeys)));
     const found = await findSplitKeys(engine, region.range, parts);
-    if (found.length > 0) await this.#ask(checked, found, 'size');
+    if (found.length > 0) await this.#ask(checked, found);
   }
 
-  async #ask(checked: RegionKv, keys: readonly Key[], reason: 'size' | 'load'): Promise<void> {
+  async #ask(checked: RegionKv, keys: readonly Key[]): Promise<void> {
     const { region } = checked;
     const regionId: RegionId = region.regionId;
     try {
       await this.#requests?.requestSplit(region, keys);
-      this.#options.logger?.info({ regionId, parts: keys.length + 1, reason }, 'a region was split');
+      this.#options.logger?.info({ regionId, parts: keys.length + 1, reason: 'size' }, 'a region was split');
     } catch (error) {
-      this.#options.logger?.info({ regionId, reason, err: error }, 'failed to split a region');
+      this.#options.logger?.info({ regionId, reason: 'size', err: error }, 'failed to split a region');
     }
   }
 }

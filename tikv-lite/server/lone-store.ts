@@ -32,14 +32,13 @@ export interface LoneStore {
   close(): Promise<void>;
 }
 
-/** Disables load-based splits, and size-based splits unless a non-default size is configured. */
+/** Disables size-based splits unless a non-default size is configured. */
 function limitsAlone(wished: Partial<SplitLimits> = {}): SplitLimits {
   const limits = { ...DEFAULT_SPLIT_LIMITS, ...wished };
   const { splitBytes, splitKeys } = DEFAULT_SPLIT_LIMITS;
   return {
     ...limits,
     splitsBySize: limits.splitBytes !== splitBytes || limits.splitKeys !== splitKeys,
-    requestsPerSecond: Number.POSITIVE_INFINITY,
   };
 }
 

@@ -1,8 +1,9 @@
 /** Read and write flow statistics for store heartbeats: the totals since the last heartbeat, and the hot regions. */
 
 import type { Clock } from '../../base/index.ts';
-import type { Flow, RegionFlow, StoreFlow } from '../../pd/index.ts';
-import type { RegionAdmin } from '../raftstore/region-kv.ts';
+import { type Flow, loadOfRead, loadOfWrite, type RegionFlow, type StoreFlow } from '../../pd/index.ts';
+import { loadKeysOf } from '../raftstore/load-sampler.ts';
+import type { RegionAdmin, SampledFlow } from '../raftstore/region-kv.ts';
 
 const MS_PER_SECOND = 1000;
 /** As in TiKV, a region below these rates per second is not reported. */
@@ -12,6 +13,8 @@ const LEAST_BYTES_WRITTEN = 1024;
 const LEAST_KEYS_WRITTEN = 32;
 /** The maximum number of regions in one heartbeat. */
 const MAX_REGIONS = 1000;
+/** The number of regions, from the busiest, for which a heartbeat has the keys of a load-based split. */
+const MAX_SPLITTABLE_REGIONS = 8;
 
 export class StoreFlowMeter {
   readonly #clock: Clock;
@@ -28,25 +31,31 @@ export class StoreFlowMeter {
     const intervalMs = Math.max(1, nowMs - this.#takenAtMs);
     this.#takenAtMs = nowMs;
     const total = { bytesRead: 0, keysRead: 0, readRequests: 0, bytesWritten: 0, keysWritten: 0, writeRequests: 0 };
-    const busy: RegionFlow[] = [];
+    const busy: (SampledFlow & Pick<RegionFlow, 'regionId'>)[] = [];
     for (const region of regions) {
-      const flow = region.takeFlow();
-      if (flow === undefined || !region.isLeader) continue;
+      const sampled = region.takeFlow();
+      if (sampled === undefined || !region.isLeader) continue;
+      const { flow } = sampled;
       total.bytesRead += flow.bytesRead;
       total.keysRead += flow.keysRead;
       total.readRequests += flow.readRequests;
       total.bytesWritten += flow.bytesWritten;
       total.keysWritten += flow.keysWritten;
       total.writeRequests += flow.writeRequests;
-      if (isMuch(flow, intervalMs / MS_PER_SECOND)) busy.push({ regionId: region.regionId, ...flow });
+      if (isMuch(flow, intervalMs / MS_PER_SECOND)) busy.push({ regionId: region.regionId, ...sampled });
     }
-    busy.sort((a, b) => requestsOf(b) - requestsOf(a));
-    return { intervalMs, total, regions: busy.slice(0, MAX_REGIONS) };
+    busy.sort((a, b) => loadOf(b.flow) - loadOf(a.flow));
+    const reported = busy.slice(0, MAX_REGIONS).map(({ regionId, flow, samples }, rank): RegionFlow => {
+      const loadKeys = rank < MAX_SPLITTABLE_REGIONS ? loadKeysOf(samples) : [];
+      return { regionId, ...flow, ...(loadKeys.length === 0 ? {} : { loadKeys }) };
+    });
+    return { intervalMs, total, regions: reported };
   }
 }
 
-function requestsOf({ readRequests, writeRequests }: Flow): number {
-  return readRequests + writeRequests;
+function loadOf(flow: Flow): number {
+  const { readRequests, keysRead, bytesRead, writeRequests, keysWritten, bytesWritten } = flow;
+  return loadOfRead(readRequests, keysRead, bytesRead) + loadOfWrite(writeRequests, keysWritten, bytesWritten);
 }
 
 function isMuch(flow: Flow, seconds: number): boolean {

@@ -681,10 +681,12 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   // Pessimistic locks.
 
   pessimisticLock(request: PessimisticLockRequest, waitMs: number): ValueOrPromise<PessimisticLockReply> {
+    this.#kv.noteRead?.(request.key, 1, 0);
     return this.#pessimistic.lock(request, waitMs);
   }
 
   pessimisticLockAll(request: PessimisticLockAllRequest): ValueOrPromise<Done> {
+    for (const key of request.keys) this.#kv.noteRead?.(key, 1, 0);
     return this.#pessimistic.lockAll(request);
   }
 
@@ -695,6 +697,8 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
   // Range locks.
 
   lockRanges(request: RangeLockRequest, waitMs: number): ValueOrPromise<RangeLockReply> {
+    const first = request.locks[0]?.range.start ?? request.intents[0];
+    if (first !== undefined) this.#kv.noteRead?.(first, request.locks.length + request.intents.length, 0);
     return this.#ranges.lock(request, waitMs);
   }
 

@@ -7,6 +7,7 @@ import type { RegionId } from '../../../base/index.ts';
 import { isHealthy, isJoint, peerOnStore, type RegionInfo } from '../../cluster/region-info.ts';
 import type { PeerDescriptor } from '../../protocol/meta.ts';
 import { type ClusterView, isServing } from '../cluster-view.ts';
+import { spreadsLoad } from '../hot-region-guard.ts';
 import { planMembership } from '../membership-plan.ts';
 import type { OperatorPlan } from '../operator.ts';
 import type { OperatorController } from '../operator-controller.ts';
@@ -67,7 +68,7 @@ export function isSmall({ config }: ClusterView, { approximateBytes, approximate
 }
 
 /** The reason why a region cannot be merged now. */
-export type MergeObstacle = 'unmeasured' | 'split-lately' | 'unheard' | 'operator' | 'replicas' | 'stores';
+export type MergeObstacle = 'unmeasured' | 'split-lately' | 'hot' | 'unheard' | 'operator' | 'replicas' | 'stores';
 
 export function obstacleToMerge(
   view: ClusterView,
@@ -81,6 +82,7 @@ export function obstacleToMerge(
   const splitAtMs = splits.get(region.regionId);
   const isRecent = splitAtMs !== undefined && view.nowMs - splitAtMs < view.config.splitMergeIntervalMs;
   if (isRecent) return 'split-lately';
+  if (spreadsLoad(view, region.regionId)) return 'hot';
   if (!isHeard || leader === undefined) return 'unheard';
   if (operators.has(region.regionId)) return 'operator';
   if (!isHealthy(info) || isJoint(region) || !satisfiesRules(fitRegion(view, info))) return 'replicas';

@@ -1,13 +1,14 @@
 /**
  * The hot region scheduler: moves load off the busiest stores. It transfers the leader of a hot region to a less loaded
- * follower or, if there is none, moves the replica. A single region that is too hot for any store is split by the store
- * that leads it.
+ * follower or, if there is none, moves the replica. It splits a region only if the region is too hot for any other
+ * store to take, because a transaction that spans regions costs more.
  */
 
-import type { StoreId } from '../../../base/index.ts';
+import type { Key, StoreId } from '../../../base/index.ts';
 import { type HotRegion, type HotRegions, leaderWork, workOn } from '../../cluster/hot-regions.ts';
 import { isPeerHealthy, type RegionInfo } from '../../cluster/region-info.ts';
 import { type ClusterView, isServing, mayLead } from '../cluster-view.ts';
+import { projectedLoads } from '../hot-region-guard.ts';
 import type { OperatorPlan } from '../operator.ts';
 import type { OperatorController } from '../operator-controller.ts';
 import { mayLeadBy } from '../rules/fit.ts';
@@ -20,7 +21,12 @@ import { isMovable, isValidMove, planMove } from './balance-region.ts';
  */
 const TOLERANCE = 0.15;
 const LEAST_GAP = 0.05;
-/** A store with less load than this, in requests per second, is never relieved. */
+/** The load above the average at which a store's regions are split if none of them can move. */
+const SPLIT_TOLERANCE = 0.25;
+/** A region with less than this fraction of a store's fair share of the leaders' load is not split. */
+const LEAST_SPLIT_SHARE = 0.5;
+const MAX_PARTS = 12;
+/** A store with less load than this, in point reads per second, is never relieved. */
 const LEAST_LOAD = 200;
 const CANDIDATES = 64;
 
@@ -33,10 +39,8 @@ interface Shift {
 export function* balanceHotRegion(view: ClusterView, operators: OperatorController): Generator<OperatorPlan> {
   const { hot } = view;
   if (hot === undefined || hot.size === 0) return;
-  const loads = new Map<StoreId, number>();
-  for (const store of view.stores.values()) {
-    if (isServing(view, store)) loads.set(store.store.storeId, hot.loadOf(store.store.storeId));
-  }
+  const loads = projectedLoads(view, operators);
+  for (const [storeId, store] of view.stores) if (!isServing(view, store)) loads.delete(storeId);
   const average = averageOf(loads);
   for (const [from] of [...loads].sort(([a, x], [b, y]) => y - x || a - b)) {
     for (let shift = relieve(view, operators, { hot, loads, average, from }); shift !== undefined; ) {
@@ -45,6 +49,12 @@ export function* balanceHotRegion(view: ClusterView, operators: OperatorControll
       loads.set(shift.to, (loads.get(shift.to) ?? 0) + shift.work);
       shift = relieve(view, operators, { hot, loads, average, from });
     }
+  }
+  // The moves in progress may be enough.
+  if (operators.count('hot') > 0) return;
+  for (const from of loads.keys()) {
+    const plan = splitAt(view, operators, { hot, loads, average, from });
+    if (plan !== undefined) yield plan;
   }
 }
 
@@ -60,22 +70,35 @@ interface Busy {
   readonly from: StoreId;
 }
 
-function relieve(view: ClusterView, operators: OperatorController, busy: Busy): Shift | undefined {
-  const { hot, loads, average, from } = busy;
+function isOverloaded({ config }: ClusterView, { loads, average, from }: Busy, tolerance: number): boolean {
   const load = loads.get(from) ?? 0;
-  if (load < LEAST_LOAD || load <= average * (1 + TOLERANCE)) return undefined;
+  return load >= Math.min(LEAST_LOAD, config.hotRegionSplitLoad || LEAST_LOAD) && load > average * (1 + tolerance);
+}
+
+/**
+ * Returns the hot regions of a store that may be scheduled, the hottest first. A region with a new leader waits for that
+ * leader's first report.
+ */
+function candidatesOf(view: ClusterView, operators: OperatorController, busy: Busy): readonly Candidate[] {
+  const { hot, from } = busy;
   const threshold = view.config.hotRegionCacheHits;
-  const candidates = [...hot.values()]
-    .filter(({ stores, read, write }) => stores.includes(from) && Math.max(read.degree, write.degree) >= threshold)
+  return [...hot.values()]
+    .filter(({ stores, change }) => stores.includes(from) && change !== 'new-leader')
+    .filter(({ read, write }) => Math.max(read.degree, write.degree) >= threshold)
     .sort((a, b) => workOn(b, from) - workOn(a, from) || a.regionId - b.regionId)
     .slice(0, CANDIDATES)
     .flatMap((region) => {
       const info = view.regions.get(region.regionId);
-      return info !== undefined && isMovable(view, info, operators) ? [{ region, info }] : [];
+      return info !== undefined && isMovable(view, info, operators) ? [{ ...busy, region, info }] : [];
     });
+}
+
+function relieve(view: ClusterView, operators: OperatorController, busy: Busy): Shift | undefined {
+  if (!isOverloaded(view, busy, TOLERANCE)) return undefined;
+  const candidates = candidatesOf(view, operators, busy);
   for (const find of [bestTransfer, bestMove]) {
-    for (const { region, info } of candidates) {
-      const shift = find(view, operators, { ...busy, region, info });
+    for (const candidate of candidates) {
+      const shift = find(view, operators, candidate);
       if (shift !== undefined) return shift;
     }
   }
@@ -121,6 +144,7 @@ function bestTransfer(view: ClusterView, _operators: OperatorController, candida
 
 function bestMove(view: ClusterView, operators: OperatorController, candidate: Candidate): Shift | undefined {
   const { region, info, from, loads } = candidate;
+  if (!operators.admitsStore('remove', from, view)) return undefined;
   const isLed = region.leader === from;
   const places = [...loads.keys()].filter((storeId) => {
     const store = view.stores.get(storeId);
@@ -133,4 +157,44 @@ function bestMove(view: ClusterView, operators: OperatorController, candidate: C
   const plan = planMove(view, info, { from, to, leads: isLed });
   if (plan === undefined) return undefined;
   return { to, work, plan: { ...plan, kind: 'hot', description: 'move-hot-peer' } };
+}
+
+/**
+ * Plans the split of the hottest region that an overloaded store leads and that no other store could take. Each part
+ * gets about a store's fair share of the leaders' load.
+ */
+function splitAt(view: ClusterView, operators: OperatorController, busy: Busy): OperatorPlan | undefined {
+  const { hot, loads, from } = busy;
+  const { hotRegionSplitLoad } = view.config;
+  if (hotRegionSplitLoad === 0 || hot.totalLoad < hotRegionSplitLoad) return undefined;
+  if (!isOverloaded(view, busy, SPLIT_TOLERANCE)) return undefined;
+  const able = [...view.stores].filter(([, store]) => mayLead(view, store)).map(([storeId]) => storeId);
+  const idlest = leastLoaded(loads, able);
+  if (idlest === undefined || idlest === from) return undefined;
+  const fairShare = [...hot.values()].reduce((sum, region) => sum + leaderWork(region), 0) / able.length;
+  for (const { region, info } of candidatesOf(view, operators, busy)) {
+    const work = leaderWork(region);
+    if (region.leader !== from || region.isEstimated || work < fairShare * LEAST_SPLIT_SHARE) continue;
+    if (
+      isWorth(busy, idlest, info.region.peers.some(({ storeId }) => storeId === idlest) ? work : workOn(region, from))
+    )
+      continue;
+    const keys = splitKeysOf(region, info, Math.min(MAX_PARTS, Math.max(2, Math.round(work / fairShare))));
+    if (keys.length === 0) continue;
+    const steps = [{ kind: 'split', keys, version: info.region.epoch.version } as const];
+    return { regionId: region.regionId, kind: 'hot', description: 'split-hot-region', steps };
+  }
+  return undefined;
+}
+
+/** Returns the keys that divide the load into at most this many parts, none of which is without load. */
+function splitKeysOf({ loadKeys }: HotRegion, { region: { range } }: RegionInfo, parts: number): readonly Key[] {
+  const keys: Key[] = [];
+  for (let part = 1; part < parts; part++) {
+    const previous = keys.at(-1) ?? loadKeys[0] ?? range.start;
+    // One key may fill several quantiles. The boundary is then the next key.
+    const key = loadKeys.slice(Math.round((part * loadKeys.length) / parts)).find((next) => next > previous);
+    if (key !== undefined && key > range.start && (range.end === undefined || key < range.end)) keys.push(key);
+  }
+  return keys;
 }

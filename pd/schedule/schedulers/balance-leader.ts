@@ -84,7 +84,8 @@ class Search {
     if (from === undefined || !info.isHeard || this.#operators.has(regionId) || isRecentlySplit(view, regionId))
       return undefined;
     const to = bestFollower(view, info, this.#scores);
-    if (to === undefined || this.#areEven(from, to) || worsensHotLoad(view, regionId, { from, to })) return undefined;
+    if (to === undefined || this.#areEven(from, to) || worsensHotLoad(view, this.#operators, { regionId, from, to }))
+      return undefined;
     return { regionId, kind: 'leader', description: 'balance-leader', steps: [{ kind: 'transfer-leader', to }] };
   }
 }

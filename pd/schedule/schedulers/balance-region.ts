@@ -97,7 +97,7 @@ function moveFrom(view: ClusterView, source: StoreView, among: Among): Move | un
     const target = targetOf(view, info, source, among);
     if (target === undefined) continue;
     const to = target.store.storeId;
-    if (worsensHotLoad(view, info.region.regionId, { from: storeId, to })) continue;
+    if (worsensHotLoad(view, among.operators, { regionId: info.region.regionId, from: storeId, to })) continue;
     const leads = info.leader?.storeId === storeId && view.hot?.get(info.region.regionId) !== undefined;
     const plan = planMove(view, info, { from: storeId, to, leads });
     if (plan !== undefined) return { plan, target };

@@ -6,6 +6,7 @@
 
 import assert from 'node:assert/strict';
 import type { Env, Key, PeerId, RegionId, StoreId } from '../../../base/index.ts';
+import type { Flow, RegionFlow, StoreFlow } from '../../../pd/index.ts';
 import {
   LocalPdClient,
   type PeerChange,
@@ -39,6 +40,8 @@ export class SyntheticCluster {
   #nextId = 50_000_000;
   /** The slow scores of stores with a slow disk. */
   readonly slowScores = new Map<number, number>();
+  /** Returns a region's traffic in the ten seconds between two store heartbeats. */
+  flowOf: ((region: Region) => RegionFlow) | undefined;
   instructions = 0;
   moves = 0;
 
@@ -150,10 +153,19 @@ export class SyntheticCluster {
         receivingSnapshots: 0,
         isBusy: false,
         slowScore: this.slowScores.get(id) ?? 1,
+        flow: this.#flowOn(id),
       });
     }
     for (const one of this.#regions.values()) this.#tell(one);
     this.world.queue.schedule(10_000, () => this.#beat());
+  }
+
+  #flowOn(storeId: number): StoreFlow | undefined {
+    if (this.flowOf === undefined) return undefined;
+    const regions = this.regions.filter((region) => this.leaderOf(region) === storeId).map(this.flowOf);
+    const total = { bytesRead: 0, keysRead: 0, readRequests: 0, bytesWritten: 0, keysWritten: 0, writeRequests: 0 };
+    for (const flow of regions) for (const name of Object.keys(total) as (keyof Flow)[]) total[name] += flow[name];
+    return { intervalMs: 10_000, total, regions };
   }
 
   #later(action: () => void): void {
@@ -239,16 +251,20 @@ export class SyntheticCluster {
     const { start, end } = region.range;
     const starts = [start, ...keys];
     const version = region.epoch.version + keys.length;
-    starts.forEach((from, at) => {
+    const parts = starts.map((from, at) => {
       const range = { start: from, end: at === keys.length ? end : starts[at + 1] };
       assert.ok(range.end === undefined || from < range.end, 'keys inside the region, in their order');
       const isLast = at === keys.length;
       const peers = region.peers.map((member) => (isLast ? member : { ...member, peerId: this.#nextId++ as PeerId }));
       const regionId = isLast ? region.regionId : (this.#nextId++ as RegionId);
-      const part = { ...whole, region: { regionId, range, peers, epoch: { ...region.epoch, version } } };
-      this.#regions.set(regionId, part);
-      this.#tell(part);
+      const bytes = Math.ceil(whole.bytes / starts.length);
+      return { ...whole, bytes, region: { regionId, range, peers, epoch: { ...region.epoch, version } } };
     });
+    for (const part of parts) {
+      this.#regions.set(part.region.regionId, part);
+      this.#tell(part);
+    }
+    this.driver.reportBatchSplit(parts.map((part) => part.region));
   }
 
   #changePeers(one: SyntheticRegion, changes: readonly PeerChange[]): void {

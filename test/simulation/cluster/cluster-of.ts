@@ -12,9 +12,10 @@ import { ClusterWorld } from './world.ts';
 const SMALL_REGIONS: Partial<SplitLimits> = {
   splitBytes: 1 << 14,
   splitKeys: 24,
-  requestsPerSecond: 8,
-  busySeconds: 3,
 };
+
+/** PD splits and moves regions at the low load of the workloads. */
+const EAGER_SPREADING: Schedule = { hotRegionSplitLoad: 10, hotRegionCacheHits: 1 };
 
 /** PD merges regions that are much smaller than that. */
 const EAGER_MERGING: Schedule = { splitMergeIntervalMs: 3000, maxMergeRegionBytes: 1 << 12, maxMergeRegionKeys: 6 };
@@ -26,15 +27,18 @@ export function clusterOf(
 ): ClusterWorld {
   const { stores, schedule, churn } = shapeOf(seed);
   const dice = new SeededRandom(seed ^ 0x3c6ef372);
+  const cacheBytes = dice.below(2) << 20;
+  const splitsEarly = dice.below(2) === 0;
+  const spreading = splitsEarly ? { ...schedule, ...EAGER_SPREADING } : schedule;
   return new ClusterWorld({
     seed,
     stores,
-    cacheBytes: dice.below(2) << 20,
-    splitLimits: dice.below(2) === 0 ? SMALL_REGIONS : {},
+    cacheBytes,
+    splitLimits: splitsEarly ? SMALL_REGIONS : {},
     regionHeartbeatSeconds: dice.below(2) === 0 ? 3 : 60,
     components,
     isTikvOnly,
-    schedule: churn.merges && dice.below(2) === 0 ? { ...schedule, ...EAGER_MERGING } : schedule,
+    schedule: churn.merges && dice.below(2) === 0 ? { ...spreading, ...EAGER_MERGING } : spreading,
     keepsLogs: dice.below(3) > 0,
   });
 }

@@ -113,7 +113,7 @@ test('a region stays whole however large it gets, unless a size is asked for', a
 
 test('load alone splits nothing', async () => {
   const host = new Host(3);
-  const { lone, storage } = await host.open({ splitLimits: { requestsPerSecond: 1, busySeconds: 1 } });
+  const { lone, storage } = await host.open({ schedule: { hotRegionSplitLoad: 1, hotRegionCacheHits: 1 } });
   await host.write(storage, 0, 100);
   for (let second = 0; second < 20; second++) {
     for (let i = 0; i < 100; i++) await storage.getLatest(rowKey(i));

@@ -37,7 +37,7 @@ export interface ApplyingReplica {
   readonly regionId: RegionId;
   readonly isServing: boolean;
   readonly errors: PeerErrors;
-  readonly statistics: Pick<PeerStatistics, 'flow' | 'load'>;
+  readonly statistics: Pick<PeerStatistics, 'flow' | 'noteWritten'>;
   /** The target of a merge calls these on the source. */
   readonly applier: { catchUp(command: CommitMergeCommand, batch: ApplyBatch): boolean; yieldAt(commit: number): void };
 }
@@ -287,9 +287,7 @@ export class Applier<R extends ApplyingReplica> {
     batch: ApplyBatch,
   ): void {
     for (const operation of operations) batch.operations.push(operation);
-    this.#peer.statistics.flow.noteWritten(operations);
-    const key = operations[0]?.key;
-    if (key !== undefined && this.#peer.isServing) this.#peer.statistics.load.noteWrite(key);
+    this.#peer.statistics.noteWritten(operations, this.#peer.isServing);
     batch.effects.push(() => {
       for (const observer of this.#host.observers) observer.applied?.(this.#peer.regionId, operations, data);
       proposal?.onApplied?.();

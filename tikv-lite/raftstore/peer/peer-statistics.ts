@@ -3,10 +3,12 @@
 import type { Key, PeerId, StoreId } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
 import type { RawNode } from '../../../raft/index.ts';
+import type { WriteOperation } from '../../kv/kv-engine.ts';
+import { keyCountOf } from '../../kv/sorted-batch.ts';
 import { DOWN_AFTER_MS } from '../limits.ts';
 import { LoadSampler } from '../load-sampler.ts';
 import type { RegionLog } from '../log/region-log.ts';
-import type { RegionReport } from '../region-kv.ts';
+import type { RegionReport, SampledFlow } from '../region-kv.ts';
 import { FlowMeter, FollowerMeter, type FollowerView } from './region-report.ts';
 
 export interface MeasuredReplica {
@@ -22,7 +24,7 @@ export interface StatisticsHost {
 
 export class PeerStatistics {
   readonly flow = new FlowMeter();
-  readonly load = new LoadSampler();
+  readonly #load = new LoadSampler();
   readonly #followers = new FollowerMeter();
   readonly #replica: MeasuredReplica;
   readonly #host: StatisticsHost;
@@ -38,12 +40,29 @@ export class PeerStatistics {
 
   noteRead(from: Key, keys: number, bytes: number, isRaw: boolean): void {
     this.flow.noteRead(keys, bytes);
-    this.load.note(from, isRaw);
+    this.#load.noteRead(from, keys, bytes, isRaw);
+  }
+
+  /** Records an applied write. Only a leader samples its keys. */
+  noteWritten(operations: readonly WriteOperation[], isLeader: boolean): void {
+    const keys = keyCountOf(operations);
+    let bytes = 0;
+    for (const operation of operations) {
+      if (operation.kind === 'run') bytes += operation.sizeBytes;
+      else bytes += operation.key.length + (operation.kind === 'put' ? operation.value.length : 0);
+    }
+    this.flow.noteWritten(keys, bytes);
+    if (isLeader) this.#load.noteWrite(operations, keys, bytes);
+  }
+
+  takeFlow(): SampledFlow | undefined {
+    const flow = this.flow.takeForStore();
+    return flow && { flow, samples: this.#load.take() };
   }
 
   rangeChanged(): void {
     this.flow.forgetSize();
-    this.load.reset();
+    this.#load.take();
   }
 
   heardFrom(follower: PeerId): void {

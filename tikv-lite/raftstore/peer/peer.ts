@@ -8,14 +8,14 @@
  */
 
 import type { Key, KeyRange, PeerId, RegionId, Ts } from '../../../base/index.ts';
-import type { Flow, PeerChange, PeerDescriptor, Region, RegionEpoch } from '../../../pd/index.ts';
+import type { PeerChange, PeerDescriptor, Region, RegionEpoch } from '../../../pd/index.ts';
 import { type Entry, RawNode } from '../../../raft/index.ts';
 import type { KvReader, WriteOperation } from '../../kv/kv-engine.ts';
 import type { RegionCheckpoint } from '../checkpoint.ts';
 import { ELECTION_SPREAD_TICKS, ELECTION_TICKS, HEARTBEAT_TICKS, RAFT_LIMITS } from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import { confStateOf, refuseChange } from '../membership.ts';
-import type { RegionAdmin, RegionReport, RegionSplit } from '../region-kv.ts';
+import type { RegionAdmin, RegionReport, RegionSplit, SampledFlow } from '../region-kv.ts';
 import { refuseSplit } from '../region-split.ts';
 import { Applier } from './applier.ts';
 import type { ApplyBatch } from './apply-batch.ts';
@@ -227,8 +227,8 @@ export class Peer implements RegionAdmin {
     return this.statistics.report();
   }
 
-  takeFlow(): Flow | undefined {
-    return this.statistics.flow.takeForStore();
+  takeFlow(): SampledFlow | undefined {
+    return this.statistics.takeFlow();
   }
 
   // The life cycle of the peer, which concerns several parts.

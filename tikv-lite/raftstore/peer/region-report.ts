@@ -6,8 +6,6 @@
 import type { PeerId } from '../../../base/index.ts';
 import type { Flow, PeerDescriptor } from '../../../pd/index.ts';
 import type { Status } from '../../../raft/index.ts';
-import type { WriteOperation } from '../../kv/kv-engine.ts';
-import { keyCountOf } from '../../kv/sorted-batch.ts';
 import { DOWN_AFTER_MS } from '../limits.ts';
 import type { RegionReport } from '../region-kv.ts';
 
@@ -64,14 +62,9 @@ export class FlowMeter {
     this.#uncheckedBytes = 0;
   }
 
-  noteWritten(operations: readonly WriteOperation[]): void {
-    let bytes = 0;
-    for (const operation of operations) {
-      if (operation.kind === 'run') bytes += operation.sizeBytes;
-      else bytes += operation.key.length + (operation.kind === 'put' ? operation.value.length : 0);
-    }
+  noteWritten(keys: number, bytes: number): void {
     this.#flow.writeRequests++;
-    this.#flow.keysWritten += keyCountOf(operations);
+    this.#flow.keysWritten += keys;
     this.#flow.bytesWritten += bytes;
     this.#uncheckedBytes += bytes;
   }

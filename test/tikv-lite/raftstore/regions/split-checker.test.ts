@@ -2,7 +2,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key, RegionId } from '../../../../base/index.ts';
 import { type RegionAdmin, SplitChecker, type SplitLimits } from '../../../../tikv-lite/index.ts';
-import { LoadSampler } from '../../../../tikv-lite/raftstore/load-sampler.ts';
 import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
 import { between } from '../../../../tikv-lite/raftstore/split-keys.ts';
 import { fc } from '../../../support/fast-check.ts';
@@ -12,8 +11,6 @@ const LIMITS: SplitLimits = {
   splitBytes: 20_000,
   splitsBySize: true,
   splitKeys: 1e9,
-  requestsPerSecond: 1000,
-  busySeconds: 3,
   secondsPerSizeCheck: 10,
 };
 
@@ -107,58 +104,12 @@ test('raw data is split like transactional data, and at raw keys', async () => {
   for (const count of counts) assert.ok(count > 170 && count < 230, `${counts}`);
 });
 
-test('a region that is busy with raw reads is split between them', async () => {
-  const cluster = await checked(37, {});
-  const { store } = cluster.node(1);
-  for (let second = 0; second < 5; second++) {
-    for (let i = 0; i < 2000; i++) {
-      const key = rowKey(500 + (i % 100));
-      store.regions.findLast(({ region: { range } }) => range.start <= key)?.noteRead?.(key, 1, 100, true);
-    }
-    await cluster.world.run(1000);
-  }
-  assert.equal(store.regions.length, 2);
-  const key = store.regions[1]?.region.range.start ?? '';
-  assert.ok(key > rowKey(530) && key < rowKey(570), key);
-});
-
 test('one large row is not split', async () => {
   const cluster = await checked(33, {});
   const leader = await cluster.untilLed(FIRST_REGION);
   await cluster.world.settle(leader.propose([{ kind: 'put', key: 'dk' as Key, value: Buffer.alloc(100_000) }]));
   await cluster.world.run(15_000);
   assert.equal(cluster.node(1).store.regions.length, 1);
-});
-
-async function readFor(cluster: Cluster, seconds: number, keyAt: (i: number) => Key): Promise<void> {
-  const { store } = cluster.node(1);
-  for (let second = 0; second < seconds; second++) {
-    for (let i = 0; i < 2000; i++) {
-      const key = keyAt(i);
-      store.regionOf(key)?.noteRead?.(key, 1, 100);
-    }
-    await cluster.world.run(1000);
-  }
-}
-
-test('a busy region is split where its requests divide', async () => {
-  const cluster = await checked(34, {});
-  await readFor(cluster, 5, (i) => rowKey(500 + (i % 100)));
-  const { regions } = cluster.node(1).store;
-  assert.equal(regions.length, 2);
-  const key = regions[1]?.region.range.start ?? ('' as Key);
-  assert.ok(key > regionKeyOf(rowKey(530)) && key < regionKeyOf(rowKey(570)), key);
-});
-
-test('a region whose requests are all for one key, or few, is left alone', async () => {
-  const cluster = await checked(35, {});
-  await readFor(cluster, 6, () => rowKey(1));
-  assert.equal(cluster.node(1).store.regions.length, 1);
-  const sampler = new LoadSampler();
-  for (let second = 0; second < 10; second++) {
-    for (let i = 0; i < 999; i++) sampler.note(rowKey(i));
-    assert.equal(sampler.second(1000, 3), undefined);
-  }
 });
 
 test('the middle of a region is found on request', async () => {

@@ -1,0 +1,99 @@
+/**
+ * PD's schedulers together, on a synthetic cluster whose load is spread evenly over a range of keys that one region holds
+ * at first. They must spread it with few regions, and then leave the cluster alone.
+ */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Key } from '../../../base/index.ts';
+import { LOAD_KEYS, type Region, type RegionFlow } from '../../../pd/index.ts';
+import type { ScheduleConfig } from '../../../pd/schedule/config.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
+import { SyntheticCluster } from '../support/synthetic-cluster.ts';
+
+const KEYS = 100_000;
+const MINUTE_MS = 60_000;
+/** The CPU time of a follower's part of a region's work, relative to the leader's. */
+const FOLLOWER_COST = 0.15;
+
+function keysOf({ range }: Region): readonly [first: number, count: number] {
+  const first = Number(range.start);
+  return [first, (range.end === undefined ? KEYS : Number(range.end)) - first];
+}
+
+/** Each report differs from the true rate by up to a fifth. A transaction has 50 reads, and writes to every region. */
+function load(cluster: SyntheticCluster, transactionsPerSecond: number): void {
+  cluster.flowOf = (region): RegionFlow => {
+    const [first, count] = keysOf(region);
+    const transactions = 10 * transactionsPerSecond * (0.8 + 0.4 * cluster.world.random.float());
+    const reads = Math.round((50 * transactions * count) / KEYS);
+    const keyAt = (at: number): Key => String(first + Math.floor((at * count) / LOAD_KEYS)).padStart(8, '0') as Key;
+    return {
+      regionId: region.regionId,
+      ...{ readRequests: reads, keysRead: reads, bytesRead: 100 * reads },
+      ...{ writeRequests: Math.round(transactions), keysWritten: reads, bytesWritten: 100 * reads },
+      loadKeys: Array.from({ length: LOAD_KEYS }, (_, at) => keyAt(at)),
+    };
+  };
+}
+
+async function loaded(stores: number, rate: number, schedule: Partial<ScheduleConfig> = {}): Promise<SyntheticCluster> {
+  const cluster = await SyntheticCluster.make(new SimulatedWorld(stores), stores, schedule);
+  cluster.spread(1, () => [1, 2, 3]);
+  load(cluster, rate);
+  return cluster;
+}
+
+function busiestToFairShare(cluster: SyntheticCluster, stores: number): number {
+  const costs = new Map<number, number>();
+  for (const region of cluster.regions) {
+    for (const { storeId } of region.peers) {
+      const cost = keysOf(region)[1] * (storeId === cluster.leaderOf(region) ? 1 : FOLLOWER_COST);
+      costs.set(storeId, (costs.get(storeId) ?? 0) + cost);
+    }
+  }
+  return (Math.max(...costs.values()) * stores) / (KEYS * (1 + 2 * FOLLOWER_COST));
+}
+
+for (const stores of [3, 6, 9]) {
+  test(`one hot region is spread over ${stores} stores, and then stays where it is`, async () => {
+    const cluster = await loaded(stores, 100);
+    await cluster.world.run(1.5 * MINUTE_MS);
+    assert.ok(busiestToFairShare(cluster, stores) < 1.5, `${busiestToFairShare(cluster, stores)}`);
+    await cluster.world.run(3 * MINUTE_MS);
+    const { instructions } = cluster;
+    await cluster.world.run(10 * MINUTE_MS);
+    assert.equal(cluster.instructions, instructions);
+    assert.ok(cluster.regions.length <= 1.5 * stores, `${cluster.regions.length} regions`);
+    assert.ok(busiestToFairShare(cluster, stores) < 1.5, `${busiestToFairShare(cluster, stores)}`);
+  });
+}
+
+test('stores that join a busy cluster get their share', async () => {
+  const cluster = await loaded(3, 100);
+  for (const stores of [6, 9]) {
+    await cluster.world.run(MINUTE_MS);
+    for (let id = stores - 2; id <= stores; id++) await cluster.addStore(id);
+    await cluster.world.run(1.5 * MINUTE_MS);
+    assert.ok(busiestToFairShare(cluster, stores) < 1.5, `${stores}: ${busiestToFairShare(cluster, stores)}`);
+    assert.ok(cluster.regions.length <= 2 * stores, `${cluster.regions.length} regions`);
+  }
+});
+
+test('a light load splits nothing, nor does any load if the setting is 0', async () => {
+  for (const cluster of [await loaded(3, 10), await loaded(3, 100, { hotRegionSplitLoad: 0 })]) {
+    await cluster.world.run(3 * MINUTE_MS);
+    assert.equal(cluster.regions.length, 1);
+  }
+});
+
+test('small regions are not merged while they spread the load, and are merged after it', async () => {
+  const cluster = await loaded(3, 100, { splitMergeIntervalMs: MINUTE_MS });
+  await cluster.world.run(1.5 * MINUTE_MS);
+  const { instructions } = cluster;
+  await cluster.world.run(5 * MINUTE_MS);
+  assert.deepEqual([cluster.regions.length, cluster.instructions], [3, instructions]);
+  load(cluster, 5);
+  await cluster.world.run(5 * MINUTE_MS);
+  assert.equal(cluster.regions.length, 1);
+});

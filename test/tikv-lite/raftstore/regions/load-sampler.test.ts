@@ -1,0 +1,58 @@
+/** The keys that a store reports for a load-based split, and the loads for which it reports none. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Key, SeededRandom } from '../../../../base/index.ts';
+import { LOAD_KEYS } from '../../../../pd/index.ts';
+import { LoadSampler, loadKeysOf } from '../../../../tikv-lite/raftstore/load-sampler.ts';
+import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
+
+function rowKey(i: number): Key {
+  return `row${String(i).padStart(6, '0')}` as Key;
+}
+
+function keysAfter(count: number, request: (sampler: LoadSampler, i: number, any: number) => void): readonly Key[] {
+  const [sampler, random] = [new LoadSampler(), new SeededRandom(1)];
+  for (let i = 0; i < count; i++) request(sampler, i, random.below(1000));
+  return loadKeysOf(sampler.take());
+}
+
+/** A one-phase commit of the keys. */
+function commit(sampler: LoadSampler, keys: readonly string[]): void {
+  const operations = keys.map((key) => ({ kind: 'put' as const, key: `d${key}` as Key, value: Buffer.alloc(0) }));
+  sampler.noteWrite(operations, keys.length, 100 * keys.length);
+}
+
+test('the reported keys divide the load evenly, however many requests there were', () => {
+  for (const count of [1000, 50_000]) {
+    const keys = keysAfter(count, (sampler, _, any) => sampler.noteRead(rowKey(any), 1, 100, false));
+    const median = keys[LOAD_KEYS / 2] ?? '';
+    assert.ok(median > regionKeyOf(rowKey(400)) && median < regionKeyOf(rowKey(600)), median);
+  }
+});
+
+test('raw keys are reported unescaped', () => {
+  const keys = keysAfter(1000, (sampler, _, any) => sampler.noteRead(rowKey(any), 1, 100, true));
+  assert.match(keys[0] ?? '', /^row\d{6}$/);
+});
+
+test('writes of single rows and large batches can be split', () => {
+  assert.equal(keysAfter(1000, (sampler, _, any) => commit(sampler, [rowKey(any)])).length, LOAD_KEYS);
+  const batch = Array.from({ length: 500 }, (_, i) => rowKey(i));
+  assert.equal(keysAfter(200, (sampler) => commit(sampler, batch)).length, LOAD_KEYS);
+});
+
+test('no keys are reported for one key, increasing keys, or commits that a split would cut in two', () => {
+  assert.deepEqual(
+    keysAfter(1000, (sampler) => sampler.noteRead(rowKey(1), 1, 100, false)),
+    [],
+  );
+  assert.deepEqual(
+    keysAfter(1000, (sampler, i) => commit(sampler, [rowKey(i)])),
+    [],
+  );
+  assert.deepEqual(
+    keysAfter(1000, (sampler, _, any) => commit(sampler, [`index${any}`, rowKey(any)])),
+    [],
+  );
+});
