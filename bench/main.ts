@@ -16,6 +16,7 @@ import { runOltp } from './oltp/main.ts';
 import { runRaft } from './raft/main.ts';
 import { runReplication } from './replication/main.ts';
 import { runRpc } from './rpc/main.ts';
+import { runScaleOut } from './scale-out/main.ts';
 import { runSchemaChanges } from './schema-changes/main.ts';
 import { runStatements } from './statements/main.ts';
 import { runTimestampsBench } from './timestamps/main.ts';
@@ -39,6 +40,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   raft: runRaft,
   replication: runReplication,
   rpc: runRpc,
+  'scale-out': runScaleOut,
   statements: runStatements,
   'schema-changes': runSchemaChanges,
   timestamps: runTimestampsBench,

@@ -9,10 +9,10 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { PlaygroundProcess } from '../../test/support/playground-process.ts';
 import { startServer } from '../../test/support/server-process.ts';
-import { cpuMicros } from '../oltp/cpu-time.ts';
 import { connectToEmpty, median } from '../oltp/side-by-side.ts';
 import { type Load, prepare, run, type Target } from '../oltp/sysbench.ts';
 import { DATABASE, GoTpc } from '../tpcc/go-tpc.ts';
+import { type Costs, costsOf, total } from './process-costs.ts';
 
 const SCRIPTS = ['oltp_point_select', 'oltp_read_only', 'oltp_read_write', 'oltp_insert'];
 const TPCC_TRANSACTIONS = 2000;
@@ -38,9 +38,6 @@ interface Workload {
   /** Returns the number of transactions, or of seconds when idle. */
   run(target: Target): Promise<number>;
 }
-
-/** CPU microseconds per transaction, by process. */
-type Costs = Readonly<Record<string, number>>;
 
 export interface CostReport {
   readonly name: string;
@@ -69,15 +66,8 @@ function workloadsOf(load: Load): readonly Workload[] {
   ];
 }
 
-async function measure({ target, pids }: Deployment, workload: Workload): Promise<Costs> {
-  const before = new Map([...pids].map(([name, pid]) => [name, cpuMicros(pid) ?? Number.NaN]));
-  const count = await workload.run(target);
-  const since = (name: string): number => (cpuMicros(pids.get(name)) ?? Number.NaN) - (before.get(name) ?? 0);
-  return Object.fromEntries([...pids.keys()].map((name) => [name, since(name) / count]));
-}
-
-function total(costs: Costs): number {
-  return Object.values(costs).reduce((sum, micros) => sum + micros, 0);
+function measure({ target, pids }: Deployment, workload: Workload): Promise<Costs> {
+  return costsOf(pids, () => workload.run(target));
 }
 
 /** The first round warms both up, and is not counted. */

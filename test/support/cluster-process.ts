@@ -100,6 +100,8 @@ export interface ClusterProcesses {
   readonly binlogs: readonly Member[];
   readonly columnars: readonly Member[];
   readonly members: readonly Member[];
+  /** Starts further stores, and adds them to `stores` and `members`. */
+  addStores(count: number): Promise<void>;
   /** SIGTERM in the order sql, binlog and columnar, stores, pd; removes a temporary directory. */
   stop(): Promise<void>;
 }
@@ -139,11 +141,12 @@ export async function startCluster(options: ClusterOptions): Promise<ClusterProc
   const [pd] = drivers;
   if (pd === undefined) throw new Error('a cluster has a placement driver');
   const pdAddress = drivers.map((driver) => `${driver.host}:${driver.port}`).join(',');
-  const stores = Array.from({ length: options.stores }, (_, i) => {
+  const makeStore = (i: number): Member => {
     const name = `store${i + 1}`;
     const own = ['--pd', pdAddress, '--data-dir', join(directory, name), ...(options.storeArguments ?? [])];
     return make('store', name, (address) => ['--addr', address, ...own]);
-  });
+  };
+  const stores = Array.from({ length: options.stores }, (_, i) => makeStore(i));
   const gateways = Array.from({ length: options.gateways }, (_, i) => {
     const name = `sql${i + 1}`;
     const own = ['--pd', pdAddress, '--data-dir', join(directory, name), ...(options.sqlArguments ?? [])];
@@ -184,6 +187,13 @@ export async function startCluster(options: ClusterOptions): Promise<ClusterProc
     binlogs,
     columnars,
     members,
+    addStores: async (count) => {
+      ports.push(...(await freePorts(count)));
+      const added = Array.from({ length: count }, (_, i) => makeStore(stores.length + i));
+      stores.push(...added);
+      members.push(...added);
+      await Promise.all(added.map((member) => member.start()));
+    },
     stop: async () => {
       await endAll('SIGTERM');
       if (options.directory === undefined) await rm(directory, { recursive: true, force: true });
