@@ -231,6 +231,7 @@ export {
   type ColumnInfo,
   type DatabaseInfo,
   type ForeignKeyInfo,
+  generatesIds,
   hasEntryPerRow,
   type IndexColumn,
   type IndexInfo,

@@ -72,7 +72,13 @@ export type ColumnOption =
   | { readonly kind: 'visible' }
   | { readonly kind: 'invisible' }
   | { readonly kind: 'srid'; readonly srid: number }
-  | { readonly kind: 'auto-random'; readonly shardBits: number | undefined; readonly rangeBits: number | undefined };
+  | {
+      readonly kind: 'auto-random';
+      readonly shardBits: number | undefined;
+      readonly rangeBits: number | undefined;
+      /** True inside a comment that MySQL skips. */
+      readonly isInComment: boolean;
+    };
 
 /* ------------------------------------------------------------------ keys and constraints */
 

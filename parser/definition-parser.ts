@@ -276,6 +276,7 @@ export class DefinitionParser extends DmlParser {
   }
 
   #autoRandom(): ColumnOption {
+    const isInComment = isInTidbComment(this.source, this.start);
     this.expect('AUTO_RANDOM');
     let shardBits: number | undefined;
     let rangeBits: number | undefined;
@@ -284,7 +285,7 @@ export class DefinitionParser extends DmlParser {
       if (this.accept(',')) rangeBits = this.integer();
       this.expect(')');
     }
-    return { kind: 'auto-random', shardBits, rangeBits };
+    return { kind: 'auto-random', shardBits, rangeBits, isInComment };
   }
 
   /* ------------------------------------------------------------------ keys and constraints */

@@ -72,7 +72,9 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   if (sync !== undefined) sync.logger = options.logger;
   const catalog = await Catalog.open(storage, { clock: env.clock, timers: env.timers, sync });
   if (sync === undefined) await resumeIds(catalog, env.clock);
-  const placement = new PlacementSync(env, catalog, options.isShared === true ? options.cluster : undefined);
+  const cluster = options.isShared === true ? options.cluster : undefined;
+  catalog.cluster = cluster;
+  const placement = new PlacementSync(env, catalog, cluster);
   const shared = { ...options, storage: catalog.storage };
   const statistics = await StatisticsManager.open({
     env,

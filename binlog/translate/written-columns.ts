@@ -3,6 +3,7 @@
  * if its value does not change.
  */
 
+import { generatesIds } from '../../engine/index.ts';
 import type { BinlogNote } from '../../sql/index.ts';
 import type { ChangeKind, WrittenSet } from '../format/rows-event.ts';
 import { isReplicated } from '../format/table-format.ts';
@@ -42,8 +43,8 @@ export class WrittenColumns {
 function columnsOf({ info, format }: FollowedTable, kind: ChangeKind, ids: readonly number[]): ReadonlySet<number> {
   const written = new Set(kind === 'update' ? format.alwaysWritten : []);
   for (const [i, column] of info.columns.filter(isReplicated).entries()) {
-    const { id, autoIncrement, generated, onUpdateNow, default: given } = column;
-    const isMade = autoIncrement || generated !== undefined || given.kind === 'expression';
+    const { id, generated, onUpdateNow, default: given } = column;
+    const isMade = generatesIds(column) || generated !== undefined || given.kind === 'expression';
     if (ids.includes(id) || (kind === 'write' ? isMade : onUpdateNow)) written.add(i);
   }
   return written;

@@ -814,6 +814,7 @@ export const sqlErrors = {
     );
   },
   cancelledDdlJob: () => error(8214, 'HY000', 'Cancelled DDL job'),
+  invalidAutoRandom: (cause: string) => error(8216, 'HY000', `Invalid auto random: ${cause}`),
   invalidSplitRegionRanges: (cause: string) => error(8212, 'HY000', `Failed to split region ranges: ${cause}`),
   writeWithSnapshotSet: () => error(1105, 'HY000', "can not execute write statement when 'tidb_snapshot' is set"),
 } as const;

@@ -53,8 +53,12 @@ export interface TableInfo {
   readonly view?: ViewInfo | undefined;
   /** Present for a partitioned table, which stores no rows under its own id. */
   readonly partitioning?: PartitioningInfo | undefined;
-  /** The first AUTO_INCREMENT value, as set by CREATE TABLE or ALTER TABLE. */
+  /** The first AUTO_INCREMENT value, as set by CREATE TABLE or ALTER TABLE, or the AUTO_RANDOM_BASE. */
   readonly autoIncrementStart: number;
+  /** SHARD_ROW_ID_BITS. Present only for a table without a primary key. */
+  readonly shardRowIdBits?: number | undefined;
+  /** PRE_SPLIT_REGIONS: the rows of a new key range are split into 2^n regions. It is at most the shard bits. */
+  readonly preSplitRegions?: number | undefined;
   /** The id of the empty table that this one replaced after a bulk load through a shadow table. */
   readonly filledFrom?: TableId | undefined;
   /** The online DDL job that is running on the table. No other job may change the table meanwhile. */
@@ -77,6 +81,11 @@ export interface TableInfo {
  */
 export function identityOf(table: Pick<TableInfo, 'id' | 'identity'>): TableId {
   return table.identity ?? table.id;
+}
+
+/** Returns whether the column gets its values from the table's counter, by AUTO_INCREMENT or AUTO_RANDOM. */
+export function generatesIds(column: ColumnInfo): boolean {
+  return column.autoIncrement || column.autoRandom !== undefined;
 }
 
 export interface ViewInfo {
@@ -129,6 +138,8 @@ export interface ColumnInfo {
    */
   readonly originDefault: Datum | undefined;
   readonly autoIncrement: boolean;
+  /** AUTO_RANDOM(shardBits, rangeBits). A table with such a column has no AUTO_INCREMENT column. */
+  readonly autoRandom?: { readonly shardBits: number; readonly rangeBits: number } | undefined;
   /** ON UPDATE CURRENT_TIMESTAMP. */
   readonly onUpdateNow: boolean;
   readonly generated?: { readonly text: string; readonly stored: boolean } | undefined;

@@ -169,9 +169,10 @@ function checkViewDefaults(
   offsets: readonly number[],
 ): void {
   const isLeft = table.columns.some(
-    ({ offset, type, autoIncrement, generated, default: given }) =>
+    ({ offset, type, autoIncrement, autoRandom, generated, default: given }) =>
       !offsets.includes(offset) &&
       named.table.columns[offset]?.isIndexExpression === true &&
+      autoRandom === undefined &&
       !(type.nullable || autoIncrement || generated !== undefined || given.kind !== 'none' || type.class === 'enum'),
   );
   if (sqlMode.strict && isLeft) throw sqlErrors.noDefaultForViewField(named.database, named.table.name);

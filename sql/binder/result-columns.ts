@@ -1,6 +1,6 @@
 /** Builds the protocol metadata of result columns: names, origins and key flags. */
 
-import type { ColumnInfo, FieldType, TableInfo } from '../../engine/index.ts';
+import { type ColumnInfo, type FieldType, generatesIds, type TableInfo } from '../../engine/index.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { OutputColumn } from './block.ts';
 import type { ColumnOrigin } from './scope.ts';
@@ -37,7 +37,7 @@ function flagsOf(table: TableInfo, column: ColumnInfo): number {
   let flags = 0;
   if (column.autoIncrement) flags |= columnFlag.autoIncrement;
   if (column.type.name === 'timestamp') flags |= timestampFlags(column);
-  if (column.default.kind === 'none' && !column.type.nullable && !column.autoIncrement) {
+  if (column.default.kind === 'none' && !column.type.nullable && !generatesIds(column)) {
     flags |= columnFlag.noDefaultValue;
   }
   for (const index of table.indexes) {

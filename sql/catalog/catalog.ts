@@ -23,7 +23,7 @@ import {
   type TableInfo,
   tableRanges,
 } from '../../engine/index.ts';
-import { type Storage, type Transaction, TransactionError } from '../../tikv-lite/index.ts';
+import { type ClusterView, type Storage, type Transaction, TransactionError } from '../../tikv-lite/index.ts';
 import { encodeProgram, programKey as nameKey, type ProgramInfo } from '../statement/program-info.ts';
 import { binlogSettingsKey, decodeBinlogSettings, PARTITION_FORMAT } from './binlog-records.ts';
 import { BoundedStorage } from './bounded-storage.ts';
@@ -58,6 +58,7 @@ import {
   KNOWS_PARTITIONS,
   KNOWS_PROGRAMS,
   KNOWS_RANGE_LOCKS,
+  KNOWS_SHARDED_IDS,
   KNOWS_SPATIAL_ENTRIES,
   KNOWS_STOPWORDS,
   KNOWS_WORDS,
@@ -334,6 +335,8 @@ export class Catalog {
   onChange: (() => void) | undefined;
   /** Derives placement rules from the schema. */
   placement: PlacementHook | undefined;
+  /** Splits the regions of new tables. Undefined on a single server. */
+  cluster: Pick<ClusterView, 'split' | 'scatter'> | undefined;
 
   private constructor(storage: Storage, snapshot: CatalogSnapshot, options: CatalogOptions) {
     const { sync } = options;
@@ -501,6 +504,11 @@ export class Catalog {
   /** Returns whether every gateway maintains the entries of SPATIAL indexes. */
   async allKnowSpatialEntries(): Promise<boolean> {
     return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_SPATIAL_ENTRIES));
+  }
+
+  /** Returns whether every gateway supports AUTO_RANDOM and SHARD_ROW_ID_BITS. An older one would drop them. */
+  async allKnowShardedIds(): Promise<boolean> {
+    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_SHARDED_IDS));
   }
 
   /** Returns whether every gateway and the binlog format support partitions. An older one would not find their rows. */

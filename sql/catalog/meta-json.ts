@@ -54,6 +54,7 @@ interface ColumnJson {
   readonly comment: string;
   readonly hidden: boolean;
   readonly auto_increment: boolean;
+  readonly auto_random?: ColumnInfo['autoRandom'];
   readonly on_update_now: boolean;
 }
 
@@ -89,6 +90,9 @@ interface TableJson {
   readonly common_handle_version: number;
   readonly comment: string;
   readonly auto_inc_id: number;
+  /** Earlier versions kept these two in `shoal.options`, where they have no effect. */
+  readonly shard_row_id_bits?: number;
+  readonly pre_split_regions?: number;
   readonly max_col_id: number;
   readonly max_idx_id: number;
   readonly update_timestamp: string;
@@ -216,6 +220,8 @@ export function encodeTable(info: TableInfo): Buffer {
     common_handle_version: info.isCommonHandle ? 1 : 0,
     comment: info.comment,
     auto_inc_id: info.autoIncrementStart,
+    ...(info.shardRowIdBits === undefined ? {} : { shard_row_id_bits: info.shardRowIdBits }),
+    ...(info.preSplitRegions === undefined ? {} : { pre_split_regions: info.preSplitRegions }),
     max_col_id: info.nextColumnId - 1,
     max_idx_id: info.nextIndexId - 1,
     update_timestamp: info.updateTs,
@@ -284,6 +290,8 @@ export function decodeTable(databaseId: DatabaseId, bytes: Uint8Array): TableInf
     ...(json.view === null ? {} : { view: json.view }),
     ...(json.partition === undefined ? {} : { partitioning: decodePartitioning(json.partition) }),
     autoIncrementStart: json.auto_inc_id,
+    ...(json.shard_row_id_bits === undefined ? {} : { shardRowIdBits: json.shard_row_id_bits }),
+    ...(json.pre_split_regions === undefined ? {} : { preSplitRegions: json.pre_split_regions }),
     ...(json.shoal.filledFrom === undefined ? {} : { filledFrom: json.shoal.filledFrom as TableId }),
     nextColumnId: json.max_col_id + 1,
     nextIndexId: json.max_idx_id + 1,
@@ -323,6 +331,7 @@ function encodeColumn(column: ColumnInfo): ColumnJson {
     comment: column.comment,
     hidden: column.invisible,
     auto_increment: column.autoIncrement,
+    ...(column.autoRandom === undefined ? {} : { auto_random: column.autoRandom }),
     on_update_now: column.onUpdateNow,
   };
 }
@@ -338,6 +347,7 @@ function decodeColumn(json: ColumnJson, isIndexExpression: boolean): ColumnInfo 
     default: decodeDefault(json, type),
     originDefault: originDefault ?? undefined,
     autoIncrement: json.auto_increment,
+    ...(json.auto_random === undefined ? {} : { autoRandom: json.auto_random }),
     onUpdateNow: json.on_update_now,
     comment: json.comment,
     invisible: json.hidden,

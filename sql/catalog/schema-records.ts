@@ -89,6 +89,8 @@ export const KNOWS_RANGE_LOCKS = 13;
 export const KNOWS_SPATIAL_ENTRIES = 14;
 /** From this level on, a gateway on TiKV commits the metadata and the order records that the binlog needs. */
 const WRITES_ORDER_RECORDS = 15;
+/** From this level on, a gateway supports AUTO_RANDOM, SHARD_ROW_ID_BITS and PRE_SPLIT_REGIONS. */
+export const KNOWS_SHARDED_IDS = 15;
 
 /** An exclusive claim of a table by DDL. It is in effect on every gateway that has acknowledged it. */
 export interface ClaimRecord {

@@ -49,6 +49,7 @@ import { errorOf, isSameTable, OnlineJob, tableBefore } from './online-job.ts';
 import { checkOwnIndexes, checkReferences, updateReferencing } from './reference-check.ts';
 import { rowMapping, strictInsert } from './row-mapping.ts';
 import { type OrderColumn, requestedOrder, sortedKeys } from './row-order.ts';
+import { withAlteredSharding } from './sharding.ts';
 import { isCopyInMysql, isVolatileDefault, needsCopy } from './stored-form.ts';
 import {
   checkAutoIncrement,
@@ -80,7 +81,8 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   // The gateway that began a copy may have written no spatial entries. Its new indexes are then backfilled later.
   const hasSpatialEntries = context.hasSpatialEntries === true && resumed?.work?.kind !== 'copy';
   applyActions({ context: { ...context, hasSpatialEntries }, database }, draft, node.actions);
-  const partitioned = await withPartitioning(context, draft.finish(), node.actions);
+  const sharded = await withAlteredSharding(context, before, draft.finish(), node.actions);
+  const partitioned = await withPartitioning(context, sharded, node.actions);
   const drafted = withInstantChange(before, withOriginDefaults(context, before, partitioned));
   await checkAltered(context, node, before, drafted);
   if (resumed === undefined) checkAlgorithm(node, before, drafted);

@@ -47,6 +47,8 @@ export interface ColumnPlace {
   readonly offset: number;
 }
 
+const DEFAULT_SHARD_BITS = 5;
+export const DEFAULT_RANGE_BITS = 64;
 const MAX_NAME = 64;
 const MAX_COMMENT = 1024;
 
@@ -61,6 +63,7 @@ export function buildColumn(
   const primaryKey = optionOf(definition, 'primary-key') !== undefined;
   const autoIncrement =
     optionOf(definition, 'auto-increment') !== undefined || optionOf(definition, 'serial-default') !== undefined;
+  const random = optionOf(definition, 'auto-random');
   const generated = optionOf(definition, 'generated');
   const { statement } = context;
   const note = ({ errno, message }: SqlError): void => statement.warn({ level: 'Note', errno, message });
@@ -88,6 +91,13 @@ export function buildColumn(
     default: generated === undefined ? columnDefault(context, definition, type, autoIncrement) : { kind: 'none' },
     originDefault: undefined,
     autoIncrement,
+    // `sharding.ts` validates it once the whole table is known.
+    ...(random && {
+      autoRandom: {
+        shardBits: random.shardBits ?? DEFAULT_SHARD_BITS,
+        rangeBits: random.rangeBits ?? DEFAULT_RANGE_BITS,
+      },
+    }),
     onUpdateNow: onUpdate !== undefined,
     comment,
     ...((definition.type.collation ?? definition.type.charset) === undefined ? {} : { namesCollation: true }),

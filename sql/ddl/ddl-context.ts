@@ -33,6 +33,8 @@ export interface DdlContext {
   readonly indexesStopwords?: boolean;
   /** Whether a new SPATIAL index has entries. It requires support on every gateway. */
   readonly hasSpatialEntries?: boolean;
+  /** Whether AUTO_RANDOM and SHARD_ROW_ID_BITS take effect. It requires support on every gateway. */
+  readonly knowsShardedIds?: boolean;
   /** Records the statement's DDL job. Absent for temporary tables. */
   readonly job?: JobRecorder | undefined;
   /** The placement policies. Loaded only if the statement may name one. */

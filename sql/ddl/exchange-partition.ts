@@ -131,7 +131,8 @@ function checkPair(
 /** Returns the table's columns, indexes and checks as SHOW CREATE TABLE prints them. */
 function shape(table: TableInfo): string {
   const checks = table.checks.map((check) => ({ ...check, name: '' }));
-  return showCreateTable('', { ...table, name: '', comment: '', partitioning: undefined, checks }, 1n);
+  const layout = { shardRowIdBits: undefined, preSplitRegions: undefined };
+  return showCreateTable('', { ...table, ...layout, name: '', comment: '', partitioning: undefined, checks }, 1n);
 }
 
 /** Returns whether both tables encode rows and index entries identically. */

@@ -1,9 +1,11 @@
 /** Dispatches DDL statements. Data that a change makes unreachable is deleted later, in the background. */
 
+import type { TableInfo } from '../../engine/index.ts';
 import type { TableName } from '../../parser/index.ts';
 import { reportIgnored } from '../statement/compatibility.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import type { SchemaChange } from '../statement/traits.ts';
+import { preSplit } from '../table/pre-split.ts';
 import { alterTable } from './alter-table.ts';
 import { createTableAsSelect, type RowCopier } from './create-table-select.ts';
 import { alterDatabase, createDatabase, dropDatabase } from './database-statements.ts';
@@ -40,11 +42,15 @@ export async function executeDdl(
   const knowsArrays = await context.catalog.allKnowArrays();
   const indexesStopwords = await wantsStopwords(context);
   const hasSpatialEntries = await context.catalog.allKnowSpatialEntries();
+  const knowsShardedIds = await context.catalog.allKnowShardedIds();
+  const before = targetOf(statement, context, 'before');
   const affectedRows = await run(
     statement,
-    await withPolicies({ ...context, byLanguage, knowsArrays, indexesStopwords, hasSpatialEntries }),
+    await withPolicies({ ...context, byLanguage, knowsArrays, indexesStopwords, hasSpatialEntries, knowsShardedIds }),
     copier,
   );
+  const after = targetOf(statement, context, 'after');
+  if (after !== undefined) await preSplit(context.catalog, context.statement, after, before);
   const changed = changedTables(statement);
   if (changed.length > 0) {
     await refreshViews(
@@ -54,6 +60,16 @@ export async function executeDdl(
   }
   if (countsRows(statement)) return countingOutcome(context.statement, affectedRows);
   return { kind: 'ok', result: { affectedRows, ...NOTHING_ELSE, info: '' } };
+}
+
+/** Returns the table that the statement may give new key ranges, under its name before or after the statement. */
+function targetOf(statement: SchemaChange, context: DdlContext, when: 'before' | 'after'): TableInfo | undefined {
+  const { kind } = statement;
+  if (kind !== 'create-table' && kind !== 'create-table-like' && kind !== 'alter-table' && kind !== 'truncate-table')
+    return undefined;
+  const renamed = when === 'after' ? changedTables(statement).at(-1) : undefined;
+  const { database, name } = qualify(context, renamed ?? statement.table);
+  return context.catalog.snapshot().table(database, name);
 }
 
 async function wantsStopwords({ statement, catalog }: DdlContext): Promise<boolean> {

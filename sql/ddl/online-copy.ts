@@ -105,7 +105,8 @@ async function openCopier(
       from,
       to,
       handlesId,
-      firstRowId: position === undefined ? 0n : await lastRowId(context.catalog, to),
+      // Row ids that are kept may have shard bits, and their counter is carried over.
+      firstRowId: position === undefined || keepsHandles(from, to) ? 0n : await lastRowId(context.catalog, to),
       zone: evaluation.timeZone,
       map: (row, number) => (number === undefined ? silent.map(row, 1) : map(row, number)),
       yieldPoint: () => {

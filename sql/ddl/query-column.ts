@@ -1,6 +1,13 @@
 /** Derives the columns of CREATE TABLE … SELECT and of views from a query's output. */
 
-import { type ColumnInfo, declaredType, type FieldType, fieldTypes, implicitDefault } from '../../engine/index.ts';
+import {
+  type ColumnInfo,
+  declaredType,
+  type FieldType,
+  fieldTypes,
+  generatesIds,
+  implicitDefault,
+} from '../../engine/index.ts';
 import type { OutputColumn } from '../binder/block.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { takesNoConstant } from './column-definition.ts';
@@ -13,7 +20,7 @@ export function withSource(catalog: CatalogSnapshot, defined: ColumnInfo, { orig
   const column = { ...defined, namesCollation: undefined };
   const table = origin && catalog.table(origin.database, origin.table);
   const source = table?.columns.find(({ name }) => name === origin?.column);
-  if (source === undefined || source.autoIncrement) return { ...column, default: zeroDefault(column.type) };
+  if (source === undefined || generatesIds(source)) return { ...column, default: zeroDefault(column.type) };
   const { default: given, comment, onUpdateNow, namesCollation } = source;
   return { ...column, default: given, comment, onUpdateNow, namesCollation };
 }

@@ -15,6 +15,7 @@ import { AUTO_ID_CACHE } from '../catalog/id-allocator.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { policyOf } from '../placement/placed-table.ts';
 import { quoteIdentifier } from '../plan/quoting.ts';
+import { DEFAULT_RANGE_BITS } from './column-definition.ts';
 import { byName } from './constraint-names.ts';
 import { partitionText } from './show-partitions.ts';
 import { engineOf, shownOptions } from './table-options.ts';
@@ -57,7 +58,7 @@ export function showPlacedTable(database: string, table: TableInfo, nextId: bigi
   return createText(database, table, nextId, placementText, idCacheText(table));
 }
 
-/** `nextId` is the AUTO_INCREMENT value to show. It is omitted if it is 1. */
+/** `nextId` is the AUTO_INCREMENT or AUTO_RANDOM_BASE value to show. It is omitted if it is 1. */
 export function showCreateTable(database: string, table: TableInfo, nextId: bigint): string {
   return createText(database, table, nextId, () => '');
 }
@@ -100,13 +101,25 @@ function isShown(column: ColumnInfo): boolean {
 
 function tableOptions(table: TableInfo, nextId: bigint): string {
   const parts = [`ENGINE=${engineOf(table)}`];
-  if (nextId > 1n) parts.push(`AUTO_INCREMENT=${nextId}`);
+  const isRandom = table.columns.some(({ autoRandom }) => autoRandom !== undefined);
+  if (nextId > 1n && !isRandom) parts.push(`AUTO_INCREMENT=${nextId}`);
   parts.push(`DEFAULT CHARSET=${table.charset}`);
   const isDefault = findCharset(table.charset)?.defaultCollation === table.collation;
   if (!isDefault || table.charset === 'utf8mb4') parts.push(`COLLATE=${table.collation}`);
   parts.push(...shownOptions(table));
   if (table.comment !== '') parts.push(`COMMENT=${quoteText(table.comment)}`);
+  if (nextId > 1n && isRandom) parts.push(`/*T![auto_rand_base] AUTO_RANDOM_BASE=${nextId} */`);
+  const sharding = [
+    ...(table.shardRowIdBits === undefined ? [] : [`SHARD_ROW_ID_BITS=${table.shardRowIdBits}`]),
+    ...(table.preSplitRegions === undefined ? [] : [`PRE_SPLIT_REGIONS=${table.preSplitRegions}`]),
+  ];
+  if (sharding.length > 0) parts.push(`/*T! ${sharding.join(' ')} */`);
   return parts.join(' ');
+}
+
+/** Formats AUTO_RANDOM as a comment that MySQL ignores. */
+export function autoRandomText({ shardBits, rangeBits }: NonNullable<ColumnInfo['autoRandom']>): string {
+  return `/*T![auto_rand] AUTO_RANDOM(${shardBits}${rangeBits === DEFAULT_RANGE_BITS ? '' : `, ${rangeBits}`}) */`;
 }
 
 /* ------------------------------------------------------------------ columns */
@@ -168,6 +181,7 @@ export function columnLine(table: TableInfo, column: ColumnInfo): string {
     parts.push(`ON UPDATE CURRENT_TIMESTAMP${type.scale > 0 ? `(${type.scale})` : ''}`);
   }
   if (column.autoIncrement) parts.push('AUTO_INCREMENT');
+  if (column.autoRandom !== undefined) parts.push(autoRandomText(column.autoRandom));
   if (column.invisible) parts.push('/*!80023 INVISIBLE */');
   if (column.comment !== '') parts.push(`COMMENT ${quoteText(column.comment)}`);
   return parts.join(' ');

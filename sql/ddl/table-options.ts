@@ -4,6 +4,7 @@ import { type Collation, sqlErrors, type TableInfo } from '../../engine/index.ts
 import type * as ddl from '../../parser/index.ts';
 import { checkedCollation, collationForCharset } from '../binder/column-type.ts';
 import { UNION_OPTION } from '../catalog/merged-tables.ts';
+import { DEFAULT_RANGE_BITS } from './column-definition.ts';
 import { charsetCollation, type DdlContext } from './ddl-context.ts';
 
 export interface TableOptions {
@@ -14,6 +15,8 @@ export interface TableOptions {
 }
 
 const MAX_COMMENT = 2048;
+/** `sharding.ts` applies these options. */
+const SHARDING_OPTIONS: ReadonlySet<string> = new Set(['shard_row_id_bits', 'pre_split_regions', 'auto_random_base']);
 
 export function readOptions(
   context: DdlContext,
@@ -50,7 +53,8 @@ export function readOptions(
         others[UNION_OPTION] = option.tables.map(({ name }) => name.name).join(',');
         break;
       case 'other':
-        if (option.value !== undefined) others[option.name] = optionText(option.name, option.value);
+        if (option.value !== undefined && !SHARDING_OPTIONS.has(option.name))
+          others[option.name] = optionText(option.name, option.value);
         break;
       default:
         break;
@@ -177,4 +181,15 @@ export function createOptions(table: TableInfo): string {
   );
   if (table.partitioning !== undefined) options.push('partitioned');
   return options.join(' ');
+}
+
+/** Formats information_schema's TIDB_ROW_ID_SHARDING_INFO. */
+export function shardingInfo({ columns, shardRowIdBits, pkIsHandle }: TableInfo): string {
+  const random = columns.find(({ autoRandom }) => autoRandom !== undefined)?.autoRandom;
+  if (random !== undefined) {
+    const range = random.rangeBits === DEFAULT_RANGE_BITS ? '' : `, RANGE BITS=${random.rangeBits}`;
+    return `PK_AUTO_RANDOM_BITS=${random.shardBits}${range}`;
+  }
+  if (shardRowIdBits !== undefined) return `SHARD_BITS=${shardRowIdBits}`;
+  return pkIsHandle ? 'NOT_SHARDED(PK_IS_HANDLE)' : 'NOT_SHARDED';
 }

@@ -31,6 +31,7 @@ import { checkMayHavePartitions } from './partition-rules.ts';
 import { newOptionsPlaced } from './placement-options.ts';
 import { dropTriggersOf } from './program-statements.ts';
 import { checkConstraintNames, checkReferences, checkWaitingReferences, foreignKeyChecks } from './reference-check.ts';
+import { withSharding } from './sharding.ts';
 import { buildTable, checkRequiredKey, checkTableName } from './table-definition.ts';
 
 type Complete = (table: TableInfo) => TableInfo;
@@ -66,7 +67,7 @@ function newTable(
   if (isTaken(context, schema, node)) return undefined;
   const collation = findCollation(info.collation) ?? defaultCollation;
   const place = { id: schema.allocateId(), databaseId: info.id, database, name, collation };
-  const defined = complete(buildTable(context, node, place));
+  const defined = withSharding(context, complete(buildTable(context, node, place)), node.options);
   const options = newOptionsPlaced(context, defined.options, node.options, info, isTemporaryTable(defined));
   const built = withPartitions(context, schema, node.partitioning, { ...defined, options });
   const table = checkedForReplicas(context, database, checkReferences(context, schema, database, built));

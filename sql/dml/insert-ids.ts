@@ -20,6 +20,9 @@ const INTEGER_BITS: Readonly<Record<string, bigint>> = {
 /** The number of bits up to which floating-point types represent every integer. */
 const REAL_BITS: Readonly<Record<string, bigint>> = { float: 24n, double: 53n };
 
+const EXPLICIT_IDS_REFUSED =
+  'Explicit insertion on auto_random column is disabled. Try to set @@allow_auto_random_explicit_insert = true.';
+
 const NOTHING_TO_UNDO = (): void => undefined;
 
 export interface IdSource {
@@ -29,6 +32,8 @@ export interface IdSource {
   readonly everyId: IdSeries;
   /** For INSERT … SELECT, an id that no row used is discarded at the end of the statement. */
   readonly losesIds: boolean;
+  /** True for an AUTO_RANDOM column while allow_auto_random_explicit_insert is off. */
+  readonly refusesExplicitIds?: boolean;
 }
 
 export class InsertIds {
@@ -63,7 +68,7 @@ export class InsertIds {
 
   /**
    * Sets the row's id to `given`, or generates one for undefined, NULL and (unless NO_AUTO_VALUE_ON_ZERO is set) 0.
-   * Throws error 1467.
+   * Throws errors 1467 and 8216.
    */
   settle(values: Datum[], given: Datum | undefined): ValueOrPromise<void> {
     if (this.#source === undefined) return;
@@ -105,7 +110,8 @@ export class InsertIds {
 
   /** Advances the allocator past an explicit id. */
   #follow(given: Datum): ValueOrPromise<void> {
-    const { allocator, key } = this.#source as IdSource;
+    const { allocator, key, refusesExplicitIds } = this.#source as IdSource;
+    if (refusesExplicitIds === true) throw sqlErrors.invalidAutoRandom(EXPLICIT_IDS_REFUSED);
     this.#last = given;
     const used = wholeId(given);
     return used > 0n ? allocator.rebase(key, used) : undefined;

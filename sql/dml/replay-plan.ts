@@ -18,6 +18,7 @@ import {
 import type { Catalog } from '../catalog/catalog.ts';
 import { wholeId } from '../catalog/id-allocator.ts';
 import { rowIdKey } from '../catalog/meta-keys.ts';
+import { counterOf, shardedRowId } from '../catalog/sharded-ids.ts';
 import { locksOf, openExecution } from '../executor/execution-context.ts';
 import type { ColumnMatch, ReplayedRow, ReplayedRows } from '../statement/event-decoder.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
@@ -166,10 +167,10 @@ class EventApplier {
   /** Advances AUTO_INCREMENT past the ids in the event. */
   async #followIds(images: readonly RowImage[]): Promise<void> {
     const { rules, table } = this.#changer;
-    if (rules.autoIncrement === undefined) return;
-    const { offset } = rules.autoIncrement;
+    const column = rules.autoIncrement;
+    if (column === undefined) return;
     const largest = images.reduce((most, image) => {
-      const id = wholeId((image[offset] ?? 0) as number | bigint);
+      const id = counterOf(column, wholeId((image[column.offset] ?? 0) as number | bigint));
       return id > most ? id : most;
     }, 0n);
     if (largest > 0n) await this.#catalog.ids.follow(table, largest);
@@ -188,7 +189,10 @@ class EventApplier {
     }
     this.#changer.complete(session, values, number);
     const encode = (rowId: bigint): NewRow =>
-      writer.encode(session, { handle: writer.codec.handle(values, rowId, session.zone), values });
+      writer.encode(session, {
+        handle: writer.codec.handle(values, shardedRowId(table, rowId, session.transaction.startTs), session.zone),
+        values,
+      });
     if (table.pkIsHandle || table.isCommonHandle) return encode(0n);
     const rowId = this.#catalog.ids.allocate(rowIdKey(table.databaseId, table.id));
     return typeof rowId === 'bigint' ? encode(rowId) : rowId.then(encode);

@@ -25,6 +25,7 @@ import { rowBinder } from '../binder/table-expression.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { autoIncrementKey, rowIdKey } from '../catalog/meta-keys.ts';
 import { OrderedIds } from '../catalog/ordered-ids.ts';
+import { columnLayout, RandomIds, shardedRowId } from '../catalog/sharded-ids.ts';
 import { predictLeading, withoutWarnings } from '../executor/prediction.ts';
 import type { EvaluateForRow } from '../executor/row-subqueries.ts';
 import type { AscendingKeys } from '../table/ascending-keys.ts';
@@ -230,13 +231,21 @@ export class RowInserter {
     const given = [...offsets, ...this.#sets.map(({ offset }) => offset), ...this.#updatedOffsets];
     session.gives(table, namesColumns ? new Set(given) : undefined, true);
     if (replace && !this.#changer.isWithoutChildren(session)) session.replaces();
-    return new InsertRun(session, new InsertIds(session.statement, this.#statementIdSource()), before);
+    return new InsertRun(session, new InsertIds(session.statement, this.#statementIdSource(session)), before);
   }
 
-  #statementIdSource(): IdSource | undefined {
+  #statementIdSource({ statement, transaction }: WriteSession): IdSource | undefined {
     const { ids } = this.#catalog;
-    if (this.#idSource === undefined || !ids.isOrdered(this.#bound.table)) return this.#idSource;
-    return { ...this.#idSource, allocator: new OrderedIds(ids, this.#bound.rowCount) };
+    const source = this.#idSource;
+    if (source === undefined) return undefined;
+    const counter = ids.isOrdered(this.#bound.table) ? new OrderedIds(ids, this.#bound.rowCount) : ids;
+    const layout = columnLayout(source.column);
+    if (layout === undefined) return counter === ids ? source : { ...source, allocator: counter };
+    return {
+      ...source,
+      allocator: new RandomIds(counter, source.column, layout, transaction.startTs),
+      refusesExplicitIds: statement.variable('allow_auto_random_explicit_insert').value === 0,
+    };
   }
 
   /**
@@ -574,7 +583,8 @@ export class RowInserter {
 
   #encode(run: InsertRun, values: Datum[]): ValueOrPromise<NewRow | undefined> {
     const { table } = this.#bound;
-    const encode = (rowId: bigint): NewRow | undefined => this.#place(run, values, rowId);
+    const encode = (rowId: bigint): NewRow | undefined =>
+      this.#place(run, values, shardedRowId(table, rowId, run.session.transaction.startTs));
     if (table.pkIsHandle || table.isCommonHandle) return encode(0n);
     const rowId = this.#catalog.ids.allocate(this.#rowIdKey);
     return isPromise(rowId) ? rowId.then(encode) : encode(rowId);

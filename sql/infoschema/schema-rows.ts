@@ -4,7 +4,7 @@ import { DateTime, type IndexInfo, sqlErrors, type TableInfo, type TimeZone } fr
 import { isUpdatable } from '../binder/updatable-view.ts';
 import { virtualSchemaInfo } from '../catalog/virtual-schema.ts';
 import { typeText } from '../ddl/show-create.ts';
-import { createOptions, engineOf, rowFormatOf } from '../ddl/table-options.ts';
+import { createOptions, engineOf, rowFormatOf, shardingInfo } from '../ddl/table-options.ts';
 import { isViewValid, tablesOf } from '../ddl/view-references.ts';
 import { policyOf } from '../placement/placed-table.ts';
 import { columnInZone } from '../table/zoned-default.ts';
@@ -142,6 +142,7 @@ function tableRow(
     TABLE_NAME: table.name,
     TABLE_TYPE: 'BASE TABLE',
     TIDB_PLACEMENT_POLICY_NAME: policyOf(table) ?? null,
+    TIDB_ROW_ID_SHARDING_INFO: isVirtual ? null : shardingInfo(table),
     ENGINE: schema === 'performance_schema' ? 'PERFORMANCE_SCHEMA' : engineOf(table),
     VERSION: 10,
     ROW_FORMAT: rowFormatOf(table),

@@ -30,6 +30,7 @@ import { type LoadBatch, LoadPlan } from '../dml/load-rows.ts';
 import { inTransaction } from '../statement/in-transaction.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import { AscendingKeys } from '../table/ascending-keys.ts';
+import { preSplit } from '../table/pre-split.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import { isEmptyRange } from '../table/table-scan.ts';
 
@@ -73,6 +74,7 @@ export async function loadThroughShadowTable(
     };
     try {
       await takeOverCounter(catalog, table, full);
+      await preSplit(catalog, context, full);
       // Scanning the new range lets the store learn that it is empty.
       await isEmpty(catalog, full);
       const later = full.indexes.filter(mayComeLater);

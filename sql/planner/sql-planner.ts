@@ -4,7 +4,14 @@
  */
 
 import { runToCompletion, type Steps, type TableId, type Ts } from '../../base/index.ts';
-import { type FieldType, SqlError, sqlErrors, type TableInfo, type TimeZone } from '../../engine/index.ts';
+import {
+  type FieldType,
+  generatesIds,
+  SqlError,
+  sqlErrors,
+  type TableInfo,
+  type TimeZone,
+} from '../../engine/index.ts';
 import { bindingText, type LoadData, type QueryExpression, type Statement } from '../../parser/index.ts';
 import type { BindContext, PlanEnvironment } from '../binder/bind-context.ts';
 import { bindInsert, bindLoad, type LoadOptions } from '../binder/bind-insert.ts';
@@ -455,7 +462,7 @@ export class SqlPlanner implements StatementPlanner {
       const text = showCreateView(table.name, view, database === currentDatabase ? undefined : database);
       return { kind: 'view', text, characterSetClient, collationConnection };
     }
-    if (!table.columns.some((column) => column.autoIncrement)) {
+    if (!table.columns.some(generatesIds)) {
       return { kind: 'table', text: showPlacedTable(database, tableInZone(table, zone), 1n) };
     }
     const nextId = this.#catalogOf(table).ids.peek(autoIncrementKey(table.databaseId, table.id));

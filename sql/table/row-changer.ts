@@ -11,6 +11,7 @@ import type { Catalog } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { wholeId } from '../catalog/id-allocator.ts';
 import { autoIncrementKey } from '../catalog/meta-keys.ts';
+import { counterOf } from '../catalog/sharded-ids.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
 import { type ChildKey, ForeignKeys, rowIsReferenced } from './foreign-keys.ts';
 import { checkNulls, RowTriggers } from './row-triggers.ts';
@@ -213,7 +214,7 @@ export class RowChanger {
     if (id === null || id === before[autoIncrement.offset]) return;
     const { ids } = this.#others.homeOf(this.table);
     return chain(ids.release(this.#counter, wholeId(before[autoIncrement.offset] ?? 0)), () =>
-      ids.follow(this.table, wholeId(id)),
+      ids.follow(this.table, counterOf(autoIncrement, wholeId(id))),
     );
   }
 

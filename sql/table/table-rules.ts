@@ -12,6 +12,7 @@ import {
   deriveEvaluation,
   type EvaluationContext,
   type Expression,
+  generatesIds,
   implicitDefault,
   isJsonObject,
   type Json,
@@ -63,6 +64,7 @@ export interface TableRules {
   readonly missing: readonly RowValue[];
   readonly generated: readonly GeneratedColumn[];
   readonly checks: readonly RowCheck[];
+  /** The AUTO_INCREMENT or AUTO_RANDOM column. */
   readonly autoIncrement: ColumnInfo | undefined;
   /** Columns that every UPDATE sets to the current time. */
   readonly onUpdateNow: readonly GeneratedColumn[];
@@ -130,7 +132,7 @@ function compileRules(table: TableInfo, bind: RowBinder): TableRules {
           },
         };
       }),
-    autoIncrement: table.columns.find((column) => column.autoIncrement),
+    autoIncrement: table.columns.find(generatesIds),
     onUpdateNow: table.columns
       .filter((column) => column.onUpdateNow)
       .map((column) => ({ offset: column.offset, value: fromText(nowText(column), column) })),
@@ -204,7 +206,7 @@ function isRequired(column: ColumnInfo): boolean {
 
 /** Returns whether the column can be omitted without an error or warning. */
 function hasImplicitDefault(column: ColumnInfo): boolean {
-  return column.autoIncrement || column.type.class === 'enum' || column.generated !== undefined;
+  return generatesIds(column) || column.type.class === 'enum' || column.generated !== undefined;
 }
 
 const BAD_NULL = 1048;

@@ -20,6 +20,7 @@ admin_ssl_crlpath|g|str|
 admin_ssl_key|g|str|
 admin_tls_ciphersuites|g|str|
 admin_tls_version|g|str|TLSv1.2,TLSv1.3
+allow_auto_random_explicit_insert|b|bool|ON
 audit_log_exclude_accounts|g|str|
 audit_log_exclude_commands|g|str|
 audit_log_file|g|str!|

@@ -23,10 +23,8 @@ function ignoredClauses(statement: SchemaChange): readonly Ignored[] {
     ];
   }
   if (statement.kind !== 'create-table' && statement.kind !== 'alter-table') return [];
-  const isAutoRandom = columnsOf(statement).some(({ options }) => options.some(({ kind }) => kind === 'auto-random'));
   const all = [
     ...optionsOf(statement).flatMap((option) => ignoredOption(option) ?? []),
-    ...(isAutoRandom ? [{ what: 'AUTO_RANDOM', instead: 'no values are generated for the column' }] : []),
     ...(statement.kind === 'create-table' && statement.deletesRowsOnCommit
       ? [{ what: 'ON COMMIT DELETE ROWS', instead: 'rows stay after COMMIT' }]
       : []),

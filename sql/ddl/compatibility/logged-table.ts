@@ -11,7 +11,7 @@ import { quoteIdentifier } from '../../plan/quoting.ts';
 import { hasZonedDefault, tableInZone } from '../../table/zoned-default.ts';
 import type { DdlContext, QualifiedName } from '../ddl-context.ts';
 import { withReferencedColumns } from '../foreign-key.ts';
-import { columnLine, defaultParts, foreignKeyClause, showCreateTable } from '../show-create.ts';
+import { autoRandomText, columnLine, defaultParts, foreignKeyClause, showCreateTable } from '../show-create.ts';
 import { engineOf, isShownOption } from '../table-options.ts';
 import { columnsOf, optionsOf } from './ignored-clauses.ts';
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
@@ -28,7 +28,6 @@ const UNLOGGED_ACTIONS: ReadonlySet<ddl.AlterTableAction['kind']> = new Set([
 
 /** Shoal does not store these, so a replica that did would show another definition. */
 const UNLOGGED_COLUMN_OPTIONS: ReadonlySet<ddl.ColumnOption['kind']> = new Set([
-  'auto-random',
   'column-format',
   'storage',
   'engine-attribute',
@@ -70,6 +69,10 @@ function editOptions(editor: DefinitionEditor, node: ddl.CreateTable | ddl.Alter
     const column = columnNamed(table, name);
     for (const option of options) {
       if (UNLOGGED_COLUMN_OPTIONS.has(option.kind)) editor.omit(option);
+      // MySQL skips the comment, and a point-in-time restore executes it.
+      if (option.kind === 'auto-random' && column?.autoRandom === undefined) editor.omit(option);
+      if (option.kind === 'auto-random' && column?.autoRandom !== undefined && !option.isInComment)
+        editor.replace(option, autoRandomText(column.autoRandom));
       if (option.kind === 'default' && !isMysqlDefault(option))
         editor.replace(option, column === undefined ? '' : defaultParts(column).join(' '));
     }
@@ -152,6 +155,8 @@ function fitsOneTransaction(table: TableInfo): boolean {
     engineOf(table) === 'InnoDB' &&
     table.partitioning === undefined &&
     table.foreignKeys.length === 0 &&
+    table.shardRowIdBits === undefined &&
+    table.preSplitRegions === undefined &&
     !table.columns.some(hasZonedDefault) &&
     !Object.keys(table.options).some(isShownOption)
   );

@@ -137,6 +137,18 @@ test('what does not fit into memory comes out of a file, whole and in order', as
   while (temporaryFiles.fileCount > 0) await setImmediate();
 });
 
+test('AUTO_RANDOM and SHARD_ROW_ID_BITS are logged in comments that MySQL skips', async () => {
+  const logged = async (statement: string): Promise<string> => eventLines(await server.log([statement]))[0] ?? '';
+  const random = /`id` bigint NOT NULL \/\*T!\[auto_rand\] AUTO_RANDOM\(4\) \*\/,/;
+  assert.match(await logged('CREATE TABLE r1 (id BIGINT PRIMARY KEY AUTO_RANDOM(4))'), random);
+  assert.match(await logged('CREATE TABLE r2 (id BIGINT PRIMARY KEY /*T![auto_rand] AUTO_RANDOM(4) */)'), random);
+  assert.doesNotMatch(await logged('CREATE TABLE r3 (id INT PRIMARY KEY AUTO_RANDOM)'), /AUTO_RANDOM/);
+  assert.match(await logged('CREATE TABLE r4 (v INT) SHARD_ROW_ID_BITS=3'), /_ci \/\*T! SHARD_ROW_ID_BITS=3 \*\/$/);
+  const altered = /MODIFY id BIGINT \/\*T!\[auto_rand\] AUTO_RANDOM\(6\) \*\/$/;
+  assert.match(await logged('ALTER TABLE r1 MODIFY id BIGINT AUTO_RANDOM(6)'), altered);
+  assert.match(await logged('ALTER TABLE r2 MODIFY id BIGINT /*T![auto_rand] AUTO_RANDOM(6) */'), altered);
+});
+
 test('what MySQL does not know is not in its texts', async () => {
   const told = async (statement: string): Promise<string> =>
     eventLines(await server.log([statement])).map((line) => line.replace(/^.*?\] /, ''))[0] ?? '';
