@@ -157,3 +157,26 @@ test('the file with the place of a copy is not needed unless something was commi
   assert.match(await refusal(other, restore), /binlog.000001 is missing/);
   assert.deepEqual(await other.rows('SHOW DATABASES LIKE "d"'), []);
 });
+
+test('AUTO_RANDOM and sharded row ids continue after a restore, from the copy and from the log', async () => {
+  const disk = new MemoryDisk();
+  await using old = await openBackedServer(disk, OLD);
+  const fill = (name: string): string[] => [
+    `CREATE TABLE d.${name} (id BIGINT PRIMARY KEY AUTO_RANDOM(3), v INT)`,
+    `CREATE TABLE d.${name}_heap (v INT) SHARD_ROW_ID_BITS = 2`,
+    ...insert(name),
+  ];
+  const insert = (name: string): string[] =>
+    [name, `${name}_heap`].map((to) => `INSERT INTO d.${to} (v) VALUES (1), (2)`);
+  await run(old, 'CREATE DATABASE d', "BACKUP LOGS TO 'local:///backup'", ...fill('copied'));
+  await run(old, "BACKUP DATABASE * TO 'local:///backup'", ...fill('logged'));
+  await untilShipped(old);
+  await using fresh = await openBackedServer(disk, NEW);
+  await run(fresh, "RESTORE DATABASE * FROM 'local:///backup' RESTORED_TS = 'end'");
+  for (const name of ['copied', 'logged']) {
+    await run(fresh, ...insert(name));
+    assert.deepEqual(await fresh.rows(`SELECT COUNT(DISTINCT id & (1 << 60) - 1) FROM d.${name}`), ['4']);
+    assert.deepEqual(await fresh.rows(`SELECT COUNT(*) FROM d.${name}_heap`), ['4']);
+    assert.match((await fresh.rows(`SHOW CREATE TABLE d.${name}_heap`)).join(), /SHARD_ROW_ID_BITS=2/);
+  }
+});

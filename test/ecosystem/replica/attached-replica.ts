@@ -24,8 +24,8 @@ export function connect(port: number, database?: string): Promise<Connection> {
   return mysql.createConnection(database === undefined ? options : { ...options, database });
 }
 
-/** The table options that describe how the source allocates ids, which a replica does not share. */
-const ID_ALLOCATION = / AUTO_INCREMENT=\d+| \/\*T!\[auto_id_cache\] AUTO_ID_CACHE=\d+ \*\//g;
+/** The clauses that describe how the source allocates ids, which a replica does not share. */
+const ID_ALLOCATION = / AUTO_INCREMENT=\d+| \/\*T!\S* (?:AUTO_ID_CACHE|AUTO_RANDOM|SHARD_ROW_ID|PRE_SPLIT)[^*]*\*\//g;
 
 /** Returns the rows as lines of bytes, sorted. */
 async function linesOf(connection: Connection, sql: string): Promise<string[]> {
