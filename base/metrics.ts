@@ -4,6 +4,7 @@
  */
 
 import { Counter, collectDefaultMetrics, Gauge, Histogram, type Metric, Registry } from 'prom-client';
+import { monitorEventLoopDelay } from './env/real/event-loop-delay.ts';
 import type { ValueOrPromise } from './value-or-promise.ts';
 
 export type { Counter, Gauge, Histogram };
@@ -16,12 +17,40 @@ export interface HistogramData {
   readonly sum: number;
 }
 
+/** The longest interval that a timer accepts. */
+const NEVER_MS = 2 ** 31 - 1;
+const NANOSECONDS_PER_SECOND = 1e9;
+
 export class Metrics {
   readonly #registry = new Registry();
 
   /** Adds the standard process metrics: CPU, memory, event loop delay and garbage collection. */
   collectProcessMetrics(): void {
-    collectDefaultMetrics({ register: this.#registry, prefix: 'shoal_' });
+    collectDefaultMetrics({ register: this.#registry, prefix: 'shoal_', eventLoopMonitoringPrecision: NEVER_MS });
+    this.#replaceEventLoopDelay();
+  }
+
+  /** prom-client's monitor cannot be switched off. It is told not to sample, and its gauges get other values. */
+  #replaceEventLoopDelay(): void {
+    const delays = monitorEventLoopDelay();
+    const statistics: Readonly<Record<string, () => number>> = {
+      min: () => delays.min,
+      max: () => delays.max,
+      mean: () => delays.mean,
+      stddev: () => delays.stddev,
+      p50: () => delays.percentile(50),
+      p90: () => delays.percentile(90),
+      p99: () => delays.percentile(99),
+    };
+    const gaugeOf = (name: string): Gauge => this.#registry.getSingleMetric(`shoal_nodejs_eventloop_${name}`) as Gauge;
+    const lag = gaugeOf('lag_seconds') as Gauge & { collect(): void };
+    const collectLag = lag.collect.bind(lag);
+    lag.collect = () => {
+      collectLag();
+      for (const [name, read] of Object.entries(statistics))
+        gaugeOf(`lag_${name}_seconds`).set(delays.count === 0 ? 0 : read() / NANOSECONDS_PER_SECOND);
+      delays.reset();
+    };
   }
 
   counter(name: string, help: string, labelNames: readonly string[] = []): Counter {
