@@ -67,6 +67,7 @@ export class LeaderOracle extends BoundedOracle {
 
   /** Rejects with PdError 'unavailable' when this is no longer the leader of its term. */
   override getTsBatch(count: number): ValueOrPromise<Ts> {
+    this.#replica.noteRequest();
     if (this.#replica.term !== this.#term || !this.#replica.leads) return Promise.reject(notLeading());
     return super.getTsBatch(count);
   }

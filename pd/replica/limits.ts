@@ -8,6 +8,13 @@ export const MAX_TICKS_AT_ONCE = 2;
 export const MAX_LATE_TICKS = 10;
 /** The interval between the leader's heartbeats. */
 export const HEARTBEAT_TICKS = 2;
+/**
+ * The interval between heartbeats while the leader has few requests. It must be at most half the lease, and less than
+ * `MAX_LATE_TICKS`, after which a follower's timer fires.
+ */
+export const IDLE_HEARTBEAT_TICKS = 8;
+/** A leader with fewer requests for timestamps per tick, on average, counts as idle. */
+export const BUSY_REQUESTS_PER_TICK = 2;
 /** A member grants no vote for this long after it last heard from the leader. */
 export const ELECTION_TICKS = 20;
 /** A follower campaigns after a random further delay of up to this many ticks, which makes split votes rare. */

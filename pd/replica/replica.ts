@@ -7,7 +7,7 @@
  * it and takes no part in the group until it succeeds. A leader therefore loses its leadership if the failure lasts.
  */
 
-import { type Clock, type Logger, PeriodicTask, pause, type Random, type Timers } from '../../base/index.ts';
+import { type Clock, type Logger, pause, type Random, type TimerHandle, type Timers } from '../../base/index.ts';
 import {
   type ConfChange,
   type ConfState,
@@ -28,9 +28,11 @@ import type { Journal, Round } from './journal.ts';
 import { Lease } from './lease.ts';
 import {
   ASK_AGAIN_TICKS,
+  BUSY_REQUESTS_PER_TICK,
   ELECTION_SPREAD_TICKS,
   ELECTION_TICKS,
   HEARTBEAT_TICKS,
+  IDLE_HEARTBEAT_TICKS,
   KEPT_ENTRIES,
   MAX_LATE_TICKS,
   MAX_TICKS_AT_ONCE,
@@ -75,7 +77,11 @@ export class Replica {
   readonly #storage = new MemoryStorage();
   readonly #node: RawNode;
   readonly #lease: Lease;
-  readonly #ticks: PeriodicTask;
+  #timer: TimerHandle | undefined;
+  /** The number of ticks that the timer was set to wait for. */
+  #timerTicks = 1;
+  /** The requests since the timer last fired. */
+  #requests = 0;
   readonly #waiters = new Map<number, Waiter>();
   readonly #listeners: (() => void)[] = [];
   /**
@@ -125,14 +131,13 @@ export class Replica {
       () => clock.monotonicMs(),
       () => this.#isAlone,
     );
-    this.#ticks = new PeriodicTask({ timers: options.timers, intervalMs: TICK_MS, round: () => this.#tick() });
   }
 
   /** Switches to a fresh journal file and starts the member. Rejects with DiskError. */
   static async start(options: ReplicaOptions): Promise<Replica> {
     const replica = new Replica(options);
     await options.journal.begin(replica.#everything());
-    replica.#ticks.startNow();
+    replica.#tick();
     return replica;
   }
 
@@ -226,9 +231,27 @@ export class Replica {
       const isVote = message.type === 'MsgVote' || message.type === 'MsgPreVote';
       if (isVote) this.#catchUp();
       if (message.to === this.memberId && (mayVote || !isVote)) this.#node.step(message);
-      if (isFromLeader(message) && message.from === this.#node.lead) this.#tickedAtMs = nowMs;
+      if (isFromLeader(message) && message.from === this.#node.lead) this.#heardLeader(nowMs);
     }
     this.#run();
+  }
+
+  /** Counts a request that depends on the lease. A busy leader renews its lease more often, so that it outlasts longer stalls. */
+  noteRequest(): void {
+    this.#requests++;
+  }
+
+  /** A follower's timer fires only if the leader falls silent. */
+  #heardLeader(nowMs: number): void {
+    this.#tickedAtMs = nowMs;
+    this.#tickAfter(MAX_LATE_TICKS);
+  }
+
+  #tickAfter(ticks: number): void {
+    this.#timer?.cancel();
+    if (this.#isClosed) return;
+    this.#timerTicks = ticks;
+    this.#timer = this.#options.timers.after(ticks * TICK_MS, () => this.#tick());
   }
 
   /**
@@ -245,6 +268,7 @@ export class Replica {
     const to = memberId ?? others[0];
     if (to === undefined || to === this.memberId) return;
     this.#lease.handOver();
+    this.#tickAfter(1);
     this.#changed();
     this.#node.transferLeader(to);
     this.#run();
@@ -258,7 +282,7 @@ export class Replica {
 
   async close(): Promise<void> {
     this.#isClosed = true;
-    this.#ticks.close();
+    this.#timer?.cancel();
     this.#refuseAll('closed');
     await this.#running;
     await this.#options.journal.close();
@@ -271,12 +295,28 @@ export class Replica {
 
   #tick(): void {
     if (this.#isAlone && !this.#node.isLeader) this.#node.campaign();
-    for (let due = this.#dueTicks(MAX_TICKS_AT_ONCE); due > 0; due--) {
+    for (let due = this.#timerTicks > 1 ? this.#skipTicks() : this.#dueTicks(MAX_TICKS_AT_ONCE); due > 0; due--) {
       this.#lease.tick();
       this.#node.tick();
     }
     this.#askAgain();
+    const isIdle = this.#requests < BUSY_REQUESTS_PER_TICK * this.#timerTicks;
+    this.#requests = 0;
+    const isSteady = this.leads && this.#waiters.size === 0;
+    this.#tickAfter(isSteady ? (isIdle ? IDLE_HEARTBEAT_TICKS : HEARTBEAT_TICKS) : 1);
     this.#run();
+  }
+
+  /**
+   * Counts the ticks that the timer has slept through. Returns the number of the last ones, which the caller runs, and in
+   * which a leader sends its heartbeats.
+   */
+  #skipTicks(): number {
+    const nowMs = this.#options.clock.monotonicMs();
+    const due = Math.min(Math.round((nowMs - this.#tickedAtMs) / TICK_MS), this.#timerTicks);
+    for (let tick = HEARTBEAT_TICKS; tick < due; tick++) this.#node.tickQuiesced();
+    this.#tickedAtMs = nowMs;
+    return Math.min(due, HEARTBEAT_TICKS);
   }
 
   /**
@@ -343,6 +383,7 @@ export class Replica {
     while (!this.#isClosed && this.#node.hasReady()) {
       const ready = this.#node.ready();
       if (ready.softState?.raftState === 'StateLeader') this.#lease.elected();
+      if (ready.softState !== undefined && this.#timerTicks > 1) this.#tickAfter(1);
       this.#send(ready.messages);
       if (!(await this.#write(ready))) return;
       this.#send(ready.messagesAfterAppend);
