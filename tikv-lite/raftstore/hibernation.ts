@@ -3,7 +3,7 @@
  * heartbeats, and a follower runs no election timer.
  *
  * Failures are detected per store instead. A store with hibernated leaders sends a single heartbeat to each store that
- * holds their followers. A store that stops hearing from another store wakes the followers whose leaders are on that
+ * holds their followers, unless it has just sent another message there. A store that stops hearing from another store wakes the followers whose leaders are on that
  * store. Idle regions thus cost nothing, and a dead store is detected as quickly as without hibernation.
  */
 
@@ -16,6 +16,8 @@ export class Hibernation<P> {
   readonly #followersOf = new Map<StoreId, Set<P>>();
   readonly #heardAtMs = new Map<StoreId, number>();
 
+  readonly #sentAtTick = new Map<StoreId, number>();
+
   get size(): number {
     return this.#sleepers.size;
   }
@@ -27,6 +29,11 @@ export class Hibernation<P> {
   /** Records that a message arrived from a store. */
   heard(storeId: StoreId, nowMs: number): void {
     this.#heardAtMs.set(storeId, nowMs);
+  }
+
+  /** Records that a message was sent to a store. */
+  sent(storeId: StoreId, tick: number): void {
+    this.#sentAtTick.set(storeId, tick);
   }
 
   /** Hibernates a leader that has followers on these stores. */
@@ -52,12 +59,13 @@ export class Hibernation<P> {
     return true;
   }
 
-  /** Yields one hibernated leader for each store that needs a heartbeat. */
-  *speakers(): Generator<P> {
-    for (const group of this.#leadersFor.values()) {
-      const [speaker] = group;
-      if (speaker !== undefined) yield speaker;
+  /** Returns one hibernated leader for each store that has been sent nothing after `tick`. */
+  speakers(tick: number): ReadonlySet<P> {
+    const speakers = new Set<P>();
+    for (const [storeId, [speaker]] of this.#leadersFor) {
+      if (speaker !== undefined && (this.#sentAtTick.get(storeId) ?? tick) <= tick) speakers.add(speaker);
     }
+    return speakers;
   }
 
   /** Returns the time since the last message from a store, or undefined if it is not tracked. */

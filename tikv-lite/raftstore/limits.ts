@@ -89,7 +89,7 @@ export const NEIGHBOUR_TICKS = 10;
 /** How often free space is looked at while writes come in, and recovery is tried while they are refused. */
 export const SPACE_CHECK_MS = 1000;
 
-/** Raft's clock: an election after 1.1 to 1.5 s without a leader, a heartbeat every 200 ms. */
+/** Raft's clock: an election after 1.1 to 1.5 s without a leader, a heartbeat every 200 ms, or 400 ms if idle. */
 export const TICK_MS = 100;
 export const ELECTION_TICKS = 10;
 /**
@@ -108,6 +108,8 @@ export const LATE_LEADER_MS = 3000;
 /** The minimum delay before a candidate that would lose asks for votes again. */
 export const ASK_AGAIN_TICKS = 3;
 export const HEARTBEAT_TICKS = 2;
+/** A store sends a heartbeat for its hibernated leaders to a store to which it has sent nothing for this many ticks. */
+export const IDLE_HEARTBEAT_TICKS = 4;
 /** A leader's lease is shorter than the time in which no other leader can be elected. */
 export const LEASE_MS = 0.9 * ELECTION_TICKS * TICK_MS;
 

@@ -2,7 +2,14 @@
 
 import type { StoreId } from '../../base/index.ts';
 import { Hibernation } from './hibernation.ts';
-import { ELECTION_TICKS, HEARTBEAT_TICKS, LOG_TRIM_TICKS, NEIGHBOUR_TICKS, STALE_CHECK_MS, TICK_MS } from './limits.ts';
+import {
+  ELECTION_TICKS,
+  IDLE_HEARTBEAT_TICKS,
+  LOG_TRIM_TICKS,
+  NEIGHBOUR_TICKS,
+  STALE_CHECK_MS,
+  TICK_MS,
+} from './limits.ts';
 import { trimLogs } from './log-trimming.ts';
 import type { Peer } from './peer/peer.ts';
 import type { PeerDirectory, Resident } from './peer-directory.ts';
@@ -86,6 +93,10 @@ export class ReplicaClock<P extends TickedPeer> {
     this.#hibernation.heard(storeId, this.attentiveMs);
   }
 
+  sent(storeId: StoreId): void {
+    this.#hibernation.sent(storeId, this.#ticks);
+  }
+
   /** Returns the time since the last message from another store, or 0 if it is unknown. */
   silenceOf(storeId: StoreId): number {
     return this.#hibernation.silenceOf(storeId, this.attentiveMs) ?? 0;
@@ -123,8 +134,7 @@ export class ReplicaClock<P extends TickedPeer> {
     if (this.#hibernation.size === 0) return;
     const orphans = this.#hibernation.orphans(this.attentiveMs, ELECTION_TICKS * TICK_MS);
     for (const peer of orphans) peer.raft.noteSilence();
-    if (this.#ticks % HEARTBEAT_TICKS !== 0) return;
-    for (const peer of this.#hibernation.speakers()) {
+    for (const peer of this.#hibernation.speakers(this.#ticks - IDLE_HEARTBEAT_TICKS)) {
       peer.raft.ping();
       this.#host.awaken(peer);
     }

@@ -10,7 +10,7 @@
  * rejects everything but reads.
  */
 
-import type { Env, Logger } from '../../base/index.ts';
+import type { Env, Logger, StoreId } from '../../base/index.ts';
 import type { Entry, Message, Ready, Snapshot } from '../../raft/index.ts';
 import type { KvEngine, WriteOperation } from '../kv/kv-engine.ts';
 import type { GroupPart } from './checkpointer.ts';
@@ -43,6 +43,8 @@ export interface LoopHost<P extends LoopPeer> {
   readonly transport: StoreTransport;
   readonly logger: Logger | undefined;
   readonly flow: FlowControl;
+  /** Called for each Raft message to another store. */
+  sendingTo(storeId: StoreId): void;
   sender(): SnapshotSender<P>;
   receiver(): SnapshotReceiver<P>;
   peers(): Iterable<P>;
@@ -432,7 +434,10 @@ export class StoreLoop<P extends LoopPeer> {
       if (to === undefined) continue;
       const outgoing = { regionId, epoch, range: region.range, from: peer.peer, to, message };
       if (message.type === 'MsgSnap') this.#host.sender().dispatch(peer, outgoing);
-      else into.push(outgoing);
+      else {
+        into.push(outgoing);
+        this.#host.sendingTo(to.storeId);
+      }
     }
   }
 

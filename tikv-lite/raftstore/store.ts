@@ -203,6 +203,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     return new StoreLoop<Peer>({
       ...this.#parts,
       flow: this.flow,
+      sendingTo: (storeId) => this.#clock.sent(storeId),
       sender: () => this.#sender,
       receiver: () => this.#receiver,
       peers: () => this.#peers.all(),

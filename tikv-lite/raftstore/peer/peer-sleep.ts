@@ -44,9 +44,10 @@ export class PeerSleep {
     return this.#isAsleep;
   }
 
-  /** A leader that is awake only for reads skips every other tick, because only its lease depends on its heartbeats. */
+  /** A leader with nothing to replicate skips every other tick, because only its lease depends on its heartbeats. */
   get skipsTick(): boolean {
-    return this.#areOthersAsleep && this.#node.isLeader && this.#quietTicks % 2 === 0;
+    const isQuiet = this.#areOthersAsleep || (this.#quietTicks > 0 && this.#hasNothingOpen());
+    return this.#node.isLeader && this.#quietTicks % 2 === 0 && isQuiet;
   }
 
   noteTick(): void {
