@@ -4,12 +4,13 @@
  * until a stage fails.
  */
 
-import { type Env, type Logger, MIN_KEY, Task, type TemporaryFiles, type Ts } from '../base/index.ts';
+import { type Env, type Key, type Logger, MIN_KEY, Task, type TemporaryFiles, type Ts } from '../base/index.ts';
 import {
   type BinlogSettings,
   type BinlogStart,
   binlogStartKey,
   databasesAt,
+  gatewayRecords,
   readSessionKinds,
   readSlots,
 } from '../sql/index.ts';
@@ -94,7 +95,8 @@ export class Pipeline {
     const merge = new TransactionMerge({ files: temporaryFiles, maxBytes: memoryBytes });
     this.#emitter = new Emitter({ ...env, start, merge, translator, files, ended: end });
     this.#subscription = feed.subscribe({
-      ranges: [{ start: MIN_KEY }],
+      // Lease renewals are left out. Each change makes all stores advance their resolved ts, also for idle regions.
+      ranges: [{ start: MIN_KEY, end: gatewayRecords.start }, { start: gatewayRecords.end as Key }],
       after: files.resumeAfter,
       withoutIndexes: true,
       temporaryFiles,

@@ -16,7 +16,7 @@ export type {
   SchedulerAnswer,
   StoreAnswer,
 } from './client/pd-admin.ts';
-export { FLOW_KINDS, REGION_FAULTS } from './client/pd-admin.ts';
+export { COLUMNAR_NODES_TOPIC, FLOW_KINDS, longPollMsOf, type NoticeCursor, REGION_FAULTS } from './client/pd-admin.ts';
 export type { PdClient } from './client/pd-client.ts';
 export type { TimestampOracle } from './client/timestamp-oracle.ts';
 export { CATCH_UP_SHARE, SAVE_AHEAD_MS, TimestampState } from './cluster/tso.ts';

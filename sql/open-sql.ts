@@ -1,7 +1,8 @@
 /** Assembles the SQL layer on top of a storage: catalog, system tables, planner, accounts and sessions. */
 
-import { type Env, PeriodicTask, type ValueOrPromise } from '../base/index.ts';
+import { type Env, type ValueOrPromise } from '../base/index.ts';
 import type { TableInfo } from '../engine/index.ts';
+import { LOST_NOTICE_MS, notifiedTask } from '../tikv-lite/index.ts';
 import { DdlJobRunner } from './background/ddl-job-runner.ts';
 import { type EventFailureListener, EventScheduler } from './background/event-scheduler.ts';
 import type { BackfillFailureListener } from './background/spatial-backfill.ts';
@@ -27,7 +28,7 @@ import { loadGcSettings } from './variables/gc-settings.ts';
 
 /**
  * How often a gateway polls for changes that other gateways made to accounts, grants, binlog settings and resource
- * groups.
+ * groups, if there are no change notices.
  */
 const ACCOUNTS_LOOK_MS = 1000;
 
@@ -39,7 +40,7 @@ export interface SqlOptions extends SessionLayerOptions {
   /** Enables columnar replicas. */
   readonly columnar?: ColumnarSettings | undefined;
   /** The transport to the cluster's columnar nodes, which hold the replicas if there are any. */
-  readonly columnarNodes?: Omit<ColumnarNodesOptions, 'env' | 'helpers'> | undefined;
+  readonly columnarNodes?: Omit<ColumnarNodesOptions, 'env' | 'catalog' | 'helpers'> | undefined;
 }
 
 export interface SqlLayer {
@@ -58,11 +59,12 @@ export interface SqlLayer {
 
 function openColumnarNodes(
   env: Env,
+  catalog: Catalog,
   { temporaryDirectory, ...program }: ColumnarSettings,
   links: NonNullable<SqlOptions['columnarNodes']>,
 ): ColumnarNodes {
   const helpers = { ...program, isForced: false, temporaryDirectory: `${temporaryDirectory}/nodes` };
-  return new ColumnarNodes({ env, ...links, helpers });
+  return new ColumnarNodes({ env, catalog, ...links, helpers });
 }
 
 /** Loads the catalog, accounts and persisted variables. A new store gets the account root@localhost. */
@@ -92,7 +94,9 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
       ...options.columnar,
     });
   const nodes =
-    options.columnar && options.columnarNodes && openColumnarNodes(env, options.columnar, options.columnarNodes);
+    options.columnar &&
+    options.columnarNodes &&
+    openColumnarNodes(env, catalog, options.columnar, options.columnarNodes);
   const columns = replicas && new ColumnarRouter(replicas, nodes, tableRows);
   const queries = columns && new ColumnarQueries(columns, offload, tableRows);
   const context = await openServerContext(
@@ -107,14 +111,16 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
     catalog.ids.peek(autoIncrementKey(table.databaseId, table.id));
   const schemas = createVirtualSchemas(context, () => catalog.snapshot(), { nextId, statistics });
   for (const schema of schemas) catalog.registerVirtualSchema(schema);
-  const accounts = new PeriodicTask({
+  const accounts = notifiedTask({
     timers: env.timers,
-    intervalMs: ACCOUNTS_LOOK_MS,
+    notices: storage.notices,
+    topics: ['settings'],
+    pollMs: ACCOUNTS_LOOK_MS,
+    notifiedMs: () => LOST_NOTICE_MS,
     round: async () => {
-      await context.accounts.refresh();
-      await context.logSettings?.refresh();
-      if (await context.resources.groups.refresh()) context.resources.groupsChanged();
-      await context.bindings.refresh();
+      const { logSettings, resources, bindings } = context;
+      const groups = resources.groups.refresh().then((hasChanged) => hasChanged && resources.groupsChanged());
+      await Promise.all([context.accounts.refresh(), logSettings?.refresh(), groups, bindings.refresh()]);
     },
   });
   if (sync !== undefined) accounts.start();
@@ -150,6 +156,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
       if (await context.resources.groups.refresh()) context.resources.groupsChanged();
       await context.bindings.refresh();
       await statistics.reload();
+      storage.notices?.publish('settings');
     },
     close: async () => {
       await events.close();

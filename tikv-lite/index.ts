@@ -2,6 +2,7 @@
 
 export { CachedEngine, type CachedEngineOptions } from './cache/cached-engine.ts';
 export { TransactionalBulkWrite } from './client/bulk-write.ts';
+export { ChangeNotices, LOST_NOTICE_MS, notifiedTask } from './client/change-notices.ts';
 export { ClusterStorage, type ClusterStorageOptions, openClusterStorage } from './client/cluster-storage.ts';
 export {
   type ClusterView,

@@ -55,6 +55,11 @@ export interface Timers {
   after(delayMs: number, callback: () => void): TimerHandle;
   /** Runs `callback` in a later iteration of the event loop, after pending I/O has been polled. */
   nextTurn(callback: () => void): void;
+  /**
+   * Returns a delay of about `intervalMs` or less, chosen so that periodic tasks run together and an idle process wakes
+   * less often (timer coalescing). Absent where wake-ups cost nothing.
+   */
+  readonly coalesce?: ((intervalMs: number) => number) | undefined;
   /** Divides this event loop's time among long tasks. */
   readonly scheduler: Scheduler;
 }

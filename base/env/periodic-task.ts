@@ -1,6 +1,6 @@
 /**
  * A periodic background task that runs until it is closed. Rounds never overlap, because the interval is measured from
- * the end of one to the start of the next. A failed round does not stop later ones.
+ * the end of one to the start of the next. `Timers.coalesce` may shorten it. A failed round does not stop later ones.
  */
 
 import { isPromise, type ValueOrPromise } from '../value-or-promise.ts';
@@ -8,7 +8,8 @@ import type { TimerHandle, Timers } from './env.ts';
 
 export interface PeriodicTaskOptions {
   readonly timers: Timers;
-  readonly intervalMs: number;
+  /** A function is called after each round. If it returns Infinity, the task sleeps until `wake` is called. */
+  readonly intervalMs: number | (() => number);
   /** Reports a failure by rejecting. A synchronous exception is treated as a bug and crashes the process. */
   readonly round: () => ValueOrPromise<void>;
   /** Called with the error when a round rejects. */
@@ -20,6 +21,10 @@ export class PeriodicTask {
   #timer: TimerHandle | undefined;
   #underWay: Promise<void> | undefined;
   #isClosed = false;
+  /** True between two rounds. */
+  #isWaiting = false;
+  /** The shortest delay that `wake` has requested since the last round began. */
+  #wakeMs = Number.POSITIVE_INFINITY;
 
   constructor(options: PeriodicTaskOptions) {
     this.#options = options;
@@ -32,7 +37,20 @@ export class PeriodicTask {
   /** Starts the first round after one interval. Call it once. It does nothing after `close`. */
   start(): void {
     if (this.#isClosed) return;
-    this.#timer = this.#options.timers.after(this.#options.intervalMs, () => this.#run());
+    const { timers, intervalMs } = this.#options;
+    const wantedMs = typeof intervalMs === 'number' ? intervalMs : intervalMs();
+    const delayMs = Math.min(timers.coalesce?.(wantedMs) ?? wantedMs, this.#wakeMs);
+    this.#isWaiting = true;
+    if (delayMs < Number.POSITIVE_INFINITY) this.#timer = timers.after(delayMs, () => this.#run());
+  }
+
+  /** Makes the next round start within `delayMs`. If a round is running, the delay counts from its end. */
+  wake(delayMs = 0): void {
+    if (this.#isClosed || delayMs >= this.#wakeMs) return;
+    this.#wakeMs = delayMs;
+    if (!this.#isWaiting) return;
+    this.#timer?.cancel();
+    this.start();
   }
 
   /** Starts the first round synchronously. */
@@ -52,6 +70,8 @@ export class PeriodicTask {
   }
 
   #run(): void {
+    this.#isWaiting = false;
+    this.#wakeMs = Number.POSITIVE_INFINITY;
     const round = this.#options.round();
     if (!isPromise(round)) {
       this.start();

@@ -20,6 +20,7 @@ import {
   MAX_RECONNECT_MS,
   MIN_RECONNECT_MS,
   MIN_RESOLUTION_MS,
+  WATCHED_KEEPALIVE_TIME_MS,
 } from './limits.ts';
 import { RpcError, rpcErrorOf } from './rpc-error.ts';
 import type { RpcSecurity } from './security.ts';
@@ -39,6 +40,8 @@ export interface GrpcChannelOptions {
   readonly address: string;
   readonly clock: Clock;
   readonly security?: RpcSecurity | undefined;
+  /** The caller has its own heartbeats or timeouts to detect a dead peer, so keepalive pings can be rare. */
+  readonly isWatched?: boolean | undefined;
 }
 
 type Message = object;
@@ -57,7 +60,7 @@ export class GrpcChannel {
     this.#client = new Client(options.address, this.#security, {
       'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
       'grpc.max_send_message_length': -1,
-      'grpc.keepalive_time_ms': CLIENT_KEEPALIVE_TIME_MS,
+      'grpc.keepalive_time_ms': options.isWatched === true ? WATCHED_KEEPALIVE_TIME_MS : CLIENT_KEEPALIVE_TIME_MS,
       'grpc.keepalive_timeout_ms': CLIENT_KEEPALIVE_TIMEOUT_MS,
       'grpc.initial_reconnect_backoff_ms': MIN_RECONNECT_MS,
       'grpc.max_reconnect_backoff_ms': MAX_RECONNECT_MS,

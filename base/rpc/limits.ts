@@ -11,8 +11,10 @@ export const MAX_MESSAGE_BYTES = -1;
  */
 export const CLIENT_KEEPALIVE_TIME_MS = 1_000;
 export const CLIENT_KEEPALIVE_TIMEOUT_MS = 2_000;
+/** The ping interval of a connection whose user detects a dead peer by itself, and needs pings only to reconnect. */
+export const WATCHED_KEEPALIVE_TIME_MS = 5_000;
 /** The keepalive ping interval and timeout of a server, which only needs to drop dead clients. */
-export const SERVER_KEEPALIVE_TIME_MS = 3_000;
+export const SERVER_KEEPALIVE_TIME_MS = 10_000;
 export const SERVER_KEEPALIVE_TIMEOUT_MS = 3_000;
 /** The bounds of the backoff between connection attempts. */
 export const MIN_RECONNECT_MS = 100;

@@ -3,3 +3,4 @@
 export { addBinlogService } from './log-service.ts';
 export { announceNode, binlogAddresses, eventFormats } from './node-addresses.ts';
 export { RemoteLog, type RemoteLogOptions } from './remote-log.ts';
+export { startStatusNotices } from './status-notices.ts';

@@ -48,7 +48,13 @@ export function addBinlogService(server: GrpcServer, log: BinaryLog): void {
 }
 
 function statusToProto({ file, position, executed, purged }: LogStatus): binlogpb.LogStatus {
-  return { file, position: BigInt(position), executed: executed.toBytes(), purged: purged.toBytes() };
+  return {
+    file,
+    position: BigInt(position),
+    executed: executed.toBytes(),
+    purged: purged.toBytes(),
+    publishesNotices: true,
+  };
 }
 
 /** Converts a SqlError to a gRPC status whose message holds the error number, SQLSTATE and text. */

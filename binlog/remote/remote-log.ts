@@ -25,6 +25,7 @@ import {
   type LogStatus,
 } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
+import { LOST_NOTICE_MS, notifiedTask } from '../../tikv-lite/index.ts';
 import { startNoteCleanup } from '../note-cleanup.ts';
 import { readerOf } from '../serve/mariadb-client.ts';
 import { DumpPosition } from './dump-position.ts';
@@ -72,14 +73,22 @@ export class RemoteLog implements BinaryLog {
   readonly #watch: PeriodicTask;
   readonly #forgetting: PeriodicTask;
   #node: Node | undefined;
+  /** False if the node is too old to publish change notices. */
+  #nodePublishes = true;
   written = NOTHING;
 
   constructor(options: RemoteLogOptions) {
     this.#options = options;
     this.serverUuid = options.serverUuid;
-    const round = (): Promise<void> => this.status().then(() => undefined);
-    this.#watch = new PeriodicTask({ timers: options.timers, intervalMs: WATCH_MS, round });
     const { storage, timers, logger, isPassive } = options;
+    this.#watch = notifiedTask({
+      timers,
+      notices: isPassive === true ? undefined : storage.notices,
+      topics: ['binlog'],
+      pollMs: WATCH_MS,
+      notifiedMs: () => (this.#nodePublishes ? LOST_NOTICE_MS : WATCH_MS),
+      round: () => this.status().then(() => undefined),
+    });
     this.#forgetting = startNoteCleanup(storage, timers, logger, () => this.#unreadUpTo());
     if (isPassive === true) this.close();
     else this.#watch.startNow();
@@ -102,13 +111,14 @@ export class RemoteLog implements BinaryLog {
    */
   async #unreadUpTo(): Promise<Ts | undefined> {
     const { storage } = this.#options;
-    if ((await storage.getLatest(binlogStartKey)) !== undefined) return undefined;
+    if (await this.#hasBegun()) return undefined;
     return earlierTs(await storage.currentTs(), UNREAD_MS);
   }
 
   async status(at?: Ts, log = ''): Promise<LogStatus> {
     if (!(await this.#hasBegun())) return NOTHING;
     const answer = await this.#ask((service) => service.status({ at: at ?? 0n, log }, CALL));
+    this.#nodePublishes = answer.publishesNotices;
     const [executed, purged] = [answer.executed, answer.purged].map((bytes) => GtidSet.fromBytes(bytes));
     const status = { file: answer.file, position: Number(answer.position), executed, purged } as LogStatus;
     if (at === undefined && log === '') this.written = status;

@@ -6,7 +6,7 @@
 import { ConfigError, type Env, type Logger, Metrics, Opened } from '../../base/index.ts';
 import { GrpcServer } from '../../base/rpc/index.ts';
 import { type OtherWriters, openBinlogNode } from '../../binlog/index.ts';
-import { addBinlogService, announceNode, RemoteLog } from '../../binlog/remote/index.ts';
+import { addBinlogService, announceNode, RemoteLog, startStatusNotices } from '../../binlog/remote/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { ClockSkew, gatewaysWithoutOrderRecords, serverUuid as readServerUuid } from '../../sql/index.ts';
 import {
@@ -86,6 +86,7 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
     opened.add(members.hold(reachedAt, node), (it) => it.close());
     await announceNode(storage, reachedAt, true);
     opened.add(reachedAt, (it) => announceNode(storage, it, false));
+    opened.add(startStatusNotices(node, storage, timers), (it) => it.close());
     opened.add(members.renewFormat(), (it) => it.close());
     const metrics = new Metrics();
     metrics.collectProcessMetrics();

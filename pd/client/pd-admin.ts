@@ -99,6 +99,10 @@ export type AdminQuestion =
   /** Lists the nodes that hold columnar replicas, ordered by share number. */
   | { readonly kind: 'columnar-nodes' }
   | { readonly kind: 'join-columnar-node' | 'remove-columnar-node'; readonly address: string }
+  /** Notifies the clients that wait with 'await-notices' (`server/notice-board.ts`). */
+  | { readonly kind: 'publish-notices'; readonly topics: readonly string[] }
+  /** A long poll for the topics published after the cursor of the previous response. */
+  | { readonly kind: 'await-notices'; readonly after?: NoticeCursor | undefined }
   /** Raises the TSO to at least this wall-clock time. It is needed after importing data that has newer timestamps. */
   | { readonly kind: 'raise-timestamps'; readonly toMs: number };
 
@@ -183,7 +187,29 @@ export interface ColumnarNodeAnswer {
   readonly address: string;
 }
 
+/** The longest time for which PD holds back the response to 'await-notices'. */
+export const NOTICE_WAIT_MS = 30_000;
+/** The topic that PD itself publishes when a columnar node joins or is removed. */
+export const COLUMNAR_NODES_TOPIC = 'columnar-nodes';
+
+export interface NoticeCursor {
+  readonly boardId: string;
+  readonly sequence: number;
+}
+
+export interface NoticeAnswer {
+  readonly cursor: NoticeCursor;
+  /** Null if PD does not know the request's cursor, so that notices may have been missed. */
+  readonly topics: readonly string[] | null;
+}
+
+/** Returns how long PD may deliberately delay its response to a request. */
+export function longPollMsOf(question: AdminQuestion): number {
+  return question.kind === 'await-notices' && question.after !== undefined ? NOTICE_WAIT_MS : 0;
+}
+
 interface Answers {
+  readonly 'await-notices': NoticeAnswer;
   readonly 'hot-regions': readonly HotRegionAnswer[];
   readonly 'hot-stores': readonly HotStoreAnswer[];
   readonly stores: readonly StoreAnswer[];
@@ -271,6 +297,8 @@ const QUESTION_FIELDS: Readonly<Record<AdminQuestion['kind'], Readonly<Record<st
   losses: { storeIds: ids },
   recover: { storeIds: ids },
   recovery: {},
+  'publish-notices': { topics: (value) => isList(value) && (value as readonly unknown[]).every(text) },
+  'await-notices': { after: optional((value) => hasFields(value, { boardId: text, sequence: Number.isSafeInteger })) },
   'columnar-nodes': {},
   'join-columnar-node': { address: text },
   'remove-columnar-node': { address: text },

@@ -11,6 +11,7 @@ import {
 } from '../../base/index.ts';
 import { type CallOptions, pdpb } from '../../base/rpc/index.ts';
 import type { AdminAnswer, AdminQuestion } from '../client/pd-admin.ts';
+import { longPollMsOf } from '../client/pd-admin.ts';
 import type { PdClient } from '../client/pd-client.ts';
 import {
   type GcState,
@@ -225,7 +226,11 @@ export class GrpcPdClient implements PdClient {
   async ask<Question extends AdminQuestion>(question: Question): Promise<AdminAnswer<Question['kind']>> {
     const request = { header: this.#header, question: JSON.stringify(question) };
     try {
-      const { answer } = await this.#ask((pd, options) => pd.administer(request, options));
+      const { answer } = await this.#ask(
+        (pd, options) => pd.administer(request, options),
+        CALL_TIMEOUT_MS,
+        longPollMsOf(question),
+      );
       return JSON.parse(answer) as AdminAnswer<Question['kind']>;
     } catch (error) {
       if (!(error instanceof PdError) || error.kind !== 'unsupported') throw error;
@@ -246,8 +251,9 @@ export class GrpcPdClient implements PdClient {
   async #ask<Response extends Headed>(
     request: (pd: PdService, options: CallOptions) => Promise<Response>,
     timeoutMs = CALL_TIMEOUT_MS,
+    longPollMs = 0,
   ): Promise<Response> {
-    const response = await this.#leader.call(request, timeoutMs);
+    const response = await this.#leader.call(request, timeoutMs, longPollMs);
     checkHeader(response.header);
     return response;
   }

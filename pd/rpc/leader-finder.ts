@@ -145,10 +145,14 @@ export class LeaderFinder {
     return this.#search;
   }
 
-  /** Calls the leader. Rejects with PdError, of kind 'unavailable' if no leader responded in time. */
+  /**
+   * Calls the leader. Rejects with PdError, of kind 'unavailable' if no leader responded in time. The leader may delay
+   * each response by `longPollMs`, which does not count as silence.
+   */
   async call<Response>(
     request: (service: PdService, options: CallOptions, link: PdLink) => Promise<Response>,
     timeoutMs: number,
+    longPollMs = 0,
   ): Promise<Response> {
     const { clock, timers } = this.#options;
     const endMs = clock.monotonicMs() + timeoutMs;
@@ -156,7 +160,8 @@ export class LeaderFinder {
       if (this.isLost) throw new PdError('unavailable', 'PD has no leader');
       const link = this.#current;
       try {
-        return await this.#whileLeading(link, request(link.service, { timeoutMs: endMs - clock.monotonicMs() }, link));
+        const call = request(link.service, { timeoutMs: endMs + longPollMs - clock.monotonicMs() }, link);
+        return await this.#whileLeading(link, call, SILENCE_MS + longPollMs);
       } catch (error) {
         const isAway = error instanceof RpcError && error.code === 'unavailable';
         const leftMs = endMs - clock.monotonicMs() - ASK_EVERY_MS;
@@ -175,9 +180,9 @@ export class LeaderFinder {
   }
 
   /** Returns the call's response. Rejects with 'unavailable' if the leader changes first. */
-  async #whileLeading<Response>(link: PdLink, call: Promise<Response>): Promise<Response> {
+  async #whileLeading<Response>(link: PdLink, call: Promise<Response>, silenceMs: number): Promise<Response> {
     if (!this.isGroup) return await call;
-    const watch = this.#options.timers.after(SILENCE_MS, () => void this.suspect(link));
+    const watch = this.#options.timers.after(silenceMs, () => void this.suspect(link));
     let moved = (): void => undefined;
     const leaves = new Promise<never>((_, reject) => {
       moved = () => reject(new RpcError('unavailable', `${link.address} is no longer the PD leader`));
@@ -251,7 +256,7 @@ export class LeaderFinder {
     let link = this.#links.get(address);
     if (link === undefined) {
       const { clock, security } = this.#options;
-      const channel = new GrpcChannel({ address, clock, security });
+      const channel = new GrpcChannel({ address, clock, security, isWatched: true });
       link = { address, channel, service: channel.client(pdpb.PDDefinition) };
       this.#links.set(address, link);
     }

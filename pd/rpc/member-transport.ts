@@ -81,7 +81,7 @@ class MemberLink {
     const { clock, security } = options;
     this.address = address;
     this.#options = options;
-    this.#channel = new GrpcChannel({ address, clock, security });
+    this.#channel = new GrpcChannel({ address, clock, security, isWatched: true });
   }
 
   /** True after more than one consecutive failure. */

@@ -16,6 +16,7 @@ import type {
   SchedulerAnswer,
   StoreAnswer,
 } from '../client/pd-admin.ts';
+import { COLUMNAR_NODES_TOPIC } from '../client/pd-admin.ts';
 import type { FullGcState } from '../cluster/gc.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { PdError } from '../protocol/messages.ts';
@@ -34,12 +35,14 @@ import type { DurableState } from '../state/durable-state.ts';
 import { plansFor } from './admin-plans.ts';
 import { columnarNodes, withColumnarNode, withoutColumnarNode } from './columnar-nodes.ts';
 import { hotRegions, hotStores } from './hot-region-admin.ts';
+import type { NoticeBoard } from './notice-board.ts';
 import { placementStates, ruleChangeOf, rulesAfter, shownRules } from './rule-admin.ts';
 
 /** The parts of PlacementDriver that the administration API uses. */
 export interface AdminHost {
   readonly coordinator: Coordinator;
   readonly recovery: Recovery;
+  readonly notices: NoticeBoard;
   readonly state: DurableState;
   view(): ClusterView;
   /** Returns all stores, including tombstones. */
@@ -105,13 +108,21 @@ export class ClusterAdmin implements PdAdmin {
       case 'columnar-nodes':
         return columnarNodes(this.#driver.state);
       case 'join-columnar-node':
-        return columnarNodes(await this.#driver.change((state) => withColumnarNode(state, question.address)));
+        return columnarNodes(await this.#changeColumnarNodes((state) => withColumnarNode(state, question.address)));
+      case 'await-notices':
+        return await this.#driver.notices.next(question.after);
       case 'set':
         return await this.#set(() => [question.name, question.value]);
       default:
         await this.#act(question);
         return null;
     }
+  }
+
+  async #changeColumnarNodes(change: (state: DurableState) => DurableState): Promise<DurableState> {
+    const state = await this.#driver.change(change);
+    this.#driver.notices.publish([COLUMNAR_NODES_TOPIC]);
+    return state;
   }
 
   async #act(question: AdminQuestion): Promise<void> {
@@ -127,8 +138,10 @@ export class ClusterAdmin implements PdAdmin {
       case 'change-rules':
         return await this.#changeRules(question);
       case 'remove-columnar-node':
-        await this.#driver.change((state) => withoutColumnarNode(state, question.address));
+        await this.#changeColumnarNodes((state) => withoutColumnarNode(state, question.address));
         return;
+      case 'publish-notices':
+        return this.#driver.notices.publish(question.topics);
       case 'add-operator':
         return await this.#begin(question.operator);
       case 'cancel-operator':

@@ -68,6 +68,7 @@ import type { BoundedOracle } from './bounded-oracle.ts';
 import { ClusterAdmin } from './cluster-admin.ts';
 import { IdAllocator } from './id-allocator.ts';
 import { LocalOracle } from './local-oracle.ts';
+import { NoticeBoard } from './notice-board.ts';
 import { RuleView } from './rule-view.ts';
 
 export interface PlacementDriverOptions {
@@ -144,6 +145,7 @@ export class PlacementDriver {
   readonly recovery: Recovery;
   readonly #coordinator = new Coordinator();
   readonly #rules = new RuleView();
+  readonly #notices: NoticeBoard;
   readonly #ticks: PeriodicTask;
   readonly #barrierClock: BarrierClock;
   #isFeeding = false;
@@ -162,6 +164,7 @@ export class PlacementDriver {
     this.#tree = regions;
     this.#startSchedule = { ...DEFAULT_SCHEDULE, ...schedule };
     this.recovery = this.#newRecovery();
+    this.#notices = new NoticeBoard(env);
     this.admin = this.#newAdmin();
     this.clusterId = state.state.clusterId;
     this.#ticks = new PeriodicTask({ timers: env.timers, intervalMs: TICK_MS, round: () => this.#tick() });
@@ -521,6 +524,7 @@ export class PlacementDriver {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#ticks.close();
+    this.#notices.close();
     await this.#parts.closed?.();
     await this.#oracle.close();
   }
@@ -560,6 +564,7 @@ export class PlacementDriver {
     const driver = {
       coordinator: this.#coordinator,
       recovery: this.recovery,
+      notices: this.#notices,
       get state() {
         return state();
       },

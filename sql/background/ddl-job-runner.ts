@@ -7,7 +7,7 @@
 
 import { type Env, PeriodicTask } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
-import { TransactionError } from '../../tikv-lite/index.ts';
+import { LOST_NOTICE_MS, notifiedTask, TransactionError } from '../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { type DdlJob, decodeJob, encodeJob } from '../catalog/ddl-job.ts';
 import { runningJobsOf } from '../catalog/job-list.ts';
@@ -30,12 +30,21 @@ export class DdlJobRunner {
   readonly #spatial: SpatialBackfill;
   readonly #rounds: PeriodicTask;
   #session: ClientSession | undefined;
+  #hasSeenJobs = false;
 
   constructor(env: Env, catalog: Catalog, sessions: SqlSessionFactory, onBackfillFailure?: BackfillFailureListener) {
     this.#spatial = new SpatialBackfill(env.clock, catalog, sessions, onBackfillFailure);
     this.#catalog = catalog;
     this.#sessions = sessions;
-    this.#rounds = new PeriodicTask({ timers: env.timers, intervalMs: POLL_MS, round: () => this.#look() });
+    this.#rounds = notifiedTask({
+      timers: env.timers,
+      notices: catalog.storage.notices,
+      topics: ['schema', 'gateways'],
+      pollMs: POLL_MS,
+      delayMs: POLL_MS,
+      notifiedMs: () => (this.#hasSeenJobs || !this.#spatial.isComplete ? POLL_MS : LOST_NOTICE_MS),
+      round: () => this.#look(),
+    });
   }
 
   start(): void {
@@ -52,7 +61,9 @@ export class DdlJobRunner {
   }
 
   async #look(): Promise<void> {
-    for (const job of await runningJobsOf(this.#catalog.storage)) {
+    const jobs = await runningJobsOf(this.#catalog.storage);
+    this.#hasSeenJobs = jobs.length > 0;
+    for (const job of jobs) {
       if (this.#rounds.isClosed) return;
       if (await this.#catalog.isAtWork(job)) continue;
       const own = await this.#takeOver(job);

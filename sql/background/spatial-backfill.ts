@@ -38,6 +38,11 @@ export class SpatialBackfill {
     this.#onFailure = onFailure;
   }
 
+  /** True if `poll` has found nothing to do in the current schema. */
+  get isComplete(): boolean {
+    return this.#completeVersion === this.#catalog.snapshot().version;
+  }
+
   /** Starts a backfill if one is due, and does not wait for it. */
   async poll(): Promise<void> {
     const { version, databases } = this.#catalog.snapshot();

@@ -7,6 +7,7 @@ import { isPromise, type Key, type KeyRange, type Ts, type ValueOrPromise } from
 import type {
   BulkWrite,
   BulkWriteOptions,
+  ChangeNotices,
   CommitBound,
   GarbageCollection,
   PreparedTransactions,
@@ -49,6 +50,10 @@ export class BoundedStorage implements Storage {
   /** Finishing a prepared transaction needs no lease, because DDL waits for its record. */
   get prepared(): PreparedTransactions | undefined {
     return this.#storage.prepared;
+  }
+
+  get notices(): ChangeNotices | undefined {
+    return this.#storage.notices;
   }
 
   get pushesDown(): boolean {

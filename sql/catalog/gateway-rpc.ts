@@ -1,7 +1,7 @@
 /**
- * RPC between gateways through the KV store. The caller writes a request record. The target finds it when it polls, and
- * replaces it with a response record. A call takes tenths of a second, so it suits only rare operations, such as KILL
- * on another gateway and the cluster-wide process list.
+ * RPC between gateways through the KV store. The caller writes a request record. The target finds it after a change
+ * notice or at its next poll, and replaces it with a response record. A call takes several transactions, so it suits only
+ * rare operations, such as KILL on another gateway and the cluster-wide process list.
  *
  * The records exist until the caller gets the response or times out. Those of a dead gateway are deleted with its
  * registration.
@@ -90,6 +90,7 @@ export class GatewayRpc {
     await this.#transact((transaction) => {
       transaction.put(questionKey(id), Buffer.from(JSON.stringify(question)));
     });
+    this.#storage.notices?.publish('schema');
     let answer: Uint8Array | undefined;
     while (answer === undefined && clock.monotonicMs() < deadlineMs) {
       await pause(this.#env.timers, POLL_MS);

@@ -13,6 +13,8 @@ import { schemaVersionKey } from './meta-keys.ts';
 
 const GATEWAY_PREFIX = 'mshoal:gateway:g:';
 const CLAIM_PREFIX = 'mshoal:gateway:t:';
+/** The range of the gateways' own records, which change with every renewal of a lease. */
+export const gatewayRecords: KeyRange = prefixRange(keyOf(GATEWAY_PREFIX));
 const RECORDS: KeyRange = prefixRange(keyOf('mshoal:gateway:'));
 /** The last allocated server id. */
 export const serverIdKey: Key = keyOf('mshoal:gateway-server-id');
@@ -91,6 +93,8 @@ export const KNOWS_SPATIAL_ENTRIES = 14;
 const WRITES_ORDER_RECORDS = 15;
 /** From this level on, a gateway supports AUTO_RANDOM, SHARD_ROW_ID_BITS and PRE_SPLIT_REGIONS. */
 export const KNOWS_SHARDED_IDS = 15;
+/** From this level on, a gateway publishes change notices, so that the others need not poll. */
+export const PUBLISHES_NOTICES = 15;
 
 /** An exclusive claim of a table by DDL. It is in effect on every gateway that has acknowledged it. */
 export interface ClaimRecord {
@@ -149,12 +153,10 @@ export async function readSchemaRecords(reader: Reader): Promise<SchemaRecords> 
   const gateways = new Map<string, GatewayRecord>();
   const claims: ClaimRecord[] = [];
   const questions: Question[] = [];
-  const schemaVersion = Number(parseCounter(await reader.get(schemaVersionKey)));
   const scanner = reader.scan(RECORDS, {});
   try {
-    for (;;) {
-      const page = await scanner.next(PAGE);
-      if (page.length === 0) return { schemaVersion, gateways, claims, questions };
+    const [version, first] = await Promise.all([reader.get(schemaVersionKey), scanner.next(PAGE)]);
+    for (let page = first; page.length > 0; page = await scanner.next(PAGE)) {
       for (const { key, value } of page) {
         const name = keyToBytes(key).toString('latin1');
         if (name.startsWith(QUESTION_PREFIX)) questions.push(decodeQuestion(value));
@@ -164,6 +166,7 @@ export async function readSchemaRecords(reader: Reader): Promise<SchemaRecords> 
         } else claims.push(JSON.parse(Buffer.from(value).toString()) as ClaimRecord);
       }
     }
+    return { schemaVersion: Number(parseCounter(version)), gateways, claims, questions };
   } finally {
     scanner.close();
   }

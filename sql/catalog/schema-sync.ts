@@ -25,7 +25,13 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
-import { type CommitBound, type Storage, type Transaction, TransactionError } from '../../tikv-lite/index.ts';
+import {
+  type CommitBound,
+  notifiedTask,
+  type Storage,
+  type Transaction,
+  TransactionError,
+} from '../../tikv-lite/index.ts';
 import type { SchemaLease } from './bounded-storage.ts';
 import type { SharedLocks } from './explicit-locks.ts';
 import { deleteGatewayRpcs, GatewayRpc } from './gateway-rpc.ts';
@@ -46,6 +52,7 @@ import {
   gatewayKey,
   type LockRecord,
   MAX_SERVER_ID,
+  PUBLISHES_NOTICES,
   readSchemaRecords,
   type SchemaRecords,
   serverIdKey,
@@ -55,9 +62,12 @@ import { smallTransaction } from './small-transaction.ts';
 
 /** The lease duration, which is how long an unresponsive gateway can delay schema changes. */
 export const SCHEMA_LEASE_MS = 10_000;
-/** How often a gateway polls all coordination records. */
+/** How often a gateway polls all coordination records while a change is in progress or there are no change notices. */
 const LOOK_MS = 200;
-/** For `ALERT_MS` after a change, a gateway also polls the schema version key and the claim key at this interval. */
+/**
+ * For `ALERT_MS` after a change, a gateway checks at this interval whether it has something to acknowledge. Without change
+ * notices it also polls the schema version key and the claim key.
+ */
 const GLANCE_MS = 20;
 const ALERT_MS = 10_000;
 /** How often a waiting schema change polls for acknowledgements. */
@@ -66,6 +76,13 @@ const WAIT_MS = 10;
 const FIRST_HOLD_MS = 250;
 const MAX_HOLD_MS = 1000;
 const RENEW_BELOW_MS = (SCHEMA_LEASE_MS * 2) / 3;
+/**
+ * A gateway that has begun no transaction since its last renewal renews at the multiples of this interval. Idle gateways
+ * thus write together, and share the Raft messages and disk syncs.
+ */
+const IDLE_RENEWAL_MS = SCHEMA_LEASE_MS / 2;
+/** A poll for a lease starts this much later than it is due, so that it does not find the lease just short of due. */
+const TIMER_SLACK_MS = 10;
 /** How long a commit beyond the lease waits for its renewal. */
 const RENEWAL_WAIT_MS = 20_000;
 const RENEWAL_RETRY_MS = 100;
@@ -124,6 +141,10 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   #alertUntilMs = Number.NEGATIVE_INFINITY;
   /** The value of the claim key at the last poll. */
   #claimNews: string | undefined;
+  /** The time until the next poll if no notice arrives. */
+  #quietMs = LOOK_MS;
+  /** No transaction has begun since the lease was renewed. */
+  #isIdle = false;
   #lowestLevel = 0;
   #isClosed = false;
   #claims = 0;
@@ -145,12 +166,25 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     this.mail = new GatewayRpc(env, storage, this.gatewayId);
     this.#registration = this.#lostRegistration();
     // If the cluster is unreachable, the lease expires and commits beyond it wait.
-    this.#looks = new PeriodicTask({ timers: env.timers, intervalMs: LOOK_MS, round: () => this.#look() });
-    this.#glances = new PeriodicTask({ timers: env.timers, intervalMs: GLANCE_MS, round: () => this.#glance() });
+    this.#looks = notifiedTask({
+      timers: env.timers,
+      notices: storage.notices,
+      topics: ['schema', 'gateways'],
+      pollMs: LOOK_MS,
+      notifiedMs: () => this.#quietMs,
+      round: () => this.#look(),
+    });
+    this.#glances = new PeriodicTask({
+      timers: env.timers,
+      intervalMs: () => (env.clock.monotonicMs() < this.#alertUntilMs ? GLANCE_MS : Number.POSITIVE_INFINITY),
+      round: () => this.#glance(),
+    });
   }
 
   /** The commit bound for transactions that begin now. */
   get commitBound(): CommitBound {
+    if (this.#isIdle) this.#looks.wake(LOOK_MS);
+    this.#isIdle = false;
     return this.#registration;
   }
 
@@ -210,7 +244,10 @@ export class SchemaSync implements SchemaLease, SharedLocks {
 
   /** Checks two keys cheaply, and runs a full poll at once if anything has changed. */
   async #glance(): Promise<void> {
-    if (this.#env.clock.monotonicMs() > this.#alertUntilMs) return;
+    if (this.#storage.notices?.isLive === true) {
+      if (this.#hasNews()) await this.#look();
+      return;
+    }
     const [version, news] = await Promise.all([
       this.#storage.getLatest(schemaVersionKey),
       this.#storage.getLatest(claimNewsKey),
@@ -335,6 +372,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   /** Resolves when every gateway works with `version` or a later one, or has lost its lease. */
   published(version: number): Promise<void> {
     this.#beAlert();
+    this.#storage.notices?.publish('schema');
     return this.#untilOthers(({ schemaVersion }) => schemaVersion >= version, Number.POSITIVE_INFINITY);
   }
 
@@ -381,12 +419,13 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   /** Polls the records of other gateways and updates this gateway's own. Polls run serially. */
   #look(leaseBeyond?: Ts): Promise<void> {
     const looked = this.#turn.then(() => this.#lookNow(leaseBeyond));
-    this.#turn = looked.catch(() => undefined);
+    this.#turn = looked.catch(() => this.#looks.wake(LOOK_MS));
     return looked;
   }
 
   async #lookNow(leaseBeyond: Ts = NO_TS): Promise<void> {
     if (this.#isClosed) return;
+    this.#quietMs = LOOK_MS;
     const { ts, records } = await this.#records();
     const own = records.gateways.get(this.gatewayId);
     if (own === undefined || own.registeredTs !== this.#registration.registeredTs) return this.#register();
@@ -395,8 +434,30 @@ export class SchemaSync implements SchemaLease, SharedLocks {
       if (gatewayId === this.gatewayId && !this.#held.has(claimId)) await this.#unclaim([tableId], claimId);
     this.mail.receive(records.questions);
     await this.#removeExpired(ts, records);
-    const isLow = physicalMsOf(own.leaseUntil) - physicalMsOf(ts) < RENEW_BELOW_MS;
+    const isLow = physicalMsOf(ts) > this.#renewalMs(own.leaseUntil);
     if (isLow || leaseBeyond > own.leaseUntil || this.#hasNews()) await this.#tell();
+    if (this.#isInProgress(records)) this.#looks.wake(LOOK_MS);
+    else this.#quietMs = Math.max(LOOK_MS, this.#untilLeaseEventMs(ts, records));
+  }
+
+  /** Returns whether something may need this gateway's attention without a further notice. */
+  #isInProgress({ claims, questions }: SchemaRecords): boolean {
+    const hasOlderWrites = Object.keys(this.#told?.olderWrites ?? {}).length > 0;
+    return claims.length + questions.length + this.#foreignLocks.size > 0 || hasOlderWrites || !this.isRegistered;
+  }
+
+  /** Returns the physical time after which a lease is renewed. */
+  #renewalMs(leaseUntil: Ts): number {
+    const endMs = physicalMsOf(leaseUntil);
+    return this.#isIdle ? endMs - (endMs % IDLE_RENEWAL_MS) - IDLE_RENEWAL_MS : endMs - RENEW_BELOW_MS;
+  }
+
+  /** Returns the time from `ts` until this gateway's lease is due for renewal or that of another one expires. */
+  #untilLeaseEventMs(ts: Ts, { gateways }: SchemaRecords): number {
+    let dueMs = this.#renewalMs(this.#registration.allowedUntil);
+    for (const { gatewayId, leaseUntil } of gateways.values())
+      if (gatewayId !== this.gatewayId) dueMs = Math.min(dueMs, physicalMsOf(leaseUntil));
+    return Math.ceil(dueMs - physicalMsOf(ts)) + TIMER_SLACK_MS;
   }
 
   /** Starts a new registration, and decides what becomes of the transactions of the previous one. */
@@ -404,6 +465,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     const former = this.#registration;
     former.isLost = true;
     if (this.#held.size > 0 || this.#locks !== NO_LOCKS) former.outcome ??= locksLost();
+    this.#looks.wake(LOOK_MS);
     if (this.#running > 0) return pause(this.#env.timers, RENEWAL_RETRY_MS);
     this.#locks = NO_LOCKS;
     const askedMs = this.#env.clock.monotonicMs();
@@ -416,6 +478,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
       transaction.put(gatewayKey(this.gatewayId), encodeGateway(record));
     });
     this.#told = record;
+    this.#storage.notices?.publish('gateways');
     const { records } = await this.#records();
     await this.#follow(records);
     registration.allowedUntil = record.leaseUntil;
@@ -454,6 +517,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   async #follow(records: SchemaRecords): Promise<void> {
     const host = this.#requireHost();
     this.#lowestLevel = Math.min(...Array.from(records.gateways.values(), ({ ways = 0 }) => ways), FEATURE_LEVEL);
+    this.#storage.notices?.setAllWritersPublish(this.#lowestLevel >= PUBLISHES_NOTICES);
     if (records.schemaVersion !== host.version() || records.claims.length > 0) this.#beAlert();
     if (records.schemaVersion !== host.version()) await host.reload();
     const claimed = new Set<string>();
@@ -472,6 +536,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
 
   #beAlert(): void {
     this.#alertUntilMs = this.#env.clock.monotonicMs() + ALERT_MS;
+    this.#glances.wake(GLANCE_MS);
   }
 
   #makeWay(key: string, tableId: number, own: string | undefined): void {
@@ -536,7 +601,9 @@ export class SchemaSync implements SchemaLease, SharedLocks {
       transaction.put(gatewayKey(this.gatewayId), encodeGateway(record));
     });
     if (record === undefined) return this.#register();
+    if (record.locks !== this.#told?.locks) this.#storage.notices?.publish('schema');
     this.#told = record;
+    this.#isIdle = true;
     registration.allowedUntil = record.leaseUntil;
     registration.schemaVersion = record.schemaVersion;
     registration.runsUntilMs = toldMs + SCHEMA_LEASE_MS;
@@ -598,6 +665,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
       for (const claim of claims) if (claim.gatewayId === gatewayId) transaction.delete(claimKey(claim.tableId));
       await deleteGatewayRpcs(transaction, gatewayId, questions);
     });
+    this.#storage.notices?.publish('gateways');
   }
 
   /** Writes the claims for all tables atomically, once no other change has claimed any of them. */
@@ -617,7 +685,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
           transaction.put(claimKey(tableId), encodeClaim({ tableId, claimId, gatewayId: this.gatewayId, own }));
         transaction.put(claimNewsKey, Buffer.from(claimId));
       });
-      if (!isTaken) return;
+      if (!isTaken) return this.#storage.notices?.publish('schema');
       if (this.#env.clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
       await pause(this.#env.timers, WAIT_MS);
     }
@@ -630,6 +698,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
         if (claim.claimId === claimId && tableIds.includes(claim.tableId)) transaction.delete(claimKey(claim.tableId));
       transaction.put(claimNewsKey, Buffer.from(`${claimId} ended`));
     });
+    this.#storage.notices?.publish('schema');
   }
 
   // ---- helpers ----

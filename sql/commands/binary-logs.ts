@@ -74,6 +74,7 @@ export async function resetBinaryLogs({ server, env }: Session, target: string):
     transaction.put(binlogStartKey, encodeBinlogRecord(start));
     if (settings !== undefined) transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
   });
+  storage.notices?.publish('settings');
   // Wait for the new binlog, so that later readers use it. A stopped node polls for the reset every few seconds.
   for (let poll = 0; poll < RESTART_POLLS; poll++) {
     if ((await statusUnlessStopped(binlog)) !== undefined) return;

@@ -61,6 +61,7 @@ export class BindingStore {
       else transaction.put(key, Buffer.from(JSON.stringify({ format: FORMAT, binding })));
       transaction.put(VERSION_KEY, Buffer.from(String(transaction.startTs)));
     });
+    this.#storage.notices?.publish('settings');
     await this.refresh();
   }
 

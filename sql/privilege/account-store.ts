@@ -276,6 +276,7 @@ export class AccountStore {
       value: account === undefined ? undefined : Buffer.from(JSON.stringify(account), 'utf8'),
     }));
     await changeKeys(this.#storage, [...records, { key: VERSION_KEY, value: Buffer.from(version, 'latin1') }], tell);
+    this.#storage.notices?.publish('settings');
     const accounts = new Map(this.#accounts);
     for (const [name, account] of changes) {
       if (account === undefined) accounts.delete(name);

@@ -229,6 +229,7 @@ export class LogSettings {
       if (end !== undefined) changeSlots(transaction, requireSlots(before.slots), requireSlots(settings.slots), end);
       this.#apply(settings);
     });
+    this.#storage.notices?.publish('settings');
     return hasBegun;
   }
 }

@@ -143,6 +143,7 @@ export class GroupStore {
       text = JSON.stringify(change(records));
       transaction.put(RECORDS_KEY, Buffer.from(text));
     });
+    this.#storage.notices?.publish('settings');
     this.#take(text);
   }
 

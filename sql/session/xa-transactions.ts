@@ -23,6 +23,7 @@ import {
 } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { PreparedLocks, Reader, Storage, Transaction, TransactionOptions } from '../../tikv-lite/index.ts';
+import { LOST_NOTICE_MS, notifiedTask } from '../../tikv-lite/index.ts';
 import { binlogNoteKey, encodeBinlogNote, type XaNote } from '../catalog/binlog-records.ts';
 import type { HeldTable } from '../catalog/metadata-locks.ts';
 import { decodeGateway, gatewayKey, KNOWS_XA } from '../catalog/schema-records.ts';
@@ -91,6 +92,8 @@ export class XaTransactions {
   /** The number of record changes by this server, and its value before a round that found no record. */
   #changes = 0;
   #emptyAt = -1;
+  /** One notice per recovery round is enough, because gateways keep polling while they find records. */
+  #hasPublished = false;
   /** The ids of the overdue transactions that are in the log. */
   #reported = new Set<string>();
   #isFailing = false;
@@ -104,7 +107,16 @@ export class XaTransactions {
         options.logger?.warn({ err: error }, 'failed to check for unfinished XA transactions; will retry');
       this.#isFailing = true;
     };
-    this.#rounds = new PeriodicTask({ timers: options.env.timers, intervalMs: RECOVERY_INTERVAL_MS, round, failed });
+    this.#rounds = notifiedTask({
+      timers: options.env.timers,
+      notices: options.storage.notices,
+      topics: ['xa'],
+      pollMs: RECOVERY_INTERVAL_MS,
+      delayMs: RECOVERY_INTERVAL_MS,
+      notifiedMs: () => (this.#emptyAt === this.#changes ? LOST_NOTICE_MS : RECOVERY_INTERVAL_MS),
+      round,
+      failed,
+    });
   }
 
   start(): void {
@@ -355,9 +367,10 @@ export class XaTransactions {
   async #recoveryRound(): Promise<void> {
     const { storage, serverLocks } = this.#options;
     const changes = this.#changes;
+    this.#hasPublished = false;
     const ts = await storage.currentTs();
     const records = await readXaRecords(storage, ts);
-    if (records.length === 0) this.#emptyAt = changes;
+    this.#emptyAt = records.length === 0 ? changes : -1;
     this.#report(preparedOf(records), ts);
     const ids = new Set(records.map(({ id }) => id));
     for (const [name, branch] of this.#branches) {
@@ -427,6 +440,8 @@ export class XaTransactions {
       return await smallTransaction(this.#options.env, this.#options.storage, change, limits);
     } finally {
       this.#changes++;
+      if (!this.#hasPublished) this.#options.storage.notices?.publish('xa');
+      this.#hasPublished = true;
     }
   }
 }

@@ -358,7 +358,8 @@ export class StatisticsManager {
     const hadChanges = await this.#writeCounts(true);
     await this.#forgetDropped();
     await this.#renew();
-    if (hadChanges || isShared || this.#suspects.size > 0) this.#plan(ROUND_MS);
+    if (hadChanges || isShared || this.#suspects.size > 0)
+      this.#plan(this.#options.env.timers.coalesce?.(ROUND_MS) ?? ROUND_MS);
   }
 
   async #readCounts(): Promise<void> {

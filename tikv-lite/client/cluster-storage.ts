@@ -4,6 +4,7 @@ import { type Clock, PeriodicTask, type Random, type Timers, type Ts, type Value
 import { type PdClient, PdError } from '../../pd/index.ts';
 import type { StoreClient } from '../txn/kv-service.ts';
 import { BackOff } from './back-off.ts';
+import { ChangeNotices } from './change-notices.ts';
 import { ClientStorage } from './client-storage.ts';
 import { ClusterOracle } from './cluster-oracle.ts';
 import type { GcOptions } from './garbage-collector.ts';
@@ -66,6 +67,7 @@ export function openClusterStorage(options: ClusterStorageOptions): ClusterStora
 
 export class ClusterStorage extends ClientStorage {
   readonly regions: RegionCache;
+  readonly notices: ChangeNotices;
   readonly #pd: PdClient;
   readonly #clock: Clock;
   readonly #timers: Timers;
@@ -110,6 +112,7 @@ export class ClusterStorage extends ClientStorage {
       keepsPreparedLocks: () => options.isTikv === true || features.allHave(KEEPS_PREPARED_LOCKS),
     });
     this.regions = regions;
+    this.notices = new ChangeNotices(pd, timers);
     this.#near = near;
     this.#features = features;
     this.#pd = pd;
@@ -153,7 +156,7 @@ export class ClusterStorage extends ClientStorage {
   override async close(): Promise<void> {
     this.#polls.close();
     this.#near?.close();
-    await Promise.all([this.#barrier?.close(), super.close()]);
+    await Promise.all([this.#barrier?.close(), this.notices.close(), super.close()]);
   }
 
   /**

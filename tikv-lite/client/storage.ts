@@ -11,6 +11,7 @@ import type { RangeLock, RangeLockMode } from '../mvcc/range-lock.ts';
 import type { ScanPage } from '../mvcc/read.ts';
 import type { StatementOrder } from '../mvcc/statement-order.ts';
 import type { RecordCount } from '../txn/region-service.ts';
+import type { ChangeNotices } from './change-notices.ts';
 
 /** The largest value: enough for a row that fills a packet of MySQL's default size. */
 export const MAX_VALUE_BYTES = 68 * 1024 * 1024;
@@ -29,6 +30,8 @@ export interface Storage {
   readonly garbage?: GarbageCollection | undefined;
   /** Absent where transactions cannot be prepared, as in the storage of temporary tables. */
   readonly prepared?: PreparedTransactions | undefined;
+  /** Absent where no other process shares the data. */
+  readonly notices?: ChangeNotices | undefined;
   /** Returns a fresh timestamp from PD. Throws TransactionError 'unavailable'. */
   currentTs(): ValueOrPromise<Ts>;
   /**

@@ -280,7 +280,7 @@ export class RegionFeeds implements RegionObserver {
     }
     if (this.#isHurried && this.#asleep.length > 0) this.#prove();
     this.#isHurried = false;
-    this.#askLater(IDLE_MS);
+    this.#askLater(this.#options.timers.coalesce?.(IDLE_MS) ?? IDLE_MS);
   }
 
   #askLater(delayMs: number): void {

@@ -154,7 +154,7 @@ export class CallLink {
     try {
       const { clock, security } = this.#options;
       const address = await this.#address.find();
-      channel = new GrpcChannel({ address, clock, security });
+      channel = new GrpcChannel({ address, clock, security, isWatched: true });
       await channel.ready({ timeoutMs: CONNECT_TIMEOUT_MS });
       if (this.#isClosed()) return channel.close();
       this.#channel = channel;

@@ -5,7 +5,7 @@
 
 import { NO_TS, type RegionId, type StoreId } from '../../base/index.ts';
 import { GrpcChannel, tikvpb } from '../../base/rpc/index.ts';
-import type { LeaderCheckClient, LeaderClaim } from '../txn/leader-check.ts';
+import type { LeaderCheckClient, LeaderCheckReply, LeaderClaim } from '../txn/leader-check.ts';
 import { claimToProto } from './convert/leader-claim.ts';
 import { LEADER_CHECK_TIMEOUT_MS } from './limits.ts';
 import { addressOfStore, type StoreConnections } from './store-addresses.ts';
@@ -19,13 +19,15 @@ export class GrpcLeaderCheckClient implements LeaderCheckClient {
     this.#options = options;
   }
 
-  async checkLeaders(storeId: StoreId, claims: readonly LeaderClaim[]): Promise<readonly RegionId[]> {
+  async checkLeaders(storeId: StoreId, claims: readonly LeaderClaim[]): Promise<LeaderCheckReply> {
     const channel = this.#channels.get(storeId) ?? (await this.#open(storeId));
     try {
       const request = { regions: claims.map(claimToProto), ts: NO_TS };
       const timeoutMs = LEADER_CHECK_TIMEOUT_MS;
-      const { regions } = await channel.client(tikvpb.TikvDefinition).checkLeader(request, { timeoutMs });
-      return regions.map((regionId) => Number(regionId) as RegionId);
+      const { regions, hasStaleReads } = await channel
+        .client(tikvpb.TikvDefinition)
+        .checkLeader(request, { timeoutMs });
+      return { agreed: regions.map((regionId) => Number(regionId) as RegionId), hasStaleReads };
     } catch (error) {
       // The store may have moved, so resolve its address again next time.
       channel.close();

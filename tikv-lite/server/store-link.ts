@@ -94,7 +94,7 @@ export class StoreLink {
   async #openChannel(): Promise<GrpcChannel> {
     const { clock, security } = this.#options;
     const address = await this.#address.find();
-    return new GrpcChannel({ address, clock, security });
+    return new GrpcChannel({ address, clock, security, isWatched: true });
   }
 
   async #connect(): Promise<void> {

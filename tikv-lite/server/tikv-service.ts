@@ -162,13 +162,13 @@ function storeMethods(
       return { readIndex: BigInt(region.appliedIndex) };
     }),
 
-    checkLeader: ({ regions, ts }) => ({
-      regions: confirmLeaderClaims(store, safe, regions.map(claimFromProto)).map(BigInt),
-      ts,
-    }),
-
+    checkLeader({ regions, ts }) {
+      const { agreed, hasStaleReads } = confirmLeaderClaims(store, safe, regions.map(claimFromProto));
+      return { regions: agreed.map(BigInt), ts, hasStaleReads };
+    },
     getStoreSafeTS({ keyRange }) {
       const range = rangeOf(keyRange?.startKey ?? NO_BYTES, keyRange?.endKey ?? NO_BYTES);
+      safe.noteStaleRead();
       return { safeTs: safe.least(store.regions, range) };
     },
 

@@ -30,10 +30,17 @@ export interface LeaderClaim {
   readonly readState: ReadState | undefined;
 }
 
+export interface LeaderCheckReply {
+  /** The regions for which the store agrees about the leader. */
+  readonly agreed: readonly RegionId[];
+  /** The store gets stale reads, and so wants safe timestamps often. */
+  readonly hasStaleReads: boolean;
+}
+
 /** How leaders reach other stores. */
 export interface LeaderCheckClient {
-  /** Returns the regions for which the store agrees about the leader. Rejects if it does not respond in time. */
-  checkLeaders(storeId: StoreId, claims: readonly LeaderClaim[]): Promise<readonly RegionId[]>;
+  /** Rejects if the store does not respond in time. */
+  checkLeaders(storeId: StoreId, claims: readonly LeaderClaim[]): Promise<LeaderCheckReply>;
 }
 
 /** The store that receives the request. */
@@ -46,7 +53,7 @@ export function confirmLeaderClaims(
   store: LeaderCheckStore,
   safe: SafeTimestamps,
   claims: readonly LeaderClaim[],
-): readonly RegionId[] {
+): LeaderCheckReply {
   const agreed: RegionId[] = [];
   for (const { regionId, epoch, leader, term, readState } of claims) {
     const replica = store.region(regionId);
@@ -55,7 +62,7 @@ export function confirmLeaderClaims(
     const isSame = replica.term === term && replica.leader?.peerId === leader;
     if (isSame && replica.epoch.confVer === epoch.confVer) agreed.push(regionId);
   }
-  return agreed;
+  return { agreed, hasStaleReads: safe.hasStaleReads };
 }
 
 /**

@@ -9,6 +9,9 @@
  * leader gets its own fresh timestamp before it serves. If the leader holds a lease, that is proof enough, and the
  * result is sent in the same round. Otherwise a quorum confirms the leadership through CheckLeader, which does not wake
  * hibernated regions, and the result is sent in the next round.
+ *
+ * Rounds are frequent only while this store or one of its followers gets stale reads. Until then, the leader serves those
+ * that are too recent. The change feed does not wait for a round, but asks for a proof when it needs one.
  */
 
 import {
@@ -34,7 +37,7 @@ export interface ResolvedTsOptions {
   readonly oracle: Pick<PdClient, 'getTs'>;
   readonly client: LeaderCheckClient;
   readonly timers: Timers;
-  /** The interval between rounds: TiKV's resolved-ts.advance-ts-interval, which is 20 s there. */
+  /** The interval between rounds while there are stale reads: TiKV's resolved-ts.advance-ts-interval, which is 20 s there. */
   readonly intervalMs?: number | undefined;
   readonly logger?: Logger | undefined;
   /** Called when a quorum has confirmed the leadership of a region without a lease. */
@@ -42,6 +45,8 @@ export interface ResolvedTsOptions {
 }
 
 const DEFAULT_INTERVAL_MS = 1000;
+/** Without stale reads, the interval is this many times as long. */
+const IDLE_INTERVALS = 10;
 /** The maximum number of regions in one message. */
 const MAX_CLAIMS = 4096;
 /** The number of rounds for which a store with an outstanding request is skipped. */
@@ -74,12 +79,16 @@ export class ResolvedTsWorker {
     this.#options = options;
     this.#rounds = new PeriodicTask({
       timers: options.timers,
-      intervalMs: options.intervalMs ?? DEFAULT_INTERVAL_MS,
+      intervalMs: () => (options.safe.hasStaleReads ? this.#intervalMs : this.#intervalMs * IDLE_INTERVALS),
       round: () => this.#begin(),
       failed: (error) =>
         options.logger?.debug({ error: String(error) }, 'failed to advance the resolved ts; will retry'),
     });
     this.#rounds.start();
+  }
+
+  get #intervalMs(): number {
+    return this.#options.intervalMs ?? DEFAULT_INTERVAL_MS;
   }
 
   close(): void {
@@ -88,6 +97,7 @@ export class ResolvedTsWorker {
 
   /** Resolves once the requests are sent. */
   async #begin(): Promise<void> {
+    this.#options.safe.noteRound();
     if (this.#options.host.regions.length === 0) return;
     const freshTs = await this.#options.oracle.getTs();
     if (this.#rounds.isClosed) return;
@@ -157,7 +167,10 @@ export class ResolvedTsWorker {
       const part = candidates.slice(at, at + MAX_CLAIMS);
       const claims = part.map(({ claim }) => claim);
       this.#options.client.checkLeaders(storeId, claims).then(
-        (regionIds) => this.#answered(storeId, part, new Set(regionIds)),
+        ({ agreed, hasStaleReads }) => {
+          if (hasStaleReads) this.#rounds.wake(this.#intervalMs);
+          this.#answered(storeId, part, new Set(agreed));
+        },
         (error: unknown) => {
           this.#silent.delete(storeId);
           this.#options.logger?.debug(

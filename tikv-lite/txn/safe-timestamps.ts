@@ -12,6 +12,8 @@ import type { ReadState } from './leader-check.ts';
 
 /** The limit on read states that wait for the applied index. Beyond it, the newest replaces the previous one. */
 const MAX_WAITING = 8;
+/** More stale reads are expected for this many rounds after the last one, and after the start of the store. */
+const DEMAND_ROUNDS = 30;
 
 interface Progress {
   readonly version: number;
@@ -22,6 +24,21 @@ interface Progress {
 
 export class SafeTimestamps {
   readonly #progress = new WeakMap<RegionReplica, Progress>();
+  #roundsSinceRead = 0;
+
+  /** True if this store has recently been asked for a stale read, so that safe timestamps should advance often. */
+  get hasStaleReads(): boolean {
+    return this.#roundsSinceRead < DEMAND_ROUNDS;
+  }
+
+  noteStaleRead(): void {
+    this.#roundsSinceRead = 0;
+  }
+
+  /** Called for each round of this store's `ResolvedTsWorker`. */
+  noteRound(): void {
+    this.#roundsSinceRead++;
+  }
 
   /** Records a read state from a leader whose region version equals the replica's. */
   note(replica: RegionReplica, state: ReadState): void {

@@ -176,6 +176,7 @@ export class StoreKvService implements KvService {
     const readTs = readTsOfCall(method, args);
     if (readTs === undefined) throw refused('not-leader', kv, `${method} needs the leader`, { leader: kv.leader });
     const isStale = context.staleRead === true;
+    if (isStale) this.#safe.noteStaleRead();
     if (!isStale) {
       await kv.readIndex(readTs);
       this.#checkEpoch(kv, context);

@@ -27,6 +27,19 @@ const nodeTimers: LoopTimers = {
   },
 };
 
+/** Multiples of this interval, up to the maximum, are coalesced. */
+const COALESCED_STEP_MS = 500;
+const MAX_COALESCED_MS = 15_000;
+/** A timer may fire slightly early, and must not then be set to the same moment again. */
+const MIN_COALESCED_MS = 50;
+
+/** Aligns rounds to multiples of their interval on the wall clock, so that they also coincide among processes. */
+function coalesce(intervalMs: number): number {
+  if (intervalMs === 0 || intervalMs > MAX_COALESCED_MS || intervalMs % COALESCED_STEP_MS !== 0) return intervalMs;
+  const delayMs = intervalMs - (Date.now() % intervalMs);
+  return delayMs < MIN_COALESCED_MS ? delayMs + intervalMs : delayMs;
+}
+
 const realRandom: Random = {
   float: () => Math.random(),
   below: (bound: number) => (bound < 2 ** 47 ? randomInt(bound) : Math.floor(Math.random() * bound)),
@@ -36,7 +49,7 @@ const realRandom: Random = {
 /** The environment of a running server. */
 export const realEnv: Env = {
   clock: realClock,
-  timers: withScheduler(realClock, nodeTimers, () => performance.nodeTiming.idleTime),
+  timers: { ...withScheduler(realClock, nodeTimers, () => performance.nodeTiming.idleTime), coalesce },
   random: realRandom,
   disk: realDisk,
   network: realNetwork,

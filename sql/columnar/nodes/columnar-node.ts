@@ -6,7 +6,9 @@
 import { join } from 'node:path';
 import { type Env, PeriodicTask, type TemporaryFiles } from '../../../base/index.ts';
 import type { PdAdmin } from '../../../pd/index.ts';
+import { COLUMNAR_NODES_TOPIC } from '../../../pd/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
+import { LOST_NOTICE_MS, notifiedTask } from '../../../tikv-lite/index.ts';
 import { Catalog } from '../../catalog/catalog.ts';
 import { SchemaSync } from '../../catalog/schema-sync.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
@@ -43,8 +45,15 @@ export class ColumnarNode {
   private constructor(options: ColumnarNodeOptions, catalog: Catalog) {
     this.#options = options;
     this.#catalog = catalog;
-    const { timers } = options.env;
-    this.#looks = new PeriodicTask({ timers, intervalMs: NODE_POLL_MS, round: () => this.#look() });
+    // While PD is unreachable, the current sharding stays in effect.
+    this.#looks = notifiedTask({
+      timers: options.env.timers,
+      notices: options.storage.notices,
+      topics: [COLUMNAR_NODES_TOPIC],
+      pollMs: NODE_POLL_MS,
+      notifiedMs: () => LOST_NOTICE_MS,
+      round: () => this.#look(),
+    });
   }
 
   /** Rejects with PdError if PD does not support columnar nodes. */
@@ -55,7 +64,7 @@ export class ColumnarNode {
     const catalog = await Catalog.open(storage, { clock: env.clock, timers: env.timers, sync });
     const node = new ColumnarNode(options, catalog);
     node.#place(joined.map((one) => one.address));
-    node.#looks.start();
+    node.#looks.startNow();
     return node;
   }
 
@@ -90,12 +99,8 @@ export class ColumnarNode {
   }
 
   async #look(): Promise<void> {
-    try {
-      const nodes = await this.#options.driver.ask({ kind: 'columnar-nodes' });
-      this.#place(nodes.map(({ address }) => address));
-    } catch {
-      // While PD is unreachable, the current sharding stays in effect.
-    }
+    const nodes = await this.#options.driver.ask({ kind: 'columnar-nodes' });
+    if (!this.#looks.isClosed) this.#place(nodes.map(({ address }) => address));
   }
 
   get replicas(): ColumnarReplicas | undefined {

@@ -5,6 +5,10 @@
 
 import { type Env, PeriodicTask } from '../../../base/index.ts';
 import type { PdAdmin } from '../../../pd/index.ts';
+import { COLUMNAR_NODES_TOPIC } from '../../../pd/index.ts';
+import { LOST_NOTICE_MS, notifiedTask } from '../../../tikv-lite/index.ts';
+import type { Catalog } from '../../catalog/catalog.ts';
+import { columnarReplicasOf } from '../../catalog/columnar-replicas.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import { HelperPool, type HelperSettings } from '../../offload/helper-pool.ts';
 import { ReadProxy } from '../../offload/read-proxy.ts';
@@ -15,6 +19,7 @@ import type { NodeStatus, NodeTable } from './node-status.ts';
 
 export interface ColumnarNodesOptions {
   readonly env: Env;
+  readonly catalog: Catalog;
   readonly driver: PdAdmin;
   readonly links: NodeLinks;
   /** The build id. Only nodes of the same build can decode this gateway's queries. */
@@ -39,9 +44,17 @@ export class ColumnarNodes {
 
   constructor(options: ColumnarNodesOptions) {
     this.#options = options;
-    const { env, helpers } = options;
+    const { env, catalog, helpers } = options;
     this.#helpers = new HelperPool(env, helpers, new ReadProxy(env));
-    this.#looks = new PeriodicTask({ timers: env.timers, intervalMs: NODE_POLL_MS, round: () => this.#look() });
+    this.#looks = notifiedTask({
+      timers: env.timers,
+      notices: catalog.storage.notices,
+      topics: [COLUMNAR_NODES_TOPIC, 'schema'],
+      pollMs: NODE_POLL_MS,
+      delayMs: NODE_POLL_MS / 2,
+      notifiedMs: () => (this.#needsPolling() ? NODE_POLL_MS : LOST_NOTICE_MS),
+      round: () => this.#look(),
+    });
     this.#looks.startNow();
   }
 
@@ -63,6 +76,14 @@ export class ColumnarNodes {
     this.#ready = ready;
     if (!isSame) this.epoch++;
     if (hadNodes !== this.isThere) this.onChange?.();
+  }
+
+  /** Nodes publish no notices, so they are polled while they have replicas or are not in order. */
+  #needsPolling(): boolean {
+    if (!this.isThere) return false;
+    if (this.#statuses.some((status) => status === undefined || status.tables.length > 0)) return true;
+    const databases = [...this.#options.catalog.snapshot().databases.values()];
+    return databases.some(({ tables }) => [...tables.values()].some((table) => columnarReplicasOf(table) > 0));
   }
 
   #fits({ build, nodes }: NodeStatus): boolean {

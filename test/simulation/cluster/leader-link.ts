@@ -43,15 +43,17 @@ export class LeaderLink {
   }
 
   /** Rejects with CallLost, or as `serve` does. */
-  async call<T>(serve: (machine: PdMachine) => Promise<T>): Promise<T> {
+  async call<T>(serve: (machine: PdMachine) => Promise<T>, longPollMs = 0): Promise<T> {
     const { clock, timers } = this.#host.machine;
     const endMs = clock.monotonicMs() + TIMEOUT_MS;
     for (;;) {
       const machine = this.#current;
-      const call = this.#fabric.call(this.#host, machine.host, endMs - clock.monotonicMs(), () => serve(machine));
+      const call = this.#fabric.call(this.#host, machine.host, endMs + longPollMs - clock.monotonicMs(), () =>
+        serve(machine),
+      );
       if (this.#machines.length === 1) return await call;
       try {
-        return await this.#whileLeading(machine, call);
+        return await this.#whileLeading(machine, call, SILENCE_MS + longPollMs);
       } catch (error) {
         const isAway = error instanceof CallLost || (error instanceof PdError && error.kind === 'unavailable');
         const leftMs = endMs - clock.monotonicMs() - ASK_EVERY_MS;
@@ -72,8 +74,8 @@ export class LeaderLink {
     return this.#search;
   }
 
-  async #whileLeading<T>(machine: PdMachine, call: Promise<T>): Promise<T> {
-    const watch = this.#host.machine.timers.after(SILENCE_MS, () => void this.suspect(machine));
+  async #whileLeading<T>(machine: PdMachine, call: Promise<T>, silenceMs: number): Promise<T> {
+    const watch = this.#host.machine.timers.after(silenceMs, () => void this.suspect(machine));
     let leave = (): void => undefined;
     const leaves = new Promise<never>((_, reject) => {
       leave = () => reject(new CallLost(`${machine.host.name} leads no longer`, true));

@@ -6,6 +6,7 @@ import {
   type AdminQuestion,
   type GcState,
   type Inventory,
+  longPollMsOf,
   type PdClient,
   PdError,
   type RecoveryOrders,
@@ -84,7 +85,7 @@ export class RemotePd implements PdClient {
   }
 
   ask<Question extends AdminQuestion>(question: Question): Promise<AdminAnswer<Question['kind']>> {
-    return this.#call((pd) => pd.ask(question));
+    return this.#call((pd) => pd.ask(question), longPollMsOf(question));
   }
 
   storeHeartbeat(heartbeat: StoreHeartbeat, inventory?: Inventory): Promise<RecoveryOrders | undefined> {
@@ -175,13 +176,13 @@ export class RemotePd implements PdClient {
     });
   }
 
-  async #call<T>(request: (pd: PdClient) => Promise<T>): Promise<T> {
+  async #call<T>(request: (pd: PdClient) => Promise<T>, longPollMs = 0): Promise<T> {
     try {
       return await this.#leader.call((machine) => {
         const connection = this.#pd.connection(machine, this);
         if (connection === undefined) return Promise.reject(new CallLost('the placement driver is starting', false));
         return request(connection);
-      });
+      }, longPollMs);
     } catch (error) {
       if (error instanceof CallLost) throw new PdError('unavailable', error.message);
       throw error;

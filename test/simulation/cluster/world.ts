@@ -1,10 +1,10 @@
 /** A simulated cluster: the machines, what connects them, and switching processes on and off. */
 
-import { DiskError, type RegionId, type SeededRandom, type StoreId, type Ts } from '../../../base/index.ts';
+import { DiskError, type SeededRandom, type StoreId, type Ts } from '../../../base/index.ts';
 import { PdError } from '../../../pd/index.ts';
 import type { SplitLimits } from '../../../tikv-lite/raftstore/split-checker.ts';
 import type { DeadlockRequest } from '../../../tikv-lite/txn/deadlock-service.ts';
-import { confirmLeaderClaims, type LeaderClaim } from '../../../tikv-lite/txn/leader-check.ts';
+import { confirmLeaderClaims, type LeaderCheckReply, type LeaderClaim } from '../../../tikv-lite/txn/leader-check.ts';
 import { TimestampOrder } from '../check/timestamps.ts';
 import type { DriverComponents } from '../drivers/driver-process.ts';
 import { SimulatedWorld } from '../env/index.ts';
@@ -155,7 +155,7 @@ export class ClusterWorld {
   }
 
   /** The leaders of one store ask another whether it agrees. */
-  async #checkLeaders(from: Host, storeId: StoreId, claims: readonly LeaderClaim[]): Promise<readonly RegionId[]> {
+  async #checkLeaders(from: Host, storeId: StoreId, claims: readonly LeaderClaim[]): Promise<LeaderCheckReply> {
     const store = this.store(storeId);
     if (store === undefined) throw new Error(`store ${storeId} is not known`);
     return await this.fabric.call(from, store.host, LEADER_CHECK_TIMEOUT_MS, async () => {

@@ -29,7 +29,7 @@ import {
   type StoreClient,
   StoreUnreachableError,
 } from '../../../tikv-lite/txn/kv-service.ts';
-import { confirmLeaderClaims, type LeaderClaim } from '../../../tikv-lite/txn/leader-check.ts';
+import { confirmLeaderClaims, type LeaderCheckReply, type LeaderClaim } from '../../../tikv-lite/txn/leader-check.ts';
 import { RegionHost } from '../../../tikv-lite/txn/region-host.ts';
 import { type ResolvedTsOptions, ResolvedTsWorker } from '../../../tikv-lite/txn/resolved-ts-worker.ts';
 import { SafeTimestamps } from '../../../tikv-lite/txn/safe-timestamps.ts';
@@ -232,7 +232,7 @@ export class Stores {
     return defined(this.#safe.get(storeId), 'a running store');
   }
 
-  async #checkLeaders(from: StoreId, to: StoreId, claims: readonly LeaderClaim[]): Promise<readonly RegionId[]> {
+  async #checkLeaders(from: StoreId, to: StoreId, claims: readonly LeaderClaim[]): Promise<LeaderCheckReply> {
     const travels = (): Promise<void> =>
       new Promise((resolve) => {
         this.world.queue.schedule(1, resolve);
@@ -240,9 +240,9 @@ export class Stores {
     await travels();
     if (this.isCut(from, to)) throw new Error('the message is lost');
     const { store } = this.cluster.node(to);
-    const agreed = confirmLeaderClaims(store, this.safe(to), claims);
+    const reply = confirmLeaderClaims(store, this.safe(to), claims);
     await travels();
-    return agreed;
+    return reply;
   }
 
   /** Whether claims between two stores are lost. */

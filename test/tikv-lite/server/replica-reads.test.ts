@@ -38,6 +38,7 @@ test('commit index, leadership and safe timestamp over the network', { timeout: 
     { ...info, regionId: 999n },
   ];
   assert.deepEqual(await client.checkLeader({ regions: [info, ...wrong], ts }, TIMEOUT), {
+    hasStaleReads: true,
     regions: [info.regionId],
     ts,
   });
