@@ -55,8 +55,7 @@ export {
   tableNameIn,
   whyNotEmpty,
 } from './catalog/restored-schema.ts';
-export { gatewaysWithoutOrderRecords } from './catalog/schema-records.ts';
-export { gatewayRecords } from './catalog/schema-records.ts';
+export { gatewayRecords, gatewaysWithoutOrderRecords } from './catalog/schema-records.ts';
 export type { VirtualSchema, VirtualTable } from './catalog/virtual-schema.ts';
 export { type ClockHistory, type SkewedPeriod, whyTimeIsUnreliable } from './cluster/clock-history.ts';
 export { ClockSkew, MAX_SKEW_MS } from './cluster/clock-skew.ts';

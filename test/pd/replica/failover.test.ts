@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { Timers } from '../../../base/index.ts';
 import { openMember } from '../../../pd/replica/open-member.ts';
 import { Replica } from '../../../pd/replica/replica.ts';
 import type { Message } from '../../../raft/index.ts';
@@ -15,17 +16,25 @@ async function start(seed: number) {
   const world = new SimulatedWorld(seed);
   const replicas: Replica[] = [];
   const lost = new Set<number>();
+  const counts = { messages: 0, timers: 0 };
   for (const { memberId, name } of MEMBERS) {
     const env = world.machine(name);
     await world.settle(env.disk.makeDirectory('/pd'));
     const opened = await world.settle(openMember(env.disk, '/pd', name, { kind: 'group', members: MEMBERS }));
     const send = (messages: readonly Message[]): void => {
+      counts.messages += messages.length;
       for (const message of messages) {
         if (lost.has(memberId) || lost.has(message.to)) continue;
         world.queue.schedule(LATENCY_MS, () => replicas[message.to - 1]?.receive([message]));
       }
     };
-    replicas.push(await world.settle(Replica.start({ ...env, ...opened, memberId, transport: { send } })));
+    const after: Timers['after'] = (delayMs, callback) =>
+      env.timers.after(delayMs, () => {
+        counts.timers++;
+        callback();
+      });
+    const timers = { ...env.timers, after };
+    replicas.push(await world.settle(Replica.start({ ...env, ...opened, timers, memberId, transport: { send } })));
   }
   const leading = (): Replica | undefined => replicas.find((one) => one.leads);
   assert.ok(await world.run(10_000, () => leading() !== undefined));
@@ -39,7 +48,7 @@ async function start(seed: number) {
     assert.ok(!former.leads, 'two lead');
     return world.queue.nowMs - beganMs;
   };
-  return { world, failOver };
+  return { world, counts, leading, failOver };
 }
 
 test('another member leads within 1.3 s, mostly', async () => {
@@ -48,4 +57,12 @@ test('another member leads within 1.3 s, mostly', async () => {
   times.sort((a, b) => a - b);
   const [median = 0, longest = 0] = [times[7], times[14]];
   assert.ok(median <= 1300 && longest <= 1600, `median ${median} ms, longest ${longest} ms`);
+});
+
+test('an idle group sends ten messages a second, runs only the timer of its leader, and keeps the lease', async () => {
+  const { world, counts, leading } = await start(1);
+  const leader = leading();
+  Object.assign(counts, { messages: 0, timers: 0 });
+  assert.ok(!(await world.run(20_000, () => leading() !== leader)), 'the lease has lapsed');
+  assert.ok(counts.messages <= 204 && counts.timers <= 51, JSON.stringify(counts));
 });

@@ -28,7 +28,7 @@ test('idle regions send nothing but one heartbeat per store', async () => {
   const sent: RegionMessage[] = [];
   cluster.onSend = (message) => sent.push(message);
   await cluster.world.run(10_000);
-  assert.ok(sent.length > 0 && sent.length <= 10 * 5 * 3 * 2 * 2, `${sent.length} messages in 10 s`);
+  assert.ok(sent.length > 0 && sent.length <= 10 * 2.5 * 3 * 2 * 2, `${sent.length} messages in 10 s`);
   assert.ok(sent.every(({ message }) => message?.type === 'MsgHeartbeat' || message?.type === 'MsgHeartbeatResp'));
   assert.deepEqual(sleepers(cluster), [20, 20, 20]);
 });
