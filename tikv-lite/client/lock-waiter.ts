@@ -1,6 +1,7 @@
 /**
  * Repeats a lock request of a transaction until it is granted. A store makes a request wait only briefly, so that the
- * client can resolve the locks of dead transactions, follow the region and notice that its statement was killed.
+ * client can resolve the locks of dead transactions, follow the region and notice that its statement was killed. The
+ * transaction keeps its place in the store's queue between these requests, and gives it up with a last one that does not wait.
  */
 
 import { isPromise, type Key, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
@@ -26,7 +27,8 @@ export interface LockRequest<Reply> {
   /** The request goes to the region of this key. */
   readonly key: Key;
   readonly patience: Patience;
-  send(region: RegionService, waitMs: number): ValueOrPromise<Reply | Failed>;
+  /** `keepsPlace` promises another request if this one times out. */
+  send(region: RegionService, waitMs: number, keepsPlace: boolean): ValueOrPromise<Reply | Failed>;
   /** Returns what the transaction wants of a key on which the request is blocked. */
   modeAt(key: Key): LockWaitState['mode'];
   /** Called if a request may have been granted although its response was lost. */
@@ -42,6 +44,8 @@ export class LockWaiter {
   state: LockWaitState | undefined;
   /** While it is set, no request waits at a store. It runs before the first wait, and must unset itself. */
   beforeWait: (() => ValueOrPromise<void>) | undefined;
+  /** The last request has asked the store to keep the transaction's place. */
+  #keepsPlace = false;
   readonly #context: ClientContext;
   readonly #checkInterrupted: (() => void) | undefined;
 
@@ -66,12 +70,17 @@ export class LockWaiter {
     if (isPromise(region)) return this.#repeat(request, undefined);
     let reply: ValueOrPromise<Reply | Failed>;
     try {
-      reply = request.send(region, this.#sliceMs(request.patience));
+      reply = this.#send(request, region, this.#sliceMs(request.patience));
     } catch (error) {
       if (!isRetryable(error)) throw regionFailure(error);
       return this.#repeat(request, undefined);
     }
     return isPromise(reply) || blockedBy(reply) !== undefined ? this.#repeat(request, { region, reply }) : reply;
+  }
+
+  #send<Reply>(request: LockRequest<Reply>, region: RegionService, waitMs: number): ValueOrPromise<Reply | Failed> {
+    this.#keepsPlace = waitMs >= WAIT_SLICE_MS;
+    return request.send(region, waitMs, this.#keepsPlace);
   }
 
   async #repeat<Reply extends { readonly kind: 'locked' }>(
@@ -82,12 +91,13 @@ export class LockWaiter {
     const { patience } = request;
     const { skipsAt } = patience;
     const backOff = newBackOff(this.#context);
+    let isLeaving = false;
     try {
       for (let attempt = 0, sent = first; ; attempt++, sent = undefined) {
         const region = sent?.region ?? (await this.until(router.locate(request.key)));
         let reply: Reply | Failed;
         try {
-          reply = await (sent?.reply ?? request.send(region, this.#sliceMs(patience)));
+          reply = await (sent?.reply ?? this.#send(request, region, isLeaving ? 0 : this.#sliceMs(patience)));
         } catch (error) {
           if (!isRetryable(error)) throw regionFailure(error);
           if (mayHaveRun(error)) request.mayHold?.();
@@ -100,6 +110,8 @@ export class LockWaiter {
         if (blocked === undefined) return reply;
         request.blocked?.(blocked.kind);
         const { key } = this.#noteWait(request, blocked);
+        isLeaving = this.#keepsPlace && this.#isInterrupted();
+        if (isLeaving) continue;
         this.#checkInterrupted?.();
         if (skipsAt !== undefined && (attempt > 0 || isSurelyHeld(blocked, skipsAt))) return undefined;
         // The stores themselves remove the range locks of dead transactions.
@@ -110,12 +122,21 @@ export class LockWaiter {
         if (skipsAt !== undefined) return undefined;
         if (patience.deadlineMs === undefined)
           throw new TransactionError('lock-not-available', 'another transaction holds the lock', key);
-        if (this.#waitMs(patience) <= 0)
+        if (this.#waitMs(patience) <= 0 && !this.#keepsPlace)
           throw new TransactionError('lock-wait-timeout', 'another transaction held the lock too long', key);
         if (this.beforeWait !== undefined) await this.beforeWait();
       }
     } finally {
       this.state = undefined;
+    }
+  }
+
+  #isInterrupted(): boolean {
+    try {
+      this.#checkInterrupted?.();
+      return false;
+    } catch {
+      return true;
     }
   }
 
@@ -139,7 +160,7 @@ export class LockWaiter {
   /** Splits an interruptible wait into short waits. */
   #sliceMs(patience: Patience): number {
     if (this.beforeWait !== undefined) return 0;
-    const leftMs = this.#waitMs(patience);
+    const leftMs = Math.max(0, this.#waitMs(patience));
     return this.#checkInterrupted === undefined ? leftMs : Math.min(leftMs, WAIT_SLICE_MS);
   }
 }

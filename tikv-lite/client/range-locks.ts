@@ -136,9 +136,9 @@ export class RangeLocks {
     const reply = waiter.request<Extract<RangeLockReply, { kind: 'locked' }>>({
       key,
       patience,
-      send: (region, waitMs) => {
+      send: (region, waitMs, keepsPlace) => {
         attempts++;
-        sent = { startTs: start.startTs, expires: context.router.isRemote, ...partIn(region.range) };
+        sent = { startTs: start.startTs, expires: context.router.isRemote, keepsPlace, ...partIn(region.range) };
         if (!sent.isInstant) this.#noteAsked(region, sent);
         return region.lockRanges(sent, waitMs);
       },

@@ -459,7 +459,8 @@ export class ClientTransaction implements Transaction {
     const reply = this.#waiter.request<Extract<PessimisticLockReply, { kind: 'locked' }>>({
       key,
       patience: locking.patience,
-      send: (region, waitMs) => region.pessimisticLock(this.#lockRequest(key, locking.options), probes ? 0 : waitMs),
+      send: (region, waitMs, keepsPlace) =>
+        region.pessimisticLock(this.#lockRequest(key, locking.options, keepsPlace), probes ? 0 : waitMs),
       modeAt: keyMode,
       blocked: (kind) => {
         probes = false;
@@ -523,7 +524,7 @@ export class ClientTransaction implements Transaction {
    * A lock that is already held is requested with its original for_update_ts. If it was lost (in-memory locks are lost
    * when a leader dies), the response then reveals any version committed since.
    */
-  #lockRequest(key: Key, options: LockOptions) {
+  #lockRequest(key: Key, options: LockOptions, keepsPlace = false) {
     const own = this.#buffer.get(key);
     if (options.shouldNotExist === true && own !== undefined && own.value !== null)
       throw new TransactionError('key-exists', 'the key exists', key);
@@ -539,6 +540,7 @@ export class ClientTransaction implements Transaction {
       lockOnlyIfExists: options.onlyIfExists === true,
       allowLockWithConflict: !skipsChanged(options),
       isSentOnce: this.#context.router.hasShortcuts === true,
+      keepsPlace,
     };
   }
 

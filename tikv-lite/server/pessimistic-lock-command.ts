@@ -39,6 +39,7 @@ export async function lockPessimistically(
       checkExistence: request.checkExistence,
       lockOnlyIfExists: request.lockOnlyIfExists,
       allowLockWithConflict,
+      keepsPlace: request.keepsPlace,
       ...commonOf(request),
     };
     const reply = await kv.handle(context, 'pessimisticLock', [command, waitMs]);

@@ -94,12 +94,20 @@ export class LeaderLocks {
 
   lock(request: PessimisticLockRequest, waitMs: number): ValueOrPromise<PessimisticLockReply> {
     checkKey(this.#kv, request.key);
+    if (this.#waits.keepsPlaceOf(request.startTs)) return this.#resume(request, waitMs);
     const result = this.#runUnlatched(request.key, (reader) => this.#tryLock(reader, request));
     if (isPromise(result) || result.kind === 'busy' || result.kind === 'persist' || result.kind === 'range-blocked')
       return this.#lockPatiently(request, waitMs, result);
     if (result.kind === 'locked') this.#waits.holderChanged(request.key, request.startTs);
     if (result.kind !== 'blocked') return toLockReply(result);
     return waitMs <= 0 ? keyIsLocked(request.key, result.lock) : this.#lockPatiently(request, waitMs, result);
+  }
+
+  #resume(request: PessimisticLockRequest, waitMs: number): Promise<PessimisticLockReply> {
+    return this.#waits.resume(request.startTs, () => {
+      const first = this.#runUnlatched(request.key, (reader) => this.#tryLock(reader, request));
+      return this.#lockPatiently(request, waitMs, first);
+    });
   }
 
   lockAll(request: PessimisticLockAllRequest): ValueOrPromise<Done> {
@@ -156,7 +164,10 @@ export class LeaderLocks {
         result.kind === 'range-blocked'
           ? { holders: this.#ranges.blockers(key, 'write', startTs), isExclusive: result.exists }
           : undefined;
-      const outcome = await this.#waits.wait(key, startTs, holderTs, limitMs, range);
+      const outcome = await this.#waits.wait(key, startTs, holderTs, limitMs, {
+        range,
+        keepsPlace: request.keepsPlace,
+      });
       if (outcome.kind === 'gone') throw outcome.error;
       if (outcome.kind === 'full') throw tooManyWait(this.#kv);
       if (outcome.kind === 'deadlock') {
@@ -243,7 +254,7 @@ export class LeaderLocks {
     const changes = pessimisticRollback(this.#locks, request);
     if (changes.operations.length > 0) return this.#rollbackThroughLog(request);
     this.#writes.applyLocks(changes);
-    for (const { key } of changes.locks) this.#waits.wake(key);
+    for (const { key } of changes.locks) this.#waits.released(key);
   }
 
   #rollbackThroughLog(request: PessimisticRollbackRequest): ValueOrPromise<void> {

@@ -15,7 +15,7 @@ import type { RangeLock, RangeLockMode, RangeRead } from '../mvcc/range-lock.ts'
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { ConcurrencyManager } from './concurrency-manager.ts';
 import type { LockTable } from './lock-table.ts';
-import { type LockWaits, MAX_WAIT_MS } from './lock-waits.ts';
+import { type Awaited, type LockWaits, MAX_WAIT_MS } from './lock-waits.ts';
 import { RangeChecks } from './range-checks.ts';
 import { RangeLockLifetime } from './range-lock-lifetime.ts';
 import { type Conflict, RangeHolder, type RangeLockTable } from './range-lock-table.ts';
@@ -68,12 +68,14 @@ export class LeaderRangeLocks {
   }
 
   lock(request: RangeLockRequest, waitMs: number): ValueOrPromise<RangeLockReply> {
-    const { table } = this.#parts;
+    const { table, waits } = this.#parts;
     const holder = table.holder(request.startTs);
     if (holder !== undefined && request.expires) this.lifetime.renew(holder);
     this.#checkServed(request);
     if (holder !== undefined && holder.locks.length + holder.intents.length > MAX_HELD)
       return failed({ kind: 'invalid-request', message: 'the transaction holds too many range locks' });
+    if (waits.keepsPlaceOf(request.startTs))
+      return waits.resume(request.startTs, (awaited) => this.#lockPatiently(request, waitMs, awaited));
     if (this.#mayMeetStored(request) || this.#obstacleOf(request, true) !== undefined)
       return this.#lockPatiently(request, waitMs);
     return this.#grant(request, false);
@@ -86,11 +88,11 @@ export class LeaderRangeLocks {
     read();
   }
 
-  async #lockPatiently(whole: RangeLockRequest, waitMs: number): Promise<RangeLockReply> {
+  async #lockPatiently(whole: RangeLockRequest, waitMs: number, firstAwaited?: Awaited): Promise<RangeLockReply> {
     const { kv, table, waits } = this.#parts;
     const { startTs } = whole;
     let request = whole;
-    let awaited: Obstacle | undefined;
+    let awaited = firstAwaited;
     for (;;) {
       this.#checkServed(request);
       const stored = this.#mayMeetStored(request) ? await this.#storedObstacle(request) : undefined;
@@ -116,7 +118,10 @@ export class LeaderRangeLocks {
         holders: table.blockers(key, mode, startTs),
         isExclusive: mode === 'exclusive' && !obstacle.isWaiter,
       };
-      const outcome = await waits.wait(key, startTs, holderTs, Math.min(waitMs, MAX_WAIT_MS), range);
+      const outcome = await waits.wait(key, startTs, holderTs, Math.min(waitMs, MAX_WAIT_MS), {
+        range,
+        keepsPlace: whole.keepsPlace,
+      });
       if (outcome.kind === 'gone') throw outcome.error;
       if (outcome.kind === 'full') throw tooManyWait(kv);
       if (outcome.kind === 'timeout') return blocked;
@@ -156,7 +161,7 @@ export class LeaderRangeLocks {
       const granted = earlier(held && { ...held, holderTs: held.lock.startTs }, table.firstConflict(wanted, startTs));
       if (granted !== undefined) return granted;
       if (!queues || wanted.mode === 'gap' || waits.waiting === 0) continue;
-      const waiter = waits.firstExclusive(wanted.range, (key) => !this.#holds(key, startTs));
+      const waiter = waits.firstExclusive(wanted.range, startTs, (key) => !this.#holds(key, startTs));
       if (waiter !== undefined) return { key: waiter.key, holderTs: waiter.startTs, isWaiter: true };
     }
     return table.firstBlockedWrite(intents, startTs);

@@ -1,8 +1,12 @@
 /**
  * Lock wait queues: one per key, with the oldest transaction first. A release wakes the head, which tries again and
  * wakes the next request if it does not take the lock.
+ *
+ * A client splits a long wait into several requests. If it announces that, its waiter stays in the queue and in the
+ * wait-for graph between two of them, so that it is neither overtaken nor made the victim of a later deadlock.
  */
 
+import type { ValueOrPromise } from '../../base/index.ts';
 import { type Key, type KeyRange, NO_TS, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { RegionError } from '../raftstore/region-kv.ts';
@@ -13,6 +17,8 @@ import type { WaitForEdge } from './deadlock-service.ts';
 const MAX_WAITING = 65_536;
 /** A waiting request returns after at most this time, so that the client can check the holder's status (TiKV: 1 s). */
 export const MAX_WAIT_MS = 1000;
+/** How long a waiter keeps its place without a request. */
+const KEPT_PLACE_MS = 1000;
 /** A deadlock through yet another holder of a shared lock is detected once enough of these have finished. */
 const MAX_OTHER_HOLDERS = 64;
 
@@ -39,6 +45,26 @@ export interface RangeWait {
   readonly isExclusive: boolean;
 }
 
+export interface WaitOptions {
+  readonly range?: RangeWait | undefined;
+  /** After a timeout the waiter keeps its place for the transaction's next request, which `resume` must run. */
+  readonly keepsPlace?: boolean | undefined;
+}
+
+/** A waiter between two requests. */
+interface KeptPlace {
+  readonly key: Key;
+  readonly waiter: Waiter;
+  /** Its turn has come in the meantime. */
+  isWoken: boolean;
+}
+
+/** The key and the holder for which a woken request had waited. */
+export interface Awaited {
+  readonly key: Key;
+  readonly holderTs: Ts;
+}
+
 interface Waiter {
   readonly startTs: Ts;
   /** The start of the wait on the monotonic clock. */
@@ -60,6 +86,8 @@ export class LockWaits {
   readonly #concurrency: ConcurrencyManager;
   readonly #maxWaiting: number;
   readonly #queues = new Map<Key, Waiter[]>();
+  /** By start_ts. A transaction waits for one key at a time. */
+  readonly #kept = new Map<Ts, KeptPlace>();
   #waiting = 0;
 
   constructor(timers: Timers, concurrency: ConcurrencyManager, maxWaiting = MAX_WAITING) {
@@ -89,7 +117,9 @@ export class LockWaits {
   }
 
   /** Waits at most `timeoutMs` until the key may be free. A `holderTs` of 0 means a wait for a latch. */
-  wait(key: Key, startTs: Ts, holderTs: Ts, timeoutMs: number, range?: RangeWait): Promise<WaitOutcome> {
+  wait(key: Key, startTs: Ts, holderTs: Ts, timeoutMs: number, options: WaitOptions = {}): Promise<WaitOutcome> {
+    const { range, keepsPlace = false } = options;
+    const before = this.#takePlace(key, startTs, holderTs);
     if (this.#waiting >= this.#maxWaiting) return Promise.resolve(FULL);
     const { deadlocks } = this.#concurrency;
     // The detector keeps one edge for each waiter and key, so each further holder needs a key of its own.
@@ -99,11 +129,12 @@ export class LockWaits {
     for (const edge of otherEdges) waitChain ??= deadlocks.wait(startTs, edge.holder, edge.key);
     if (waitChain !== undefined) {
       for (const edge of [{ key }, ...otherEdges]) deadlocks.done(startTs, edge.key);
+      if (before !== undefined) this.#leave(key, before.waiter, TIMEOUT);
       return Promise.resolve({ kind: 'deadlock', waitChain });
     }
     return new Promise((resolve) => {
       const isExclusive = range?.isExclusive === true;
-      const sinceMs = this.#nowMs();
+      const sinceMs = before?.waiter.sinceMs ?? this.#nowMs();
       const waiter: Waiter = { startTs, holderTs, isExclusive, otherEdges, sinceMs, finish: resolve, timer: undefined };
       for (const edge of otherEdges)
         this.#concurrency.deadlockService?.waits(edge, (cycle) =>
@@ -111,14 +142,65 @@ export class LockWaits {
         );
       this.#enqueue(key, waiter);
       this.#report(key, waiter);
-      waiter.timer = this.#timers.after(timeoutMs, () => this.#leave(key, waiter, TIMEOUT));
+      if (before !== undefined) this.#leave(key, before.waiter, TIMEOUT, waiter);
+      waiter.timer = this.#timers.after(timeoutMs, () =>
+        keepsPlace && waiter.holderTs !== NO_TS ? this.#keepPlace(key, waiter) : this.#leave(key, waiter, TIMEOUT),
+      );
     });
+  }
+
+  keepsPlaceOf(startTs: Ts): boolean {
+    return this.#kept.size > 0 && this.#kept.has(startTs);
+  }
+
+  /**
+   * Runs the next request of a transaction that has kept its place, and gives up the place unless the request waits there
+   * again. If the waiter was woken in the meantime, `request` gets what it had waited for.
+   */
+  async resume<T>(startTs: Ts, request: (awaited: Awaited | undefined) => ValueOrPromise<T>): Promise<T> {
+    const place = this.#kept.get(startTs);
+    try {
+      return await request(place?.isWoken === true ? { key: place.key, holderTs: place.waiter.holderTs } : undefined);
+    } finally {
+      if (place !== undefined) this.#giveUp(place);
+    }
+  }
+
+  #keepPlace(key: Key, waiter: Waiter): void {
+    const other = this.#kept.get(waiter.startTs);
+    if (other !== undefined) this.#giveUp(other);
+    const place: KeptPlace = { key, waiter, isWoken: false };
+    this.#kept.set(waiter.startTs, place);
+    waiter.timer = this.#timers.after(KEPT_PLACE_MS, () => this.#giveUp(place));
+    waiter.finish(TIMEOUT);
+  }
+
+  /** Returns the transaction's kept place if it is for the same key and holder. Any other is given up. */
+  #takePlace(key: Key, startTs: Ts, holderTs: Ts): KeptPlace | undefined {
+    const place = this.#kept.get(startTs);
+    if (place === undefined || (place.key === key && place.waiter.holderTs === holderTs)) return place;
+    this.#giveUp(place);
+    return undefined;
+  }
+
+  #giveUp(place: KeptPlace): void {
+    const { key, waiter, isWoken } = place;
+    if (this.#kept.get(waiter.startTs) !== place) return;
+    this.#leave(key, waiter, TIMEOUT);
+    if (isWoken) this.wakeNextOf(key, waiter.holderTs);
   }
 
   /** The key was unlocked. */
   wake(key: Key): void {
     const head = this.#queues.size === 0 ? undefined : this.#queues.get(key)?.[0];
     if (head !== undefined) this.#wakeUp(key, head);
+  }
+
+  /** Like `wake`, for a holder that goes on without the lock. No kept place may still count as waiting for it. */
+  released(key: Key): void {
+    for (const waiter of this.#queues.get(key) ?? [])
+      if (this.#kept.get(waiter.startTs)?.waiter === waiter) this.#removeEdges(key, waiter);
+    this.wake(key);
   }
 
   /** A transaction has released its range locks. Wakes the first of its waiters on each key. */
@@ -137,18 +219,21 @@ export class LockWaits {
   }
 
   #wakeUp(key: Key, waiter: Waiter): void {
-    this.#leave(key, waiter, { kind: 'woken', holderTs: waiter.holderTs });
+    const place = this.#kept.get(waiter.startTs);
+    if (place?.waiter !== waiter) this.#leave(key, waiter, { kind: 'woken', holderTs: waiter.holderTs });
+    else place.isWoken = true;
   }
 
-  /** Returns the exclusive request on the least key of the range for which `counts` is true. */
+  /** Returns the exclusive request on the least key of the range for which `counts` is true, other than `own`. */
   firstExclusive(
     range: KeyRange,
+    own: Ts,
     counts: (key: Key) => boolean,
   ): { readonly key: Key; readonly startTs: Ts } | undefined {
     let first: { readonly key: Key; readonly startTs: Ts } | undefined;
     for (const [key, queue] of this.#queues) {
       if (!rangeContains(range, key) || (first !== undefined && first.key < key)) continue;
-      const waiter = queue.find(({ isExclusive }) => isExclusive);
+      const waiter = queue.find(({ isExclusive, startTs }) => isExclusive && startTs !== own);
       if (waiter !== undefined && counts(key)) first = { key, startTs: waiter.startTs };
     }
     return first;
@@ -161,7 +246,12 @@ export class LockWaits {
   /** Updates the wait-for graph after another transaction has taken the lock. */
   holderChanged(key: Key, holderTs: Ts): void {
     if (this.#queues.size === 0) return;
+    const own = this.#kept.get(holderTs);
+    if (own?.key === key) this.#leave(key, own.waiter, TIMEOUT);
     for (const waiter of this.#queues.get(key) ?? []) {
+      // The turn of a waiter between two requests is over, and it waits for the new holder like the others.
+      const place = this.#kept.get(waiter.startTs);
+      if (place?.waiter === waiter) place.isWoken = false;
       this.#concurrency.deadlocks.wait(waiter.startTs, holderTs, key);
       if (waiter.holderTs === holderTs) continue;
       waiter.holderTs = holderTs;
@@ -206,7 +296,8 @@ export class LockWaits {
     queue.splice(at, 0, waiter);
   }
 
-  #leave(key: Key, waiter: Waiter, outcome: WaitOutcome): void {
+  /** `successor` is the same transaction's next request, which takes over the edges that it has too. */
+  #leave(key: Key, waiter: Waiter, outcome: WaitOutcome, successor?: Waiter): void {
     const queue = this.#queues.get(key);
     const at = queue?.indexOf(waiter) ?? -1;
     if (queue === undefined || at < 0) return;
@@ -214,13 +305,21 @@ export class LockWaits {
     if (queue.length === 0) this.#queues.delete(key);
     this.#waiting--;
     waiter.timer?.cancel();
-    const { startTs, holderTs } = waiter;
-    this.#concurrency.deadlocks.done(startTs, key);
-    if (holderTs !== NO_TS) this.#concurrency.deadlockService?.done({ waiter: startTs, holder: holderTs, key });
-    for (const edge of waiter.otherEdges) {
-      this.#concurrency.deadlocks.done(startTs, edge.key);
-      this.#concurrency.deadlockService?.done(edge);
-    }
+    if (this.#kept.get(waiter.startTs)?.waiter === waiter) this.#kept.delete(waiter.startTs);
+    this.#removeEdges(key, waiter, successor);
     waiter.finish(outcome);
+  }
+
+  #removeEdges(key: Key, { startTs, holderTs, otherEdges }: Waiter, successor?: Waiter): void {
+    const { deadlocks, deadlockService } = this.#concurrency;
+    if (successor === undefined) {
+      deadlocks.done(startTs, key);
+      if (holderTs !== NO_TS) deadlockService?.done({ waiter: startTs, holder: holderTs, key });
+    }
+    for (const edge of otherEdges) {
+      if (successor?.otherEdges.some((other) => other.key === edge.key) === true) continue;
+      deadlocks.done(startTs, edge.key);
+      deadlockService?.done(edge);
+    }
   }
 }

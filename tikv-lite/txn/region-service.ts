@@ -63,6 +63,8 @@ export interface RangeLockRequest {
   readonly isInstant: boolean;
   /** The client is in another process, so its locks expire without heartbeats. */
   readonly expires: boolean;
+  /** If the wait times out, the client repeats the request at once, and keeps its place in the queue. */
+  readonly keepsPlace?: boolean | undefined;
 }
 
 /** `mayHaveChanged` is true if the request has waited, or if the ranges may have changed after its `readTs`. */

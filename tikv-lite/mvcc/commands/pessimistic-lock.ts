@@ -28,6 +28,8 @@ export interface PessimisticLockRequest {
   readonly allowLockWithConflict?: boolean;
   /** No duplicate of the request can arrive after its transaction has ended. Only within one process. */
   readonly isSentOnce?: boolean;
+  /** If the wait times out, the client repeats the request at once, and keeps its place in the queue. */
+  readonly keepsPlace?: boolean | undefined;
 }
 
 export type PessimisticLockResult =

@@ -408,6 +408,7 @@ function lockToProto(
     returnValues: request.returnValues === true,
     checkExistence: request.checkExistence === true || request.shouldNotExist === true,
     lockOnlyIfExists: request.lockOnlyIfExists === true,
+    keepsPlace: request.keepsPlace === true,
     wakeUpMode: request.allowLockWithConflict === true ? WakeUpModeForceLock : WakeUpModeNormal,
   };
 }
@@ -437,6 +438,7 @@ function lockAllToProto(
     minCommitTs: request.minCommitTs ?? NO_TS,
     checkExistence: false,
     lockOnlyIfExists: false,
+    keepsPlace: false,
     wakeUpMode: kvrpcpb.PessimisticLockWakeUpMode.WakeUpModeNormal,
   };
 }

@@ -36,6 +36,7 @@ export function lockRangesToProto(
     readTs: request.readTs,
     isInstant: request.isInstant,
     waitMs: Math.ceil(Math.min(Math.max(waitMs, 0), MAX_WAIT_MS)),
+    keepsPlace: request.keepsPlace === true,
   };
 }
 
@@ -51,6 +52,7 @@ export function lockRangesFromProto(request: kvrpcpb.LockRangesRequest): RangeLo
     readTs: request.readTs as Ts,
     isInstant: request.isInstant,
     expires: true,
+    keepsPlace: request.keepsPlace,
   };
 }
 
