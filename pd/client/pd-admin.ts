@@ -103,6 +103,8 @@ export type AdminQuestion =
   | { readonly kind: 'publish-notices'; readonly topics: readonly string[] }
   /** A long poll for the topics published after the cursor of the previous response. */
   | { readonly kind: 'await-notices'; readonly after?: NoticeCursor | undefined }
+  /** Reports ranges of region keys whose data was dropped, so that their regions can be merged soon. */
+  | { readonly kind: 'ranges-dropped'; readonly ranges: readonly HexRange[] }
   /** Raises the TSO to at least this wall-clock time. It is needed after importing data that has newer timestamps. */
   | { readonly kind: 'raise-timestamps'; readonly toMs: number };
 
@@ -299,6 +301,7 @@ const QUESTION_FIELDS: Readonly<Record<AdminQuestion['kind'], Readonly<Record<st
   recovery: {},
   'publish-notices': { topics: (value) => isList(value) && (value as readonly unknown[]).every(text) },
   'await-notices': { after: optional((value) => hasFields(value, { boardId: text, sequence: Number.isSafeInteger })) },
+  'ranges-dropped': { ranges: isListOf({ start: text, end: text }) },
   'columnar-nodes': {},
   'join-columnar-node': { address: text },
   'remove-columnar-node': { address: text },

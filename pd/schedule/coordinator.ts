@@ -4,11 +4,12 @@
  * must send.
  */
 
+import type { KeyRange } from '../../base/index.ts';
 import { type Key, LruCache, MIN_KEY, type RegionId, type StoreId } from '../../base/index.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { RegionInstruction } from '../protocol/messages.ts';
 import { checkJointState } from './checkers/joint-state-checker.ts';
-import { checkMerge, type RecentSplits } from './checkers/merge-checker.ts';
+import { checkDroppedMerge, checkMerge, type RecentSplits } from './checkers/merge-checker.ts';
 import { checkRuleBoundaries } from './checkers/rule-boundary-checker.ts';
 import { checkRules } from './checkers/rule-checker.ts';
 import { type ClusterView, hasEnoughHeartbeats, MAX_YOUNG_MS, SPLIT_STEP_MS } from './cluster-view.ts';
@@ -28,6 +29,8 @@ const MIN_NEW_OPERATORS = 16;
 /** The number of regions checked per tick for each down or offline store. It exceeds what the store limit lets move. */
 const CHECKED_PER_STORE = 8;
 const MAX_RECENT_SPLITS = 100_000;
+/** A boundary that is forgotten is merged after the usual interval. */
+const MAX_DROPPED_BOUNDARIES = 100_000;
 const MIN_PAUSE_MS = 400;
 const MAX_PAUSE_MS = 5000;
 
@@ -46,6 +49,8 @@ export class Coordinator {
   readonly #slowStores = new SlowStores();
   #slowStore: StoreId | undefined;
   readonly #recentSplits = new LruCache<RegionId, number>(MAX_RECENT_SPLITS);
+  /** The region boundaries inside dropped tables. */
+  readonly #droppedBoundaries = new LruCache<Key, true>(MAX_DROPPED_BOUNDARIES);
   #lastSplitAtMs = Number.NEGATIVE_INFINITY;
   #splitRunMs = 0;
   /** The recently changed regions, which are checked ahead of the patrol. */
@@ -88,6 +93,12 @@ export class Coordinator {
     this.#splitRunMs = sinceMs < SPLIT_STEP_MS ? this.#splitRunMs + sinceMs : 0;
     this.#lastSplitAtMs = nowMs;
     for (const regionId of regionIds) this.#recentSplits.set(regionId, nowMs);
+  }
+
+  /** Lets the regions in a range of dropped data merge without waiting for `splitMergeIntervalMs`. */
+  rangeDropped(range: KeyRange, { regions }: ClusterView): void {
+    for (const { region } of regions.scan(range, MAX_DROPPED_BOUNDARIES))
+      if (region.range.start >= range.start) this.#droppedBoundaries.set(region.range.start, true);
   }
 
   /** True if an operator has ended while more work was waiting, so that `feed` should run before the next tick. */
@@ -199,8 +210,10 @@ export class Coordinator {
         return;
       }
     }
-    if (operators.count('merge') >= 2 * config.mergeScheduleLimit || this.#forgotSplits(view)) return;
-    const merge = checkMerge(view, info, operators, this.#recentSplits.entries);
+    if (operators.count('merge') >= 2 * config.mergeScheduleLimit) return;
+    const merge =
+      checkDroppedMerge(view, info, operators, (boundary) => this.#droppedBoundaries.entries.has(boundary)) ??
+      (this.#forgotSplits(view) ? undefined : checkMerge(view, info, operators, this.#recentSplits.entries));
     if (merge !== undefined) operators.addPair(merge.source, merge.target, view);
   }
 

@@ -36,7 +36,7 @@ import { plansFor } from './admin-plans.ts';
 import { columnarNodes, withColumnarNode, withoutColumnarNode } from './columnar-nodes.ts';
 import { hotRegions, hotStores } from './hot-region-admin.ts';
 import type { NoticeBoard } from './notice-board.ts';
-import { placementStates, ruleChangeOf, rulesAfter, shownRules } from './rule-admin.ts';
+import { placementStates, rangeOfHex, ruleChangeOf, rulesAfter, shownRules } from './rule-admin.ts';
 
 /** The parts of PlacementDriver that the administration API uses. */
 export interface AdminHost {
@@ -140,6 +140,11 @@ export class ClusterAdmin implements PdAdmin {
       case 'remove-columnar-node':
         await this.#changeColumnarNodes((state) => withoutColumnarNode(state, question.address));
         return;
+      case 'ranges-dropped': {
+        const view = this.#driver.view();
+        for (const range of question.ranges) this.#driver.coordinator.rangeDropped(rangeOfHex(range), view);
+        return;
+      }
       case 'publish-notices':
         return this.#driver.notices.publish(question.topics);
       case 'add-operator':

@@ -2,6 +2,7 @@
  * The administration API for placement rules: listing them, changing them, and reporting whether they are satisfied.
  */
 
+import type { KeyRange } from '../../base/index.ts';
 import { type Key, keyFromBytes } from '../../base/index.ts';
 import type { AdminAnswer, HexRange, PlacementState, RuleChangeQuestion } from '../client/pd-admin.ts';
 import { isHealthy, type RegionInfo } from '../cluster/region-info.ts';
@@ -39,11 +40,8 @@ export function placementStates(
   operators: OperatorController,
   ranges: readonly HexRange[],
 ): readonly PlacementState[] {
-  return ranges.map(({ start, end }) => {
-    const regions = view.regions.scan(
-      { start: keyOfHex(start), end: end === '' ? undefined : keyOfHex(end) },
-      MAX_REGIONS,
-    );
+  return ranges.map((range) => {
+    const regions = view.regions.scan(rangeOfHex(range), MAX_REGIONS);
     const states = new Set(regions.map((info) => stateOf(view, operators, info)));
     return states.has('pending') ? 'pending' : states.has('in-progress') ? 'in-progress' : 'scheduled';
   });
@@ -60,4 +58,8 @@ function stateOf(view: ClusterView, operators: OperatorController, info: RegionI
 function keyOfHex(text: string): Key {
   if (!HEX.test(text)) throw new PdError('invalid-value', `${text} is not a hexadecimal key`);
   return keyFromBytes(Buffer.from(text, 'hex'));
+}
+
+export function rangeOfHex({ start, end }: HexRange): KeyRange {
+  return { start: keyOfHex(start), end: end === '' ? undefined : keyOfHex(end) };
 }

@@ -3,7 +3,7 @@
 import type { KeyRange, TableId } from '../../base/index.ts';
 import { keyToBytes } from '../../base/index.ts';
 import { identityOf, partitionLeaves, type TableInfo, tableRange } from '../../engine/index.ts';
-import type { RuleGroupJson, RuleJson } from '../../pd/index.ts';
+import type { HexRange, RuleGroupJson, RuleJson } from '../../pd/index.ts';
 import { regionRangeOf } from '../../tikv-lite/index.ts';
 import type { Policies } from '../catalog/policy-store.ts';
 import { meaningOf } from './policy-rules.ts';
@@ -88,4 +88,10 @@ export function groupOf(table: TableInfo, policies: Policies): RuleGroupJson | u
 
 export function hex(key: KeyRange['end']): string {
   return key === undefined ? '' : keyToBytes(key).toString('hex');
+}
+
+/** Returns the region keys of a table or partition. */
+export function hexRangeOf(id: TableId): HexRange {
+  const { start, end } = regionRangeOf(tableRange(id));
+  return { start: hex(start), end: hex(end) };
 }

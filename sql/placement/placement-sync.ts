@@ -1,19 +1,22 @@
 /**
  * Keeps PD's placement rules in sync with policies and tables. A schema change is rejected before it commits if PD
  * cannot satisfy its rules, and the statement returns after the rules have been updated. A periodic full reconciliation
- * repairs updates that were missed because a process or PD went down.
+ * repairs updates that were missed because a process or PD went down. PD is also told about dropped tables and partitions,
+ * so that it merges their regions soon.
  */
 
-import { type Env, PeriodicTask } from '../../base/index.ts';
-import { identityOf, sqlErrors, type TableInfo } from '../../engine/index.ts';
+import { type Env, PeriodicTask, type TableId } from '../../base/index.ts';
+import { identityOf, sqlErrors, storedIds, type TableInfo } from '../../engine/index.ts';
 import { type PdAdmin, PdError, type RuleGroupJson } from '../../pd/index.ts';
 import type { Catalog, PlacementHook, SchemaEdit } from '../catalog/catalog.ts';
 import { newestPolicies, type Policies, policyNamed, readPolicies } from '../catalog/policy-store.ts';
-import { groupIdOf, groupOf, policiesOf, TABLE_GROUPS } from './placed-table.ts';
+import { groupIdOf, groupOf, hexRangeOf, policiesOf, TABLE_GROUPS } from './placed-table.ts';
 
 const LOOK_MS = 300_000;
 /** Concurrent DDL may force retries. Beyond this many, the periodic reconciliation takes over. */
 const MAX_TRIES = 8;
+/** The number of dropped tables and partitions in one request. */
+const MAX_REPORTED_RANGES = 4096;
 
 interface RuleChanges {
   readonly groups: readonly RuleGroupJson[];
@@ -52,6 +55,28 @@ export class PlacementSync implements PlacementHook {
     const after = [...schema.databases().values()].flatMap((database) =>
       [...database.tables.values()].filter(({ id }) => ids.has(id)),
     );
+    const kept = new Set(after.flatMap(storedIds));
+    const dropped = before.flatMap(storedIds).filter((id) => !kept.has(id));
+    const updateRules = await this.#followRules(schema, before, after);
+    return async () => {
+      this.#reportDropped(dropped);
+      await updateRules?.();
+    };
+  }
+
+  /** If this fails, the regions are merged after the usual interval. */
+  #reportDropped(ids: readonly TableId[]): void {
+    for (let at = 0; at < ids.length; at += MAX_REPORTED_RANGES) {
+      const ranges = ids.slice(at, at + MAX_REPORTED_RANGES).map(hexRangeOf);
+      this.#driver?.ask({ kind: 'ranges-dropped', ranges }).catch(() => undefined);
+    }
+  }
+
+  async #followRules(
+    schema: SchemaEdit,
+    before: readonly TableInfo[],
+    after: readonly TableInfo[],
+  ): Promise<(() => Promise<void>) | undefined> {
     const placed = [...before, ...after].filter((table) => policiesOf(table).length > 0);
     if (placed.length === 0) return undefined;
     const policies = await readPolicies(schema.transaction);

@@ -3,7 +3,7 @@
  * neighbour's stores.
  */
 
-import type { RegionId } from '../../../base/index.ts';
+import type { Key, RegionId } from '../../../base/index.ts';
 import { isHealthy, isJoint, peerOnStore, type RegionInfo } from '../../cluster/region-info.ts';
 import type { PeerDescriptor } from '../../protocol/meta.ts';
 import { type ClusterView, isServing } from '../cluster-view.ts';
@@ -21,17 +21,40 @@ export interface MergePlan {
 /** The split time of recently split regions, which must not be merged yet. */
 export type RecentSplits = ReadonlyMap<RegionId, number>;
 
+const NO_SPLITS: RecentSplits = new Map();
+
+/**
+ * Plans a merge across a boundary that lies in dropped data. The split that made it no longer serves a purpose, so it does
+ * not matter how recent it is.
+ */
+export function checkDroppedMerge(
+  view: ClusterView,
+  info: RegionInfo,
+  operators: OperatorController,
+  isDropped: (boundary: Key) => boolean,
+): MergePlan | undefined {
+  const { start, end } = info.region.range;
+  const [toLeft, toRight] = [isDropped(start), end !== undefined && isDropped(end)];
+  if (!toLeft && !toRight) return undefined;
+  const isAllowed = ({ region }: RegionInfo): boolean => (region.range.start < start ? toLeft : toRight);
+  return checkMerge(view, info, operators, NO_SPLITS, isAllowed);
+}
+
 export function checkMerge(
   view: ClusterView,
   info: RegionInfo,
   operators: OperatorController,
   splits: RecentSplits,
+  isAllowed: (neighbour: RegionInfo) => boolean = () => true,
 ): MergePlan | undefined {
   if (!isSmall(view, info) || !isReady(view, info, operators, splits)) return undefined;
   const { left, right } = view.regions.neighbours(info);
   const candidates = [left, right].filter(
     (other): other is RegionInfo =>
-      other !== undefined && !hasRuleBoundaryBetween(view, info, other) && isReady(view, other, operators, splits),
+      other !== undefined &&
+      isAllowed(other) &&
+      !hasRuleBoundaryBetween(view, info, other) &&
+      isReady(view, other, operators, splits),
   );
   const target = candidates.reduce<RegionInfo | undefined>(
     (least, other) => (least === undefined || other.approximateBytes < least.approximateBytes ? other : least),

@@ -3,13 +3,12 @@
  * scheduling state.
  */
 
-import { sqlErrors, storedIds, type TableInfo, tableRange } from '../../../engine/index.ts';
+import { sqlErrors, storedIds, type TableInfo } from '../../../engine/index.ts';
 import type { ShowTarget } from '../../../parser/index.ts';
 import { type HexRange, PdError, type PlacementState } from '../../../pd/index.ts';
-import { regionRangeOf } from '../../../tikv-lite/index.ts';
 import { settingsText } from '../../catalog/placement-policy.ts';
 import { newestPolicies, type Policies } from '../../catalog/policy-store.ts';
-import { hex, policyOf } from '../../placement/placed-table.ts';
+import { hexRangeOf, policyOf } from '../../placement/placed-table.ts';
 import type { Answer, Session } from '../../session/session.ts';
 import { requestFromPd, sqlErrorOfPd } from '../placement.ts';
 import { answerShown } from './shown-rows.ts';
@@ -182,8 +181,5 @@ class Places {
 }
 
 function rangesOf(table: TableInfo): readonly HexRange[] {
-  return storedIds(table).map((id) => {
-    const { start, end } = regionRangeOf(tableRange(id));
-    return { start: hex(start), end: hex(end) };
-  });
+  return storedIds(table).map(hexRangeOf);
 }

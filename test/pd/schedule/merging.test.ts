@@ -46,3 +46,17 @@ test('both halves of a merge are free for other things as soon as it is done', a
   assert.ok(left !== undefined);
   assert.equal(cluster.driver.isScheduling(left.regionId), false);
 });
+
+test('the regions of dropped data are merged at once, and their neighbours are left alone', async () => {
+  const world = new SimulatedWorld(15);
+  const cluster = await SyntheticCluster.make(world, 3, swift);
+  cluster.spread(40, () => [1, 2, 3], MEGABYTE);
+  await world.run(1000);
+  const hexOf = (at: number): string => Buffer.from(String(at).padStart(8, '0')).toString('hex');
+  const ranges = [{ start: hexOf(10), end: hexOf(30) }];
+  await world.settle(cluster.driver.admin.ask({ kind: 'ranges-dropped', ranges }));
+  await world.run(3 * MINUTE_MS);
+  const starts = cluster.regions.map(({ range }) => Number(range.start)).sort((a, b) => a - b);
+  const outside = Array.from({ length: 40 }, (_, at) => at).filter((at) => at < 10 || at >= 30);
+  assert.deepEqual(starts, outside);
+});
