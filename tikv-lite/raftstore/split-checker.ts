@@ -121,6 +121,8 @@ export class SplitChecker {
       bytes = await estimateBytes(engine, region.range);
     }
     const keys = await estimateKeys(engine, region.range, bytes);
+    // Deleted data counts towards the estimate until it is compacted, which must not keep an empty region from merging.
+    if (keys === 0) bytes = 0;
     flow.measured(bytes, keys);
     if (!splitsBySize || (bytes < splitBytes * 1.5 && keys < splitKeys * 1.5)) return;
     const parts = Math.min(MAX_NEW_REGIONS + 1, Math.ceil(Math.max(bytes / splitBytes, keys / splitKeys)));

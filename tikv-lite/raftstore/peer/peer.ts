@@ -196,8 +196,9 @@ export class Peer implements RegionAdmin {
     return this.#host.untilRoomForMany();
   }
 
-  destroyRange(range: KeyRange): Promise<void> {
-    return this.proposals.destroyRange(range);
+  async destroyRange(range: KeyRange): Promise<void> {
+    await this.proposals.destroyRange(range);
+    this.statistics.flow.forgetSize();
   }
 
   async split(splits: readonly RegionSplit[]): Promise<readonly Region[]> {

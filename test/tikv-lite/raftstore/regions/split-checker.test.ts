@@ -112,6 +112,18 @@ test('one large row is not split', async () => {
   assert.equal(cluster.node(1).store.regions.length, 1);
 });
 
+test('a region is measured again after its data was destroyed, so that PD can merge it', async () => {
+  const cluster = await checked(37, {});
+  const region = cluster.node(1).store.region(FIRST_REGION as RegionId) as RegionAdmin;
+  await writeRows(cluster, 0, 100);
+  await cluster.world.run(11_000);
+  assert.equal(region.report().approximateKeys, 100);
+  await cluster.world.settle(region.destroyRange({ start: 'drow' as Key, end: 'drox' as Key }));
+  await cluster.world.run(11_000);
+  const { approximateBytes, approximateKeys } = region.report();
+  assert.deepEqual({ approximateBytes, approximateKeys }, { approximateBytes: 1, approximateKeys: 0 });
+});
+
 test('the middle of a region is found on request', async () => {
   const cluster = await Cluster.start({ seed: 36, stores: 1 });
   const { machine, store } = cluster.node(1);
