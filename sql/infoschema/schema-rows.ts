@@ -113,6 +113,14 @@ function viewComment(schema: string, view: TableInfo, context: VirtualContext): 
 
 const NO_DATA = { rows: 0, dataBytes: 0, indexBytes: () => 0 };
 
+/** The AUTO_INCREMENT counters of this many tables are read concurrently, so that they share a round trip to a store. */
+const COUNTERS_AT_ONCE = 256;
+
+async function nextIdOf({ table, isVirtual }: Located, context: VirtualContext): Promise<bigint | undefined> {
+  const isCounted = !isVirtual && table.columns.some(({ autoIncrement }) => autoIncrement);
+  return isCounted ? await context.nextId(table) : undefined;
+}
+
 /** `nextId` is given for a table with an AUTO_INCREMENT column. */
 function tableRow(
   { schema, table, isVirtual }: Located,
@@ -458,10 +466,11 @@ export const schemaRows: RowProviders = {
   },
   async tables(context) {
     const rows: VirtualRow[] = [];
-    for (const located of wantedTables(context)) {
-      const { table, isVirtual } = located;
-      const isCounted = !isVirtual && table.columns.some(({ autoIncrement }) => autoIncrement);
-      rows.push(tableRow(located, context, isCounted ? await context.nextId(table) : undefined));
+    const wanted = [...wantedTables(context)];
+    for (let from = 0; from < wanted.length; from += COUNTERS_AT_ONCE) {
+      const some = wanted.slice(from, from + COUNTERS_AT_ONCE);
+      const nextIds = await Promise.all(some.map((located) => nextIdOf(located, context)));
+      for (const [i, located] of some.entries()) rows.push(tableRow(located, context, nextIds[i]));
     }
     return rows;
   },
