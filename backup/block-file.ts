@@ -143,9 +143,8 @@ export class BlockWriter {
 
   async #makeRoom(length: number): Promise<void> {
     await this.#flush(KIND.pairs);
-    const needed = HEADER_BYTES + PAIR_HEADER_BYTES + length;
-    if (needed > this.#block.length) this.#block = Buffer.allocUnsafeSlow(needed);
-    else if (this.#block.length > BLOCK_BYTES) this.#block = Buffer.allocUnsafeSlow(BLOCK_BYTES);
+    const size = Math.max(BLOCK_BYTES, HEADER_BYTES + PAIR_HEADER_BYTES + length);
+    if (size !== this.#block.length) this.#block = Buffer.allocUnsafeSlow(size);
     this.#view = viewOf(this.#block);
   }
 
