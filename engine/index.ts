@@ -15,8 +15,10 @@ export { trimEndSpaces } from './charset/weighted-order.ts';
 export { decimalBinarySize, decodeDecimalBinary, encodeDecimalBinary } from './encoding/decimal-binary.ts';
 export { FixedWidthPairs } from './encoding/fixed-width-pairs.ts';
 export {
+  type EntryLayout,
   encodeCommonHandle,
   encodeHandleValues,
+  handleOfEntry,
   IndexCodec,
   type IndexEntry,
   truncateToPrefix,

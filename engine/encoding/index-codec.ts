@@ -38,12 +38,21 @@ export interface IndexEntry {
   readonly distinct: boolean;
 }
 
+/** All that is needed to find the handle in an entry. A store, which has no schema, gets it with a request. */
+export interface EntryLayout {
+  readonly isCommonHandle: boolean;
+  readonly isUnique: boolean;
+  /** The direction of each index column. */
+  readonly descending: readonly boolean[];
+}
+
 type EntryDecoder = (key: Key, value: Uint8Array, zone: TimeZone) => Datum[];
 
 export class IndexCodec {
   readonly index: IndexInfo;
   /** The start of all keys of this index. */
   readonly prefix: Key;
+  readonly layout: EntryLayout;
   readonly #table: TableInfo;
   readonly #columns: readonly ColumnInfo[];
   /** The columns that are stored as restored data in the value, and their encoder. Empty if no column needs it. */
@@ -55,6 +64,8 @@ export class IndexCodec {
   constructor(table: TableInfo, index: IndexInfo) {
     this.index = index;
     this.prefix = indexPrefix(table.id, index.id);
+    const descending = index.columns.map((part) => part.descending);
+    this.layout = { isCommonHandle: table.isCommonHandle, isUnique: index.unique, descending };
     this.#table = table;
     this.#columns = index.columns.map(({ columnOffset }) => {
       const column = table.columns[columnOffset];
@@ -121,9 +132,8 @@ export class IndexCodec {
     return this.#part(position, value, zone);
   }
 
-  /** Returns the handle of an entry, from its value or from the end of its key. */
   decodeHandle(key: Key, value: Uint8Array): Handle {
-    return this.#handleInValue(value) ?? this.#handleInKey(key);
+    return handleOfEntry(this.layout, key, value);
   }
 
   /** Returns the values of all index columns. */
@@ -198,28 +208,33 @@ export class IndexCodec {
     const tail = distinct ? Buffer.from(unsignHandle(handle), 'latin1') : padding(1 + restored.length);
     return Buffer.concat([Buffer.of(tail.length), restored, tail]);
   }
+}
 
-  #handleInValue(value: Uint8Array): Handle | undefined {
-    if (value.length < HANDLE_BYTES) return undefined;
-    const bytes = asBuffer(value);
-    if (!this.#table.isCommonHandle) {
-      const tail = value.length === HANDLE_BYTES ? HANDLE_BYTES : (bytes[0] as number);
-      if (tail < HANDLE_BYTES) return undefined;
-      if (value.length > HANDLE_BYTES && !this.index.unique) return undefined;
-      return unsignHandle(bytes.toString('latin1', bytes.length - HANDLE_BYTES));
-    }
-    const at = bytes[1] === VERSION_FLAG ? 3 : 1;
-    if (bytes[at] !== COMMON_HANDLE_FLAG) return undefined;
-    return bytes.toString('latin1', at + 3, at + 3 + bytes.readUInt16BE(at + 1));
-  }
+/** Returns the handle of an entry, from its value or from the end of its key. */
+export function handleOfEntry(layout: EntryLayout, key: Key, value: Uint8Array): Handle {
+  return handleInValue(layout, value) ?? handleInKey(layout, key);
+}
 
-  #handleInKey(key: Key): Handle {
-    if (!this.#table.isCommonHandle) return key.slice(-HANDLE_BYTES);
-    let at = INDEX_VALUES_START;
-    for (const part of this.index.columns) at = skipKeyPart(key, at, part.descending);
-    assert(at < key.length, 'an entry holds its handle');
-    return key.slice(at);
+function handleInValue({ isCommonHandle, isUnique }: EntryLayout, value: Uint8Array): Handle | undefined {
+  if (value.length < HANDLE_BYTES) return undefined;
+  const bytes = asBuffer(value);
+  if (!isCommonHandle) {
+    const tail = value.length === HANDLE_BYTES ? HANDLE_BYTES : (bytes[0] as number);
+    if (tail < HANDLE_BYTES) return undefined;
+    if (value.length > HANDLE_BYTES && !isUnique) return undefined;
+    return unsignHandle(bytes.toString('latin1', bytes.length - HANDLE_BYTES));
   }
+  const at = bytes[1] === VERSION_FLAG ? 3 : 1;
+  if (bytes[at] !== COMMON_HANDLE_FLAG) return undefined;
+  return bytes.toString('latin1', at + 3, at + 3 + bytes.readUInt16BE(at + 1));
+}
+
+function handleInKey({ isCommonHandle, descending }: EntryLayout, key: Key): Handle {
+  if (!isCommonHandle) return key.slice(-HANDLE_BYTES);
+  let at = INDEX_VALUES_START;
+  for (const isDescending of descending) at = skipKeyPart(key, at, isDescending);
+  assert(at < key.length, 'an entry holds its handle');
+  return key.slice(at);
 }
 
 /** Returns the restored data in an entry's value, if it has any. */

@@ -173,13 +173,13 @@ async function prefetchScan(
   ranges: readonly KeyRange[],
   limit: number,
 ): Promise<void> {
+  const codec = tableCodec(scan.table);
+  const index = scan.index === undefined || scan.covering ? undefined : codec.indexCodec(scan.index);
   const entries: Iterable<readonly [Key, Uint8Array]> = hasWholeKeys(scan)
     ? await prefetcher.keys(ranges.map(({ start }) => start))
-    : (await prefetcher.ranges(ranges, limit, scan.reverse)).flatMap(({ pairs }) =>
+    : (await prefetcher.ranges(ranges, limit, scan.reverse, index?.layout)).flatMap(({ pairs }) =>
         pairs.map(({ key, value }) => [key, value] as const),
       );
-  if (scan.index === undefined || scan.covering) return;
-  const codec = tableCodec(scan.table);
-  const index = codec.indexCodec(scan.index);
+  if (index === undefined) return;
   await prefetcher.keys(Array.from(entries, ([key, value]) => codec.recordKey(index.decodeHandle(key, value))));
 }

@@ -3,13 +3,14 @@
  * reads is in `point-select.ts`.
  */
 
-import { chain, type Key, type ValueOrPromise } from '../../base/index.ts';
+import { chain, type Key, nextKey, type ValueOrPromise } from '../../base/index.ts';
 import {
   type Batch,
   type CompiledPredicate,
   compileConjunction,
   emptyVectors,
   type FieldType,
+  type IndexCodec,
   type Operator,
   type RowAppender,
   recordAppender,
@@ -82,7 +83,8 @@ class PointGet implements Operator {
     const lock = lockOf(this.#get.plan.lock, locks);
     if (lock !== undefined && locks !== undefined) return this.#readLocked(new PointLocker(locks, lock), key);
     if (!this.#get.viaIndex) return chain(reader.get(key), (value) => this.#decode(key, value));
-    return chain(reader.get(key), (entry) => {
+    const fetched = reader.prefetcher?.lookUp({ start: key, end: nextKey(key) }, 1, false, this.#index().layout);
+    return chain(fetched?.then(() => reader.get(key)) ?? reader.get(key), (entry) => {
       if (entry === undefined) return null;
       const record = this.#recordKey(key, entry);
       return chain(reader.get(record), (value) => this.#decode(record, value));
@@ -101,11 +103,13 @@ class PointGet implements Operator {
     });
   }
 
-  #recordKey(entryKey: Key, entry: Uint8Array): Key {
+  #index(): IndexCodec {
     const { plan, codec } = this.#get;
-    return codec.recordKey(
-      codec.indexCodec(plan.index as NonNullable<typeof plan.index>).decodeHandle(entryKey, entry),
-    );
+    return codec.indexCodec(plan.index as NonNullable<typeof plan.index>);
+  }
+
+  #recordKey(entryKey: Key, entry: Uint8Array): Key {
+    return this.#get.codec.recordKey(this.#index().decodeHandle(entryKey, entry));
   }
 
   #decode(key: Key, value: Uint8Array | undefined): Batch | null {

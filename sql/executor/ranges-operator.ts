@@ -133,7 +133,7 @@ export class RangesOperator implements Operator {
     }
     const ranges = this.#ranges.slice(this.#at, this.#at + count);
     const limit = Math.min(FIRST_OF_RANGE, this.#batchSize);
-    return prefetcher.ranges(ranges, limit, this.#scan.plan.reverse).then((pages) => {
+    return prefetcher.ranges(ranges, limit, this.#scan.plan.reverse, this.#scan.lookup).then((pages) => {
       this.#prefetchedEnd = this.#at + (pages.length > 0 ? pages.length : MAX_AHEAD);
     });
   }

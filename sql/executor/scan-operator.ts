@@ -17,6 +17,7 @@ import {
   type Batch,
   type CompiledConjunction,
   compileConjunction,
+  type EntryLayout,
   emptyVectors,
   type FieldType,
   Filter,
@@ -62,8 +63,8 @@ export interface CompiledScan {
   /** The conditions from the first slow one onward. They are applied to the rows that pass `predicate`. */
   readonly slowPredicate: CompiledConjunction | undefined;
   readonly output: readonly FieldType[];
-  /** The index is not covering, so the records must be read too. */
-  readonly lookup: boolean;
+  /** Set if the index is not covering, so that the records must be read too. */
+  readonly lookup: EntryLayout | undefined;
   /** Each range is exactly one full key. */
   readonly hasWholeKeys: boolean;
 }
@@ -81,7 +82,8 @@ export function compileScan(
   if (findsRecords(plan)) return compileIndexMerge(plan, (records) => compileScan(records, goal));
   if (typeof plan.partitionOrder === 'object')
     return compilePartitionMerge(plan, plan.partitionOrder, (partition) => compileScan(partition, goal));
-  const lookup = plan.index !== undefined && !plan.covering;
+  const lookup =
+    plan.index === undefined || plan.covering ? undefined : tableCodec(plan.table).indexCodec(plan.index).layout;
   const firstSlow = plan.conditions.findIndex(mayTakeLong);
   const quick = firstSlow < 0 ? plan.conditions : plan.conditions.slice(0, firstSlow);
   const predicate = quick.length === 0 ? undefined : compileConjunction(quick);
@@ -125,6 +127,7 @@ class ScanOperator implements Operator {
   readonly #bound: RowBound | undefined;
   #ranges: readonly KeyRange[] = [];
   #rangeAt = 0;
+  #fetchedAt = -1;
   /** The index of the first range that was not locked ahead, or undefined if the scan does not lock ahead. */
   #aheadEnd: number | undefined;
   #pace: Pace | undefined;
@@ -158,6 +161,8 @@ class ScanOperator implements Operator {
       if (this.#locker?.hasPending === true) return chain(this.#locker.nextPending(), (rows) => rows ?? this.next());
       if (this.#rangeAt === this.#aheadEnd && this.#rangeAt < this.#ranges.length)
         return this.#lockAhead().then(() => this.next());
+      const fetched = this.#scanner === undefined ? this.#fetchWithRecords() : undefined;
+      if (fetched !== undefined) return fetched.then(() => this.next());
       const scanner = this.#currentScanner();
       if (scanner === undefined) return null;
       this.#context.evaluation.checkInterrupted();
@@ -166,6 +171,16 @@ class ScanOperator implements Operator {
       if (isPromise(batch)) return batch.then((ready) => ready ?? this.next());
       if (batch !== undefined) return batch;
     }
+  }
+
+  /** Asks remote stores for the first page of the current range together with its records, once. */
+  #fetchWithRecords(): Promise<unknown> | undefined {
+    const { plan, lookup, hasWholeKeys } = this.#scan;
+    const range = this.#ranges[this.#rangeAt];
+    if (lookup === undefined || range === undefined || this.#fetchedAt === this.#rangeAt) return undefined;
+    if (this.#locker !== undefined || hasWholeKeys || plan.ordersUnsignedHandles === true) return undefined;
+    this.#fetchedAt = this.#rangeAt;
+    return this.#context.reader.prefetcher?.lookUp(range, this.#pageSize(), plan.reverse, lookup);
   }
 
   async #lockAhead(): Promise<void> {

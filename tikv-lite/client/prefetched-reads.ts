@@ -4,10 +4,12 @@
  * changes, so the cache needs no invalidation. The oldest entries are evicted when it is full.
  */
 
-import type { Key, KeyRange, Ts, ValueOrPromise } from '../../base/index.ts';
+import { type Key, type KeyRange, nextKey, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import type { EntryLayout } from '../../engine/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { ReadTs, ScanPage } from '../mvcc/read.ts';
 import type { RegionService } from '../txn/region-service.ts';
+import type { ScanRangesRequest } from '../txn/scan-ranges.ts';
 import type { ClientContext } from './client-context.ts';
 import { isRetryable, regionFailure } from './failures.ts';
 import { inParallel, PARALLEL_REGIONS } from './region-groups.ts';
@@ -84,15 +86,31 @@ export class PrefetchedReads implements Prefetcher {
 
   async keys(keys: readonly Key[]): Promise<ReadonlyMap<Key, Uint8Array>> {
     const found = await this.#source.batchGet(keys);
-    for (const key of keys) {
-      const value = found.get(key);
-      this.#values.set(key, { value, bytes: ENTRY_OVERHEAD_BYTES + key.length + (value?.length ?? 0) });
-    }
+    for (const key of keys) this.#remember(key, found.get(key));
     return found;
   }
 
-  async ranges(ranges: readonly KeyRange[], limit: number, reverse: boolean): Promise<readonly ScanPage[]> {
-    const fetched = await this.#fetch(ranges, limit, reverse);
+  #remember(key: Key, value: Uint8Array | undefined): void {
+    this.#values.set(key, { value, bytes: ENTRY_OVERHEAD_BYTES + key.length + (value?.length ?? 0) });
+  }
+
+  lookUp(range: KeyRange, limit: number, reverse: boolean, lookup: EntryLayout): Promise<unknown> | undefined {
+    const isKey = range.end === nextKey(range.start);
+    const known = isKey ? this.value(range.start) : this.page(range, reverse);
+    if (known !== undefined || !this.hasRanges) return undefined;
+    return this.ranges([range], limit, reverse, lookup).then(([page]) => {
+      const isRead = page !== undefined && (page.pairs.length > 0 || page.rest === undefined);
+      if (isKey && isRead) this.#remember(range.start, page.pairs[0]?.value);
+    });
+  }
+
+  async ranges(
+    ranges: readonly KeyRange[],
+    limit: number,
+    reverse: boolean,
+    lookup?: EntryLayout,
+  ): Promise<readonly ScanPage[]> {
+    const fetched = await this.#fetch(ranges, { limit, reverse, lookup });
     const pages: ScanPage[] = [];
     let total = 0;
     for (const range of ranges) {
@@ -109,7 +127,10 @@ export class PrefetchedReads implements Prefetcher {
   }
 
   /** Nothing is retried, because the scans themselves handle locks, region errors and ranges that span regions. */
-  async #fetch(all: readonly KeyRange[], limit: number, reverse: boolean): Promise<Map<KeyRange, ScanPage>> {
+  async #fetch(
+    all: readonly KeyRange[],
+    options: Pick<ScanRangesRequest, 'limit' | 'reverse' | 'lookup'>,
+  ): Promise<Map<KeyRange, ScanPage>> {
     const source = this.#source;
     const { context, at } = source;
     context.garbage.require(at.ts);
@@ -127,8 +148,9 @@ export class PrefetchedReads implements Prefetcher {
     }
     await inParallel([...groups], PARALLEL_REGIONS, async ([region, ranges]) => {
       try {
-        const read = await source.until(region.scanRanges({ ranges, at, limit, reverse, bypass: source.bypass() }));
-        for (const [i, page] of read.entries()) pages.set(ranges[i] as KeyRange, page);
+        const read = await source.until(region.scanRanges({ ...options, ranges, at, bypass: source.bypass() }));
+        for (const [i, page] of read.pages.entries()) pages.set(ranges[i] as KeyRange, page);
+        for (const { key, value } of read.records) this.#remember(key, value);
       } catch (error) {
         if (!isRetryable(error)) throw regionFailure(error);
         context.router.failed(region, error);

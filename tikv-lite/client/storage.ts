@@ -4,7 +4,7 @@
  */
 
 import type { Key, KeyRange, KvPair, TableId, TemporaryFiles, Ts, ValueOrPromise } from '../../base/index.ts';
-import type { Batch, Datum, FixedWidthPairs, PackedRows, SqlWarning } from '../../engine/index.ts';
+import type { Batch, Datum, EntryLayout, FixedWidthPairs, PackedRows, SqlWarning } from '../../engine/index.ts';
 import type { DagRequest } from '../coprocessor/dag.ts';
 import type { DagSettings } from '../coprocessor/request.ts';
 import type { RangeLock, RangeLockMode } from '../mvcc/range-lock.ts';
@@ -206,8 +206,18 @@ export interface Prefetcher {
   keys(keys: readonly Key[]): Promise<ReadonlyMap<Key, Uint8Array>>;
   /** Whether the stores support `ranges`. */
   readonly hasRanges: boolean;
-  /** Fetches up to `limit` pairs of each range. Returns the pages of the leading ranges, as many as fit. */
-  ranges(ranges: readonly KeyRange[], limit: number, reverse: boolean): Promise<readonly ScanPage[]>;
+  /**
+   * Fetches up to `limit` pairs of each range. Returns the pages of the leading ranges, as many as fit. With `lookup`, the
+   * ranges are in an index, and a store also sends the rows of the entries if it leads them.
+   */
+  ranges(
+    ranges: readonly KeyRange[],
+    limit: number,
+    reverse: boolean,
+    lookup?: EntryLayout,
+  ): Promise<readonly ScanPage[]>;
+  /** Like `ranges` for one range of an index, or one key. Returns undefined if there is nothing to fetch. */
+  lookUp(range: KeyRange, limit: number, reverse: boolean, lookup: EntryLayout): Promise<unknown> | undefined;
 }
 
 /** Takes locks in batches for a statement that is about to request them one by one (see `tentative-locks.ts`). */

@@ -22,7 +22,7 @@ import type { LockInfo } from '../mvcc/lock.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
 import type { RangeLock, RangeRead } from '../mvcc/range-lock.ts';
 import type { BatchRead, LockedRead, ReadTs, ScanPage } from '../mvcc/read.ts';
-import type { ScanRangesRequest } from './scan-ranges.ts';
+import type { ScanRangesReply, ScanRangesRequest } from './scan-ranges.ts';
 
 export type Failed<E = KeyError> = { readonly kind: 'failed'; readonly error: E };
 export type Done = { readonly kind: 'ok' } | Failed;
@@ -133,7 +133,7 @@ export interface RegionService {
     bypass: ReadonlySet<Ts> | undefined,
   ): ValueOrPromise<ScanPage | LockedRead>;
   /** Returns the first pages of the leading ranges. Only stores with the feature `SCANS_RANGES` know it. */
-  scanRanges(request: ScanRangesRequest): Promise<readonly ScanPage[]>;
+  scanRanges(request: ScanRangesRequest): Promise<ScanRangesReply>;
 
   /**
    * Returns the values that the transaction has flushed for `keys`, in key order and without duplicates. An empty value

@@ -1,6 +1,7 @@
 /** Reads the first page of each of many small ranges of one region, so that a client needs only one request for them. */
 
-import type { KeyRange, Ts } from '../../base/index.ts';
+import type { KeyRange, KvPair, Ts } from '../../base/index.ts';
+import type { EntryLayout } from '../../engine/index.ts';
 import { LockedRead, type ReadTs, type ScanPage } from '../mvcc/read.ts';
 import type { RegionService } from './region-service.ts';
 
@@ -17,13 +18,22 @@ export interface ScanRangesRequest {
   readonly limit: number;
   readonly reverse: boolean;
   readonly bypass: ReadonlySet<Ts> | undefined;
+  /** The ranges are in an index with this layout, and the caller will also read the rows of the entries. */
+  readonly lookup?: EntryLayout | undefined;
 }
 
-/** Returns the pages of the leading ranges. A range that begins with a lock is returned unread. */
+export interface ScanRangesReply {
+  /** The pages of the leading ranges. */
+  readonly pages: readonly ScanPage[];
+  /** Some of the rows of a lookup (`index-lookup.ts`). The caller reads the others itself. */
+  readonly records: readonly KvPair[];
+}
+
+/** A range that begins with a lock is returned unread. */
 export async function scanRanges(
   region: Pick<RegionService, 'scan'>,
   { ranges, at, limit, reverse, bypass }: ScanRangesRequest,
-): Promise<readonly ScanPage[]> {
+): Promise<ScanRangesReply> {
   const pages: ScanPage[] = [];
   const pageKeys = Math.max(1, Math.min(limit, MAX_KEYS));
   let keys = 0;
@@ -36,5 +46,5 @@ export async function scanRanges(
     if (keys > MAX_KEYS || bytes > MAX_BYTES) break;
     pages.push(page);
   }
-  return pages;
+  return { pages, records: [] };
 }

@@ -13,6 +13,7 @@ import type { IngestRequest } from '../mvcc/commands/ingest.ts';
 import type { ScanPage } from '../mvcc/read.ts';
 import { LockedRead } from '../mvcc/read.ts';
 import { RegionError, type RegionKv, type RegionReplica } from '../raftstore/region-kv.ts';
+import { withRecords } from './index-lookup.ts';
 import type { KvService, RegionArguments, RegionMethod, RegionReply, RequestContext } from './kv-service.ts';
 import { refused } from './region-checks.ts';
 import type { RegionHost } from './region-host.ts';
@@ -25,6 +26,7 @@ import { sizeOfMutations, WriteQuota } from './write-quota.ts';
 export interface ServedStore {
   readonly storeId: StoreId;
   region(regionId: RegionId): RegionReplica | undefined;
+  regionOf(key: Key): RegionKv | undefined;
   /** By start key. */
   readonly regions: readonly RegionKv[];
 }
@@ -73,6 +75,10 @@ export class StoreKvService implements KvService {
     const region = this.#host.region(kv.regionId);
     if (region === undefined) throw refused('not-leader', kv, 'the region is not served yet', { leader: kv.peer });
     if (method === 'ingest') return (await this.#ingest(kv, region, args[0] as IngestRequest)) as RegionReply<M>;
+    if (method === 'scanRanges') {
+      const [request] = args as RegionArguments<'scanRanges'>;
+      return (await withRecords(this, this.#store, request, await region.scanRanges(request))) as RegionReply<M>;
+    }
     const call = region[method] as unknown as (
       ...values: RegionArguments<M>
     ) => RegionReply<M> | Promise<RegionReply<M>>;

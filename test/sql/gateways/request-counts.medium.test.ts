@@ -46,6 +46,8 @@ let client: Client;
 let cluster: Query;
 let other: Query;
 let single: Query;
+/** The requests of the last compared statement, by method. */
+let lastCalls: ReadonlyMap<string, number> = new Map();
 let close: () => Promise<void>;
 
 async function outcome(session: ClientSession, sql: string): Promise<unknown> {
@@ -84,19 +86,18 @@ after(() => close());
 
 /** Runs the statement in a transaction on both sides, compares the effects, and returns the number of requests. */
 async function compare(sql: string, mayFail = false): Promise<number> {
-  let requests = 0;
   const effects = async (query: Query): Promise<unknown[]> => {
     await query('BEGIN');
     client.wire.calls.clear();
     const result = await query(sql);
     assert.ok(mayFail || Array.isArray(result), String(result));
-    if (query === cluster) for (const count of client.wire.calls.values()) requests += count;
+    if (query === cluster) lastCalls = new Map(client.wire.calls);
     const seen = [result, await query('SHOW WARNINGS'), await query(LOCKS), await query(CHECKSUM)];
     await query('ROLLBACK');
     return seen;
   };
   assert.deepEqual(await effects(cluster), await effects(single));
-  return requests;
+  return [...lastCalls.values()].reduce((sum, count) => sum + count, 0);
 }
 
 const JOIN = 'parent p STRAIGHT_JOIN child c FORCE INDEX (parent) ON c.parent = p.id';
@@ -173,6 +174,36 @@ test('a statement that waits holds no locks of later rows', async () => {
   await cluster('ROLLBACK');
   assert.deepEqual(await world.settle(waiting), []);
   await world.settle(other('ROLLBACK'));
+});
+
+test('an index lookup whose rows are in the same store is one request', async () => {
+  const setup = [
+    'CREATE TABLE named (name VARCHAR(9) PRIMARY KEY, a INT, b VARCHAR(9), c INT, KEY (a DESC, b), UNIQUE (b))',
+    `INSERT INTO named VALUES ${rows(9, (i) => `'N${i}', ${i % 3}, 'B${i}', ${i}`)}`,
+  ];
+  for (const sql of setup) for (const query of [cluster, single]) await query(sql);
+  for (const sql of [
+    'SELECT * FROM child WHERE parent = 7',
+    'SELECT * FROM child WHERE parent = 7 ORDER BY id DESC LIMIT 1',
+    'SELECT * FROM child WHERE code = 7',
+    'SELECT * FROM child WHERE code = 7000',
+    'SELECT * FROM named FORCE INDEX (a) WHERE a = 1',
+    "SELECT * FROM named WHERE b = 'b4'",
+  ]) {
+    await compare(sql);
+    assert.deepEqual(Object.fromEntries(lastCalls), { scanRanges: 1 }, sql);
+  }
+});
+
+test('an index lookup sees the writes of its own transaction', async () => {
+  const results = async (query: Query): Promise<unknown[]> => {
+    const read = () => query('SELECT * FROM child WHERE parent = 8 UNION ALL SELECT * FROM child WHERE code = 7');
+    const seen = [await query('BEGIN'), await read()];
+    for (const change of ['UPDATE child SET v = 0 WHERE id = 7', 'DELETE FROM child WHERE id = 7', 'ROLLBACK'])
+      seen.push(await query(change), await read());
+    return seen;
+  };
+  assert.deepEqual(await results(cluster), await results(single));
 });
 
 test('lost responses to batches change nothing', async () => {

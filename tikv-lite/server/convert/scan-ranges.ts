@@ -1,11 +1,11 @@
 /** Converts the ScanRanges command to and from its protobuf messages. */
 
-import { type KeyRange, keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
+import { type KeyRange, type KvPair, keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
 import { endToProto, rangeFromProto } from '../../../pd/rpc/index.ts';
-import { readTsOf, type ScanPage } from '../../mvcc/read.ts';
+import { readTsOf } from '../../mvcc/read.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
-import type { ScanRangesRequest } from '../../txn/scan-ranges.ts';
+import type { ScanRangesReply, ScanRangesRequest } from '../../txn/scan-ranges.ts';
 import { bypassOf, contextToProto } from './basics.ts';
 
 function rangeToProto({ start, end }: KeyRange): kvrpcpb.KeyRange {
@@ -19,6 +19,7 @@ export function scanRangesToProto(context: RequestContext, request: ScanRangesRe
     version: request.at.ts,
     limit: request.limit,
     reverse: request.reverse,
+    lookup: request.lookup && { ...request.lookup, descending: [...request.lookup.descending] },
   };
 }
 
@@ -29,21 +30,31 @@ export function scanRangesFromProto(request: kvrpcpb.ScanRangesRequest): ScanRan
     limit: request.limit,
     reverse: request.reverse,
     bypass: bypassOf(request.context),
+    lookup: request.lookup,
   };
 }
 
-export function pagesToProto(pages: readonly ScanPage[]): kvrpcpb.ScanRangesResponse {
+function pairsToProto(pairs: readonly KvPair[]): kvrpcpb.KvPair[] {
+  return pairs.map(({ key, value }) => ({ key: keyToBytes(key), value, commitTs: 0n }));
+}
+
+function pairsFromProto(pairs: readonly kvrpcpb.KvPair[]): KvPair[] {
+  return pairs.map(({ key, value }) => ({ key: keyFromBytes(key), value }));
+}
+
+export function pagesToProto({ pages, records }: ScanRangesReply): kvrpcpb.ScanRangesResponse {
+  return {
+    pages: pages.map(({ pairs, rest }) => ({ pairs: pairsToProto(pairs), rest: rest && rangeToProto(rest) })),
+    records: pairsToProto(records),
+  };
+}
+
+export function pagesFromProto({ pages, records }: kvrpcpb.ScanRangesResponse): ScanRangesReply {
   return {
     pages: pages.map(({ pairs, rest }) => ({
-      pairs: pairs.map(({ key, value }) => ({ key: keyToBytes(key), value, commitTs: 0n })),
-      rest: rest && rangeToProto(rest),
+      pairs: pairsFromProto(pairs),
+      rest: rest && rangeFromProto(rest.startKey, rest.endKey),
     })),
+    records: pairsFromProto(records),
   };
-}
-
-export function pagesFromProto({ pages }: kvrpcpb.ScanRangesResponse): readonly ScanPage[] {
-  return pages.map(({ pairs, rest }) => ({
-    pairs: pairs.map(({ key, value }) => ({ key: keyFromBytes(key), value })),
-    rest: rest && rangeFromProto(rest.startKey, rest.endKey),
-  }));
 }

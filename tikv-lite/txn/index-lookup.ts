@@ -1,0 +1,56 @@
+/**
+ * Adds to a scan of index entries the rows that they point to, which saves the client a round trip. It is best effort: a
+ * row that is locked, too large, or in a region that another store leads is left out.
+ */
+
+import type { Key, KvPair } from '../../base/index.ts';
+import { type EntryLayout, handleOfEntry, recordKey, tableIdOfKey } from '../../engine/index.ts';
+import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
+import type { KvService } from './kv-service.ts';
+import type { ScanRangesReply, ScanRangesRequest } from './scan-ranges.ts';
+
+const MAX_RECORDS = 256;
+const MAX_BYTES = 512 << 10;
+
+export async function withRecords(
+  service: Pick<KvService, 'handle'>,
+  store: { regionOf(key: Key): RegionKv | undefined },
+  { at, bypass, lookup }: ScanRangesRequest,
+  reply: ScanRangesReply,
+): Promise<ScanRangesReply> {
+  if (lookup === undefined) return reply;
+  const groups = new Map<RegionKv, Key[]>();
+  for (const entry of reply.pages.flatMap(({ pairs }) => pairs).slice(0, MAX_RECORDS)) {
+    const key = recordKeyOf(lookup, entry);
+    const region = key === undefined ? undefined : store.regionOf(key);
+    if (key === undefined || region?.isLeader !== true) continue;
+    if (groups.get(region)?.push(key) === undefined) groups.set(region, [key]);
+  }
+  const records: KvPair[] = [];
+  let bytes = 0;
+  for (const [{ regionId, epoch, peer }, keys] of groups) {
+    const read = await service
+      .handle({ regionId, epoch, peer }, 'batchGet', [keys, at, bypass])
+      .catch(nothingIfRefused);
+    for (const record of read?.pairs ?? []) {
+      bytes += record.key.length + record.value.length;
+      if (bytes > MAX_BYTES) return { ...reply, records };
+      records.push(record);
+    }
+  }
+  return { ...reply, records };
+}
+
+/** Returns undefined if the pair is not an entry of such an index. */
+function recordKeyOf(layout: EntryLayout, { key, value }: KvPair): Key | undefined {
+  try {
+    const tableId = tableIdOfKey(key);
+    return tableId === undefined ? undefined : recordKey(tableId, handleOfEntry(layout, key, value));
+  } catch {
+    return undefined;
+  }
+}
+
+function nothingIfRefused(error: unknown): undefined {
+  if (!(error instanceof RegionError)) throw error;
+}
