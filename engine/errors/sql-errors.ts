@@ -779,13 +779,13 @@ export const sqlErrors = {
   /** These two use TiDB's numbers, because MySQL has no such limits. */
   transactionTooLarge: (reason: string) => error(8004, 'HY000', `Transaction is too large: ${reason}`),
   entryTooLarge: (reason: string) => error(8025, 'HY000', `entry too large: ${reason}`),
-  /** TiDB's error for a table that another server altered while the transaction was writing to it. */
   informationSchemaOutOfDate: (reason: string) =>
     error(
       8027,
       'HY000',
       `Information schema is out of date: the schema lease of this gateway expired, and ${reason}. The gateway is overloaded or cannot reach the cluster. [try again later]`,
     ),
+  /** TiDB's error for a table that another server altered while the transaction was writing to it. */
   informationSchemaChanged: () =>
     error(
       8028,
