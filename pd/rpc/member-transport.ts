@@ -72,7 +72,7 @@ class MemberLink {
   readonly address: string;
   readonly #options: MemberTransportOptions;
   readonly #channel: GrpcChannel;
-  #stream: MessageStream<never, pdmemberpb.Messages> | undefined;
+  #stream: MessageStream<unknown, pdmemberpb.Messages> | undefined;
   #isPaused = false;
   #failures = 0;
   #hasLoggedRejection = false;
@@ -103,9 +103,10 @@ class MemberLink {
     this.#channel.close();
   }
 
-  #connect(): MessageStream<never, pdmemberpb.Messages> {
-    const { stream, response } = this.#channel.client(pdmemberpb.ReplicationDefinition).exchange();
-    response.catch(() => undefined);
+  #connect(): MessageStream<unknown, pdmemberpb.Messages> {
+    const stream = this.#channel.directCall(pdmemberpb.ReplicationDefinition, 'exchange', this.#options.timers);
+    // The call ends only once its response has been read.
+    stream.onMessage(() => undefined);
     const openedAtMs = this.#options.clock.monotonicMs();
     stream.onClose((error) => {
       if (this.#isPaused || stream !== this.#stream) return;
