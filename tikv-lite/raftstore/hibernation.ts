@@ -16,7 +16,7 @@ export class Hibernation<P> {
   readonly #followersOf = new Map<StoreId, Set<P>>();
   readonly #heardAtMs = new Map<StoreId, number>();
 
-  readonly #sentAtTick = new Map<StoreId, number>();
+  readonly #sentAtMs = new Map<StoreId, number>();
 
   get size(): number {
     return this.#sleepers.size;
@@ -32,8 +32,8 @@ export class Hibernation<P> {
   }
 
   /** Records that a message was sent to a store. */
-  sent(storeId: StoreId, tick: number): void {
-    this.#sentAtTick.set(storeId, tick);
+  sent(storeId: StoreId, nowMs: number): void {
+    this.#sentAtMs.set(storeId, nowMs);
   }
 
   /** Hibernates a leader that has followers on these stores. */
@@ -59,11 +59,11 @@ export class Hibernation<P> {
     return true;
   }
 
-  /** Returns one hibernated leader for each store that has been sent nothing after `tick`. */
-  speakers(tick: number): ReadonlySet<P> {
+  /** Returns one hibernated leader for each store that has been sent nothing after `sinceMs`. */
+  speakers(sinceMs: number): ReadonlySet<P> {
     const speakers = new Set<P>();
     for (const [storeId, [speaker]] of this.#leadersFor) {
-      if (speaker !== undefined && (this.#sentAtTick.get(storeId) ?? tick) <= tick) speakers.add(speaker);
+      if (speaker !== undefined && (this.#sentAtMs.get(storeId) ?? sinceMs) <= sinceMs) speakers.add(speaker);
     }
     return speakers;
   }

@@ -108,8 +108,13 @@ export const LATE_LEADER_MS = 3000;
 /** The minimum delay before a candidate that would lose asks for votes again. */
 export const ASK_AGAIN_TICKS = 3;
 export const HEARTBEAT_TICKS = 2;
-/** A store sends a heartbeat for its hibernated leaders to a store to which it has sent nothing for this many ticks. */
-export const IDLE_HEARTBEAT_TICKS = 4;
+/**
+ * A store sends a heartbeat for its hibernated leaders at the first tick this long after its last message to a store. Like
+ * the next limit it is a time and not a number of ticks, so that a store whose ticks are late does not fall silent.
+ */
+export const IDLE_HEARTBEAT_MS = 3.5 * TICK_MS;
+/** A leader with nothing to replicate skips its ticks for this long after the heartbeats that renewed its lease. */
+export const FRESH_LEASE_MS = 2.5 * TICK_MS;
 /** A leader's lease is shorter than the time in which no other leader can be elected. */
 export const LEASE_MS = 0.9 * ELECTION_TICKS * TICK_MS;
 

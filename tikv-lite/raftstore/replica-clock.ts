@@ -4,7 +4,7 @@ import type { StoreId } from '../../base/index.ts';
 import { Hibernation } from './hibernation.ts';
 import {
   ELECTION_TICKS,
-  IDLE_HEARTBEAT_TICKS,
+  IDLE_HEARTBEAT_MS,
   LOG_TRIM_TICKS,
   NEIGHBOUR_TICKS,
   STALE_CHECK_MS,
@@ -48,6 +48,7 @@ export class ReplicaClock<P extends TickedPeer> {
   readonly #hibernation = new Hibernation<P>();
   #isRunning = false;
   #ticks = 0;
+  #tickedAtMs = 0;
   #staleCheck: Iterator<P> | undefined;
   readonly #attention: StallTolerantClock;
 
@@ -94,7 +95,7 @@ export class ReplicaClock<P extends TickedPeer> {
   }
 
   sent(storeId: StoreId): void {
-    this.#hibernation.sent(storeId, this.#ticks);
+    this.#hibernation.sent(storeId, this.#tickedAtMs);
   }
 
   /** Returns the time since the last message from another store, or 0 if it is unknown. */
@@ -105,6 +106,7 @@ export class ReplicaClock<P extends TickedPeer> {
   /** Returns false when no replica needs ticks any more. The clock is restarted on demand. */
   tick(): boolean {
     this.#ticks++;
+    this.#tickedAtMs = this.#host.monotonicMs();
     this.#attention.tick();
     const signals: RegionMessage[] = [];
     for (const peer of this.#ticking) {
@@ -134,7 +136,7 @@ export class ReplicaClock<P extends TickedPeer> {
     if (this.#hibernation.size === 0) return;
     const orphans = this.#hibernation.orphans(this.attentiveMs, ELECTION_TICKS * TICK_MS);
     for (const peer of orphans) peer.raft.noteSilence();
-    for (const peer of this.#hibernation.speakers(this.#ticks - IDLE_HEARTBEAT_TICKS)) {
+    for (const peer of this.#hibernation.speakers(this.#tickedAtMs - IDLE_HEARTBEAT_MS)) {
       peer.raft.ping();
       this.#host.awaken(peer);
     }

@@ -9,7 +9,7 @@
  */
 
 import type { RawNode } from '../../../raft/index.ts';
-import { LEASE_MS, MAX_WAITING_READS, READ_TIMEOUT_MS } from '../limits.ts';
+import { FRESH_LEASE_MS, LEASE_MS, MAX_WAITING_READS, READ_TIMEOUT_MS } from '../limits.ts';
 
 /** The first byte of a read index context that renews the lease. */
 export const LEASE_ROUND = 0;
@@ -35,6 +35,11 @@ export class LeaderLease {
 
   get isHeld(): boolean {
     return this.#node.isLeader && !this.isHandedOver && this.#nowMs() < this.#untilMs;
+  }
+
+  /** Whether the lease was renewed so recently that a quiet leader can skip a tick. */
+  get isFresh(): boolean {
+    return !this.isHandedOver && this.#nowMs() < this.#untilMs - LEASE_MS + FRESH_LEASE_MS;
   }
 
   /** Whether a leader transfer began in this term. */

@@ -44,10 +44,9 @@ export class PeerSleep {
     return this.#isAsleep;
   }
 
-  /** A leader with nothing to replicate skips every other tick, because only its lease depends on its heartbeats. */
-  get skipsTick(): boolean {
-    const isQuiet = this.#areOthersAsleep || (this.#quietTicks > 0 && this.#hasNothingOpen());
-    return this.#node.isLeader && this.#quietTicks % 2 === 0 && isQuiet;
+  /** Whether this is a leader with nothing to replicate, so that only its lease depends on its heartbeats. */
+  get isQuietLeader(): boolean {
+    return this.#node.isLeader && (this.#areOthersAsleep || (this.#quietTicks > 1 && this.#hasNothingOpen()));
   }
 
   noteTick(): void {

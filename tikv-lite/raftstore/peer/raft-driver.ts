@@ -78,7 +78,7 @@ export class RaftDriver<R extends DrivenReplica> {
       this.#node.tickQuiesced();
       return;
     }
-    if (sleep.skipsTick && this.#replica.hasLease) return;
+    if (sleep.isQuietLeader && lease.isFresh) return;
     if (this.#node.isLeader && !published.isSoleVoter) lease.tick();
     for (let due = this.#dueTicks(); due > 0; due--) this.#node.tick();
     if (this.#elections.asksAgain(this.#node.isPreCandidate)) this.#node.campaign();
