@@ -66,7 +66,11 @@ function print(report: Report, first: Report): void {
 
 async function setSplitLoad({ host, port }: Target, load: number): Promise<void> {
   const connection = await createConnection({ host, port, user: 'root' });
-  await connection.query(`SET CONFIG pd hot-region-split-load = ${load}`).finally(() => connection.end());
+  try {
+    await connection.query(`SET CONFIG pd hot-region-split-load = ${load}`);
+  } finally {
+    await connection.end();
+  }
 }
 
 export async function runScaleOut(argv: readonly string[]): Promise<number> {
