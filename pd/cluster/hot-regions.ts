@@ -25,6 +25,8 @@ export interface Heat extends FlowRate {
 
 export type FlowKind = 'read' | 'write';
 
+type Rates = Readonly<Record<FlowKind, FlowRate>>;
+
 export interface HotRegion {
   readonly regionId: RegionId;
   readonly leader: StoreId | undefined;
@@ -38,13 +40,17 @@ export interface HotRegion {
    * and its rates are ignored.
    */
   readonly change: 'split' | 'new-leader' | undefined;
-  /** True if the rates are a share of those before a split. The first complete report replaces them. */
+  /** True if the rates are only a share of those before a split. */
   readonly isEstimated: boolean;
+  /** The mean difference between the leader's load in a report and the rates before it. It decays half as fast. */
+  readonly noise: number;
 }
 
 const MS_PER_SECOND = 1000;
 /** The half-life of a rate after the traffic stops. */
 const HALF_LIFE_MS = 20_000;
+/** The weight of the first complete report after a split against the estimated rates. */
+const ESTIMATE_SHARE = 0.5;
 /** The hot thresholds, the same as in TiKV's PD. A region is hot if it reaches any of them. */
 const LEAST: Readonly<Record<FlowKind, FlowRate>> = {
   read: { bytes: 8192, keys: 128, requests: 128 },
@@ -65,6 +71,7 @@ const MAX_REGIONS_PER_STORE = 1000;
 export class HotRegions {
   readonly #regions = new Map<RegionId, HotRegion>();
   readonly #loads = new Map<StoreId, number>();
+  readonly #noises = new Map<StoreId, number>();
   #totalLoad = 0;
 
   /** The sum of the loads of all stores. */
@@ -87,6 +94,11 @@ export class HotRegions {
   /** Returns the load that hot regions put on a store, in point reads per second. */
   loadOf(storeId: StoreId): number {
     return this.#loads.get(storeId) ?? 0;
+  }
+
+  /** Returns by how much a store's load typically differs from one report to the next. */
+  noiseOf(storeId: StoreId): number {
+    return this.#noises.get(storeId) ?? 0;
   }
 
   /** Records the traffic in a store heartbeat. Regions that the store leads but does not report count as idle. */
@@ -127,7 +139,8 @@ export class HotRegions {
       const share = whole.loadKeys.length === 0 ? 1 / parts.length : inside.length / whole.loadKeys.length;
       const read = { ...whole.read, ...scaled(whole.read, share) };
       const write = { ...whole.write, ...scaled(whole.write, share) };
-      this.#set(regionId, { ...whole, regionId, read, write, loadKeys: [], change: 'split', isEstimated: true });
+      const noise = Math.round(whole.noise * share);
+      this.#set(regionId, { ...whole, regionId, read, write, noise, loadKeys: [], change: 'split', isEstimated: true });
     }
   }
 
@@ -142,14 +155,19 @@ export class HotRegions {
     const perSecond = MS_PER_SECOND / intervalMs;
     const read = { bytes: flow.bytesRead, keys: flow.keysRead, requests: flow.readRequests };
     const written = { bytes: flow.bytesWritten, keys: flow.keysWritten, requests: flow.writeRequests };
-    const share = known === undefined || known.isEstimated ? 1 : 1 - 2 ** (-intervalMs / HALF_LIFE_MS);
+    const rates = { read: scaled(read, perSecond), write: scaled(written, perSecond) };
+    const share =
+      known === undefined ? 1 : Math.max(known.isEstimated ? ESTIMATE_SHARE : 0, 1 - 2 ** (-intervalMs / HALF_LIFE_MS));
+    const noise = known?.noise ?? 0;
+    const difference = known === undefined ? 0 : Math.abs(leaderWork(rates) - leaderWork(known));
     const next: HotRegion = {
       ...place,
       loadKeys: flow.loadKeys?.slice(0, LOAD_KEYS) ?? [],
       change: undefined,
       isEstimated: false,
-      read: mixed('read', known?.read ?? COLD, scaled(read, perSecond), share),
-      write: mixed('write', known?.write ?? COLD, scaled(written, perSecond), share),
+      noise: Math.round(noise + ((difference - noise) * share) / 2),
+      read: mixed('read', known?.read ?? COLD, rates.read, share),
+      write: mixed('write', known?.write ?? COLD, rates.write, share),
     };
     this.#set(regionId, next.read.degree + next.write.degree === 0 ? undefined : next);
   }
@@ -166,6 +184,8 @@ export class HotRegions {
   }
 
   #count(region: HotRegion, sign: 1 | -1): void {
+    const { leader, noise } = region;
+    if (leader !== undefined) this.#noises.set(leader, this.noiseOf(leader) + sign * noise);
     for (const storeId of region.stores) {
       const work = sign * workOn(region, storeId);
       this.#loads.set(storeId, this.loadOf(storeId) + work);
@@ -191,12 +211,12 @@ function mixed(kind: FlowKind, old: Heat, now: FlowRate, share: number): Heat {
   return { ...rate, degree: isMuch ? old.degree + 1 : 0 };
 }
 
-function writeWork({ write }: HotRegion): number {
+function writeWork({ write }: Rates): number {
   return Math.round(loadOfWrite(write.requests, write.keys, write.bytes));
 }
 
 /** Returns the load that moves to another store with a leader transfer. */
-export function leaderWork(region: HotRegion): number {
+export function leaderWork(region: Rates): number {
   const { requests, keys, bytes } = region.read;
   return Math.round(loadOfRead(requests, keys, bytes)) + writeWork(region);
 }

@@ -31,7 +31,8 @@ export function projectedLoads({ hot, stores }: ClusterView, operators: Operator
 }
 
 /**
- * Returns whether the move takes a region with significant load to a store that would then be busier than the source.
+ * Returns whether the move takes a region with significant load to a store that would then be busier than the source,
+ * or less busy only within the fluctuations of the load.
  */
 export function worsensHotLoad(
   view: ClusterView,
@@ -44,7 +45,7 @@ export function worsensHotLoad(
   const work = workOn(region, from);
   if (work <= (hot.totalLoad / stores.size) * FREE_SHARE) return false;
   const loads = projectedLoads(view, operators);
-  return (loads.get(to) ?? 0) + work > (loads.get(from) ?? 0);
+  return (loads.get(to) ?? 0) + work > (loads.get(from) ?? 0) - hot.noiseOf(from);
 }
 
 /**

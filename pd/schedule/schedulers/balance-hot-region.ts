@@ -70,9 +70,10 @@ interface Busy {
   readonly from: StoreId;
 }
 
-function isOverloaded({ config }: ClusterView, { loads, average, from }: Busy, tolerance: number): boolean {
+/** Returns whether the store's load exceeds the average by more than `margin`. */
+function isOverloaded({ config }: ClusterView, { loads, average, from }: Busy, margin: number): boolean {
   const load = loads.get(from) ?? 0;
-  return load >= Math.min(LEAST_LOAD, config.hotRegionSplitLoad || LEAST_LOAD) && load > average * (1 + tolerance);
+  return load >= Math.min(LEAST_LOAD, config.hotRegionSplitLoad || LEAST_LOAD) && load > average + margin;
 }
 
 /**
@@ -94,7 +95,8 @@ function candidatesOf(view: ClusterView, operators: OperatorController, busy: Bu
 }
 
 function relieve(view: ClusterView, operators: OperatorController, busy: Busy): Shift | undefined {
-  if (!isOverloaded(view, busy, TOLERANCE)) return undefined;
+  // A scheduler that followed the fluctuations of the load would move leaders back and forth.
+  if (!isOverloaded(view, busy, busy.average * TOLERANCE + busy.hot.noiseOf(busy.from))) return undefined;
   const candidates = candidatesOf(view, operators, busy);
   for (const find of [bestTransfer, bestMove]) {
     for (const candidate of candidates) {
@@ -167,7 +169,7 @@ function splitAt(view: ClusterView, operators: OperatorController, busy: Busy): 
   const { hot, loads, from } = busy;
   const { hotRegionSplitLoad } = view.config;
   if (hotRegionSplitLoad === 0 || hot.totalLoad < hotRegionSplitLoad) return undefined;
-  if (!isOverloaded(view, busy, SPLIT_TOLERANCE)) return undefined;
+  if (!isOverloaded(view, busy, busy.average * SPLIT_TOLERANCE + hot.noiseOf(from))) return undefined;
   const able = [...view.stores].filter(([, store]) => mayLead(view, store)).map(([storeId]) => storeId);
   const idlest = leastLoaded(loads, able);
   if (idlest === undefined || idlest === from) return undefined;

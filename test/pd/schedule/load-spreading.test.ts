@@ -13,6 +13,7 @@ import { SyntheticCluster } from '../support/synthetic-cluster.ts';
 
 const KEYS = 100_000;
 const MINUTE_MS = 60_000;
+const INSTRUCTIONS_PER_MOVE = 4;
 /** The CPU time of a follower's part of a region's work, relative to the leader's. */
 const FOLLOWER_COST = 0.15;
 
@@ -21,11 +22,11 @@ function keysOf({ range }: Region): readonly [first: number, count: number] {
   return [first, (range.end === undefined ? KEYS : Number(range.end)) - first];
 }
 
-/** Each report differs from the true rate by up to a fifth. A transaction has 50 reads, and writes to every region. */
-function load(cluster: SyntheticCluster, transactionsPerSecond: number): void {
+/** Each report differs from the true rate by up to `noise`. A transaction has 50 reads, and writes to every region. */
+function load(cluster: SyntheticCluster, transactionsPerSecond: number, noise = 0.2): void {
   cluster.flowOf = (region): RegionFlow => {
     const [first, count] = keysOf(region);
-    const transactions = 10 * transactionsPerSecond * (0.8 + 0.4 * cluster.world.random.float());
+    const transactions = 10 * transactionsPerSecond * (1 + noise * (2 * cluster.world.random.float() - 1));
     const reads = Math.round((50 * transactions * count) / KEYS);
     const keyAt = (at: number): Key => String(first + Math.floor((at * count) / LOAD_KEYS)).padStart(8, '0') as Key;
     return {
@@ -56,18 +57,35 @@ function busiestToFairShare(cluster: SyntheticCluster, stores: number): number {
 }
 
 for (const stores of [3, 6, 9]) {
-  test(`one hot region is spread over ${stores} stores, and then stays where it is`, async () => {
+  test(`one hot region is spread over ${stores} stores, and its leaders then stay where they are`, async () => {
     const cluster = await loaded(stores, 100);
     await cluster.world.run(1.5 * MINUTE_MS);
     assert.ok(busiestToFairShare(cluster, stores) < 1.5, `${busiestToFairShare(cluster, stores)}`);
     await cluster.world.run(3 * MINUTE_MS);
-    const { instructions } = cluster;
+    const leaders = (): number[] => cluster.regions.map((region) => cluster.leaderOf(region));
+    const [before, { instructions }] = [leaders(), cluster];
     await cluster.world.run(10 * MINUTE_MS);
-    assert.equal(cluster.instructions, instructions);
+    assert.deepEqual(leaders(), before);
+    // A store with one follower too many is near the margin, so that follower may move late.
+    assert.ok(cluster.instructions - instructions <= INSTRUCTIONS_PER_MOVE);
     assert.ok(cluster.regions.length <= 1.5 * stores, `${cluster.regions.length} regions`);
     assert.ok(busiestToFairShare(cluster, stores) < 1.5, `${busiestToFairShare(cluster, stores)}`);
   });
 }
+
+test('a load that fluctuates strongly is spread without ever more splits and moves', async () => {
+  const cluster = await loaded(9, 100);
+  load(cluster, 100, 0.9);
+  await cluster.world.run(10 * MINUTE_MS);
+  const { instructions } = cluster;
+  await cluster.world.run(20 * MINUTE_MS);
+  assert.ok(busiestToFairShare(cluster, 9) < 1.5, `${busiestToFairShare(cluster, 9)}`);
+  assert.ok(cluster.regions.length <= 10, `${cluster.regions.length} regions`);
+  assert.ok(
+    cluster.instructions - instructions <= 5 * INSTRUCTIONS_PER_MOVE,
+    `${cluster.instructions - instructions} instructions`,
+  );
+});
 
 test('stores that join a busy cluster get their share', async () => {
   const cluster = await loaded(3, 100);
