@@ -1,6 +1,6 @@
 /** Assembles the SQL layer on top of a storage: catalog, system tables, planner, accounts and sessions. */
 
-import { type Env, type ValueOrPromise } from '../base/index.ts';
+import type { Env, ValueOrPromise } from '../base/index.ts';
 import type { TableInfo } from '../engine/index.ts';
 import { LOST_NOTICE_MS, notifiedTask } from '../tikv-lite/index.ts';
 import { DdlJobRunner } from './background/ddl-job-runner.ts';

@@ -4,7 +4,15 @@
  * node at any point.
  */
 
-import { type Clock, earlierTs, type Logger, PeriodicTask, pause, type Timers, type Ts } from '../../base/index.ts';
+import {
+  type Clock,
+  earlierTs,
+  type Logger,
+  type PeriodicTask,
+  pause,
+  type Timers,
+  type Ts,
+} from '../../base/index.ts';
 import {
   binlogpb,
   GrpcChannel,

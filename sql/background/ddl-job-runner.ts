@@ -5,7 +5,7 @@
  * spatial indexes.
  */
 
-import { type Env, PeriodicTask } from '../../base/index.ts';
+import type { Env, PeriodicTask } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import { LOST_NOTICE_MS, notifiedTask, TransactionError } from '../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';

@@ -17,7 +17,7 @@ import {
   type Logger,
   NO_TS,
   nextKey,
-  PeriodicTask,
+  type PeriodicTask,
   physicalMsOf,
   type Ts,
 } from '../../base/index.ts';

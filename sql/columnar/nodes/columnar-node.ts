@@ -4,7 +4,7 @@
  */
 
 import { join } from 'node:path';
-import { type Env, PeriodicTask, type TemporaryFiles } from '../../../base/index.ts';
+import type { Env, PeriodicTask, TemporaryFiles } from '../../../base/index.ts';
 import type { PdAdmin } from '../../../pd/index.ts';
 import { COLUMNAR_NODES_TOPIC } from '../../../pd/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';

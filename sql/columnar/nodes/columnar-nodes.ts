@@ -3,7 +3,7 @@
  * them.
  */
 
-import { type Env, PeriodicTask } from '../../../base/index.ts';
+import type { Env, PeriodicTask } from '../../../base/index.ts';
 import type { PdAdmin } from '../../../pd/index.ts';
 import { COLUMNAR_NODES_TOPIC } from '../../../pd/index.ts';
 import { LOST_NOTICE_MS, notifiedTask } from '../../../tikv-lite/index.ts';
