@@ -86,8 +86,10 @@ export class DirectAcceptor {
   /** Intercepts the connections that `event` delivers, and passes those of gRPC on to its present listeners. */
   intercept(server: Server, event: 'connection' | 'secureConnection'): void {
     const listeners = server.listeners(event);
-    server.removeAllListeners(event).on(event, async (socket: Socket) => {
-      if (await this.#isGrpc(socket)) for (const listener of listeners) listener.call(server, socket);
+    server.removeAllListeners(event).on(event, (socket: Socket) => {
+      void this.#isGrpc(socket).then((isGrpc) => {
+        if (isGrpc) for (const listener of listeners) listener.call(server, socket);
+      });
     });
   }
 
