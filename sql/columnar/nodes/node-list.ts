@@ -7,6 +7,7 @@ import { type Key, keyOf } from '../../../base/index.ts';
 import {
   type AdminAnswer,
   type AdminQuestion,
+  COLUMNAR_NODES_TOPIC,
   type ColumnarNodeList,
   columnarNodes,
   type PdAdmin,
@@ -49,6 +50,7 @@ async function changeList(
     list = change(decode(await transaction.get(LIST_KEY)));
     transaction.put(LIST_KEY, Buffer.from(JSON.stringify(list)));
   });
+  storage.notices?.publish(COLUMNAR_NODES_TOPIC);
   return list;
 }
 
