@@ -16,6 +16,8 @@ import { estimateBytes, estimateKeys, findSplitKeys } from './split-keys.ts';
 /** Gets ids from PD and performs a split. If it rejects, the checker tries again after more writes. */
 export interface SplitRequests {
   requestSplit(region: Region, keys: readonly Key[]): Promise<unknown>;
+  /** Called when the size of a region has become known, without which PD does not merge it. */
+  measured?(regionId: RegionId): void;
 }
 
 export interface SplitLimits {
@@ -123,7 +125,9 @@ export class SplitChecker {
     const keys = await estimateKeys(engine, region.range, bytes);
     // Deleted data counts towards the estimate until it is compacted, which must not keep an empty region from merging.
     if (keys === 0) bytes = 0;
+    const wasMeasured = flow.isMeasured;
     flow.measured(bytes, keys);
+    if (!wasMeasured) this.#requests?.measured?.(region.regionId);
     if (!splitsBySize || (bytes < splitBytes * 1.5 && keys < splitKeys * 1.5)) return;
     const parts = Math.min(MAX_NEW_REGIONS + 1, Math.ceil(Math.max(bytes / splitBytes, keys / splitKeys)));
     const found = await findSplitKeys(engine, region.range, parts);

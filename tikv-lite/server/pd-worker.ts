@@ -121,6 +121,10 @@ export class PdWorker implements RegionObserver {
     this.#tellSoon(region.regionId);
   }
 
+  measured(regionId: RegionId): void {
+    this.#tellSoon(regionId);
+  }
+
   recovered(region: RegionKv): void {
     this.#tellSoon(region.regionId);
   }
