@@ -7,7 +7,7 @@
  */
 
 import type { RegionId, StoreId } from '../../base/index.ts';
-import { GrpcChannel, tikvpb } from '../../base/rpc/index.ts';
+import { GrpcChannel, type RpcError, tikvpb } from '../../base/rpc/index.ts';
 import { entriesSize } from '../../raft/index.ts';
 import { hasLargeEntry } from '../raftstore/large-entries.ts';
 import type { RegionMessage } from '../raftstore/transport.ts';
@@ -78,18 +78,22 @@ export class LargeAppends {
 
   /** Resolves when the other store has the message, or when it is lost. */
   async #transfer(outgoing: RegionMessage): Promise<void> {
-    const { clock, security, logger } = this.#options;
+    const { clock, timers, security, logger } = this.#options;
     try {
       const address = await this.#address.find();
       if (this.#isClosed) return;
       this.#channel = new GrpcChannel({ address, clock, security });
       await this.#channel.ready({ timeoutMs: CONNECT_TIMEOUT_MS });
-      const { stream, response } = this.#channel
-        .client(tikvpb.TikvDefinition)
-        .raft({ timeoutMs: LARGE_APPEND_TIMEOUT_MS });
-      stream.send(regionMessageToProto(outgoing));
+      const stream = this.#channel.directCall(tikvpb.TikvDefinition, 'batchRaft', timers);
+      // The call ends only once its response has been read.
+      stream.onMessage(() => undefined);
+      const closed = new Promise<RpcError | undefined>((resolve) => stream.onClose(resolve));
+      const timeout = timers.after(LARGE_APPEND_TIMEOUT_MS, () => stream.cancel());
+      stream.send({ msgs: [regionMessageToProto(outgoing)] });
       stream.end();
-      await response;
+      const failure = await closed;
+      timeout.cancel();
+      if (failure !== undefined) throw failure;
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
       const about = { store: this.#storeId, region: outgoing.regionId, reason };
