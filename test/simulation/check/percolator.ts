@@ -47,6 +47,8 @@ class Fates {
   readonly #decidedOnKey = new Set<string>();
 
   committed(key: Key, startTs: Ts, commitTs: Ts): void {
+    // An ingested version belongs to no transaction.
+    if (startTs === 0n && commitTs === 0n) return;
     check(commitTs > startTs, () => `${shortened(key)}: committed at ${commitTs}, but started at ${startTs}`);
     const other = this.#commits.get(startTs);
     check(
