@@ -45,9 +45,10 @@ COMMIT;
 FLUSH BINARY LOGS;
 
 -- A replica can apply the following rows only in their original order. The child table has the lower keys.
-CREATE TABLE pupils (id INT PRIMARY KEY, school INT);
+SET foreign_key_checks = 0;
+CREATE TABLE pupils (id INT PRIMARY KEY, school INT, FOREIGN KEY (school) REFERENCES schools (id));
+SET foreign_key_checks = 1;
 CREATE TABLE schools (id INT PRIMARY KEY, name VARCHAR(10) NOT NULL UNIQUE);
-ALTER TABLE pupils ADD FOREIGN KEY (school) REFERENCES schools (id);
 START TRANSACTION;
 INSERT INTO schools VALUES (2, 'north'), (1, 'south'), (7, 'west');
 INSERT INTO pupils VALUES (1, 2), (2, 1);
