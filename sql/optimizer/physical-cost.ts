@@ -127,6 +127,7 @@ function readsWholeKeys(plan: PhysicalPlan): boolean {
 function isStreaming(plan: PhysicalPlan): boolean {
   if (plan.kind === 'filter' || plan.kind === 'project' || plan.kind === 'limit') return isStreaming(plan.child);
   if (plan.kind === 'aggregate') return plan.isOrdered === true && isStreaming(plan.child);
+  if (plan.kind === 'index-join') return plan.keepsOrder === true && isStreaming(plan.left);
   if (plan.kind === 'set-operation') return plan.operator === 'union' && plan.all && plan.children.every(isStreaming);
   return plan.kind === 'scan' || plan.kind === 'reader' || (plan.kind === 'apply' && isStreaming(plan.left));
 }
