@@ -51,6 +51,7 @@ import { UnsignedHandleScanner } from './unsigned-handle-scanner.ts';
 
 const FIRST_BATCH = 128;
 const MAX_BATCH = 1024;
+const MIN_ESTIMATED_BATCH = 32;
 
 /** The state that all executions of one scan share. */
 export interface CompiledScan {
@@ -133,6 +134,8 @@ class ScanOperator implements Operator {
   #pace: Pace | undefined;
   #scanner: Scanner | undefined;
   #batchSize: number;
+  /** The next batch is the first, and has all the rows that are expected to be needed. */
+  #isEstimated: boolean;
   readonly #locker: ScanLocker | undefined;
 
   constructor(scan: CompiledScan, context: ExecutionContext, wanted: number, bound: RowBound | undefined) {
@@ -146,6 +149,10 @@ class ScanOperator implements Operator {
       Math.min(MAX_BATCH, isExact ? wanted : Math.min(FIRST_BATCH, wanted * READ_PER_WANTED)),
     );
     this.#locker = ScanLocker.of(scan.plan, context, wanted, scan.hasWholeKeys);
+    // Below a join or a grouping, the optimizer knows better than the LIMIT how many rows it takes.
+    const expected = this.#locker === undefined ? (scan.plan.expectedRows ?? 0) : 0;
+    this.#isEstimated = expected >= Math.max(this.#batchSize, MIN_ESTIMATED_BATCH);
+    if (this.#isEstimated) this.#batchSize = expected;
   }
 
   open(): void {
@@ -222,7 +229,9 @@ class ScanOperator implements Operator {
   /** Pages grow by what was read. Many short ranges thus keep small pages, which the store caches. */
   #countRead(pairs: number): void {
     this.#locker?.countRead(pairs);
-    this.#batchSize = Math.min(MAX_BATCH, this.#batchSize + pairs);
+    // An estimate that was too low has usually missed by little.
+    this.#batchSize = this.#isEstimated ? this.#batchSize >> 2 : Math.min(MAX_BATCH, this.#batchSize + pairs);
+    this.#isEstimated = false;
   }
 
   /** Yields if due. The operators above cannot do that while no rows reach them. */
