@@ -16,7 +16,8 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type ClusterProcesses, type Member, startCluster } from '../support/cluster-process.ts';
 import { createAccounts, isBalanced, TransferClients } from '../support/transfer-clients.ts';
-import { tryNewIndex, workTogether } from './work-together.ts';
+import { checkFeature, GATED_FEATURES, supportedFeatures } from './gated-features.ts';
+import { workTogether } from './work-together.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 const { values: flags } = parseArgs({ options: { checkout: { type: 'string' } } });
@@ -55,7 +56,7 @@ function inOrder({ drivers, stores, gateways }: ClusterProcesses): readonly Memb
   return [...drivers, ...stores, ...gateways];
 }
 
-async function replaceOneByOne(commit: string, checkout: string): Promise<void> {
+async function replaceOneByOne(version: string, checkout: string): Promise<void> {
   const replaced = new Set<string>();
   const cluster = await startCluster({
     stores: 3,
@@ -66,7 +67,8 @@ async function replaceOneByOne(commit: string, checkout: string): Promise<void> 
     const urls = cluster.gateways.map(({ url }) => url);
     await createAccounts(urls[0] ?? '');
     const clients = new TransferClients({ urls, clients: 4, perConnection: 20 });
-    await check(`${commit} alone`, () => workTogether(urls, 'alone'));
+    await check(`${version} alone`, () => workTogether(urls, 'alone'));
+    const supportedBefore = await supportedFeatures(urls[0] ?? '');
     for (const member of inOrder(cluster)) {
       const replace = async (): Promise<void> => {
         await member.end('SIGTERM');
@@ -76,10 +78,14 @@ async function replaceOneByOne(commit: string, checkout: string): Promise<void> 
       const gateway = cluster.gateways.find(({ name }) => name === member.name);
       // Gateways of 4a3c884 end without waiting for transactions.
       await (gateway === undefined ? replace() : clients.avoiding(gateway.url, replace));
-      await check(`${commit} beside today's ${[...replaced].join(', ')}`, () => workTogether(urls, member.name));
+      await check(`${version} beside today's ${[...replaced].join(', ')}`, () => workTogether(urls, member.name));
       if (gateway === undefined) continue;
       const areAllNew = cluster.gateways.every(({ name }) => replaced.has(name));
-      await check(`multi-valued indexes at ${gateway.name}`, () => tryNewIndex(gateway.url, member.name, areAllNew));
+      for (const feature of GATED_FEATURES) {
+        const isAllowed = areAllNew || supportedBefore.includes(feature);
+        const what = `${gateway.name} ${isAllowed ? 'allows' : 'refuses'} ${feature.name}`;
+        await check(what, () => checkFeature(gateway.url, feature, isAllowed));
+      }
     }
     await clients.stop();
     await check(`${clients.transfers} transfers met no error`, async () => {
@@ -94,14 +100,17 @@ async function replaceOneByOne(commit: string, checkout: string): Promise<void> 
   }
 }
 
-const versions = (await readdir(join(root, 'test', 'upgrade'), { withFileTypes: true }))
-  .filter((entry) => entry.isDirectory())
-  .map(({ name }) => name);
-for (const commit of versions) {
-  const directory = flags.checkout ?? (await mkdtemp(join(tmpdir(), 'shoal-earlier-')));
-  if (flags.checkout !== undefined || build(commit, directory)) await replaceOneByOne(commit, directory);
-  else console.log(`${commit} cannot be built here: that needs the history of this repository, and npm's registry`);
-  if (flags.checkout === undefined) await rm(directory, { recursive: true, force: true });
+/** Upgrades from each version that has a folder of stored data here. */
+async function replaceKnownVersions(): Promise<void> {
+  const entries = await readdir(join(root, 'test', 'upgrade'), { withFileTypes: true });
+  for (const { name: commit } of entries.filter((entry) => entry.isDirectory())) {
+    const directory = await mkdtemp(join(tmpdir(), 'shoal-earlier-'));
+    if (build(commit, directory)) await replaceOneByOne(commit, directory);
+    else console.log(`${commit} cannot be built here: that needs the history of this repository, and npm's registry`);
+    await rm(directory, { recursive: true, force: true });
+  }
 }
+
+await (flags.checkout === undefined ? replaceKnownVersions() : replaceOneByOne(flags.checkout, flags.checkout));
 console.log(`${passed} passed, ${failed} failed`);
 process.exit(failed === 0 ? 0 : 1);

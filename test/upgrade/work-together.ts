@@ -70,14 +70,3 @@ export async function workTogether(urls: readonly string[], name: string): Promi
     for (const connection of connections) connection.destroy();
   }
 }
-
-/** An index whose entries older gateways would not write is refused until none of them is left. After `workTogether`. */
-export async function tryNewIndex(uri: string, name: string, areAllNew: boolean): Promise<void> {
-  const connection = await createConnection({ uri });
-  try {
-    const made = connection.query(`CREATE TABLE together_${name}.tagged (j JSON, KEY ((CAST(j AS SIGNED ARRAY))))`);
-    await (areAllNew ? made : assert.rejects(made, { errno: 1235 }));
-  } finally {
-    connection.destroy();
-  }
-}
