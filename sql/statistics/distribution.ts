@@ -68,7 +68,11 @@ export function shareOfKey(distribution: Distribution, key: string, growth = 1):
   const at = firstFrom(frequent, key);
   if (frequent[at]?.key === key) return (frequent[at] as FrequentValue).share;
   if (bounds.length === 0) return 0;
-  const bucket = firstBound(bounds, key) - 1;
+  const first = firstBound(bounds, key);
+  // A value that fills whole buckets is the bound of each of them.
+  const repeats = partitionPoint(first, bounds.length, (at) => bounds[at]! <= key) - first;
+  if (repeats > 1) return (restShare(distribution) * repeats) / bounds.length;
+  const bucket = first - 1;
   const values = distribution.spread[Math.max(0, bucket)] ?? 0;
   const average = averageRestShare(distribution);
   if (values <= 0) return average * growth;

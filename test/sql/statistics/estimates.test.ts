@@ -182,3 +182,13 @@ test('a table that was counted is not read twice', async () => {
     assertWithin(1.01, collected.columns.get(2)?.distribution.distinct ?? 0, 100, 'values');
   }
 });
+
+test('a value that fills many histogram buckets is estimated by their number', async () => {
+  // 'paid' is less frequent than the average value, and 'new' on a single page makes the sample look incomplete.
+  const stateOf = (i: number): string => (i < 5 ? 'new' : i % 199 === 0 ? 'failed' : i % 7 === 0 ? 'paid' : 'done');
+  const { figures, count } = await known([int, text], 50_000, (i) => [i, stateOf(i)]);
+  for (const state of ['paid', 'failed', 'done']) {
+    const actual = count(1, (value) => value === state);
+    assertWithin(1.5, figures.column(1).rowsEqual(constant(state, text)), actual, state);
+  }
+});
