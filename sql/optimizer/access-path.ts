@@ -327,6 +327,8 @@ function pickEquality(conjuncts: readonly Conjunct[], part: KeyPart, alternative
     // NULL may be most of a column, so IS NULL is intersected with the other conditions on it.
     if (condition.nullSafe && conjuncts.some((other) => other !== conjunct && isOnPart(other.condition, part)))
       continue;
+    // So is a list with a range, which may exclude most of its values.
+    if (condition.values.length > 1 && conjuncts.some((other) => isBoundOn(other.condition, part))) continue;
     if (best === undefined || condition.values.length < best.condition.values.length) best = { conjunct, condition };
   }
   return best;
@@ -334,6 +336,10 @@ function pickEquality(conjuncts: readonly Conjunct[], part: KeyPart, alternative
 
 function isOnPart(condition: KeyCondition, { offset }: KeyPart): boolean {
   return 'part' in condition && condition.part === offset;
+}
+
+function isBoundOn(condition: KeyCondition, part: KeyPart): boolean {
+  return condition.kind === 'bounds' && isOnPart(condition, part) && (condition.low ?? condition.high) !== undefined;
 }
 
 /** Returns whether the index covers all columns that are read. */

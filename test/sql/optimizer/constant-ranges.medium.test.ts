@@ -34,6 +34,13 @@ test('LAST_INSERT_ID() and user variables give ranges unless the statement assig
   assert.deepEqual(chained, ['["400"]']);
 });
 
+test('a range excludes the values of an IN list that are outside it', async () => {
+  await checker.examines(2, 'SELECT * FROM doc WHERE id IN (1, 2, 3, 4, 5, 6, 7, 8) AND id > 6');
+  await checker.examines(1, 'SELECT * FROM doc WHERE twice IN (2, 4, 6, 8, 10) AND twice BETWEEN 5 AND 7');
+  await checker.examines(1, 'SELECT * FROM doc WHERE voided IN (100, 200, 300, NULL) AND voided < 200 ORDER BY voided');
+  await checker.examines(1, 'UPDATE doc SET j = j WHERE id IN (1, 2, 3, 4) AND id >= 4');
+});
+
 test('IS NOT NULL gives a range', async () => {
   await checker.examines(4, 'SELECT * FROM doc WHERE voided IS NOT NULL');
   await checker.agrees('SELECT id FROM doc WHERE NOT (voided IS NOT NULL)');
