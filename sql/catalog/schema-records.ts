@@ -43,7 +43,8 @@ export interface GatewayRecord {
    * The gateway's feature level. Each level includes the previous ones: 1 online index states, 2 the change log of
    * online copies, 3 enforcing `locks`, 4 stored programs, 5 FULLTEXT index entries, 6 partitions, 7 language-specific
    * key order, 8 multi-valued indexes, 9 split schema diffs, 10 skipping reserved ids, 11 durable XA, 12 FULLTEXT
-   * entries for stopwords, 13 range locks, 14 SPATIAL index entries, 15 scattered row ids. Absent means 0.
+   * entries for stopwords, 13 range locks, 14 SPATIAL index entries, 15 scattered row ids, 16 replication
+   * channels, flashback and row expiry. Absent means 0.
    */
   readonly ways?: number | undefined;
   /** For each table that an open transaction wrote under an outdated schema version, the oldest such version. */
@@ -64,7 +65,7 @@ export interface LockRecord {
 }
 
 /** The feature level of this release. */
-export const FEATURE_LEVEL = 15;
+export const FEATURE_LEVEL = 16;
 /** From this level on, a gateway enforces the locks of other gateways. */
 export const ENFORCES_LOCKS = 3;
 /** From this level on, a gateway runs stored programs. */
