@@ -166,19 +166,11 @@ export function joinRows(left: JoinSide, right: JoinSide, conditions: readonly E
   let rows = left.rows * right.rows;
   for (const [one, byOther] of pairs) {
     for (const [other, equal] of byOther) {
-      rows /= Math.max(
-        1,
-        combinations(
-          one,
-          equal.map((pair) => pair.left.offset),
-          left.rows,
-        ),
-        combinations(
-          other,
-          equal.map((pair) => pair.right.offset),
-          right.rows,
-        ),
-      );
+      const ofLeft = equal.map((pair) => pair.left.offset);
+      const ofRight = equal.map((pair) => pair.right.offset);
+      const stored = Math.max(combinations(one, ofLeft, left.rows), combinations(other, ofRight, right.rows));
+      const allowed = equal.reduce((product, pair) => product * valuesAllowedOnBothSides(pair), 1);
+      rows /= Math.max(1, Math.min(stored, allowed));
     }
   }
   for (const condition of others) rows *= otherShare(condition, origins, left, right);
@@ -198,6 +190,15 @@ function otherShare(condition: Expression, origins: ColumnOrigins, left: JoinSid
 interface ColumnPair {
   readonly left: ColumnOrigin;
   readonly right: ColumnOrigin;
+}
+
+/**
+ * Returns how many values of a join key remain if both tables restrict it, and infinity otherwise. A condition on one
+ * side is copied to the other, and its selectivity must not be counted twice.
+ */
+function valuesAllowedOnBothSides({ left, right }: ColumnPair): number {
+  if (!left.source.figures.isCollected || !right.source.figures.isCollected) return Number.POSITIVE_INFINITY;
+  return Math.max(allowedValues(left.source, left.offset), allowedValues(right.source, right.offset));
 }
 
 function pairsOf(pairs: Map<DataSource, Map<DataSource, ColumnPair[]>>, { left, right }: ColumnPair): ColumnPair[] {

@@ -88,6 +88,7 @@ test('estimates know outer joins, unions and keys that every branch of an OR has
       'SELECT u.id FROM (SELECT id FROM doc UNION ALL SELECT id FROM doc) u JOIN doc b ON b.id = u.id WHERE b.half < 5',
       16,
     ],
+    ['SELECT a.id FROM doc a JOIN doc b ON b.half = a.half WHERE b.half <= 20', 80],
   ];
   for (const [query, rows] of estimates) {
     const estimated = Number(/rows=(\d+)/.exec(await checker.plan(query))?.[1]);
