@@ -90,6 +90,9 @@ func (s *tikvStore) answer(request *tikvpb.BatchCommandsRequest_Request) *tikvpb
 	}
 	wrapper := reflect.New(reflect.TypeOf(known.answer))
 	wrapper.Elem().Field(0).Set(reflect.ValueOf(s.send(known.kind, fields)))
+	if rollback := request.GetPessimisticRollback(); rollback != nil {
+		s.endTombstoneRuns(rollback)
+	}
 	answer := &tikvpb.BatchCommandsResponse_Response{}
 	reflect.ValueOf(&answer.Cmd).Elem().Set(wrapper)
 	return answer
@@ -116,4 +119,12 @@ func (s *tikvStore) dropMetAssertions(lock *kvrpcpb.PessimisticLockRequest) {
 			mutation.Assertion = kvrpcpb.Assertion_None
 		}
 	}
+}
+
+// endTombstoneRuns writes a rollback record of a transaction that never existed for each unlocked key. To read one key,
+// mocktikv iterates up to the next live entry, so reading N adjacent keys whose locks were deleted would take N² steps.
+// TiKV reads a lock with a point lookup.
+func (s *tikvStore) endTombstoneRuns(rollback *kvrpcpb.PessimisticRollbackRequest) {
+	const unusedStartTs = 1
+	s.send(tikvrpc.CmdBatchRollback, &kvrpcpb.BatchRollbackRequest{Context: rollback.Context, StartVersion: unusedStartTs, Keys: rollback.Keys})
 }
