@@ -24,6 +24,7 @@ const { values } = parseArgs({
     scenario: { type: 'string' },
     jobs: { type: 'string', default: String(availableParallelism()) },
     replay: { type: 'string' },
+    help: { type: 'boolean' },
     'shrink-seconds': { type: 'string', default: '60' },
   },
 });
@@ -33,11 +34,12 @@ const seconds = values.seconds === undefined ? undefined : Number(values.seconds
 const jobs = Number(values.jobs);
 const shrinkMs = Number(values['shrink-seconds']) * 1000;
 const scenarios = SCENARIOS.filter(({ name }) => values.scenario === undefined || values.scenario === name);
-if (![firstSeed, count, seconds ?? 0, shrinkMs].every(Number.isFinite) || !(jobs >= 1) || scenarios.length === 0) {
+const isValid = [firstSeed, count, seconds ?? 0, shrinkMs].every(Number.isFinite) && jobs >= 1 && scenarios.length > 0;
+if (values.help === true || !isValid) {
   process.stderr.write(
     `usage: sim [--seed=N] [--count=K] [--seconds=V] [--scenario=${SCENARIOS.map(({ name }) => name).join('|')}] [--jobs=J] [--replay=FILE]\n`,
   );
-  process.exit(2);
+  process.exit(isValid ? 0 : 2);
 }
 const pool = new Pool(jobs);
 let passed = 0;
