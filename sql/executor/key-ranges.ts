@@ -21,6 +21,7 @@ import {
 } from '../../engine/index.ts';
 import { hasUnsignedSuffix, hasWholeKeys, type KeyPart, rangeParts } from '../optimizer/access-path.ts';
 import { skippingParts } from '../optimizer/skipping-paths.ts';
+import { isRestricted } from '../plan/key-ranges.ts';
 import type { KeyCondition, KeyRanges, KeySkipping, PhysicalScan } from '../plan/physical-plan.ts';
 import { keyBound } from '../table/key-bounds.ts';
 import { tableCodec } from '../table/table-codec.ts';
@@ -283,8 +284,8 @@ function compileIntRanges(table: TableInfo, ranges: KeyRanges): RangeFunction {
   const codec = tableCodec(table);
   const prefix = codec.recordPrefix;
   const whole = [wholePrefix(prefix)];
-  const type = table.columns[codec.handleOffset]?.type;
-  if (type === undefined) return () => whole;
+  if (codec.handleOffset < 0 && !isRestricted(ranges)) return () => whole;
+  const type = table.columns[codec.handleOffset]?.type ?? fieldTypes.bigint();
   const key = (value: bigint): Key => (prefix + encodeIntHandle(value)) as Key;
   const between = (from: bigint, to: bigint): KeyRange[] => {
     if (from > to) return [];

@@ -251,7 +251,7 @@ function scanText(scan: PhysicalScan): string {
   }
   const columns = rangeParts(table, index);
   const parts = points.map(({ values }, i) => {
-    const column = table.columns[columns[i]?.offset ?? -1]?.name ?? '';
+    const column = table.columns[columns[i]?.offset ?? -1]?.name ?? '_tidb_rowid';
     return `${column} = ${list(values)}`;
   });
   return `${start} lookup ${name} (${parts.join(', ')})${order}`;

@@ -136,8 +136,9 @@ export function suffixColumns(table: TableInfo, index: IndexInfo | undefined): r
   return end < 0 ? columns : columns.slice(0, end);
 }
 
-/** Returns the parts that ranges can restrict: the key parts, followed by those of `suffixColumns`. */
+/** Returns the parts that ranges can restrict: the key parts, followed by those of `suffixColumns`, or the hidden row id. */
 export function rangeParts(table: TableInfo, index: IndexInfo | undefined): readonly KeyPart[] {
+  if (index === undefined && !hasOwnHandle(table)) return [ROW_ID];
   const parts = keyParts(table, index);
   const { length } = suffixColumns(table, index);
   return length === 0 ? parts : [...parts, ...keyParts(table, undefined).slice(0, length)];
@@ -184,7 +185,7 @@ export function hasWholeKeys({ table, index, ranges }: KeyAccess & { readonly ta
   const listed = condition === undefined ? 0 : listedParts(condition, false);
   const isListed = (position: number): boolean =>
     points[position]?.nullSafe === false || (listed & (1 << position)) !== 0;
-  return keyParts(table, index).every(({ prefix }, position) => !prefix && isListed(position));
+  return rangeParts(table, index).every(({ prefix }, position) => !prefix && isListed(position));
 }
 
 function hasOwnHandle(table: TableInfo): boolean {

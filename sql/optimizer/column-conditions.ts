@@ -213,7 +213,7 @@ class FactReader {
   ): Fact | undefined {
     const bare = bareColumn(column);
     const offset = bare === undefined ? undefined : this.#offsets.get(bare.column.index);
-    if (bare === undefined || offset === undefined || offset < 0) return undefined;
+    if (bare === undefined || offset === undefined) return undefined;
     const { type } = bare.column;
     if (!values.every((value) => this.#isFixed(value) && isComparable(type, value.type))) return undefined;
     const exact = !bare.wrapped && !(isOrder && isPadded(type)) && values.every((value) => isExact(type, value.type));
