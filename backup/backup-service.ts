@@ -10,8 +10,10 @@ import {
   type Backups,
   type BinaryLog,
   type ClockHistory,
+  disableTtl,
   type LogBackupStatus,
   NO_CLIENT,
+  RESTORE_LOCK,
   type RestoreOptions,
   resultOf,
   type SkewedPeriod,
@@ -42,11 +44,6 @@ export interface BackupServiceOptions {
 
 const CONCURRENCY = 4;
 const MAX_RECORDS = 100;
-/**
- * The connection id of the session that holds the restore lock. User locks belong to connection ids, and internal
- * sessions normally share one, so this is an id that no client has.
- */
-const LOCK_CONNECTION = 0xffff_ffff;
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
@@ -113,11 +110,11 @@ export class BackupService implements Backups {
 
   restore(options: RestoreOptions): Promise<BackupRecord> {
     return this.#work('restore', options, async (target, record) => {
-      const session = (this.#sql as SqlLayer).sessions.openInternal(LOCK_CONNECTION, NO_CLIENT);
+      const session = (this.#sql as SqlLayer).sessions.openInternal(RESTORE_LOCK.connectionId, NO_CLIENT);
       try {
         // The lock is cluster-wide, because a concurrent restore on another gateway would delete the rows that this one
         // writes.
-        const [row] = await resultOf(session, "SELECT GET_LOCK('shoal restore', 0) AS isOurs");
+        const [row] = await resultOf(session, `SELECT GET_LOCK('${RESTORE_LOCK.name}', 0) AS isOurs`);
         if (Number(row?.['isOurs']) !== 1)
           throw new BackupError('a restore is running on another server of the cluster: wait until it ends');
         return await this.#restore(options, target, record);
@@ -147,7 +144,11 @@ export class BackupService implements Backups {
     if (this.#options.binlog !== undefined && adopted !== '') await adoptGtids(sql, adopted);
     if (log !== undefined && until !== undefined) {
       record.message = 'replaying the binary log';
-      await replayLog(sql, { target, ...log, until }, () => options.checkInterrupted());
+      try {
+        await replayLog(sql, { target, ...log, until }, () => options.checkInterrupted());
+      } finally {
+        await disableTtl(sql.catalog);
+      }
       record.message = '';
     }
     return manifest;

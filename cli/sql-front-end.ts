@@ -308,6 +308,7 @@ export async function openSqlFrontEnd(
   if (sql.columnar !== undefined) registerColumnarMetrics(metrics, sql.context.clockHistory.skew, sql.columnar);
   if (options.binlog !== undefined) registerReaderMetrics(metrics, sql.context.clockHistory.skew, sql, options.binlog);
   registerBackupMetrics(metrics, sql);
+  exportMetric(metrics, 'shoal_ttl_rows', () => new Map(Object.entries(sql.expiry.rows)));
   registerDisk(metrics, env.disk, settings['data-dir']);
   registerCertificates(metrics, {
     clients: async () => (await certificate()).certificate,

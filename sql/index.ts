@@ -44,6 +44,7 @@ export {
 export { decodeDatabase, decodeTable } from './catalog/meta-json.ts';
 export { definitionOf, type SchemaKey } from './catalog/meta-keys.ts';
 export {
+  disableTtl,
   isSchemaKey,
   lastIdIn,
   reserveTables,
@@ -107,6 +108,7 @@ export type {
   LogBackupStatus,
   RestoreOptions,
 } from './statement/backups.ts';
+export { RESTORE_LOCK } from './statement/backups.ts';
 export type {
   BinaryLog,
   DumpClient,

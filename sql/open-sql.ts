@@ -6,6 +6,7 @@ import { LOST_NOTICE_MS, notifiedTask } from '../tikv-lite/index.ts';
 import { DdlJobRunner } from './background/ddl-job-runner.ts';
 import { type EventFailureListener, EventScheduler } from './background/event-scheduler.ts';
 import type { BackfillFailureListener } from './background/spatial-backfill.ts';
+import { TtlScheduler } from './background/ttl-scheduler.ts';
 import { Catalog } from './catalog/catalog.ts';
 import { autoIncrementKey, rowIdKey } from './catalog/meta-keys.ts';
 import { SchemaSync } from './catalog/schema-sync.ts';
@@ -51,6 +52,8 @@ export interface SqlLayer {
   readonly columnar: { readonly replicas: ColumnarReplicas; readonly queries: ColumnarQueries } | undefined;
   /** The binlog's replication slots, if there is a binlog. */
   readonly slots: SlotTracker | undefined;
+  /** Deletes the expired rows of tables with a TTL. */
+  readonly expiry: TtlScheduler;
   /** Reloads tables, accounts, variables and counters after they were written directly to the storage. */
   reload(): Promise<void>;
   /** Closes the layer and returns reserved ids. The storage stays open. */
@@ -131,6 +134,8 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   jobs.start();
   const events = new EventScheduler(env, catalog, context, sessions, options.onEventFailure);
   events.start();
+  const expiry = new TtlScheduler(context, catalog, sessions, options.logger);
+  expiry.start();
   context.branches.start();
   return {
     catalog,
@@ -139,6 +144,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
     offload,
     columnar: replicas && queries && { replicas, queries },
     slots,
+    expiry,
     reload: async () => {
       await catalog.reload();
       for (const { info, tables } of catalog.snapshot().databases.values()) {
@@ -160,6 +166,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
     },
     close: async () => {
       await events.close();
+      await expiry.close();
       await placement.close();
       await jobs.close();
       await context.branches.close();

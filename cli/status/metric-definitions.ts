@@ -100,6 +100,12 @@ export const METRICS = {
   shoal_binlog_reader_delay_seconds: gauge(SQL, 'The lag of the slowest binlog reader of this server.'),
   shoal_binlog_slot_behind_bytes: gaugeBy('slot', SQL, "Binlog bytes that the slot's reader has not read yet."),
 
+  shoal_ttl_rows: counterBy(
+    'result',
+    SQL,
+    'Rows that the row expiry jobs of this server have `scanned` or `deleted`, or `failed` to delete.',
+  ),
+
   shoal_backup_failed: gauge(SQL, '1 if the most recent backup on this server failed.'),
   shoal_backup_log_lag_seconds: gaugeBy(
     'target',

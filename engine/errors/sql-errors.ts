@@ -15,6 +15,7 @@ import { programErrors } from './program-errors.ts';
 import { replicationErrors } from './replication-errors.ts';
 import { resourceErrors } from './resource-errors.ts';
 import { cut, error, type SqlWarning } from './sql-error.ts';
+import { ttlErrors } from './ttl-errors.ts';
 import { windowErrors } from './window-errors.ts';
 
 /** Escapes the NUL bytes that pad a BINARY value. */
@@ -36,6 +37,7 @@ export const sqlErrors = {
   ...replicationErrors,
   ...partitionErrors,
   ...placementErrors,
+  ...ttlErrors,
   ...programErrors,
   ...accountErrors,
   ...resourceErrors,

@@ -61,6 +61,7 @@ import {
   KNOWS_SHARDED_IDS,
   KNOWS_SPATIAL_ENTRIES,
   KNOWS_STOPWORDS,
+  KNOWS_TTL,
   KNOWS_WORDS,
 } from './schema-records.ts';
 import type { SchemaSync } from './schema-sync.ts';
@@ -509,6 +510,11 @@ export class Catalog {
   /** Returns whether every gateway supports AUTO_RANDOM and SHARD_ROW_ID_BITS. An older one would drop them. */
   async allKnowShardedIds(): Promise<boolean> {
     return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_SHARDED_IDS));
+  }
+
+  /** Returns whether every gateway supports row expiry. An older one would ignore changes of a table's TTL. */
+  async allKnowTtl(): Promise<boolean> {
+    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_TTL));
   }
 
   /** Returns whether every gateway and the binlog format support partitions. An older one would not find their rows. */

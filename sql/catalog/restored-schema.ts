@@ -32,6 +32,7 @@ import {
   schemaTimes,
   schemaVersionKey,
 } from './meta-keys.ts';
+import { withTtlDisabled } from './table-ttl.ts';
 
 const PAGE = 256;
 /** The prefix of all metadata keys. */
@@ -113,6 +114,18 @@ export async function resumeEvents(catalog: Catalog, ids: readonly number[]): Pr
   await changeEvents(catalog, ({ status }, id) => (asleep.has(id) ? 'ENABLED' : status));
 }
 
+/** Sets TTL_ENABLE='OFF' on all tables, since the replayed binlog may have enabled it. */
+export function disableTtl(catalog: Catalog): Promise<void> {
+  return catalog.change((schema) => {
+    for (const { info, tables } of schema.snapshot.databases.values()) {
+      for (const table of tables.values()) {
+        const disabled = withTtlDisabled(table);
+        if (disabled !== table) schema.putTable(info, disabled);
+      }
+    }
+  });
+}
+
 type EventInfo = NonNullable<ProgramInfo['event']>;
 
 function changeEvents(
@@ -152,7 +165,7 @@ async function putAll(schema: SchemaEdit, pairs: readonly KvPair[], keepsSpatial
     const definition = definitionOf(key);
     const owner = definition?.kind === 'table' ? byId.get(definition.databaseId) : undefined;
     if (owner !== undefined) {
-      const table = decodeTable(owner.id, value);
+      const table = withTtlDisabled(decodeTable(owner.id, value));
       schema.putTable(owner, keepsSpatialEntries ? table : withoutSpatialEntries(table));
     } else if (isWithin(key, programsRange)) {
       const program = decodeProgram(value);

@@ -96,6 +96,8 @@ const WRITES_ORDER_RECORDS = 15;
 export const KNOWS_SHARDED_IDS = 15;
 /** From this level on, a gateway publishes change notices, so that the others need not poll. */
 export const PUBLISHES_NOTICES = 15;
+/** From this level on, a gateway stores the TTL option and deletes expired rows. */
+export const KNOWS_TTL = 16;
 
 /** An exclusive claim of a table by DDL. It is in effect on every gateway that has acknowledged it. */
 export interface ClaimRecord {

@@ -27,6 +27,7 @@ import { findLocale } from '../variables/locales.ts';
 import { variableText } from '../variables/persisted-variables.ts';
 import { normalizeSqlMode, sqlModeFromNumber, sqlModeWarnings } from '../variables/sql-mode.ts';
 import { changedSwitches, SWITCH_LISTS } from '../variables/switches.ts';
+import { isTtlVariable, TTL_WINDOW_END, TTL_WINDOW_START, windowBoundValue } from '../variables/ttl-settings.ts';
 import { typedVariable } from '../variables/typed-variable.ts';
 import { findVariable, type VariableDefinition } from '../variables/variable-definition.ts';
 import { convertForVariable } from '../variables/variable-values.ts';
@@ -124,6 +125,8 @@ function convert(
     return mode;
   }
   if (name === GC_LIFE_TIME) return gcLifeTimeValue(given.value, (warning) => session.state.warn(warning));
+  if (name === TTL_WINDOW_START || name === TTL_WINDOW_END)
+    return windowBoundValue(name, given.value, session.state.timeZone.offsetSecondsAt(session.env.clock.nowMicros()));
   if (name === 'gtid_next') return session.gtidNext.set(String(given.value ?? 'NULL'), session);
   if (name === 'lc_time_names' || name === 'lc_messages') return localeName(given.value);
   if (name.startsWith('collation_') || name === 'default_collation_for_utf8mb4')
@@ -213,7 +216,8 @@ async function store(
   }
   checkLogSetting(session, definition.name, value);
   checkSecuritySetting(session, definition.name, value);
-  if (scope === 'persist' || scope === 'persist_only') await session.server.persisted.set(definition, value);
+  if (scope === 'persist' || scope === 'persist_only' || isTtlVariable(definition.name))
+    await session.server.persisted.set(definition, value);
   await storeGcSetting(session.server.storage, definition.name, value);
   if (scope === 'persist_only') return;
   const { globals, logSettings } = session.server;

@@ -61,6 +61,7 @@ import {
 } from './table-definition.ts';
 import { TableDraft } from './table-draft.ts';
 import { checkNewName, forgetAllocators, renameTables } from './table-statements.ts';
+import { withAlteredTtl } from './ttl-options.ts';
 
 export async function alterTable(context: DdlContext, node: ddl.AlterTable): Promise<number> {
   const { database, name } = qualify(context, node.table);
@@ -81,7 +82,8 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   // The gateway that began a copy may have written no spatial entries. Its new indexes are then backfilled later.
   const hasSpatialEntries = context.hasSpatialEntries === true && resumed?.work?.kind !== 'copy';
   applyActions({ context: { ...context, hasSpatialEntries }, database }, draft, node.actions);
-  const sharded = await withAlteredSharding(context, before, draft.finish(), node.actions);
+  const expiring = withAlteredTtl(context, before, draft.finish(), node.actions);
+  const sharded = await withAlteredSharding(context, before, expiring, node.actions);
   const partitioned = await withPartitioning(context, sharded, node.actions);
   const drafted = withInstantChange(before, withOriginDefaults(context, before, partitioned));
   await checkAltered(context, node, before, drafted);

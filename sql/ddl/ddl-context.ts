@@ -35,6 +35,8 @@ export interface DdlContext {
   readonly hasSpatialEntries?: boolean;
   /** Whether AUTO_RANDOM and SHARD_ROW_ID_BITS take effect. It requires support on every gateway. */
   readonly knowsShardedIds?: boolean;
+  /** Whether a table can be given a TTL. It requires support on every gateway. */
+  readonly knowsTtl?: boolean;
   /** Records the statement's DDL job. Absent for temporary tables. */
   readonly job?: JobRecorder | undefined;
   /** The placement policies. Loaded only if the statement may name one. */

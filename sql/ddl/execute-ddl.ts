@@ -43,10 +43,19 @@ export async function executeDdl(
   const indexesStopwords = await wantsStopwords(context);
   const hasSpatialEntries = await context.catalog.allKnowSpatialEntries();
   const knowsShardedIds = await context.catalog.allKnowShardedIds();
+  const knowsTtl = await context.catalog.allKnowTtl();
   const before = targetOf(statement, context, 'before');
   const affectedRows = await run(
     statement,
-    await withPolicies({ ...context, byLanguage, knowsArrays, indexesStopwords, hasSpatialEntries, knowsShardedIds }),
+    await withPolicies({
+      ...context,
+      byLanguage,
+      knowsArrays,
+      indexesStopwords,
+      hasSpatialEntries,
+      knowsShardedIds,
+      knowsTtl,
+    }),
     copier,
   );
   const after = targetOf(statement, context, 'after');

@@ -10,6 +10,7 @@ import {
   type TableInfo,
 } from '../../engine/index.ts';
 import type { SchemaEdit } from '../catalog/catalog.ts';
+import { ttlOf } from '../catalog/table-ttl.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { columnsOfText } from './column-dependents.ts';
 import { byName } from './constraint-names.ts';
@@ -117,6 +118,7 @@ function checkMayChange(table: TableInfo, { name }: ColumnInfo, constraint: stri
 
 function checkPair(child: TableInfo, key: ForeignKeyInfo, parent: TableInfo): void {
   if (parent.partitioning !== undefined || child.partitioning !== undefined) throw sqlErrors.foreignKeyOnPartitioned();
+  if (ttlOf(parent) !== undefined) throw sqlErrors.ttlOnReferencedTable();
   const offsets = key.referencedColumns.map((name, i) => {
     const column = columnNamed(parent, name);
     const own = columnNamed(child, key.columns[i] ?? '');

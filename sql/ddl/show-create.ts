@@ -12,6 +12,7 @@ import {
   type ViewInfo,
 } from '../../engine/index.ts';
 import { AUTO_ID_CACHE } from '../catalog/id-allocator.ts';
+import { ttlColumn, ttlOf } from '../catalog/table-ttl.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { policyOf } from '../placement/placed-table.ts';
 import { quoteIdentifier } from '../plan/quoting.ts';
@@ -53,9 +54,22 @@ function idCacheText({ options }: TableInfo): string {
   return size === '0' ? '' : ` /*T![auto_id_cache] AUTO_ID_CACHE=${size} */`;
 }
 
-/** Like `showCreateTable`, but includes AUTO_ID_CACHE and the placement policies of the table and its partitions. */
+/** Formats the row expiry options as comments that MySQL ignores, or '' if the table has none. */
+export function ttlText(table: TableInfo): string {
+  const ttl = ttlOf(table);
+  const column = ttl && ttlColumn(table, ttl);
+  if (ttl === undefined || column === undefined) return '';
+  const options = [
+    `TTL=${quoteIdentifier(column.name)} + INTERVAL ${ttl.interval}`,
+    `TTL_ENABLE='${ttl.isEnabled ? 'ON' : 'OFF'}'`,
+    `TTL_JOB_INTERVAL='${ttl.jobInterval}'`,
+  ];
+  return options.map((option) => ` /*T![ttl] ${option} */`).join('');
+}
+
+/** Like `showCreateTable`, but includes AUTO_ID_CACHE, the TTL and the placement policies of the table and its partitions. */
 export function showPlacedTable(database: string, table: TableInfo, nextId: bigint): string {
-  return createText(database, table, nextId, placementText, idCacheText(table));
+  return createText(database, table, nextId, placementText, idCacheText(table) + ttlText(table));
 }
 
 /** `nextId` is the AUTO_INCREMENT or AUTO_RANDOM_BASE value to show. It is omitted if it is 1. */

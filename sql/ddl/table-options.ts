@@ -6,6 +6,7 @@ import { checkedCollation, collationForCharset } from '../binder/column-type.ts'
 import { UNION_OPTION } from '../catalog/merged-tables.ts';
 import { DEFAULT_RANGE_BITS } from './column-definition.ts';
 import { charsetCollation, type DdlContext } from './ddl-context.ts';
+import { isTtlOption } from './ttl-options.ts';
 
 export interface TableOptions {
   readonly collation: Collation;
@@ -53,7 +54,7 @@ export function readOptions(
         others[UNION_OPTION] = option.tables.map(({ name }) => name.name).join(',');
         break;
       case 'other':
-        if (option.value !== undefined && !SHARDING_OPTIONS.has(option.name))
+        if (option.value !== undefined && !SHARDING_OPTIONS.has(option.name) && !isTtlOption(option))
           others[option.name] = optionText(option.name, option.value);
         break;
       default:

@@ -17,6 +17,7 @@ import { changeKeys } from '../catalog/change-keys.ts';
 import { encodeCounter } from '../catalog/id-allocator.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
 import { autoIncrementKey, rowIdKey, tableKey } from '../catalog/meta-keys.ts';
+import { withTtl } from '../catalog/table-ttl.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import type { WrittenRow } from '../dml/written-rows.ts';
 import { withNewRanges } from '../partition/new-ranges.ts';
@@ -33,6 +34,7 @@ import { dropTriggersOf } from './program-statements.ts';
 import { checkConstraintNames, checkReferences, checkWaitingReferences, foreignKeyChecks } from './reference-check.ts';
 import { withSharding } from './sharding.ts';
 import { buildTable, checkRequiredKey, checkTableName } from './table-definition.ts';
+import { withTtlOptions } from './ttl-options.ts';
 
 type Complete = (table: TableInfo) => TableInfo;
 
@@ -67,7 +69,8 @@ function newTable(
   if (isTaken(context, schema, node)) return undefined;
   const collation = findCollation(info.collation) ?? defaultCollation;
   const place = { id: schema.allocateId(), databaseId: info.id, database, name, collation };
-  const defined = withSharding(context, complete(buildTable(context, node, place)), node.options);
+  const sharded = withSharding(context, complete(buildTable(context, node, place)), node.options);
+  const defined = withTtlOptions(context, sharded, node.options);
   const options = newOptionsPlaced(context, defined.options, node.options, info, isTemporaryTable(defined));
   const built = withPartitions(context, schema, node.partitioning, { ...defined, options });
   const table = checkedForReplicas(context, database, checkReferences(context, schema, database, built));
@@ -210,7 +213,7 @@ export async function createTableLike(context: DdlContext, node: ddl.CreateTable
       checks: like.checks.map((check) => ({ ...check, name: names.next() })),
     };
     checkWaitingReferences(schema, database, table);
-    putNewTable(schema, database, table);
+    putNewTable(schema, database, isTemporaryTable(table) ? withTtl(table, undefined) : table);
   });
 }
 

@@ -34,6 +34,7 @@ import { digestRows, failureRows } from './statement-rows.ts';
 import { innodbStatisticsRows, statisticsRows } from './statistics-rows.ts';
 import { SYS_TABLES, SysDefinitions, sysRows } from './sys/sys-schema.ts';
 import { threadRows } from './thread-rows.ts';
+import { ttlTables } from './ttl-rows.ts';
 import { orderedRows, type RowProvider, type RowProviders, type VirtualContext } from './virtual-rows.ts';
 
 export interface ComputedTable {
@@ -87,7 +88,11 @@ export const SCHEMAS: readonly (readonly [name: string, lines: string, providers
     EVENT_TABLES + PERFORMANCE_SCHEMA_TABLES,
     { ...performanceRows, ...accountRows, ...threadRows, ...lockRows, ...digestRows },
   ],
-  ['mysql', MYSQL_SCHEMA_TABLES, { ...mysqlRows, ...innodbStatisticsRows, ...logTables, ...runawayTables }],
+  [
+    'mysql',
+    MYSQL_SCHEMA_TABLES,
+    { ...mysqlRows, ...innodbStatisticsRows, ...logTables, ...runawayTables, ...ttlTables },
+  ],
   ['sys', SYS_TABLES, sysRows],
 ];
 

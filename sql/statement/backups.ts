@@ -3,6 +3,12 @@
  * implementation, the statements fail.
  */
 
+/**
+ * The user-level lock that a running restore holds. User locks belong to connection ids, and internal sessions normally
+ * share one, so the holder has an id that no client has.
+ */
+export const RESTORE_LOCK = { name: 'shoal restore', connectionId: 0xffff_ffff } as const;
+
 export interface BackupOptions {
   /** The destination: local:///DIRECTORY or s3://BUCKET/FOLDER?…, possibly with credentials. */
   readonly target: string;

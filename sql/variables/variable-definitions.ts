@@ -647,6 +647,12 @@ tidb_placement_mode|b|enum|STRICT|STRICT,IGNORE
 tidb_read_staleness|s|int|0|-2147483647|0
 tidb_replica_read|b|enum|leader|leader,prefer-leader,follower,leader-and-follower,closest-replicas,closest-adaptive,learner
 tidb_snapshot|s|str|
+tidb_ttl_delete_batch_size|g|int|100|1|10240
+tidb_ttl_delete_rate_limit|g|int|100|0|9223372036854775807
+tidb_ttl_job_enable|g|bool|ON
+tidb_ttl_job_schedule_window_end_time|g|str|23:59 +0000
+tidb_ttl_job_schedule_window_start_time|g|str|00:00 +0000
+tidb_ttl_scan_batch_size|g|int|1024|1|10240
 tidb_use_plan_baselines|b|bool|ON
 time_zone|b|str|SYSTEM
 timestamp|s|real|0|0|0

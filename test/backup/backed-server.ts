@@ -2,11 +2,14 @@
  * An in-process server with a binlog, for backup tests. Several such servers can share the disk that holds the backups.
  */
 
+import assert from 'node:assert/strict';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { BackupService } from '../../backup/backup-service.ts';
 import { LocalGcHold } from '../../backup/gc-holds.ts';
 import { createLogger, type Disk, realEnv, TemporaryFiles } from '../../base/index.ts';
 import { BinlogNode, SessionDecoder } from '../../binlog/index.ts';
+import { SqlError } from '../../engine/index.ts';
 import { openSql } from '../../sql/index.ts';
 import { openMemoryStore } from '../sql/support/memory-store.ts';
 import { SqlHarness } from '../sql/support/sql-harness.ts';
@@ -64,4 +67,20 @@ export async function openBackedServer(disk: Disk, uuid: string, given?: Store):
       await store.close();
     },
   };
+}
+
+export async function refusal({ sql }: BackedServer, text: string): Promise<string> {
+  const error = await sql.query(text).catch((failure: unknown) => failure);
+  assert.ok(error instanceof SqlError, String(error));
+  return `${error.errno} ${error.message}`;
+}
+
+export async function run({ sql }: BackedServer, ...statements: readonly string[]): Promise<void> {
+  for (const statement of statements) await sql.query(statement);
+}
+
+/** Waits until everything committed before the call is in the backup target. */
+export async function untilShipped({ backups }: BackedServer): Promise<void> {
+  const nowMs = Date.now();
+  while (((await backups.logStatus())?.reachedMs ?? 0) <= nowMs) await delay(20);
 }

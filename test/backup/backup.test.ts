@@ -2,31 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setTimeout as delay } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
 import { DirectoryTarget } from '../../backup/directory-target.ts';
 import { verifyTarget } from '../../backup/verify.ts';
 import { type Disk, MemoryDisk } from '../../base/index.ts';
-import { SqlError } from '../../engine/index.ts';
-import { type BackedServer, openBackedServer } from './backed-server.ts';
+import { type BackedServer, openBackedServer, refusal, run, untilShipped } from './backed-server.ts';
 
 const [OLD, NEW] = ['11111111-2222-4333-8444-555555555555', '99999999-2222-4333-8444-555555555555'];
-
-async function refusal({ sql }: BackedServer, text: string): Promise<string> {
-  const error = await sql.query(text).catch((failure: unknown) => failure);
-  assert.ok(error instanceof SqlError, String(error));
-  return `${error.errno} ${error.message}`;
-}
-
-async function run({ sql }: BackedServer, ...statements: readonly string[]): Promise<void> {
-  for (const statement of statements) await sql.query(statement);
-}
-
-/** Waits until everything committed before the call is in the backup target. */
-async function untilShipped({ backups }: BackedServer): Promise<void> {
-  const nowMs = Date.now();
-  while (((await backups.logStatus())?.reachedMs ?? 0) <= nowMs) await delay(20);
-}
 
 /** Returns corrupted versions of a file, each with the expected error message. */
 function harmedForms(bytes: Buffer, isRecord: boolean): readonly (readonly [Buffer, RegExp])[] {

@@ -6,7 +6,6 @@ import { type CompatibilityHost, type Ignored, reportIgnored } from '../../state
 import type { SchemaChange } from '../../statement/traits.ts';
 
 const NOT_ENCRYPTED = 'data is stored unencrypted';
-const NO_EXPIRY = 'rows never expire';
 const IN_DATA_DIRECTORY = 'all tables are stored in the data directory';
 const BUILT_IN_TABLESPACES = /^innodb_(file_per_table|system|temporary)$/i;
 
@@ -34,7 +33,6 @@ function ignoredClauses(statement: SchemaChange): readonly Ignored[] {
 }
 
 function ignoredOption(option: ddl.TableOption): Ignored | undefined {
-  if (option.kind === 'ttl') return { what: 'TTL', instead: NO_EXPIRY };
   if (option.kind === 'engine' && option.name.toLowerCase() === 'blackhole')
     return { what: 'ENGINE=BLACKHOLE', instead: 'rows are stored, while a MySQL replica discards them' };
   if (option.kind !== 'other' || option.value === undefined) return undefined;
@@ -43,8 +41,6 @@ function ignoredOption(option: ddl.TableOption): Ignored | undefined {
     case 'encryption':
       if (value.toUpperCase() === 'N' || value === '') return undefined;
       return { what: `ENCRYPTION='${value}'`, instead: NOT_ENCRYPTED, refusal: sqlErrors.cannotFindKeyInKeyring() };
-    case 'ttl_enable':
-      return value.toUpperCase() === 'OFF' ? undefined : { what: 'TTL_ENABLE', instead: NO_EXPIRY };
     case 'data_directory':
       return { what: 'DATA DIRECTORY', instead: IN_DATA_DIRECTORY, refusal: sqlErrors.unknownDataDirectory() };
     case 'index_directory':

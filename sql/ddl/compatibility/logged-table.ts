@@ -7,12 +7,20 @@ import type { ColumnInfo, TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { DefinitionEditor } from '../../../parser/index.ts';
 import type { JobRecorder } from '../../catalog/job-recorder.ts';
-import { quoteIdentifier } from '../../plan/quoting.ts';
+import { quoteIdentifier, quoteText } from '../../plan/quoting.ts';
 import { hasZonedDefault, tableInZone } from '../../table/zoned-default.ts';
 import type { DdlContext, QualifiedName } from '../ddl-context.ts';
 import { withReferencedColumns } from '../foreign-key.ts';
-import { autoRandomText, columnLine, defaultParts, foreignKeyClause, showCreateTable } from '../show-create.ts';
+import {
+  autoRandomText,
+  columnLine,
+  defaultParts,
+  foreignKeyClause,
+  showCreateTable,
+  ttlText,
+} from '../show-create.ts';
 import { engineOf, isShownOption } from '../table-options.ts';
+import { changesTtl, isTtlOption } from '../ttl-options.ts';
 import { columnsOf, optionsOf } from './ignored-clauses.ts';
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
 import { checksOldDates, dependsOnClock, fillsRowsDifferently, hasUnsafeDefault } from './row-differences.ts';
@@ -107,6 +115,15 @@ function sqlModeWithout({ statement }: DdlContext, unwanted: RegExp): string | u
   return kept.length < modes.length ? kept.join(',') : undefined;
 }
 
+/**
+ * Returns the ALTER TABLE that gives the table its TTL on a Shoal that applies the binlog, and changes nothing on MySQL.
+ * It repeats the table's comment, because the binlog omits an ALTER TABLE that has only extensions.
+ */
+export function ttlStatement(place: QualifiedName, table: TableInfo, hasBackslashEscapes = true): string {
+  const comment = hasBackslashEscapes ? quoteText(table.comment) : `'${table.comment.replaceAll("'", "''")}'`;
+  return `ALTER TABLE ${nameText(place)} COMMENT=${comment}${ttlText(table) || ' /*T![ttl] , REMOVE TTL */'}`;
+}
+
 export function logDatabaseChange(context: DdlContext): void {
   const { job } = context;
   if (job === undefined) return;
@@ -143,7 +160,10 @@ export function logCreatedTable(context: DdlContext, database: string, table: Ta
   const name = node.table.schema === undefined ? quoteIdentifier(table.name) : nameText({ database, name: table.name });
   const head = `CREATE TABLE ${node.ifNotExists ? 'IF NOT EXISTS ' : ''}${name}`;
   job.logAs({
-    statements: [head + shown.slice(`CREATE TABLE ${quoteIdentifier(table.name)}`.length)],
+    statements: [
+      head + shown.slice(`CREATE TABLE ${quoteIdentifier(table.name)}`.length),
+      ...(ttlText(table) === '' ? [] : [ttlStatement({ database, name: table.name }, table)]),
+    ],
     hasRows,
     sqlMode,
   });
@@ -187,8 +207,15 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
     skipped.has(i) ||
     UNLOGGED_ACTIONS.has(action.kind) ||
     (action.kind === 'options' && !action.options.some(isLoggedOption));
-  if (actions.length === 0 ? skipped.size > 0 : actions.every(isUnlogged)) {
-    job.logAs({ statements: [] });
+  const hasBackslashEscapes = !context.statement.evaluation.sqlMode.noBackslashEscapes;
+  const ttl = actions.some(changesTtl) ? [ttlStatement(change.target, after, hasBackslashEscapes)] : [];
+  const isCovered = (action: ddl.AlterTableAction, i: number): boolean =>
+    isUnlogged(action, i) ||
+    (ttl.length > 0 &&
+      action.kind === 'options' &&
+      action.options.every((option) => option.kind === 'comment' || isTtlOption(option)));
+  if (actions.length === 0 ? skipped.size > 0 : actions.every(isCovered)) {
+    job.logAs({ statements: ttl });
     return;
   }
   editor.omit('lock');
@@ -208,7 +235,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   const hasRows = rows === 'numbered' || (rows !== 'none' && fillsRowsDifferently(context, before, after));
   const usesClock = rows !== 'none' && dependsOnClock(before, after);
   const text = editor.isEdited ? editor.toString() : job.query;
-  const statements = [...(hasRows ? [`TRUNCATE TABLE ${nameText(place)}`] : []), text, ...following];
+  const statements = [...(hasRows ? [`TRUNCATE TABLE ${nameText(place)}`] : []), text, ...following, ...ttl];
   const mayHaveZeros = rows !== 'none' && rows !== 'without-zero-dates';
   const mayRefuseZeros = context.statement.evaluation.sqlMode.strict && checksOldDates(before, after, mayHaveZeros);
   const sqlMode = mayRefuseZeros ? sqlModeWithout(context, /^(NO_ZERO_(IN_)?DATE|TRADITIONAL)$/) : undefined;

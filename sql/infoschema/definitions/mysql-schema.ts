@@ -356,4 +356,40 @@ tidb_runaway_queries
   sql_digest varchar(64) COLLATE utf8mb4_bin NOT NULL
   plan_digest varchar(64) COLLATE utf8mb4_bin NOT NULL
   tidb_server varchar(512) COLLATE utf8mb4_bin
+tidb_ttl_job_history
+  job_id varchar(64) COLLATE utf8mb4_bin NOT NULL
+  table_id bigint NOT NULL
+  parent_table_id bigint NOT NULL
+  table_schema varchar(64) COLLATE utf8mb4_bin NOT NULL
+  table_name varchar(64) COLLATE utf8mb4_bin NOT NULL
+  partition_name varchar(64) COLLATE utf8mb4_bin
+  create_time timestamp NOT NULL
+  finish_time timestamp
+  ttl_expire datetime(6) NOT NULL
+  summary_text text COLLATE utf8mb4_bin
+  expired_rows bigint
+  deleted_rows bigint
+  error_delete_rows bigint
+  status varchar(64) COLLATE utf8mb4_bin NOT NULL
+tidb_ttl_table_status
+  table_id bigint NOT NULL
+  parent_table_id bigint
+  table_statistics text COLLATE utf8mb4_bin
+  last_job_id varchar(64) COLLATE utf8mb4_bin
+  last_job_start_time timestamp
+  last_job_finish_time timestamp
+  last_job_ttl_expire datetime(6)
+  last_job_summary text COLLATE utf8mb4_bin
+  current_job_id varchar(64) COLLATE utf8mb4_bin
+  current_job_owner_id varchar(64) COLLATE utf8mb4_bin
+  current_job_owner_addr varchar(256) COLLATE utf8mb4_bin
+  current_job_owner_hb_time timestamp
+  current_job_start_time timestamp
+  current_job_ttl_expire datetime(6)
+  current_job_state text COLLATE utf8mb4_bin
+  current_job_status varchar(64) COLLATE utf8mb4_bin
+  current_job_status_update_time timestamp
+  table_schema varchar(64) COLLATE utf8mb4_bin NOT NULL
+  table_name varchar(64) COLLATE utf8mb4_bin NOT NULL
+  paused_reason varchar(64) COLLATE utf8mb4_bin
 `;

@@ -83,7 +83,6 @@ const REPORTED: readonly (readonly [string, number])[] = [
   ['SELECT * FROM t TABLESAMPLE REGIONS()', 1235],
   ["CREATE TABLE secret (id INT) ENCRYPTION='Y'", 3185],
   ["CREATE TEMPORARY TABLE own (id INT) ENCRYPTION='y'", 3185],
-  ['CREATE TABLE expiring (at DATETIME) TTL = at + INTERVAL 1 DAY', 1235],
   ['ALTER DATABASE d READ ONLY = 1', 1235],
   ['CREATE TABLE wide (a VARCHAR(9000), b VARCHAR(9000))', 1118],
   ["CREATE USER two IDENTIFIED BY 'a' AND IDENTIFIED BY 'b'", 1235],

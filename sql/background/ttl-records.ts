@@ -1,0 +1,95 @@
+/**
+ * The KV records of row expiry jobs: for each table its current and its last job, and a ring buffer of the jobs that
+ * ended most recently in the cluster.
+ */
+
+import { type Key, keyOf, prefixRange } from '../../base/index.ts';
+import type { Reader, Transaction } from '../../tikv-lite/index.ts';
+import { scanAll } from '../catalog/schema-loader.ts';
+
+const STATUS_PREFIX = 'mshoal:ttl:table:';
+const HISTORY_PREFIX = 'mshoal:ttl:job:';
+/** The number of jobs that have ever ended. */
+const ENDED_COUNT: Key = keyOf('mshoal:ttl:ended');
+const HISTORY_JOBS = 1000;
+
+export interface TtlJob {
+  readonly id: string;
+  /** The id of the table's key range. TRUNCATE and table copies change it, which cancels the job. */
+  readonly tableId: number;
+  readonly database: string;
+  readonly table: string;
+  /** The setting that `cutoff` was computed from. A change cancels the job. */
+  readonly columnId: number;
+  readonly interval: string;
+  /** Rows with an earlier value have expired. It is a DATETIME literal in the fixed offset `zone`. */
+  readonly cutoff: string;
+  readonly zone: string;
+  /** The gateway that runs the job, and its address. */
+  readonly owner: string;
+  readonly ownerAddress: string;
+  readonly startMs: number;
+  /** When the progress was last saved, or when the job ended. */
+  readonly updateMs: number;
+  readonly status: 'running' | 'finished' | 'cancelled';
+  /** The rows below this key, in hexadecimal, have been processed. */
+  readonly position: string;
+  readonly scannedRows: number;
+  readonly expiredRows: number;
+  readonly deletedRows: number;
+  readonly errorRows: number;
+  /** The number of the last error of a DELETE. Its message could quote data. */
+  readonly errno?: number | undefined;
+}
+
+export interface TtlStatus {
+  /** The table's identity. */
+  readonly identity: number;
+  readonly current?: TtlJob | undefined;
+  readonly last?: TtlJob | undefined;
+}
+
+function statusKey(identity: number): Key {
+  return keyOf(`${STATUS_PREFIX}${identity}`);
+}
+
+function decode<T>(value: Uint8Array): T {
+  return JSON.parse(Buffer.from(value).toString()) as T;
+}
+
+function encode(record: unknown): Buffer {
+  return Buffer.from(JSON.stringify(record));
+}
+
+export async function readTtlStatus(reader: Reader, identity: number): Promise<TtlStatus> {
+  const value = await reader.get(statusKey(identity));
+  return value === undefined ? { identity } : decode(value);
+}
+
+export async function readTtlStatuses(reader: Reader): Promise<readonly TtlStatus[]> {
+  return (await scanAll(reader, prefixRange(keyOf(STATUS_PREFIX)))).map(({ value }) => decode(value));
+}
+
+/** Returns the ended jobs, oldest first. */
+export async function readTtlHistory(reader: Reader): Promise<readonly TtlJob[]> {
+  const pairs = await scanAll(reader, prefixRange(keyOf(HISTORY_PREFIX)));
+  return pairs.map(({ value }) => decode<TtlJob>(value)).sort((left, right) => left.updateMs - right.updateMs);
+}
+
+/** Stores `job` as the table's current job. If it has ended, it becomes the last job and enters the history. */
+export async function putTtlJob(transaction: Transaction, status: TtlStatus, job: TtlJob): Promise<void> {
+  const { identity } = status;
+  if (job.status === 'running') {
+    transaction.put(statusKey(identity), encode({ ...status, current: job }));
+    return;
+  }
+  transaction.put(statusKey(identity), encode({ identity, last: job }));
+  const stored = await transaction.get(ENDED_COUNT);
+  const count = stored === undefined ? 0 : decode<number>(stored);
+  transaction.put(keyOf(`${HISTORY_PREFIX}${count % HISTORY_JOBS}`), encode(job));
+  transaction.put(ENDED_COUNT, encode(count + 1));
+}
+
+export function deleteTtlStatus(transaction: Transaction, identity: number): void {
+  transaction.delete(statusKey(identity));
+}

@@ -1,0 +1,304 @@
+/**
+ * Schedules row expiry (TTL). Every gateway runs a scheduler. A table's job belongs to the gateway that first records
+ * it, and another gateway takes it over at its saved position once the owner's registration is gone. A gateway works
+ * on its jobs in turn, each for a short time slice, so that a large table does not delay the others.
+ */
+
+import { type Logger, PeriodicTask, pause, Task } from '../../base/index.ts';
+import { identityOf, SqlError } from '../../engine/index.ts';
+import type { Transaction } from '../../tikv-lite/index.ts';
+import { type Catalog, NO_JOB } from '../catalog/catalog.ts';
+import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
+import { smallTransaction } from '../catalog/small-transaction.ts';
+import { ttlOf } from '../catalog/table-ttl.ts';
+import type { ClientSession } from '../dispatch/client-session.ts';
+import { openInternalSession } from '../dispatch/internal-session.ts';
+import type { SqlSessionFactory } from '../dispatch/session-factory.ts';
+import type { ServerContext } from '../session/server-context.ts';
+import { RESTORE_LOCK } from '../statement/backups.ts';
+import { timeZoneOf } from '../variables/time-zone.ts';
+import { isInTtlWindow } from '../variables/ttl-settings.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
+import { deleteTtlStatus, putTtlJob, readTtlStatus, readTtlStatuses, type TtlJob } from './ttl-records.ts';
+import { type ExpiringTable, expiringTable, isJobOf, type RowBatch, TtlWorker } from './ttl-worker.ts';
+
+const POLL_MS = 1000;
+/** The progress of a job is saved after each slice. */
+const SLICE_MS = 1000;
+/** How soon a gateway looks again at a job that another one runs, or that has failed. */
+const RETRY_MS = 5000;
+/** After so many failures in a row, a job skips failing batches until one succeeds. The next job finds their rows again. */
+const DELETE_ATTEMPTS = 3;
+
+/** Returns why the variables of this server forbid row expiry at the moment, or undefined if they allow it. */
+function pausingVariable({ globals, env }: ServerContext): string | undefined {
+  if (globals.number('tidb_ttl_job_enable') === 0) return 'tidb_ttl_job_enable is OFF';
+  if (globals.number('read_only') === 1 || globals.number('super_read_only') === 1) return 'the server is read-only';
+  return isInTtlWindow(globals, env.clock.nowMs()) ? undefined : 'outside the schedule window';
+}
+
+/** Returns why no rows expire at the moment, or undefined if jobs may run. */
+export async function whyTtlIsPaused(server: ServerContext): Promise<string | undefined> {
+  const reason = pausingVariable(server);
+  if (reason !== undefined) return reason;
+  // The binlog that a restore replays already contains the deletes of expired rows.
+  const holder = await (server.clusterLocks ?? server.userLocks).holder(RESTORE_LOCK.name);
+  return holder === RESTORE_LOCK.connectionId ? 'a RESTORE is running' : undefined;
+}
+
+/** What this gateway remembers about a table, so that it reads the table's status only when a job may be due. */
+interface Tracked {
+  readonly table: ExpiringTable;
+  nextLookMs: number;
+  failures: number;
+}
+
+export class TtlScheduler {
+  /** The totals of this process, for metrics. */
+  readonly rows = { scanned: 0, deleted: 0, failed: 0 };
+  readonly #server: ServerContext;
+  readonly #catalog: Catalog;
+  readonly #sessions: SqlSessionFactory;
+  readonly #logger: Logger | undefined;
+  readonly #rounds: PeriodicTask;
+  /** The schema that `#tracked` was built from. */
+  #schema: CatalogSnapshot | undefined;
+  /** The tables with an enabled TTL, by identity. */
+  #tracked = new Map<number, Tracked>();
+  /** True if a table has left `#tracked`, so that its status record may be obsolete. */
+  #hasLostTables = false;
+  #round: Promise<void> | undefined;
+  #session: ClientSession | undefined;
+  #nextDeleteMs = 0;
+
+  constructor(server: ServerContext, catalog: Catalog, sessions: SqlSessionFactory, logger?: Logger) {
+    this.#server = server;
+    this.#catalog = catalog;
+    this.#sessions = sessions;
+    this.#logger = logger;
+    this.#rounds = new PeriodicTask({
+      timers: server.env.timers,
+      intervalMs: POLL_MS,
+      round: () => this.poll(),
+      failed: (err) => logger?.warn({ err }, 'failed to schedule row expiry jobs; will retry'),
+    });
+  }
+
+  start(): void {
+    this.#rounds.start();
+  }
+
+  /** Stops the scheduler. A running job keeps its progress, so that another gateway or the next start resumes it. */
+  async close(): Promise<void> {
+    this.#rounds.close();
+    this.#session?.kill('query');
+    await this.#round?.catch(() => undefined);
+  }
+
+  /** Gives each table whose job is due or running one time slice. Returns undefined if there is nothing to do. */
+  poll(): Promise<void> | undefined {
+    if (this.#round !== undefined) return this.#round;
+    const due = this.#dueTables();
+    if (due.length === 0 && !this.#hasLostTables) return undefined;
+    this.#round = this.#runRound(due).finally(() => {
+      this.#round = undefined;
+    });
+    return this.#round;
+  }
+
+  get #nowMs(): number {
+    return this.#server.env.clock.nowMs();
+  }
+
+  #dueTables(): readonly Tracked[] {
+    this.#followSchema();
+    if (this.#tracked.size === 0 || pausingVariable(this.#server) !== undefined) return [];
+    const nowMs = this.#nowMs;
+    return [...this.#tracked.values()].filter(({ nextLookMs }) => nextLookMs <= nowMs);
+  }
+
+  #followSchema(): void {
+    const schema = this.#catalog.snapshot();
+    if (schema === this.#schema) return;
+    const before = this.#tracked;
+    this.#schema = schema;
+    this.#tracked = new Map();
+    for (const { info: database, tables } of schema.databases.values()) {
+      for (const info of tables.values()) {
+        const table = expiringTable(database.name, info);
+        if (table === undefined) continue;
+        const known = before.get(identityOf(info));
+        this.#tracked.set(identityOf(info), known?.table.info === info ? known : { table, nextLookMs: 0, failures: 0 });
+      }
+    }
+    if ([...before.keys()].some((identity) => !this.#tracked.has(identity))) this.#hasLostTables = true;
+  }
+
+  async #runRound(due: readonly Tracked[]): Promise<void> {
+    if (this.#hasLostTables) await this.#forgetLostTables();
+    if (due.length === 0) return;
+    // A gateway of an earlier version would ignore REMOVE TTL.
+    if ((await whyTtlIsPaused(this.#server)) !== undefined || !(await this.#catalog.allKnowTtl())) return;
+    for (const tracked of due) {
+      if (this.#mustStop()) return;
+      const session = openInternalSession(this.#sessions);
+      this.#session = session;
+      try {
+        await this.#serve(tracked, new TtlWorker(this.#catalog, session, tracked.table));
+      } catch (err) {
+        tracked.nextLookMs = this.#nowMs + RETRY_MS;
+        const table = `${tracked.table.database}.${tracked.table.info.name}`;
+        if (!this.#rounds.isClosed) this.#logger?.warn({ table, err }, 'a row expiry job failed; it will be resumed');
+      } finally {
+        this.#session = undefined;
+        await session.close();
+      }
+    }
+  }
+
+  #mustStop(): boolean {
+    return this.#rounds.isClosed || pausingVariable(this.#server) !== undefined;
+  }
+
+  async #transact(edit: (transaction: Transaction) => Promise<void>): Promise<void> {
+    await smallTransaction(this.#server.env, this.#catalog.storage, edit);
+  }
+
+  /** Cancels the jobs of tables that no longer expire, and deletes the status of those without a TTL. */
+  async #forgetLostTables(): Promise<void> {
+    await this.#transact(async (transaction) => {
+      const { databases } = await this.#catalog.reload();
+      const tables = [...databases.values()].flatMap((database) => [...database.tables.values()]);
+      const settings = new Map(tables.map((table) => [identityOf(table) as number, ttlOf(table)]));
+      for (const status of await readTtlStatuses(transaction)) {
+        const ttl = settings.get(status.identity);
+        if (status.current !== undefined && ttl?.isEnabled !== true)
+          await putTtlJob(transaction, status, { ...status.current, status: 'cancelled', updateMs: this.#nowMs });
+        if (ttl === undefined) deleteTtlStatus(transaction, status.identity);
+      }
+    });
+    this.#hasLostTables = false;
+  }
+
+  async #serve(tracked: Tracked, worker: TtlWorker): Promise<void> {
+    const claimed = worker.isCurrent ? await this.#claim(tracked, worker) : undefined;
+    if (claimed === undefined) return;
+    const job = await this.#runSlice(tracked, worker, claimed);
+    await this.#transact(async (transaction) => {
+      const status = await readTtlStatus(transaction, identityOf(tracked.table.info));
+      if (status.current?.id === job.id && status.current.owner === job.owner)
+        await putTtlJob(transaction, status, { ...job, updateMs: this.#nowMs });
+    });
+    if (job.status === 'running' && tracked.failures === 0) this.#rounds.wake();
+    if (job.status === 'running' || job.errorRows === 0) return;
+    const fields = { table: `${job.database}.${job.table}`, rows: job.errorRows, errno: job.errno };
+    this.#logger?.warn(fields, 'failed to delete expired rows; the next row expiry job tries again');
+  }
+
+  /** Returns the table's job if it is this gateway's to run. Otherwise it notes when to look again. */
+  async #claim(tracked: Tracked, worker: TtlWorker): Promise<TtlJob | undefined> {
+    const { table } = tracked;
+    const owner = { owner: this.#catalog.gatewayId, ownerAddress: this.#server.address };
+    let claimed: TtlJob | undefined;
+    await this.#transact(async (transaction) => {
+      claimed = undefined;
+      const status = await readTtlStatus(transaction, identityOf(table.info));
+      const { current, last } = status;
+      if (current === undefined) {
+        const isRepeated = last?.status === 'finished' && isJobOf({ ...last, tableId: table.info.id }, table);
+        tracked.nextLookMs = isRepeated ? last.startMs + table.ttl.jobIntervalMs : 0;
+        if (tracked.nextLookMs > this.#nowMs) return;
+        claimed = { ...(await this.#newJob(table, worker, String(transaction.startTs))), ...owner };
+      } else if (current.owner === owner.owner) {
+        claimed = current;
+        return;
+      } else if (await this.#catalog.isAtWork({ id: NO_JOB, owner: current.owner })) {
+        tracked.nextLookMs = this.#nowMs + Math.min(RETRY_MS, table.ttl.jobIntervalMs);
+        return;
+      } else claimed = { ...current, ...owner };
+      await putTtlJob(transaction, status, claimed);
+    });
+    return claimed;
+  }
+
+  async #newJob(table: ExpiringTable, worker: TtlWorker, id: string): Promise<Omit<TtlJob, 'owner' | 'ownerAddress'>> {
+    const { globals, systemTimeZone } = this.#server;
+    const { database, info, ttl } = table;
+    const zone = timeZoneOf(String(globals.get(requireVariable('time_zone'))), systemTimeZone);
+    return {
+      id,
+      tableId: info.id,
+      database,
+      table: info.name,
+      columnId: ttl.columnId,
+      interval: ttl.interval,
+      ...(await worker.cutoffIn(zone)),
+      startMs: this.#nowMs,
+      updateMs: this.#nowMs,
+      status: 'running',
+      position: '',
+      scannedRows: 0,
+      expiredRows: 0,
+      deletedRows: 0,
+      errorRows: 0,
+    };
+  }
+
+  /** Returns the job with its new progress. */
+  async #runSlice(tracked: Tracked, worker: TtlWorker, claimed: TtlJob): Promise<TtlJob> {
+    if (!isJobOf(claimed, tracked.table)) return { ...claimed, status: 'cancelled' };
+    const { env, globals } = this.#server;
+    const task = new Task(env, { priority: 'low' });
+    const endMs = env.clock.monotonicMs() + SLICE_MS;
+    let job = claimed;
+    await worker.resume(job);
+    for (;;) {
+      const scanRows = globals.number('tidb_ttl_scan_batch_size');
+      const batches = await worker.scan(job, scanRows, globals.number('tidb_ttl_delete_batch_size'));
+      if (batches.length === 0) return { ...job, status: 'finished' };
+      for (const batch of batches) {
+        if (batch.expired.length > 0) await this.#keepRate();
+        const next =
+          this.#mustStop() || !worker.isCurrent ? undefined : await this.#process(tracked, worker, job, batch);
+        if (next === undefined) return job;
+        job = next;
+        if (env.clock.monotonicMs() >= endMs) return job;
+        await task.yield();
+      }
+    }
+  }
+
+  /** Returns the job after the batch, or undefined if the batch has to be tried again. */
+  async #process(tracked: Tracked, worker: TtlWorker, job: TtlJob, batch: RowBatch): Promise<TtlJob | undefined> {
+    const passed: TtlJob = {
+      ...job,
+      position: batch.end,
+      scannedRows: job.scannedRows + batch.scannedRows,
+      expiredRows: job.expiredRows + batch.expired.length,
+    };
+    this.rows.scanned += batch.scannedRows;
+    if (batch.expired.length === 0) return passed;
+    try {
+      const deleted = await worker.delete(job, batch);
+      if (deleted === undefined) return undefined;
+      tracked.failures = 0;
+      this.rows.deleted += deleted;
+      return { ...passed, deletedRows: job.deletedRows + deleted };
+    } catch (error) {
+      if (!(error instanceof SqlError)) throw error;
+      if (this.#rounds.isClosed || ++tracked.failures < DELETE_ATTEMPTS) return undefined;
+      this.rows.failed += batch.expired.length;
+      return { ...passed, errorRows: job.errorRows + batch.expired.length, errno: error.errno };
+    }
+  }
+
+  /** Waits until tidb_ttl_delete_rate_limit admits another DELETE. */
+  async #keepRate(): Promise<void> {
+    const { env, globals } = this.#server;
+    const perSecond = globals.number('tidb_ttl_delete_rate_limit');
+    if (perSecond === 0) return;
+    const waitMs = this.#nextDeleteMs - env.clock.monotonicMs();
+    if (waitMs > 0) await pause(env.timers, waitMs);
+    this.#nextDeleteMs = env.clock.monotonicMs() + 1000 / perSecond;
+  }
+}

@@ -1,0 +1,177 @@
+/** Row expiry jobs on two gateways: what they delete, when they run, and how they survive changes and failures. */
+
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import type { Ts } from '../../../base/index.ts';
+import { changeKeys } from '../../../sql/catalog/change-keys.ts';
+import { encodeGateway, gatewayKey, KNOWS_TTL } from '../../../sql/catalog/schema-records.ts';
+import { openTwoGateways } from './two-gateways.ts';
+
+const OLD = 'NOW() - INTERVAL 2 DAY';
+const TTL = "TTL = at + INTERVAL 1 DAY TTL_JOB_INTERVAL = '1h'";
+
+async function open(t: TestContext) {
+  const gateways = await openTwoGateways();
+  t.after(() => gateways.close());
+  const session = gateways.a.session();
+  const rows = async (sql: string): Promise<string[]> => (await session.query(sql)).map((row) => row.join(' '));
+  const run = async (...statements: string[]): Promise<void> => {
+    for (const sql of statements) await session.query(sql);
+  };
+  await run('CREATE DATABASE d', 'USE d');
+  /** Creates `t` with expired rows, and starts a job that deletes one row in a second. */
+  const startSlowJob = async (count: number): Promise<void> => {
+    await run(
+      'SET GLOBAL tidb_ttl_delete_batch_size = 1, GLOBAL tidb_ttl_delete_rate_limit = 1',
+      'CREATE TABLE t (id INT PRIMARY KEY, at DATETIME)',
+      `INSERT INTO t VALUES ${Array.from({ length: count }, (_, i) => `(${i}, ${OLD})`).join()}`,
+      `ALTER TABLE t ${TTL}`,
+    );
+    await gateways.world.run(3000);
+    const left = (await rows('SELECT id FROM t')).length;
+    assert.ok(left < count && left >= count - 4, `${left} rows are left`);
+  };
+  const history = (): Promise<string[]> =>
+    rows('SELECT table_name, status, expired_rows, deleted_rows, error_delete_rows FROM mysql.tidb_ttl_job_history');
+  return { ...gateways, rows, run, startSlowJob, history };
+}
+
+test('a job deletes the expired rows of every kind of key, once in the cluster', async (t) => {
+  const { world, rows, run, history } = await open(t);
+  const tables = {
+    plain: '(k INT, v INT, at DATETIME, KEY (at))',
+    unsigned: '(k BIGINT UNSIGNED AS (18446744073709551000 + v) STORED PRIMARY KEY, v INT, at TIMESTAMP(3) NULL)',
+    texts: `(k VARCHAR(9) CHARSET latin1 DEFAULT 'é''\\\\', b BINARY(2) DEFAULT 0xff, v INT, at DATE, PRIMARY KEY (k(2), b, v DESC))`,
+    others: `(e ENUM('1', '0') DEFAULT '0', t TIMESTAMP(6) DEFAULT '2020-01-01 00:00:00.5', n DECIMAL(30, 20) DEFAULT 0.1,
+      d TIME DEFAULT '-1:00', b BIT(9) DEFAULT 300, v INT, at DATETIME, PRIMARY KEY (e, t, n, d, b, v))`,
+    parts: '(v INT PRIMARY KEY, at DATETIME) PARTITION BY HASH (v) PARTITIONS 3',
+  };
+  await run("SET GLOBAL time_zone = '+09:00', GLOBAL tidb_ttl_scan_batch_size = 2", "SET sql_mode = ''");
+  for (const [name, definition] of Object.entries(tables)) {
+    await run(
+      `CREATE TABLE \`${name}\` ${definition}`,
+      `INSERT INTO \`${name}\` (v, at) VALUES (1, ${OLD}), (2, NOW() + INTERVAL 1 DAY), (3, NULL), (4, 0), (5, ${OLD}), (6, ${OLD})`,
+      `ALTER TABLE \`${name}\` ${TTL}`,
+    );
+  }
+  await world.run(3000);
+  for (const name of Object.keys(tables)) {
+    assert.deepEqual(await rows(`SELECT v FROM \`${name}\` ORDER BY v`), ['2', '3', '4'], name);
+    assert.deepEqual(await rows(`CHECK TABLE \`${name}\``), [`d.${name} check status OK`]);
+  }
+  const finished = Object.keys(tables).map((name) => `${name} finished 3 3 0`);
+  assert.deepEqual((await history()).sort(), finished.sort());
+});
+
+test('DATETIME values are in the global time zone, triggers fire, and jobs repeat', async (t) => {
+  const { world, rows, run } = await open(t);
+  await run(
+    "SET GLOBAL time_zone = 'Asia/Tokyo', SESSION time_zone = 'Asia/Tokyo'",
+    "CREATE TABLE local (id INT PRIMARY KEY, at DATETIME) TTL = at + INTERVAL '1:00' MINUTE_SECOND TTL_JOB_INTERVAL = '2s'",
+    'CREATE TABLE instant LIKE local',
+    'ALTER TABLE instant CHANGE at created TIMESTAMP',
+    'CREATE TABLE gone (id INT, at DATETIME)',
+    'CREATE TRIGGER keep AFTER DELETE ON local FOR EACH ROW INSERT INTO gone VALUES (OLD.id, NOW())',
+    'INSERT INTO local VALUES (1, NOW() - INTERVAL 54 SECOND), (2, NOW())',
+    'INSERT INTO instant SELECT * FROM local',
+  );
+  const ids = 'SELECT id FROM local UNION ALL SELECT id FROM instant';
+  await world.run(3000);
+  assert.deepEqual(await rows(ids), ['1', '2', '1', '2']);
+  await world.run(8000);
+  assert.deepEqual(await rows(ids), ['2', '2']);
+  assert.deepEqual(await rows('SELECT id, at BETWEEN NOW() - INTERVAL 1 MINUTE AND NOW() FROM gone'), ['1 1']);
+});
+
+test('another gateway resumes the job, and a row that was updated after the scan stays', async (t) => {
+  const { world, a, b, open: openGateway, rows, run, startSlowJob } = await open(t);
+  await startSlowJob(8);
+  await run('UPDATE t SET at = NOW() WHERE id = 7');
+  const [owner] = await rows('SELECT current_job_owner_addr FROM mysql.tidb_ttl_table_status');
+  const other = (await openGateway('gateway-c')).session();
+  await world.settle((owner?.startsWith('gateway-a') === true ? a : b).layer.close());
+  await world.run(15_000);
+  assert.deepEqual(await other.query('SELECT id FROM d.t'), [['7']]);
+  assert.deepEqual(await other.query('SELECT status, deleted_rows FROM mysql.tidb_ttl_job_history'), [
+    ['finished', '7'],
+  ]);
+});
+
+test('the condition is checked again when the row is deleted', async (t) => {
+  const { world, rows, run, startSlowJob, history } = await open(t);
+  await startSlowJob(6);
+  await run('BEGIN', 'UPDATE t SET at = NOW() WHERE id = 5');
+  await world.run(4000);
+  await run('COMMIT');
+  await world.run(3000);
+  assert.deepEqual(await rows('SELECT id FROM t'), ['5']);
+  assert.match((await history()).join(), /^t finished \d 5 0$/);
+});
+
+test('a change of the TTL cancels the job', async (t) => {
+  const { world, rows, run, startSlowJob, history } = await open(t);
+  await startSlowJob(20);
+  for (const change of ['TTL = at + INTERVAL 1 YEAR', 'REMOVE TTL']) {
+    await run(`ALTER TABLE t ${change}`);
+    const left = await rows('SELECT id FROM t');
+    await world.run(3000);
+    assert.deepEqual(await rows('SELECT id FROM t'), left);
+    await run(`ALTER TABLE t ${TTL}`);
+    await world.run(3000);
+  }
+  const states = (await history()).map((job) => job.split(' ')[1]);
+  assert.deepEqual(states, ['cancelled', 'finished', 'cancelled', 'running']);
+});
+
+test('variables pause the jobs, and the status table says why', async (t) => {
+  const { world, rows, run, open: openGateway } = await open(t);
+  await run(
+    'SET GLOBAL tidb_ttl_job_enable = OFF',
+    `CREATE TABLE t (at DATETIME) ${TTL}`,
+    `INSERT INTO t VALUES (${OLD})`,
+  );
+  const [later] = await rows("SELECT DATE_FORMAT(NOW() + INTERVAL 3 HOUR, '%H:%i +0100')");
+  const [start, end] = ['start', 'end'].map((bound) => `GLOBAL tidb_ttl_job_schedule_window_${bound}_time`);
+  for (const [settings, reason] of [
+    ['GLOBAL tidb_ttl_job_enable = OFF', 'tidb_ttl_job_enable is OFF'],
+    ['GLOBAL read_only = ON, GLOBAL tidb_ttl_job_enable = ON', 'the server is read-only'],
+    [`${start} = '${later}', ${end} = '${later}', GLOBAL read_only = OFF`, 'outside the schedule window'],
+  ]) {
+    await run(`SET ${settings}`);
+    await world.run(2000);
+    assert.deepEqual(await rows('SELECT paused_reason FROM t, mysql.tidb_ttl_table_status'), [reason]);
+  }
+  await assert.rejects(run(`SET ${end} = '24:00'`), { errno: 1231 });
+  const [soon] = await rows("SELECT DATE_FORMAT(NOW() + INTERVAL 1 HOUR, '%H:%i')");
+  await run(`SET ${end} = '${soon}'`);
+  await world.run(2000);
+  assert.deepEqual(await rows('SELECT * FROM t'), []);
+  const { layer } = await openGateway('gateway-c');
+  assert.equal(layer.context.persisted.all().get('tidb_ttl_job_schedule_window_end_time'), `${soon} +0000`);
+  await world.settle(layer.close());
+});
+
+test('rows that cannot be deleted are counted, and do not stop the job', async (t) => {
+  const { world, rows, run, history } = await open(t);
+  await run(
+    'SET GLOBAL tidb_ttl_delete_batch_size = 1',
+    'CREATE TABLE t (id INT PRIMARY KEY, at DATETIME)',
+    "CREATE TRIGGER guard BEFORE DELETE ON t FOR EACH ROW IF OLD.id = 2 THEN SIGNAL SQLSTATE '45000'; END IF",
+    `INSERT INTO t VALUES (1, ${OLD}), (2, ${OLD}), (3, ${OLD})`,
+    `ALTER TABLE t ${TTL}`,
+  );
+  await world.run(6000);
+  assert.deepEqual(await history(), ['t finished 3 2 1']);
+  assert.deepEqual(await rows("SELECT last_job_summary->'$.last_errno' FROM mysql.tidb_ttl_table_status"), ['1644']);
+});
+
+test('the clause is ignored with a warning while an older gateway runs', async (t) => {
+  const { world, a, rows, run } = await open(t);
+  const lease = { registeredTs: 1n as Ts, leaseUntil: (2n ** 62n) as Ts, schemaVersion: 1000, acknowledged: [] };
+  const value = encodeGateway({ ...lease, gatewayId: 'old', serverId: 99, address: 'old:4000', ways: KNOWS_TTL - 1 });
+  await world.settle(changeKeys(a.storage, [{ key: gatewayKey('old'), value }]));
+  await world.run(1000);
+  await run(`CREATE TABLE t (at DATETIME) ${TTL}`);
+  assert.match((await rows('SHOW WARNINGS')).join(), /not all gateways support it yet/);
+  assert.deepEqual(await rows('SELECT * FROM mysql.tidb_ttl_table_status'), []);
+});
