@@ -41,6 +41,7 @@ export type {
   Random,
   TimerHandle,
   Timers,
+  TlsClientOptions,
 } from './env/env.ts';
 export { DiskError } from './env/env.ts';
 export { hasHeapHeadroom, registerHeapCache, relieveHeap } from './env/heap-headroom.ts';

@@ -38,6 +38,7 @@ export { type MergeOptions, TransactionMerge } from './merge/transaction-merge.t
 export { hasLog, openBinlogNode } from './open-node.ts';
 export { binlogStatement, gtidText, LogStatements } from './replay/log-statements.ts';
 export { SessionDecoder } from './replay/session-decoder.ts';
+export { SourceDecoder } from './replay/stream-decoder.ts';
 export { endOfBranch } from './serve/event-lines.ts';
 export { ServedLog, type ServedLogOptions } from './serve/served-log.ts';
 export type { OtherWriters } from './take-over.ts';

@@ -20,7 +20,7 @@ import {
   TemporaryFiles,
   version,
 } from '../base/index.ts';
-import { SessionDecoder } from '../binlog/index.ts';
+import { SessionDecoder, SourceDecoder } from '../binlog/index.ts';
 import { SqlError } from '../engine/index.ts';
 import {
   type BinaryLog,
@@ -143,6 +143,7 @@ async function openLayer(
     binlog,
     backups,
     openDecoder: () => new SessionDecoder(),
+    openSourceDecoder: () => new SourceDecoder(),
     onBackfillFailure: (table, err) =>
       log.warn({ table, err }, 'failed to backfill a spatial index; queries scan the table, will retry in a minute'),
     onEventFailure: (event, error) => {

@@ -20,7 +20,7 @@ import {
   type ValueOrPromise,
   version,
 } from '../base/index.ts';
-import { type BinlogNode, endLog, hasLog, openBinlogNode, SessionDecoder } from '../binlog/index.ts';
+import { type BinlogNode, endLog, hasLog, openBinlogNode, SessionDecoder, SourceDecoder } from '../binlog/index.ts';
 import type { TimestampOracle } from '../pd/index.ts';
 import { MySqlServer, openSql, type SessionFactory, type SqlLayer } from '../sql/index.ts';
 import {
@@ -188,6 +188,7 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
       binlog,
       cluster,
       openDecoder: () => new SessionDecoder(),
+      openSourceDecoder: () => new SourceDecoder(),
       version,
       systemTimeZone: timeZone,
       variables: { port: 0, datadir: `${isStored ? place : NO_DIRECTORY}/`, max_connections: MAX_CONNECTIONS },

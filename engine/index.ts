@@ -127,6 +127,7 @@ export type {
   LongCallStep,
   MemoryTracker,
   SessionFunctions,
+  SourcePositionWait,
   SpillSpace,
   SpillUse,
   SqlMode,
@@ -146,11 +147,11 @@ export { type ComparisonOperator, compareRows } from './expression/functions/com
 export { MATCH } from './expression/functions/fulltext.ts';
 export { resolveAssignment, resolveUserVariable } from './expression/functions/information.ts';
 export { type JsonValueOptions, resolveJsonValue } from './expression/functions/json-value.ts';
-export { nameMatcher, type PiecesPattern, piecesOfPattern } from './expression/functions/like.ts';
+export { likeMatcher, nameMatcher, type PiecesPattern, piecesOfPattern } from './expression/functions/like.ts';
 export { isStrongEnough } from './expression/functions/password-strength.ts';
 export { compositeKey, type GroupKey, groupKeyOf } from './expression/group-key.ts';
 export type { CipherRequest, HostCodecs, KeyDerivation } from './expression/host-codecs.ts';
-export { mergePatch } from './expression/json/change-json.ts';
+export { insertCell, mergePatch, putJson, removeJson } from './expression/json/change-json.ts';
 export { compareJson } from './expression/json/compare-json.ts';
 export { parseJsonPath } from './expression/json/json-path.ts';
 export { parseJsonText, tryParseJson } from './expression/json/parse-json.ts';

@@ -415,7 +415,7 @@ export interface FlushStatement extends Span {
 
 export interface ResetStatement extends Span {
   readonly kind: 'reset';
-  /** 'master', 'binary logs and gtids', 'replica', 'persist x' …, in lower case. */
+  /** 'master', 'binary logs and gtids', 'persist x' …, in lower case. */
   readonly target: string;
 }
 
@@ -443,14 +443,39 @@ export interface BinlogStatement extends Span {
   readonly text: string;
 }
 
-/**
- * CHANGE REPLICATION SOURCE TO, START/STOP REPLICA and similar statements. They are recognised by their keywords and
- * kept as text.
- */
+export interface ReplicationOption {
+  /** In upper case, with SOURCE in place of MASTER. */
+  readonly name: string;
+  readonly value: string | number | readonly number[];
+}
+
+/** The threads of a channel that START REPLICA or STOP REPLICA applies to. */
+export interface ReplicaThreads {
+  readonly receiver: boolean;
+  readonly applier: boolean;
+}
+
+export type ReplicationCommand =
+  | { readonly action: 'change-source'; readonly options: readonly ReplicationOption[] }
+  | {
+      readonly action: 'change-filter';
+      /** A value is a database, a pattern, a database and a table, or the two databases of a rewrite rule. */
+      readonly rules: readonly { readonly name: string; readonly values: readonly (readonly string[])[] }[];
+    }
+  | (ReplicaThreads & {
+      readonly action: 'start';
+      readonly until: readonly ReplicationOption[];
+      readonly connection: readonly ReplicationOption[];
+    })
+  | (ReplicaThreads & { readonly action: 'stop' })
+  | { readonly action: 'reset'; readonly all: boolean }
+  | { readonly action: 'group-replication' };
+
+/** CHANGE REPLICATION SOURCE and FILTER, and START, STOP and RESET REPLICA. */
 export interface ReplicationStatement extends Span {
   readonly kind: 'replication';
-  readonly action: 'change-source' | 'change-filter' | 'start' | 'stop';
-  readonly text: string;
+  readonly command: ReplicationCommand;
+  readonly channel: string | undefined;
 }
 
 /* ------------------------------------------------------------------ accounts */

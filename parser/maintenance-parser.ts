@@ -1,4 +1,4 @@
-/** Parses table maintenance, log and replication statements, and TiDB's BACKUP, ADMIN and SPLIT. */
+/** Parses table maintenance and log statements, and TiDB's BACKUP, ADMIN and SPLIT. */
 
 import type { Expression, Identifier, TableName } from './ast.ts';
 import type {
@@ -8,13 +8,12 @@ import type {
   BackupStatement,
   FlushStatement,
   PurgeBinaryLogs,
-  ReplicationStatement,
   SplitStatement,
   TableMaintenance,
   UtilityStatement,
 } from './ast-utility.ts';
 import type { Keyword } from './keywords.ts';
-import { PlacementParser } from './placement-parser.ts';
+import { ReplicationParser } from './replication-parser.ts';
 import { TOKEN } from './tokens.ts';
 
 const FLUSH_TARGETS: readonly (readonly Keyword[])[] = [
@@ -32,7 +31,7 @@ const FLUSH_TARGETS: readonly (readonly Keyword[])[] = [
   ['USER_RESOURCES'],
 ];
 
-export abstract class MaintenanceParser extends PlacementParser {
+export abstract class MaintenanceParser extends ReplicationParser {
   /* ------------------------------------------------------------------ tables */
 
   protected analyze(): AnalyzeTable {
@@ -177,7 +176,7 @@ export abstract class MaintenanceParser extends PlacementParser {
     throw this.unexpected();
   }
 
-  /* ------------------------------------------------------------------ logs and replication */
+  /* ------------------------------------------------------------------ logs */
 
   protected purge(): PurgeBinaryLogs {
     const { start } = this;
@@ -191,36 +190,20 @@ export abstract class MaintenanceParser extends PlacementParser {
   }
 
   protected reset(): UtilityStatement {
+    if (this.peekIs(1, 'REPLICA') || this.peekIs(1, 'SLAVE')) return this.replication();
     const { start } = this;
     this.expect('RESET');
     const first = this.index;
-    const word = this.expectOneOf('MASTER', 'REPLICA', 'SLAVE', 'BINARY', 'PERSIST', 'QUERY');
+    const word = this.expectOneOf('MASTER', 'BINARY', 'PERSIST', 'QUERY');
     if (word === 'BINARY') this.expect('LOGS', 'AND', 'GTIDS');
     else if (word === 'QUERY') this.expect('CACHE');
     else if (word === 'PERSIST') {
       const conditional = this.ifExists();
       if (conditional || !this.atEnd) this.systemVariableName();
-    } else this.accept('ALL');
-    if (this.acceptAll('FOR', 'CHANNEL')) this.identifierOrText();
-    else if (this.accept('TO')) this.integer();
+    }
+    if (this.accept('TO')) this.integer();
     const target = this.wordsFrom(first);
     return { kind: 'reset', target, start, end: this.end };
-  }
-
-  /**
-   * Parses CHANGE REPLICATION …, CHANGE MASTER …, and START or STOP of REPLICA or GROUP_REPLICATION. The rest is kept
-   * as text.
-   */
-  protected replication(action: ReplicationStatement['action']): ReplicationStatement {
-    const { start } = this;
-    this.index++;
-    if (action === 'start' || action === 'stop') this.expectOneOf('REPLICA', 'SLAVE', 'GROUP_REPLICATION');
-    else {
-      if (this.expectOneOf('REPLICATION', 'MASTER') === 'REPLICATION') this.expectOneOf('SOURCE', 'FILTER');
-      if (action === 'change-source') this.expect('TO');
-    }
-    this.skipToEnd();
-    return { kind: 'replication', action, text: this.text(start, this.end), start, end: this.end };
   }
 
   /* ------------------------------------------------------------------ TiDB extensions */

@@ -457,14 +457,14 @@ export class StatementParser extends ProgramParser {
     switch (this.symbol) {
       case 'START':
         if (this.acceptAll('START', 'TRANSACTION')) return this.startTransaction(start);
-        return this.replication('start');
+        return this.replication();
       case 'STOP':
-        return this.backup() ?? this.replication('stop');
+        return this.backup() ?? this.replication();
       case 'BACKUP':
       case 'RESTORE':
         return this.backup();
       case 'CHANGE':
-        return this.replication(this.peekIs(2, 'FILTER') ? 'change-filter' : 'change-source');
+        return this.replication();
       case 'ANALYZE':
         return this.analyze();
       case 'CHECK':

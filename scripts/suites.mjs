@@ -85,6 +85,8 @@ export const MORE = [
   { name: 'fuzz-plans', command: npmRun('fuzz', 'plans', '--seed', '1'), minutes: 20, installs: true },
   { name: 'fuzz-planted', command: npmRun('fuzz', 'planted'), minutes: 20, installs: true },
   ecosystem('apps'),
+  ecosystem('sources'),
+  { ...ecosystem('sources', '--cluster', '--source', 'mysql8'), name: 'sources-cluster' },
   { ...ecosystem('cdc', 'mysql-gtid', 'debezium', '--source', 'tikv-only'), name: 'cdc-tikv-only' },
   ...['tikv', 'tikv-pd', 'tikv-gateway', 'dumps', 's3', 'alerts', 'orm', 'tpch', 'flight', 'kubernetes'].map((name) =>
     ecosystem(name),

@@ -119,7 +119,15 @@ export type {
   LogStatus,
 } from './statement/binary-log.ts';
 export { BINLOG_HISTORY_LOST } from './statement/binary-log.ts';
-export type { ColumnMatch, EventDecoder, ReplayedRow, ReplayedRows } from './statement/event-decoder.ts';
+export type { BatchedTransaction } from './statement/binlog-metadata.ts';
+export type { ColumnMatch, EventDecoder, JsonPatch, ReplayedRow, ReplayedRows } from './statement/event-decoder.ts';
 export type { OkResult, ResultColumn } from './statement/result.ts';
+export type {
+  SourceChunk,
+  SourceStep,
+  SourceTransaction,
+  StreamDecoder,
+  TransactionEnd,
+} from './statement/source-stream.ts';
 export { localeNumber } from './variables/locales.ts';
 export { parseSqlMode, sqlModeNumber } from './variables/sql-mode.ts';

@@ -5,6 +5,7 @@ import type { TableInfo } from '../engine/index.ts';
 import { LOST_NOTICE_MS, notifiedTask } from '../tikv-lite/index.ts';
 import { DdlJobRunner } from './background/ddl-job-runner.ts';
 import { type EventFailureListener, EventScheduler } from './background/event-scheduler.ts';
+import { ChannelRunner } from './background/replica/channel-runner.ts';
 import type { BackfillFailureListener } from './background/spatial-backfill.ts';
 import { TtlScheduler } from './background/ttl-scheduler.ts';
 import { Catalog } from './catalog/catalog.ts';
@@ -23,6 +24,7 @@ import { PlacementSync } from './placement/placement-sync.ts';
 import { SqlPlanner } from './planner/sql-planner.ts';
 import { SlotTracker } from './replication/slot-tracker.ts';
 import type { ServerContext } from './session/server-context.ts';
+import type { StreamDecoder } from './statement/source-stream.ts';
 import { StatisticsManager } from './statistics/statistics-manager.ts';
 import { resumeIds } from './table/resume-ids.ts';
 import { loadGcSettings } from './variables/gc-settings.ts';
@@ -36,6 +38,8 @@ const ACCOUNTS_LOOK_MS = 1000;
 export interface SqlOptions extends SessionLayerOptions {
   readonly onEventFailure?: EventFailureListener | undefined;
   readonly onBackfillFailure?: BackfillFailureListener | undefined;
+  /** Creates the decoder for a connection to a replication source. Without it, this server cannot be a replica. */
+  readonly openSourceDecoder?: (() => StreamDecoder) | undefined;
   /** Enables helper processes for expensive queries. Without it, all queries run in this process. */
   readonly helpers?: HelperSettings | undefined;
   /** Enables columnar replicas. */
@@ -54,6 +58,8 @@ export interface SqlLayer {
   readonly slots: SlotTracker | undefined;
   /** Deletes the expired rows of tables with a TTL. */
   readonly expiry: TtlScheduler;
+  /** Runs the channels through which this server replicates from others. */
+  readonly channels: ChannelRunner | undefined;
   /** Reloads tables, accounts, variables and counters after they were written directly to the storage. */
   reload(): Promise<void>;
   /** Closes the layer and returns reserved ids. The storage stays open. */
@@ -137,6 +143,10 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   const expiry = new TtlScheduler(context, catalog, sessions, options.logger);
   expiry.start();
   context.branches.start();
+  const { openSourceDecoder: openDecoder, logger } = options;
+  const channels = openDecoder && new ChannelRunner(catalog, { server: context, sessions, openDecoder, logger });
+  context.channels = channels;
+  channels?.start();
   return {
     catalog,
     context,
@@ -145,6 +155,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
     columnar: replicas && queries && { replicas, queries },
     slots,
     expiry,
+    channels,
     reload: async () => {
       await catalog.reload();
       for (const { info, tables } of catalog.snapshot().databases.values()) {
@@ -169,6 +180,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
       await expiry.close();
       await placement.close();
       await jobs.close();
+      await channels?.close();
       await context.branches.close();
       await slots?.close();
       await nodes?.close();

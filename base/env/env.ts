@@ -158,6 +158,28 @@ export interface Connection {
   onData(listener: (bytes: Uint8Array) => void): void;
   onDrain(listener: () => void): void;
   onClose(listener: (error: Error | undefined) => void): void;
+  /** Stops or resumes the delivery of data (backpressure). Absent where the peer cannot be slowed down. */
+  setPaused?(isPaused: boolean): void;
+  /**
+   * Runs a TLS handshake as the client. The returned connection replaces this one. Absent where there is no TLS.
+   */
+  startTls?(options: TlsClientOptions): Promise<Connection>;
+}
+
+/** Certificates and keys are in PEM. */
+export interface TlsClientOptions {
+  readonly host: string;
+  /** What is verified: nothing, the server's certificate chain, or the chain and the host name. */
+  readonly verifies: 'nothing' | 'chain' | 'identity';
+  /** The default is the system's certificate authorities. */
+  readonly ca?: Buffer | undefined;
+  readonly cert?: Buffer | undefined;
+  readonly key?: Buffer | undefined;
+  readonly crl?: Buffer | undefined;
+  /** In OpenSSL's format. */
+  readonly ciphers?: string | undefined;
+  readonly minVersion: 'TLSv1.2' | 'TLSv1.3';
+  readonly maxVersion: 'TLSv1.2' | 'TLSv1.3';
 }
 
 export interface Listener {

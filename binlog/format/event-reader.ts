@@ -13,6 +13,8 @@ export interface ReadEvent {
   readonly nextPosition: number;
   /** A view of the event without its header and checksum. */
   readonly body: Buffer;
+  /** Whether the event has a checksum. The events after it are like it, up to the next format description. */
+  readonly hasChecksum: boolean;
 }
 
 export class DamagedLog extends Error {
@@ -25,29 +27,36 @@ const ALGORITHM_FROM_END = CHECKSUM_BYTES + 1;
 /** Yields consecutive events. Throws DamagedLog for a truncated event or a wrong checksum. */
 export function* readEvents(bytes: Buffer, from = MAGIC.length): Generator<ReadEvent, void> {
   let hasChecksums = true;
-  for (let at = from; at < bytes.length; ) {
-    const left = bytes.length - at;
-    const length = left < HEADER_BYTES ? Number.POSITIVE_INFINITY : bytes.readUInt32LE(at + 9);
-    if (length > left || length < HEADER_BYTES) throw new DamagedLog(`the event at ${at} ends early`);
-    const event = bytes.subarray(at, at + length);
-    const type = event[4] ?? 0;
-    if (type === EVENT.formatDescription) hasChecksums = event[length - ALGORITHM_FROM_END] === 1;
-    // A format description event always has space for a checksum.
-    const isSigned = hasChecksums || type === EVENT.formatDescription;
-    if (hasChecksums && event.readUInt32LE(length - CHECKSUM_BYTES) !== checksumOf(event)) {
-      throw new DamagedLog(`the event at ${at} does not match its checksum`);
-    }
-    yield {
-      type,
-      seconds: event.readUInt32LE(0),
-      serverId: event.readUInt32LE(5),
-      flags: event.readUInt16LE(17),
-      at,
-      nextPosition: event.readUInt32LE(13),
-      body: event.subarray(HEADER_BYTES, isSigned ? length - CHECKSUM_BYTES : length),
-    };
-    at += length;
+  for (let at = from; at < bytes.length; at += bytes.readUInt32LE(at + 9)) {
+    const event = readEvent(bytes, at, hasChecksums);
+    hasChecksums = event.hasChecksum;
+    yield event;
   }
+}
+
+/** Reads one event. `hasChecksums` is what the last format description has announced. Throws like `readEvents`. */
+export function readEvent(bytes: Buffer, at: number, hasChecksums: boolean): ReadEvent {
+  const left = bytes.length - at;
+  const length = left < HEADER_BYTES ? Number.POSITIVE_INFINITY : bytes.readUInt32LE(at + 9);
+  if (length > left || length < HEADER_BYTES) throw new DamagedLog(`the event at ${at} ends early`);
+  const end = at + length;
+  const type = bytes[at + 4] ?? 0;
+  const hasChecksum = type === EVENT.formatDescription ? bytes[end - ALGORITHM_FROM_END] === 1 : hasChecksums;
+  // A format description event always has space for a checksum.
+  const isSigned = hasChecksum || type === EVENT.formatDescription;
+  if (hasChecksum && bytes.readUInt32LE(end - CHECKSUM_BYTES) !== checksumOf(bytes, at, end)) {
+    throw new DamagedLog(`the event at ${at} does not match its checksum`);
+  }
+  return {
+    type,
+    seconds: bytes.readUInt32LE(at),
+    serverId: bytes.readUInt32LE(at + 5),
+    flags: bytes.readUInt16LE(at + 17),
+    at,
+    nextPosition: bytes.readUInt32LE(at + 13),
+    body: bytes.subarray(at + HEADER_BYTES, isSigned ? end - CHECKSUM_BYTES : end),
+    hasChecksum,
+  };
 }
 
 export function isBinlogFile(bytes: Buffer): boolean {

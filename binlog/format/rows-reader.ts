@@ -2,8 +2,10 @@
 
 import { ByteReader } from '../../base/index.ts';
 import type { Datum } from '../../engine/index.ts';
+import type { JsonPatch, ReplayedRow } from '../../sql/index.ts';
 import { DamagedLog } from './event-reader.ts';
 import { EVENT } from './event-types.ts';
+import { readJsonDiffs } from './json-diff.ts';
 import type { Images, RowChange } from './rows-event.ts';
 import { type MappedTable, readPacked } from './table-reader.ts';
 import { type ValueReader, valueReader } from './value-reader.ts';
@@ -11,7 +13,7 @@ import { type ValueReader, valueReader } from './value-reader.ts';
 export interface ReadRows {
   readonly flags: number;
   readonly images: Images;
-  readonly rows: readonly RowChange[];
+  readonly rows: readonly (RowChange & Pick<ReplayedRow, 'patches'>)[];
 }
 
 /** Returns the table id of a rows event. */
@@ -19,39 +21,94 @@ export function tableNumberOf(body: Buffer): number {
   return body.readUIntLE(0, 6);
 }
 
+const WRITES: ReadonlySet<number> = new Set([EVENT.writeRows, EVENT.writeRowsV1]);
+const DELETES: ReadonlySet<number> = new Set([EVENT.deleteRows, EVENT.deleteRowsV1]);
+/** The bit in an after image's options that says that a bitmap of partially updated JSON columns follows. */
+const PARTIAL_JSON = 1;
+
+const valueReaders = new WeakMap<MappedTable, readonly ValueReader[]>();
+
+function readHead(type: number, reader: ByteReader): { flags: number; count: number; images: Images } {
+  const flags = reader.u16le();
+  // Version 1 of the events, which MariaDB writes, has no extra data.
+  if (type > EVENT.deleteRowsV1) reader.skip(reader.u16le() - 2);
+  const count = readPacked(reader);
+  const before = readBitmap(reader, count);
+  const after = WRITES.has(type) || DELETES.has(type) ? before : readBitmap(reader, count);
+  return { flags, count, images: { before, after } };
+}
+
+/** Returns the offset of the first row in the body of a rows event. */
+export function rowImagesAt(type: number, body: Buffer): number {
+  const reader = new ByteReader(body, 6);
+  readHead(type, reader);
+  return body.length - reader.remaining;
+}
+
 /** Decodes a rows event. Columns that are absent from an image are undefined in its row. */
 export function readRows(type: number, body: Buffer, table: MappedTable): ReadRows {
   const reader = new ByteReader(body, 6);
-  const flags = reader.u16le();
-  reader.skip(reader.u16le() - 2);
-  const count = readPacked(reader);
+  const { flags, count, images } = readHead(type, reader);
   if (count !== table.columns.length) {
     throw new DamagedLog(`rows of ${count} columns for ${table.name}, which has ${table.columns.length}`);
   }
-  const first = readBitmap(reader, count);
-  const images =
-    type === EVENT.updateRows ? { before: first, after: readBitmap(reader, count) } : { before: first, after: first };
-  const readers = table.columns.map((column, i) => valueReader(column.type, table.metadata[i] ?? []));
-  const rows: RowChange[] = [];
+  let readers = valueReaders.get(table);
+  if (readers === undefined) {
+    readers = table.columns.map((column, i) => valueReader(column.type, table.metadata[i] ?? []));
+    valueReaders.set(table, readers);
+  }
+  const rows: ReadRows['rows'][number][] = [];
   while (!reader.atEnd) {
-    const before = type === EVENT.writeRows ? null : readImage(reader, images.before, readers);
-    const after = type === EVENT.deleteRows ? null : readImage(reader, images.after, readers);
-    rows.push({ before, after });
+    const { remaining } = reader;
+    const before = WRITES.has(type) ? null : readImage(reader, images.before, readers);
+    if (type === EVENT.partialUpdateRows)
+      rows.push({ before, ...readPartialImage(reader, images.after, readers, table) });
+    else rows.push({ before, after: DELETES.has(type) ? null : readImage(reader, images.after, readers) });
+    if (reader.remaining === remaining) throw new DamagedLog(`a row of ${table.name} has no columns`);
   }
   return { flags, images, rows };
 }
 
-function readBitmap(reader: ByteReader, count: number): readonly number[] {
-  const bits = reader.bytes((count + 7) >> 3);
-  return Array.from({ length: count }, (_, i) => i).filter((i) => ((bits[i >> 3] ?? 0) & (1 << (i & 7))) !== 0);
+function isSet(bits: Buffer, i: number): boolean {
+  return ((bits[i >> 3] ?? 0) & (1 << (i & 7))) !== 0;
 }
 
-function readImage(reader: ByteReader, columns: readonly number[], readers: readonly ValueReader[]): readonly Datum[] {
+function readBitmap(reader: ByteReader, count: number): readonly number[] {
+  const bits = reader.bytes((count + 7) >> 3);
+  const columns: number[] = [];
+  for (let i = 0; i < count; i++) if (isSet(bits, i)) columns.push(i);
+  return columns;
+}
+
+function readImage(reader: ByteReader, columns: readonly number[], readers: readonly ValueReader[]): Datum[] {
   const nulls = reader.bytes((columns.length + 7) >> 3);
   const row = new Array<Datum>(readers.length);
-  columns.forEach((column, i) => {
-    const isNull = ((nulls[i >> 3] ?? 0) & (1 << (i & 7))) !== 0;
-    row[column] = isNull ? null : (readers[column] as ValueReader)(reader);
-  });
+  for (let i = 0; i < columns.length; i++) {
+    const column = columns[i] as number;
+    row[column] = isSet(nulls, i) ? null : (readers[column] as ValueReader)(reader);
+  }
   return row;
+}
+
+/** Reads an after image in which JSON columns may hold changes instead of values. Those columns are NULL in `after`. */
+function readPartialImage(
+  reader: ByteReader,
+  columns: readonly number[],
+  readers: readonly ValueReader[],
+  table: MappedTable,
+): { readonly after: readonly Datum[]; readonly patches: readonly JsonPatch[] } {
+  const patches: JsonPatch[] = [];
+  const own = [...readers];
+  if ((readPacked(reader) & PARTIAL_JSON) !== 0) {
+    // The bitmap has a bit for every JSON column of the table, whether or not the image has the column.
+    const documents = table.columns.flatMap(({ type }, i) => (type.name === 'json' ? [i] : []));
+    for (const bit of readBitmap(reader, documents.length)) {
+      const column = documents[bit] as number;
+      own[column] = () => {
+        patches.push({ column, apply: readJsonDiffs(reader) });
+        return null;
+      };
+    }
+  }
+  return { after: readImage(reader, columns, own), patches };
 }

@@ -8,6 +8,8 @@ import { readPacked } from './table-reader.ts';
 export type ReadGtid = Omit<GtidEvent, 'followingBytes'> & { readonly transactionBytes: number };
 
 const COMMIT_TIME_BYTES = 7;
+/** A status variable that Shoal does not write. */
+const COLLATION_DATABASE = 8;
 /** This bit in the commit time or the version means that the original server's value follows. */
 const HAS_ORIGINAL = { time: 2 ** 55, version: 2 ** 31 };
 
@@ -31,6 +33,19 @@ export function readGtid(body: Uint8Array): ReadGtid {
     transactionBytes,
     serverVersion: reader.u32le() % HAS_ORIGINAL.version,
   };
+}
+
+/** Decodes the fields of a GTID event that a replica needs. MySQL 5.7 does not log the commit time. */
+export function readGtidHead(body: Buffer): { source: Buffer; number: bigint; seconds: number | undefined } {
+  const timeAt = 42;
+  const hasTime = body.length >= timeAt + COMMIT_TIME_BYTES;
+  const micros = hasTime ? body.readUIntLE(timeAt, 6) + (body.readUInt8(timeAt + 6) & 0x7f) * 2 ** 48 : undefined;
+  return { source: body.subarray(1, 17), number: body.readBigUInt64LE(17), seconds: micros && micros / 1_000_000 };
+}
+
+/** Returns the offset of the statement's text in the body of a QUERY event. */
+export function queryTextAt(body: Buffer): number {
+  return 13 + body.readUInt16LE(11) + body.readUInt8(8) + 1;
 }
 
 function readMicros(reader: ByteReader): number {
@@ -88,6 +103,9 @@ function readStatus(status: ByteReader, event: Writable<QueryEvent>): boolean {
       return true;
     case STATUS.locale:
       event.locale = status.u16le();
+      return true;
+    case COLLATION_DATABASE:
+      status.skip(2);
       return true;
     case STATUS.collations:
       event.collations = [status.u16le(), status.u16le(), status.u16le()];

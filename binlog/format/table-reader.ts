@@ -24,6 +24,9 @@ export interface MappedTable extends TableFormat {
   readonly hasNames: boolean;
 }
 
+/** The type of MySQL 9's VECTOR, whose metadata and values are those of a LONGBLOB. */
+const VECTOR = 242;
+
 const METADATA_BYTES: Readonly<Record<number, number>> = {
   [FIELD.float]: 1,
   [FIELD.double]: 1,
@@ -56,7 +59,7 @@ export function readTableMap(body: Uint8Array): MappedTable {
   const isNearForeignKey = (reader.u16le() & 2) !== 0;
   const [database, name] = [readName(reader), readName(reader)];
   const count = readPacked(reader);
-  const types = [...reader.bytes(count)];
+  const types = [...reader.bytes(count)].map((type) => (type === VECTOR ? FIELD.blob : type));
   const metadata = new ByteReader(reader.bytes(readPacked(reader)));
   const nullable = reader.bytes((count + 7) >> 3);
   const columns = types.map(

@@ -11,6 +11,8 @@ const ROWS: ReadonlySet<number> = new Set([EVENT.writeRows, EVENT.updateRows, EV
 const STATEMENT_END = 1;
 const FOREIGN_KEYS_OFF = 1 << 26;
 const UNIQUE_CHECKS_OFF = 1 << 27;
+/** The modes of MySQL 5.7 and MariaDB that MySQL 8.0 has removed, such as NO_AUTO_CREATE_USER. */
+const REMOVED_SQL_MODES = 0x1003_ff00n;
 /** The offset of the flags in the body of a rows event, and of the length in any event. */
 const ROWS_FLAGS_AT = 6;
 const LENGTH_AT = 9;
@@ -23,6 +25,31 @@ export function binlogStatement(events: readonly Buffer[]): string {
 export function gtidText({ source, number }: Pick<ReadGtid, 'source' | 'number'>): string {
   const digits = Buffer.from(source).toString('hex');
   return `${digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')}:${number}`;
+}
+
+/** Returns the session variables of a QUERY event, with their values as SQL literals. */
+export function querySettings(event: QueryEvent, seconds: number): Readonly<Record<string, string>> {
+  const { options = 0, sqlMode, collations, timeZone } = event;
+  const isOn = (flag: number): string => ((options & flag) === 0 ? '1' : '0');
+  const [client, connection, server] = collations;
+  const [increment, offset] = event.increments ?? [1, 1];
+  return {
+    foreign_key_checks: isOn(FOREIGN_KEYS_OFF),
+    unique_checks: isOn(UNIQUE_CHECKS_OFF),
+    timestamp: `${seconds}.${String(event.microseconds ?? 0).padStart(6, '0')}`,
+    sql_mode: String(sqlMode & ~REMOVED_SQL_MODES),
+    character_set_client: String(client),
+    collation_connection: String(connection),
+    collation_server: String(server),
+    auto_increment_increment: String(increment),
+    auto_increment_offset: String(offset),
+    lc_time_names: String(event.locale ?? 0),
+    ...(timeZone !== undefined && { time_zone: `'${timeZone.replaceAll(/['\\]/g, '')}'` }),
+    ...(event.timestampsAreNullable !== undefined && {
+      explicit_defaults_for_timestamp: event.timestampsAreNullable ? '1' : '0',
+    }),
+    ...(event.defaultCollation !== undefined && { default_collation_for_utf8mb4: String(event.defaultCollation) }),
+  };
 }
 
 /** Converts the events of one binlog, in order. They may be split across calls at any event boundary. */
@@ -70,29 +97,10 @@ export class LogStatements {
   }
 
   *#query(event: QueryEvent, seconds: number): Generator<string, void> {
-    const { text, database, flags = 0, options = 0, sqlMode, collations, timeZone } = event;
+    const { text, database, flags = 0 } = event;
     if (text !== 'BEGIN' && text !== 'COMMIT') {
       if (database !== '' && (flags & EVENT_FLAG.suppressUse) === 0) yield `USE ${quoteIdentifier(database)}`;
-      const isOn = (flag: number): string => ((options & flag) === 0 ? '1' : '0');
-      const [client, connection, server] = collations;
-      const [increment, offset] = event.increments ?? [1, 1];
-      yield* this.#setting({
-        foreign_key_checks: isOn(FOREIGN_KEYS_OFF),
-        unique_checks: isOn(UNIQUE_CHECKS_OFF),
-        timestamp: `${seconds}.${String(event.microseconds ?? 0).padStart(6, '0')}`,
-        sql_mode: String(sqlMode),
-        character_set_client: String(client),
-        collation_connection: String(connection),
-        collation_server: String(server),
-        auto_increment_increment: String(increment),
-        auto_increment_offset: String(offset),
-        lc_time_names: String(event.locale ?? 0),
-        ...(timeZone !== undefined && { time_zone: `'${timeZone}'` }),
-        ...(event.timestampsAreNullable !== undefined && {
-          explicit_defaults_for_timestamp: event.timestampsAreNullable ? '1' : '0',
-        }),
-        ...(event.defaultCollation !== undefined && { default_collation_for_utf8mb4: String(event.defaultCollation) }),
-      });
+      yield* this.#setting(querySettings(event, seconds));
     }
     yield text;
   }

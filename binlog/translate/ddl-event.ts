@@ -168,9 +168,20 @@ function renamingOf({ table, actions }: AlterTable, database: string): DdlEvent[
 }
 
 /** Returns the equivalent of a 'transaction' note (sql_log_bin and gtid_next) from the session of a DDL job. */
-export function noteOf({ session }: DdlJob): Extract<BinlogNote, { readonly kind: 'transaction' }> | undefined {
+export function noteOf({
+  session,
+  replicated,
+}: DdlJob): Extract<BinlogNote, { readonly kind: 'transaction' }> | undefined {
   const gtid = String(session['gtid_next'] ?? '');
   const isHidden = session['sql_log_bin'] === 0;
+  if (replicated !== undefined) {
+    return {
+      kind: 'transaction',
+      isHidden,
+      gtid: gtid.includes(':') ? gtid : undefined,
+      serverId: replicated.serverId,
+    };
+  }
   return isHidden || gtid.includes(':') ? { kind: 'transaction', isHidden, gtid } : undefined;
 }
 

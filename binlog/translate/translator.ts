@@ -8,6 +8,7 @@
 
 import { type Key, physicalMsOf, type Task, type TemporaryFiles, type ValueOrPromise } from '../../base/index.ts';
 import { identityOf, isRecordKey, tableIdOfKey } from '../../engine/index.ts';
+import type { BatchedTransaction } from '../../sql/index.ts';
 import {
   type BinlogNote,
   type BinlogSettings,
@@ -190,15 +191,19 @@ class Reading {
   start: BinlogStart | undefined;
   readonly #parts: ReadingParts;
   readonly #format: number;
-  readonly #writes = new WriteSet();
+  #writes = new WriteSet();
   #events: TransactionEvents | undefined;
   #about: Note<'transaction'> | undefined;
+  /** The replicated transactions of a batch that have not begun yet, last first. */
+  #following: BatchedTransaction[] = [];
   #session: StatusVariables | undefined;
   #branch: XaNote | undefined;
   #hasToldJob = false;
   /** The current statement on non-transactional tables, which MySQL logs as a transaction of its own. */
   #apart: { readonly statement: number; readonly events: TransactionEvents } | undefined;
   readonly #done: LogEntry[] = [];
+  /** The entries of the batched transactions that have ended. */
+  readonly #batched: LogEntry[] = [];
   #settings: { readonly order: number; readonly note: Note<'statement'> } | undefined;
   /** True if the transaction changed tables that belong to another stream. */
   hasOtherRows = false;
@@ -261,9 +266,22 @@ class Reading {
   take(items: readonly TransactionItem[], from: number, to: number): void {
     for (let i = from; i < to; i++) {
       const item = items[i] as TransactionItem;
+      if (this.#following.length > 0) this.#splitBefore(item.order);
       if (item.kind === 'note') this.#takeNote(item.order, item.note);
       else if (item.key.startsWith(this.#prefix)) this.#takeRow(item);
       else this.#takeKey(item);
+    }
+  }
+
+  /** Ends the batched transactions whose changes all precede `order`. */
+  #splitBefore(order: number): void {
+    for (let next = this.#following.at(-1); next !== undefined && next.order <= order; next = this.#following.at(-1)) {
+      this.#following.pop();
+      this.#batched.push(...this.#finishTransaction());
+      this.#done.length = 0;
+      this.#events = undefined;
+      this.#writes = new WriteSet();
+      this.#about = { kind: 'transaction', gtid: next.gtid, serverId: next.serverId };
     }
   }
 
@@ -274,7 +292,10 @@ class Reading {
 
   #takeNote(order: number, note: Exclude<BinlogNote, { readonly kind: 'image' }>): void {
     this.#passHalf();
-    if (note.kind === 'transaction') this.#about = note;
+    if (note.kind === 'transaction') {
+      this.#about = note;
+      this.#following = note.following?.toReversed() ?? [];
+    }
     if (note.kind === 'begin') this.#session ??= this.#parts.sessions.partsOf(note.settings);
     if (note.kind === 'xa') this.#branch = note;
     if (this.isHidden) return;
@@ -426,6 +447,12 @@ class Reading {
 
   /** Returns the binlog entries. The schema must already include the transaction's changes. */
   finish(): readonly LogEntry[] {
+    if (this.#following.length > 0) this.#splitBefore(Number.POSITIVE_INFINITY);
+    const entries = this.#finishTransaction();
+    return this.#batched.length === 0 ? entries : [...this.#batched, ...entries];
+  }
+
+  #finishTransaction(): readonly LogEntry[] {
     this.#passHalf();
     this.#finishApart();
     const entry = this.#last();
@@ -502,6 +529,8 @@ class Reading {
   }
 
   #loggedForm(job: DdlJob | undefined): LoggedForm | undefined {
+    // MySQL has run a replicated statement as it is. Its one GTID could not cover several normalized statements.
+    if (job?.replicated !== undefined && noteOf(job)?.gtid !== undefined) return undefined;
     return this.#format >= REPLICA_FORMAT ? job?.logged : undefined;
   }
 

@@ -49,6 +49,74 @@ export const replicationErrors = {
   slaveChannelDoesNotExist: (name: string) => error(3074, 'HY000', `Replica channel '${name}' does not exist.`),
   slaveChannelWasNotRunning: (name: string) =>
     error(3084, 'HY000', `Replication thread(s) for channel '${name}' are already stopped.`),
+  replicaChannelWasRunning: (name: string) =>
+    error(3083, 'HY000', `Replication thread(s) for channel '${name}' are already runnning.`),
+  replicaChannelMustStop: (name: string) =>
+    error(
+      3081,
+      'HY000',
+      `This operation cannot be performed with running replication threads; run STOP REPLICA FOR CHANNEL '${name}' first`,
+    ),
+  replicaReceiverMustStop: (name: string) =>
+    error(
+      3021,
+      'HY000',
+      `This operation cannot be performed with a running replica io thread; run STOP REPLICA IO_THREAD FOR CHANNEL '${name}' first.`,
+    ),
+  replicaApplierMustStop: (name: string) =>
+    error(
+      3085,
+      'HY000',
+      `This operation cannot be performed with a running replica sql thread; run STOP REPLICA SQL_THREAD FOR CHANNEL '${name}' first.`,
+    ),
+  replicaHasSeveralChannels: () =>
+    error(3079, 'HY000', 'Multiple channels exist on the replica. Please provide channel name as an argument.'),
+  tooManyReplicaChannels: () => error(3080, 'HY000', 'Maximum number of replication channels allowed exceeded.'),
+  wrongReplicaChannelName: () =>
+    error(3076, 'HY000', "Couldn't create channel: Channel name is either invalid or too long."),
+  badReplicaUntil: () =>
+    error(1277, 'HY000', 'Incorrect parameter or combination of parameters for START REPLICA UNTIL'),
+  positionWithAutoPosition: () =>
+    error(
+      1776,
+      'HY000',
+      'Parameters SOURCE_LOG_FILE, SOURCE_LOG_POS, RELAY_LOG_FILE and RELAY_LOG_POS cannot be set when SOURCE_AUTO_POSITION is active.',
+    ),
+  heartbeatOutOfRange: (maximum: number) =>
+    error(
+      1624,
+      'HY000',
+      `The requested value for the heartbeat period is either negative or exceeds the maximum allowed (${maximum} seconds).`,
+    ),
+  invalidWildTableFilter: () =>
+    error(
+      3067,
+      'HY000',
+      "Supplied filter list contains a value which is not in the required format 'db_pattern.table_pattern'",
+    ),
+  /** An error that the source has sent, or one of MySQL's client errors about the connection to it. */
+  sourceConnection: (errno: number, message: string) => error(errno, 'HY000', cut(message, 512)),
+  sourceRefusedDump: (reason: string) =>
+    error(13114, 'HY000', `Got fatal error 1236 from source when reading data from binary log: '${reason}'`),
+  replicaFatal: (reason: string) => error(13117, 'HY000', `Fatal error: ${reason}`),
+  sourceIncident: (message: string) =>
+    error(13119, 'HY000', `The incident LOST_EVENTS occurred on the source. Message: ${cut(message, 255)}`),
+  sourceCommandFailed: (command: string, { errno, message }: SqlError) =>
+    error(13120, 'HY000', `Source command ${command} failed: ${message} (Errno: ${errno})`),
+  unreadableSourceEvent: (reason: string) => error(13121, 'HY000', `Relay log read failure: ${reason}`),
+  unsupportedSourceEvent: (what: string) => error(13121, 'HY000', `Shoal cannot apply ${what}`),
+  damagedSourceEvent: (file: string, position: number, reason: string) =>
+    error(
+      13122,
+      'HY000',
+      `Relay log write failure: could not queue event from source near '${file}' position ${position}: ${reason}. Check the file with mysqlbinlog --verify-binlog-checksum, then run START REPLICA.`,
+    ),
+  sourceLogsStatements: (what: string) =>
+    error(
+      13117,
+      'HY000',
+      `The source logged ${what} in statement format, and Shoal applies only row format. Set binlog_format = ROW on the source and in its sessions`,
+    ),
   resetMasterToValueOutOfRange: (value: string, maximum: number) =>
     error(
       3567,

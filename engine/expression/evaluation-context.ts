@@ -113,6 +113,8 @@ export interface SessionFunctions {
   getLock(name: string, timeoutSeconds: number): number | null;
   /** WAIT_FOR_EXECUTED_GTID_SET. Returns 0, or 1 on timeout. A timeout of 0 means no limit. */
   waitForGtids(gtids: GtidSet, timeoutSeconds: number): number;
+  /** SOURCE_POS_WAIT(): -1 on timeout, and null if the channel's applier is not running. */
+  waitForSourcePosition(wait: SourcePositionWait): number | null;
   /** LOAD_FILE(), which waits in the same way as SLEEP. Absent if the host has no file access. */
   readonly loadFile?: ((name: string) => FileContents) | undefined;
   /** Returns 1 if the lock was released, 0 if another session holds it, and null if it is not held. */
@@ -152,4 +154,12 @@ export interface SqlMode {
 export interface MemoryTracker {
   consume(bytes: number): void;
   release(bytes: number): void;
+}
+
+export interface SourcePositionWait {
+  readonly file: string;
+  readonly position: number;
+  /** 0 means no limit. */
+  readonly timeoutSeconds: number;
+  readonly channel: string | undefined;
 }

@@ -7,6 +7,9 @@
 import { encodeUint64, type Key, type KeyRange, keyOf, prefixRange, type Ts } from '../../base/index.ts';
 import type { StatementOrder, Transaction } from '../../tikv-lite/index.ts';
 import type { ChangeNotes, NotedSession, StatementNote, TransactionNote } from '../statement/binlog-metadata.ts';
+import type { ReplicatedStep } from '../statement/replica-progress.ts';
+import type { TransactionWriter } from './change-keys.ts';
+import { beginStep, finishStep } from './replica-progress.ts';
 
 /** Holds a `BinlogStart`. */
 export const binlogStartKey: Key = keyOf('mshoal:binlog:start');
@@ -88,8 +91,11 @@ export interface BinlogSettings {
  * - 4: rows of partitioned tables.
  * - 5: partial row images, and XA transactions that are rolled back after XA PREPARE.
  * - 6: DDL is logged in its `LoggedForm`, and non-transactional tables get separate statements.
+ * - 7: one commit may hold several replicated transactions, and replicated DDL keeps its text and server id.
  */
-export const EVENT_FORMAT = 6;
+export const EVENT_FORMAT = 7;
+/** From this format on, the log covers the commits of replication channels. */
+export const CHANNEL_FORMAT = 7;
 /** From this format on, statements are normalized for MySQL replicas. */
 export const REPLICA_FORMAT = 6;
 /** From this format on, the log records which columns a statement writes. */
@@ -194,15 +200,26 @@ export function writeBinlogNote(transaction: Transaction, order: StatementOrder,
 }
 
 /**
- * Returns a function that logs `text` as the only content of a transaction, or undefined if the transaction is not
- * logged.
+ * Returns a function that logs `text` as the only content of a transaction, or undefined if there is nothing to write.
+ * For a replicated statement, the function also moves the channel's position.
  */
 export function statementLogger(
   notes: ChangeNotes | undefined,
   text: TextNote,
-): ((transaction: Transaction) => void) | undefined {
+  step?: ReplicatedStep,
+): TransactionWriter | undefined {
   const about = notes?.transaction;
-  if (notes === undefined || about?.isHidden === true) return undefined;
+  const isLogged = notes !== undefined && about?.isHidden !== true;
+  if (step !== undefined) {
+    return async (transaction) => {
+      await beginStep(transaction, step);
+      await finishStep(transaction, step);
+      if (!isLogged) return;
+      writeBinlogNote(transaction, 0, { kind: 'transaction', ...about, serverId: step.serverId });
+      writeBinlogNote(transaction, 1, text);
+    };
+  }
+  if (!isLogged) return undefined;
   return (transaction) => {
     if (about !== undefined) writeBinlogNote(transaction, 0, about);
     writeBinlogNote(transaction, 1, text);

@@ -53,6 +53,7 @@ import { readDatabases, readDatabasesFrom, scanAll } from './schema-loader.ts';
 import {
   claimKey,
   KNOWS_ARRAYS,
+  KNOWS_CHANNELS,
   KNOWS_DIFF_PARTS,
   KNOWS_LANGUAGES,
   KNOWS_PARTITIONS,
@@ -391,8 +392,13 @@ export class Catalog {
   /** Returns whether a live server is running the job. An abandoned job is not running. */
   async isAtWork({ id, owner }: Pick<DdlJob, 'id' | 'owner'>): Promise<boolean> {
     if (owner === this.gatewayId) return !this.abandoned.has(id);
+    return this.hasGateway(owner);
+  }
+
+  /** Returns whether a gateway is registered, which it is until it leaves or its schema lease ends. */
+  async hasGateway(id: string): Promise<boolean> {
     const gateways = (await this.#sync?.gateways()) ?? [];
-    return gateways.some(({ gatewayId }) => gatewayId === owner);
+    return gateways.some(({ gatewayId }) => gatewayId === id);
   }
 
   /** The newest schema this node knows. */
@@ -505,6 +511,11 @@ export class Catalog {
   /** Returns whether every gateway maintains the entries of SPATIAL indexes. */
   async allKnowSpatialEntries(): Promise<boolean> {
     return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_SPATIAL_ENTRIES));
+  }
+
+  /** Returns whether every gateway supports replication channels. */
+  async allKnowChannels(): Promise<boolean> {
+    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_CHANNELS));
   }
 
   /** Returns whether every gateway supports AUTO_RANDOM and SHARD_ROW_ID_BITS. An older one would drop them. */

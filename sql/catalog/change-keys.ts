@@ -9,6 +9,9 @@ import { type Storage, type Transaction, TransactionError } from '../../tikv-lit
 const ATTEMPTS = 16;
 const MAX_BYTES = 64 * 1024 * 1024;
 
+/** Adds writes to a transaction. */
+export type TransactionWriter = (transaction: Transaction) => ValueOrPromise<void>;
+
 export interface KeyChange {
   readonly key: Key;
   /** Undefined deletes. */
@@ -16,17 +19,13 @@ export interface KeyChange {
 }
 
 /** `tell` writes the change's binlog metadata in the same transaction. Throws TransactionError. */
-export function changeKeys(
-  storage: Storage,
-  changes: readonly KeyChange[],
-  tell?: (transaction: Transaction) => void,
-): Promise<void> {
+export function changeKeys(storage: Storage, changes: readonly KeyChange[], tell?: TransactionWriter): Promise<void> {
   return inTransaction(storage, (transaction) => {
     for (const { key, value } of changes) {
       if (value === undefined) transaction.delete(key);
       else transaction.put(key, value);
     }
-    tell?.(transaction);
+    return tell?.(transaction);
   });
 }
 

@@ -5,6 +5,7 @@
 
 import type { TableId } from '../../base/index.ts';
 import type { SchemaState } from '../../engine/index.ts';
+import type { ReplicatedStep } from '../statement/replica-progress.ts';
 
 export type JobState = 'queueing' | 'running' | 'cancelling' | 'rollingback' | 'synced' | 'cancelled' | 'rollback done';
 
@@ -65,6 +66,8 @@ export interface DdlJob {
   readonly owner: string;
   /** The connection that issued the statement. */
   readonly connectionId: number;
+  /** Present if a replication channel runs the statement. Its position moves when the job succeeds. */
+  readonly replicated?: ReplicatedStep | undefined;
   /** Present while a multi-step job is running. */
   readonly work?: JobWork | undefined;
 }

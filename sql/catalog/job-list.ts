@@ -60,3 +60,8 @@ export async function cancelJob(storage: Storage, id: number): Promise<string> {
     }
   }
 }
+
+/** Returns whether a DDL job that a replication channel began is still running. */
+export async function hasReplicatedJob(storage: Storage, channel: string): Promise<boolean> {
+  return (await runningJobsOf(storage)).some(({ replicated }) => replicated?.channel === channel);
+}

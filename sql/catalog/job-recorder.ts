@@ -8,12 +8,16 @@ import { type Storage, type Transaction, TransactionError } from '../../tikv-lit
 import type { TextNote } from './binlog-records.ts';
 import { type DdlJob, decodeJob, encodeJob, hasEnded, type JobState, type LoggedForm } from './ddl-job.ts';
 import { endedJobKey, runningJobKey } from './meta-keys.ts';
+import { beginStep, finishStep } from './replica-progress.ts';
 import type { TouchedSchema } from './schema-history.ts';
 
 const RECORD_BYTES = 16 << 20;
 
 /** The fields of a job that are known before it starts. */
-export type Statement = Pick<DdlJob, 'type' | 'query' | 'session' | 'createMs' | 'owner' | 'connectionId'>;
+export type Statement = Pick<
+  DdlJob,
+  'type' | 'query' | 'session' | 'createMs' | 'owner' | 'connectionId' | 'replicated'
+>;
 
 /** The fields of a job that a schema change or a progress report updates. */
 export type JobProgress = Partial<Pick<DdlJob, 'state' | 'schemaState' | 'rowCount' | 'error' | 'work'>>;
@@ -69,7 +73,7 @@ export class JobRecorder {
 
   /** Returns a recorder for a follow-up statement of this one. */
   leadingTo(statement: Pick<Statement, 'type' | 'query'>): JobRecorder {
-    return new JobRecorder({ ...this.#statement, ...statement });
+    return new JobRecorder({ ...this.#statement, replicated: undefined, ...statement });
   }
 
   /** The job as last committed. */
@@ -121,6 +125,7 @@ export class JobRecorder {
       work: hasEnded({ state }) ? undefined : work,
     };
     this.#pending = job;
+    await moveReplica(transaction, job, known);
     putJob(transaction, job, known);
     return id;
   }
@@ -143,6 +148,7 @@ export class JobRecorder {
       });
       try {
         await checkOwner(transaction, known, job.state);
+        await moveReplica(transaction, job, known);
         putJob(transaction, job, known);
         await transaction.commit();
         this.#job = job;
@@ -164,6 +170,13 @@ export class JobLost extends Error {
 export function explainLostJob(error: unknown): never {
   if (!(error instanceof JobLost)) throw error;
   throw sqlErrors.errorDuringCommit(149, `${error.message}: see ADMIN SHOW DDL JOBS`);
+}
+
+/** A replicated job starts only while its applier owns the channel, and moves the channel's position as it succeeds. */
+async function moveReplica(transaction: Transaction, job: DdlJob, before: DdlJob | undefined): Promise<void> {
+  if (job.replicated === undefined) return;
+  if (before === undefined) await beginStep(transaction, job.replicated);
+  if (job.state === 'synced') await finishStep(transaction, job.replicated);
 }
 
 async function checkOwner(transaction: Transaction, job: DdlJob, next: JobState): Promise<void> {

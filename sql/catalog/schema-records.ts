@@ -98,6 +98,8 @@ export const KNOWS_SHARDED_IDS = 15;
 export const PUBLISHES_NOTICES = 15;
 /** From this level on, a gateway stores the TTL option and deletes expired rows. */
 export const KNOWS_TTL = 16;
+/** From this level on, a gateway moves a replication channel's position when it finishes a replicated DDL job. */
+export const KNOWS_CHANNELS = 16;
 
 /** An exclusive claim of a table by DDL. It is in effect on every gateway that has acknowledged it. */
 export interface ClaimRecord {

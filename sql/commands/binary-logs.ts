@@ -5,7 +5,7 @@
 
 import { pause } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
-import type { PurgeBinaryLogs, ReplicationStatement } from '../../parser/index.ts';
+import type { PurgeBinaryLogs } from '../../parser/index.ts';
 import {
   type BinlogStart,
   binlogRotationKey,
@@ -18,6 +18,7 @@ import { changeKeys, inTransaction } from '../catalog/change-keys.ts';
 import { restarted } from '../catalog/side-logs.ts';
 import type { Answer, Session } from '../session/session.ts';
 import { BINLOG_HISTORY_LOST, type BinaryLog, type LogStatus } from '../statement/binary-log.ts';
+import { forgetAppliedGtids } from './replica.ts';
 
 const LARGEST_FILE_NUMBER = 2_000_000_000;
 const RESTART_POLLS = 50;
@@ -57,13 +58,15 @@ export async function rotateBinaryLog({ server }: Session): Promise<void> {
  * RESET MASTER [TO n] and RESET BINARY LOGS AND GTIDS [TO n]. The binlog restarts at the first GTID, with file 1 or
  * file n.
  */
-export async function resetBinaryLogs({ server, env }: Session, target: string): Promise<void> {
+export async function resetBinaryLogs(session: Session, target: string): Promise<void> {
+  const { server, env } = session;
   const { binlog, storage } = server;
   const text = /\bto\s+(\S+)$/.exec(target)?.[1] ?? '1';
   const firstFile = Number(text);
   if (!(firstFile >= 1 && firstFile <= LARGEST_FILE_NUMBER)) {
     throw sqlErrors.resetMasterToValueOutOfRange(text, LARGEST_FILE_NUMBER);
   }
+  await forgetAppliedGtids(session);
   if (binlog === undefined || (await statusUnlessStopped(binlog))?.file === '') return;
   await inTransaction(storage, async (transaction) => {
     const after = String(transaction.startTs);
@@ -91,15 +94,4 @@ async function statusUnlessStopped(binlog: BinaryLog): Promise<LogStatus | undef
     if (error instanceof SqlError && error.message.includes(BINLOG_HISTORY_LOST)) return undefined;
     throw error;
   }
-}
-
-/** START REPLICA and STOP REPLICA, which respond as on a MySQL server that is not a replica. */
-export function controlReplica(session: Session, { action, text }: ReplicationStatement, answer: Answer): void {
-  const isAboutReplica = /^\S+\s+(replica|slave)\b/i.test(text);
-  if (action === 'start' && isAboutReplica) throw sqlErrors.badSlave();
-  if (action !== 'stop' || !isAboutReplica)
-    throw sqlErrors.notSupportedYet(text.split(/\s+/, 3).join(' ').toUpperCase());
-  const { errno, message } = sqlErrors.slaveChannelWasNotRunning('');
-  session.state.warn({ level: 'Note', errno, message });
-  session.ok(answer);
 }

@@ -19,7 +19,7 @@ export function startsTransaction(statement: Statement): statement is CreateTabl
   );
 }
 
-function withoutLast(text: string): string {
+export function withoutStartTransaction(text: string): string {
   const last = [...text.matchAll(WORDS)].at(-1);
   return last === undefined ? text : `${text.slice(0, last.index + 1)}${text.slice(last.index + last[0].length)}`;
 }
@@ -44,11 +44,11 @@ export async function createInTransaction(
   if (tell !== undefined) state.variables.setByName('sql_log_bin', 0);
   setGtid('AUTOMATIC');
   try {
-    await session.statements.runText(withoutLast(text), answer);
+    await session.statements.runText(withoutStartTransaction(text), answer);
   } finally {
     state.variables.setByName('sql_log_bin', isLogged);
     setGtid(gtid);
   }
   await transaction.start({ snapshot: false });
-  tell?.(await transaction.lockable());
+  await tell?.(await transaction.lockable());
 }

@@ -3,8 +3,8 @@
  */
 
 import { DefinitionEditor, type Statement, statementSource } from '../../parser/index.ts';
-import type { Transaction } from '../../tikv-lite/index.ts';
 import { statementLogger, type TextNote } from '../catalog/binlog-records.ts';
+import type { TransactionWriter } from '../catalog/change-keys.ts';
 import { changeKeys } from '../catalog/change-keys.ts';
 import { settingsOf } from '../ddl/statement-job.ts';
 import type { Session } from '../session/session.ts';
@@ -19,22 +19,26 @@ export function statementTextLogger(
   session: Session,
   text: string,
   more: Pick<TextNote, 'opensTransaction'> = {},
-): ((transaction: Transaction) => void) | undefined {
+): TransactionWriter | undefined {
   const { functions, state, env } = session;
   const { connectionId } = session.identity;
-  if (state.changeNotes === undefined) return undefined;
+  if (state.changeNotes === undefined && session.replicatedStep === undefined) return undefined;
   const fixed = state.number('timestamp');
   const micros = fixed > 0 ? Math.round(fixed * 1_000_000) : env.clock.nowMicros();
   const variable = (name: string) => functions.systemVariable(undefined, name).value;
   const variables = settingsOf(variable, state.database, micros);
-  return statementLogger(state.changeNotes, {
-    kind: 'query',
-    text,
-    database: state.database ?? undefined,
-    variables,
-    connectionId,
-    ...more,
-  });
+  return statementLogger(
+    state.changeNotes,
+    {
+      kind: 'query',
+      text,
+      database: state.database ?? undefined,
+      variables,
+      connectionId,
+      ...more,
+    },
+    session.replicatedStep,
+  );
 }
 
 /** Wraps a handler so that the statement's text goes to the binlog after it has run, if its traits require that. */

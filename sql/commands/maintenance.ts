@@ -97,10 +97,6 @@ async function runReset(session: Session, statement: ResetStatement, answer: Ans
     session.ok(answer);
     return;
   }
-  if (what === 'replica' || what === 'slave') {
-    session.ok(answer);
-    return;
-  }
   if (what !== 'persist') throw sqlErrors.notSupportedYet(`RESET ${statement.target.toUpperCase()}`);
   await session.server.persisted.reset(name === '' ? undefined : name);
   session.ok(answer);

@@ -54,18 +54,20 @@ function amountText(context: DdlContext, node: ast.Expression, unit: ast.Interva
  */
 export function eventInfo(context: DdlContext, node: ast.EventDefinition, before?: EventInfo): EventInfo | undefined {
   const { schedule, preserve, status } = node;
-  const { evaluation } = context.statement;
+  const { evaluation, replicatedStep } = context.statement;
   const nowSeconds = Math.floor(evaluation.statementMicros / MICROS);
   const statuses = {
     enabled: 'ENABLED',
     disabled: 'DISABLED',
     'disabled on replica': 'REPLICA_SIDE_DISABLED',
   } as const;
+  const ownStatus = status === undefined ? (before?.status ?? 'ENABLED') : statuses[status];
   const common = {
     isPreserved: preserve ?? before?.isPreserved ?? false,
-    status: status === undefined ? (before?.status ?? 'ENABLED') : statuses[status],
+    // The source runs a replicated event, and its changes arrive as rows.
+    status: replicatedStep === undefined ? ownStatus : statuses['disabled on replica'],
     timeZone: String(context.statement.variable('time_zone').value),
-    originator: Number(context.statement.variable('server_id').value ?? 0),
+    originator: replicatedStep?.serverId ?? Number(context.statement.variable('server_id').value ?? 0),
     lastExecuted: before?.lastExecuted,
   };
   if (schedule === undefined) return { ...before, ...common };

@@ -73,6 +73,7 @@ export function jobRecorderOf(
     session,
     createMs,
     owner,
+    replicated: context.replicatedStep,
     connectionId: context.evaluation.session.connectionId(),
   });
 }

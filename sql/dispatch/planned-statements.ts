@@ -232,14 +232,15 @@ export class PlannedStatements {
   }
 
   /** Applies binlog row events as one statement, in the open transaction or with autocommit. */
-  replay(events: readonly ReplayedRows[]): ValueOrPromise<void> {
+  replay(events: readonly ReplayedRows[], given?: Partial<ReplaySettings>): ValueOrPromise<void> {
     const settings: ReplaySettings = {
       conversions: new Set(String(this.#session.server.globals.get(TYPE_CONVERSIONS) ?? '').split(',')),
       isIdempotent: this.#session.state.variables.getByName('rbr_exec_mode') === 'IDEMPOTENT',
+      ...given,
     };
     const plan = this.#session.planner.planReplay(this.#session.plans.request([]), events, settings);
     const done = this.#runner.run(plan, [], 'other', false, { writer: new CapturingWriter(), more: false });
-    return isPromise(done) ? this.#orAgain(done, () => this.replay(events)) : done;
+    return isPromise(done) ? this.#orAgain(done, () => this.replay(events, given)) : done;
   }
 
   /** Returns whether the session's settings or transaction make statements use stale reads. */

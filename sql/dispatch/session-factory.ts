@@ -110,7 +110,7 @@ export class SqlSessionFactory implements SessionFactory {
   }
 
   /** Opens a session with root's privileges and no connection, for embedding and for tests. */
-  openInternal(connectionId: number, control: ConnectionControl): ClientSession {
+  openInternal(connectionId: number, control: ConnectionControl, account = INTERNAL_ACCOUNT): ClientSession {
     const identity: ConnectionIdentity = {
       user: 'root',
       host: 'localhost',
@@ -121,7 +121,7 @@ export class SqlSessionFactory implements SessionFactory {
       tls: false,
       capabilities: 0,
     };
-    const login = { account: INTERNAL_ACCOUNT, access: fullAccess, limits: undefined };
+    const login = { account, access: fullAccess, limits: undefined };
     const session = new ClientSession(this.#server, { identity, control, login });
     const { process } = session.session;
     this.#server.processes.add(process);

@@ -21,6 +21,7 @@ import { createInTransaction, startsTransaction } from '../commands/create-in-tr
 import { describePrepared } from '../commands/describe-prepared.ts';
 import { truncatesSummary } from '../commands/truncate-summary.ts';
 import type { LoadBatch } from '../dml/load-rows.ts';
+import type { ReplaySettings } from '../dml/replay-plan.ts';
 import { CachedPreparedStatement, type PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import type { BoundParameter, PreparedStatementInfo, ResultWriter } from '../server/session-port.ts';
 import { textWithValues, trimmedText } from '../session/binlog-metadata.ts';
@@ -269,7 +270,7 @@ export class StatementDispatcher implements StatementRunner {
     return this.#planned.loadRows(statement, ignore, batch);
   }
 
-  replay(events: readonly ReplayedRows[]): ValueOrPromise<void> {
-    return this.#planned.replay(events);
+  replay(events: readonly ReplayedRows[], settings?: Partial<ReplaySettings>): ValueOrPromise<void> {
+    return this.#planned.replay(events, settings);
   }
 }

@@ -12,15 +12,17 @@ import {
   deriveEvaluation,
   type EvaluationContext,
   findTimeZone,
+  Json,
   type SqlMode,
   sqlErrors,
 } from '../../engine/index.ts';
+import type { Transaction } from '../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { wholeId } from '../catalog/id-allocator.ts';
 import { rowIdKey } from '../catalog/meta-keys.ts';
 import { counterOf, shardedRowId } from '../catalog/sharded-ids.ts';
 import { locksOf, openExecution } from '../executor/execution-context.ts';
-import type { ColumnMatch, ReplayedRow, ReplayedRows } from '../statement/event-decoder.ts';
+import type { ColumnMatch, JsonPatch, ReplayedRow, ReplayedRows } from '../statement/event-decoder.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import { findRows, placeImage, type RowFinder, type RowImage, replicatedColumns } from '../table/replayed-rows.ts';
 import type { RowChanger, RowChangers, WrittenTable } from '../table/row-changer.ts';
@@ -34,11 +36,15 @@ export interface ReplaySettings {
   readonly conversions: ReadonlySet<string>;
   /** With rbr_exec_mode = IDEMPOTENT, existing rows are replaced and missing rows are skipped. */
   readonly isIdempotent: boolean;
+  /** Called before each event is applied, and again if the statement is retried. */
+  readonly onEvent?: ((index: number, transaction: Transaction) => void) | undefined;
 }
 
 interface PlacedRow {
   readonly before: RowImage | undefined;
   readonly after: RowImage | undefined;
+  /** Their columns are offsets in the table. */
+  readonly patches: readonly JsonPatch[] | undefined;
 }
 
 const UTC = defined(findTimeZone('+00:00'), 'UTC');
@@ -69,13 +75,14 @@ export class ReplayPlan {
     const sqlMode: SqlMode = { ...context.evaluation.sqlMode, strict: false, noZeroDate: false, noZeroInDate: false };
     const evaluation = deriveEvaluation(context.evaluation, { sqlMode, timeZone: UTC });
     let before: ReplayedRows | undefined;
-    for (const [event, target] of this.#events) {
+    for (const [index, [event, target]] of this.#events.entries()) {
       // Events with different flags become separate statements in this server's binlog.
-      const goesOn = before?.checksForeignKeys === event.checksForeignKeys;
+      const goesOn = !event.startsStatement && before?.checksForeignKeys === event.checksForeignKeys;
       if (!goesOn && statement.outermost !== undefined) statement.outermost.firstWrites = undefined;
       const session = new WriteSession(statement, evaluation, locksOf(context), goesOn);
       if (!event.checksForeignKeys) session.skipForeignKeys();
       before = event;
+      this.#settings.onEvent?.(index, session.transaction);
       await new EventApplier(session, this.#changers.of(target), this.#catalog, this.#settings).apply(event, target);
     }
     return okOutcome({});
@@ -101,8 +108,8 @@ class EventApplier {
     if (event.kind === 'insert') return this.#insert(rows.map(({ after }) => after as RowImage));
     const finder = await this.#finder(rows);
     await this.#changer.rowsAreLocked(this.#session);
-    for (const { before, after } of rows) {
-      await this.#changeOne(finder, before as RowImage, after);
+    for (const row of rows) {
+      await this.#changeOne(finder, row);
       const pause = this.#session.pause();
       if (pause !== undefined) await pause;
     }
@@ -117,15 +124,20 @@ class EventApplier {
     );
   }
 
-  async #changeOne(finder: RowFinder, before: RowImage, after: RowImage | undefined): Promise<void> {
+  async #changeOne(finder: RowFinder, { before, after, patches = [] }: PlacedRow): Promise<void> {
     const session = this.#session;
-    const row = await finder.find(before);
+    const row = await finder.find(before as RowImage);
     if (row === undefined) {
       if (this.#settings.isIdempotent) return;
       throw sqlErrors.keyNotFound(this.#changer.table.name);
     }
     if (after === undefined) return this.#changer.remove(session, [row]);
     const values = row.values.map((value, offset) => (after[offset] === undefined ? value : (after[offset] as Datum)));
+    for (const { column, apply } of patches) {
+      const document = row.values[column];
+      if (!(document instanceof Json)) throw sqlErrors.keyNotFound(this.#changer.table.name);
+      values[column] = apply(document);
+    }
     const given = new Set(values.keys());
     await this.#changer.update(session, row, values, given, ++this.#rows);
     const { codec } = this.#changer.writer;
@@ -213,7 +225,7 @@ function placeRows(
   const shared = columns.slice(0, matches.length);
   const converters = matches.map((match, i) => {
     if (match.kind === 'same') return undefined;
-    if (!isAllowed(match, settings.conversions)) {
+    if (match.kind !== 'aliased' && !isAllowed(match, settings.conversions)) {
       throw sqlErrors.replicaConversionFailed(i + 1, `${database}.${table.name}`, match.from, match.to);
     }
     return columnAssigner((match as ColumnMatch & { readonly kind: 'converted' }).type, shared[i] as ColumnInfo);
@@ -224,9 +236,14 @@ function placeRows(
     const fitting = isConverted ? image.map((value, i) => converted(converters[i], evaluation, value, number)) : image;
     return placeImage(fitting, shared, table);
   };
-  return event
-    .rows(columns)
-    .map(({ before, after }, i) => ({ before: place(before, i + 1), after: place(after, i + 1) }));
+  return event.rows(columns).map(({ before, after, patches }, i) => ({
+    before: place(before, i + 1),
+    after: place(after, i + 1),
+    patches: patches?.flatMap(({ column, apply }) => {
+      const own = shared[column];
+      return own === undefined ? [] : [{ column: own.offset, apply }];
+    }),
+  }));
 }
 
 function converted(

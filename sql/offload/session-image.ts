@@ -166,6 +166,10 @@ export class ImageFunctions implements SessionFunctions {
     throw new Error('waiting for GTIDs is not available in a helper process');
   }
 
+  waitForSourcePosition(): number {
+    throw new Error('waiting for GTIDs is not available in a helper process');
+  }
+
   releaseLock(): number | null {
     return this.getLock();
   }

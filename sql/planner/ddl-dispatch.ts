@@ -67,7 +67,7 @@ export async function dispatchDdl(statement: SchemaChange, run: DdlDispatchOptio
   // A statement that changed nothing because of IF [NOT] EXISTS is still logged, because it may have an effect on a
   // replica.
   const text = job.job === undefined ? job.text : undefined;
-  const tell = text && statementLogger(context.changeNotes, text);
+  const tell = text && statementLogger(context.changeNotes, text, context.replicatedStep);
   if (tell !== undefined) await changeKeys(run.catalog.storage, [], tell);
   return outcome;
 }

@@ -4,7 +4,8 @@
  */
 
 import { type Key, keyOf, keyToBytes, prefixRange, type ValueOrPromise } from '../../base/index.ts';
-import type { Storage, Transaction } from '../../tikv-lite/index.ts';
+import type { Storage } from '../../tikv-lite/index.ts';
+import type { TransactionWriter } from '../catalog/change-keys.ts';
 import { changeKeys } from '../catalog/change-keys.ts';
 import { hostMatches, hostRank } from './host-pattern.ts';
 
@@ -268,7 +269,7 @@ export class AccountStore {
    */
   async change(
     changes: readonly (readonly [name: string, account: Account | undefined])[],
-    tell?: (transaction: Transaction) => void,
+    tell?: TransactionWriter,
   ): Promise<void> {
     const version = String(await this.#storage.currentTs());
     const records = changes.map(([name, account]) => ({

@@ -101,7 +101,9 @@ const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
   'purge-binary-logs': globally('SUPER', 'BINLOG_ADMIN'),
   /** With REPLICATION_APPLIER alone, each event also needs the privilege for its change. */
   binlog: globally('SUPER', 'BINLOG_ADMIN', 'REPLICATION_APPLIER'),
-  replication: globally('SUPER', 'REPLICATION_SLAVE_ADMIN'),
+  replication: ({ command }) => [
+    { kind: 'global', anyOf: command.action === 'reset' ? ['RELOAD'] : ['SUPER', 'REPLICATION_SLAVE_ADMIN'] },
+  ],
   /** RESTORE also restores accounts, so it requires SUPER. */
   backup: ({ action }) => (action === 'restore' ? RESTORE_NEEDS : BACKUP_NEEDS),
   split: ({ table }, database) => eachTable([table], database, 'SELECT', 'INSERT'),

@@ -5,6 +5,7 @@ import type { TypedValue } from '../../engine/index.ts';
 import type { LoadData, Statement } from '../../parser/index.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import type { LoadBatch } from '../dml/load-rows.ts';
+import type { ReplaySettings } from '../dml/replay-plan.ts';
 import type { CachedPreparedStatement, PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import type { SessionAccess } from '../privilege/account-access.ts';
 import type { BoundParameter } from '../server/session-port.ts';
@@ -36,7 +37,7 @@ export interface StatementRunner {
   /** Inserts one batch of LOAD DATA as a statement of the open transaction. */
   loadRows(statement: LoadData, ignore: boolean, batch: LoadBatch): ValueOrPromise<void>;
   /** Applies the row events of a BINLOG statement as one statement. */
-  replay(events: readonly ReplayedRows[]): ValueOrPromise<void>;
+  replay(events: readonly ReplayedRows[], settings?: Partial<ReplaySettings>): ValueOrPromise<void>;
   /**
    * Checks the privileges of a command. `PlanRunner` checks those of planned statements. Where MySQL looks an object up
    * first, a missing object gives its own error.

@@ -23,6 +23,7 @@ import type { RunningStatementMemory } from '../plan-cache/running-statement-mem
 import type { AccountStore } from '../privilege/account-store.ts';
 import type { AccountUsage } from '../privilege/account-usage.ts';
 import type { LogSettings } from '../replication/binlog-variables.ts';
+import type { LocalChannels } from '../replication/channels/channel-status.ts';
 import type { ReplicaList } from '../replication/replica-list.ts';
 import type { ResourceControl } from '../resource-groups/resource-control.ts';
 import type { Backups } from '../statement/backups.ts';
@@ -101,6 +102,8 @@ export interface ServerContext {
   readonly files?: ServerFiles | undefined;
   /** The replicas that read the binlog through this server. */
   readonly replicas: ReplicaList;
+  /** The replication channels that run here. It is set after the context is built, if this server can be a replica. */
+  channels?: LocalChannels | undefined;
   /** VERSION(). */
   readonly version: string;
 }

@@ -3,6 +3,7 @@
  * and system variables.
  */
 
+import type { SourcePositionWait } from '../../engine/index.ts';
 import {
   type FileContents,
   type GtidSet,
@@ -14,6 +15,7 @@ import { loadFile } from '../files/server-files.ts';
 import { statementDigestText } from '../monitoring/statement-digest.ts';
 import { INTERNAL_ACCOUNT, type SessionAccess } from '../privilege/account-access.ts';
 import { LOG_SETS, LogBehind } from '../replication/binlog-variables.ts';
+import { waitForPosition } from '../replication/channels/wait-for-position.ts';
 import { waitForGtids } from '../replication/wait-for-gtids.ts';
 import type { ConnectionIdentity } from '../server/session-port.ts';
 import { MAX_WAIT_MS } from '../statement/limits.ts';
@@ -144,6 +146,10 @@ export class SessionFunctionsView implements SessionFunctions {
 
   waitForGtids(gtids: GtidSet, timeoutSeconds: number): number {
     return Number(this.#waits().ask((signal) => waitForGtids(this.#server, gtids, timeoutSeconds, signal)));
+  }
+
+  waitForSourcePosition(wait: SourcePositionWait): number | null {
+    return this.#waits().ask((signal) => waitForPosition(this.#server, wait, signal));
   }
 
   loadFile(name: string): FileContents {

@@ -11,6 +11,7 @@ import { PreparedStatements } from '../plan-cache/prepared-statements.ts';
 import type { SessionAccess } from '../privilege/account-access.ts';
 import type { ConnectionControl, ConnectionIdentity, ResultWriter } from '../server/session-port.ts';
 import type { ChangeNotes } from '../statement/binlog-metadata.ts';
+import type { ReplicatedStep } from '../statement/replica-progress.ts';
 import type { OwnLocks } from '../statement/statement-context.ts';
 import { withText } from './binlog-metadata.ts';
 import { GtidNext } from './gtid-next.ts';
@@ -58,6 +59,8 @@ export class Session implements RunningSession {
   readonly transaction: TransactionControl;
   readonly xa: XaState;
   readonly gtidNext = new GtidNext();
+  /** Set while a replication channel runs a statement that commits by itself. */
+  replicatedStep: ReplicatedStep | undefined;
   readonly locks: HeldLocks;
   readonly functions: SessionFunctionsView;
   readonly plans: SessionPlans;

@@ -32,6 +32,7 @@ import type { DiagnosticsMark } from '../statement/diagnostics.ts';
 import { Frame, type FrameHost } from '../statement/frame.ts';
 import type { InnerStatements } from '../statement/inner-statements.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
+import type { ReplicatedStep } from '../statement/replica-progress.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 import type {
   IdSettings,
@@ -78,6 +79,7 @@ export interface RunningSession extends FrameHost {
   readonly ownLocks?: OwnLocks | undefined;
   /** See `StatementContext.changeNotes`. It is absent in read-only sessions. */
   readonly changeNotes?: ChangeNotes | undefined;
+  readonly replicatedStep?: ReplicatedStep | undefined;
   /** Throws 1317 when the statement or its connection was killed. */
   checkKilled(): void;
   /** Clears a pending KILL QUERY that has already had its effect. */
@@ -171,6 +173,10 @@ export class StatementRun extends Frame implements StatementContext, EvaluationC
 
   variable(name: string): TypedValue {
     return this.#session.functions.systemVariable(undefined, name);
+  }
+
+  get replicatedStep(): ReplicatedStep | undefined {
+    return this.#session.replicatedStep;
   }
 
   get changeNotes(): ChangeNotes | undefined {

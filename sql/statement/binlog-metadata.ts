@@ -33,6 +33,13 @@ export interface TransactionNote {
   readonly gtid?: string | undefined;
   /** The originating server, if the transaction was replicated from another one. */
   readonly serverId?: number | undefined;
+  /** The further replicated transactions that commit together with this one. Each is logged separately. */
+  readonly following?: readonly BatchedTransaction[] | undefined;
+}
+
+export interface BatchedTransaction extends Pick<TransactionNote, 'gtid' | 'serverId'> {
+  /** Its changes are those from this order up to that of the next transaction. */
+  readonly order: number;
 }
 
 /** The session settings that differ from the defaults. */

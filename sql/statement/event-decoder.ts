@@ -3,17 +3,26 @@
  * in a higher layer. Without a decoder, the statement fails.
  */
 
-import type { ColumnInfo, Datum, FieldType } from '../../engine/index.ts';
+import type { ColumnInfo, Datum, FieldType, Json } from '../../engine/index.ts';
 
 /** A row's before and after image, each null if there is none. Columns missing from an image are undefined. */
 export interface ReplayedRow {
   readonly before: readonly (Datum | undefined)[] | null;
   readonly after: readonly (Datum | undefined)[] | null;
+  /** Partial updates of JSON columns, which take the place of those columns in `after`. */
+  readonly patches?: readonly JsonPatch[] | undefined;
+}
+
+export interface JsonPatch {
+  readonly column: number;
+  apply(before: Json): Json;
 }
 
 /** How an event's column type maps to the table's. */
 export type ColumnMatch =
   | { readonly kind: 'same' }
+  /** The source stores the same declared type as `type`, so the values are always converted. */
+  | { readonly kind: 'aliased'; readonly type: FieldType }
   /** The values have `type` and are converted by assignment. `isLossy` means that this may lose data. */
   | {
       readonly kind: 'converted';
@@ -30,6 +39,10 @@ export interface ReplayedRows {
   readonly kind: 'insert' | 'update' | 'delete';
   /** False for rows changed by a foreign key action, and if the checks were off on the source. */
   readonly checksForeignKeys: boolean;
+  /** True if the event belongs to another statement of the source than the event before it. */
+  readonly startsStatement: boolean;
+  /** Returns the same rows for the table of the same name in another database. */
+  inDatabase(database: string): ReplayedRows;
   /** Returns the match for each column that both the event and the table have, in order. */
   match(columns: readonly ColumnInfo[]): readonly ColumnMatch[];
   /** Decodes the rows to the types of `columns`, or to those that `match` returned. TIMESTAMP values are in UTC. */

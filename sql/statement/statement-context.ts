@@ -17,6 +17,7 @@ import type { Reader, Transaction } from '../../tikv-lite/index.ts';
 import type { ChangeNotes } from './binlog-metadata.ts';
 import type { InnerStatements } from './inner-statements.ts';
 import type { ProgramInfo } from './program-info.ts';
+import type { ReplicatedStep } from './replica-progress.ts';
 import type { Need } from './required-privileges.ts';
 import type { OkResult, ResultColumn } from './result.ts';
 import type { StatementAccess } from './statement-access.ts';
@@ -121,6 +122,8 @@ export interface StatementContext {
   variable(name: string): TypedValue;
   /** The binlog metadata for the statement's row changes, or undefined if the binlog is disabled. */
   readonly changeNotes: ChangeNotes | undefined;
+  /** Set if a replication channel runs the statement. */
+  readonly replicatedStep?: ReplicatedStep | undefined;
   /** The outermost enclosing statement, or this one. The binlog treats all their rows as one statement. */
   readonly outermost?:
     | { firstWrites?: object | undefined; readonly lockedTables?: readonly number[] | undefined }

@@ -183,7 +183,8 @@ const TRAITS: {
     refusedInFunctions: 'RESET',
   }),
   'purge-binary-logs': UNPREPARABLE,
-  replication: COMMITTING,
+  replication: ({ command }) =>
+    command.action === 'reset' ? { ...COMMITTING, refusedInFunctions: 'RESET' } : COMMITTING,
   'resource-group': { ...GLOBAL_CHANGE, logged: 'never' },
   'set-resource-group': COMMAND,
   'query-watch': COMMAND,

@@ -21,6 +21,9 @@ import type { WriteSession } from './write-session.ts';
 
 const SCAN_PAGE = 1024;
 
+/** Decoders cache their work by the identity of a table's column list. */
+const replicated = new WeakMap<TableInfo, readonly ColumnInfo[]>();
+
 /** A row image from an event. Missing columns are undefined. */
 export type RowImage = readonly (Datum | undefined)[];
 
@@ -163,8 +166,13 @@ class ImageFinder implements RowFinder {
 }
 
 /** Returns the columns that row events contain, in order. The hidden columns of functional indexes are excluded. */
-export function replicatedColumns({ columns }: TableInfo): readonly ColumnInfo[] {
-  return columns.filter((column) => column.state === 'public' && column.isIndexExpression !== true);
+export function replicatedColumns(table: TableInfo): readonly ColumnInfo[] {
+  let columns = replicated.get(table);
+  if (columns === undefined) {
+    columns = table.columns.filter((column) => column.state === 'public' && column.isIndexExpression !== true);
+    replicated.set(table, columns);
+  }
+  return columns;
 }
 
 /** Rearranges an image from the event's column order to the table's column offsets. */

@@ -7,6 +7,7 @@
  * - `dumps`: dump tools
  * - `cdc`: binlog consumers
  * - `replica`: a MySQL replica
+ * - `sources`: Shoal as a replica of MySQL, MariaDB and Shoal
  * - `flight`: Arrow Flight SQL clients
  * - `s3`: backups to an object store
  * - `tpch`: TPC-H results compared with DuckDB
@@ -31,6 +32,7 @@ import { runKubernetes } from './kubernetes/run-kubernetes.ts';
 import { runOrm } from './orm/run-orm.ts';
 import { runReplica } from './replica/run-replica.ts';
 import { runS3 } from './s3/run-s3.ts';
+import { runSources } from './sources/run-sources.ts';
 import { runTikvGateway } from './tikv-gateway/run-gateway.ts';
 import { runDrivers } from './tikv-pd/run-drivers.ts';
 import { runTpch } from './tpch/run-tpch.ts';
@@ -93,6 +95,7 @@ const others: Readonly<Record<string, (args: readonly string[]) => Promise<numbe
   dumps: runDumps,
   cdc: runCdc,
   replica: runReplica,
+  sources: runSources,
   flight: runFlight,
   s3: runS3,
   tpch: runTpch,

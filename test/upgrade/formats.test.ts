@@ -15,6 +15,7 @@ import { EVENT_FORMAT as BINLOG_EVENTS } from '../../sql/catalog/binlog-records.
 import { FORMAT as XA_RECORDS } from '../../sql/catalog/xa-records.ts';
 import { FORMAT as COLUMNAR_REPLICA_FILES } from '../../sql/columnar/worker/replica-files.ts';
 import { FORMAT as PLAN_BINDINGS } from '../../sql/plan-bindings/binding-store.ts';
+import { FORMAT as REPLICATION_CHANNELS } from '../../sql/replication/channels/channel-records.ts';
 import { FORMAT as TABLE_STATISTICS } from '../../sql/statistics/collected-table.ts';
 import { FORMAT as CHANGE_FEED_CHECKPOINT } from '../../tikv-lite/feed/persisted-writes.ts';
 import { ORDER_RECORD_FORMAT } from '../../tikv-lite/index.ts';
@@ -45,6 +46,7 @@ const FORMATS = {
   'Spatial index entries': SPATIAL_INDEX_FORMAT,
   'Plan bindings': PLAN_BINDINGS,
   'Order records on TiKV': ORDER_RECORD_FORMAT,
+  'Replication channels': REPLICATION_CHANNELS,
 };
 
 const root = join(import.meta.dirname, '..', '..', '..');

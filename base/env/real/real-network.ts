@@ -3,8 +3,8 @@
  * response packets.
  */
 
-import { connect, createServer, type Socket } from 'node:net';
-import type { Address, Connection, Listener, Network } from '../env.ts';
+import { connect, createServer, isIP, type Socket } from 'node:net';
+import type { Address, Connection, Listener, Network, TlsClientOptions } from '../env.ts';
 
 export function wrapSocket(socket: Socket): Connection {
   socket.setNoDelay(true);
@@ -19,7 +19,25 @@ export function wrapSocket(socket: Socket): Connection {
     onData: (listener) => socket.on('data', listener),
     onDrain: (listener) => socket.on('drain', listener),
     onClose: (listener) => socket.on('close', () => listener(failure)),
+    setPaused: (isPaused) => void (isPaused ? socket.pause() : socket.resume()),
+    startTls: (options) => startTls(socket, options),
   };
+}
+
+async function startTls(socket: Socket, { verifies, ...options }: TlsClientOptions): Promise<Connection> {
+  const tls = await import('node:tls');
+  return new Promise((resolve, reject) => {
+    const secure = tls.connect({
+      ...options,
+      socket,
+      ...(isIP(options.host) === 0 && { servername: options.host }),
+      rejectUnauthorized: verifies !== 'nothing',
+      ...(verifies !== 'identity' && { checkServerIdentity: () => undefined }),
+    });
+    secure.once('error', reject);
+    secure.once('close', () => reject(new Error('the connection was closed during the handshake')));
+    secure.once('secureConnect', () => resolve(wrapSocket(secure)));
+  });
 }
 
 export const realNetwork: Network = {

@@ -1,12 +1,11 @@
 /**
- * GTID_SUBSET, GTID_SUBTRACT and WAIT_FOR_EXECUTED_GTID_SET. SOURCE_POS_WAIT and MASTER_POS_WAIT return NULL, because
- * Shoal is never a replica.
+ * GTID_SUBSET, GTID_SUBTRACT, WAIT_FOR_EXECUTED_GTID_SET and SOURCE_POS_WAIT.
  */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { GtidSet } from '../../types/gtid-set.ts';
 import { castTo } from '../cast/implicit-cast.ts';
-import { liftMany, liftRows } from '../compiled-node.ts';
+import { liftRows } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { IMMUTABLE, WAITS } from '../function-traits.ts';
 import { bigintType, binaryCollation, stringType, textLength, withNullable } from '../result-types.ts';
@@ -18,20 +17,31 @@ function parseGtids(text: string): GtidSet {
   return gtids;
 }
 
-/** Defines a function that always returns NULL. */
-function nothing(name: string, minArgs: number, maxArgs: number): FunctionDefinition {
+/** Takes a file, a position, a timeout in seconds and a channel. Throws error 1210 for a negative timeout. */
+function positionWait(name: string): FunctionDefinition {
   return {
     name,
-    minArgs,
-    maxArgs,
+    minArgs: 2,
+    maxArgs: 4,
     traits: WAITS,
     resolve: (args, options) => ({
       kind: 'call',
       name,
-      args: args.map((arg) => castTo(arg, 'text', options.collationConnection)),
+      args: args.map((arg, i) => castTo(arg, i === 1 || i === 2 ? 'real' : 'text', options.collationConnection)),
       type: withNullable(bigintType(false, 21), true),
     }),
-    compile: (call, args) => liftMany({ type: call.type, pure: true, quiet: true }, args, 'pass', () => null),
+    compile: (call, args) =>
+      liftRows({ type: call.type, pure: false, sequential: true }, args, (row, context) => {
+        const [file, position, timeout = 0, channel] = args.map((arg) => arg.row(row, context));
+        if (file === null || file === '' || channel === null) return null;
+        if (Number(timeout) < 0) throw sqlErrors.wrongArguments('SOURCE_POS_WAIT.');
+        return context.session.waitForSourcePosition({
+          file: String(file),
+          position: Number(position),
+          timeoutSeconds: Number(timeout),
+          channel: channel === undefined ? undefined : String(channel),
+        });
+      }),
   };
 }
 
@@ -75,6 +85,6 @@ export const replicationFunctions: readonly FunctionDefinition[] = [
     result: ({ originals, collation }) => stringType(textLength(originals[0]!.type) * 2, collation),
     evaluate: (_context, set, removed) => parseGtids(set).minus(parseGtids(removed)).toString(),
   }),
-  nothing('source_pos_wait', 2, 4),
-  nothing('master_pos_wait', 2, 4),
+  positionWait('source_pos_wait'),
+  positionWait('master_pos_wait'),
 ];

@@ -164,3 +164,17 @@ function checkRetained({ user, host, authentication }: Account, isSamePlugin: bo
   if (authentication === '') throw sqlErrors.secondPasswordEmpty(user, host);
   if (next === '') throw sqlErrors.passwordNotRetained(user, host, 'empty');
 }
+
+/**
+ * Returns the hash that an account would have had if IF [NOT] EXISTS had not skipped it. For such an account, MySQL
+ * 8.0.33 writes the password itself to its binlog in place of the hash.
+ */
+export function skippedAuthentication(session: Session, account: Account, given: UserSpecification): string {
+  const text = Buffer.from(given.authenticationString ?? '').toString('latin1');
+  const isPassword =
+    text !== '' && !HASHES[given.plugin === undefined ? account.plugin : pluginOf(given.plugin)].test(text);
+  const specified = isPassword
+    ? { ...given, authenticationString: undefined, password: Buffer.from(text, 'latin1').toString() }
+    : given;
+  return authenticationBy(session, account, specified) ?? '';
+}

@@ -33,8 +33,8 @@ import { accountText } from './account-binlog-text.ts';
 import { reportIgnoredAccountClauses } from './account-compatibility.ts';
 import { type AccountStatement, resolveAccount, specificationOf } from './account-names.ts';
 import {
-  authenticationBy,
   changeTimeMs,
+  skippedAuthentication,
   withFirstPassword,
   withNextPassword,
   withPasswordRemembered,
@@ -235,7 +235,7 @@ function ownPassword(session: Session, statement: AccountStatement): UserSpecifi
 function authenticationOf(session: Session, given: UserSpecification, changes: Changes): string {
   const { user, host } = resolveAccount(session, given.account);
   const account = changes.get(accountName(user, host));
-  return account?.authentication ?? authenticationBy(session, newAccount(user, host), given) ?? '';
+  return account?.authentication ?? skippedAuthentication(session, newAccount(user, host), given);
 }
 
 function createUsers(session: Session, statement: CreateUser, changes: Changes): void {

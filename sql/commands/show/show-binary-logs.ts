@@ -1,5 +1,5 @@
 /**
- * SHOW statements for the binlog, its replicas, and this server's replica status, which is always empty. As in MySQL
+ * SHOW statements for the binlog, its replicas, and this server's replica status. As in MySQL
  * 8.0, the deprecated spellings return the old column names.
  */
 
@@ -9,6 +9,7 @@ import type { Answer, Session } from '../../session/session.ts';
 import type { BinaryLog } from '../../statement/binary-log.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import { answerRows, batchOf, resultColumn, textColumn } from '../rows.ts';
+import { showReplicaStatus } from './show-replica-status.ts';
 
 const ROWS_PER_BATCH = 256;
 
@@ -45,29 +46,9 @@ function replicaColumns([server, source, uuid]: readonly [string, string, string
   return [smallNumber(server), text('Host', 255), smallNumber('Port'), smallNumber(source), text(uuid, 36)];
 }
 
-const REPLICA_STATUS = (
-  'Replica_IO_State Source_Host Source_User Source_Port Connect_Retry Source_Log_File Read_Source_Log_Pos ' +
-  'Relay_Log_File Relay_Log_Pos Relay_Source_Log_File Replica_IO_Running Replica_SQL_Running Replicate_Do_DB ' +
-  'Replicate_Ignore_DB Replicate_Do_Table Replicate_Ignore_Table Replicate_Wild_Do_Table ' +
-  'Replicate_Wild_Ignore_Table Last_Errno Last_Error Skip_Counter Exec_Source_Log_Pos Relay_Log_Space ' +
-  'Until_Condition Until_Log_File Until_Log_Pos Source_SSL_Allowed Source_SSL_CA_File Source_SSL_CA_Path ' +
-  'Source_SSL_Cert Source_SSL_Cipher Source_SSL_Key Seconds_Behind_Source Source_SSL_Verify_Server_Cert ' +
-  'Last_IO_Errno Last_IO_Error Last_SQL_Errno Last_SQL_Error Replicate_Ignore_Server_Ids Source_Server_Id ' +
-  'Source_UUID Source_Info_File SQL_Delay SQL_Remaining_Delay Replica_SQL_Running_State Source_Retry_Count ' +
-  'Source_Bind Last_IO_Error_Timestamp Last_SQL_Error_Timestamp Source_SSL_Crl Source_SSL_Crlpath ' +
-  'Retrieved_Gtid_Set Executed_Gtid_Set Auto_Position Replicate_Rewrite_DB Channel_Name Source_TLS_Version ' +
-  'Source_public_key_path Get_Source_public_key Network_Namespace'
-).split(' ');
-
-function oldTitle(name: string): string {
-  return name.replace('Get_Source', 'Get_master').replace('Source', 'Master').replace('Replica_', 'Slave_');
-}
-
 const COLUMNS = {
   replicas: replicaColumns(['Server_Id', 'Source_Id', 'Replica_UUID']),
   'slave hosts': replicaColumns(['Server_id', 'Master_id', 'Slave_UUID']),
-  'replica status': REPLICA_STATUS.map((name) => textColumn(name, 256)),
-  'slave status': REPLICA_STATUS.map((name) => textColumn(oldTitle(name), 256)),
 } as const;
 
 /** Returns undefined for any other SHOW statement. */
@@ -84,6 +65,7 @@ export function showBinaryLogs(session: Session, what: ShowTarget, answer: Answe
       return showReplicas(session, what.kind, answer);
     case 'replica status':
     case 'slave status':
+      if (what.kind === 'slave status') warnOfSpelling(session, 'SHOW SLAVE STATUS', 'SHOW REPLICA STATUS');
       return showReplicaStatus(session, what, answer);
     default:
       return undefined;
@@ -93,17 +75,6 @@ export function showBinaryLogs(session: Session, what: ShowTarget, answer: Answe
 async function showReplicas(session: Session, kind: 'replicas' | 'slave hosts', answer: Answer): Promise<void> {
   if (kind === 'slave hosts') warnOfSpelling(session, 'SHOW SLAVE HOSTS', 'SHOW REPLICAS');
   answerRows(session, COLUMNS[kind], await registered(session), answer);
-}
-
-/** Returns no rows. Throws error 3074 for a named channel, because there are no channels. */
-async function showReplicaStatus(
-  session: Session,
-  { kind, channel = '' }: ShowTarget & { readonly kind: 'replica status' | 'slave status' },
-  answer: Answer,
-): Promise<void> {
-  if (channel !== '') throw sqlErrors.slaveChannelDoesNotExist(channel);
-  if (kind === 'slave status') warnOfSpelling(session, 'SHOW SLAVE STATUS', 'SHOW REPLICA STATUS');
-  answerRows(session, COLUMNS[kind], [], answer);
 }
 
 function warnOfSpelling(session: Session, old: string, instead: string): void {

@@ -7,7 +7,7 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createLogger, realEnv, TemporaryFiles } from '../../../base/index.ts';
-import { BinlogNode, type OtherWriters, type ReadEvent, SessionDecoder } from '../../../binlog/index.ts';
+import { BinlogNode, type OtherWriters, type ReadEvent, SessionDecoder, SourceDecoder } from '../../../binlog/index.ts';
 import { SqlError } from '../../../engine/index.ts';
 import { openSql } from '../../../sql/index.ts';
 import type { ChangeFeed } from '../../../tikv-lite/index.ts';
@@ -67,6 +67,7 @@ export async function openLoggedServer({ hasOrderRecords = false, memoryBytes = 
     variables: {},
     binlog,
     openDecoder: () => new SessionDecoder(),
+    openSourceDecoder: () => new SourceDecoder(),
   });
   const sql = SqlHarness.over(layer);
   return {

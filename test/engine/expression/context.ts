@@ -55,6 +55,7 @@ export function testContext(
       lastInsertIdChanges: 0,
       sleep: () => 0,
       getLock: () => 1,
+      waitForSourcePosition: () => null,
       waitForGtids: () => 0,
       releaseLock: () => null,
       releaseAllLocks: () => 0,

@@ -188,7 +188,7 @@ test('a server that is no replica says so', async () => {
   await admin.query('STOP REPLICA');
   await admin.query('RESET SLAVE ALL');
   assert.match(await refusal('START REPLICA'), /^1200 /);
-  assert.match(await refusal("CHANGE MASTER TO MASTER_HOST = 'x'"), /^1235 .*CHANGE MASTER TO/);
+  assert.match(await refusal("CHANGE MASTER TO MASTER_HOST = 'x'"), /^1235 .*replication from a source/);
 });
 
 // ---- clients --------------------------------------------------------------------------------------------------------------

@@ -1,0 +1,73 @@
+/** Decodes what a MariaDB source logs differently from MySQL. */
+
+import { ByteReader } from '../../base/index.ts';
+import { EVENT } from './event-types.ts';
+import { branchName, type QueryEvent } from './events.ts';
+
+export const MARIADB_EVENT = {
+  annotateRows: 160,
+  binlogCheckpoint: 161,
+  gtid: 162,
+  gtidList: 163,
+  startEncryption: 164,
+  compressedQuery: 165,
+} as const;
+
+/** Maps the type of each compressed rows event to that of its plain form. */
+export const UNCOMPRESSED_ROWS: ReadonlyMap<number, number> = new Map([
+  [166, EVENT.writeRowsV1],
+  [167, EVENT.updateRowsV1],
+  [168, EVENT.deleteRowsV1],
+]);
+
+const GTID_FLAG = { standalone: 1, groupCommitId: 2, preparedXa: 64, completedXa: 128 } as const;
+const EXTRA_FLAG = { startAlter: 2, rollbackAlter: 8 } as const;
+
+export interface MariaDbGtid {
+  /** One statement follows. Otherwise the event stands for BEGIN. */
+  readonly isStatement: boolean;
+  /** The id of the XA transaction that the following events prepare. */
+  readonly xid: string | undefined;
+  /** The statement announces or cancels a two-phase ALTER, and changes nothing. */
+  readonly isVoid: boolean;
+}
+
+export function readMariaDbGtid(body: Buffer): MariaDbGtid {
+  const reader = new ByteReader(body, 12);
+  const flags = reader.u8();
+  if ((flags & GTID_FLAG.groupCommitId) !== 0) reader.skip(8);
+  let xid: string | undefined;
+  if ((flags & (GTID_FLAG.preparedXa | GTID_FLAG.completedXa)) !== 0) {
+    const [formatId, gtridLength, bqualLength] = [reader.u32le(), reader.u8(), reader.u8()];
+    xid = branchName({ formatId, gtrid: reader.bytes(gtridLength), bqual: reader.bytes(bqualLength) }).toLowerCase();
+  }
+  const extra = reader.atEnd ? 0 : reader.u8();
+  return {
+    isStatement: (flags & GTID_FLAG.standalone) !== 0,
+    xid: (flags & GTID_FLAG.preparedXa) === 0 ? undefined : xid,
+    isVoid: (extra & (EXTRA_FLAG.startAlter | EXTRA_FLAG.rollbackAlter)) !== 0,
+  };
+}
+
+/** MariaDB has this setting among the option bits. */
+const EXPLICIT_TIMESTAMP_DEFAULTS = 1 << 24;
+/** MariaDB's own collations start here: NO PAD variants at 1024, and those of UCA 14 at 2048. */
+const OWN_COLLATIONS = { noPad: 1024, utf8mb3: 2048, utf8mb4: 2304 };
+const UTF8MB3_UNICODE_520_CI = 214;
+const UTF8MB4_0900_AI_CI = 255;
+
+function mysqlCollation(id: number): number {
+  if (id >= OWN_COLLATIONS.utf8mb4) return UTF8MB4_0900_AI_CI;
+  return id >= OWN_COLLATIONS.utf8mb3 ? UTF8MB3_UNICODE_520_CI : id % OWN_COLLATIONS.noPad;
+}
+
+/** Replaces the session settings of a statement by their closest equivalents in MySQL. */
+export function fromMariaDbQuery(event: QueryEvent): QueryEvent {
+  return {
+    ...event,
+    // The higher bits mean other modes than in MySQL.
+    sqlMode: BigInt.asUintN(32, event.sqlMode),
+    collations: event.collations.map(mysqlCollation) as [number, number, number],
+    timestampsAreNullable: ((event.options ?? 0) & EXPLICIT_TIMESTAMP_DEFAULTS) !== 0,
+  };
+}

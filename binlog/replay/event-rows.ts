@@ -1,0 +1,119 @@
+/** One rows event, whose values are decoded to the types of a local table when that table is known. */
+
+import { type ColumnInfo, type FieldType, fieldTypes } from '../../engine/index.ts';
+import type { ColumnMatch, ReplayedRow, ReplayedRows } from '../../sql/index.ts';
+import { columnFormat, FIELD } from '../format/column-format.ts';
+import { EVENT, ROWS_FLAG } from '../format/event-types.ts';
+import { readRows } from '../format/rows-reader.ts';
+import { type MappedTable, readTableMap } from '../format/table-reader.ts';
+import { matchTypes } from './type-match.ts';
+
+export const ROWS_KINDS: ReadonlyMap<number, ReplayedRows['kind']> = new Map([
+  [EVENT.writeRows, 'insert'],
+  [EVENT.updateRows, 'update'],
+  [EVENT.partialUpdateRows, 'update'],
+  [EVENT.deleteRows, 'delete'],
+  [EVENT.writeRowsV1, 'insert'],
+  [EVENT.updateRowsV1, 'update'],
+  [EVENT.deleteRowsV1, 'delete'],
+]);
+
+/** Dropping table maps between statements is safe, because every statement maps its tables again. */
+export const MAX_TABLE_MAPS = 4096;
+
+const FLAGS_AT = 6;
+/** MariaDB's JSON is an alias of LONGTEXT. */
+const JSON_AS_TEXT: ColumnMatch = { kind: 'aliased', type: fieldTypes.longtext() };
+
+interface Binding {
+  readonly columns: readonly ColumnInfo[];
+  readonly matches: readonly ColumnMatch[];
+  /** The source's table with the types to which its values are decoded. */
+  readonly table: MappedTable;
+}
+
+/** A TABLE_MAP event. It remembers how it fits the local table, because a source repeats it for every statement. */
+export class SourceTable {
+  readonly body: Buffer;
+  readonly mapped: MappedTable;
+  readonly #isMariaDb: boolean;
+  #binding: Binding | undefined;
+
+  constructor(body: Buffer, isMariaDb = false) {
+    this.body = Buffer.from(body);
+    this.mapped = readTableMap(this.body);
+    this.#isMariaDb = isMariaDb;
+  }
+
+  boundTo(columns: readonly ColumnInfo[]): Binding {
+    if (this.#binding?.columns === columns) return this.#binding;
+    const { mapped } = this;
+    const matches = columns.slice(0, mapped.columns.length).map((column, i) => this.#match(column, i));
+    const typed = mapped.columns.map((column, i) => {
+      const type = decodedType(matches[i], columns[i]) ?? column.type;
+      return { ...column, type, format: columnFormat(type, column.declaredType) };
+    });
+    this.#binding = { columns, matches, table: { ...mapped, columns: typed } };
+    return this.#binding;
+  }
+
+  #match(column: ColumnInfo, i: number): ColumnMatch {
+    const { columns, metadata } = this.mapped;
+    const { format, type } = columns[i] as (typeof columns)[number];
+    if (this.#isMariaDb && format.type === FIELD.blob && column.type.name === 'json') return JSON_AS_TEXT;
+    return matchTypes({ type: format.type, metadata: metadata[i] ?? [], fieldType: type }, column);
+  }
+}
+
+/** As in MySQL, signedness, character set and members are taken from the local table. */
+function decodedType(match: ColumnMatch | undefined, column: ColumnInfo | undefined): FieldType | undefined {
+  if (match?.kind === 'aliased') return match.type;
+  return match?.kind === 'same' ? column?.type : undefined;
+}
+
+export class EventRows implements ReplayedRows {
+  readonly kind: ReplayedRows['kind'];
+  readonly database: string;
+  readonly startsStatement: boolean;
+  readonly type: number;
+  readonly body: Buffer;
+  readonly source: SourceTable;
+
+  constructor(
+    { type, body }: { readonly type: number; readonly body: Buffer },
+    source: SourceTable,
+    startsStatement = false,
+    database = source.mapped.database,
+  ) {
+    this.kind = ROWS_KINDS.get(type) as ReplayedRows['kind'];
+    this.type = type;
+    this.body = body;
+    this.source = source;
+    this.startsStatement = startsStatement;
+    this.database = database;
+  }
+
+  get table(): string {
+    return this.source.mapped.name;
+  }
+
+  get checksForeignKeys(): boolean {
+    return (this.body.readUInt16LE(FLAGS_AT) & ROWS_FLAG.noForeignKeyChecks) === 0;
+  }
+
+  get endsStatement(): boolean {
+    return (this.body.readUInt16LE(FLAGS_AT) & ROWS_FLAG.statementEnd) !== 0;
+  }
+
+  inDatabase(database: string): EventRows {
+    return new EventRows(this, this.source, this.startsStatement, database);
+  }
+
+  match(columns: readonly ColumnInfo[]): readonly ColumnMatch[] {
+    return this.source.boundTo(columns).matches;
+  }
+
+  rows(columns: readonly ColumnInfo[]): readonly ReplayedRow[] {
+    return readRows(this.type, this.body, this.source.boundTo(columns).table).rows;
+  }
+}

@@ -1,0 +1,281 @@
+/** Groups the events that a MySQL, MariaDB or Shoal source sends to a replica into transactions. */
+
+import { ByteReader } from '../../base/index.ts';
+import { type SqlError, sourceText, sqlErrors } from '../../engine/index.ts';
+import type {
+  LogPosition,
+  ReplayedRows,
+  SourceChunk,
+  SourceStep,
+  SourceTransaction,
+  StreamDecoder,
+  TransactionEnd,
+} from '../../sql/index.ts';
+import { inflateFrom, payloadEvents } from '../format/compressed-events.ts';
+import { DamagedLog, type ReadEvent, readEvent } from '../format/event-reader.ts';
+import { EVENT, EVENT_FLAG, HEADER_BYTES, POSITION_WRAP } from '../format/event-types.ts';
+import { branchName } from '../format/events.ts';
+import { fromMariaDbQuery, MARIADB_EVENT, readMariaDbGtid, UNCOMPRESSED_ROWS } from '../format/mariadb-reader.ts';
+import { rowImagesAt, tableNumberOf } from '../format/rows-reader.ts';
+import { queryTextAt, readGtidHead, readQuery, readXaPrepare } from '../format/statement-reader.ts';
+import { EventRows, MAX_TABLE_MAPS, ROWS_KINDS, SourceTable } from './event-rows.ts';
+import { querySettings } from './log-statements.ts';
+
+/** A transaction is passed on in chunks of about this size. */
+const CHUNK_BYTES = 256 << 10;
+const NOTHING: readonly SourceChunk[] = [];
+const ROTATE_NAME_AT = 8;
+const VERSION = { at: 2, end: 52 };
+
+/** Events that change no data. Those that set the context of a statement are followed by one that is refused. */
+const IGNORED: ReadonlySet<number> = new Set([
+  EVENT.stop,
+  EVENT.intVar,
+  EVENT.appendBlock,
+  EVENT.rand,
+  EVENT.userVar,
+  EVENT.beginLoadQuery,
+  EVENT.rowsQuery,
+  EVENT.previousGtids,
+  EVENT.transactionContext,
+  EVENT.viewChange,
+  MARIADB_EVENT.annotateRows,
+  MARIADB_EVENT.binlogCheckpoint,
+  MARIADB_EVENT.gtidList,
+  MARIADB_EVENT.startEncryption,
+]);
+
+interface OpenTransaction {
+  readonly transaction: SourceTransaction;
+  steps: SourceStep[];
+  bytes: number;
+  eventCount: number;
+  /** It belongs to a two-phase ALTER of MariaDB, and is not the phase that commits. */
+  readonly isVoid: boolean;
+}
+
+export class SourceDecoder implements StreamDecoder {
+  #file = '';
+  #position = 0;
+  /** The position before the current event. */
+  #eventStart = 0;
+  #hasChecksums = true;
+  #isMariaDb = false;
+  #open: OpenTransaction | undefined;
+  #isInStatement = false;
+  readonly #tables = new Map<number, SourceTable>();
+
+  get position(): LogPosition {
+    return { file: this.#file, position: this.#position };
+  }
+
+  decode(bytes: Buffer): Iterable<SourceChunk> {
+    try {
+      const event = readEvent(bytes, 0, this.#hasChecksums);
+      this.#hasChecksums = event.hasChecksum;
+      this.#advance(event, bytes.length);
+      if (event.type === EVENT.transactionPayload) return this.#decodePayload(event);
+      const chunk = this.#take(event);
+      return chunk === undefined ? NOTHING : [chunk];
+    } catch (error) {
+      throw this.#damaged(error);
+    }
+  }
+
+  *#decodePayload({ body }: ReadEvent): Generator<SourceChunk, void> {
+    try {
+      for (const bytes of payloadEvents(body)) {
+        const chunk = this.#take(readEvent(bytes, 0, false));
+        if (chunk !== undefined) yield chunk;
+      }
+    } catch (error) {
+      throw this.#damaged(error);
+    }
+  }
+
+  #damaged(error: unknown): SqlError {
+    return sqlErrors.damagedSourceEvent(this.#file, this.#position, (error as Error).message);
+  }
+
+  #advance({ type, nextPosition, body }: ReadEvent, length: number): void {
+    this.#eventStart = this.#position;
+    if (type === EVENT.rotate) {
+      this.#file = body.toString('utf8', ROTATE_NAME_AT);
+      this.#position = Number(body.readBigUInt64LE(0));
+    } else if (nextPosition === 0) {
+      // MariaDB leaves the position out within a transaction. Elsewhere the event is not part of the file.
+      if (this.#open !== undefined) this.#position += length;
+    } else if (type === EVENT.heartbeat || type === EVENT.formatDescription || this.#open === undefined) {
+      this.#position = Math.max(this.#position, nextPosition);
+    } else this.#position += (nextPosition - (this.#position % POSITION_WRAP) + POSITION_WRAP) % POSITION_WRAP;
+  }
+
+  #take(event: ReadEvent): SourceChunk | undefined {
+    const { type, body } = event;
+    if (this.#open !== undefined && type !== EVENT.heartbeat) this.#open.eventCount++;
+    if (ROWS_KINDS.has(type)) return this.#rows(event);
+    switch (type) {
+      case EVENT.tableMap:
+        return this.#map(body);
+      case EVENT.gtid:
+      case EVENT.anonymousGtid:
+      case EVENT.taggedGtid:
+      case MARIADB_EVENT.gtid:
+        return this.#begin(event);
+      case EVENT.query:
+        return this.#query(event);
+      case MARIADB_EVENT.compressedQuery:
+        return this.#query({ ...event, body: inflateFrom(body, queryTextAt(body)) });
+      case EVENT.xid:
+        return this.#end('commit');
+      case EVENT.xaPrepare: {
+        const branch = readXaPrepare(body);
+        this.#current().transaction.xid = branchName(branch).toLowerCase();
+        return this.#end(branch.isOnePhase ? 'commit' : 'prepare');
+      }
+      case EVENT.formatDescription:
+        this.#isMariaDb = body.toString('latin1', VERSION.at, VERSION.end).includes('MariaDB');
+        return this.#moved();
+      case EVENT.rotate:
+      case EVENT.heartbeat:
+        return this.#moved();
+      default:
+        return this.#other(event);
+    }
+  }
+
+  #other(event: ReadEvent): SourceChunk | undefined {
+    const { type, body, flags } = event;
+    const plain = UNCOMPRESSED_ROWS.get(type);
+    if (plain !== undefined) return this.#rows({ type: plain, body: inflateFrom(body, rowImagesAt(plain, body)) });
+    if (IGNORED.has(type) || (flags & EVENT_FLAG.ignorable) !== 0) return this.#moved();
+    if (type === EVENT.executeLoadQuery) return this.#unsupported(event, sqlErrors.sourceLogsStatements('LOAD DATA'));
+    if (type === EVENT.incident) return this.#unsupported(event, sqlErrors.sourceIncident(body.toString('utf8', 3)));
+    return this.#unsupported(event, sqlErrors.unsupportedSourceEvent(`an event of type ${type}`));
+  }
+
+  #unsupported(event: ReadEvent, error: SqlError): SourceChunk | undefined {
+    if (this.#open === undefined) this.#openTransaction(event, {});
+    return this.#add({ kind: 'unsupported', error }, 0);
+  }
+
+  /** Reports the position after an event between transactions. */
+  #moved(): SourceChunk | undefined {
+    if (this.#open !== undefined) return undefined;
+    const end = { ...this.position, outcome: 'commit', eventCount: 0 } as const;
+    return { transaction: undefined, steps: [], bytes: HEADER_BYTES, end };
+  }
+
+  #begin(event: ReadEvent): undefined {
+    if (this.#open !== undefined) throw new DamagedLog('a transaction begins before the previous one has ended');
+    const { type, body } = event;
+    if (type === MARIADB_EVENT.gtid) {
+      const { isStatement, xid, isVoid } = readMariaDbGtid(body);
+      this.#openTransaction(event, { isStatement, xid }, isVoid);
+    } else if (type === EVENT.taggedGtid) {
+      const error = sqlErrors.unsupportedSourceEvent('a transaction with a tagged GTID');
+      this.#openTransaction(event, {}).steps.push({ kind: 'unsupported', error });
+    } else {
+      const { source, number, seconds = event.seconds } = readGtidHead(body);
+      const gtid = type === EVENT.gtid ? { source: sourceText(source), number } : undefined;
+      this.#openTransaction(event, { gtid, seconds });
+    }
+    return undefined;
+  }
+
+  #openTransaction(
+    { serverId, seconds }: ReadEvent,
+    known: Partial<SourceTransaction>,
+    isVoid = false,
+  ): OpenTransaction {
+    if (this.#tables.size >= MAX_TABLE_MAPS) this.#tables.clear();
+    const start = { file: this.#file, position: this.#eventStart };
+    const transaction = { gtid: undefined, serverId, seconds, start, isStatement: true, xid: undefined, ...known };
+    this.#isInStatement = false;
+    this.#open = { transaction, steps: [], bytes: HEADER_BYTES, eventCount: 1, isVoid };
+    return this.#open;
+  }
+
+  #current(): OpenTransaction {
+    if (this.#open !== undefined) return this.#open;
+    throw new DamagedLog('the event is outside a transaction; start at the position of a GTID event');
+  }
+
+  #query(event: ReadEvent): SourceChunk | undefined {
+    const { body, flags, seconds } = event;
+    const { transaction, isVoid } = this.#open ?? this.#openTransaction(event, {});
+    const text = body.subarray(queryTextAt(body));
+    const [, word, xid] = /^(BEGIN|COMMIT|ROLLBACK|XA [A-Z]+)(?: (X'.*))?$/.exec(text.toString('latin1', 0, 512)) ?? [];
+    if (word === 'BEGIN' || word === 'XA START') {
+      transaction.isStatement = false;
+      transaction.xid = xid?.toLowerCase();
+      return undefined;
+    }
+    if (word === 'XA END') return undefined;
+    if (word === 'COMMIT' || isVoid) return this.#end('commit');
+    if (word === 'ROLLBACK') return this.#end('rollback');
+    if (xid !== undefined)
+      return this.#add({ kind: 'xa-end', xid: xid.toLowerCase(), commits: word === 'XA COMMIT' }, 0);
+    const query = this.#isMariaDb ? fromMariaDbQuery(readQuery(body, flags)) : readQuery(body, flags);
+    const { database, invoker } = query;
+    return this.#add(
+      {
+        kind: 'statement',
+        text,
+        database,
+        usesDatabase: (flags & EVENT_FLAG.suppressUse) === 0,
+        settings: querySettings(query, seconds),
+        invoker: invoker === undefined || invoker.user === '' ? undefined : `${invoker.user}@${invoker.host}`,
+      },
+      body.length,
+    );
+  }
+
+  #map(body: Buffer): undefined {
+    const number = tableNumberOf(body);
+    if (this.#tables.get(number)?.body.equals(body) !== true)
+      this.#tables.set(number, new SourceTable(body, this.#isMariaDb));
+    return undefined;
+  }
+
+  #rows(event: Pick<ReadEvent, 'type' | 'body'>): SourceChunk | undefined {
+    const table = this.#tables.get(tableNumberOf(event.body));
+    if (table === undefined)
+      throw new DamagedLog('a rows event has no table map; start at the position of a GTID event');
+    const rows = new EventRows(event, table, !this.#isInStatement);
+    this.#isInStatement = !rows.endsStatement;
+    return this.#add({ kind: 'rows', rows }, event.body.length);
+  }
+
+  #add(step: SourceStep, bytes: number): SourceChunk | undefined {
+    const open = this.#current();
+    open.steps.push(step);
+    open.bytes += bytes;
+    if (open.transaction.isStatement) return this.#end('commit');
+    if (open.bytes < CHUNK_BYTES) return undefined;
+    const chunk = { transaction: open.transaction, steps: open.steps, bytes: open.bytes, end: undefined };
+    [open.steps, open.bytes] = [[], 0];
+    return chunk;
+  }
+
+  #end(outcome: TransactionEnd['outcome']): SourceChunk {
+    const { transaction, steps, bytes, eventCount } = this.#current();
+    this.#open = undefined;
+    return { transaction, steps, bytes, end: { file: this.#file, position: this.#position, outcome, eventCount } };
+  }
+
+  /** The format is the event type, the length of the table map's body, that body, and the body of the rows event. */
+  pack(rows: ReplayedRows): Uint8Array {
+    const { type, body, source } = rows as EventRows;
+    const head = Buffer.of(type, 0, 0, 0, 0);
+    head.writeUInt32LE(source.body.length, 1);
+    return Buffer.concat([head, source.body, body]);
+  }
+
+  unpack(bytes: Uint8Array): ReplayedRows {
+    const reader = new ByteReader(bytes);
+    const type = reader.u8();
+    const table = new SourceTable(reader.bytes(reader.u32le()), this.#isMariaDb);
+    return new EventRows({ type, body: reader.bytes(reader.remaining) }, table, true);
+  }
+}

@@ -1,0 +1,148 @@
+/** Parses the statements that control a replica: CHANGE REPLICATION, and START, STOP and RESET REPLICA. */
+
+import type { ReplicationCommand, ReplicationOption, ReplicationStatement } from './ast-utility.ts';
+import { PlacementParser } from './placement-parser.ts';
+import { TOKEN } from './tokens.ts';
+
+type ValueKind = 'text' | 'integer' | 'number' | 'integers' | 'word';
+
+function kinds(lists: Readonly<Partial<Record<ValueKind, string>>>): ReadonlyMap<string, ValueKind> {
+  return new Map(
+    Object.entries(lists).flatMap(([kind, names]) => names.split(/\s+/).map((name) => [name, kind as ValueKind])),
+  );
+}
+
+const SOURCE_OPTIONS = kinds({
+  text: `SOURCE_BIND SOURCE_HOST SOURCE_USER SOURCE_PASSWORD SOURCE_LOG_FILE RELAY_LOG_FILE NETWORK_NAMESPACE
+    SOURCE_COMPRESSION_ALGORITHMS SOURCE_SSL_CA SOURCE_SSL_CAPATH SOURCE_SSL_CERT SOURCE_SSL_CRL SOURCE_SSL_CRLPATH
+    SOURCE_SSL_KEY SOURCE_SSL_CIPHER SOURCE_TLS_VERSION SOURCE_PUBLIC_KEY_PATH`,
+  integer: `SOURCE_PORT SOURCE_LOG_POS SOURCE_AUTO_POSITION RELAY_LOG_POS SOURCE_CONNECT_RETRY SOURCE_RETRY_COUNT
+    SOURCE_DELAY SOURCE_ZSTD_COMPRESSION_LEVEL SOURCE_SSL SOURCE_SSL_VERIFY_SERVER_CERT GET_SOURCE_PUBLIC_KEY
+    REQUIRE_ROW_FORMAT SOURCE_CONNECTION_AUTO_FAILOVER GTID_ONLY`,
+  number: 'SOURCE_HEARTBEAT_PERIOD',
+  integers: 'IGNORE_SERVER_IDS',
+  word: `PRIVILEGE_CHECKS_USER REQUIRE_TABLE_PRIMARY_KEY_CHECK ASSIGN_GTIDS_TO_ANONYMOUS_TRANSACTIONS
+    SOURCE_TLS_CIPHERSUITES`,
+});
+const UNTIL_OPTIONS = kinds({
+  text: 'SOURCE_LOG_FILE RELAY_LOG_FILE SQL_BEFORE_GTIDS SQL_AFTER_GTIDS',
+  integer: 'SOURCE_LOG_POS RELAY_LOG_POS',
+});
+const CONNECTION_OPTIONS = kinds({ text: 'USER PASSWORD DEFAULT_AUTH PLUGIN_DIR' });
+
+export abstract class ReplicationParser extends PlacementParser {
+  /** Parses a statement that starts with CHANGE, START, STOP or RESET. */
+  protected replication(): ReplicationStatement {
+    const { start } = this;
+    const command = this.#command();
+    const channel = this.acceptAll('FOR', 'CHANNEL') ? this.identifierOrText() : undefined;
+    return { kind: 'replication', command, channel, start, end: this.end };
+  }
+
+  #command(): ReplicationCommand {
+    const verb = this.expectOneOf('CHANGE', 'START', 'STOP', 'RESET');
+    if (verb === 'CHANGE') return this.#change();
+    const object = this.expectOneOf('REPLICA', 'SLAVE', 'GROUP_REPLICATION');
+    if (object === 'GROUP_REPLICATION') {
+      this.skipToEnd();
+      return { action: 'group-replication' };
+    }
+    if (verb === 'RESET') return { action: 'reset', all: this.accept('ALL') };
+    const threads = this.#isThread() ? this.commaList(() => this.#thread()) : ['receiver', 'applier'];
+    const selected = { receiver: threads.includes('receiver'), applier: threads.includes('applier') };
+    if (verb === 'STOP') return { action: 'stop', ...selected };
+    const until = this.accept('UNTIL') ? this.commaList(() => this.#option(UNTIL_OPTIONS)) : [];
+    const connection: ReplicationOption[] = [];
+    while (CONNECTION_OPTIONS.has(this.#word())) connection.push(this.#option(CONNECTION_OPTIONS));
+    return { action: 'start', ...selected, until, connection };
+  }
+
+  #change(): ReplicationCommand {
+    if (this.acceptAll('REPLICATION', 'FILTER'))
+      return { action: 'change-filter', rules: this.commaList(() => this.#rule()) };
+    if (!this.accept('MASTER')) this.expect('REPLICATION', 'SOURCE');
+    this.expect('TO');
+    return { action: 'change-source', options: this.commaList(() => this.#option(SOURCE_OPTIONS)) };
+  }
+
+  /** Returns the current token in upper case and in its newer spelling, or '' if it is not a word. */
+  #word(): string {
+    if (this.type !== TOKEN.word && this.type !== TOKEN.reserved) return '';
+    return this.text(this.start, this.tokens.ends[this.index]!).toUpperCase().replace('MASTER_', 'SOURCE_');
+  }
+
+  #isThread(): boolean {
+    return /^(IO|RELAY|SQL)_THREAD$/.test(this.#word());
+  }
+
+  #thread(): string {
+    if (!this.#isThread()) throw this.unexpected();
+    const thread = this.#word() === 'SQL_THREAD' ? 'applier' : 'receiver';
+    this.index++;
+    return thread;
+  }
+
+  #option(known: ReadonlyMap<string, ValueKind>): ReplicationOption {
+    const name = this.#word();
+    const kind = known.get(name);
+    if (kind === undefined) throw this.unexpected();
+    this.index++;
+    this.expect('=');
+    return { name, value: this.#value(kind) };
+  }
+
+  #value(kind: ValueKind): ReplicationOption['value'] {
+    if (kind === 'text') return this.stringText();
+    if (kind === 'integers') return this.#parenthesized(() => this.integer());
+    if (kind === 'word') return this.#wordValue();
+    if (kind === 'integer' || (this.type !== TOKEN.decimal && this.type !== TOKEN.float)) return this.integer();
+    const value = Number(this.text(this.start, this.tokens.ends[this.index]!));
+    this.index++;
+    return value;
+  }
+
+  /** Parses a keyword, which is returned in upper case, or a string or account name. NULL becomes ''. */
+  #wordValue(): string {
+    if (this.accept('NULL')) return '';
+    const word = this.#word();
+    if (word !== '') this.index++;
+    const value = word === '' ? this.identifierOrText() : word;
+    if (this.type === TOKEN.userVariable) this.index++;
+    return value;
+  }
+
+  #rule(): { readonly name: string; readonly values: readonly (readonly string[])[] } {
+    const name = this.#word();
+    const value = this.#ruleValue(name);
+    this.index++;
+    this.expect('=');
+    return { name, values: this.#parenthesized(value) };
+  }
+
+  #ruleValue(name: string): () => readonly string[] {
+    if (/^REPLICATE_(DO|IGNORE)_DB$/.test(name)) return () => [this.identifier().name];
+    if (/^REPLICATE_WILD_(DO|IGNORE)_TABLE$/.test(name)) return () => [this.stringText()];
+    if (/^REPLICATE_(DO|IGNORE)_TABLE$/.test(name)) return () => this.#twoNames('.');
+    if (name !== 'REPLICATE_REWRITE_DB') throw this.unexpected();
+    return () => {
+      this.expect('(');
+      const names = this.#twoNames(',');
+      this.expect(')');
+      return names;
+    };
+  }
+
+  #twoNames(separator: '.' | ','): readonly string[] {
+    const first = this.identifier().name;
+    this.expect(separator);
+    return [first, this.identifier().name];
+  }
+
+  /** Parses a list in parentheses, which may be empty. */
+  #parenthesized<T>(item: () => T): T[] {
+    this.expect('(');
+    const items = this.is(')') ? [] : this.commaList(item);
+    this.expect(')');
+    return items;
+  }
+}

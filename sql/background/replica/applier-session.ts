@@ -1,0 +1,152 @@
+/**
+ * The session in which an applier changes data. Each of its commits also writes the channel's position, and fails if
+ * the channel has been stopped or taken over.
+ */
+
+import { type Key, prefixRange } from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import type { Transaction } from '../../../tikv-lite/index.ts';
+import { writeBinlogNote } from '../../catalog/binlog-records.ts';
+import { decodeProgress, movedTo, progressKey, putProgress } from '../../catalog/replica-progress.ts';
+import type { ClientSession } from '../../dispatch/client-session.ts';
+import { NO_CLIENT, resultOf } from '../../dispatch/internal-session.ts';
+import type { SqlSessionFactory } from '../../dispatch/session-factory.ts';
+import { preparedPrefix } from '../../replication/channels/channel-records.ts';
+import { OWN_CONNECTION } from '../../session/limits.ts';
+import type { Session } from '../../session/session.ts';
+import type { BatchedTransaction } from '../../statement/binlog-metadata.ts';
+import { STRICT_COMPATIBILITY } from '../../statement/compatibility.ts';
+import type { ReplayedRows } from '../../statement/event-decoder.ts';
+import type { AppliedPosition, ReplicaProgress } from '../../statement/replica-progress.ts';
+import { requireVariable } from '../../variables/variable-definition.ts';
+
+/** Overrides the global defaults that could refuse or change what the source has committed. */
+const SETTINGS = `SET transaction_isolation = 'READ-COMMITTED', transaction_read_only = 0, autocommit = 1,
+  foreign_key_checks = 1, sql_require_primary_key = 0, sql_generate_invisible_primary_key = 0, ${STRICT_COMPATIBILITY} = OFF`;
+const EXEC_MODES = ['replica_exec_mode', 'slave_exec_mode'].map((name) => requireVariable(name));
+/** The number of stored events of an XA transaction that are applied in one statement. */
+const PREPARED_PAGE = 32;
+
+export class ApplierSession {
+  readonly client: ClientSession;
+  readonly session: Session;
+  readonly #channel: string;
+  /** The event that is being applied, for error messages. */
+  event: ReplayedRows | undefined;
+  #storedEvents = 0;
+
+  private constructor(client: ClientSession, channel: string) {
+    this.client = client;
+    this.session = client.session;
+    this.#channel = channel;
+  }
+
+  /** `invoker` is the account that CURRENT_USER stands for. The session has all privileges in any case. */
+  static async open(sessions: SqlSessionFactory, channel: string, invoker?: string): Promise<ApplierSession> {
+    const client = sessions.openInternal(OWN_CONNECTION, NO_CLIENT, invoker);
+    try {
+      await resultOf(client, SETTINGS);
+    } catch (error) {
+      await client.close();
+      throw error;
+    }
+    return new ApplierSession(client, channel);
+  }
+
+  async begin(): Promise<Transaction> {
+    const { transaction } = this.session;
+    if (!transaction.inTransaction) await transaction.start({ snapshot: false });
+    return transaction.lockable();
+  }
+
+  /** Applies events as one statement. `onEvent` is called before each. */
+  async replay(
+    events: readonly ReplayedRows[],
+    onEvent?: (index: number, transaction: Transaction) => void,
+  ): Promise<void> {
+    if (events.length === 0) return;
+    const { server, state, statements } = this.session;
+    state.startDiagnostics();
+    statements.begin();
+    await statements.replay(events, {
+      isIdempotent: EXEC_MODES.some((mode) => server.globals.get(mode) === 'IDEMPOTENT'),
+      onEvent: (index, transaction) => {
+        this.event = events[index];
+        onEvent?.(index, transaction);
+      },
+    });
+    this.event = undefined;
+  }
+
+  /** Commits the changes of the `logged` source transactions with the new position. Throws 1317 if it is fenced. */
+  async commit(
+    before: ReplicaProgress,
+    position: AppliedPosition,
+    logged: readonly BatchedTransaction[],
+  ): Promise<ReplicaProgress> {
+    const { state, transaction: control } = this.session;
+    const transaction = await this.begin();
+    const key = progressKey(this.#channel);
+    const options = {
+      forUpdateTs: await control.freshTs(),
+      waitTimeoutMs: control.lockWaitTimeoutMs,
+      returnValues: true,
+    };
+    const value = (await transaction.lockKeys([key], options)).values.get(key);
+    const stored = value && decodeProgress(value);
+    if (stored?.epoch !== before.epoch || stored.version !== before.version) throw sqlErrors.queryInterrupted();
+    const progress = movedTo(position, before.epoch, transaction);
+    putProgress(transaction, this.#channel, progress);
+    const [first, ...following] = logged;
+    if (first !== undefined && state.changeNotes !== undefined) {
+      const { gtid, serverId } = first;
+      writeBinlogNote(transaction, 0, {
+        kind: 'transaction',
+        gtid,
+        serverId,
+        ...(following.length > 0 && { following }),
+      });
+    }
+    await control.commit();
+    return progress;
+  }
+
+  async rollback(): Promise<void> {
+    await this.session.transaction.rollback();
+  }
+
+  #xaPrefix(xid: string): Key {
+    return `${preparedPrefix(this.#channel)}${xid}\0` as Key;
+  }
+
+  /** Records that an XA transaction exists. An earlier one of the same id, whose end was skipped, is forgotten. */
+  async beginPrepared(xid: string): Promise<void> {
+    await this.takePrepared(xid, async () => undefined);
+    await this.storePrepared(xid, new Uint8Array(0));
+  }
+
+  /** Stores an event of an XA transaction until that ends. */
+  async storePrepared(xid: string, event: Uint8Array): Promise<void> {
+    const key = `${this.#xaPrefix(xid)}${String(this.#storedEvents++).padStart(16, '0')}` as Key;
+    (await this.begin()).put(key, Buffer.concat([Buffer.of(1), event]));
+  }
+
+  /** Deletes the stored events of an XA transaction, and passes them to `apply` in order. Returns whether it existed. */
+  async takePrepared(xid: string, apply: (events: readonly Uint8Array[]) => Promise<void>): Promise<boolean> {
+    const transaction = await this.begin();
+    let range = prefixRange(this.#xaPrefix(xid));
+    for (let isFirst = true; ; isFirst = false) {
+      const scanner = transaction.scan(range, { limit: PREPARED_PAGE });
+      const page = await Promise.resolve(scanner.next(PREPARED_PAGE)).finally(() => scanner.close());
+      const last = page.at(-1);
+      if (last === undefined) return !isFirst;
+      await apply(page.map(({ value }) => value.subarray(1)).filter((event) => event.length > 0));
+      for (const { key } of page) transaction.delete(key);
+      range = { ...range, start: `${last.key}\0` as Key };
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.client.close();
+  }
+}

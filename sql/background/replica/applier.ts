@@ -1,0 +1,310 @@
+/**
+ * Applies the transactions of one connection in the source's order. Consecutive transactions that only change rows
+ * commit together as a batch. Any other transaction commits alone, and a large one is applied while it still arrives.
+ */
+
+import { defined } from '../../../base/index.ts';
+import { sqlErrors } from '../../../engine/index.ts';
+import { readProgress } from '../../catalog/replica-progress.ts';
+import { resultOf } from '../../dispatch/internal-session.ts';
+import type { SqlSessionFactory } from '../../dispatch/session-factory.ts';
+import { quoteIdentifier } from '../../plan/quoting.ts';
+import { ReplicationFilter } from '../../replication/channels/replication-filter.ts';
+import { MAX_BATCH_BYTES, MAX_BATCH_TRANSACTIONS } from '../../replication/limits.ts';
+import type { ServerContext } from '../../session/server-context.ts';
+import type { BatchedTransaction } from '../../statement/binlog-metadata.ts';
+import type { ReplayedRows } from '../../statement/event-decoder.ts';
+import type { ReplicaProgress } from '../../statement/replica-progress.ts';
+import type {
+  SourceChunk,
+  SourceStatement,
+  SourceStep,
+  SourceTransaction,
+  TransactionEnd,
+} from '../../statement/source-stream.ts';
+import { ApplierSession } from './applier-session.ts';
+import { ApplyFailure, isTransient, sqlErrorOf } from './apply-failure.ts';
+import { ChannelPosition, gtidText, type PositionRules } from './channel-position.ts';
+import type { Receiver } from './receiver.ts';
+import { isSavepoint, ReplicatedStatement } from './replicated-statement.ts';
+
+export interface ApplierOptions extends PositionRules {
+  readonly server: ServerContext;
+  readonly sessions: SqlSessionFactory;
+  readonly receiver: Pick<Receiver, 'queue' | 'decoder' | 'clockOffsetMs'>;
+  readonly progress: ReplicaProgress;
+  /** Waits for the given time, or until the channel stops. */
+  sleep(delayMs: number): Promise<void>;
+  onCommit(transactions: number): void;
+}
+
+type WholeChunk = SourceChunk & { readonly end: TransactionEnd };
+
+/** Orders have 48 bits, so this one follows every change of a transaction. */
+const AFTER_ALL_CHANGES = 2 ** 48;
+
+export class Applier {
+  /** The commit time of the oldest transaction that is being applied, by the source's clock. */
+  applyingSeconds: number | undefined;
+  readonly #options: ApplierOptions;
+  readonly #filter: ReplicationFilter;
+  #progress: ReplicaProgress;
+  #position: ChannelPosition;
+  /** The session for rows. A transaction with DDL has a session of its own, with the source's settings. */
+  #rows: ApplierSession | undefined;
+  #own: ApplierSession | undefined;
+  #isStopped = false;
+
+  constructor(options: ApplierOptions) {
+    this.#options = options;
+    this.#filter = new ReplicationFilter(options.channel.filter);
+    this.#progress = options.progress;
+    this.#position = ChannelPosition.of(options, options.progress);
+  }
+
+  /** Applies chunks until there are no more, or the UNTIL condition holds. Throws ApplyFailure. */
+  async run(): Promise<'drained' | 'until'> {
+    const { sessions, channel, receiver } = this.#options;
+    const session = await ApplierSession.open(sessions, channel.name);
+    this.#rows = session;
+    try {
+      while (!this.#position.isAtEnd()) {
+        const first = await receiver.queue.peek();
+        if (first === undefined || this.#isStopped) return 'drained';
+        if (this.#position.isAtEnd(first.transaction)) break;
+        this.applyingSeconds = first.transaction?.seconds;
+        const delayMs = this.#delayOf(first);
+        if (delayMs > 0) await this.#options.sleep(delayMs);
+        else if (isBatchable(first)) await this.#applyBatch(session, this.#takeBatch());
+        else await this.#applyAlone(session, first);
+        this.applyingSeconds = undefined;
+      }
+      return 'until';
+    } finally {
+      await session.close();
+    }
+  }
+
+  /** Ends the open transaction. A running DDL statement goes on unless the server is shutting down. */
+  stop({ isShutdown }: { readonly isShutdown: boolean }): void {
+    this.#isStopped = true;
+    this.#rows?.client.kill('connection');
+    if (isShutdown) this.#own?.client.kill('connection');
+  }
+
+  #delayOf({ transaction }: SourceChunk): number {
+    const { channel, receiver, server } = this.#options;
+    if (transaction === undefined || channel.source.SOURCE_DELAY === 0) return 0;
+    return (
+      (transaction.seconds + channel.source.SOURCE_DELAY) * 1000 + receiver.clockOffsetMs - server.env.clock.nowMs()
+    );
+  }
+
+  #admitted(events: readonly ReplayedRows[]): ReplayedRows[] {
+    const admitted: ReplayedRows[] = [];
+    for (const rows of events) {
+      const database = this.#filter.rewrite(rows.database);
+      if (this.#filter.admitsRows(database, rows.table))
+        admitted.push(database === rows.database ? rows : rows.inDatabase(database));
+    }
+    return admitted;
+  }
+
+  async #commit(
+    session: ApplierSession,
+    position: ChannelPosition,
+    logged: readonly BatchedTransaction[],
+  ): Promise<void> {
+    this.#progress = await session.commit(this.#progress, position.stored, logged);
+    this.#position = position;
+    this.#options.onCommit(logged.length);
+  }
+
+  // ---- batches --------------------------------------------------------------------------------------------------------
+
+  #takeBatch(): readonly WholeChunk[] {
+    const { channel, receiver } = this.#options;
+    // The UNTIL condition is checked between batches.
+    const limit = channel.until === undefined ? MAX_BATCH_TRANSACTIONS : 1;
+    const batch: WholeChunk[] = [];
+    for (let bytes = 0; batch.length < limit && bytes < MAX_BATCH_BYTES; ) {
+      const chunk = receiver.queue.first;
+      if (chunk === undefined || !isBatchable(chunk) || this.#delayOf(chunk) > 0) break;
+      receiver.queue.shift();
+      batch.push(chunk);
+      bytes += chunk.bytes;
+      this.applyingSeconds ??= chunk.transaction?.seconds;
+    }
+    return batch;
+  }
+
+  /** If a batch fails, its transactions are applied one by one, so that the channel stops right before the culprit. */
+  async #applyBatch(session: ApplierSession, batch: readonly WholeChunk[]): Promise<void> {
+    try {
+      await this.#tryBatch(session, batch);
+    } catch (error) {
+      const { event } = session;
+      session.event = undefined;
+      await session.rollback();
+      if (batch.length === 1 || this.#isStopped || isTransient(sqlErrorOf(error))) {
+        throw new ApplyFailure(error, batch.length === 1 ? batch[0]?.transaction : undefined, event);
+      }
+      for (const chunk of batch) await this.#applyBatch(session, [chunk]);
+    }
+  }
+
+  async #tryBatch(session: ApplierSession, batch: readonly WholeChunk[]): Promise<void> {
+    let position = this.#position;
+    const events: ReplayedRows[] = [];
+    const logged: { readonly transaction: SourceTransaction; readonly firstEvent: number }[] = [];
+    for (const { transaction, steps, end } of batch) {
+      const treatment = transaction === undefined ? 'ignore' : position.treatmentOf(transaction);
+      if (transaction !== undefined && treatment !== 'ignore') logged.push({ transaction, firstEvent: events.length });
+      if (treatment === 'apply') for (const rows of this.#admitted(rowsOf(steps))) events.push(rows);
+      position = position.after(transaction, end);
+    }
+    const { file, position: offset } = (batch.at(-1) as WholeChunk).end;
+    // A heartbeat of an idle source changes nothing.
+    if (logged.length === 0 && file === this.#progress.file && offset === this.#progress.position) return;
+    const orders: number[] = [];
+    await session.begin();
+    await session.replay(events, (index, transaction) => {
+      orders[index] = transaction.nextOrder();
+    });
+    await this.#commit(
+      session,
+      position,
+      logged.map(({ transaction, firstEvent }) => loggedAs(transaction, orders[firstEvent] ?? AFTER_ALL_CHANGES)),
+    );
+  }
+
+  // ---- single transactions --------------------------------------------------------------------------------------------
+
+  async #applyAlone(rows: ApplierSession, first: SourceChunk): Promise<void> {
+    const { sessions, channel } = this.#options;
+    const transaction = defined(first.transaction, 'only transactions are applied alone');
+    const statement = first.steps.find(
+      (step): step is SourceStatement => step.kind === 'statement' && !isSavepoint(step),
+    );
+    this.#own = statement && (await ApplierSession.open(sessions, channel.name, statement.invoker));
+    const session = this.#own ?? rows;
+    try {
+      await this.#applyChunks(session, transaction);
+    } catch (error) {
+      throw new ApplyFailure(error, transaction, session.event ?? statement);
+    } finally {
+      await session.rollback();
+      await this.#own?.close();
+      this.#own = undefined;
+    }
+  }
+
+  /** Returns without a commit if the connection ends in the middle of the transaction. */
+  async #applyChunks(session: ApplierSession, transaction: SourceTransaction): Promise<void> {
+    const { queue } = this.#options.receiver;
+    const treatment = this.#position.treatmentOf(transaction);
+    const run = { session, transaction, statements: 0 };
+    const { xid } = transaction;
+    if (xid !== undefined && treatment !== 'ignore') await session.beginPrepared(xid);
+    for (let chunk = await queue.peek(); chunk !== undefined && !this.#isStopped; chunk = await queue.peek()) {
+      queue.shift();
+      const { steps, end } = chunk;
+      const before = this.#position;
+      if (treatment === 'apply') await this.#applySteps(run, steps, end);
+      if (end === undefined) continue;
+      // A statement that took effect has committed the position itself.
+      if (transaction.isStatement && this.#position !== before) return;
+      if (end.outcome === 'rollback') await session.rollback();
+      else if (xid !== undefined && end.outcome === 'commit' && treatment !== 'ignore')
+        await this.#endXa(session, xid, true);
+      const logged = treatment === 'ignore' ? [] : [loggedAs(transaction, 0)];
+      return this.#commit(session, this.#position.after(transaction, end), logged);
+    }
+  }
+
+  async #applySteps(run: TransactionRun, steps: readonly SourceStep[], end: TransactionEnd | undefined): Promise<void> {
+    const { session, transaction } = run;
+    for (let at = 0; at < steps.length; ) {
+      const step = steps[at] as SourceStep;
+      const other = steps.findIndex(({ kind }, i) => i > at && kind !== 'rows');
+      const next = step.kind !== 'rows' ? at + 1 : other < 0 ? steps.length : other;
+      if (step.kind === 'unsupported') throw step.error;
+      if (step.kind === 'rows') await this.#applyRows(session, rowsOf(steps.slice(at, next)), transaction.xid);
+      else if (step.kind === 'xa-end') await this.#endXa(session, step.xid, step.commits);
+      else if (isSavepoint(step)) {
+        await session.begin();
+        await resultOf(session.client, withBackticks(step.text.toString()));
+      } else await this.#applyStatement(run, step, end);
+      at = next;
+    }
+  }
+
+  /** The rows of an XA transaction are stored, and applied when it commits. */
+  async #applyRows(session: ApplierSession, events: readonly ReplayedRows[], xid: string | undefined): Promise<void> {
+    await session.begin();
+    if (xid === undefined) return session.replay(this.#admitted(events));
+    for (const rows of events) await session.storePrepared(xid, this.#options.receiver.decoder.pack(rows));
+  }
+
+  async #endXa(session: ApplierSession, xid: string, commits: boolean): Promise<void> {
+    const { decoder } = this.#options.receiver;
+    const isKnown = await session.takePrepared(xid, async (events) => {
+      if (commits) await session.replay(this.#admitted(events.map((event) => decoder.unpack(event))));
+    });
+    if (!isKnown) throw sqlErrors.xaerNota();
+  }
+
+  /** DDL commits by itself. Within a transaction, it records how far the transaction has got, for a restart. */
+  async #applyStatement(run: TransactionRun, source: SourceStatement, end: TransactionEnd | undefined): Promise<void> {
+    const { session, transaction } = run;
+    const { server, channel } = this.#options;
+    const statement = await ReplicatedStatement.prepare(session, source, this.#filter);
+    if (statement === undefined) return;
+    if (session.session.transaction.isDirty)
+      throw sqlErrors.unsupportedSourceEvent('DDL after row changes in one transaction');
+    const whole = transaction.isStatement ? end : undefined;
+    if (++run.statements > this.#position.statementsDone(transaction)) {
+      const position = whole ? this.#position.after(transaction, whole) : this.#position.afterStatement(transaction);
+      const { epoch, version } = this.#progress;
+      const step = { channel: channel.name, epoch, version, serverId: transaction.serverId, after: position.stored };
+      await statement.run(step, whole && gtidText(transaction));
+      const stored = await readProgress(server.storage.snapshot(await server.storage.currentTs()), channel.name);
+      if (stored !== undefined && stored.version !== version) {
+        // The own epoch is kept, so that the next commit fails if the channel was stopped meanwhile.
+        [this.#progress, this.#position] = [{ ...stored, epoch }, position];
+        this.#options.onCommit(whole === undefined ? 0 : 1);
+      }
+    }
+    if (whole === undefined) await statement.beginRows();
+  }
+}
+
+interface TransactionRun {
+  readonly session: ApplierSession;
+  readonly transaction: SourceTransaction;
+  /** The number of DDL statements seen so far. */
+  statements: number;
+}
+
+function isBatchable(chunk: SourceChunk): chunk is WholeChunk {
+  const { transaction, steps, end } = chunk;
+  return end?.outcome === 'commit' && transaction?.xid === undefined && steps.every(({ kind }) => kind === 'rows');
+}
+
+function rowsOf(steps: readonly SourceStep[]): ReplayedRows[] {
+  const events: ReplayedRows[] = [];
+  for (const step of steps) if (step.kind === 'rows') events.push(step.rows);
+  return events;
+}
+
+function loggedAs(transaction: SourceTransaction, order: number): BatchedTransaction {
+  return { order, gtid: gtidText(transaction), serverId: transaction.serverId };
+}
+
+/** A session with ANSI_QUOTES logs the name of a savepoint in double quotes. */
+function withBackticks(savepoint: string): string {
+  return savepoint.replace(
+    /^([A-Z ]+)"(.*)"$/s,
+    (_, words: string, name: string) => words + quoteIdentifier(name.replaceAll('""', '"')),
+  );
+}

@@ -1,0 +1,93 @@
+/** A channel's position in its source's stream, and the rules that decide what happens to the next transaction. */
+
+import { GtidSet } from '../../../engine/index.ts';
+import type { Channel } from '../../replication/channels/channel-records.ts';
+import { gtidsOf, isAtOrAfter } from '../../replication/channels/channel-status.ts';
+import type { AppliedPosition } from '../../statement/replica-progress.ts';
+import type { SourceTransaction, TransactionEnd } from '../../statement/source-stream.ts';
+
+/** A skipped transaction is logged as an empty one. An ignored one was applied before, or comes from this cluster. */
+export type Treatment = 'apply' | 'skip' | 'ignore';
+
+export interface PositionRules {
+  readonly channel: Channel;
+  readonly ownServerId: number;
+  /** The GTIDs that the cluster had executed when the channel connected. */
+  readonly executed: GtidSet;
+}
+
+export function gtidText({ gtid }: SourceTransaction): string | undefined {
+  return gtid && `${gtid.source}:${gtid.number}`;
+}
+
+/** Identifies a transaction across reconnects. */
+export function transactionId(transaction: SourceTransaction): string {
+  return gtidText(transaction) ?? `${transaction.start.file}:${transaction.start.position}`;
+}
+
+/** Immutable, so that a failed batch leaves the committed position as it was. */
+export class ChannelPosition {
+  readonly #rules: PositionRules;
+  readonly #place: Omit<AppliedPosition, 'gtids'>;
+  readonly #gtids: GtidSet;
+
+  private constructor(rules: PositionRules, place: Omit<AppliedPosition, 'gtids'>, gtids: GtidSet) {
+    this.#rules = rules;
+    this.#place = place;
+    this.#gtids = gtids;
+  }
+
+  static of(rules: PositionRules, { file, position, skipEvents, partial, gtids }: AppliedPosition): ChannelPosition {
+    return new ChannelPosition(rules, { file, position, skipEvents, partial }, gtidsOf(gtids));
+  }
+
+  get stored(): AppliedPosition {
+    return { ...this.#place, gtids: this.#gtids.toString() };
+  }
+
+  treatmentOf({ gtid, serverId }: SourceTransaction): Treatment {
+    const { channel, ownServerId, executed } = this.#rules;
+    if (gtid !== undefined && (this.#gtids.has(gtid.source, gtid.number) || executed.has(gtid.source, gtid.number))) {
+      return 'ignore';
+    }
+    if (serverId === ownServerId || channel.source.IGNORE_SERVER_IDS.includes(serverId)) return 'ignore';
+    return (this.#place.skipEvents ?? 0) > 0 ? 'skip' : 'apply';
+  }
+
+  /** Returns the position after a transaction, or after events between transactions. */
+  after(transaction: SourceTransaction | undefined, { file, position, eventCount }: TransactionEnd): ChannelPosition {
+    const { skipEvents = 0 } = this.#place;
+    if (transaction === undefined || this.treatmentOf(transaction) === 'ignore') {
+      return new ChannelPosition(this.#rules, { ...this.#place, file, position }, this.#gtids);
+    }
+    const { gtid } = transaction;
+    const gtids =
+      gtid === undefined ? this.#gtids : this.#gtids.union(GtidSet.of(gtid.source, gtid.number, gtid.number));
+    const place = { file, position, skipEvents: skipEvents > eventCount ? skipEvents - eventCount : undefined };
+    return new ChannelPosition(this.#rules, place, gtids);
+  }
+
+  /** Returns the number of the transaction's DDL statements that have committed ahead of its rows. */
+  statementsDone(transaction: SourceTransaction): number {
+    const { partial } = this.#place;
+    return partial?.id === transactionId(transaction) ? partial.statements : 0;
+  }
+
+  afterStatement(transaction: SourceTransaction): ChannelPosition {
+    const partial = { id: transactionId(transaction), statements: this.statementsDone(transaction) + 1 };
+    return new ChannelPosition(this.#rules, { ...this.#place, partial }, this.#gtids);
+  }
+
+  /** Returns whether the condition of START REPLICA UNTIL holds before the transaction `next`. */
+  isAtEnd(next?: SourceTransaction): boolean {
+    const { until } = this.#rules.channel;
+    if (until === undefined) return false;
+    if (until.kind === 'Source') return isAtOrAfter(this.#place, until);
+    const [wanted, known] = [gtidsOf(until.gtids), this.#gtids.union(this.#rules.executed)];
+    if (until.kind === 'SQL_AFTER_GTIDS') return known.contains(wanted);
+    return (
+      !wanted.minus(known).contains(wanted) ||
+      (next?.gtid !== undefined && wanted.has(next.gtid.source, next.gtid.number))
+    );
+  }
+}

@@ -1,0 +1,246 @@
+/**
+ * Runs one channel for one epoch. Each attempt reads the committed position, connects, and applies until something
+ * fails. So every failure, of the connection or of the cluster, is recovered from in the same way as a crash.
+ */
+
+import { type Logger, within } from '../../../base/index.ts';
+import { GtidSet, type SqlError, sqlErrors } from '../../../engine/index.ts';
+import { hasReplicatedJob } from '../../catalog/job-list.ts';
+import { readProgress } from '../../catalog/replica-progress.ts';
+import type { SqlSessionFactory } from '../../dispatch/session-factory.ts';
+import {
+  type Channel,
+  type ChannelError,
+  type ChannelReport,
+  editChannel,
+  fenced,
+  type StoredChannel,
+} from '../../replication/channels/channel-records.ts';
+import { gtidsOf } from '../../replication/channels/channel-status.ts';
+import type { ServerContext } from '../../session/server-context.ts';
+import type { StreamDecoder } from '../../statement/source-stream.ts';
+import { Applier } from './applier.ts';
+import { ApplyFailure, isConflict, isTransient, sqlErrorOf } from './apply-failure.ts';
+import { isFatal, Receiver } from './receiver.ts';
+
+export interface ChannelRunOptions {
+  readonly server: ServerContext;
+  readonly sessions: SqlSessionFactory;
+  readonly openDecoder: () => StreamDecoder;
+  readonly logger: Logger | undefined;
+  onApplied(channel: string, transactions: number): void;
+  /** Called when the report or the channel's record has changed. */
+  onChange(): void;
+}
+
+const RETRY_MS = 1000;
+const JOB_POLL_MS = 200;
+/** A timer cannot wait longer than 24 days, so long waits are taken in steps. */
+const MAX_SLEEP_MS = 3_600_000;
+
+export class ChannelRun {
+  readonly epoch: string;
+  /** Resolves when the run has ended. It never rejects. */
+  readonly done: Promise<void>;
+  readonly #options: ChannelRunOptions;
+  readonly #channel: Channel;
+  #receives: boolean;
+  #isStopped = false;
+  #receiver: Receiver | undefined;
+  #applier: Applier | undefined;
+  #wake: (() => void) | undefined;
+  #source = { serverId: 0, uuid: '' };
+  /** The consecutive failures to connect, and the consecutive lock conflicts. */
+  #attempts = 0;
+  #conflicts = 0;
+  #connectionError: ChannelError | undefined;
+  #retriedError: ChannelError | undefined;
+  /** The commit time of the transaction that is being retried, so that the lag grows meanwhile. */
+  #retriedMs: number | undefined;
+
+  constructor(options: ChannelRunOptions, { channel, progress }: StoredChannel) {
+    this.#options = options;
+    this.#channel = channel;
+    this.#receives = channel.receives;
+    this.epoch = progress.epoch;
+    this.done = this.#run();
+  }
+
+  get report(): ChannelReport {
+    const receiver = this.#receiver;
+    const source = receiver?.source ?? this.#source;
+    return {
+      epoch: this.epoch,
+      isConnected: receiver?.isConnected === true,
+      sourceId: source.serverId,
+      sourceUuid: source.uuid,
+      received: receiver?.hasReceived === true ? receiver.decoder.position : undefined,
+      receivedGtids: receiver?.gtids.toString() ?? '',
+      queuedBytes: receiver?.queue.bytes ?? 0,
+      oldestMs: this.#oldestMs(),
+      connectionError: this.#connectionError,
+      retriedError: this.#retriedError,
+    };
+  }
+
+  #oldestMs(): number | undefined {
+    const receiver = this.#receiver;
+    const seconds = this.#applier?.applyingSeconds ?? receiver?.queue.oldestSeconds;
+    return seconds === undefined ? this.#retriedMs : Math.round(seconds * 1000 + (receiver?.clockOffsetMs ?? 0));
+  }
+
+  /** Disconnects. The applier goes on with what has been received. */
+  stopReceiving(): void {
+    this.#receives = false;
+    this.#receiver?.close();
+  }
+
+  stop(reason: { readonly isShutdown: boolean }): void {
+    this.#isStopped = true;
+    this.stopReceiving();
+    this.#applier?.stop(reason);
+    this.#wake?.();
+  }
+
+  async #sleep(delayMs: number): Promise<void> {
+    if (this.#isStopped) return;
+    const woken = new Promise<void>((resolve) => {
+      this.#wake = resolve;
+    });
+    await within(this.#options.server.env.timers, Math.min(delayMs, MAX_SLEEP_MS), woken);
+  }
+
+  async #run(): Promise<void> {
+    while (this.#receives) {
+      try {
+        await this.#attempt();
+      } catch (error) {
+        // If the failure cannot be recorded, the next attempt meets it again.
+        if (!this.#isStopped) await this.#applierFailed(error).catch(() => this.#sleep(RETRY_MS));
+      }
+    }
+  }
+
+  async #attempt(): Promise<void> {
+    const { server, sessions, openDecoder } = this.#options;
+    const { storage, binlog, globals } = server;
+    const channel = this.#channel;
+    // DDL of an earlier run moves the position if it succeeds, so its outcome must be known first.
+    if (await hasReplicatedJob(storage, channel.name)) return this.#sleep(JOB_POLL_MS);
+    const progress = await readProgress(storage.snapshot(await storage.currentTs()), channel.name);
+    if (progress?.epoch !== this.epoch) return this.stop({ isShutdown: false });
+    const executed = ((await binlog?.status())?.executed ?? GtidSet.empty).union(gtidsOf(progress.gtids));
+    if (!this.#receives) return;
+    const receiver = new Receiver(server, channel.source, openDecoder());
+    const applier = new Applier({
+      ...{ server, sessions, channel, receiver, progress, executed },
+      ownServerId: globals.number('server_id'),
+      sleep: (delayMs) => this.#sleep(delayMs),
+      onCommit: (transactions) => this.#committed(transactions),
+    });
+    [this.#receiver, this.#applier] = [receiver, applier];
+    const received = receiver.run(channel.source.SOURCE_AUTO_POSITION === 1 ? executed : progress, () =>
+      this.#connected(),
+    );
+    try {
+      if (channel.applies && (await applier.run()) === 'until') return void (await this.#stopApplier(undefined));
+      const failure = await received;
+      if (failure !== undefined) await this.#receiverFailed(failure, receiver.hasReceived);
+    } finally {
+      receiver.close();
+      this.#source = receiver.source ?? this.#source;
+      this.#retriedMs = applier.applyingSeconds === undefined ? undefined : this.#oldestMs();
+      [this.#receiver, this.#applier] = [undefined, undefined];
+    }
+  }
+
+  #connected(): void {
+    this.#attempts = 0;
+    this.#connectionError = undefined;
+    this.#options.logger?.info(this.#names, 'connected to the replication source');
+    this.#options.onChange();
+  }
+
+  #committed(transactions: number): void {
+    if (transactions === 0) return;
+    this.#conflicts = 0;
+    [this.#retriedError, this.#retriedMs] = [undefined, undefined];
+    this.#options.onApplied(this.#channel.name, transactions);
+  }
+
+  get #names(): { readonly channel: string; readonly source: string } {
+    const { name, source } = this.#channel;
+    return { channel: name, source: `${source.SOURCE_HOST}:${source.SOURCE_PORT}` };
+  }
+
+  #errorOf(errno: number, message: string, gtid?: string): ChannelError {
+    return { errno, message, gtid, atMs: this.#options.server.env.clock.nowMs() };
+  }
+
+  async #receiverFailed(failure: SqlError, wasConnected: boolean): Promise<void> {
+    const { SOURCE_USER: user, SOURCE_RETRY_COUNT: limit, SOURCE_CONNECT_RETRY: seconds } = this.#channel.source;
+    const { logger } = this.#options;
+    const fields = { ...this.#names, errno: failure.errno, reason: failure.message };
+    if (wasConnected && !isFatal(failure)) {
+      logger?.warn(fields, 'lost the connection to the replication source; will reconnect');
+      return this.#sleep(RETRY_MS);
+    }
+    const message = isFatal(failure)
+      ? failure.message
+      : `Error connecting to source '${user}@${this.#names.source}'. This was attempt ${++this.#attempts}/${limit}, with a delay of ${seconds} seconds between attempts. Message: ${failure.message}`;
+    const error = this.#errorOf(failure.errno, message);
+    if (isFatal(failure) || (limit > 0 && this.#attempts >= limit)) {
+      logger?.error(fields, 'failed to read from the replication source; the receiver stops until START REPLICA');
+      await this.#edit((stored) => ({
+        ...stored,
+        channel: { ...stored.channel, receives: false, receiverError: error },
+      }));
+      return this.stopReceiving();
+    }
+    logger?.warn(fields, 'failed to connect to the replication source; will retry');
+    this.#connectionError = error;
+    this.#options.onChange();
+    await this.#sleep(Math.max(1, seconds) * 1000);
+  }
+
+  async #applierFailed(failure: unknown): Promise<void> {
+    const { server, logger } = this.#options;
+    const reason = sqlErrorOf(failure);
+    const isOfTransaction = failure instanceof ApplyFailure;
+    const error = isOfTransaction
+      ? this.#errorOf(reason.errno, failure.message, failure.gtid)
+      : this.#errorOf(reason.errno, reason.message);
+    // The message may quote data, so it is not logged.
+    const fields = { ...this.#names, errno: error.errno, gtid: error.gtid };
+    const isInterrupted = reason.errno === sqlErrors.queryInterrupted().errno;
+    const isExhausted = isConflict(reason) && ++this.#conflicts > server.globals.number('replica_transaction_retries');
+    if (isOfTransaction && !isInterrupted && (!isTransient(reason) || isExhausted)) {
+      if (!(await this.#stopApplier(error))) return;
+      logger?.error(fields, 'failed to apply a replicated transaction; the applier stops, see SHOW REPLICA STATUS');
+      return;
+    }
+    // An applier that was fenced is interrupted. The next attempt finds that out and ends the run.
+    if (!isInterrupted) {
+      logger?.warn(fields, 'failed to apply replicated transactions; will retry');
+      this.#retriedError = error;
+    }
+    await this.#sleep(RETRY_MS);
+  }
+
+  /** Returns false if the channel has been stopped or taken over already. */
+  async #stopApplier(applierError: ChannelError | undefined): Promise<boolean> {
+    const isOwn = await this.#edit(({ channel, progress }, transaction) =>
+      fenced({ channel: { ...channel, applies: false, applierError }, progress }, transaction),
+    );
+    this.stop({ isShutdown: false });
+    return isOwn;
+  }
+
+  async #edit(edit: (...stored: Parameters<typeof fenced>) => StoredChannel): Promise<boolean> {
+    const edited = await editChannel(this.#options.server.storage, this.#channel.name, (stored, transaction) =>
+      stored?.progress.epoch === this.epoch ? edit(stored, transaction) : undefined,
+    );
+    this.#options.onChange();
+    return edited !== undefined;
+  }
+}

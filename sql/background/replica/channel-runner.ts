@@ -1,0 +1,148 @@
+/**
+ * Runs the replication channels that this server owns. A started channel belongs to the first gateway that claims it,
+ * and another one claims it when that gateway's schema lease has ended. A claim starts a new epoch, which fences the
+ * former owner.
+ */
+
+import { PeriodicTask } from '../../../base/index.ts';
+import { LOST_NOTICE_MS, notifiedTask } from '../../../tikv-lite/index.ts';
+import type { Catalog } from '../../catalog/catalog.ts';
+import { inTransaction } from '../../catalog/change-keys.ts';
+import {
+  type ChannelReport,
+  editChannel,
+  encodeRecord,
+  fenced,
+  readChannels,
+  reportKey,
+  type StoredChannel,
+} from '../../replication/channels/channel-records.ts';
+import { type ChannelStatus, type LocalChannels, statusOf } from '../../replication/channels/channel-status.ts';
+import { ChannelRun, type ChannelRunOptions } from './channel-run.ts';
+
+const POLL_MS = 1000;
+
+export class ChannelRunner implements LocalChannels {
+  /** The number of transactions that each channel has applied on this server. */
+  readonly applied = new Map<string, number>();
+  readonly #options: ChannelRunOptions;
+  readonly #catalog: Catalog;
+  readonly #rounds: PeriodicTask;
+  readonly #runs = new Map<string, ChannelRun>();
+  /** Runs that were stopped and may still be finishing a DDL statement. */
+  readonly #ending = new Set<ChannelRun>();
+  /** The last report that was written for each channel. */
+  readonly #published = new Map<string, string>();
+  #channels: readonly StoredChannel[] = [];
+  #lastRound: Promise<unknown> = Promise.resolve();
+
+  constructor(catalog: Catalog, options: Omit<ChannelRunOptions, 'onApplied' | 'onChange'>) {
+    this.#catalog = catalog;
+    this.#options = {
+      ...options,
+      onApplied: (name, count) => void this.applied.set(name, (this.applied.get(name) ?? 0) + count),
+      onChange: () => this.#rounds.wake(),
+    };
+    const isActive = (): boolean => this.#channels.some(({ channel }) => channel.receives || channel.applies);
+    const [timers, round] = [options.server.env.timers, (): Promise<void> => this.#round()];
+    this.#rounds = catalog.isShared
+      ? notifiedTask({
+          ...{ timers, round, notices: catalog.storage.notices, topics: ['settings', 'gateways'], pollMs: POLL_MS },
+          notifiedMs: () => (isActive() ? POLL_MS : LOST_NOTICE_MS),
+        })
+      : new PeriodicTask({
+          ...{ timers, round, failed: () => this.#rounds.wake(POLL_MS) },
+          intervalMs: () => (isActive() ? POLL_MS : Number.POSITIVE_INFINITY),
+        });
+  }
+
+  start(): void {
+    this.#rounds.startNow();
+  }
+
+  async refresh(): Promise<void> {
+    this.#rounds.wake(POLL_MS);
+    await this.#round();
+  }
+
+  reportOf(channel: string): ChannelReport | undefined {
+    return this.#runs.get(channel)?.report;
+  }
+
+  /** The channels as of the last round, except those that run on another gateway. */
+  get statuses(): readonly ChannelStatus[] {
+    const nowMs = this.#options.server.env.clock.nowMs();
+    return this.#channels
+      .filter(({ channel }) => this.#runs.has(channel.name) || !(channel.receives || channel.applies))
+      .map((stored) => statusOf(stored, this.reportOf(stored.channel.name), nowMs));
+  }
+
+  /** The channels stay started, so another gateway or the next start resumes them. */
+  async close(): Promise<void> {
+    this.#rounds.close();
+    await this.#lastRound;
+    const runs = [...this.#runs.values(), ...this.#ending];
+    for (const run of runs) run.stop({ isShutdown: true });
+    await Promise.all(runs.map(({ done }) => done));
+  }
+
+  /** Rounds run one at a time, whether a timer or a statement asks for them. */
+  #round(): Promise<void> {
+    const round = this.#lastRound.then(() => (this.#rounds.isClosed ? undefined : this.#reconcile()));
+    this.#lastRound = round.catch(() => undefined);
+    return round;
+  }
+
+  async #reconcile(): Promise<void> {
+    const { storage } = this.#catalog;
+    const stored = await readChannels(storage.snapshot(await storage.currentTs()));
+    for (const [name, run] of this.#runs) {
+      const found = stored.find(({ channel }) => channel.name === name);
+      if (found?.progress.epoch !== run.epoch) this.#end(name, run);
+      else if (!found.channel.receives) run.stopReceiving();
+    }
+    const current: StoredChannel[] = [];
+    for (const each of stored) current.push((await this.#claim(each)) ?? each);
+    this.#channels = current;
+    for (const name of this.applied.keys())
+      if (!stored.some(({ channel }) => channel.name === name)) this.applied.delete(name);
+    for (const [name, run] of this.#runs) await this.#publish(name, run.report);
+  }
+
+  #end(name: string, run: ChannelRun): void {
+    this.#runs.delete(name);
+    this.#published.delete(name);
+    this.#ending.add(run);
+    run.stop({ isShutdown: false });
+    void run.done.then(() => this.#ending.delete(run));
+  }
+
+  /** Starts a channel here if it should run and no live gateway runs it. Returns its new records. */
+  async #claim({ channel, progress }: StoredChannel): Promise<StoredChannel | undefined> {
+    const { storage, gatewayId } = this.#catalog;
+    const { name, owner } = channel;
+    if (!(channel.receives || channel.applies) || this.#runs.has(name)) return undefined;
+    if (owner !== undefined && owner !== gatewayId && (await this.#catalog.hasGateway(owner))) return undefined;
+    const claimed = await editChannel(storage, name, (stored, transaction) => {
+      if (stored?.progress.epoch !== progress.epoch) return undefined;
+      const next = fenced(stored, transaction);
+      return { ...next, channel: { ...next.channel, owner: gatewayId } };
+    });
+    if (claimed === undefined || claimed === null) return undefined;
+    this.#runs.set(name, new ChannelRun(this.#options, claimed));
+    return claimed;
+  }
+
+  /** A single server reads its reports from memory, so it stores only what outlasts a run: the source's identity. */
+  async #publish(name: string, current: ChannelReport): Promise<void> {
+    const { storage, isShared } = this.#catalog;
+    const { sourceId, sourceUuid } = current;
+    if (!isShared && sourceId === 0) return;
+    const value = encodeRecord(
+      isShared ? current : { epoch: '', isConnected: false, sourceId, sourceUuid, receivedGtids: '', queuedBytes: 0 },
+    );
+    if (this.#published.get(name) === value.toString()) return;
+    await inTransaction(storage, (transaction) => void transaction.put(reportKey(name), value));
+    this.#published.set(name, value.toString());
+  }
+}

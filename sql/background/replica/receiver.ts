@@ -1,0 +1,109 @@
+/** One connection to a channel's source: it logs in, requests the binlog, and decodes the events into a queue. */
+
+import { GtidSet, SqlError, sqlErrors } from '../../../engine/index.ts';
+import { heartbeatSeconds, type SourceSettings } from '../../replication/channels/source-settings.ts';
+import { requestBinlog, type SourceIdentity } from '../../replication/source/request-binlog.ts';
+import { CLIENT_ERROR, isEof, lost, SourceConnection } from '../../replication/source/source-connection.ts';
+import { logIn } from '../../replication/source/source-login.ts';
+import type { ServerContext } from '../../session/server-context.ts';
+import type { LogPosition } from '../../statement/binary-log.ts';
+import type { StreamDecoder } from '../../statement/source-stream.ts';
+import { requireVariable } from '../../variables/variable-definition.ts';
+import { ChunkQueue } from './chunk-queue.ts';
+
+const SERVER_UUID = requireVariable('server_uuid');
+const FATAL_ON_SOURCE = 1236;
+/** The errors of the replica's own checks start here. The source's and the client library's are lower. */
+const FIRST_REPLICA_ERROR = 13_114;
+
+/** Returns whether connecting again cannot help. */
+export function isFatal({ errno }: SqlError): boolean {
+  return errno >= FIRST_REPLICA_ERROR;
+}
+
+export class Receiver {
+  readonly queue = new ChunkQueue();
+  readonly decoder: StreamDecoder;
+  source: SourceIdentity | undefined;
+  /** This server's clock minus the source's. */
+  clockOffsetMs = 0;
+  /** True from the first event until the connection ends. */
+  isConnected = false;
+  hasReceived = false;
+  gtids = GtidSet.empty;
+  readonly #server: ServerContext;
+  readonly #settings: SourceSettings;
+  readonly #connection: SourceConnection;
+  #isClosed = false;
+
+  constructor(server: ServerContext, settings: SourceSettings, decoder: StreamDecoder) {
+    this.#server = server;
+    this.#settings = settings;
+    this.decoder = decoder;
+    this.#connection = new SourceConnection(server.env, {
+      host: settings.SOURCE_HOST,
+      port: settings.SOURCE_PORT,
+      timeoutMs: server.globals.number('replica_net_timeout') * 1000,
+      maxPacketBytes: server.globals.number('replica_max_allowed_packet'),
+    });
+  }
+
+  /** Receives until the connection fails, and returns why. Returns undefined after `close`. */
+  async run(from: LogPosition | GtidSet, onConnected: () => void): Promise<SqlError | undefined> {
+    try {
+      await this.#request(from);
+      await this.#receive(onConnected);
+      return undefined;
+    } catch (error) {
+      if (this.#isClosed) return undefined;
+      if (!(error instanceof SqlError)) {
+        return sqlErrors.sourceConnection(CLIENT_ERROR.malformed, `Malformed packet: ${(error as Error).message}`);
+      }
+      return error.errno === FATAL_ON_SOURCE ? sqlErrors.sourceRefusedDump(error.message) : error;
+    } finally {
+      this.close();
+    }
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.isConnected = false;
+    this.#connection.close();
+    this.queue.end();
+  }
+
+  async #request(from: LogPosition | GtidSet): Promise<void> {
+    const { env, globals } = this.#server;
+    await this.#connection.connect();
+    this.source = await requestBinlog(this.#connection, {
+      sourceVersion: await logIn(this.#connection, env.disk, this.#settings),
+      replica: {
+        serverId: globals.number('server_id'),
+        uuid: String(globals.get(SERVER_UUID)),
+        port: globals.number('port'),
+      },
+      heartbeatSeconds: heartbeatSeconds(this.#settings, globals.number('replica_net_timeout')),
+      from,
+    });
+    this.clockOffsetMs = env.clock.nowMs() - this.source.seconds * 1000;
+  }
+
+  async #receive(onConnected: () => void): Promise<void> {
+    const connection = this.#connection;
+    while (!this.#isClosed) {
+      const packet = connection.poll() ?? (await connection.read());
+      if (isEof(packet)) throw lost('the source ended the binlog stream');
+      if (!this.hasReceived) {
+        [this.hasReceived, this.isConnected] = [true, !this.#isClosed];
+        onConnected();
+      }
+      for (const chunk of this.decoder.decode(packet.subarray(1))) {
+        const gtid = chunk.end && chunk.transaction?.gtid;
+        if (gtid !== undefined) this.gtids = this.gtids.union(GtidSet.of(gtid.source, gtid.number, gtid.number));
+        const room = this.queue.push(chunk);
+        if (room !== undefined) await room;
+        if (this.#isClosed) return;
+      }
+    }
+  }
+}

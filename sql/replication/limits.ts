@@ -1,0 +1,18 @@
+/** Limits of replication channels. */
+
+/** MySQL's limits. */
+export const MAX_CHANNELS = 256;
+export const MAX_CHANNEL_NAME_CHARACTERS = 64;
+export const MAX_HEARTBEAT_SECONDS = 4_294_967;
+
+/** The socket is paused while this many bytes wait to be decoded. */
+export const MAX_SOCKET_BYTES = 1 << 20;
+/** The receiver stops decoding while this many bytes wait for the applier. There is no relay log on disk. */
+export const MAX_QUEUED_BYTES = 8 << 20;
+
+/** A batch of source transactions that commit together ends at whichever limit it reaches first. */
+export const MAX_BATCH_TRANSACTIONS = 256;
+export const MAX_BATCH_BYTES = 512 << 10;
+
+/** The largest certificate, key or revocation list that is read. */
+export const MAX_PEM_BYTES = 4 << 20;

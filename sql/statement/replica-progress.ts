@@ -1,0 +1,28 @@
+/** The position of a replication channel, as the statements that its applier runs need to know it. */
+
+export interface AppliedPosition {
+  /** The source's binlog position after the last applied transaction. The file is empty before the first one. */
+  readonly file: string;
+  readonly position: number;
+  /** The GTIDs that this channel has applied. */
+  readonly gtids: string;
+  /** The number of events that sql_replica_skip_counter still has to skip. */
+  readonly skipEvents?: number | undefined;
+  /** The DDL statements of an unfinished source transaction that have committed ahead of its rows. */
+  readonly partial?: { readonly id: string; readonly statements: number } | undefined;
+}
+
+export interface ReplicaProgress extends AppliedPosition {
+  /** The fencing token of the applier. It changes whenever the channel is started, stopped or taken over. */
+  readonly epoch: string;
+  /** Changes with every write of the position. */
+  readonly version: string;
+}
+
+/** The change of position that must commit together with a replicated statement. */
+export interface ReplicatedStep extends Pick<ReplicaProgress, 'epoch' | 'version'> {
+  readonly channel: string;
+  /** The server on which the statement first ran. */
+  readonly serverId: number;
+  readonly after: AppliedPosition;
+}

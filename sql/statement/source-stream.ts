@@ -1,0 +1,69 @@
+/**
+ * The interface for decoding the binlog stream of a replication source into transactions. It is implemented in a higher
+ * layer. Without a decoder, this server cannot be a replica.
+ */
+
+import type { SqlError } from '../../engine/index.ts';
+import type { LogPosition } from './binary-log.ts';
+import type { ReplayedRows } from './event-decoder.ts';
+
+export interface SourceTransaction {
+  /** Undefined for an anonymous transaction, which includes all of MariaDB's. */
+  readonly gtid: { readonly source: string; readonly number: bigint } | undefined;
+  /** The server on which the transaction first ran. */
+  readonly serverId: number;
+  /** The commit time by the source's clock, in Unix seconds. */
+  readonly seconds: number;
+  readonly start: LogPosition;
+  /** The transaction is a single statement without BEGIN and COMMIT. */
+  isStatement: boolean;
+  /** The id of the XA transaction whose changes these are. */
+  xid: string | undefined;
+}
+
+export interface SourceStatement {
+  readonly kind: 'statement';
+  /** In the character set that `settings` names. */
+  readonly text: Buffer;
+  readonly database: string;
+  /** False if `database` is the statement's subject and not the session's default, as for CREATE DATABASE. */
+  readonly usesDatabase: boolean;
+  /** The session variables, with their values as SQL literals. */
+  readonly settings: Readonly<Record<string, string>>;
+  /** The account that CURRENT_USER stands for, as `user@host`. */
+  readonly invoker: string | undefined;
+}
+
+export type SourceStep =
+  | { readonly kind: 'rows'; readonly rows: ReplayedRows }
+  | SourceStatement
+  /** XA COMMIT or XA ROLLBACK of a transaction that was prepared earlier. */
+  | { readonly kind: 'xa-end'; readonly xid: string; readonly commits: boolean }
+  /** An event that cannot be applied. The error is raised unless the transaction is skipped. */
+  | { readonly kind: 'unsupported'; readonly error: SqlError };
+
+export interface TransactionEnd extends LogPosition {
+  readonly outcome: 'commit' | 'rollback' | 'prepare';
+  readonly eventCount: number;
+}
+
+/** A whole transaction, or a consecutive part of a large one. */
+export interface SourceChunk {
+  /** Undefined if the chunk only moves the position, as after a rotation. */
+  readonly transaction: SourceTransaction | undefined;
+  readonly steps: readonly SourceStep[];
+  readonly bytes: number;
+  /** Undefined if the transaction continues in the next chunk. */
+  readonly end: TransactionEnd | undefined;
+}
+
+/** Decodes the events of one connection, which must have asked for CRC32 checksums. */
+export interface StreamDecoder {
+  /** The position after the last decoded event. */
+  readonly position: LogPosition;
+  /** Yields the chunks that the event completes. They refer to its bytes. Throws error 13122 for a damaged event. */
+  decode(event: Buffer): Iterable<SourceChunk>;
+  /** Serializes decoded rows, so that they can be stored until their XA transaction ends. */
+  pack(rows: ReplayedRows): Uint8Array;
+  unpack(bytes: Uint8Array): ReplayedRows;
+}
