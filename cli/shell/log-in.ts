@@ -18,8 +18,9 @@ export async function logIn(flags: LoginFlags, database: string | undefined): Pr
     if (mode === 'PREFERRED' && hasNoTls) return open(flags, database, undefined);
     throw error;
   });
-  // This changes only how mysql2 encodes statements. For the server the session stays utf8mb4.
-  connection.config.charsetNumber = BINARY_COLLATION;
+  // This changes only how mysql2 encodes statements. For the server the session stays utf8mb4. mysql2 would assign the
+  // property after SET NAMES, and then encode each byte again.
+  Object.defineProperty(connection.config, 'charsetNumber', { get: () => BINARY_COLLATION, set: () => {} });
   return connection;
 }
 

@@ -83,6 +83,11 @@ test('the bytes of a script reach the server unchanged', async () => {
   equal(code, 1);
 });
 
+test('SET NAMES does not change how a script is sent', async () => {
+  const { output } = await shell([], Buffer.from("SET NAMES utf8mb4;\nSELECT HEX('é') AS h;"));
+  equal(output, 'h\nC3A9\n');
+});
+
 test('a server in memory leaves nothing in its data directory', async () => {
   equal((await readdir(directory)).join(), 'init.sql');
 });
