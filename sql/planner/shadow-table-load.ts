@@ -33,6 +33,7 @@ import { AscendingKeys } from '../table/ascending-keys.ts';
 import { preSplit } from '../table/pre-split.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import { isEmptyRange } from '../table/table-scan.ts';
+import { checksForeignKeys } from '../table/write-session.ts';
 
 const TRANSACTION_BYTES = 1 << 28;
 const MAX_COMMITTING = 8;
@@ -55,7 +56,8 @@ export async function loadThroughShadowTable(
 ): Promise<boolean> {
   const { catalog, context, statement, environment, options } = load;
   const { database, table, initial, sets } = bindLoad(statement, environment, options);
-  if (!canUseShadowTable(environment.catalog, database, table) || initial.initial.length > 0) return false;
+  if (!canUseShadowTable(environment.catalog, table) || initial.initial.length > 0) return false;
+  if (hasForeignKeys(environment.catalog, database, table) && checksForeignKeys(context)) return false;
   // This path cannot resume a suspended batch.
   if (sets.some(({ value }) => value !== undefined && callsFunction(value, ({ waits }) => waits))) return false;
   context.access.check([...environment.needs]);
@@ -108,19 +110,15 @@ async function fillAndSettle(table: NewTable, fill: (insert: InsertBatch) => Pro
   }
 }
 
-/**
- * Returns whether a shadow table can be used. Foreign keys refer to tables by name, and triggers can access anything,
- * so both rule it out.
- */
-function canUseShadowTable(schema: CatalogSnapshot, database: string, table: TableInfo): boolean {
-  if (
-    isTemporaryTable(table) ||
-    table.partitioning !== undefined ||
-    table.job !== undefined ||
-    table.foreignKeys.length > 0
-  )
-    return false;
-  return schema.referencing(database, table.name).length === 0 && schema.triggersOf(table).length === 0;
+/** Returns whether a shadow table can be used. Triggers rule it out, because they can access anything. */
+function canUseShadowTable(schema: CatalogSnapshot, table: TableInfo): boolean {
+  if (isTemporaryTable(table) || table.partitioning !== undefined || table.job !== undefined) return false;
+  return schema.triggersOf(table).length === 0;
+}
+
+/** Foreign keys refer to tables by name, so their checks and actions would not see the shadow table. */
+function hasForeignKeys(schema: CatalogSnapshot, database: string, table: TableInfo): boolean {
+  return table.foreignKeys.length > 0 || schema.referencing(database, table.name).length > 0;
 }
 
 async function isEmpty({ storage }: Catalog, table: TableInfo): Promise<boolean> {

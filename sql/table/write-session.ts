@@ -20,6 +20,11 @@ export const KEYS_PER_LOCK = 256;
  */
 const MAX_ROWS_PER_LOOK = 16;
 
+export function checksForeignKeys(statement: StatementContext): boolean {
+  const { value } = statement.variable('foreign_key_checks');
+  return value !== 0 && value !== 'OFF';
+}
+
 export class WriteSession {
   readonly statement: StatementContext;
   readonly evaluation: EvaluationContext;
@@ -60,10 +65,7 @@ export class WriteSession {
   }
 
   get checksForeignKeys(): boolean {
-    if (this.#checksForeignKeys === undefined) {
-      const { value } = this.statement.variable('foreign_key_checks');
-      this.#checksForeignKeys = value !== 0 && value !== 'OFF';
-    }
+    this.#checksForeignKeys ??= checksForeignKeys(this.statement);
     return this.#checksForeignKeys;
   }
 

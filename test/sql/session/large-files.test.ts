@@ -166,3 +166,24 @@ test('skipped duplicates leave no gaps between the generated ids', async () => {
   await load('INTO TABLE no_gaps (u)', [Buffer.from('1\n10\n2\n2\n3\n')]);
   assert.deepEqual(await row('SELECT GROUP_CONCAT(id, ":", u ORDER BY id) FROM no_gaps'), ['1:10,2:1,3:2,4:3']);
 });
+
+test('a table with foreign keys is loaded through a shadow table only while they are not checked', async () => {
+  await connection.query(`CREATE TABLE parent (id INT PRIMARY KEY, t VARCHAR(450));
+    CREATE TABLE child (id INT PRIMARY KEY, p INT, t VARCHAR(450), FOREIGN KEY (p) REFERENCES parent (id) ON DELETE CASCADE)`);
+  const children = (): Iterable<Buffer> => lines((i) => `${i}\t${i % 10}\t${PADDING}\n`);
+  // The shadow table replaces the empty one, and has another id.
+  const idOfChild = (): unknown => server.sql.catalog.snapshot().table('db', 'child')?.id;
+  const emptyId = idOfChild();
+  assert.match(await load('INTO TABLE child', children()), new RegExp(`Skipped: ${ROWS}`));
+  assert.deepEqual(idOfChild(), emptyId);
+  await connection.query('SET foreign_key_checks = 0');
+  await load('INTO TABLE child', children());
+  await load(
+    'INTO TABLE parent',
+    lines((i) => `${i}\t${PADDING}\n`),
+  );
+  assert.notDeepEqual(idOfChild(), emptyId);
+  await connection.query('SET foreign_key_checks = 1; DELETE FROM parent WHERE id = 3');
+  assert.deepEqual(await row('SELECT COUNT(*) FROM child'), [ROWS * 0.9]);
+  await assert.rejects(connection.query("INSERT INTO child VALUES (-1, 3, '')"), { errno: 1452 });
+});
