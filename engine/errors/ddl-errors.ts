@@ -29,6 +29,7 @@ export const ddlErrors = {
     error(1423, `Field of view '${database}.${view}' underlying table doesn't have a default value`),
   /** A warning with the number of MySQL's "option ignored". */
   hasNoEffect: (what: string, instead: string) => error(1618, `<${what}> option ignored, it has no effect: ${instead}`),
+  notLoadedFromDump: (what: string, reason: string) => error(1618, `${what} was not loaded from the dump: ${reason}`),
   generatedColumnFunctionIsNotAllowed: (column: string) =>
     error(3102, `Expression of generated column '${column}' contains a disallowed function.`),
   wrongFkOptionForGeneratedColumn: (clause: string) =>

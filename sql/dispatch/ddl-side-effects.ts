@@ -4,7 +4,7 @@ import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { Statement } from '../../parser/index.ts';
 import { noteMissingDefiner } from '../commands/accounts/definer-accounts.ts';
 import type { Session } from '../session/session.ts';
-import { revokeRoutineGrants, withCreatorGrants } from './routine-grants.ts';
+import { withCreatorGrants, withRevokedGrants } from './routine-grants.ts';
 
 /** `run` executes the statement's plan. */
 export function withDdlSideEffects(
@@ -17,7 +17,7 @@ export function withDdlSideEffects(
     case 'create-program':
       return withCreatorGrants(session, statement, run);
     case 'drop-program':
-      return chain(run(), () => revokeRoutineGrants(session, statement));
+      return withRevokedGrants(session, statement, run);
     case 'drop-database':
       return chain(run(), () => {
         if (session.state.database === statement.name.name) session.state.useDatabase(null);

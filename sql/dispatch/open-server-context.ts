@@ -154,6 +154,7 @@ export async function openServerContext(
     accounts,
     processes,
     status,
+    logger: options.logger,
     logs,
     resources,
     summaries: new StatementSummaries(env.clock),

@@ -27,6 +27,7 @@ import { type ExecutablePlan, SchemaMoved } from '../statement/statement-context
 import { isSchemaChange, traitsOf } from '../statement/traits.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { withDdlSideEffects } from './ddl-side-effects.ts';
+import { isInSystemDump } from './system-table-dump.ts';
 
 const TYPE_CONVERSIONS = requireVariable('replica_type_conversions');
 
@@ -95,6 +96,7 @@ export class PlannedStatements {
   #mayUsePlanCache(): boolean {
     const { gtidNext, locks, login, transaction, xa } = this.#session;
     const needsChecks = locks.hasTables || gtidNext.isGiven || xa.branch !== undefined || login.limits?.isWatching;
+    if (isInSystemDump(this.#session)) return false;
     return needsChecks !== true && !this.#readsPast() && transaction.behindSchema === undefined;
   }
 

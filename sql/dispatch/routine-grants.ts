@@ -45,10 +45,13 @@ export async function withCreatorGrants(
   ]);
 }
 
-/** Revokes all grants on a dropped routine, so that a new routine of the same name does not inherit them. */
-export async function revokeRoutineGrants(session: Session, statement: DropProgram): Promise<void> {
+/** Runs DROP with `drop`, then revokes all grants on the routine, so that a new one of the same name does not inherit them. */
+export async function withRevokedGrants(session: Session, statement: DropProgram, drop: () => unknown): Promise<void> {
   const routine = routineOf(session, statement);
-  if (routine === undefined) return;
+  const before = routine && session.planner.schema().program(routine.type, routine.database, routine.name);
+  await drop();
+  // A dump grants privileges on a routine before it runs DROP ... IF EXISTS and CREATE for it.
+  if (routine === undefined || (before === undefined && statement.ifExists)) return;
   const { accounts } = session.server;
   await accounts.refresh();
   const object = routineObject(routine.type, routine.name);

@@ -36,6 +36,7 @@ import { readOnlyServerError } from '../variables/read-only.ts';
 import { runCommand } from './command-handlers.ts';
 import { PlannedStatements } from './planned-statements.ts';
 import { runUnderGtid } from './run-under-gtid.ts';
+import { isInSystemDump, loadSystemTable, loadsSystemTable, withoutAriaOptions } from './system-table-dump.ts';
 
 /** The number of statements of a multi-statement text that run before the session yields. */
 const STATEMENTS_PER_SLICE = 64;
@@ -67,7 +68,8 @@ export class StatementDispatcher implements StatementRunner {
     return this.#planned.runText(text, writer);
   }
 
-  #parseAndRun(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
+  #parseAndRun(sent: Buffer, writer: ResultWriter): ValueOrPromise<void> {
+    const text = isInSystemDump(this.#session) ? withoutAriaOptions(sent) : sent;
     if (!this.acceptsMultipleStatements) {
       return this.#runParsed(parseMeasured(text, this.#textOptions()), text, { writer, more: false });
     }
@@ -130,6 +132,7 @@ export class StatementDispatcher implements StatementRunner {
     const traits = traitsOf(statement);
     return this.#checkAndRun(statement, traits, answer, () => {
       if (startsTransaction(statement)) return createInTransaction(session, statement, source, answer);
+      if (loadsSystemTable(session, statement)) return loadSystemTable(session, statement, source, answer);
       const truncated = truncatesSummary(session, statement, answer);
       if (truncated !== false) return truncated === true ? undefined : truncated;
       if (traits.runsAs !== 'command') return this.#planned.runStatement(statement, source, answer);

@@ -1,6 +1,6 @@
 /** The state that all sessions of a server share. */
 
-import type { Env } from '../../base/index.ts';
+import type { Env, Logger } from '../../base/index.ts';
 import type { TimeZone } from '../../engine/index.ts';
 import type { Normalizer } from '../../parser/index.ts';
 import type { ClusterView, Storage } from '../../tikv-lite/index.ts';
@@ -51,6 +51,8 @@ export interface ServerContext {
   readonly summaries: StatementSummaries;
   /** Resource groups, which divide the event loop's time. */
   readonly resources: ResourceControl;
+  /** The log of the process. */
+  readonly logger: Logger | undefined;
   /** The general, slow and audit log. */
   readonly logs: ServerLogs;
   readonly activities: AccountActivities;
