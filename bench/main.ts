@@ -11,6 +11,7 @@ import { runEmbedded } from './embedded/main.ts';
 import { runFollowers } from './followers/main.ts';
 import { runGrowth } from './growth/main.ts';
 import { runLoad } from './load/main.ts';
+import { runMigrate } from './migrate/main.ts';
 import { runNeighbours } from './neighbours/main.ts';
 import { runOltp } from './oltp/main.ts';
 import { runRaft } from './raft/main.ts';
@@ -35,6 +36,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   followers: runFollowers,
   growth: runGrowth,
   load: runLoad,
+  migrate: runMigrate,
   neighbours: runNeighbours,
   oltp: runOltp,
   raft: runRaft,

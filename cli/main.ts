@@ -8,6 +8,7 @@ import { addCertCommands } from './certificates/commands.ts';
 import { type Config, type ConfigurableCommand, configSchema, type ServerCommand } from './config.ts';
 import { flagValues, helpFor, parseCount, parsePort, withConfigFlags } from './config-flags.ts';
 import { addCtlCommands } from './ctl/commands.ts';
+import { addMigrateCommand } from './migrate/command.ts';
 import type { PlaygroundFlags } from './playground/playground.ts';
 import { type OpenRole, runRole } from './run-role.ts';
 import { type LoginFlags, withLoginFlags } from './shell/login-flags.ts';
@@ -151,6 +152,7 @@ program
 
 addCertCommands(program, orExplain);
 addBackupCommands(program, parsePort);
+addMigrateCommand(program, parsePort);
 
 interface ShellFlags extends LoginFlags {
   readonly execute?: string;
@@ -175,6 +177,7 @@ Examples:
   shoal shell                         connect to it (any MySQL client works too)
   shoal start --memory --init a.sql   run an in-memory server for tests, initialized by a.sql
   shoal playground                    run a test cluster on this machine
+  shoal migrate mysql://USER@HOST     move in from a running MySQL server
   shoal backup DIRECTORY --log        take a full backup, then back up the binlog continuously`,
 );
 

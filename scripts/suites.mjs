@@ -84,6 +84,7 @@ export const MORE = [
   { name: 'full-disk', command: npmRun('test:full-disk'), minutes: 10 },
   { name: 'fuzz-plans', command: npmRun('fuzz', 'plans', '--seed', '1'), minutes: 20, installs: true },
   { name: 'fuzz-planted', command: npmRun('fuzz', 'planted'), minutes: 20, installs: true },
+  { ...ecosystem('migrate', 'dump', 'bad-input', 'server', 'playground'), minutes: 30, alone: true },
   ecosystem('apps'),
   ecosystem('sources'),
   { ...ecosystem('sources', '--cluster', '--source', 'mysql8'), name: 'sources-cluster' },

@@ -2,7 +2,7 @@
 
 import { type Command, InvalidArgumentError } from 'commander';
 
-const SSL_MODES = ['DISABLED', 'PREFERRED', 'REQUIRED', 'VERIFY_CA', 'VERIFY_IDENTITY'] as const;
+export const SSL_MODES = ['DISABLED', 'PREFERRED', 'REQUIRED', 'VERIFY_CA', 'VERIFY_IDENTITY'] as const;
 
 export type SslMode = (typeof SSL_MODES)[number];
 

@@ -8,6 +8,7 @@
  * - `cdc`: binlog consumers
  * - `replica`: a MySQL replica
  * - `sources`: Shoal as a replica of MySQL, MariaDB and Shoal
+ * - `migrate`: moving in from a running MySQL, and back
  * - `flight`: Arrow Flight SQL clients
  * - `s3`: backups to an object store
  * - `tpch`: TPC-H results compared with DuckDB
@@ -29,6 +30,7 @@ import { runClients } from './clients/run-clients.ts';
 import { runDumps } from './dumps/run-dumps.ts';
 import { runFlight } from './flight/run-flight.ts';
 import { runKubernetes } from './kubernetes/run-kubernetes.ts';
+import { runMigrate } from './migrate/run-migrate.ts';
 import { runOrm } from './orm/run-orm.ts';
 import { runReplica } from './replica/run-replica.ts';
 import { runS3 } from './s3/run-s3.ts';
@@ -96,6 +98,7 @@ const others: Readonly<Record<string, (args: readonly string[]) => Promise<numbe
   cdc: runCdc,
   replica: runReplica,
   sources: runSources,
+  migrate: runMigrate,
   flight: runFlight,
   s3: runS3,
   tpch: runTpch,

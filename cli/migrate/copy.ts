@@ -1,0 +1,115 @@
+/**
+ * Makes the target equal to one snapshot of the source.
+ *
+ * A snapshot is lost when the command ends, and it cannot read a table that DDL has changed since. In both cases a new
+ * pass starts with a new snapshot and verifies every table against it, so the result never mixes snapshots.
+ */
+
+import { failIfAny } from './checks.ts';
+import { MigrationError } from './errors.ts';
+import { inParallel, type Migration } from './migration.ts';
+import { counted } from './progress.ts';
+import type { Table } from './schema.ts';
+import { describePosition, type Position, Snapshot } from './snapshot.ts';
+import { plainName } from './sql-text.ts';
+import { copyTable } from './table-copy.ts';
+import { createPrograms, createTables, dropPrograms, raiseCounters } from './target-schema.ts';
+
+export const MAX_PASSES = 10;
+/** Tables up to this size take no noticeable time. */
+const SMALL_TABLE_ROWS = 10_000;
+const RESUMABLE = 'solve them and run the command again to resume';
+
+/**
+ * Sorts the tables that must not wait to the front: locked ones, those that DDL has changed before, and small ones. The
+ * others follow from the largest down, so that the workers finish at about the same time.
+ */
+export function inReadingOrder(tables: readonly Table[], changed: ReadonlySet<string>): readonly Table[] {
+  const rank = (table: Table): number => {
+    if (!table.isTransactional || changed.has(plainName(table))) return 0;
+    return table.estimatedRows <= SMALL_TABLE_ROWS ? 1 : 2;
+  };
+  const size = (table: Table): number => (rank(table) === 2 ? -table.estimatedRows : table.estimatedRows);
+  return tables.toSorted((a, b) => rank(a) - rank(b) || size(a) - size(b));
+}
+
+export function tooMuchDdl(tables: Iterable<string>): MigrationError {
+  const remedy = 'pause the schema changes on the source, and run the command again to resume';
+  return new MigrationError(`DDL changed ${[...tables].join(', ')} during each of ${MAX_PASSES} snapshots; ${remedy}`);
+}
+
+/** Returns the names of the tables that the snapshot could not read. */
+async function copyTables(
+  migration: Migration,
+  snapshot: Snapshot,
+  tables: readonly Table[],
+): Promise<readonly string[]> {
+  const { servers, progress } = migration;
+  const workers = await Promise.all(
+    snapshot.readers.map(async (source, i) => ({ source, target: await servers.openWriter(i) })),
+  );
+  const startMs = performance.now();
+  const seconds = (): number => (performance.now() - startMs) / 1000;
+  const estimate = tables.reduce((sum, { estimatedRows }) => sum + estimatedRows, 0);
+  const done = { rows: 0, tables: 0, kept: 0 };
+  const changed: string[] = [];
+  const status = (): string => {
+    const percent = Math.min(99, Math.floor((100 * done.rows) / Math.max(estimate, 1)));
+    const rate = `${counted(Math.round(done.rows / seconds()), 'row')}/s`;
+    return `Copying: about ${percent}%, ${done.tables} of ${counted(tables.length, 'table')}, ${counted(done.rows, 'row')}, ${rate}`;
+  };
+  await progress.during(status, () =>
+    inParallel(workers, tables, async ({ source, target }, table) => {
+      const advance = (rows: number): void => void (done.rows += rows);
+      const warn = (text: string): void => progress.warn(`table ${plainName(table)}: ${text}`);
+      const isRead = await snapshot.readTable(source, table, async () => {
+        if (await copyTable({ source, target, table, advance, warn })) done.kept++;
+      });
+      if (isRead) done.tables++;
+      else changed.push(plainName(table));
+    }),
+  );
+  servers.close(workers.map(({ target }) => target));
+  const kept = done.kept === 0 ? '' : `; ${done.kept} of them were already there and are now up to date`;
+  progress.line(
+    `Copied ${counted(done.rows, 'row')} of ${counted(done.tables, 'table')} in ${seconds().toFixed(1)} s${kept}`,
+  );
+  return changed;
+}
+
+async function copyInPasses(migration: Migration): Promise<Position> {
+  const { target, progress } = migration;
+  const changed = new Set<string>();
+  await dropPrograms(migration);
+  for (let pass = 1; pass <= MAX_PASSES; pass++) {
+    const snapshot = await Snapshot.open(migration, { hasAccounts: true, wants: () => true });
+    const { schema, accounts, position } = snapshot;
+    progress.line(`Copying the snapshot at ${describePosition(position)}`);
+    failIfAny([...schema.unreadable, ...(await createTables(migration, schema))], RESUMABLE);
+    const unread = await copyTables(migration, snapshot, inReadingOrder(schema.tables, changed));
+    snapshot.close();
+    if (unread.length === 0) {
+      await raiseCounters(target, schema.tables);
+      failIfAny(await createPrograms(migration, schema, accounts), RESUMABLE);
+      return position;
+    }
+    progress.line(`DDL has changed ${unread.join(', ')} since the snapshot; continuing with a new one`);
+    for (const name of unread) changed.add(name);
+  }
+  throw tooMuchDdl(changed);
+}
+
+/** Returns the position of the snapshot. */
+export async function copySnapshot(migration: Migration): Promise<Position> {
+  const { target, state } = migration;
+  if (state.allowedLocalFiles) return copyInPasses(migration);
+  await target.run('SET GLOBAL local_infile = ON');
+  const restore = (): Promise<unknown> => target.run('SET GLOBAL local_infile = OFF');
+  const position = await copyInPasses(migration).catch(async (error: unknown) => {
+    // The first error is the one to report. If the target is gone, its restart resets the variable.
+    await restore().catch(() => {});
+    throw error;
+  });
+  await restore();
+  return position;
+}

@@ -1,0 +1,162 @@
+/** `shoal migrate`: chooses the steps that remain, from the flags and from the state that the target has recorded. */
+
+import type { LoginFlags } from '../shell/login-flags.ts';
+import { listAccounts } from './accounts.ts';
+import { CHANNEL, createChannel, removeChannel, restartChannel, startChannel } from './channel.ts';
+import { runChecks, undoTrial } from './checks.ts';
+import { compareServers } from './compare.ts';
+import type { Connection } from './connection.ts';
+import { copySnapshot } from './copy.ts';
+import { cutOver } from './cutover.ts';
+import { MigrationError } from './errors.ts';
+import type { MigrateFlags } from './flags.ts';
+import { type Migration, Servers, updateState } from './migration.ts';
+import { Progress } from './progress.ts';
+import { listDatabases } from './schema.ts';
+import { type Selection, selectsDatabase } from './selection.ts';
+import { parseSourceUrl, type SourceUrl, withPassword } from './source-url.ts';
+import { dropState, loadState, type MigrationState } from './state.ts';
+import { adoptReplicatedDatabases } from './target-schema.ts';
+
+/** Returns undefined if the command line selects nothing, in which case a resumed migration keeps its selection. */
+function givenSelection(url: SourceUrl | undefined, flags: MigrateFlags): Selection | undefined {
+  const databases = [...(url?.database === undefined ? [] : [url.database]), ...(flags.databases ?? [])];
+  if (databases.length === 0 && flags.exclude === undefined && flags.accounts) return undefined;
+  return { databases: databases.toSorted(), excluded: flags.exclude?.toSorted() ?? [], hasAccounts: flags.accounts };
+}
+
+async function identify(server: Connection): Promise<{ id: string; isMariaDb: boolean }> {
+  const { server_uuid, server_id = '', version = '' } = await server.variables('server_uuid', 'server_id', 'version');
+  return { id: server_uuid ?? server_id, isMariaDb: version.includes('MariaDB') };
+}
+
+async function newState(
+  target: Connection,
+  known: Pick<MigrationState, 'source' | 'sourceId'>,
+  selection: Selection | undefined,
+): Promise<MigrationState> {
+  return {
+    ...known,
+    phase: 'checking',
+    selection: selection ?? { databases: [], excluded: [], hasAccounts: true },
+    ownDatabases: (await listDatabases(target)).map(({ name }) => name),
+    ownAccounts: await listAccounts(target),
+    databases: [],
+    accounts: [],
+    allowedLocalFiles: (await target.variables('local_infile'))['local_infile'] === 'ON',
+  };
+}
+
+/** Connects to the source, and continues the recorded migration or begins a new one. */
+async function openMigration(
+  { servers, target, progress }: Pick<Migration, 'servers' | 'target' | 'progress'>,
+  url: SourceUrl | undefined,
+  flags: MigrateFlags,
+): Promise<Migration> {
+  const saved = await loadState(target);
+  const isBegun = saved !== undefined && saved.phase !== 'checking';
+  const login: LoginFlags | undefined = url?.login ?? saved?.source;
+  if (!isBegun && (flags.cutover || flags.resync)) throw new MigrationError('the target has no migration in progress');
+  if (login === undefined) throw new MigrationError('name the source, as in shoal migrate mysql://USER@HOST:3306');
+  const sourceLogin = withPassword(login, flags.sourcePasswordFile);
+  const source = await servers.openSource(sourceLogin);
+  const { id, isMariaDb } = await identify(source);
+  if (id === (await identify(target)).id) throw new MigrationError('the source and the target are the same server');
+  const { password: _, ...address } = login;
+  const parts = { servers, sourceLogin, source, target, isMariaDb, threads: flags.threads, progress };
+  if (isBegun && saved.sourceId !== id) {
+    const remedy = 'finish it with --cutover or end it with --abandon';
+    throw new MigrationError(
+      `the target is migrating from another server, ${saved.source.host}:${saved.source.port}; ${remedy}`,
+    );
+  }
+  if (isBegun) return { ...parts, state: { ...saved, source: address } };
+  if (saved !== undefined) await undoTrial({ ...parts, state: saved });
+  return { ...parts, state: await newState(target, { source: address, sourceId: id }, givenSelection(url, flags)) };
+}
+
+/** The selection can change whenever the data is about to be copied. */
+function reselect(migration: Migration, selection: Selection | undefined, willCopy: boolean): void {
+  const { state } = migration;
+  if (selection === undefined || JSON.stringify(selection) === JSON.stringify(state.selection)) return;
+  const isAdded = (name: string): boolean =>
+    selectsDatabase(selection, name) && !selectsDatabase(state.selection, name);
+  const taken = state.ownDatabases.find(isAdded);
+  if (taken !== undefined)
+    throw new MigrationError(`the target has its own database ${taken}; leave it out with --exclude`);
+  if (!willCopy)
+    throw new MigrationError('the migration began with other --databases or --exclude; add --resync to change them');
+  migration.state = { ...state, selection };
+}
+
+async function copyAndFollow(migration: Migration, isResync: boolean): Promise<void> {
+  const { servers, target, progress } = migration;
+  if (migration.state.phase === 'stopped') throw new MigrationError('the cutover has begun; finish it with --cutover');
+  if (migration.state.phase === 'replicating' && !isResync) {
+    await updateState(migration, {});
+    await restartChannel(migration);
+  } else {
+    if (migration.state.phase === 'replicating') await adoptReplicatedDatabases(migration);
+    await updateState(migration, { phase: 'copying' });
+    await removeChannel(target);
+    await progress.during(
+      () => 'Waiting for the statements of an earlier command to end',
+      () => servers.waitForEarlierWorkers(target),
+    );
+    await createChannel(migration, await copySnapshot(migration));
+    await updateState(migration, { phase: 'replicating' });
+    await startChannel(target);
+  }
+  progress.line(`Replicating on the channel '${CHANNEL}'`);
+  await compareServers(migration);
+  progress.line(
+    'Shoal keeps following the source. To switch over, stop all writes to the source and run shoal migrate --cutover',
+  );
+}
+
+async function abandon(target: Connection, progress: Progress): Promise<void> {
+  const state = await loadState(target);
+  if (state === undefined) throw new MigrationError('the target has no migration in progress');
+  await removeChannel(target);
+  if (!state.allowedLocalFiles) await target.run('SET GLOBAL local_infile = OFF');
+  await dropState(target);
+  progress.line(
+    `Abandoned the migration. Its accounts and these databases stay on the target: ${state.databases.join(', ')}`,
+  );
+}
+
+async function migrate(servers: Servers, text: string | undefined, flags: MigrateFlags): Promise<void> {
+  const progress = new Progress();
+  const url = text === undefined ? undefined : parseSourceUrl(text);
+  if (flags.allowSourceWrites && !flags.cutover) throw new MigrationError('--allow-source-writes needs --cutover');
+  const target = await servers.openTarget();
+  if (flags.abandon) return abandon(target, progress);
+  const migration = await openMigration({ servers, target, progress }, url, flags);
+  const { phase } = migration.state;
+  if (phase === 'checking') {
+    await runChecks(migration);
+    if (flags.check) await undoTrial(migration);
+    progress.line('The checks found no problem');
+    if (flags.check) return;
+  } else if (flags.check) {
+    throw new MigrationError('the migration has already begun; run the command without --check to resume it');
+  }
+  reselect(migration, givenSelection(url, flags), phase === 'copying' || flags.resync === true);
+  if (flags.cutover) await cutOver(migration, flags, flags.allowSourceWrites === true);
+  else await copyAndFollow(migration, flags.resync === true);
+}
+
+/** Returns the exit code. */
+export async function runMigrate(source: string | undefined, flags: MigrateFlags): Promise<number> {
+  const servers = new Servers(flags);
+  try {
+    await migrate(servers, source, flags);
+    return 0;
+  } catch (error) {
+    if (!(error instanceof MigrationError)) throw error;
+    process.stderr.write(`shoal: ${error.message}\n`);
+    return 1;
+  } finally {
+    servers.end();
+  }
+}

@@ -1,0 +1,28 @@
+/** Quotes names and values. The sessions of a migration never use NO_BACKSLASH_ESCAPES for these. */
+
+export interface QualifiedName {
+  readonly database: string;
+  readonly name: string;
+}
+
+export function quoteName(name: string): string {
+  return `\`${name.replaceAll('`', '``')}\``;
+}
+
+export function quoteQualified({ database, name }: QualifiedName): string {
+  return `${quoteName(database)}.${quoteName(name)}`;
+}
+
+export function quoteText(text: string): string {
+  return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
+}
+
+/** Returns the name as messages and `--exclude` spell it. */
+export function plainName({ database, name }: QualifiedName): string {
+  return `${database}.${name}`;
+}
+
+/** Edits a statement that may be in any ASCII-compatible character set. */
+export function replaceInBytes(statement: Buffer, pattern: RegExp, replacement: string): Buffer {
+  return Buffer.from(statement.toString('latin1').replace(pattern, replacement), 'latin1');
+}

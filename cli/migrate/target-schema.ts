@@ -1,0 +1,167 @@
+/** Creates and drops the source's objects on the target. The target itself decides what it supports. */
+
+import { createHash } from 'node:crypto';
+import { type Account, createAccounts, dropAccounts, grantPrivileges } from './accounts.ts';
+import { type Connection, SESSION_SETTINGS } from './connection.ts';
+import { ERRNO, ServerError } from './errors.ts';
+import { type Migration, updateState } from './migration.ts';
+import {
+  listDatabases,
+  listObjects,
+  type ObjectName,
+  type Problem,
+  type Program,
+  problemWith,
+  type Schema,
+  showCreateTable,
+  type Table,
+} from './schema.ts';
+import { selectsDatabase } from './selection.ts';
+import { quoteName, quoteQualified, replaceInBytes } from './sql-text.ts';
+import { loadFingerprints, saveFingerprint } from './state.ts';
+
+const ENABLED_EVENT = /^(.*? ON COMPLETION (?:NOT )?PRESERVE )(?:ENABLE|DISABLE ON REPLICA)\b/s;
+/** MySQL's warnings about deprecated syntax, which say nothing about the copy. */
+const DEPRECATIONS = [1287, 1681, 3719, 3720, 3778, 4095];
+
+/** Runs CREATE for an object. Returns the target's error if it refuses. */
+async function create(
+  { target, progress }: Migration,
+  object: ObjectName,
+  definition: Buffer,
+  settings?: string,
+): Promise<ServerError | undefined> {
+  try {
+    await target.run(`USE ${quoteName(object.database)}`);
+    if (settings !== undefined) await target.run(`SET ${settings}`);
+    for (const { errno, message } of (await target.run(definition)).warnings) {
+      if (!DEPRECATIONS.includes(errno)) progress.warn(problemWith(object, message).text);
+    }
+    return undefined;
+  } catch (error) {
+    if (error instanceof ServerError) return error;
+    throw error;
+  } finally {
+    if (settings !== undefined) await target.run(`SET ${SESSION_SETTINGS}`);
+  }
+}
+
+function refused(object: ObjectName, { reason, errno }: ServerError): Problem {
+  return problemWith(object, `${reason} (error ${errno})`);
+}
+
+async function drop(target: Connection, objects: readonly ObjectName[]): Promise<void> {
+  for (const object of objects.toReversed())
+    await target.run(`DROP ${object.kind} IF EXISTS ${quoteQualified(object)}`);
+}
+
+/** Drops the migration's accounts, views and stored programs. No trigger may exist while rows are copied. */
+export async function dropPrograms(migration: Migration): Promise<void> {
+  const objects = await listObjects(migration.target, migration.state.databases);
+  await drop(
+    migration.target,
+    objects.filter(({ kind }) => kind !== 'TABLE'),
+  );
+  await dropAccounts(migration);
+}
+
+/** Removes what the migration created in the databases, and the databases unless the target had them before. */
+export async function dropDatabases({ target, state }: Migration, names: readonly string[]): Promise<void> {
+  for (const name of names) {
+    if (state.ownDatabases.includes(name)) await drop(target, await listObjects(target, [name]));
+    else await target.run(`DROP DATABASE IF EXISTS ${quoteName(name)}`);
+  }
+}
+
+/** Adds the databases that replication has created to those of the migration, so that a new copy can replace them. */
+export async function adoptReplicatedDatabases(migration: Migration): Promise<void> {
+  const { selection, databases, ownDatabases } = migration.state;
+  const names = (await listDatabases(migration.target)).map(({ name }) => name);
+  const added = names.filter((name) => selectsDatabase(selection, name) && !ownDatabases.includes(name));
+  await updateState(migration, { databases: [...new Set([...databases, ...added])] });
+}
+
+async function createDatabases(migration: Migration, { databases }: Schema): Promise<readonly Problem[]> {
+  const { target, state } = migration;
+  const names = databases.map(({ name }) => name);
+  await dropDatabases(
+    migration,
+    state.databases.filter((name) => !names.includes(name)),
+  );
+  await updateState(migration, { databases: names });
+  const problems: Problem[] = [];
+  for (const { name, collation } of databases) {
+    try {
+      await target.run(`CREATE DATABASE IF NOT EXISTS ${quoteName(name)} COLLATE ${collation}`);
+      if (state.phase !== 'checking') await target.run(`ALTER DATABASE ${quoteName(name)} COLLATE ${collation}`);
+    } catch (error) {
+      if (!(error instanceof ServerError)) throw error;
+      problems.push({ excludable: name, text: `database ${name}: ${error.reason} (error ${error.errno})` });
+    }
+  }
+  return problems;
+}
+
+async function fingerprintOf(target: Connection, table: Table): Promise<string> {
+  const { definition } = await showCreateTable(target, table);
+  return createHash('sha256').update(table.definition).update(definition).digest('hex');
+}
+
+/** Gives the target the databases and tables of the schema. A table that is unchanged on both sides keeps its rows. */
+export async function createTables(migration: Migration, schema: Schema): Promise<readonly Problem[]> {
+  const { target } = migration;
+  const problems = [...(await createDatabases(migration, schema))];
+  const fingerprints = await loadFingerprints(target);
+  const missing = new Map(schema.tables.map((table) => [quoteQualified(table), table]));
+  for (const found of await listObjects(target, migration.state.databases)) {
+    const key = quoteQualified(found);
+    const table = missing.get(key);
+    if (table !== undefined && fingerprints.get(key) === (await fingerprintOf(target, table))) missing.delete(key);
+    else await drop(target, [found]);
+  }
+  for (const table of missing.values()) {
+    const error = await create(migration, table, table.definition);
+    if (error === undefined) await saveFingerprint(target, table, await fingerprintOf(target, table));
+    else problems.push(refused(table, error));
+  }
+  return problems;
+}
+
+/** Raises the AUTO_INCREMENT counters to the source's, so that the ids of deleted rows are not used again. */
+export async function raiseCounters(target: Connection, tables: readonly Table[]): Promise<void> {
+  for (const table of tables) {
+    if (table.nextId === undefined || table.nextId <= ((await showCreateTable(target, table)).nextId ?? 0n)) continue;
+    await target.run(`ALTER TABLE ${quoteQualified(table)} AUTO_INCREMENT = ${table.nextId}`);
+  }
+}
+
+/** Creates programs in order. A view that names a missing table is tried again for as long as other views succeed. */
+async function createInOrder(migration: Migration, programs: readonly Program[]): Promise<readonly Problem[]> {
+  const problems: Problem[] = [];
+  for (let pending = programs; ; ) {
+    const waiting = new Map<Program, ServerError>();
+    for (const program of pending) {
+      const { kind, definition, settings } = program;
+      const statement = kind === 'EVENT' ? replaceInBytes(definition, ENABLED_EVENT, '$1DISABLE ON SLAVE') : definition;
+      const error = await create(migration, program, statement, settings);
+      if (error === undefined) continue;
+      if (kind === 'VIEW' && error.errno === ERRNO.noSuchTable) waiting.set(program, error);
+      else problems.push(refused(program, error));
+    }
+    if (waiting.size === pending.length)
+      return [...problems, ...[...waiting].map(([view, error]) => refused(view, error))];
+    pending = [...waiting.keys()];
+  }
+}
+
+/** Creates accounts, views and stored programs. Events stay disabled, because their changes arrive by replication. */
+export async function createPrograms(
+  migration: Migration,
+  schema: Schema,
+  accounts: readonly Account[],
+): Promise<readonly Problem[]> {
+  const refusedAccounts = await createAccounts(migration, accounts);
+  const created = accounts.filter(({ name }) => !refusedAccounts.some(({ excludable }) => excludable === name));
+  const refusedPrograms = await createInOrder(migration, schema.programs);
+  return [...refusedPrograms, ...refusedAccounts, ...(await grantPrivileges(migration, created))];
+}

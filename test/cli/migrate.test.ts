@@ -1,0 +1,53 @@
+/** Tests the parts of `shoal migrate` that need no server. `npm run test:ecosystem -- migrate` runs the command. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { encodeRows } from '../../cli/migrate/load-file.ts';
+import { replicationFilter } from '../../cli/migrate/selection.ts';
+import { parseSourceUrl } from '../../cli/migrate/source-url.ts';
+import { typedJsonExpression } from '../../cli/migrate/typed-json.ts';
+
+test('the URL gives the login and a database', () => {
+  assert.deepEqual(parseSourceUrl('mysql://a%40b:p%2Fw@[::1]/shop?ssl-mode=required'), {
+    login: { host: '::1', port: 3306, user: 'a@b', password: 'p/w', sslMode: 'REQUIRED' },
+    database: 'shop',
+  });
+});
+
+test('an error about the URL does not quote it', () => {
+  const urls = [
+    'mysql://u:hidden/x@h',
+    'mysql://u:hidden%@h',
+    'http://u:hidden@h',
+    'mysql://u@h?hidden=1',
+    'mysql://u:1#hidden@h',
+  ];
+  for (const url of urls) {
+    assert.throws(
+      () => parseSourceUrl(url),
+      ({ message }: Error) => message.includes('source') && !message.includes('hidden'),
+    );
+  }
+});
+
+test('separators are escaped, and NULL differs from its spelling', () => {
+  const rows = [[Buffer.from('a\tb\n'), null, Buffer.from('\\N'), Buffer.alloc(0)]];
+  assert.equal(encodeRows(rows).toString(), 'a\\\tb\\\n\t\\N\t\\\\N\t\n');
+});
+
+test('only values that are not real strings or doubles get a type', () => {
+  const document = '{"a b": [1.50, 1.5, 2.0, "2020-01-01"], "c": {}, "d": "2020-01-01"}';
+  assert.deepEqual(typedJsonExpression(document, '"$.d"'), {
+    sql: `JSON_SET(CAST('${document}' AS JSON), '$."a b"[0]', 1.50, '$."a b"[3]', CAST('2020-01-01' AS DATE))`,
+    isExact: true,
+  });
+  assert.equal(typedJsonExpression('["base64:type252:AA=="]', undefined).isExact, false);
+});
+
+test('the replication filter matches names literally', () => {
+  const filter = replicationFilter({ databases: ['a_b'], excluded: ['a_b.log', 'u@h.org'], hasAccounts: true });
+  assert.equal(
+    filter,
+    "REPLICATE_WILD_DO_TABLE = ('a\\\\_b.%', 'mysql.%'), REPLICATE_WILD_IGNORE_TABLE = ('sys.%'), REPLICATE_IGNORE_TABLE = (`a_b`.`log`)",
+  );
+});

@@ -1,0 +1,59 @@
+/**
+ * `npm run test:ecosystem -- migrate [NAMES]`
+ *
+ * Moves a running MySQL 8.0 into Shoal with `shoal migrate`, and back. The names select scenarios.
+ */
+
+import { runSources } from '../sources/run-sources.ts';
+import { loadWholeDump, surviveBadInput } from './bad-input.ts';
+import { type Source, startPlayground, startSingleServer, startSource, type Target } from './servers.ts';
+import { moveEverything } from './whole-move.ts';
+
+type Scenario = () => Promise<void>;
+
+function scenario(
+  work: (source: Source, target: Target) => Promise<void>,
+  startTarget: () => Promise<Target>,
+  hasGtids = true,
+): Scenario {
+  return async () => {
+    const source = await startSource({ hasGtids });
+    try {
+      const target = await startTarget();
+      await work(source, target).finally(() => target.stop());
+    } finally {
+      await source.stop();
+    }
+  };
+}
+
+const SCENARIOS: Readonly<Record<string, Scenario>> = {
+  dump: scenario(loadWholeDump, startSingleServer),
+  'bad-input': scenario(surviveBadInput, startSingleServer, false),
+  server: scenario(moveEverything, startSingleServer),
+  playground: scenario(moveEverything, startPlayground),
+  sources: async () => {
+    if ((await runSources(['--source', 'mysql9,mariadb,shoal'])) !== 0)
+      throw new Error('replication from another source failed');
+  },
+};
+
+/** Prints `N passed, N failed` and returns the exit code. */
+export async function runMigrate(args: readonly string[]): Promise<number> {
+  const names = args.length === 0 ? Object.keys(SCENARIOS) : args;
+  let failed = 0;
+  for (const name of names) {
+    const startMs = performance.now();
+    try {
+      const run = SCENARIOS[name];
+      if (run === undefined) throw new Error(`the scenarios are ${Object.keys(SCENARIOS).join(', ')}`);
+      await run();
+      console.log(`${name}: ok in ${Math.round((performance.now() - startMs) / 1000)} s`);
+    } catch (error) {
+      failed++;
+      console.log(`${name}: ${error instanceof Error ? error.stack : error}`);
+    }
+  }
+  console.log(`${names.length - failed} passed, ${failed} failed`);
+  return failed === 0 ? 0 : 1;
+}

@@ -1,0 +1,122 @@
+/** The source and the targets of the migration suite, and helpers that query them. */
+
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
+import { externalData, hasExternalData } from '../../support/external-data.ts';
+import { freePorts } from '../../support/free-ports.ts';
+import { startMySql } from '../../support/mysql-server.ts';
+import { PlaygroundProcess } from '../../support/playground-process.ts';
+import { startServer } from '../../support/server-process.ts';
+import { connect, run, type Server } from '../dumps/programs.ts';
+
+const FIXTURE = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'ecosystem', 'migrate', 'source.sql');
+const WAIT_MS = 5 * 60 * 1000;
+const POLL_MS = 20;
+
+/** The password of the account `mover` in source.sql. */
+export const SOURCE_PASSWORD = 'p@ss/w:rd%';
+
+export interface Source extends Server {
+  readonly url: string;
+  stop(): Promise<void>;
+}
+
+export interface Target {
+  readonly port: number;
+  /** Kills all processes with SIGKILL, and starts them again on the same data and ports. */
+  crash(): Promise<void>;
+  stop(): Promise<void>;
+}
+
+/** Starts a MySQL 8.0 with the objects of source.sql. */
+export async function startSource({ hasGtids }: { readonly hasGtids: boolean }): Promise<Source> {
+  const gtids = hasGtids ? ['--gtid-mode=ON', '--enforce-gtid-consistency=ON'] : [];
+  const mySql = await startMySql(['--log-bin=binlog', '--sync-binlog=0', ...gtids]);
+  const server = await connect('MySQL', mySql.port);
+  run('mysql', server, ['--default-character-set=utf8mb4'], readFileSync(FIXTURE));
+  const stop = async (): Promise<void> => {
+    server.connection.destroy();
+    await mySql.stop();
+  };
+  return { ...server, url: `mysql://mover@127.0.0.1:${mySql.port}`, stop };
+}
+
+/** Loads Sakila if its files are available, as in the dumps suite. */
+export function loadSakila(source: Server): boolean {
+  const folder = process.env['DUMPS_SAKILA'] ?? (hasExternalData ? externalData('data') : undefined);
+  if (folder === undefined) console.log('Sakila is not tried: neither DUMPS_SAKILA nor EXTERNAL_TEST_DATA is set');
+  if (folder === undefined) return false;
+  for (const name of ['sakila-schema.sql', 'sakila-data.sql']) {
+    run('mysql', source, ['--default-character-set=utf8mb4'], readFileSync(join(folder, name)));
+  }
+  return true;
+}
+
+export async function startSingleServer(): Promise<Target> {
+  const dataDirectory = mkdtempSync(join(tmpdir(), 'shoal-migrate-'));
+  const [sqlPort = 0] = await freePorts(1);
+  let server = await startServer({ dataDirectory, sqlPort });
+  return {
+    port: sqlPort,
+    crash: async () => {
+      await server.kill();
+      server = await startServer({ dataDirectory, sqlPort });
+    },
+    stop: async () => {
+      await server.kill();
+      rmSync(dataDirectory, { recursive: true, force: true, maxRetries: 3 });
+    },
+  };
+}
+
+export async function startPlayground(): Promise<Target> {
+  const directory = mkdtempSync(join(tmpdir(), 'shoal-migrate-'));
+  const start = (): Promise<PlaygroundProcess> => PlaygroundProcess.start(['--data-dir', directory, '--pd', '1']);
+  let playground = await start();
+  const kill = async (): Promise<void> => {
+    for (const { pid } of playground.parts) process.kill(pid, 'SIGKILL');
+    // The playground exits after it has collected all its processes.
+    await playground.end('SIGTERM');
+  };
+  return {
+    port: playground.parts.find(({ role }) => role === 'sql')?.port ?? 0,
+    crash: async () => {
+      await kill();
+      playground = await start();
+    },
+    stop: async () => {
+      await kill();
+      rmSync(directory, { recursive: true, force: true, maxRetries: 3 });
+    },
+  };
+}
+
+/** Runs `work` on a new connection, which a crash of the server cannot have broken. */
+export async function withServer<Result>(port: number, work: (server: Server) => Promise<Result>): Promise<Result> {
+  const server = await connect(`the server on port ${port}`, port);
+  server.connection.on('error', () => {});
+  try {
+    return await work(server);
+  } finally {
+    server.connection.destroy();
+  }
+}
+
+export async function rowsOf({ connection }: Server, sql: string): Promise<readonly (readonly string[])[]> {
+  const [rows] = await connection.query({
+    sql,
+    rowsAsArray: true,
+    typeCast: (field) => field.string('utf8') ?? 'NULL',
+  });
+  return rows as string[][];
+}
+
+export async function waitUntil(what: string, isMet: () => Promise<boolean>): Promise<void> {
+  const deadlineMs = performance.now() + WAIT_MS;
+  while (!(await isMet())) {
+    if (performance.now() > deadlineMs) throw new Error(`timed out waiting until ${what}`);
+    await delay(POLL_MS);
+  }
+}
