@@ -2,17 +2,31 @@
  * Decides how long the range locks of a region live: until their transaction releases them or its client vanishes,
  * through splits, merges and leader transfers.
  *
- * Before a leader transfer or a merge, the leader writes the locks to the Raft log, and the next leader loads them. A
- * crash loses them, which the commit of their transaction makes up for (`range-checks.ts`).
+ * Before a leader transfer or a merge, the leader writes the locks to the Raft log, and the next leader loads them and
+ * continues their expiry. A crash loses them, which the commit of their transaction makes up for (`range-checks.ts`).
  */
 
-import { type Key, type KeyRange, nextKey, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';
+import {
+  type Key,
+  type KeyRange,
+  type KvPair,
+  nextKey,
+  type TimerHandle,
+  type Timers,
+  type Ts,
+} from '../../base/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { familyRange, RANGE_LOCK_FAMILY } from '../mvcc/keys.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { ConcurrencyManager } from './concurrency-manager.ts';
 import type { LockWaits } from './lock-waits.ts';
-import { decodeRangeLocks, encodeRangeLocks, type RangeLockRecord } from './range-lock-records.ts';
+import {
+  decodeRangeLocks,
+  decodeSilence,
+  encodeRangeLocks,
+  encodeSilence,
+  type RangeLockRecord,
+} from './range-lock-records.ts';
 import { RangeHolder, type RangeLockTable } from './range-lock-table.ts';
 
 const CHECK_MS = 500;
@@ -50,8 +64,7 @@ export class RangeLockLifetime {
     const { table, waits } = this.#parts;
     table.release(holder);
     waits.wakeWaitersOf(holder.startTs);
-    const operations = this.#ownRecords(holder).map((key): WriteOperation => ({ kind: 'delete', key }));
-    return operations.length === 0 ? undefined : this.#propose(operations);
+    return this.#deleteRecords(holder);
   }
 
   /** Like `release`, without waiting. If the records stay, the leader that loads them lets them expire. */
@@ -59,12 +72,23 @@ export class RangeLockLifetime {
     this.release(holder)?.catch(() => undefined);
   }
 
-  /** Writes all locks of remote clients to the Raft log. */
+  /** Writes all locks of remote clients to the Raft log, in place of the records of earlier handovers. */
   async persistAll(): Promise<void> {
-    const holders = this.#parts.table.holders();
-    await Promise.all(
-      holders.map((holder) => this.persist(holder, { locks: holder.locks, intents: holder.intents.keys() })),
-    );
+    await Promise.all(this.#parts.table.holders().map((holder) => this.#rewriteRecords(holder)));
+  }
+
+  async #rewriteRecords(holder: RangeHolder): Promise<void> {
+    const { startTs, locks, quietChecks, records } = holder;
+    const intents = holder.intents.keys();
+    const first = locks[0]?.range.start ?? intents[0];
+    if (quietChecks === undefined || first === undefined) return;
+    const deleted = this.#deleteRecords(holder);
+    records.length = 0;
+    await Promise.all([
+      deleted,
+      this.persist(holder, { locks, intents }),
+      this.#putRecord(holder, encodeSilence(startTs, first, quietChecks, records.length)),
+    ]);
   }
 
   async persist(holder: RangeHolder, { locks, intents }: Omit<RangeLockRecord, 'startTs'>): Promise<void> {
@@ -73,33 +97,42 @@ export class RangeLockLifetime {
     for (let at = 0; at < Math.max(locks.length, intents.length); at += RECORD_ENTRIES) {
       const end = at + RECORD_ENTRIES;
       const record = { startTs: holder.startTs, locks: locks.slice(at, end), intents: intents.slice(at, end) };
-      const { key, value } = encodeRangeLocks(record, holder.records.length);
-      holder.records.push(key);
-      proposals.push(this.#propose([{ kind: 'put', key, value }]));
+      proposals.push(this.#putRecord(holder, encodeRangeLocks(record, holder.records.length)));
     }
     await Promise.all(proposals);
   }
 
   /** Takes over the locks that earlier leaders have written. */
   async load(): Promise<void> {
-    const { kv, table, concurrency } = this.#parts;
+    const { kv, table } = this.#parts;
+    // A merged region has a silence record from each part, and the shortest silence is the true one.
+    const silences = new Map(table.holders().map((holder) => [holder, holder.quietChecks]));
     for (let range = familyRange(RANGE_LOCK_FAMILY, kv.regionRange); ; ) {
       const page = await kv.read().scan(range, LOAD_PAGE, false);
       for (const pair of page) {
-        const { startTs, locks, intents } = decodeRangeLocks(pair);
-        const holder = table.enter(startTs);
-        if (holder.records.includes(pair.key)) continue;
-        holder.records.push(pair.key);
-        const stored = new RangeHolder(startTs);
-        stored.locks = [...locks];
-        for (const key of intents) stored.intents.add(key);
-        if (!concurrency.endedRangeHolders.has(startTs)) table.adopt(stored, kv.regionRange);
-        this.renew(holder);
+        const holder = this.#loadRecord(pair);
+        const silence = Math.min(silences.get(holder) ?? Infinity, decodeSilence(pair) ?? Infinity);
+        if (silence !== Infinity) silences.set(holder, silence);
+        holder.quietChecks = silences.get(holder) ?? 0;
+        this.#checkLater();
       }
       const last = page[LOAD_PAGE - 1];
       if (last === undefined) return;
       range = { start: nextKey(last.key), end: range.end };
     }
+  }
+
+  #loadRecord(pair: KvPair): RangeHolder {
+    const { kv, table, concurrency } = this.#parts;
+    const { startTs, locks, intents } = decodeRangeLocks(pair);
+    const holder = table.enter(startTs);
+    if (holder.records.includes(pair.key)) return holder;
+    holder.records.push(pair.key);
+    const stored = new RangeHolder(startTs);
+    stored.locks = [...locks];
+    for (const key of intents) stored.intents.add(key);
+    if (!concurrency.endedRangeHolders.has(startTs)) table.adopt(stored, kv.regionRange);
+    return holder;
   }
 
   /** Takes over the locks in this region's range from a region of the same store, after a split or a merge. */
@@ -127,6 +160,16 @@ export class RangeLockLifetime {
   close(): void {
     this.#isClosed = true;
     this.#nextCheck?.cancel();
+  }
+
+  #putRecord(holder: RangeHolder, { key, value }: KvPair): Promise<void> {
+    holder.records.push(key);
+    return this.#propose([{ kind: 'put', key, value }]);
+  }
+
+  #deleteRecords(holder: RangeHolder): Promise<void> | undefined {
+    const operations = this.#ownRecords(holder).map((key): WriteOperation => ({ kind: 'delete', key }));
+    return operations.length === 0 ? undefined : this.#propose(operations);
   }
 
   /** After a split, some records of a holder lie in another region. */

@@ -2,17 +2,22 @@
  * The stored form of range locks and write intents, in which a leader hands them to its successor through the Raft log.
  *
  *   key:    g escape(first key) ~number ~start_ts
- *   value:  format(1) { kind(1) start [end] }*
+ *   value:  LOCKS(1) { kind(1) start [end] }*
+ *           SILENCE(1) checks(1)
  *
  * The kind is the index of the lock's mode, or INTENT. Keys are length-prefixed, and an empty end means no end. The
- * number only keeps the records of one transaction apart.
+ * number only keeps the records of one transaction apart. A silence record tells for how many expiry checks the client
+ * has not been heard. Earlier versions read it as a record without locks.
  */
 
 import { ByteReader, ByteWriter, type Key, type KvPair, type Ts } from '../../base/index.ts';
 import { rangeLockKey, versionedTs } from '../mvcc/keys.ts';
 import { RANGE_LOCK_MODES, type RangeLock } from '../mvcc/range-lock.ts';
 
-export const FORMAT = 1;
+const LOCKS = 1;
+const SILENCE = 2;
+/** The newest format of a record. */
+export const FORMAT = SILENCE;
 const INTENT = 0xff;
 
 export interface RangeLockRecord {
@@ -24,7 +29,7 @@ export interface RangeLockRecord {
 /** The record must have a lock or an intent. */
 export function encodeRangeLocks({ startTs, locks, intents }: RangeLockRecord, number: number): KvPair {
   const writer = new ByteWriter();
-  writer.u8(FORMAT);
+  writer.u8(LOCKS);
   for (const { range, mode } of locks) {
     writer.u8(RANGE_LOCK_MODES.indexOf(mode));
     writer.key(range.start);
@@ -37,12 +42,22 @@ export function encodeRangeLocks({ startTs, locks, intents }: RangeLockRecord, n
   return { key: rangeLockKey(locks[0]?.range.start ?? intents[0]!, number, startTs), value: writer.toBytes() };
 }
 
+/** `key` must be one that the transaction holds in the region. */
+export function encodeSilence(startTs: Ts, key: Key, quietChecks: number, number: number): KvPair {
+  return { key: rangeLockKey(key, number, startTs), value: Uint8Array.of(SILENCE, quietChecks) };
+}
+
+/** Returns the number of checks of a silence record, and undefined for any other record. */
+export function decodeSilence({ value }: KvPair): number | undefined {
+  return value[0] === SILENCE ? value[1] : undefined;
+}
+
 /** A record of an unknown format has no locks. Their transaction then finds out at its commit whether that mattered. */
 export function decodeRangeLocks({ key, value }: KvPair): RangeLockRecord {
   const reader = new ByteReader(value);
   const locks: RangeLock[] = [];
   const intents: Key[] = [];
-  for (const isKnown = reader.u8() === FORMAT; isKnown && !reader.atEnd; ) {
+  for (const isKnown = reader.u8() === LOCKS; isKnown && !reader.atEnd; ) {
     const mode = RANGE_LOCK_MODES[reader.u8()];
     const start = reader.key();
     if (mode === undefined) intents.push(start);

@@ -121,6 +121,24 @@ test('the locks of a client that has vanished expire', async () => {
   await settle(() => insert(writer, 'd', 30_000).then(() => insert(writer, 'o', 5000)));
 });
 
+test('leader transfers neither renew the locks of a vanished client nor expire those of a live one', async () => {
+  const { stores, first, holder, settle, begin } = await open();
+  const [live, writer] = [await begin(), await begin()];
+  await settle(() => Promise.all([lock(holder, 'c', 'e', 'exclusive'), lock(live, 'g', 'i', 'exclusive')]));
+  first.wire.beforeCall = (_, storeId) => {
+    throw new StoreUnreachableError(storeId, 'the client is cut off', false);
+  };
+  for (let transfer = 0; transfer < 9; transfer++) {
+    await stores.moveLeader('d', 1 + (transfer % 3));
+    await stores.world.run(3000);
+  }
+  await settle(() => insert(writer, 'd'));
+  await assert.rejects(
+    settle(() => insert(writer, 'h')),
+    BUSY,
+  );
+});
+
 test('a deadlock of upgrades on two stores is found', async () => {
   const { stores, holder, settle, begin } = await open();
   await stores.moveLeader('a', 1);
