@@ -10,7 +10,7 @@ import type { CommittedChange } from '../tikv-lite/index.ts';
 import type { LogFiles } from './files/log-files.ts';
 import type { CommittedTransaction } from './merge/committed-transaction.ts';
 import type { TransactionMerge } from './merge/transaction-merge.ts';
-import type { Translation } from './translate/log-entry.ts';
+import type { LogEntry, Translation } from './translate/log-entry.ts';
 import type { Translator } from './translate/translator.ts';
 
 export interface EmitterParts {
@@ -90,12 +90,21 @@ export class Emitter {
     return this.#put(transaction, translation);
   }
 
+  /** A shutdown does not wait for the rest, because the next start repeats the whole commit. */
+  async #appendAll(entries: AsyncIterable<LogEntry>): Promise<void> {
+    for await (const entry of entries) {
+      await this.#parts.files.append(entry);
+      if (this.#isClosed) return;
+    }
+  }
+
   #put(transaction: CommittedTransaction, translation: Translation): ValueOrPromise<void> {
-    const { entries, isLogged, settings, rotates, start } = translation;
+    const { entries, later, isLogged, settings, rotates, start } = translation;
     const { files } = this.#parts;
     transaction.close();
     let appended = isLogged ? files.sync(transaction.commitTs) : undefined;
     for (const entry of entries) appended = chain(appended, () => files.append(entry));
+    if (later !== undefined) appended = chain(appended, () => this.#appendAll(later));
     if (settings !== undefined) files.use(settings);
     if (start !== undefined && start.after !== this.#parts.start.after) this.#end(undefined);
     if (!rotates) return appended;

@@ -240,6 +240,27 @@ export interface TruncateTable extends Span {
   readonly table: TableName;
 }
 
+/** FLASHBACK TABLE or RECOVER TABLE, after DROP or TRUNCATE. */
+export interface FlashbackTable extends Span {
+  readonly kind: 'flashback-table';
+  readonly table: TableName;
+  readonly to: TableName | undefined;
+}
+
+export interface FlashbackDatabase extends Span {
+  readonly kind: 'flashback-database';
+  readonly name: Identifier;
+  readonly to: Identifier | undefined;
+}
+
+/** FLASHBACK TABLE … TO TIMESTAMP or TO TSO. It changes rows only. */
+export interface FlashbackToTimestamp extends Span {
+  readonly kind: 'flashback-to-timestamp';
+  readonly tables: readonly TableName[];
+  /** A string holds the digits of a TSO. */
+  readonly time: Expression | string;
+}
+
 /* ------------------------------------------------------------------ ALTER TABLE */
 
 export interface AlterTable extends Span {

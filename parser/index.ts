@@ -7,6 +7,7 @@ export type * from './ast-utility.ts';
 export { DefinitionEditor } from './definition-editor.ts';
 export { bindingText, digestText, KEYWORD_FUNCTIONS } from './digest.ts';
 export { firstStatement, type TypedStatement } from './first-statement.ts';
+export { flashbackTarget } from './flashback-target.ts';
 export { NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.ts';
 export { isLeafKind, isLiteralKind } from './literals.ts';
 export { type LiteralSlots, type Normalized, Normalizer, SLOT } from './normalize.ts';

@@ -812,6 +812,7 @@ export const EXTENSION_WORDS = [
   'INCREMENTAL',
   'INTERVALS',
   'JOB',
+  'TSO',
   'JOBS',
   'LABELS',
   'LIBRARIES',

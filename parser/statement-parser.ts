@@ -30,11 +30,7 @@ const OTHER_COMMANDS: readonly (readonly Keyword[])[] = [
   ['BACKUP', 'TABLE'],
   ['RESTORE', 'TABLE'],
   ['RESTORE', 'POINT'],
-  ['FLASHBACK', 'TABLE'],
-  ['FLASHBACK', 'DATABASE'],
-  ['FLASHBACK', 'SCHEMA'],
   ['FLASHBACK', 'CLUSTER'],
-  ['RECOVER', 'TABLE'],
   ['PLAN', 'REPLAYER'],
   ['PAUSE', 'BACKUP'],
   ['RESUME', 'BACKUP'],
@@ -180,6 +176,10 @@ export class StatementParser extends ProgramParser {
         return this.accept('USER') ? this.renameUser(start) : this.renameTable(start);
       case 'TRUNCATE':
         return this.truncate();
+      case 'FLASHBACK':
+        return this.#flashback(start);
+      case 'RECOVER':
+        return this.#recover(start);
       case 'GRANT':
         return this.grant();
       case 'REVOKE':
@@ -187,6 +187,56 @@ export class StatementParser extends ProgramParser {
       default:
         return undefined;
     }
+  }
+
+  #flashback(start: number): Statement | undefined {
+    if (this.acceptAll('FLASHBACK', 'DATABASE') || this.acceptAll('FLASHBACK', 'SCHEMA')) {
+      const name = this.identifier();
+      const isRenamed = this.accept('TO');
+      if (isRenamed && this.#isPointInTime()) return this.#unsupported(start, 'FLASHBACK DATABASE TO TIMESTAMP');
+      return { kind: 'flashback-database', name, to: isRenamed ? this.identifier() : undefined, start, end: this.end };
+    }
+    if (!this.acceptAll('FLASHBACK', 'TABLE')) return undefined;
+    const tables = this.commaList(() => this.tableName());
+    const hasTarget = this.accept('TO');
+    if (hasTarget && this.#isPointInTime()) {
+      const time = this.accept('TIMESTAMP') ? this.expression() : this.#tso();
+      return { kind: 'flashback-to-timestamp', tables, time, start, end: this.end };
+    }
+    const [table] = tables;
+    if (table === undefined || tables.length > 1) throw this.unexpected();
+    return { kind: 'flashback-table', table, to: hasTarget ? this.tableName() : undefined, start, end: this.end };
+  }
+
+  /** Without a value after it, each of the words is a new name. */
+  #isPointInTime(): boolean {
+    if (!this.isAny('TIMESTAMP', 'TSO')) return false;
+    this.index++;
+    const hasValue = !this.atEnd && !this.is('.');
+    this.index--;
+    return hasValue;
+  }
+
+  #tso(): string {
+    this.expect('TSO');
+    const { start } = this;
+    this.index++;
+    const digits = this.text(start, this.end);
+    if (/^\d+$/.test(digits)) return digits;
+    this.index--;
+    throw this.unexpected();
+  }
+
+  #recover(start: number): Statement {
+    this.index++;
+    this.expect('TABLE');
+    if (this.acceptAll('BY', 'JOB')) return this.#unsupported(start, 'RECOVER TABLE BY JOB');
+    return { kind: 'flashback-table', table: this.tableName(), to: undefined, start, end: this.end };
+  }
+
+  #unsupported(start: number, command: string): Statement {
+    this.skipToEnd();
+    return { kind: 'other', command, text: this.text(start, this.end), start, end: this.end };
   }
 
   #otherObject(start: number, verb: string): Statement {

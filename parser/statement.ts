@@ -10,6 +10,7 @@ export type Statement =
   | Update
   | Delete
   | LoadData
+  | ddl.FlashbackToTimestamp
   | DefinitionStatement
   | UtilityStatement
   | ExplainStatement
@@ -31,6 +32,8 @@ export type DefinitionStatement =
   | ddl.DropProgram
   | ddl.DropTable
   | ddl.DropView
+  | ddl.FlashbackDatabase
+  | ddl.FlashbackTable
   | ddl.RenameTable
   | ddl.SequenceStatement
   | ddl.TruncateTable;

@@ -86,6 +86,7 @@ export const MORE = [
   { name: 'fuzz-planted', command: npmRun('fuzz', 'planted'), minutes: 20, installs: true },
   { ...ecosystem('migrate', 'dump', 'bad-input', 'server', 'playground'), minutes: 30, alone: true },
   ecosystem('apps'),
+  { ...ecosystem('replica', '--cluster', '--only', 'flashback'), name: 'replica-cluster' },
   ecosystem('sources'),
   { ...ecosystem('sources', '--cluster', '--source', 'mysql8'), name: 'sources-cluster' },
   { ...ecosystem('cdc', 'mysql-gtid', 'debezium', '--source', 'tikv-only'), name: 'cdc-tikv-only' },

@@ -14,7 +14,7 @@ export {
 export { GARBAGE_COLLECTION, type GcOptions } from './client/garbage-collector.ts';
 export { LocalStorage, openStorage, type StorageOptions } from './client/local-storage.ts';
 export { decodeOrderRecord, isOrderRecord, ORDER_RECORD_FORMAT, orderRecords } from './client/order-records.ts';
-export { changeRetention, DEFAULT_RETENTION, readRetention } from './client/retention.ts';
+export { changeRetention, DEFAULT_RETENTION, mayBeCollected, readRetention } from './client/retention.ts';
 export {
   type BulkWrite,
   type BulkWriteOptions,

@@ -26,19 +26,30 @@ export interface LostLog {
 /** Returns undefined if no file contains a transaction committed since the binlog started. */
 export async function findCheckpoint(log: LostLog): Promise<Checkpoint | undefined> {
   const { disk, directory } = log;
+  let found: Checkpoint | undefined;
   for (const number of (await fileNumbers(disk, directory)).toReversed()) {
     const file = await unlessDamaged(() => readHead(disk, directory, number));
-    const checkpoint = file === undefined ? undefined : await lastPlace(log, file);
-    if (checkpoint !== undefined) return checkpoint.ts < log.startTs ? undefined : checkpoint;
+    const last = file === undefined ? undefined : await lastPlace(log, file);
+    if (last === undefined) continue;
+    // One commit may have many transactions in the binlog, and those may begin in an earlier file.
+    if (found !== undefined && last.commitTs <= found.ts) break;
+    found = last.checkpoint;
+    if (found.sequence > 0) break;
   }
-  return undefined;
+  return found === undefined || found.ts < log.startTs ? undefined : found;
+}
+
+interface LastPlace {
+  readonly checkpoint: Checkpoint;
+  /** The commit timestamp of the file's last transaction. */
+  readonly commitTs: Ts;
 }
 
 /**
  * Returns a checkpoint just before the last second in which a transaction was committed, or undefined for a file
  * without transactions.
  */
-async function lastPlace(log: LostLog, file: ListedFile): Promise<Checkpoint | undefined> {
+async function lastPlace(log: LostLog, file: ListedFile): Promise<LastPlace | undefined> {
   const { disk, directory, start, startTs, settings } = log;
   const executed = new GtidRuns(file.previous);
   let [sequence, position, lastTs] = [0, file.head, 0n as Ts];
@@ -62,7 +73,8 @@ async function lastPlace(log: LostLog, file: ListedFile): Promise<Checkpoint | u
     await reader.close();
   }
   if (place === undefined) return undefined;
-  return { ...place, ...numbersOf(names.all, start.uuid), startTs, file: file.number, settings };
+  const checkpoint = { ...place, ...numbersOf(names.all, start.uuid), startTs, file: file.number, settings };
+  return { checkpoint, commitTs: lastTs };
 }
 
 /** Returns the GTID state with which to continue after `executed`. */

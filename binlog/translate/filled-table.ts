@@ -7,7 +7,7 @@
  * inserts of one transaction.
  */
 
-import type { Task, Ts } from '../../base/index.ts';
+import type { KvPair, Task, Ts } from '../../base/index.ts';
 import { recordRanges } from '../../engine/index.ts';
 import type { DdlJob } from '../../sql/index.ts';
 import { ChangesGone, type Storage } from '../../tikv-lite/index.ts';
@@ -37,25 +37,39 @@ export function filledTable(
   return undefined;
 }
 
-export async function writeRows(
-  events: TransactionEvents,
+/** Where the rows that exist at a commit are read. */
+export interface RowSource {
+  readonly storage: Pick<Storage, 'snapshot' | 'garbage'>;
+  readonly task: Task;
+  readonly commitTs: Ts;
+}
+
+/** Yields the table's rows in pages. Throws ChangesGone instead of a page that garbage collection may have changed. */
+export async function* rowsAt(
   table: FollowedTable,
-  { storage, task }: { readonly storage: Pick<Storage, 'snapshot' | 'garbage'>; readonly task: Task },
-  commitTs: Ts,
-): Promise<void> {
+  { storage, commitTs }: RowSource,
+): AsyncGenerator<readonly KvPair[]> {
   for (const range of recordRanges(table.info)) {
     const scanner = storage.snapshot(commitTs, { isWaitedFor: true }).scan(range, {});
     try {
-      for (let page = await scanner.next(PAGE_ROWS); page.length > 0; page = await scanner.next(PAGE_ROWS)) {
-        for (const { key, value } of page)
-          events.change(FILLING_ORDER, table, { beforeKey: key, before: undefined, afterKey: key, after: value });
-        await (events.whenWritten() ?? task.yieldIfDue());
+      for (;;) {
+        const page = await scanner.next(PAGE_ROWS);
+        const safePoint = await storage.garbage?.safePoint();
+        if (safePoint !== undefined && safePoint > commitTs)
+          throw new ChangesGone(`the rows loaded at ${commitTs} are gone: garbage was collected up to ${safePoint}`);
+        if (page.length === 0) break;
+        yield page;
       }
     } finally {
       scanner.close();
     }
   }
-  const safePoint = await storage.garbage?.safePoint();
-  if (safePoint !== undefined && safePoint > commitTs)
-    throw new ChangesGone(`the rows loaded at ${commitTs} are gone: garbage was collected up to ${safePoint}`);
+}
+
+export async function writeRows(events: TransactionEvents, table: FollowedTable, source: RowSource): Promise<void> {
+  for await (const page of rowsAt(table, source)) {
+    for (const { key, value } of page)
+      events.change(FILLING_ORDER, table, { beforeKey: key, before: undefined, afterKey: key, after: value });
+    await (events.whenWritten() ?? source.task.yieldIfDue());
+  }
 }

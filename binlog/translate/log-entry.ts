@@ -30,6 +30,8 @@ export interface LogEntry {
 export interface Translation {
   /** Usually one entry. There are none if nothing is logged, as for most changes to Shoal's internal records. */
   readonly entries: readonly LogEntry[];
+  /** Further entries, which are produced on demand. They must be consumed before the next translation begins. */
+  readonly later?: AsyncIterable<LogEntry> | undefined;
   /** True if the transaction is in this binlog, or would be if this binlog had all tables. */
   readonly isLogged: boolean;
   /** The settings in effect after the transaction. */

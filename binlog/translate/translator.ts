@@ -41,6 +41,7 @@ import { EntryPieces } from './entry-pieces.ts';
 import { FILLING_ORDER, filledTable, writeRows } from './filled-table.ts';
 import { type DefinitionChange, definitionChange, FollowedSchema, type FollowedTable } from './followed-schema.ts';
 import type { LogEntry, Translation } from './log-entry.ts';
+import { type EntryBuilder, type RecoveryStep, recoveryEntries } from './recovered-objects.ts';
 import { type StatementSettings, type StoredChange, TransactionEvents } from './transaction-events.ts';
 import {
   EARLIER_FRAME,
@@ -153,17 +154,17 @@ export class Translator {
     this.#settings = settings;
     if (definitions.length > 0) {
       this.#schema.apply(definitions);
+      const source = { storage: this.#storage, task: this.#task, commitTs: reading.transaction.commitTs };
+      if (reading.steps.length > 0) {
+        const later = recoveryEntries(reading.steps, reading.entryBuilder(), source);
+        return { entries: [], later, isLogged: true, settings, rotates, start };
+      }
       const isRead = reading.isHidden || reading.hasToldRows;
       const filled = isRead
         ? undefined
         : (reading.refilledTable() ?? filledTable(definitions, this.#schema, reading.job));
       if (filled !== undefined && reading.beginFilling() && reading.has(filled)) {
-        const written = writeRows(
-          reading.events,
-          filled,
-          { storage: this.#storage, task: this.#task },
-          reading.transaction.commitTs,
-        );
+        const written = writeRows(reading.events, filled, source);
         return written.then(() => ({ entries: reading.finish(), isLogged: true, settings, rotates, start }));
       }
     }
@@ -186,6 +187,7 @@ interface ReadingParts {
 class Reading {
   readonly transaction: CommittedTransaction;
   readonly definitions: DefinitionChange[] = [];
+  readonly steps: RecoveryStep[] = [];
   settings: BinlogSettings;
   rotates = false;
   start: BinlogStart | undefined;
@@ -299,6 +301,7 @@ class Reading {
     if (note.kind === 'begin') this.#session ??= this.#parts.sessions.partsOf(note.settings);
     if (note.kind === 'xa') this.#branch = note;
     if (this.isHidden) return;
+    if (note.kind === 'definition' || note.kind === 'rows') this.steps.push(note);
     if (note.kind === 'statement') {
       this.#settings = { order, note };
       this.events.set(order, this.#settingsOf(note));
@@ -559,6 +562,27 @@ class Reading {
       if (formed !== undefined) this.#done.push(this.#statementEntry(formed, record));
     }
     if (hasRows === true) this.events.set(FILLING_ORDER, { skipsForeignKeys: true });
+  }
+
+  /** Returns the builder for the entries of `steps`. The schema must already include the transaction's changes. */
+  entryBuilder(): EntryBuilder {
+    const { schema, out } = this.#parts;
+    const { commitTs } = this.transaction;
+    return {
+      statement: ({ text, database, table = '', variables, connectionId }) => {
+        const session = { ...variables, database, timestamp: physicalMsOf(commitTs) / 1000 };
+        const record = { query: text, session, connectionId, database, table };
+        const telling = { eventFormat: this.#format, hasChanged: true };
+        const event = this.#formed(ddlEvent(record, commitTs, schema, telling).event);
+        return event && this.#statementEntry(event, record);
+      },
+      table: (id) => {
+        const table = schema.table(id);
+        return table !== undefined && this.has(table) ? table : undefined;
+      },
+      begin: () => this.#newEvents(out, () => undefined),
+      end: (events) => this.#entry(events.finish(commitTs), false),
+    };
   }
 
   /** Adds the CREATE TABLE … START TRANSACTION statement. */

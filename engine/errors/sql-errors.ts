@@ -12,6 +12,7 @@ import { jsonErrors } from './json-errors.ts';
 import { partitionErrors } from './partition-errors.ts';
 import { placementErrors } from './placement-errors.ts';
 import { programErrors } from './program-errors.ts';
+import { recoveryErrors } from './recovery-errors.ts';
 import { replicationErrors } from './replication-errors.ts';
 import { resourceErrors } from './resource-errors.ts';
 import { cut, error, type SqlWarning } from './sql-error.ts';
@@ -39,6 +40,7 @@ export const sqlErrors = {
   ...placementErrors,
   ...ttlErrors,
   ...programErrors,
+  ...recoveryErrors,
   ...accountErrors,
   ...resourceErrors,
   canNotCreateTable: (table: string, errno: number, reason: string) =>

@@ -19,6 +19,7 @@ import {
 import type * as ast from '../../parser/index.ts';
 import type { QueryExpression, Select } from '../../parser/index.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
+import { type PastSchema, pastReaderOf } from '../catalog/past-schema.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { Expansion } from '../plan/expansion-limit.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
@@ -55,6 +56,8 @@ export interface PlanEnvironment {
    * The statement is a standalone query, so its tables may be read AS OF a timestamp. The session chooses the snapshot.
    */
   readonly mayReadPast?: boolean | undefined;
+  /** The schema of the tables that a write reads AS OF a timestamp. Its other tables are in `catalog`. */
+  readonly past?: PastSchema | undefined;
   /** Whether filters, partial aggregates and limits are pushed down to the stores where possible. */
   readonly pushDown?: boolean | undefined;
   /**
@@ -187,6 +190,17 @@ export class BindContext {
     const needs: Need[] = [];
     outer.needs.push({ kind: 'view', ...view, needs });
     this.#environment = { ...outer, ...settings, needs, catalog: outer.catalog.stored };
+    try {
+      return bind();
+    } finally {
+      this.#environment = outer;
+    }
+  }
+
+  /** Runs `bind` with the tables and views of an earlier time. */
+  inPast<T>(catalog: PastSchema, bind: () => T): T {
+    const outer = this.#environment;
+    this.#environment = { ...outer, catalog };
     try {
       return bind();
     } finally {
@@ -327,6 +341,8 @@ export class BindContext {
 
   /** Records the use of a table. Throws 1137 if the statement uses a temporary table twice. */
   mention(table: TableInfo, alias: string): void {
+    // Nothing can change the past, so its tables need no locks.
+    if (pastReaderOf(table) !== undefined) return;
     if (!isTemporaryTable(table)) {
       this.namedTables.add(table.id);
       return;

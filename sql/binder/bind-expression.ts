@@ -36,6 +36,7 @@ import type { AggregateCollector, Block, EnclosingClause, WindowCollector } from
 import { columnDefault } from './column-default.ts';
 import { rowItems } from './compare-rows.ts';
 import { describeOperands, temporalOperands } from './parameter-types.ts';
+import { tableOfOrigin } from './result-columns.ts';
 import { type ClauseName, displayName, type ScopeColumn } from './scope.ts';
 
 export interface ExpressionBinderOptions {
@@ -344,7 +345,7 @@ export class ExpressionBinder implements EnclosingClause {
     if (reference === undefined || origin === undefined) {
       throw sqlErrors.badField(reference === undefined ? 'DEFAULT' : displayName(reference), this.clause);
     }
-    const table = this.context.environment.catalog.table(origin.database, origin.table);
+    const table = tableOfOrigin(this.context.environment, origin);
     const column = table?.columns.find(({ name }) => name === origin.column);
     return columnDefault(column, reference.name.name, this.context.environment);
   }

@@ -6,6 +6,8 @@ import { assertNever } from '../../base/index.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
+import type { PastSchema } from '../catalog/past-schema.ts';
+import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { missingTable } from '../catalog/virtual-schema.ts';
 import { namedPartitions } from '../optimizer/partition-access.ts';
 import { columnOf, conjuncts } from '../plan/expressions.ts';
@@ -115,8 +117,12 @@ function bindReference(
 }
 
 function bindTable(context: BindContext, block: Block, reference: ast.BaseTable): BoundFrom {
-  if (reference.asOf !== undefined && context.environment.mayReadPast !== true) {
-    throw sqlErrors.invalidAsOf('as of timestamp is allowed only in a standalone query.');
+  const { past, mayReadPast } = context.environment;
+  if (reference.asOf !== undefined && past !== undefined) return bindPastTable(context, block, reference, past);
+  if (reference.asOf !== undefined && mayReadPast !== true) {
+    throw sqlErrors.invalidAsOf(
+      'as of timestamp is allowed only in a standalone query, in INSERT ... SELECT and in CREATE TABLE ... SELECT.',
+    );
   }
   const name = reference.table.name.name;
   const alias = reference.alias?.name ?? name;
@@ -157,6 +163,21 @@ function bindTable(context: BindContext, block: Block, reference: ast.BaseTable)
       ? bindStoredTable(context, table, relation, reference)
       : bindView(context, table, relation);
   return lock === undefined ? bound : { ...bound, plan: lockSources(bound.plan, lock, context.lockingReads) };
+}
+
+/** Binds a table or view that a write reads AS OF a timestamp. A locking clause does not apply to it. */
+function bindPastTable(context: BindContext, block: Block, reference: ast.BaseTable, past: PastSchema): BoundFrom {
+  const { schema, name } = reference.table;
+  const { catalog, currentDatabase } = context.environment;
+  const notStored = (): Error =>
+    sqlErrors.invalidAsOf(`'${name.name}' has no history: it is not a permanent table or a view.`);
+  const current = catalog.table(schema?.name ?? currentDatabase ?? '', name.name);
+  if (current !== undefined && isTemporaryTable(current)) throw notStored();
+  const bound = context.inPast(past, () =>
+    bindTable(context, { ...block, locking: [] }, { ...reference, asOf: undefined }),
+  );
+  if (bound.plan.kind === 'virtual-source' || bound.plan.kind === 'cte-reference') throw notStored();
+  return bound;
 }
 
 /** Binds a table as a DataSource with all its public columns and the hidden row id. */

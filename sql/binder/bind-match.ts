@@ -8,6 +8,7 @@ import type * as ast from '../../parser/index.ts';
 import { columnUids } from '../plan/expressions.ts';
 import type { TextSearch } from '../plan/logical-plan.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
+import { tableOfOrigin } from './result-columns.ts';
 import type { ScopeColumn } from './scope.ts';
 
 /**
@@ -59,7 +60,7 @@ function searched(
   const columns = references.map((reference) => columnNamed(binder, reference));
   if (columns.some((column) => column?.relation !== columns[0]?.relation)) throw sqlErrors.wrongArguments('MATCH');
   const origin = columns[0]?.origin?.stored ?? columns[0]?.origin;
-  const table = origin && binder.context.environment.catalog.table(origin.database, origin.table);
+  const table = origin && tableOfOrigin(binder.context.environment, origin);
   const names = new Set(columns.map(storedName));
   const index = table?.indexes.find(
     ({ kind, state, columns: parts }) =>

@@ -1,7 +1,9 @@
 /** Builds the protocol metadata of result columns: names, origins and key flags. */
 
 import { type ColumnInfo, type FieldType, generatesIds, type TableInfo } from '../../engine/index.ts';
+import { pastReaderOf } from '../catalog/past-schema.ts';
 import type { ResultColumn } from '../statement/result.ts';
+import type { PlanEnvironment } from './bind-context.ts';
 import type { OutputColumn } from './block.ts';
 import type { ColumnOrigin } from './scope.ts';
 
@@ -20,7 +22,16 @@ const columnFlag = {
 export function originOf(database: string, table: TableInfo, column: ColumnInfo): ColumnOrigin {
   const { type } = column;
   const width = valueType(type) === type ? undefined : type.length;
-  return { database, table: table.name, column: column.name, flags: flagsOf(table, column), width };
+  const origin = { database, table: table.name, column: column.name, flags: flagsOf(table, column), width };
+  return pastReaderOf(table) === undefined ? origin : { ...origin, isPast: true };
+}
+
+/** Returns the table or view that a column comes from. */
+export function tableOfOrigin(
+  { catalog, past }: Pick<PlanEnvironment, 'catalog' | 'past'>,
+  { database, table, isPast }: Pick<ColumnOrigin, 'database' | 'table' | 'isPast'>,
+): TableInfo | undefined {
+  return (isPast === true ? past : catalog)?.table(database, table);
 }
 
 const BIGINT_WIDTH = 20;

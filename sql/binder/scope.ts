@@ -14,8 +14,10 @@ export interface ColumnOrigin {
   readonly table: string;
   readonly column: string;
   readonly flags: number;
+  /** The table is read AS OF a timestamp by a write. */
+  readonly isPast?: true;
   /** For a view column, the underlying base table column. */
-  readonly stored?: Pick<ColumnOrigin, 'database' | 'table' | 'column'> | undefined;
+  readonly stored?: Pick<ColumnOrigin, 'database' | 'table' | 'column' | 'isPast'> | undefined;
   /** The declared display width of an integer column, if it differs from the width of its value type. */
   readonly width: number | undefined;
 }

@@ -91,11 +91,14 @@ export interface BinlogSettings {
  * - 4: rows of partitioned tables.
  * - 5: partial row images, and XA transactions that are rolled back after XA PREPARE.
  * - 6: DDL is logged in its `LoggedForm`, and non-transactional tables get separate statements.
- * - 7: one commit may hold several replicated transactions, and replicated DDL keeps its text and server id.
+ * - 7: one commit may hold several replicated transactions, and replicated DDL keeps its text and server id. Objects
+ *   that FLASHBACK or RESTORE brings back are logged with their rows.
  */
 export const EVENT_FORMAT = 7;
 /** From this format on, the log covers the commits of replication channels. */
 export const CHANNEL_FORMAT = 7;
+/** From this format on, `DefinitionNote` and `RowsNote` are logged. */
+export const RECOVERY_FORMAT = 7;
 /** From this format on, statements are normalized for MySQL replicas. */
 export const REPLICA_FORMAT = 6;
 /** From this format on, the log records which columns a statement writes. */
@@ -141,6 +144,8 @@ export type BinlogNote =
   | TextNote
   | SessionNote
   | XaNote
+  | DefinitionNote
+  | RowsNote
   | TransactionNote;
 
 /**
@@ -180,6 +185,25 @@ export interface TextNote {
   readonly connectionId?: number | undefined;
   /** The statement creates a table that the same transaction fills (CREATE TABLE … SELECT). */
   readonly opensTransaction?: boolean | undefined;
+}
+
+/** A statement that a replica needs for an object that the transaction recovers, usually its CREATE statement. */
+export interface DefinitionNote {
+  readonly kind: 'definition';
+  readonly text: string;
+  /** The default database. */
+  readonly database: string;
+  /** The name of the table, if the statement is about one. */
+  readonly table?: string | undefined;
+  /** Session variables, in the same form as in `DdlJob`. */
+  readonly variables: Readonly<Record<string, string | number | null>>;
+  readonly connectionId: number;
+}
+
+/** Stands for all rows that a recovered table has at the commit. They are logged as inserts. */
+export interface RowsNote {
+  readonly kind: 'rows';
+  readonly tableId: number;
 }
 
 export interface PlacedNote {

@@ -55,6 +55,7 @@ import {
   KNOWS_ARRAYS,
   KNOWS_CHANNELS,
   KNOWS_DIFF_PARTS,
+  KNOWS_FLASHBACK,
   KNOWS_LANGUAGES,
   KNOWS_PARTITIONS,
   KNOWS_PROGRAMS,
@@ -165,14 +166,19 @@ export class SchemaEdit {
     return id;
   }
 
-  /** Schedules a key range for deletion once no reader can need it. The record commits with the change. */
-  discard(range: KeyRange): void {
-    recordDiscarded(this.transaction, this.allocateId(), range);
+  /**
+   * Schedules a key range for deletion once no reader can need it. Returns the id of the record, which commits with the
+   * change.
+   */
+  discard(range: KeyRange): number {
+    const id = this.allocateId();
+    recordDiscarded(this.transaction, id, range);
+    return id;
   }
 
-  /** Schedules all rows and index entries of a table for deletion. */
-  discardTable(table: TableInfo): void {
-    for (const range of tableRanges(table)) this.discard(range);
+  /** Schedules all rows and index entries of a table for deletion, and returns the ids of the records. */
+  discardTable(table: TableInfo): readonly number[] {
+    return tableRanges(table).map((range) => this.discard(range));
   }
 
   discardIndex(table: TableInfo, index: IndexInfo): void {
@@ -501,6 +507,11 @@ export class Catalog {
   /** Returns whether every gateway supports FULLTEXT indexes that have entries for stopwords. */
   async allKnowStopwords(): Promise<boolean> {
     return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_STOPWORDS));
+  }
+
+  /** Returns whether every gateway removes a table from the recycle bin before it destroys the table's rows. */
+  async allKnowFlashback(): Promise<boolean> {
+    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_FLASHBACK));
   }
 
   /** Returns whether every gateway supports multi-valued indexes. */

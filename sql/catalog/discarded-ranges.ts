@@ -15,6 +15,7 @@ import {
 } from '../../base/index.ts';
 import type { Storage, Transaction } from '../../tikv-lite/index.ts';
 import { discardedRangeKey, discardedRanges } from './meta-keys.ts';
+import { expireRecycled } from './recycle-bin.ts';
 import { SCHEMA_LEASE_MS } from './schema-sync.ts';
 import { isLockedByXa } from './xa-records.ts';
 
@@ -56,6 +57,8 @@ export class DiscardedRanges {
 
   /** Destroys the ranges that were discarded at or before `upTo`, or all of them without it. */
   async collect(upTo?: Ts): Promise<void> {
+    // FLASHBACK deletes the records of the ranges that it takes back. The scan begins only when that is no longer possible.
+    if (upTo !== undefined) await expireRecycled(this.#storage, upTo);
     const now = await this.#storage.currentTs();
     const scanner = this.#storage.snapshot(now).scan(discardedRanges, {});
     // A record is written only once, so a read below the safe point still shows whether it was committed by then.

@@ -95,6 +95,13 @@ export function discardedRangeKey(id: number): Key {
   return hashKey('DiscardedRanges', `Range:${id}`);
 }
 
+/** The tables and databases that FLASHBACK can bring back, by their ids. */
+export const recycleBin: KeyRange = prefixRange(hashPrefix('RecycleBin'));
+
+export function recycleBinKey(id: number): Key {
+  return hashKey('RecycleBin', orderedId(id));
+}
+
 /** The shadow tables of running ALTER TABLE copies, by shadow table id. */
 export const unfinishedCopies: KeyRange = prefixRange(hashPrefix('UnfinishedCopies'));
 

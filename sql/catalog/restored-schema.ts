@@ -28,6 +28,7 @@ import {
   nextGlobalIdKey,
   oldestVersionKey,
   programsRange,
+  recycleBin,
   schemaDiffs,
   schemaTimes,
   schemaVersionKey,
@@ -42,8 +43,8 @@ const SERVICE = 'mshoal:';
 const ACCOUNTS_VERSION: Key = keyOf('mshoal:accounts-version');
 /** The only keys under that prefix that are restored. */
 const KEPT_SERVICE = ['mshoal:account:', 'mshoal:binding:', 'mshoal:resource:records', 'mshoal:variable:'] as const;
-/** The schema history is not restored, because the new cluster starts its own. */
-const HISTORY = [endedJobs, historyNeeds, schemaDiffs, schemaTimes];
+/** The schema history is not restored, because the new cluster starts its own. The recycle bin refers to that history. */
+const HISTORY = [endedJobs, historyNeeds, recycleBin, schemaDiffs, schemaTimes];
 
 export function isSchemaKey(key: Key): boolean {
   return key.startsWith(META);

@@ -86,6 +86,8 @@ export const SKIPS_IDS = 10;
 export const KNOWS_XA = 11;
 /** From this level on, a gateway maintains FULLTEXT indexes that have entries for stopwords. */
 export const KNOWS_STOPWORDS = 12;
+/** From this level on, a gateway maintains the recycle bin. */
+export const KNOWS_FLASHBACK = 16;
 /** From this level on, a gateway waits for range locks and announces its unlocked writes. */
 export const KNOWS_RANGE_LOCKS = 13;
 /** From this level on, a gateway maintains SPATIAL index entries. */

@@ -11,6 +11,9 @@ import type { SchemaChange, StatementOf } from '../statement/traits.ts';
 /** Sends its result to `answer`, or throws a SqlError. `source` is the text that the statement's spans refer to. */
 export type Handler<S> = (session: Session, statement: S, answer: Answer, source: Buffer) => ValueOrPromise<void>;
 
-export type CommandKind = Exclude<Statement['kind'], 'query' | 'insert' | 'update' | 'delete' | SchemaChange['kind']>;
+export type CommandKind = Exclude<
+  Statement['kind'],
+  'query' | 'insert' | 'update' | 'delete' | 'flashback-to-timestamp' | SchemaChange['kind']
+>;
 
 export type Commands = { readonly [K in CommandKind]?: Handler<StatementOf<K>> };

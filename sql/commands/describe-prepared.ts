@@ -4,6 +4,7 @@ import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { FieldType } from '../../engine/index.ts';
 import type { Description, PreparedText } from '../plan-cache/prepared-texts.ts';
 import type { Session } from '../session/session.ts';
+import { namesTime } from '../session/stale-reads.ts';
 import { isLong } from '../session/statement-kinds.ts';
 import { validationTarget } from './prepare-validation.ts';
 import { findProcedure } from './programs/program-settings.ts';
@@ -18,7 +19,9 @@ export function describePrepared(
   const types = new Array<FieldType | undefined>(parameterCount).fill(undefined);
   const lookedUp = validationTarget(statement);
   if (statement.kind === 'call') findProcedure(session, statement.procedure);
-  if (lookedUp === undefined) return { parameterTypes: types, columns: [] };
+  // The tables that a write reads in the past are known only when the time has been evaluated.
+  const readsPast = statement.kind !== 'query' && statement.kind !== 'explain' && namesTime(statement, source);
+  if (lookedUp === undefined || readsPast) return { parameterTypes: types, columns: [] };
   const { version } = session.planner.schema();
   if (text.description?.schemaVersion === version) {
     session.access.check(text.description.needs);

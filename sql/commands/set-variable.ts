@@ -12,6 +12,7 @@ import {
   type SqlError,
   sqlErrors,
   type TypedValue,
+  textFunction,
 } from '../../engine/index.ts';
 import type { VariableScope } from '../../parser/index.ts';
 import { areReadEngines } from '../plan/read-engines.ts';
@@ -124,6 +125,8 @@ function convert(
     for (const { errno, message } of sqlModeWarnings(mode)) session.state.warn({ level: 'Warning', errno, message });
     return mode;
   }
+  if (name === 'tidb_snapshot' && given.value !== null && given.type.class !== 'string')
+    return textFunction(given.type)(given.value);
   if (name === GC_LIFE_TIME) return gcLifeTimeValue(given.value, (warning) => session.state.warn(warning));
   if (name === TTL_WINDOW_START || name === TTL_WINDOW_END)
     return windowBoundValue(name, given.value, session.state.timeZone.offsetSecondsAt(session.env.clock.nowMicros()));

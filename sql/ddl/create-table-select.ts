@@ -51,7 +51,7 @@ export async function createTableAsSelect(
     ...built,
     columns: built.columns.map((column) => {
       const item = copied.find(({ name }) => name.toLowerCase() === column.name.toLowerCase());
-      return item === undefined ? column : withSource(context.environment.catalog, column, item);
+      return item === undefined ? column : withSource(context.environment, column, item);
     }),
   });
   const { database } = qualify(context, node.table);
@@ -98,7 +98,11 @@ async function comesWithRows({ catalog, job }: DdlContext, node: ddl.CreateTable
 async function dropAgain(context: DdlContext, { table, start, end }: ddl.CreateTable, name: string) {
   const job = context.job?.leadingTo({ type: 'drop table', query: `DROP TABLE ${name}` });
   const tables = [table];
-  await dropTables({ ...context, job }, { kind: 'drop-table', tables, temporary: false, ifExists: true, start, end });
+  await dropTables(
+    { ...context, job },
+    { kind: 'drop-table', tables, temporary: false, ifExists: true, start, end },
+    { isRecoverable: false },
+  );
 }
 
 function identifier(name: string): ast.Identifier {

@@ -7,6 +7,7 @@ import { checkedCollation } from '../binder/column-type.ts';
 import { logDatabaseChange } from './compatibility/logged-table.ts';
 import { changeSchema, charsetCollation, type DdlContext, databaseFor } from './ddl-context.ts';
 import { chosenPolicy } from './placement-options.ts';
+import { recycleDatabase } from './recovery/recycle.ts';
 
 export async function createDatabase(context: DdlContext, node: ddl.CreateDatabase): Promise<number> {
   const name = node.name.name;
@@ -32,7 +33,7 @@ export async function createDatabase(context: DdlContext, node: ddl.CreateDataba
   return 1;
 }
 
-function checkDatabaseName(name: string): void {
+export function checkDatabaseName(name: string): void {
   if (name === '' || name.endsWith(' ')) throw sqlErrors.wrongDbName(name);
   if (name.length > 64) throw sqlErrors.tooLongIdent(name);
 }
@@ -77,7 +78,7 @@ export async function dropDatabase(context: DdlContext, node: ddl.DropDatabase):
     }
     const { info, tables } = databaseFor(schema, context, name);
     await schema.dropDatabase(info);
-    for (const table of tables.values()) schema.discardTable(table);
+    await recycleDatabase(context.catalog, schema, info, tables.values());
     return tables.size;
   });
 }

@@ -18,6 +18,7 @@ import type { CatalogDatabase } from '../catalog/catalog-snapshot.ts';
 import type { JobRecorder } from '../catalog/job-recorder.ts';
 import type { Policies } from '../catalog/policy-store.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
+import type { StatisticsManager } from '../statistics/statistics-manager.ts';
 
 export interface DdlContext {
   readonly catalog: Catalog;
@@ -39,6 +40,8 @@ export interface DdlContext {
   readonly knowsTtl?: boolean;
   /** Records the statement's DDL job. Absent for temporary tables. */
   readonly job?: JobRecorder | undefined;
+  /** The statistics of the cluster's tables. */
+  readonly statistics?: StatisticsManager | undefined;
   /** The placement policies. Loaded only if the statement may name one. */
   readonly policies?: Policies | undefined;
   /** Runs `change` while the statement's tables have no writers. Absent if there can be none. */

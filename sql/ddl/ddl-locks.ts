@@ -2,6 +2,7 @@
 
 import { identityOf, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type { AlterTableAction, TableName } from '../../parser/index.ts';
+import { flashbackTarget } from '../../parser/index.ts';
 import { type Catalog, TableIsChanging } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import type { TableWait } from '../catalog/metadata-locks.ts';
@@ -19,6 +20,8 @@ function namesOf(statement: SchemaChange): readonly TableName[] {
     case 'create-index':
     case 'drop-index':
       return [statement.table];
+    case 'flashback-table':
+      return [flashbackTarget(statement)];
     case 'drop-table':
       return statement.tables;
     case 'rename-table':

@@ -2,6 +2,7 @@
 
 import type { TableInfo } from '../../engine/index.ts';
 import type { TableName } from '../../parser/index.ts';
+import { flashbackTarget } from '../../parser/index.ts';
 import { reportIgnored } from '../statement/compatibility.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import type { SchemaChange } from '../statement/traits.ts';
@@ -13,6 +14,7 @@ import { type DdlContext, qualify } from './ddl-context.ts';
 import { createIndex, dropIndex } from './index-statements.ts';
 import { withPolicies } from './placement-options.ts';
 import { alterProgram, createProgram, dropProgram } from './program-statements.ts';
+import { flashbackDatabase, flashbackTable } from './recovery/flashback-statements.ts';
 import { createTable, createTableLike, dropTables, renameTables, truncateTable } from './table-statements.ts';
 import { refreshViews } from './view-columns.ts';
 import { createView } from './view-statements.ts';
@@ -103,6 +105,8 @@ function changedTables(statement: SchemaChange): readonly TableName[] {
       return [statement.table];
     case 'create-view':
       return [statement.view];
+    case 'flashback-table':
+      return [flashbackTarget(statement)];
     case 'rename-table':
       return statement.renames.map(({ to }) => to);
     case 'alter-table':
@@ -147,6 +151,11 @@ async function run(statement: SchemaChange, context: DdlContext, copier: RowCopi
     case 'truncate-table':
       await truncateTable(context, statement);
       return 0;
+    case 'flashback-table':
+      await flashbackTable(context, statement);
+      return 0;
+    case 'flashback-database':
+      return flashbackDatabase(context, statement);
     case 'create-index':
       return createIndex(context, statement);
     case 'drop-index':

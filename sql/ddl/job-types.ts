@@ -14,6 +14,8 @@ const STATEMENTS: Readonly<
   'drop-table': 'drop table',
   'rename-table': 'rename table',
   'truncate-table': 'truncate table',
+  'flashback-table': 'recover table',
+  'flashback-database': 'flashback schema',
   'create-index': 'add index',
   'drop-index': 'drop index',
   'create-view': 'create view',

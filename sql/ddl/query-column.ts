@@ -8,17 +8,22 @@ import {
   generatesIds,
   implicitDefault,
 } from '../../engine/index.ts';
+import type { PlanEnvironment } from '../binder/bind-context.ts';
 import type { OutputColumn } from '../binder/block.ts';
-import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
+import { tableOfOrigin } from '../binder/result-columns.ts';
 import { takesNoConstant } from './column-definition.ts';
 
 /**
  * Copies the default, comment and ON UPDATE of the source column. A NOT NULL expression gets its type's implicit
  * default.
  */
-export function withSource(catalog: CatalogSnapshot, defined: ColumnInfo, { origin }: OutputColumn): ColumnInfo {
+export function withSource(
+  environment: Pick<PlanEnvironment, 'catalog' | 'past'>,
+  defined: ColumnInfo,
+  { origin }: OutputColumn,
+): ColumnInfo {
   const column = { ...defined, namesCollation: undefined };
-  const table = origin && catalog.table(origin.database, origin.table);
+  const table = origin && tableOfOrigin(environment, origin);
   const source = table?.columns.find(({ name }) => name === origin?.column);
   if (source === undefined || generatesIds(source)) return { ...column, default: zeroDefault(column.type) };
   const { default: given, comment, onUpdateNow, namesCollation } = source;

@@ -31,6 +31,7 @@ import { buildPartitioning, knownPartitioning } from './partition-definition.ts'
 import { checkMayHavePartitions } from './partition-rules.ts';
 import { newOptionsPlaced } from './placement-options.ts';
 import { dropTriggersOf } from './program-statements.ts';
+import { recycleTable } from './recovery/recycle.ts';
 import { checkConstraintNames, checkReferences, checkWaitingReferences, foreignKeyChecks } from './reference-check.ts';
 import { withSharding } from './sharding.ts';
 import { buildTable, checkRequiredKey, checkTableName } from './table-definition.ts';
@@ -219,14 +220,19 @@ export async function createTableLike(context: DdlContext, node: ddl.CreateTable
 
 /* ------------------------------------------------------------------ DROP */
 
-export async function dropTables(context: DdlContext, node: ddl.DropTable | ddl.DropView): Promise<void> {
+/** Without `isRecoverable`, the tables bypass the recycle bin. */
+export async function dropTables(
+  context: DdlContext,
+  node: ddl.DropTable | ddl.DropView,
+  { isRecoverable = true } = {},
+): Promise<void> {
   const isView = node.kind === 'drop-view';
   const names = (isView ? node.views : node.tables).map((table) => qualify(context, table));
   const twice = names.find(({ database, name }, i) =>
     names.slice(0, i).some((other) => other.database === database && other.name === name),
   );
   if (twice !== undefined && !node.ifExists) throw sqlErrors.nonUniqTable(twice.name);
-  const dropped = await changeSchema(context, (schema) => {
+  const dropped = await changeSchema(context, async (schema) => {
     const found: TableInfo[] = [];
     const missing: string[] = [];
     for (const { database, name } of names) {
@@ -249,6 +255,11 @@ export async function dropTables(context: DdlContext, node: ddl.DropTable | ddl.
       context.statement.warn({ level: 'Note', errno, message });
     }
     for (const table of found) dropOne(context, schema, table, found);
+    for (const table of new Set(isView ? [] : found)) {
+      const database = schema.snapshot.databaseOf(table)?.info.name ?? '';
+      if (isRecoverable) await recycleTable(context.catalog, schema, table, { database, statement: 'DROP TABLE' });
+      else schema.discardTable(table);
+    }
     return found;
   });
   for (const table of dropped) if (table.view === undefined) forgetAllocators(context, table);
@@ -263,12 +274,11 @@ function dropOne(context: DdlContext, schema: SchemaEdit, table: TableInfo, toge
     if (user !== undefined) throw sqlErrors.fkCannotDropParent(table.name, user.foreignKey.name, user.table.name);
   }
   schema.dropTable(database.info, table);
-  if (table.view === undefined) schema.discardTable(table);
   dropTriggersOf(schema, table);
   for (const key of allocatorKeys(table)) schema.transaction.delete(key);
 }
 
-function allocatorKeys(table: TableInfo): Key[] {
+export function allocatorKeys(table: TableInfo): Key[] {
   return [rowIdKey(table.databaseId, table.id), autoIncrementKey(table.databaseId, table.id)];
 }
 
@@ -358,7 +368,7 @@ async function moveAllocators(
 /** Truncates a table by giving it a new key range. The old range is deleted later. */
 export async function truncateTable(context: DdlContext, node: ddl.TruncateTable): Promise<void> {
   const { database, name } = qualify(context, node.table);
-  const [old, emptied] = await changeSchema(context, (schema) => {
+  const [old, emptied] = await changeSchema(context, async (schema) => {
     const { info } = databaseFor(schema, context, database);
     const table = schema.table(database, name);
     if (table === undefined || table.view !== undefined) throw sqlErrors.noSuchTable(database, name);
@@ -375,7 +385,7 @@ export async function truncateTable(context: DdlContext, node: ddl.TruncateTable
     schema.putTable(info, { ...empty, identity: identityOf(table), autoIncrementStart: 0 });
     schema.transaction.delete(tableKey(table.databaseId, table.id));
     for (const key of allocatorKeys(table)) schema.transaction.delete(key);
-    schema.discardTable(table);
+    await recycleTable(context.catalog, schema, table, { database, statement: 'TRUNCATE TABLE' });
     return [table, empty] as const;
   });
   forgetAllocators(context, old);

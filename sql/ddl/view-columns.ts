@@ -19,7 +19,7 @@ export function viewColumns(
   names: readonly string[],
 ): ColumnInfo[] {
   return output.map((item, offset) =>
-    withSource(catalog, plainColumn(offset, names[offset] ?? item.name, storedType(item)), item),
+    withSource({ catalog }, plainColumn(offset, names[offset] ?? item.name, storedType(item)), item),
   );
 }
 

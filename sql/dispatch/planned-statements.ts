@@ -4,9 +4,11 @@
  * the statement has read anything, the statement is planned again.
  */
 
+import type { Ts } from '../../base/index.ts';
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import { type Datum, sqlErrors } from '../../engine/index.ts';
 import { type LoadData, type MeasuredStatement, parseMeasured, type Statement } from '../../parser/index.ts';
+import { PastSchema } from '../catalog/past-schema.ts';
 import { hasInto, selectInto } from '../commands/select-into.ts';
 import type { LoadBatch } from '../dml/load-rows.ts';
 import type { ReplaySettings } from '../dml/replay-plan.ts';
@@ -20,7 +22,7 @@ import { hasByteFrom } from '../session/client-text.ts';
 import { MAX_REPLANS } from '../session/limits.ts';
 import type { PlanRunner } from '../session/plan-runner.ts';
 import type { Answer, Session } from '../session/session.ts';
-import { namesTime, pastTimestamp } from '../session/stale-reads.ts';
+import { namesTime, pastTimestamp, shownTimestamp, sourceTimestamp } from '../session/stale-reads.ts';
 import { isIgnore, isLong, statementKindOf } from '../session/statement-kinds.ts';
 import type { ReplayedRows } from '../statement/event-decoder.ts';
 import { type ExecutablePlan, SchemaMoved } from '../statement/statement-context.ts';
@@ -260,20 +262,56 @@ export class PlannedStatements {
     parameters: readonly BoundParameter[],
     answer: Answer,
   ): Promise<void> {
-    const ts = await pastTimestamp(this.#session, statement, source);
+    const sourceTs = await sourceTimestamp(this.#session, statement, source, parameters);
+    if (sourceTs !== undefined) return this.#writeFromPast(statement, source, parameters, answer, sourceTs);
+    const ts = await pastTimestamp(this.#session, statement, source, parameters);
     const types = parameters.map(({ type }) => type);
     const request = this.#session.plans.request(types);
     const { planner } = this.#session;
+    const schema = ts === undefined ? undefined : await planner.catalog.snapshotAt(ts);
     const plan = await this.#session.plans.made(request, () =>
-      ts === undefined ? planner.plan(statement, source, request) : planner.planAt(statement, source, request, ts),
+      schema === undefined
+        ? planner.plan(statement, source, request)
+        : planner.planAt(statement, source, request, schema),
     );
     if (ts !== undefined && plan.isWrite) throw sqlErrors.cantExecuteInReadOnlyTransaction();
     const values = parameters.map(({ value }) => value);
+    // With tidb_read_staleness alone, information_schema keeps describing the present, as SHOW does.
+    const isChosen = ts === shownTimestamp(this.#session) || namesTime(statement, source);
+    const { statements } = this.#session;
+    const described = statements.described ?? (isChosen ? schema : undefined);
     this.#session.transaction.readNextAt(ts);
     try {
-      await this.#runStatementPlan(plan, values, statement, answer);
+      await statements.describing(described, () => this.#runStatementPlan(plan, values, statement, answer));
     } finally {
       this.#session.transaction.readNextAt(undefined);
+    }
+  }
+
+  /** Runs a write that reads some tables as they were at `ts`. Garbage collection keeps that time until it ends. */
+  async #writeFromPast(
+    statement: Statement,
+    source: Buffer,
+    parameters: readonly BoundParameter[],
+    answer: Answer,
+    ts: Ts,
+  ): Promise<void> {
+    const session = this.#session;
+    const { catalog } = session.planner;
+    const reader = catalog.storage.snapshot(ts, { checkInterrupted: () => session.checkKilled() });
+    const release = reader.hold();
+    const values = parameters.map(({ value }) => value);
+    try {
+      const past = new PastSchema(await catalog.snapshotAt(ts), reader);
+      const run = async (): Promise<void> => {
+        const request = { ...session.plans.request(parameters.map(({ type }) => type)), past };
+        const plan = await session.plans.made(request, () => session.planner.plan(statement, source, request));
+        await this.#runStatementPlan(plan, values, statement, answer);
+      };
+      const runUntilPlanHolds = (): Promise<void> => this.#orAgain(run(), runUntilPlanHolds);
+      await runUntilPlanHolds();
+    } finally {
+      release();
     }
   }
 

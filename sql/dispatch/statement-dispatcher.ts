@@ -5,6 +5,7 @@
  * which none of them applies.
  */
 
+import type { Ts } from '../../base/index.ts';
 import { chain, isPromise, type ValueOrPromise, withFinally, yieldNow, yieldToSockets } from '../../base/index.ts';
 import { sqlErrors, type TypedValue } from '../../engine/index.ts';
 import {
@@ -29,6 +30,7 @@ import { CapturingWriter } from '../session/capture.ts';
 import { textOptions } from '../session/client-text.ts';
 import type { StatementRunner } from '../session/runners.ts';
 import type { Answer, Session } from '../session/session.ts';
+import { shownTimestamp } from '../session/stale-reads.ts';
 import { isLong } from '../session/statement-kinds.ts';
 import type { ReplayedRows } from '../statement/event-decoder.ts';
 import { type StatementTraits, traitsOf } from '../statement/traits.ts';
@@ -136,9 +138,26 @@ export class StatementDispatcher implements StatementRunner {
       const truncated = truncatesSummary(session, statement, answer);
       if (truncated !== false) return truncated === true ? undefined : truncated;
       if (traits.runsAs !== 'command') return this.#planned.runStatement(statement, source, answer);
-      this.authorize(statement);
-      return runCommand(session, statement, source, answer);
+      const run = (): ValueOrPromise<void> => {
+        this.authorize(statement);
+        return runCommand(session, statement, source, answer);
+      };
+      const isShow = (statement.kind === 'show' || statement.kind === 'describe-table') && !traits.keepsDiagnostics;
+      const ts = isShow ? shownTimestamp(session) : undefined;
+      return ts === undefined ? run() : this.#withSchemaAt(ts, run);
     });
+  }
+
+  /** Runs SHOW, and its privilege check, with names that refer to the schema at `ts`. */
+  async #withSchemaAt(ts: Ts, run: () => ValueOrPromise<void>): Promise<void> {
+    const { plans } = this.#session;
+    const current = plans.planner;
+    plans.planner = current.withSchema(await current.catalog.snapshotAt(ts));
+    try {
+      await run();
+    } finally {
+      plans.planner = current;
+    }
   }
 
   #checkAndRun(
@@ -247,14 +266,12 @@ export class StatementDispatcher implements StatementRunner {
     return this.#planned.runPrepared(prepared, parameters, answer);
   }
 
-  runTextOver(schema: CatalogSnapshot, sql: string, answer: Answer): ValueOrPromise<void> {
+  describing(schema: CatalogSnapshot | undefined, run: () => ValueOrPromise<void>): ValueOrPromise<void> {
+    const outer = this.described;
     this.described = schema;
-    return withFinally(
-      () => this.runText(sql, answer),
-      () => {
-        this.described = undefined;
-      },
-    );
+    return withFinally(run, () => {
+      this.described = outer;
+    });
   }
 
   async evaluate(expression: string | Buffer): Promise<TypedValue> {

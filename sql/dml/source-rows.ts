@@ -14,6 +14,7 @@ import {
   type Operator,
   SpillableRowBuffer,
 } from '../../engine/index.ts';
+import { pastReaderOf } from '../catalog/past-schema.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
 import { type PhysicalPlan, physicalChildren } from '../plan/physical-plan.ts';
 
@@ -182,9 +183,11 @@ export function mayChangeWhileRead(plan: PhysicalPlan, changed: ReadonlySet<numb
   }
 }
 
-/** Returns whether the plan reads the table, not counting its initial subqueries. */
+/** Returns whether the plan reads the table's current rows, not counting its initial subqueries. */
 export function readsTable(plan: PhysicalPlan, tableId: number): boolean {
-  if (plan.kind === 'reader') return plan.scan.table.id === tableId;
-  if ((plan.kind === 'scan' || plan.kind === 'point-get') && plan.table.id === tableId) return true;
+  const access = plan.kind === 'reader' ? plan.scan : plan;
+  if (access.kind === 'scan' || access.kind === 'point-get') {
+    if (access.table.id === tableId && pastReaderOf(access.table) === undefined) return true;
+  }
   return physicalChildren(plan).some((child) => readsTable(child, tableId));
 }

@@ -7,6 +7,7 @@
 import type { Key, KeyRange } from '../../base/index.ts';
 import type { ApplyOptions, Batch, EvaluationContext } from '../../engine/index.ts';
 import type { Prefetcher } from '../../tikv-lite/index.ts';
+import { pastReaderOf } from '../catalog/past-schema.ts';
 import { hasWholeKeys } from '../optimizer/access-path.ts';
 import {
   findsRecords,
@@ -60,7 +61,7 @@ export function compileApplyPrefetch(
 ): ((context: ExecutionContext) => ApplyOptions['prefetch']) | undefined {
   const isPredictable = plan.isSteady && plan.isRepeated && plan.bindings.length > 0;
   const scan = isPredictable && plan.placement?.guard === undefined ? onlyAccess(plan.right) : undefined;
-  if (scan === undefined) return undefined;
+  if (scan === undefined || pastReaderOf(scan.table) !== undefined) return undefined;
   if (scan.kind === 'point-get') return compilePointPrefetch(plan, scan, takesAll);
   const limit = pairsWanted(plan.right, scan);
   const locksAll =

@@ -35,6 +35,7 @@ import {
   UnionAll,
   Values,
 } from '../../engine/index.ts';
+import { pastReaderOf } from '../catalog/past-schema.ts';
 import type { CteDefinition, FoundRowsOf, SortItem } from '../plan/logical-plan.ts';
 import type {
   PhysicalApply,
@@ -46,7 +47,7 @@ import type {
 import { compileApplyPrefetch } from './apply-prefetch.ts';
 import { compileConstantFilter } from './constant-filter.ts';
 import { compileCountedRows } from './counted-rows.ts';
-import { type ExecutionContext, type OperatorFactory, withEvaluation } from './execution-context.ts';
+import { atTimeOf, type ExecutionContext, type OperatorFactory, withEvaluation } from './execution-context.ts';
 import { Expand } from './expand-operator.ts';
 import { callsLong, pacedFor } from './expensive-calls.ts';
 import { compileIndexJoin } from './index-join-operator.ts';
@@ -111,11 +112,11 @@ export function compilePlan(plan: PhysicalPlan, goal?: RowGoal): OperatorFactory
 function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFactory {
   switch (plan.kind) {
     case 'point-get':
-      return compilePointGet(plan);
+      return atTimeOf(plan.table, compilePointGet(plan));
     case 'scan':
-      return compileScan(plan, goal);
+      return atTimeOf(plan.table, compileScan(plan, goal));
     case 'reader':
-      return compileReader(plan);
+      return atTimeOf(plan.scan.table, compileReader(plan));
     case 'virtual-scan':
       return compileVirtualScan(plan);
     case 'values': {
@@ -139,7 +140,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       return (context) => new StoredCallOperator(output, plan.program, args, context);
     }
     case 'text-search':
-      return compileTextSearch(plan);
+      return atTimeOf(plan.table, compileTextSearch(plan));
     case 'filter': {
       if (plan.isConstant === true) return compileConstantFilter(plan, compilePlan(plan.child, goal));
       const child = pacedFor(plan, compilePlan(plan.child, goal));
@@ -232,10 +233,10 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
 
 /**
  * Returns whether the scan may skip rows as an optimization. Locking scans and EXPLAIN ANALYZE must see every matching
- * row.
+ * row, and a table of the past is not served by the statement's reader.
  */
 function mayLeaveOut(plan: PhysicalPlan): plan is PhysicalScan {
-  return plan.kind === 'scan' && plan.lock === undefined && watch === undefined;
+  return plan.kind === 'scan' && plan.lock === undefined && watch === undefined && !pastReaderOf(plan.table);
 }
 
 function typesOf(plan: PhysicalPlan): readonly FieldType[] {

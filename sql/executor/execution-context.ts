@@ -1,9 +1,11 @@
 /** The state of one execution of a plan: the statement's context, its parameters and its reader. */
 
 import { chain, defined, isPromise, type KeyRange, type ValueOrPromise } from '../../base/index.ts';
+import type { TableInfo } from '../../engine/index.ts';
 import { type Datum, deriveEvaluation, type EvaluationContext, type Operator, type Spool } from '../../engine/index.ts';
 import type { Reader } from '../../tikv-lite/index.ts';
 import type { PreparedPlan } from '../binder/prepare-query.ts';
+import { pastReaderOf } from '../catalog/past-schema.ts';
 import type { CteDefinition } from '../plan/logical-plan.ts';
 import { type PhysicalPlan, physicalChildren } from '../plan/physical-plan.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
@@ -102,6 +104,13 @@ class Execution implements ExecutionContext {
 /** Returns the same execution with a different evaluation context, for a part of its plan. */
 export function withEvaluation(context: ExecutionContext, evaluation: EvaluationContext): ExecutionContext {
   return new Execution(context.statement, evaluation, context.reader, context.locks, context);
+}
+
+/** Makes an operator on `table` read the table's own snapshot, without locks, if it is a table of the past. */
+export function atTimeOf(table: TableInfo, factory: OperatorFactory): OperatorFactory {
+  const reader = pastReaderOf(table);
+  if (reader === undefined) return factory;
+  return (context) => factory(new Execution(context.statement, context.evaluation, reader, undefined, context));
 }
 
 /**

@@ -17,6 +17,7 @@ import { INFORMATION_SCHEMA_TABLES } from './definitions/information-schema.ts';
 import { MYSQL_SCHEMA_TABLES } from './definitions/mysql-schema.ts';
 import { type DefinedTable, parseTables } from './definitions/parse-tables.ts';
 import { PERFORMANCE_SCHEMA_TABLES } from './definitions/performance-schema.ts';
+import { RECYCLE_BIN_TABLE } from './definitions/recycle-bin-table.ts';
 import { jobRows } from './job-rows.ts';
 import { lockRows, transactionRows } from './lock-rows.ts';
 import { logRows, logTables } from './log-rows.ts';
@@ -25,6 +26,7 @@ import { performanceRows } from './performance-rows.ts';
 import { placementRows } from './placement-rows.ts';
 import { mysqlRows, privilegeRows } from './privilege-rows.ts';
 import { programRows } from './program-rows.ts';
+import { recycleBinRows } from './recycle-bin-rows.ts';
 import { regionRows } from './region-rows.ts';
 import { resourceRows, runawayTables } from './resource-rows.ts';
 import { schemaRows } from './schema-rows.ts';
@@ -63,7 +65,7 @@ const NO_ROWS: RowProvider = () => [];
 export const SCHEMAS: readonly (readonly [name: string, lines: string, providers: RowProviders])[] = [
   [
     'information_schema',
-    INFORMATION_SCHEMA_TABLES,
+    INFORMATION_SCHEMA_TABLES + RECYCLE_BIN_TABLE,
     {
       ...schemaRows,
       ...serverRows,
@@ -73,6 +75,7 @@ export const SCHEMAS: readonly (readonly [name: string, lines: string, providers
       ...placementRows,
       ...statisticsRows,
       ...jobRows,
+      ...recycleBinRows,
       ...columnarRows,
       ...transactionRows,
       ...spatialRows,

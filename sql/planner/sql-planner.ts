@@ -3,7 +3,7 @@
  * Commands such as SET, SHOW, transaction control and account statements have no plan.
  */
 
-import { runToCompletion, type Steps, type TableId, type Ts } from '../../base/index.ts';
+import { defined, runToCompletion, type Steps, type TableId, type Ts } from '../../base/index.ts';
 import {
   type FieldType,
   generatesIds,
@@ -12,6 +12,7 @@ import {
   type TableInfo,
   type TimeZone,
 } from '../../engine/index.ts';
+import type { FlashbackToTimestamp } from '../../parser/index.ts';
 import { bindingText, type LoadData, type QueryExpression, type Statement } from '../../parser/index.ts';
 import type { BindContext, PlanEnvironment } from '../binder/bind-context.ts';
 import { bindInsert, bindLoad, type LoadOptions } from '../binder/bind-insert.ts';
@@ -37,6 +38,8 @@ import { GuardedWrite } from '../dml/guarded-write.ts';
 import { InsertPlan } from '../dml/insert.ts';
 import { type LoadBatch, LoadPlan } from '../dml/load-rows.ts';
 import { ReplayPlan, type ReplaySettings } from '../dml/replay-plan.ts';
+import { RewindPlan } from '../dml/rewind-plan.ts';
+import { rewindTargets } from '../dml/rewind-target.ts';
 import { bindUpdate, UpdatePlan } from '../dml/update.ts';
 import { pointSelect } from '../executor/point-select.ts';
 import { SelectPlan } from '../executor/select-plan.ts';
@@ -83,6 +86,8 @@ export class SqlPlanner implements StatementPlanner {
   readonly #columnar: ColumnarRouter | undefined;
   /** The temporary tables of the one session that uses this planner. */
   readonly #temporary: TemporaryTables | undefined;
+  /** An earlier schema that stands for the latest one. */
+  #fixed: CatalogSnapshot | undefined;
 
   constructor(catalog: Catalog, statistics: StatisticsManager, columnar?: ColumnarRouter, temporary?: TemporaryTables) {
     this.catalog = catalog;
@@ -95,12 +100,22 @@ export class SqlPlanner implements StatementPlanner {
     return new SqlPlanner(this.catalog, this.statistics, this.#columnar, tables);
   }
 
+  withSchema(schema: CatalogSnapshot): SqlPlanner {
+    const planner = new SqlPlanner(this.catalog, this.statistics, this.#columnar, this.#temporary);
+    planner.#fixed = schema;
+    return planner;
+  }
+
+  #stored(): CatalogSnapshot {
+    return this.#fixed ?? this.catalog.snapshot();
+  }
+
   get locks(): Catalog {
     return this.catalog;
   }
 
   schema(): CatalogSnapshot {
-    const stored = this.catalog.snapshot();
+    const stored = this.#stored();
     return this.#temporary?.over(stored) ?? stored;
   }
 
@@ -124,7 +139,7 @@ export class SqlPlanner implements StatementPlanner {
   }
 
   hasDatabase(name: string): boolean {
-    return this.catalog.snapshot().hasDatabase(name);
+    return this.#stored().hasDatabase(name);
   }
 
   storedTable(database: string, name: string): TableInfo {
@@ -286,6 +301,8 @@ export class SqlPlanner implements StatementPlanner {
         const plan = new DeletePlan(bound, (table) => this.#catalogOf(table));
         return renewed(this.#guard(bound.context, plan, bound.targets), values);
       }
+      case 'flashback-to-timestamp':
+        return this.#planRewind(statement, environment);
       case 'explain': {
         if (statement.target.kind !== 'statement') return undefined;
         const explained = statement.target.statement;
@@ -309,7 +326,12 @@ export class SqlPlanner implements StatementPlanner {
               catalog: this.catalog,
               temporary: this.#temporary,
               openTemporary: () => request.temporaryTables(),
-              definition: { environment: { ...environment, needs: [] }, statement: context, source },
+              definition: {
+                environment: { ...environment, needs: [] },
+                statement: context,
+                source,
+                statistics: this.statistics,
+              },
             }),
         };
     }
@@ -400,6 +422,24 @@ export class SqlPlanner implements StatementPlanner {
     });
   }
 
+  #planRewind({ tables }: FlashbackToTimestamp, environment: PlanEnvironment): ExecutablePlan {
+    const past = defined(environment.past, 'the session supplies the schema at the time that a write names');
+    const { catalog } = this;
+    const targets = rewindTargets(tables, environment, past);
+    const changers = new RowChangers(environment.catalog, () => catalog, rowBinder(environment), false);
+    return new GuardedWrite({
+      catalog,
+      newest: () => this.schema(),
+      snapshot: environment.catalog,
+      targets,
+      cacheable: false,
+      fixedSlots: [],
+      needs: environment.needs,
+      namedTables: new Set(targets.map(({ table }) => table.id)),
+      plan: new RewindPlan(targets, past.reader, changers, catalog),
+    });
+  }
+
   /** By default, computation is pushed down if the storage is remote and supports it. */
   #wantsPushDown(request: PlanRequest): boolean {
     const wanted = request.variable('session', 'shoal_coprocessor').value;
@@ -411,9 +451,9 @@ export class SqlPlanner implements StatementPlanner {
     return runToCompletion(this.planInSteps(statement, source, request));
   }
 
-  /** Plans a stale read against the schema at `ts`. Throws error 1235. */
-  async planAt(statement: Statement, source: Uint8Array, request: PlanRequest, ts: Ts): Promise<ExecutablePlan> {
-    return runToCompletion(this.planInSteps(statement, source, request, await this.catalog.snapshotAt(ts)));
+  /** Throws error 1235. */
+  planAt(statement: Statement, source: Uint8Array, request: PlanRequest, schema: CatalogSnapshot): ExecutablePlan {
+    return runToCompletion(this.planInSteps(statement, source, request, schema));
   }
 
   planBehind(
@@ -471,7 +511,7 @@ export class SqlPlanner implements StatementPlanner {
 
   /** Throws 1049. */
   showCreateDatabase(name: string, ifNotExists: boolean): string {
-    const snapshot = this.catalog.snapshot();
+    const snapshot = this.#stored();
     const computed = snapshot.virtualSchema(name);
     const info = snapshot.database(name)?.info ?? (computed && virtualSchemaInfo(computed));
     if (info === undefined) throw sqlErrors.badDb(name);

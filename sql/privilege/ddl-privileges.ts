@@ -11,6 +11,7 @@ import type {
   TableConstraint,
   TableName,
 } from '../../parser/index.ts';
+import { flashbackTarget } from '../../parser/index.ts';
 import { type Need, NO_NEEDS } from '../statement/required-privileges.ts';
 import {
   databaseAt,
@@ -20,6 +21,7 @@ import {
   tableAt,
   tablesRead,
   unlessTemporary,
+  wholeTables,
 } from './read-tables.ts';
 
 type DefinitionKind = DefinitionStatement['kind'];
@@ -142,6 +144,15 @@ export const ddlPrivileges: { readonly [K in DefinitionKind]: NeedsOf<K> } = {
   'rename-table': ({ renames }, database) =>
     renames.flatMap(({ from, to }) => moving(eachTable([from], database, 'DROP', 'ALTER'), to, database)),
   'truncate-table': ({ table }, database) => eachVisibleTable([table], database, 'DROP'),
+  /** FLASHBACK reveals all rows under the new name. It checks the privileges for views and programs when it finds them. */
+  'flashback-table': (statement, database) => [
+    ...wholeTables([statement.table], database, 'SELECT', 'DROP'),
+    ...wholeTables([flashbackTarget(statement)], database, 'INSERT', 'CREATE'),
+  ],
+  'flashback-database': ({ name, to = name }) => [
+    ...onDatabase(name.name, 'SELECT', 'DROP'),
+    ...onDatabase(to.name, 'INSERT', 'CREATE'),
+  ],
   'create-index': ({ table }, database) => eachVisibleTable([table], database, 'INDEX'),
   'drop-index': ({ table }, database) => eachVisibleTable([table], database, 'INDEX'),
   'create-view': ({ mode, view, definer, query }, database) => {

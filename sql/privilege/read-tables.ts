@@ -109,6 +109,15 @@ export function eachVisibleTable(
   return eachTable(tables, database, ...privileges).map(unlessTemporary);
 }
 
+/** Like `eachTable`, for statements for which privileges on single columns do not suffice. */
+export function wholeTables(
+  tables: readonly TableName[],
+  database: string | null,
+  ...privileges: readonly string[]
+): readonly TableNeed[] {
+  return eachTable(tables, database, ...privileges).map((need) => ({ ...need, isOnWhole: true }));
+}
+
 export function unlessTemporary(need: TableNeed): TableNeed {
   return { ...need, waivedByTemporary: need.table };
 }

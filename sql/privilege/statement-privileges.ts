@@ -16,7 +16,7 @@ import {
   updatePrivileges,
 } from './dml-privileges.ts';
 import { reloadsTls } from './other-statements.ts';
-import { eachTable, eachVisibleTable } from './read-tables.ts';
+import { eachTable, eachVisibleTable, wholeTables } from './read-tables.ts';
 import { setStatementPrivileges, VARIABLES } from './set-privileges.ts';
 import { showStatementPrivileges } from './show-privileges.ts';
 
@@ -78,6 +78,8 @@ const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
   update: updatePrivileges,
   delete: deletePrivileges,
   'load-data': loadDataPrivileges,
+  'flashback-to-timestamp': ({ tables }, database) =>
+    wholeTables(tables, database, 'SELECT', 'INSERT', 'UPDATE', 'DELETE'),
   explain: ({ target }, database) =>
     target.kind === 'statement' ? statementPrivileges(target.statement, database) : NO_NEEDS,
   batch: ({ statement }, database) => statementPrivileges(statement, database),

@@ -20,7 +20,7 @@ export interface StatementRunner {
    * which consumes these values in order.
    */
   unbound: readonly BoundParameter[];
-  /** The schema that information_schema shows during `runTextOver`. */
+  /** The schema that information_schema shows during `describing`. */
   readonly described: CatalogSnapshot | undefined;
   /** Resets the counters of one statement. Call it before each statement of a procedure. */
   begin(): void;
@@ -30,8 +30,8 @@ export interface StatementRunner {
   runPrepared(prepared: PreparedStatement, parameters: readonly BoundParameter[], answer: Answer): ValueOrPromise<void>;
   /** Runs a query or DDL statement that the server has composed, as part of the current statement. */
   runText(sql: string | Buffer, answer: Answer): ValueOrPromise<void>;
-  /** Like `runText`, with information_schema describing `schema` instead of the cluster's schema. */
-  runTextOver(schema: CatalogSnapshot, sql: string, answer: Answer): ValueOrPromise<void>;
+  /** Calls `run` with information_schema describing `schema`, or the cluster's current schema if it is undefined. */
+  describing(schema: CatalogSnapshot | undefined, run: () => ValueOrPromise<void>): ValueOrPromise<void>;
   /** Returns the value of `SELECT expression`. */
   evaluate(expression: string | Buffer): Promise<TypedValue>;
   /** Inserts one batch of LOAD DATA as a statement of the open transaction. */

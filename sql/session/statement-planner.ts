@@ -53,8 +53,8 @@ export interface StatementPlanner {
   plan(statement: Statement, source: Uint8Array, request: PlanRequest): ValueOrPromise<ExecutablePlan>;
   /** Like `plan`, in steps between which the caller can yield. It uses the schema at the time of this call. */
   planInSteps(statement: Statement, source: Uint8Array, request: PlanRequest): Steps<ExecutablePlan>;
-  /** Like `plan`, with the schema as it was at `ts`. The plan must be executed at that timestamp. */
-  planAt(statement: Statement, source: Uint8Array, request: PlanRequest, ts: Ts): Promise<ExecutablePlan>;
+  /** Like `plan`, with the schema of an earlier timestamp. The plan must be executed at that timestamp. */
+  planAt(statement: Statement, source: Uint8Array, request: PlanRequest, schema: CatalogSnapshot): ExecutablePlan;
   /** Like `plan`, for a query at the snapshot of a transaction that is older than the newest schema. Throws 1412. */
   planBehind(
     statement: Statement,
@@ -86,6 +86,8 @@ export interface StatementPlanner {
   storedTable(database: string, name: string): TableInfo;
   /** Returns a planner that also sees a session's temporary tables. */
   withTemporary(tables: TemporaryTables): StatementPlanner;
+  /** Returns a planner for which `schema` is the latest one. It must plan only reads at a time of that schema. */
+  withSchema(schema: CatalogSnapshot): StatementPlanner;
   /** Transfers the metadata locks of `transaction` to `joined`, which replaces it. */
   transactionJoined(transaction: object, joined: object): void;
   /** Releases the metadata locks of a finished transaction. */

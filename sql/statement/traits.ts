@@ -124,6 +124,7 @@ const TRAITS: {
   insert: DML,
   update: DML,
   delete: DML,
+  'flashback-to-timestamp': { ...DML, refusedInFunctions: 'FLASHBACK', runsUnderLockTables: false },
   'load-data': { ...UNPREPARABLE, refusedInPrograms: 'LOAD DATA', logged: 'rows' },
   binlog: { ...COMMAND, logged: 'rows' },
   batch: { ...COMMAND, logged: 'rows' },
@@ -140,6 +141,8 @@ const TRAITS: {
   'alter-table': DDL,
   'rename-table': DDL,
   'truncate-table': DDL,
+  'flashback-table': SCHEMA_DDL,
+  'flashback-database': SCHEMA_DDL,
   'create-index': DDL,
   'drop-index': DDL,
   'create-view': ({ mode }) =>

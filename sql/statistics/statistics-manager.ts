@@ -4,6 +4,7 @@
  * and other gateways see them. A single server without writes does no work here.
  */
 
+import type { Ts } from '../../base/index.ts';
 import {
   defined,
   type Env,
@@ -14,6 +15,7 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { type Datum, identityOf, isOrderedIndex, type SqlMode, type TableInfo } from '../../engine/index.ts';
+import { TransactionError } from '../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { collectedKey, tableCountKey, tableCounts } from '../catalog/meta-keys.ts';
 import { smallTransaction } from '../catalog/small-transaction.ts';
@@ -318,6 +320,27 @@ export class StatisticsManager {
     this.#collected.set(identity, count);
     this.#cache.set(identity, collected);
     this.#epoch++;
+  }
+
+  /**
+   * Gives a table that FLASHBACK has brought back the row count and the statistics that it had at `ts`, under `identity`.
+   * If they cannot be read or stored, the next collection replaces them.
+   */
+  async recover(
+    table: TableInfo,
+    { ts, identity, rows }: { readonly ts: Ts; readonly identity: number; readonly rows?: number | undefined },
+  ): Promise<void> {
+    const { storage, statistics } = this.#options.catalog;
+    statistics.forget(table.id);
+    statistics.load(table.id, rows, 0);
+    try {
+      const stored = await storage.snapshot(ts).get(collectedKey(identity));
+      const collected = stored && decodeCollected(stored);
+      if (collected !== undefined) return await this.save(table, collected);
+    } catch (error) {
+      if (!(error instanceof TransactionError)) throw error;
+    }
+    this.#collectSoon(table.id);
   }
 
   /* ------------------------------------------------------------------ rounds */

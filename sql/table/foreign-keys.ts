@@ -139,6 +139,18 @@ export class ForeignKeys {
     return !(hasSharedLocks && locksGaps) && (await findRows(session, search, await this.#currentTs())).length > 0;
   }
 
+  /**
+   * Throws error 1451 if rows refer to a key in `removed`, the values of a former row, and no row has that key now. For
+   * `ts`, see `childrenOf`.
+   */
+  async checkNoOrphans(session: WriteSession, removed: readonly Datum[], ts: Ts): Promise<void> {
+    for (const key of this.children) {
+      const wanted = key.referenced.map((offset) => removed[offset] ?? null);
+      if (wanted.includes(null) || (await this.#hasParent(session, this.#table, key.referenced, wanted))) continue;
+      if ((await this.childrenOf(session, key, removed, 1, ts)).length > 0) throw rowIsReferenced(session, key);
+    }
+  }
+
   /** Returns whether the update changes the columns that the foreign key references. */
   changes({ referenced }: ChildKey, before: readonly Datum[], after: readonly Datum[]): boolean {
     return referenced.some((offset) => !isSameValue(before[offset] ?? null, after[offset] ?? null));

@@ -140,6 +140,23 @@ test('the file with the place of a copy is not needed unless something was commi
   assert.deepEqual(await other.rows('SHOW DATABASES LIKE "d"'), []);
 });
 
+test('a point-in-time restore replays a flashback, and a restored cluster starts with an empty recycle bin', async () => {
+  const disk = new MemoryDisk();
+  await using old = await openBackedServer(disk, OLD);
+  await run(old, "BACKUP LOGS TO 'local:///backup'", 'CREATE DATABASE d', 'CREATE TABLE d.t (id SERIAL, v INT)');
+  await run(old, 'CREATE TRIGGER d.up BEFORE INSERT ON d.t FOR EACH ROW SET NEW.v = NEW.v + 1');
+  await run(old, 'CREATE VIEW d.v AS SELECT v FROM d.t', 'INSERT INTO d.t (v) VALUES (1), (2)', 'DROP DATABASE d');
+  await run(old, "BACKUP DATABASE * TO 'local:///backup'", 'FLASHBACK DATABASE d');
+  await run(old, 'TRUNCATE d.t', 'FLASHBACK TABLE d.t');
+  await untilShipped(old);
+  await using early = await openBackedServer(disk, NEW);
+  await run(early, "RESTORE DATABASE * FROM 'local:///backup'");
+  assert.match(await refusal(early, 'FLASHBACK DATABASE d'), /^1105 /);
+  await using late = await openBackedServer(disk, NEW);
+  await run(late, "RESTORE DATABASE * FROM 'local:///backup' RESTORED_TS = 'end'", 'INSERT INTO d.t (v) VALUES (3)');
+  assert.deepEqual(await late.rows('SELECT v FROM d.v ORDER BY v'), ['2', '3', '4']);
+});
+
 test('AUTO_RANDOM and sharded row ids continue after a restore, from the copy and from the log', async () => {
   const disk = new MemoryDisk();
   await using old = await openBackedServer(disk, OLD);

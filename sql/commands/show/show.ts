@@ -84,7 +84,7 @@ function describe(session: Session, { schema, name }: TableName, text: string, a
   const { temporary } = session.plans;
   const isTemporary = temporary?.has(schema?.name ?? session.state.database ?? '', name.name) === true;
   return isTemporary
-    ? session.statements.runTextOver(temporary.catalog.snapshot(), text, answer)
+    ? session.statements.describing(temporary.catalog.snapshot(), () => session.statements.runText(text, answer))
     : session.statements.runText(text, answer);
 }
 

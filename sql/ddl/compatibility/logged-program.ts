@@ -3,21 +3,11 @@
 import { type SqlError, sqlErrors } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
 import { DefinitionEditor, isLiteralKind } from '../../../parser/index.ts';
+import { nodesOf } from '../../binder/ast-walk.ts';
 import { reportUnreplicable } from '../../statement/compatibility.ts';
 import type { EventInfo } from '../../statement/program-info.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { localText } from '../program-text.ts';
-
-/** Yields every node of a syntax tree. */
-function* nodesOf(root: unknown): Generator<{ readonly kind?: unknown }> {
-  const pending = [root];
-  while (pending.length > 0) {
-    const node = pending.pop();
-    if (typeof node !== 'object' || node === null || node instanceof Uint8Array) continue;
-    yield node;
-    for (const child of Object.values(node)) pending.push(child);
-  }
-}
 
 /** A replica knows the statement's time and time zone, but no variables. */
 function isSameOnReplica(expression: ast.Expression): boolean {

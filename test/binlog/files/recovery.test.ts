@@ -172,3 +172,17 @@ test('a transaction that breaks off leaves no trace', async () => {
     calm.files.files.map((file) => file.end),
   );
 });
+
+test('a commit whose transactions span several files is written once after the checkpoint is lost', async () => {
+  const commit = { ts: history[0]?.ts ?? assert.fail(), settings: SETTINGS, pieces: [0, 1500] };
+  const commits = Array.from({ length: 10 }, () => commit);
+  const { world, machine, files } = await open();
+  await world.settle(writeHistory(files, commits));
+  await world.settle(files.close());
+  const expected = await world.settle(filesOf(machine.disk));
+  await world.settle(machine.disk.remove('/binlog/checkpoint.json'));
+  const again = await world.settle(openLog(machine));
+  await world.settle(writeHistory(again, commits));
+  await world.settle(again.close());
+  assert.deepEqual(await world.settle(filesOf(machine.disk)), expected);
+});

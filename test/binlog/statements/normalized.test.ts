@@ -6,6 +6,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { EVENT, readQuery } from '../../../binlog/index.ts';
+import { RECOVERY_FORMAT } from '../../../sql/catalog/binlog-records.ts';
 import {
   binlogSettingsKey,
   decodeBinlogSettings,
@@ -82,4 +83,18 @@ test('a log keeps its earlier format until every node knows the new one', async 
   const statement = 'ALTER TABLE t ADD r DOUBLE DEFAULT (RAND()), LOCK=SHARED';
   assert.deepEqual(await logOf(statement), [statement]);
   await useFormat(REPLICA_FORMAT);
+});
+
+test('a recovered table is logged as its definition and its rows, in transactions of limited size', async () => {
+  const fill = 'INSERT INTO back VALUES (REPEAT(1, 600000)), (REPEAT(2, 600000)), (3)';
+  await server.log(['CREATE TABLE back (v LONGBLOB)', fill, 'DROP TABLE back']);
+  await useFormat(RECOVERY_FORMAT - 1);
+  await assert.rejects(server.sql.query('FLASHBACK TABLE back'), { errno: 1235 });
+  await useFormat(RECOVERY_FORMAT);
+  const [definition, ...rest] = await logOf('FLASHBACK TABLE back');
+  assert.match(definition ?? '', /^CREATE TABLE `back` \(/);
+  assert.deepEqual(rest, ['BEGIN', 'rows', 'rows', 'BEGIN', 'rows']);
+  await server.log(['DROP TABLE back', 'SET sql_log_bin = 0']);
+  assert.deepEqual(await logOf('FLASHBACK TABLE back'), []);
+  await server.log(['SET sql_log_bin = 1']);
 });

@@ -1,10 +1,15 @@
 /**
- * `npm run test:ecosystem -- replica [--seed N] [--tables N] [--only WORD]`: a real MySQL 8.0 replica follows Shoal through
- * statement files and random DDL and DML, and must end up with the same definitions and rows.
+ * `npm run test:ecosystem -- replica [--seed N] [--tables N] [--only WORD] [--cluster]`: a real MySQL 8.0 replica follows
+ * Shoal through statement files and random DDL and DML, and must end up with the same definitions and rows. With `--cluster`, the
+ * source is a playground.
  */
 
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { startServer } from '../../support/server-process.ts';
+import { PlaygroundProcess } from '../../support/playground-process.ts';
+import { type ServerProcess, startServer } from '../../support/server-process.ts';
 import { AttachedReplica } from './attached-replica.ts';
 import { runRandomChanges } from './random-changes.ts';
 import { readScenarios, runScenario } from './scenarios.ts';
@@ -21,6 +26,7 @@ function checksOf(args: readonly string[]): readonly Check[] {
       seed: { type: 'string', default: '1' },
       tables: { type: 'string', default: '15' },
       only: { type: 'string', default: '' },
+      cluster: { type: 'boolean' },
     },
   });
   const seeds = Array.from({ length: Number(values.tables) }, (_, i) => Number(values.seed) + i);
@@ -33,10 +39,22 @@ function checksOf(args: readonly string[]): readonly Check[] {
   return checks.filter(({ name }) => name.includes(values.only));
 }
 
+async function startCluster(): Promise<Pick<ServerProcess, 'sqlPort' | 'stop'>> {
+  const directory = await mkdtemp(join(tmpdir(), 'shoal-replica-'));
+  const playground = await PlaygroundProcess.start(['--data-dir', directory]);
+  return {
+    sqlPort: playground.part('sql-1').port,
+    stop: async () => {
+      await playground.end('SIGTERM');
+      await rm(directory, { recursive: true, force: true });
+    },
+  };
+}
+
 /** Ends with a line `N passed, N failed`, and returns the exit code. */
 export async function runReplica(args: readonly string[]): Promise<number> {
   const checks = checksOf(args);
-  const shoal = await startServer();
+  const shoal = args.includes('--cluster') ? await startCluster() : await startServer();
   let failed = 0;
   try {
     const replica = await AttachedReplica.start(shoal.sqlPort);

@@ -167,7 +167,7 @@ test('what is no time, or none of the past, is refused', async () => {
     8135,
     'invalid as of timestamp: can not set different time in the as of',
   );
-  await fails(`INSERT INTO ${table} SELECT 9, v FROM ${table} AS OF TIMESTAMP '${early}'`, 8135, /standalone query/);
+  await fails(`UPDATE ${table} SET v = (SELECT 1 FROM t1 AS OF TIMESTAMP '${early}' AS a)`, 8135, /standalone query/);
   await fails(`SELECT v FROM ${table} AS OF TIMESTAMP '${early}' FOR UPDATE`, 1792, /READ ONLY transaction/);
   await connection.query('BEGIN');
   await fails(

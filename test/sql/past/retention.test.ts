@@ -5,39 +5,18 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import { realEnv } from '../../../base/index.ts';
 import { recordRange } from '../../../engine/index.ts';
-import { openSql } from '../../../sql/index.ts';
-import { GARBAGE_COLLECTION, MemoryEngine, MemoryStore, openStorage } from '../../../tikv-lite/index.ts';
-import { SqlHarness } from '../support/sql-harness.ts';
+import { openClockedServer } from './clocked-server.ts';
 
 const MINUTE_MS = 60_000;
 const HOUR_MS = 60 * MINUTE_MS;
 
 async function open(t: TestContext) {
-  let elapsedMs = 0;
-  const nowMs = (): number => Date.UTC(2026, 0, 1) + elapsedMs;
-  const clock = { nowMs, nowMicros: () => nowMs() * 1000, monotonicMs: () => elapsedMs };
-  const { timers } = realEnv;
-  const { host, oracle } = new MemoryStore({ engine: new MemoryEngine(), clock, timers });
-  const start = async () => {
-    const storage = await openStorage({ host, oracle, clock, timers, gc: GARBAGE_COLLECTION });
-    const env = { ...realEnv, clock };
-    const layer = await openSql({ env, storage, version: '0.1.0', systemTimeZone: 'UTC', variables: {} });
-    t.after(() => layer.close().then(() => storage.close()));
-    /** Lets the time pass and runs a round of garbage collection. */
-    const pass = async (ms: number): Promise<void> => {
-      elapsedMs += ms;
-      const needed = await storage.garbage.neededTs();
-      if (needed > storage.safePoint) await storage.collectGarbage(needed);
-    };
-    return { storage, layer, pass, sql: SqlHarness.over(layer), reader: SqlHarness.over(layer, 2) };
-  };
-  const server = await start();
+  const server = await openClockedServer(t);
   for (const text of ['CREATE DATABASE d', 'CREATE TABLE d.t (id INT PRIMARY KEY)', 'INSERT INTO d.t VALUES (1)'])
     await server.sql.query(text);
   await server.pass(1000);
-  return { ...server, start };
+  return server;
 }
 
 const PAST = "SELECT id FROM d.t AS OF TIMESTAMP '2026-01-01 00:00:00.500'";

@@ -1,0 +1,168 @@
+/**
+ * Puts objects from the recycle bin back into the schema, within one schema change. A table gets its old key ranges
+ * back, so no row is read or written.
+ */
+
+import type { DatabaseId, Key, TableId, Ts } from '../../../base/index.ts';
+import { type DatabaseInfo, identityOf, type SqlError, sqlErrors, type TableInfo } from '../../../engine/index.ts';
+import type { SchemaEdit } from '../../catalog/catalog.ts';
+import { encodeCounter } from '../../catalog/id-allocator.ts';
+import {
+  autoIncrementKey,
+  discardedRangeKey,
+  eventTimeKey,
+  openCounterKey,
+  recycleBinKey,
+  rowIdKey,
+} from '../../catalog/meta-keys.ts';
+import type { Policies } from '../../catalog/policy-store.ts';
+import type { RecycledObject } from '../../catalog/recycle-bin.ts';
+import { withTtlDisabled } from '../../catalog/table-ttl.ts';
+import { policiesOf, policyOf, withPolicy } from '../../placement/placed-table.ts';
+import type { ProgramInfo } from '../../statement/program-info.ts';
+import type { DdlContext } from '../ddl-context.ts';
+import { checkReferences, checkWaitingReferences } from '../reference-check.ts';
+import { logRecoveredObjects, type RecoveredObjects } from './logged-objects.ts';
+
+export interface RecoveredTable {
+  readonly table: TableInfo;
+  /** The definition that the table had at `entry.ts`. */
+  readonly before: TableInfo;
+  readonly entry: RecycledObject;
+}
+
+export class Recovery {
+  /** The stored tables that have been put back. */
+  readonly tables: RecoveredTable[] = [];
+  /** They are reported after the commit, because a change may be repeated. */
+  readonly warnings: SqlError[] = [];
+  readonly #context: DdlContext;
+  readonly #schema: SchemaEdit;
+  readonly #policies: Policies;
+  readonly #programs: ProgramInfo[] = [];
+  /** The identities of the tables that exist. */
+  readonly #identities = new Set<number>();
+
+  constructor(context: DdlContext, schema: SchemaEdit, policies: Policies) {
+    this.#context = context;
+    this.#schema = schema;
+    this.#policies = policies;
+    for (const { tables } of schema.databases().values())
+      for (const table of tables.values()) this.#identities.add(identityOf(table));
+  }
+
+  warn(message: string): void {
+    this.warnings.push(sqlErrors.recoveredDifferently(message));
+  }
+
+  putDatabase(before: DatabaseInfo, name: string): DatabaseInfo {
+    const keepsPolicy = before.placement === undefined || this.#hasPolicy(before.placement.name, name);
+    const id = this.#schema.allocateId() as DatabaseId;
+    const info = { ...before, id, name, placement: keepsPolicy ? before.placement : undefined };
+    this.#schema.transaction.delete(recycleBinKey(before.id));
+    this.#schema.putDatabase(info);
+    return info;
+  }
+
+  /** Returns the identity for a table that comes back. After TRUNCATE, its successor has the old one. */
+  identityFor(table: TableInfo): TableId {
+    return this.#identities.has(identityOf(table)) ? (this.#schema.allocateId() as TableId) : identityOf(table);
+  }
+
+  /** Takes a table out of the recycle bin. `definition` is `before` with the names and identity that it has from now on. */
+  async putTable(database: DatabaseInfo, { table: definition, before, entry }: RecoveredTable): Promise<TableInfo> {
+    const { transaction } = this.#schema;
+    const table = { ...this.#withKnownPolicies(definition), databaseId: database.id, filledFrom: undefined };
+    transaction.delete(recycleBinKey(entry.id));
+    for (const id of entry.ranges) transaction.delete(discardedRangeKey(id));
+    const counter = autoIncrementKey(database.id, table.id);
+    if (entry.nextId !== undefined) transaction.put(counter, encodeCounter(BigInt(entry.nextId) - 1n));
+    transaction.delete(openCounterKey(counter));
+    const lastRowId = await this.#readAt(entry.ts, rowIdKey(before.databaseId, before.id));
+    if (lastRowId !== undefined) transaction.put(rowIdKey(database.id, table.id), lastRowId);
+    this.#schema.putTable(database, table);
+    this.tables.push({ table, before, entry });
+    return table;
+  }
+
+  async #readAt(ts: Ts, key: Key): Promise<Uint8Array | undefined> {
+    return await this.#context.catalog.storage.snapshot(ts).get(key);
+  }
+
+  /** As in TiDB, a table that comes back does not begin to delete its expired rows by itself. */
+  withoutExpiry(table: TableInfo): TableInfo {
+    const disabled = withTtlDisabled(table);
+    if (disabled !== table) this.warn(`The table '${table.name}' is recovered with TTL_ENABLE = 'OFF'`);
+    return disabled;
+  }
+
+  #hasPolicy(policy: string, owner: string): boolean {
+    if (this.#policies.has(policy.toLowerCase())) return true;
+    this.warn(`The placement policy '${policy}' no longer exists, so '${owner}' is recovered without it`);
+    return false;
+  }
+
+  #withKnownPolicies(table: TableInfo): TableInfo {
+    const missing = [...new Set(policiesOf(table))].filter((policy) => !this.#hasPolicy(policy, table.name));
+    if (missing.length === 0) return table;
+    const cleared = <T extends Pick<TableInfo, 'options'>>(part: T): T =>
+      missing.includes(policyOf(part) ?? '') ? { ...part, options: withPolicy(part.options, undefined) } : part;
+    const partitioning = table.partitioning && {
+      ...table.partitioning,
+      partitions: table.partitioning.partitions.map((partition) => ({
+        ...cleared(partition),
+        subpartitions: partition.subpartitions.map(cleared),
+      })),
+    };
+    return { ...cleared(table), partitioning };
+  }
+
+  /** The program keeps its definer, so the account must be allowed to name that definer. */
+  async putProgram(database: DatabaseInfo, before: ProgramInfo): Promise<void> {
+    const { transaction } = this.#schema;
+    this.#context.statement.access.check([{ kind: 'definer', account: before.definer }]);
+    const program = { ...before, id: this.#schema.allocateId(), databaseId: database.id, database: database.name };
+    const lastDue = before.event && (await transaction.get(eventTimeKey(before.id)));
+    if (lastDue !== undefined) {
+      transaction.put(eventTimeKey(program.id), lastDue);
+      transaction.delete(eventTimeKey(before.id));
+    }
+    this.#schema.putProgram(database, program);
+    this.#programs.push(program);
+  }
+
+  /**
+   * Checks the definitions of the foreign keys between the recovered tables and all others, as CREATE TABLE does.
+   * Checking the rows would read the whole table, so a warning says that this was not done.
+   */
+  checkForeignKeys(database: string): void {
+    const schema = this.#schema;
+    const recovered = new Set(this.tables.map(({ table }) => table.name));
+    for (const { table } of this.tables) {
+      if (schema.snapshot.referencing(database, table.name).length > 0) checkWaitingReferences(schema, database, table);
+      const outward = table.foreignKeys.filter(
+        (key) => key.referencedDatabase !== database || !recovered.has(key.referencedTable),
+      );
+      for (const { name, referencedDatabase, referencedTable } of outward) {
+        const parent = { database: referencedDatabase, table: referencedTable };
+        this.#context.statement.access.check([
+          { kind: 'table', ...parent, privileges: ['REFERENCES'], isNamedInFull: true },
+        ]);
+        const exists = schema.table(referencedDatabase, referencedTable) !== undefined;
+        this.warn(
+          `The rows of '${table.name}' were not checked against the foreign key '${name}'. Its parent table '${referencedDatabase}.${referencedTable}' ${exists ? 'may have lost rows meanwhile' : 'does not exist'}`,
+        );
+      }
+      if (outward.length > 0) checkReferences(this.#context, schema, database, table, table);
+    }
+  }
+
+  /** Writes the binlog records. It is the last step of the change. */
+  async log(objects: Omit<RecoveredObjects, 'programs'>): Promise<void> {
+    const { statement, environment, job } = this.#context;
+    const { changeNotes, evaluation } = statement;
+    job?.logAs({ statements: [] });
+    const session = { changeNotes, connectionId: evaluation.session.connectionId(), environment };
+    this.warnings.push(...(await logRecoveredObjects(this.#schema, session, { ...objects, programs: this.#programs })));
+  }
+}

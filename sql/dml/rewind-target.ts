@@ -1,0 +1,79 @@
+/** Resolves the tables of FLASHBACK TABLE … TO TIMESTAMP, and checks that their old rows fit their current definitions. */
+
+import { sqlErrors, storedIds, type TableInfo } from '../../engine/index.ts';
+import type { TableName } from '../../parser/index.ts';
+import type { PlanEnvironment } from '../binder/bind-context.ts';
+import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
+import { refuseMerged } from '../catalog/merged-tables.ts';
+import { isTemporaryTable } from '../catalog/temporary-ids.ts';
+import type { WrittenTable } from '../table/row-changer.ts';
+
+export interface RewindTarget extends WrittenTable {
+  /** The table that had the name at the earlier time. */
+  readonly past: TableInfo;
+  /** The rows are stored under the same keys and in the same form at both times. */
+  readonly isStoredAlike: boolean;
+}
+
+/** Throws errors 1046, 1066, 1146, 1347 and 1412. */
+export function rewindTargets(
+  names: readonly TableName[],
+  { catalog, currentDatabase, needs }: PlanEnvironment,
+  earlier: CatalogSnapshot,
+): readonly RewindTarget[] {
+  const seen = new Set<number>();
+  return names.map(({ schema, name: { name } }) => {
+    const database = schema?.name ?? currentDatabase;
+    if (database === null) throw sqlErrors.noDb();
+    const [table, past] = [catalog.table(database, name), earlier.table(database, name)];
+    if (table === undefined) throw sqlErrors.noSuchTable(database, name);
+    if (table.view !== undefined || isTemporaryTable(table)) throw sqlErrors.wrongObject(database, name, 'BASE TABLE');
+    refuseMerged(table);
+    if (seen.has(table.id)) throw sqlErrors.nonUniqTable(name);
+    seen.add(table.id);
+    // The triggers do not fire, which otherwise only an account that may drop them can arrange.
+    if (catalog.triggersOf(table).length > 0)
+      needs.push({ kind: 'table', database, table: name, privileges: ['TRIGGER'] });
+    if (past === undefined || past.view !== undefined) throw sqlErrors.tableAbsentAtTime(`${database}.${name}`);
+    const changed = changedPart(past, table);
+    if (changed !== undefined) throw sqlErrors.definitionChangedSince(`${database}.${name}`, changed);
+    const layout = (each: TableInfo): string => String([storedIds(each), each.columns.map(({ id }) => id)]);
+    return { database, table, past, isStoredAlike: layout(past) === layout(table) };
+  });
+}
+
+/** Secondary indexes, foreign keys, defaults and options may differ, because the rows are checked against those. */
+function changedPart(past: TableInfo, table: TableInfo): string | undefined {
+  const differs = (describe: (each: TableInfo) => unknown): boolean =>
+    JSON.stringify(describe(past)) !== JSON.stringify(describe(table));
+  if (differs(columnsOf)) return 'columns';
+  if (differs(primaryKeyOf)) return 'primary key';
+  if (differs(partitionsOf)) return 'partitions';
+  const wasEnforced = (text: string): boolean => past.checks.some((check) => check.enforced && check.text === text);
+  return table.checks.some(({ enforced, text }) => enforced && !wasEnforced(text)) ? 'CHECK constraints' : undefined;
+}
+
+function columnsOf({ columns }: TableInfo): unknown {
+  return columns.map(({ name, type, generated, state }) => [
+    [name, generated?.text, state],
+    [
+      type.name,
+      type.length,
+      type.scale,
+      type.unsigned,
+      type.nullable,
+      type.collation.name,
+      type.elements,
+      type.geometry,
+    ],
+  ]);
+}
+
+function primaryKeyOf({ indexes, pkIsHandle, isCommonHandle }: TableInfo): unknown {
+  return [pkIsHandle, isCommonHandle, indexes.find(({ primary }) => primary)?.columns];
+}
+
+function partitionsOf({ partitioning }: TableInfo): unknown {
+  const withoutIds = (key: string, value: unknown): unknown => (key === 'id' || key === 'options' ? undefined : value);
+  return JSON.stringify(partitioning, withoutIds);
+}

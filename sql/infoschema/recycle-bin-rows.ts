@@ -1,0 +1,37 @@
+/** The rows of information_schema.RECYCLE_BIN: what FLASHBACK TABLE and FLASHBACK DATABASE can bring back. */
+
+import { physicalMsOf } from '../../base/index.ts';
+import { DateTime } from '../../engine/index.ts';
+import { readRetention } from '../../tikv-lite/index.ts';
+import { listRecycled, oldestRecoverable, type RecycledObject } from '../catalog/recycle-bin.ts';
+import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
+
+const MICROS_PER_MS = 1000;
+const MICROS_PER_SECOND = 1_000_000;
+
+/** An account sees only the objects that it could read as a whole. */
+async function recycleBin({ server, statement: { access, evaluation } }: VirtualContext): Promise<VirtualRow[]> {
+  const { storage, clockHistory } = server;
+  const mayRead = ({ database, table }: RecycledObject): boolean =>
+    table === undefined
+      ? access.holdsInDatabase(database, 'SELECT')
+      : access.tablePrivileges(database, table).has('SELECT');
+  const { lifeMs } = await readRetention(storage);
+  const reader = storage.snapshot(await storage.currentTs());
+  const entries = await listRecycled(reader, await oldestRecoverable(storage), mayRead);
+  const time = (ms: number): DateTime | null => {
+    const micros = (ms - clockHistory.skew.largeSkewMs) * MICROS_PER_MS;
+    return DateTime.fromEpochMicros(micros + evaluation.timeZone.offsetSecondsAt(micros) * MICROS_PER_SECOND) ?? null;
+  };
+  return entries.map(({ database, table, statement, ts, rows }) => ({
+    TABLE_SCHEMA: database,
+    TABLE_NAME: table ?? null,
+    STATEMENT: statement,
+    TABLE_ROWS: rows ?? null,
+    DROP_TIME: time(physicalMsOf(ts)),
+    EXPIRY_TIME: time(physicalMsOf(ts) + lifeMs),
+    SNAPSHOT_TSO: String(ts),
+  }));
+}
+
+export const recycleBinRows: RowProviders = { recycle_bin: recycleBin };

@@ -1,0 +1,81 @@
+/** Tests FLASHBACK with two gateways, and for accounts with few privileges. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type GatewaySession, openTwoGateways } from './two-gateways.ts';
+
+async function run(session: GatewaySession, script: string): Promise<readonly string[]> {
+  let rows: readonly string[] = [];
+  for (const sql of script.split(';')) rows = (await session.query(sql)).map((row) => row.join(' '));
+  return rows;
+}
+
+const TABLE =
+  'CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY AUTO_INCREMENT, v INT); INSERT INTO d.t (v) VALUES (1)';
+
+test('both gateways use a recovered table, and only one of two flashbacks gets it', async () => {
+  const { world, a, b, close } = await openTwoGateways();
+  const [left, right] = [a.session(), b.session()];
+  await run(left, TABLE);
+  for (const mistake of [
+    'DROP TABLE d.t; FLASHBACK TABLE d.t',
+    'TRUNCATE d.t; FLASHBACK TABLE d.t',
+    'DROP DATABASE d; FLASHBACK DATABASE d',
+  ]) {
+    await run(right, `INSERT INTO d.t (v) VALUES (1); ${mistake}`);
+    await run(left, 'INSERT INTO d.t (v) VALUES (1)');
+  }
+  await run(left, 'DROP TABLE d.t');
+  const attempts = [left.start('FLASHBACK TABLE d.t TO one'), right.start('FLASHBACK TABLE d.t TO other')];
+  const outcomes = await world.settle(Promise.allSettled(attempts));
+  assert.deepEqual(outcomes.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
+  const [name] = await run(left, 'SHOW TABLES FROM d');
+  assert.deepEqual(await run(right, `SELECT COUNT(*) FROM d.${name}`), ['7']);
+  await close();
+});
+
+test('a flashback to a time waits for a writer on the other gateway, and undoes its change too', async () => {
+  const { world, a, b, close } = await openTwoGateways();
+  const [left, right] = [a.session(), b.session()];
+  await run(left, TABLE);
+  const ts = await world.settle(Promise.resolve(a.storage.currentTs()));
+  await run(right, 'INSERT INTO d.t (v) VALUES (2); BEGIN; UPDATE d.t SET v = 9; INSERT INTO d.t (v) VALUES (3)');
+  const flashback = left.start(`FLASHBACK TABLE d.t TO TSO ${ts}`);
+  await world.run(500);
+  await run(right, 'COMMIT');
+  await world.settle(flashback);
+  assert.deepEqual(await run(right, 'SELECT * FROM d.t'), ['1 1']);
+  await close();
+});
+
+test('an account sees and recovers only what it may read and create', async () => {
+  const { a, close } = await openTwoGateways();
+  const root = a.session();
+  await run(
+    root,
+    `${TABLE}; CREATE TABLE d.secret (n INT); CREATE TRIGGER d.x AFTER DELETE ON d.t FOR EACH ROW SET @x = 1`,
+  );
+  await run(
+    root,
+    'CREATE USER u; GRANT SELECT, INSERT, UPDATE, DELETE, CREATE, DROP ON d.t TO u; GRANT SELECT (n) ON d.secret TO u',
+  );
+  const ts = await a.storage.currentTs();
+  const user = await a.login('u');
+  const refused = (script: string, errno: number) => assert.rejects(run(user, script), { errno }, script);
+  await refused(`FLASHBACK TABLE d.t TO TSO ${ts}`, 1142);
+  await run(root, 'DROP TABLE d.t, d.secret');
+  assert.deepEqual(await run(user, 'SELECT table_name FROM information_schema.RECYCLE_BIN'), ['t']);
+  for (const name of ['secret', 'nothing']) {
+    await refused(`FLASHBACK TABLE d.${name} TO t`, 1142);
+    await refused(`FLASHBACK TABLE d.${name} TO TSO ${ts}`, 1142);
+    await refused('CREATE TABLE d.t SELECT * FROM d.nothing AS OF TIMESTAMP NOW(6)', 1142);
+  }
+  await refused(`SET tidb_snapshot = '${ts}'; SHOW CREATE TABLE d.secret`, 1142);
+  await refused('SHOW CREATE TRIGGER d.x', 1227);
+  await refused("SET tidb_snapshot = ''; FLASHBACK TABLE d.t", 1142);
+  await run(root, 'GRANT TRIGGER ON d.* TO u');
+  await refused('FLASHBACK TABLE d.t', 1227);
+  await run(root, 'GRANT SET_USER_ID, SYSTEM_USER ON *.* TO u');
+  assert.deepEqual(await run(await a.login('u'), 'FLASHBACK TABLE d.t; SELECT v FROM d.t'), ['1']);
+  await close();
+});
