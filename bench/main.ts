@@ -15,6 +15,7 @@ import { runMigrate } from './migrate/main.ts';
 import { runNeighbours } from './neighbours/main.ts';
 import { runOltp } from './oltp/main.ts';
 import { runRaft } from './raft/main.ts';
+import { runReplicaBench } from './replica/main.ts';
 import { runReplication } from './replication/main.ts';
 import { runRpc } from './rpc/main.ts';
 import { runScaleOut } from './scale-out/main.ts';
@@ -40,6 +41,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   neighbours: runNeighbours,
   oltp: runOltp,
   raft: runRaft,
+  replica: runReplicaBench,
   replication: runReplication,
   rpc: runRpc,
   'scale-out': runScaleOut,

@@ -201,6 +201,32 @@ function registerBackupMetrics(metrics: Metrics, sql: SqlLayer): void {
   );
 }
 
+function registerChannelMetrics(metrics: Metrics, channels: NonNullable<SqlLayer['channels']>): void {
+  const byChannel = (figure: (status: (typeof channels.statuses)[number]) => number | undefined) => () =>
+    new Map(
+      channels.statuses.flatMap((status) => {
+        const value = figure(status);
+        return value === undefined ? [] : [[status.channel.name, value] as const];
+      }),
+    );
+  exportMetric(
+    metrics,
+    'shoal_replication_lag_seconds',
+    byChannel(({ lagSeconds }) => lagSeconds),
+  );
+  exportMetric(
+    metrics,
+    'shoal_replication_running',
+    byChannel(({ channel, receiver }) => Number(channel.applies && receiver === 'Yes')),
+  );
+  exportMetric(
+    metrics,
+    'shoal_replication_error',
+    byChannel(({ applierError, receiverError }) => (applierError ?? receiverError)?.errno ?? 0),
+  );
+  exportMetric(metrics, 'shoal_replication_transactions', () => channels.applied);
+}
+
 function hasFailed({ context }: SqlLayer): boolean {
   const last = context.backups?.records.find(({ kind, state }) => kind === 'backup' && state !== 'Running');
   return last?.state === 'Failed';
@@ -309,6 +335,7 @@ export async function openSqlFrontEnd(
   if (sql.columnar !== undefined) registerColumnarMetrics(metrics, sql.context.clockHistory.skew, sql.columnar);
   if (options.binlog !== undefined) registerReaderMetrics(metrics, sql.context.clockHistory.skew, sql, options.binlog);
   registerBackupMetrics(metrics, sql);
+  if (sql.channels !== undefined) registerChannelMetrics(metrics, sql.channels);
   exportMetric(metrics, 'shoal_ttl_rows', () => new Map(Object.entries(sql.expiry.rows)));
   registerDisk(metrics, env.disk, settings['data-dir']);
   registerCertificates(metrics, {

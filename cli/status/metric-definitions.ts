@@ -100,6 +100,19 @@ export const METRICS = {
   shoal_binlog_reader_delay_seconds: gauge(SQL, 'The lag of the slowest binlog reader of this server.'),
   shoal_binlog_slot_behind_bytes: gaugeBy('slot', SQL, "Binlog bytes that the slot's reader has not read yet."),
 
+  shoal_replication_lag_seconds: gaugeBy(
+    'channel',
+    SQL,
+    'Seconds_Behind_Source of each channel that this server runs.',
+  ),
+  shoal_replication_running: gaugeBy(
+    'channel',
+    SQL,
+    '1 if the channel is connected to its source and applies its changes.',
+  ),
+  shoal_replication_error: gaugeBy('channel', SQL, "The number of the channel's current error, or 0."),
+  shoal_replication_transactions: counterBy('channel', SQL, 'Source transactions that this server has applied.'),
+
   shoal_ttl_rows: counterBy(
     'result',
     SQL,

@@ -94,6 +94,22 @@ groups:
           summary: A replica that reads from {{ $labels.instance }} is {{ $value | humanizeDuration }} behind
           remedy: Find it in information_schema.BINLOG_READERS. It has stalled, or cannot keep up with the writes.
 
+      - alert: ShoalReplicationFailed
+        expr: max by (channel) (shoal_replication_error) > 0
+        for: 2m
+        labels: { severity: page }
+        annotations:
+          summary: The replication channel '{{ $labels.channel }}' has error {{ $value }}
+          remedy: SHOW REPLICA STATUS shows the reason. Remove it before the source purges its binlog, and run START REPLICA.
+
+      - alert: ShoalReplicationBehind
+        expr: max by (channel) (shoal_replication_lag_seconds) > 300
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: The replication channel '{{ $labels.channel }}' is {{ $value | humanizeDuration }} behind its source
+          remedy: Look for running DDL, a large transaction, or a table without a key. Raise this threshold if you use SOURCE_DELAY.
+
       - alert: ShoalColumnarCopyBehind
         expr: shoal_columnar_delay_seconds > 60
         for: 5m

@@ -13,6 +13,7 @@ import {
   type EvaluationContext,
   findTimeZone,
   Json,
+  SqlError,
   type SqlMode,
   sqlErrors,
 } from '../../engine/index.ts';
@@ -24,11 +25,13 @@ import { counterOf, shardedRowId } from '../catalog/sharded-ids.ts';
 import { locksOf, openExecution } from '../executor/execution-context.ts';
 import type { ColumnMatch, JsonPatch, ReplayedRow, ReplayedRows } from '../statement/event-decoder.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
+import { mayLockAhead } from '../table/lock-ahead.ts';
 import { findRows, placeImage, type RowFinder, type RowImage, replicatedColumns } from '../table/replayed-rows.ts';
 import type { RowChanger, RowChangers, WrittenTable } from '../table/row-changer.ts';
 import type { RowValue } from '../table/table-rules.ts';
 import type { NewRow } from '../table/table-writer.ts';
 import { WriteSession } from '../table/write-session.ts';
+import { type ImagePair, ReplayedKeys } from './replay-lock-ahead.ts';
 import { okOutcome } from './write-outcome.ts';
 
 export interface ReplaySettings {
@@ -40,9 +43,7 @@ export interface ReplaySettings {
   readonly onEvent?: ((index: number, transaction: Transaction) => void) | undefined;
 }
 
-interface PlacedRow {
-  readonly before: RowImage | undefined;
-  readonly after: RowImage | undefined;
+interface PlacedRow extends ImagePair {
   /** Their columns are offsets in the table. */
   readonly patches: readonly JsonPatch[] | undefined;
 }
@@ -74,18 +75,50 @@ export class ReplayPlan {
     // Values that the source stored must be accepted, regardless of the session's sql_mode.
     const sqlMode: SqlMode = { ...context.evaluation.sqlMode, strict: false, noZeroDate: false, noZeroInDate: false };
     const evaluation = deriveEvaluation(context.evaluation, { sqlMode, timeZone: UTC });
-    let before: ReplayedRows | undefined;
-    for (const [index, [event, target]] of this.#events.entries()) {
-      // Events with different flags become separate statements in this server's binlog.
-      const goesOn = !event.startsStatement && before?.checksForeignKeys === event.checksForeignKeys;
-      if (!goesOn && statement.outermost !== undefined) statement.outermost.firstWrites = undefined;
-      const session = new WriteSession(statement, evaluation, locksOf(context), goesOn);
-      if (!event.checksForeignKeys) session.skipForeignKeys();
-      before = event;
-      this.#settings.onEvent?.(index, session.transaction);
-      await new EventApplier(session, this.#changers.of(target), this.#catalog, this.#settings).apply(event, target);
+    const locks = locksOf(context);
+    const placed: (readonly PlacedRow[] | undefined)[] = [];
+    try {
+      const ahead = new WriteSession(statement, evaluation, locks);
+      await this.#lockAhead(ahead, placed);
+      let before: ReplayedRows | undefined;
+      for (const [index, [event, target]] of this.#events.entries()) {
+        // Events with different flags become separate statements in this server's binlog.
+        const goesOn = !event.startsStatement && before?.checksForeignKeys === event.checksForeignKeys;
+        if (!goesOn && statement.outermost !== undefined) statement.outermost.firstWrites = undefined;
+        const session = new WriteSession(statement, evaluation, locks, goesOn);
+        if (!event.checksForeignKeys) session.skipForeignKeys();
+        before = event;
+        this.#settings.onEvent?.(index, session.transaction);
+        const rows = placed[index] ?? placeRows(event, target, this.#settings, evaluation);
+        await new EventApplier(session, this.#changers.of(target), this.#catalog, this.#settings).apply(
+          event.kind,
+          rows,
+        );
+        const pause = ahead.pause();
+        if (pause !== undefined) await pause;
+      }
+    } finally {
+      await locks.releaseAhead();
     }
     return okOutcome({});
+  }
+
+  /** With remote stores, decodes the rows into `placed` and locks their keys. */
+  async #lockAhead(session: WriteSession, placed: (readonly PlacedRow[] | undefined)[]): Promise<void> {
+    const keys = new ReplayedKeys(session);
+    try {
+      for (const [index, [event, target]] of this.#events.entries()) {
+        const changer = this.#changers.of(target);
+        if (!mayLockAhead(session, changer)) continue;
+        const rows = placeRows(event, target, this.#settings, session.evaluation);
+        placed[index] = rows;
+        keys.add(changer, rows, event.checksForeignKeys);
+      }
+    } catch (error) {
+      // The error recurs when its event is applied, after any error of an earlier event.
+      if (!(error instanceof SqlError)) throw error;
+    }
+    await keys.lock();
   }
 }
 
@@ -103,9 +136,8 @@ class EventApplier {
     this.#settings = settings;
   }
 
-  async apply(event: ReplayedRows, target: WrittenTable): Promise<void> {
-    const rows = placeRows(event, target, this.#settings, this.#session.evaluation);
-    if (event.kind === 'insert') return this.#insert(rows.map(({ after }) => after as RowImage));
+  async apply(kind: ReplayedRows['kind'], rows: readonly PlacedRow[]): Promise<void> {
+    if (kind === 'insert') return this.#insert(rows.map(({ after }) => after as RowImage));
     const finder = await this.#finder(rows);
     await this.#changer.rowsAreLocked(this.#session);
     for (const row of rows) {
@@ -113,7 +145,7 @@ class EventApplier {
       const pause = this.#session.pause();
       if (pause !== undefined) await pause;
     }
-    if (event.kind === 'delete') this.#session.countRows(this.#catalog.statistics, this.#changer.table, -rows.length);
+    if (kind === 'delete') this.#session.countRows(this.#catalog.statistics, this.#changer.table, -rows.length);
   }
 
   #finder(rows: readonly PlacedRow[]): Promise<RowFinder> {

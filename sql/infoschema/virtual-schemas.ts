@@ -28,6 +28,7 @@ import { mysqlRows, privilegeRows } from './privilege-rows.ts';
 import { programRows } from './program-rows.ts';
 import { recycleBinRows } from './recycle-bin-rows.ts';
 import { regionRows } from './region-rows.ts';
+import { replicationRows } from './replication-rows.ts';
 import { resourceRows, runawayTables } from './resource-rows.ts';
 import { schemaRows } from './schema-rows.ts';
 import { serverRows } from './server-rows.ts';
@@ -89,7 +90,7 @@ export const SCHEMAS: readonly (readonly [name: string, lines: string, providers
   [
     'performance_schema',
     EVENT_TABLES + PERFORMANCE_SCHEMA_TABLES,
-    { ...performanceRows, ...accountRows, ...threadRows, ...lockRows, ...digestRows },
+    { ...performanceRows, ...accountRows, ...threadRows, ...lockRows, ...digestRows, ...replicationRows },
   ],
   [
     'mysql',

@@ -96,6 +96,11 @@ const IGNORED: readonly IgnoredVariables[] = [
   { names: ['select_into_disk_sync'], instead: 'files of INTO OUTFILE are not synced while they are written' },
   { names: ['slave_type_conversions'], instead: 'replica_type_conversions applies' },
   {
+    names: ['slave_max_allowed_packet', 'slave_net_timeout', 'slave_transaction_retries'],
+    instead: 'the variable whose name starts with replica_ applies',
+  },
+  { names: ['init_replica', 'init_slave'], instead: 'nothing runs when a replication channel starts' },
+  {
     names: ['transaction_isolation'],
     instead: 'READ UNCOMMITTED runs as READ COMMITTED',
     holds: (value) => value !== 'READ-UNCOMMITTED',
@@ -177,7 +182,7 @@ export const HARMLESS_VARIABLES: readonly string[] = `
   gtid_executed_compression_period gtid_owned server_id_bits master_* source_verify_checksum immediate_server_version
   original_commit_timestamp original_server_version pseudo_*
 
-  replica_* slave_* relay_log_* max_relay_log_size rpl_* init_replica init_slave sql_replica_skip_counter sql_slave_skip_counter
+  replica_* slave_* relay_log_* max_relay_log_size rpl_*
 
   innodb_monitor_* innodb_print_* innodb_status_output* log_error_* log_raw log_slow_extra log_slow_replica_statements
   log_slow_slave_statements log_statements_unsafe_for_binlog log_timestamps performance_schema_* profiling* slow_launch_time

@@ -190,6 +190,19 @@ function sections({ view, token }: PageState): readonly Html[] {
       'No client is reading the binlog. Replicas and CDC tools connect to the MySQL port above.',
     ),
     section(
+      'Replication channels',
+      view.channels,
+      [
+        text('channel', 'CHANNEL_NAME'),
+        text('source', 'SOURCE'),
+        text('receiver', 'RECEIVER'),
+        text('applier', 'APPLIER'),
+        { ...text('lag (seconds)', 'BEHIND_SECONDS'), isNumber: true },
+        { ...text('error', 'ERROR'), isText: true },
+      ],
+      'This server does not replicate from another one.',
+    ),
+    section(
       'Stores',
       view.stores,
       [

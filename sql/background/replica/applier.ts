@@ -44,8 +44,8 @@ type WholeChunk = SourceChunk & { readonly end: TransactionEnd };
 const AFTER_ALL_CHANGES = 2 ** 48;
 
 export class Applier {
-  /** The commit time of the oldest transaction that is being applied, by the source's clock. */
-  applyingSeconds: number | undefined;
+  /** The oldest transaction that is being applied. */
+  applying: SourceTransaction | undefined;
   readonly #options: ApplierOptions;
   readonly #filter: ReplicationFilter;
   #progress: ReplicaProgress;
@@ -72,12 +72,12 @@ export class Applier {
         const first = await receiver.queue.peek();
         if (first === undefined || this.#isStopped) return 'drained';
         if (this.#position.isAtEnd(first.transaction)) break;
-        this.applyingSeconds = first.transaction?.seconds;
+        this.applying = first.transaction;
         const delayMs = this.#delayOf(first);
         if (delayMs > 0) await this.#options.sleep(delayMs);
         else if (isBatchable(first)) await this.#applyBatch(session, this.#takeBatch());
         else await this.#applyAlone(session, first);
-        this.applyingSeconds = undefined;
+        this.applying = undefined;
       }
       return 'until';
     } finally {
@@ -85,11 +85,14 @@ export class Applier {
     }
   }
 
-  /** Ends the open transaction. A running DDL statement goes on unless the server is shutting down. */
-  stop({ isShutdown }: { readonly isShutdown: boolean }): void {
+  /** Ends the open transaction, but not a running DDL statement. */
+  stop(): void {
     this.#isStopped = true;
     this.#rows?.client.kill('connection');
-    if (isShutdown) this.#own?.client.kill('connection');
+  }
+
+  interruptStatement(): void {
+    this.#own?.client.kill('connection');
   }
 
   #delayOf({ transaction }: SourceChunk): number {
@@ -133,7 +136,7 @@ export class Applier {
       receiver.queue.shift();
       batch.push(chunk);
       bytes += chunk.bytes;
-      this.applyingSeconds ??= chunk.transaction?.seconds;
+      this.applying ??= chunk.transaction;
     }
     return batch;
   }

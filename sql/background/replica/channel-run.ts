@@ -21,6 +21,7 @@ import type { ServerContext } from '../../session/server-context.ts';
 import type { StreamDecoder } from '../../statement/source-stream.ts';
 import { Applier } from './applier.ts';
 import { ApplyFailure, isConflict, isTransient, sqlErrorOf } from './apply-failure.ts';
+import { gtidText } from './channel-position.ts';
 import { isFatal, Receiver } from './receiver.ts';
 
 export interface ChannelRunOptions {
@@ -55,8 +56,8 @@ export class ChannelRun {
   #conflicts = 0;
   #connectionError: ChannelError | undefined;
   #retriedError: ChannelError | undefined;
-  /** The commit time of the transaction that is being retried, so that the lag grows meanwhile. */
-  #retriedMs: number | undefined;
+  /** The transaction that is being retried, so that the lag grows meanwhile. */
+  #retried: ChannelReport['oldest'];
 
   constructor(options: ChannelRunOptions, { channel, progress }: StoredChannel) {
     this.#options = options;
@@ -77,16 +78,18 @@ export class ChannelRun {
       received: receiver?.hasReceived === true ? receiver.decoder.position : undefined,
       receivedGtids: receiver?.gtids.toString() ?? '',
       queuedBytes: receiver?.queue.bytes ?? 0,
-      oldestMs: this.#oldestMs(),
+      oldest: this.#oldest(),
       connectionError: this.#connectionError,
       retriedError: this.#retriedError,
     };
   }
 
-  #oldestMs(): number | undefined {
+  #oldest(): ChannelReport['oldest'] {
     const receiver = this.#receiver;
-    const seconds = this.#applier?.applyingSeconds ?? receiver?.queue.oldestSeconds;
-    return seconds === undefined ? this.#retriedMs : Math.round(seconds * 1000 + (receiver?.clockOffsetMs ?? 0));
+    const transaction = this.#applier?.applying ?? receiver?.queue.oldest;
+    if (transaction === undefined) return this.#retried;
+    const committedMs = Math.round(transaction.seconds * 1000 + (receiver?.clockOffsetMs ?? 0));
+    return { gtid: gtidText(transaction) ?? 'ANONYMOUS', committedMs };
   }
 
   /** Disconnects. The applier goes on with what has been received. */
@@ -95,11 +98,21 @@ export class ChannelRun {
     this.#receiver?.close();
   }
 
-  stop(reason: { readonly isShutdown: boolean }): void {
+  /** As in MySQL, DDL that has begun its work completes. At shutdown it is interrupted, and resumed later. */
+  stop({ isShutdown }: { readonly isShutdown: boolean }): void {
+    const applier = this.#applier;
     this.#isStopped = true;
     this.stopReceiving();
-    this.#applier?.stop(reason);
+    applier?.stop();
     this.#wake?.();
+    if (isShutdown) applier?.interruptStatement();
+    else if (applier?.applying !== undefined) void this.#interruptUnlessAtWork(applier);
+  }
+
+  /** A statement without a job may be waiting for a lock. It is fenced, so it could not commit anyway. */
+  async #interruptUnlessAtWork(applier: Applier): Promise<void> {
+    const isAtWork = await hasReplicatedJob(this.#options.server.storage, this.#channel.name).catch(() => true);
+    if (!isAtWork) applier.interruptStatement();
   }
 
   async #sleep(delayMs: number): Promise<void> {
@@ -149,7 +162,7 @@ export class ChannelRun {
     } finally {
       receiver.close();
       this.#source = receiver.source ?? this.#source;
-      this.#retriedMs = applier.applyingSeconds === undefined ? undefined : this.#oldestMs();
+      this.#retried = applier.applying === undefined ? undefined : this.#oldest();
       [this.#receiver, this.#applier] = [undefined, undefined];
     }
   }
@@ -157,14 +170,15 @@ export class ChannelRun {
   #connected(): void {
     this.#attempts = 0;
     this.#connectionError = undefined;
+    // An error from before the connection, such as an unreachable binlog, has passed.
+    if (this.#retried === undefined) this.#retriedError = undefined;
     this.#options.logger?.info(this.#names, 'connected to the replication source');
     this.#options.onChange();
   }
 
   #committed(transactions: number): void {
-    if (transactions === 0) return;
-    this.#conflicts = 0;
-    [this.#retriedError, this.#retriedMs] = [undefined, undefined];
+    if (transactions > 0) this.#conflicts = 0;
+    [this.#retriedError, this.#retried] = [undefined, undefined];
     this.#options.onApplied(this.#channel.name, transactions);
   }
 

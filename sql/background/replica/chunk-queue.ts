@@ -1,7 +1,7 @@
 /** The bounded queue between a channel's receiver and its applier, which takes the place of MySQL's relay log. */
 
 import { MAX_QUEUED_BYTES } from '../../replication/limits.ts';
-import type { SourceChunk } from '../../statement/source-stream.ts';
+import type { SourceChunk, SourceTransaction } from '../../statement/source-stream.ts';
 
 /** An estimate of the memory that a chunk needs in addition to its events. */
 const OVERHEAD_BYTES = 256;
@@ -18,10 +18,9 @@ export class ChunkQueue {
     return this.#chunks[this.#next];
   }
 
-  /** The commit time of the first queued transaction. */
-  get oldestSeconds(): number | undefined {
-    return this.#chunks.find(({ transaction }, i) => i >= this.#next && transaction !== undefined)?.transaction
-      ?.seconds;
+  /** The first queued transaction. */
+  get oldest(): SourceTransaction | undefined {
+    return this.#chunks.find(({ transaction }, i) => i >= this.#next && transaction !== undefined)?.transaction;
   }
 
   /** Returns a promise to wait for if the queue is full. */

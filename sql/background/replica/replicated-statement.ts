@@ -54,12 +54,13 @@ export class ReplicatedStatement {
     // Temporary tables are not replicated in row format, but their removal may be logged.
     if (statement.kind === 'comment' || (statement.kind === 'drop-table' && statement.temporary)) return undefined;
     if (isFilteredProgram(applier, statement, database, filter)) return undefined;
-    if (traitsOf(statement).logged !== 'text' || (statement.kind === 'create-table' && statement.as !== undefined)) {
-      if (!traitsOf(statement).commitsImplicitly || statement.kind === 'create-table') {
-        throw sqlErrors.sourceLogsStatements(`a statement of the kind ${statement.kind.toUpperCase()}`);
-      }
-      throw sqlErrors.unsupportedSourceEvent(`a statement of the kind ${statement.kind.toUpperCase()}`);
-    }
+    const { logged } = traitsOf(statement);
+    // MySQL also logs statements such as FLUSH ERROR LOGS, which concern its own files.
+    if (statement.kind === 'flush' && logged === 'never') return undefined;
+    const what = `a statement of the kind ${statement.kind.toUpperCase()}`;
+    const selects = statement.kind === 'query' || (statement.kind === 'create-table' && statement.as !== undefined);
+    if (logged === 'rows' || selects) throw sqlErrors.sourceLogsStatements(what);
+    if (logged === 'never') throw sqlErrors.unsupportedSourceEvent(what);
     return new ReplicatedStatement(applier, source.text, statement);
   }
 

@@ -36,10 +36,12 @@ function timeOf(error: ChannelError | undefined): string {
     : new Date(error.atMs).toISOString().slice(2, 19).replaceAll('-', '').replace('T', ' ');
 }
 
-function applierState({ channel, isIdle, remainingDelaySeconds }: ChannelStatus): string {
+function applierState({ channel, oldest, remainingDelaySeconds }: ChannelStatus): string {
   if (!channel.applies) return '';
   if (remainingDelaySeconds !== undefined) return 'Waiting until SOURCE_DELAY seconds after source executed event';
-  return isIdle ? 'Replica has read all relay log; waiting for more updates' : 'Applying batch of row changes';
+  return oldest === undefined
+    ? 'Replica has read all relay log; waiting for more updates'
+    : 'Applying batch of row changes';
 }
 
 const COLUMNS: readonly Column[] = [

@@ -12,6 +12,7 @@ import type { ReplicaProgress } from '../../statement/replica-progress.ts';
 import type { FilterRules } from './replication-filter.ts';
 import type { SourceSettings } from './source-settings.ts';
 
+/** The version of the records. */
 export const FORMAT = 1;
 
 export interface ChannelError {
@@ -52,8 +53,8 @@ export interface ChannelReport {
   readonly received?: LogPosition | undefined;
   readonly receivedGtids: string;
   readonly queuedBytes: number;
-  /** The commit time of the oldest transaction that was received and not applied, by this cluster's clock. */
-  readonly oldestMs?: number | undefined;
+  /** The oldest transaction that was received and not applied, with its commit time by this cluster's clock. */
+  readonly oldest?: { readonly gtid: string; readonly committedMs: number } | undefined;
   /** Failures that are being retried. */
   readonly connectionError?: ChannelError | undefined;
   readonly retriedError?: ChannelError | undefined;

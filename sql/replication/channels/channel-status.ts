@@ -40,7 +40,7 @@ export interface ChannelStatus extends StoredChannel {
   readonly lagSeconds: number | undefined;
   /** The seconds for which SOURCE_DELAY still holds the next transaction back. */
   readonly remainingDelaySeconds: number | undefined;
-  readonly isIdle: boolean;
+  readonly oldest: ChannelReport['oldest'];
   readonly receiverError: ChannelError | undefined;
   readonly applierError: ChannelError | undefined;
 }
@@ -61,8 +61,8 @@ export function statusOf(stored: StoredChannel, last: ChannelReport | undefined,
   const { channel, progress } = stored;
   const report = last?.epoch === progress.epoch && (channel.receives || channel.applies) ? last : undefined;
   const isConnected = channel.receives && report?.isConnected === true;
-  const behindSeconds =
-    report?.oldestMs === undefined ? undefined : Math.max(0, Math.floor((nowMs - report.oldestMs) / 1000));
+  const oldest = report?.oldest;
+  const behindSeconds = oldest && Math.max(0, Math.floor((nowMs - oldest.committedMs) / 1000));
   const lagSeconds = channel.applies ? (behindSeconds ?? (isConnected ? 0 : undefined)) : undefined;
   const remaining = channel.source.SOURCE_DELAY - (behindSeconds ?? Number.POSITIVE_INFINITY);
   return {
@@ -75,7 +75,7 @@ export function statusOf(stored: StoredChannel, last: ChannelReport | undefined,
     queuedBytes: report?.queuedBytes ?? 0,
     lagSeconds,
     remainingDelaySeconds: channel.applies && remaining > 0 ? remaining : undefined,
-    isIdle: behindSeconds === undefined,
+    oldest,
     receiverError: channel.receiverError ?? report?.connectionError,
     applierError: channel.applierError ?? report?.retriedError,
   };

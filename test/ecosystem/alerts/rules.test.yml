@@ -18,6 +18,8 @@ tests:
       - { series: 'shoal_store_slow_score{instance="a"}', values: '100x800' }
       - { series: 'shoal_binlog_delay_seconds{instance="a"}', values: '61x800' }
       - { series: 'shoal_binlog_reader_delay_seconds{instance="a"}', values: '301x800' }
+      - { series: 'shoal_replication_error{instance="a", channel="shop"}', values: '1032x800' }
+      - { series: 'shoal_replication_lag_seconds{instance="a", channel="shop"}', values: '301x800' }
       - { series: 'shoal_columnar_delay_seconds{instance="a"}', values: '61x800' }
       - { series: 'shoal_backup_log_lag_seconds{instance="a", target="s3://b/x"}', values: '301x800' }
       - { series: 'shoal_backup_failed{instance="a"}', values: '1x800' }
@@ -51,6 +53,8 @@ tests:
           - { labels: '{alertname="ShoalBinlogHistoryLost"}', value: 1 }
           - { labels: '{alertname="ShoalClockSkew"}', value: 1 }
           - { labels: '{alertname="ShoalReplicaBehind"}', value: 1 }
+          - { labels: '{alertname="ShoalReplicationFailed"}', value: 1 }
+          - { labels: '{alertname="ShoalReplicationBehind"}', value: 1 }
           - { labels: '{alertname="ShoalColumnarCopyBehind"}', value: 1 }
           - { labels: '{alertname="ShoalBackupLogBehind"}', value: 1 }
           - { labels: '{alertname="ShoalBackupFailed"}', value: 1 }
@@ -76,6 +80,8 @@ tests:
       - { series: 'shoal_store_slow_score{instance="a"}', values: '1x800' }
       - { series: 'shoal_binlog_delay_seconds{instance="a"}', values: '1x800' }
       - { series: 'shoal_binlog_reader_delay_seconds{instance="a"}', values: '0x800' }
+      - { series: 'shoal_replication_error{instance="a", channel="shop"}', values: '0x800' }
+      - { series: 'shoal_replication_lag_seconds{instance="a", channel="shop"}', values: '1x800' }
       - { series: 'shoal_columnar_delay_seconds{instance="a"}', values: '1x800' }
       # The gateway that had the log before still tells where it left off.
       - { series: 'shoal_backup_log_lag_seconds{instance="a", target="s3://b/x"}', values: '1x800' }

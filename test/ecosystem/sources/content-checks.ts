@@ -128,6 +128,7 @@ export const CONTENT_CHECKS: readonly Check[] = [
     'ANALYZE TABLE u',
     'OPTIMIZE TABLE u',
     'FLUSH PRIVILEGES',
+    'FLUSH ERROR LOGS',
     'FLUSH BINARY LOGS',
     'CREATE TABLE parts (id INT PRIMARY KEY) PARTITION BY HASH (id) PARTITIONS 3',
     'INSERT INTO parts SELECT id FROM u',

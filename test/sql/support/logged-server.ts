@@ -3,11 +3,11 @@
 import { join } from 'node:path';
 import { createLogger, realEnv, TemporaryFiles } from '../../../base/index.ts';
 import { BinlogNode } from '../../../binlog/index.ts';
-import { serverUuid } from '../../../sql/index.ts';
+import { type SqlOptions, serverUuid } from '../../../sql/index.ts';
 import { type SqlServer, startSqlServer } from '../session/sql-server.ts';
 import { openMemoryStore } from './memory-store.ts';
 
-export async function startLoggedServer(): Promise<SqlServer> {
+export async function startLoggedServer(options: Partial<SqlOptions> = {}): Promise<SqlServer> {
   const { storage, cluster, feed, directory, close } = await openMemoryStore();
   const temporaryFiles = await TemporaryFiles.open(realEnv.disk, {
     directory: join(directory, 'tmp'),
@@ -24,7 +24,7 @@ export async function startLoggedServer(): Promise<SqlServer> {
     serverUuid: await serverUuid(storage, realEnv.random),
     settings: { serverId: 1, serverVersion: '8.0.44-Shoal-0.1.0', maxFileBytes: 1 << 30, rowMetadata: 'full' },
   });
-  const server = await startSqlServer(undefined, { storage, cluster, binlog });
+  const server = await startSqlServer(undefined, { ...options, storage, cluster, binlog });
   return {
     ...server,
     close: async () => {

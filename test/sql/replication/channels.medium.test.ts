@@ -1,0 +1,286 @@
+/** Shoal as the replica of other Shoal servers in the same process, over real connections. */
+
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer } from 'node:net';
+import { after, beforeEach, test } from 'node:test';
+import { SourceDecoder } from '../../../binlog/index.ts';
+import { eventually, firstRow, linesOf, REPLICA_ACCOUNT, ReplicaPair } from '../../ecosystem/sources/replica-pair.ts';
+import { startSqlServer } from '../session/sql-server.ts';
+import { startLoggedServer } from '../support/logged-server.ts';
+
+const AS_REPLICA = { openSourceDecoder: () => new SourceDecoder() };
+const servers = [await startLoggedServer(), await startLoggedServer(), await startLoggedServer(AS_REPLICA)] as const;
+const [source, second, replica] = servers;
+const pair = await ReplicaPair.open(source.port, replica.port);
+await pair.onReplica('SET GLOBAL server_id = 2');
+let count = 0;
+let database = '';
+
+beforeEach(async () => {
+  database = `d${++count}`;
+  await pair.follow();
+  await pair.onSource(
+    `CREATE DATABASE ${database}`,
+    `USE ${database}`,
+    'CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE)',
+  );
+  await pair.catchUp();
+  await pair.onReplica(`USE ${database}`);
+});
+
+after(async () => {
+  pair.close();
+  for (const server of servers.toReversed()) await server.close();
+});
+
+const ids = async (of = pair): Promise<string> =>
+  (await linesOf(of.replica, `SELECT id FROM ${database}.t`)).join('').replaceAll(/\D/g, '');
+const insert = (...values: number[]): Promise<void> =>
+  pair.onSource(...values.map((id) => `INSERT INTO t VALUES (${id}, ${id})`));
+
+/** Returns the events from a position on, without what differs between servers. */
+async function eventsFrom(connection: typeof pair.source, { file, position }: { file: string; position: number }) {
+  await connection.query('SHOW MASTER STATUS');
+  const [rows] = await connection.query({ sql: `SHOW BINLOG EVENTS IN '${file}' FROM ${position}`, rowsAsArray: true });
+  return (rows as unknown[][]).map(
+    ([, , type, serverId, , info]) => `${type} ${serverId} ${type === 'Gtid' ? info : ''}`,
+  );
+}
+
+test('a batch commits once, and the binlog has its transactions under their own GTIDs and server id', async () => {
+  await pair.onReplica('STOP REPLICA');
+  const own = await firstRow(pair.replica, 'SHOW MASTER STATUS');
+  const start = await pair.sourceEnd();
+  await insert(1, 2, 3);
+  await pair.onSource(
+    'DELETE FROM t WHERE id = 1',
+    'UPDATE t SET u = 1 WHERE id = 2',
+    'UPDATE t SET id = 1 WHERE id = 2',
+  );
+  await pair.onSource(
+    "SET gtid_next = 'aaaaaaaa-0000-0000-0000-000000000000:1'",
+    'BEGIN',
+    'COMMIT',
+    "SET gtid_next = 'AUTOMATIC'",
+  );
+  await insert(4);
+  const { gtids } = await pair.sourceEnd();
+  await pair.onReplica('START REPLICA IO_THREAD');
+  await eventually(
+    'everything is received',
+    async () => (await pair.status())['Read_Source_Log_Pos'] === (await pair.sourceEnd()).position,
+  );
+  assert.equal(await ids(), '');
+  await pair.onReplica('START REPLICA SQL_THREAD');
+  await pair.verify(database);
+  const place = { file: String(own['File']), position: Number(own['Position']) };
+  assert.deepEqual(await eventsFrom(pair.replica, place), await eventsFrom(pair.source, start));
+  const [rows] = await pair.replica.query({ sql: `SHOW BINLOG EVENTS FROM ${place.position}`, rowsAsArray: true });
+  const commits = (rows as unknown[][]).filter((row) => row[2] === 'Xid').map((row) => row[5]);
+  assert.ok(new Set(commits).size < commits.length, 'some transactions share a commit');
+  assert.equal((await pair.status())['Executed_Gtid_Set'], gtids);
+});
+
+test('a duplicate row stops the channel right before its transaction, which can then be retried', async () => {
+  await pair.onReplica('STOP REPLICA', 'INSERT INTO t VALUES (3, 30)');
+  await insert(1, 2, 3, 4);
+  await pair.onReplica('START REPLICA');
+  const status = await pair.until('Last_SQL_Errno', 1062);
+  assert.match(
+    String(status['Last_SQL_Error']),
+    new RegExp(`Write_rows event on table ${database}.t; Duplicate entry.*START REPLICA`),
+  );
+  assert.deepEqual([status['Replica_SQL_Running'], status['Seconds_Behind_Source'], await ids()], ['No', null, '123']);
+  const worker = 'SELECT SERVICE_STATE, LAST_ERROR_NUMBER FROM performance_schema.replication_applier_status_by_worker';
+  assert.deepEqual(await linesOf(pair.replica, worker), ['["OFF","1062"]']);
+  assert.deepEqual(replica.sql.channels?.statuses.length, 1);
+  await pair.onReplica('DELETE FROM t WHERE id = 3', 'START REPLICA');
+  await pair.verify(database);
+  assert.equal((await pair.status())['Last_SQL_Errno'], 0);
+});
+
+test('a transaction with a missing row is skipped by an empty transaction, or by the skip counter', async () => {
+  await insert(1, 2);
+  await pair.catchUp();
+  await pair.onReplica('DELETE FROM t');
+  await pair.onSource('DELETE FROM t WHERE id = 1', 'DELETE FROM t WHERE id = 2');
+  await insert(3);
+  const [, gtid] =
+    /transaction '(.*?)'/.exec(String((await pair.until('Last_SQL_Errno', 1032))['Last_SQL_Error'])) ?? [];
+  await pair.onReplica(`SET gtid_next = '${gtid}'`, 'BEGIN', 'COMMIT', "SET gtid_next = 'AUTOMATIC'", 'START REPLICA');
+  assert.doesNotMatch(String((await pair.until('Last_SQL_Errno', 1032))['Last_SQL_Error']), new RegExp(`'${gtid}'`));
+  await pair.onReplica('SET GLOBAL sql_replica_skip_counter = 1', 'START REPLICA');
+  await pair.verify(database);
+  const { gtids } = await pair.sourceEnd();
+  assert.deepEqual(
+    await linesOf(pair.replica, `SELECT GTID_SUBSET('${gtids}', @@gtid_executed), @@sql_replica_skip_counter`),
+    ['["1","0"]'],
+  );
+});
+
+test('DDL that fails stops the channel with the statement, and runs once after the cause is removed', async () => {
+  await pair.onReplica('CREATE TABLE u (a INT)');
+  await pair.onSource('CREATE TABLE u (b INT)');
+  assert.match(String((await pair.until('Last_SQL_Errno', 1050))['Last_SQL_Error']), /Query: 'CREATE TABLE u/);
+  await pair.onReplica('DROP TABLE u', 'START REPLICA');
+  await pair.verify(database);
+});
+
+test('STOP REPLICA ends DDL that waits for a lock, and START REPLICA runs it once', async () => {
+  const blocker = await replica.connect({ database });
+  await blocker.query('BEGIN');
+  await blocker.query('INSERT INTO t VALUES (9, 9)');
+  await pair.onSource('RENAME TABLE t TO renamed');
+  const isWaiting = (): boolean =>
+    [...replica.sql.context.processes.all()].some((process) => process.info()?.startsWith('RENAME') === true);
+  await eventually('the statement waits', async () => isWaiting());
+  await pair.onReplica('STOP REPLICA');
+  await eventually('the statement has ended', async () => !isWaiting());
+  await blocker.query('ROLLBACK');
+  assert.equal(await ids(), '');
+  await pair.onReplica('START REPLICA');
+  await pair.verify(database);
+});
+
+test('two shards merge into one database, each through its own channel and filter', async () => {
+  const other = await ReplicaPair.open(second.port, replica.port);
+  await other.onSource('CREATE DATABASE shard', 'USE shard', 'CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE)');
+  await other.configure({ channel: 'Second' });
+  await other.onReplica(
+    `CHANGE REPLICATION FILTER REPLICATE_REWRITE_DB = ((shard, ${database})), REPLICATE_DO_TABLE = (${database}.t) FOR CHANNEL 'second'`,
+    "START SLAVE FOR CHANNEL 'second'",
+  );
+  await other.onSource(
+    'INSERT INTO t VALUES (7, 7)',
+    'CREATE TABLE private (a INT)',
+    'INSERT INTO private VALUES (1)',
+    'INSERT INTO t VALUES (8, 8)',
+  );
+  await insert(1);
+  await other.catchUp('second');
+  await pair.catchUp();
+  assert.deepEqual([await ids(), await linesOf(pair.replica, 'SHOW TABLES')], ['178', ['["t"]']]);
+  const { gtids } = await other.sourceEnd();
+  assert.deepEqual(await linesOf(pair.replica, `SELECT GTID_SUBSET('${gtids}', @@gtid_executed)`), ['["1"]']);
+  const errors = {
+    'CHANGE REPLICATION SOURCE TO SOURCE_PORT = 1': 3079,
+    "CHANGE REPLICATION SOURCE TO SOURCE_PORT = 1 FOR CHANNEL 'second'": 3021,
+    'CHANGE REPLICATION FILTER REPLICATE_DO_DB = ()': 3085,
+    "RESET REPLICA FOR CHANNEL 'second'": 3081,
+    'RESET MASTER': 3081,
+    "STOP REPLICA FOR CHANNEL 'third'": 3074,
+  };
+  for (const [sql, errno] of Object.entries(errors)) await assert.rejects(pair.onReplica(sql), { errno }, sql);
+  other.close();
+});
+
+test('UNTIL stops the applier before or after the given transactions', async () => {
+  await pair.onReplica('STOP REPLICA');
+  const ends = [];
+  for (const id of [1, 2, 3, 4]) ends.push(await insert(id).then(() => pair.sourceEnd()));
+  const conditions = [
+    `SQL_BEFORE_GTIDS = '${(await firstRow(pair.source, `SELECT GTID_SUBTRACT('${ends[1]?.gtids}', '${ends[0]?.gtids}') AS g`))['g']}'`,
+    `SQL_AFTER_GTIDS = '${ends[1]?.gtids}'`,
+    `SOURCE_LOG_FILE = '${ends[2]?.file}', SOURCE_LOG_POS = ${ends[2]?.position}`,
+  ];
+  for (const [i, condition] of conditions.entries()) {
+    await pair.onReplica(`START REPLICA UNTIL ${condition}`);
+    await pair.until('Replica_SQL_Running', 'No');
+    assert.equal(await ids(), '123'.slice(0, i + 1));
+  }
+});
+
+test('SOURCE_DELAY holds transactions back', async () => {
+  await pair.onReplica('STOP REPLICA SQL_THREAD', 'CHANGE REPLICATION SOURCE TO SOURCE_DELAY = 3600', 'START REPLICA');
+  await insert(1);
+  await eventually('the transaction waits', async () => Number((await pair.status())['SQL_Remaining_Delay']) > 3000);
+  assert.equal(await ids(), '');
+  await pair.onReplica('STOP REPLICA SQL_THREAD', 'CHANGE REPLICATION SOURCE TO SOURCE_DELAY = 0', 'START REPLICA');
+  await pair.verify(database);
+});
+
+test('super_read_only does not stop the applier, and replicated tables do not expire rows themselves', async () => {
+  await pair.onReplica('SET GLOBAL super_read_only = ON');
+  await pair.onSource('CREATE TABLE visits (at DATETIME) TTL = at + INTERVAL 1 DAY', 'CREATE USER reader');
+  await insert(1);
+  await pair.verify(database).finally(() => pair.onReplica('SET GLOBAL read_only = OFF'));
+  assert.match(String((await firstRow(pair.replica, 'SHOW CREATE TABLE visits'))['Create Table']), /TTL_ENABLE='OFF'/);
+});
+
+test('a prepared XA transaction outlasts a restart of the channel, and is visible only after its commit', async () => {
+  await pair.onReplica('STOP REPLICA');
+  const { gtids } = await pair.sourceEnd();
+  await pair.onSource("XA START 'x'", 'INSERT INTO t VALUES (1, 1)', "XA END 'x'", "XA PREPARE 'x'", "XA COMMIT 'x'");
+  const added = String((await firstRow(pair.source, `SELECT GTID_SUBTRACT(@@gtid_executed, '${gtids}') AS g`))['g']);
+  await pair.onReplica(`START REPLICA UNTIL SQL_AFTER_GTIDS = '${added.replace(/-\d+$/, '')}'`);
+  await pair.until('Replica_SQL_Running', 'No');
+  assert.equal(await ids(), '');
+  await pair.onReplica('START REPLICA');
+  await pair.verify(database);
+});
+
+test('an event that is damaged on the way stops the receiver, and a silent connection is replaced', async () => {
+  const link = { mode: 'damage', connections: 0 };
+  const proxy = createServer((near) => {
+    link.connections++;
+    const far = connect(source.port, '127.0.0.1');
+    near.pipe(far);
+    far.on('data', (bytes: Buffer) => {
+      const at = bytes.indexOf('marker');
+      if (at >= 0 && link.mode === 'silence') far.pause();
+      else near.write(at >= 0 && link.mode === 'damage' ? bytes.fill('M', at, at + 1) : bytes);
+    });
+    near.on('close', () => far.destroy()).on('error', () => undefined);
+    far.on('error', () => near.destroy());
+  }).listen(0, '127.0.0.1');
+  await once(proxy, 'listening');
+  await pair.onReplica('SET GLOBAL replica_net_timeout = 2');
+  await pair.follow({ options: `SOURCE_PORT = ${(proxy.address() as AddressInfo).port}` });
+  await pair.onSource('CREATE TABLE texts (a TEXT)', "INSERT INTO texts VALUES ('marker')");
+  assert.match(String((await pair.until('Last_IO_Errno', 13_122))['Last_IO_Error']), /checksum/);
+  assert.deepEqual(await linesOf(pair.replica, 'SELECT * FROM texts'), []);
+  Object.assign(link, { mode: 'silence', connections: 0 });
+  await pair.onReplica('START REPLICA');
+  await eventually('the replica reconnects', async () => link.connections > 1);
+  link.mode = 'pass';
+  await pair.verify(database);
+  await pair.onReplica('STOP REPLICA', 'SET GLOBAL replica_net_timeout = DEFAULT');
+  await once(proxy.close(), 'close');
+});
+
+test('the password is in no status, summary or log table', async () => {
+  await pair.onReplica(
+    "SET GLOBAL log_output = 'TABLE', GLOBAL general_log = ON, GLOBAL slow_query_log = ON, SESSION long_query_time = 0",
+  );
+  await pair.follow();
+  const change = `CHANGE MASTER TO MASTER_PASSWORD = '${REPLICA_ACCOUNT.password}'`;
+  await assert.rejects(pair.onReplica(change), { errno: 3021 });
+  await assert.rejects(pair.onReplica(change.replace('TO', 'TO ,')), { errno: 1064 });
+  await pair.onReplica('SET GLOBAL general_log = OFF, GLOBAL slow_query_log = OFF');
+  const tables = [
+    ...['mysql.general_log', 'mysql.slow_log', 'mysql.slave_master_info', 'information_schema.statement_errors'],
+    ...['events_statements_summary_by_digest', 'replication_connection_configuration'].map(
+      (name) => `performance_schema.${name}`,
+    ),
+  ];
+  let shown = JSON.stringify(await pair.status());
+  for (const table of tables) shown += await linesOf(pair.replica, `SELECT * FROM ${table}`);
+  assert.match(shown, /MASTER_PASSWORD = <secret>/);
+  assert.ok(!shown.includes(REPLICA_ACCOUNT.password));
+});
+
+test('a replica without a binlog keeps its GTIDs in the channel', async () => {
+  const plain = await startSqlServer(undefined, { ...AS_REPLICA, variables: { server_id: 3 } });
+  const own = await ReplicaPair.open(source.port, plain.port);
+  await own.onReplica(`CREATE DATABASE ${database}`, `CREATE TABLE ${database}.t (id INT PRIMARY KEY, u INT UNIQUE)`);
+  await own.follow();
+  for (const id of [1, 2]) {
+    await insert(id);
+    await pair.onSource(`ALTER TABLE t ADD INDEX i${id} (u)`, `CREATE USER u${id}`);
+    await own.verify(database);
+    await own.onReplica('STOP REPLICA', 'RESET REPLICA', 'START REPLICA');
+  }
+  own.close();
+  await plain.close();
+});
