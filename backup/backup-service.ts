@@ -4,6 +4,7 @@
 
 import { type Env, type Logger, physicalMsOf, type Ts } from '../base/index.ts';
 import { PdError } from '../pd/index.ts';
+import type { ObjectRestoreOptions } from '../sql/index.ts';
 import {
   type BackupOptions,
   type BackupRecord,
@@ -24,7 +25,10 @@ import { type ClusterView, type Storage, TransactionError } from '../tikv-lite/i
 import { type Manifest, makeMark, requireMark } from './layout.ts';
 import { LogShipper } from './log-shipper.ts';
 import { openTarget, refuseForeignEndpoint } from './open-target.ts';
+import { restoreObjects } from './partial/restore-objects.ts';
+import type { ScratchOptions } from './partial/scratch-server.ts';
 import { adoptGtids, copyFor, logAfter, replayLog } from './replay.ts';
+import type { RestorePlace, RestoreProgress } from './restore.ts';
 import { requireEmpty, restoreCopy } from './restore.ts';
 import { wallTimeReached } from './shipped-log.ts';
 import { type GcHold, takeBackup } from './take-backup.ts';
@@ -40,12 +44,24 @@ export interface BackupServiceOptions {
   /** Identifies this gateway within the cluster. */
   readonly owner: string;
   readonly version: string;
+  /** Where a point-in-time restore of single databases or tables replays the binlog. */
+  readonly scratch: ScratchOptions;
 }
 
 const CONCURRENCY = 4;
 const MAX_RECORDS = 100;
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] };
+
+type Work = (target: BackupTarget, record: Writable<BackupRecord>) => Promise<Manifest>;
+
+function progressOf(options: RestoreOptions, record: Writable<BackupRecord>): RestoreProgress {
+  return {
+    concurrency: options.concurrency ?? CONCURRENCY,
+    checkInterrupted: () => options.checkInterrupted(),
+    progress: (bytes, share) => Object.assign(record, { bytes, progress: share }),
+  };
+}
 
 function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
@@ -96,6 +112,7 @@ export class BackupService implements Backups {
       try {
         const source = { ...this.#options, ...env, serverUuid: await serverUuid(storage, env.random) };
         return await takeBackup(source, target, {
+          scope: options.objects,
           sinceMs: options.sinceMs,
           concurrency: options.concurrency ?? CONCURRENCY,
           maxBytesPerSecond: options.maxBytesPerSecond ?? Number.POSITIVE_INFINITY,
@@ -109,6 +126,34 @@ export class BackupService implements Backups {
   }
 
   restore(options: RestoreOptions): Promise<BackupRecord> {
+    return this.#exclusiveRestore(options, (target, record) => this.#restore(options, target, record));
+  }
+
+  restoreObjects(options: ObjectRestoreOptions): Promise<BackupRecord> {
+    return this.#exclusiveRestore(options, async (target, record) => {
+      const { until, objects } = options;
+      const manifest = await copyFor(target, options, objects);
+      const log = until && { target, until, ...(await logAfter(target, manifest, until)) };
+      await restoreObjects(this.#place, {
+        ...progressOf(options, record),
+        target,
+        manifest,
+        log,
+        objects,
+        scratch: this.#options.scratch,
+        create: (contents) => options.create(contents),
+        report: (message) => Object.assign(record, { message }),
+      });
+      record.message = '';
+      return manifest;
+    });
+  }
+
+  get #place(): RestorePlace {
+    return { ...this.#options, ...this.#options.env, sql: this.#sql as SqlLayer };
+  }
+
+  #exclusiveRestore(options: RestoreOptions, restore: Work): Promise<BackupRecord> {
     return this.#work('restore', options, async (target, record) => {
       const session = (this.#sql as SqlLayer).sessions.openInternal(RESTORE_LOCK.connectionId, NO_CLIENT);
       try {
@@ -117,7 +162,8 @@ export class BackupService implements Backups {
         const [row] = await resultOf(session, `SELECT GET_LOCK('${RESTORE_LOCK.name}', 0) AS isOurs`);
         if (Number(row?.['isOurs']) !== 1)
           throw new BackupError('a restore is running on another server of the cluster: wait until it ends');
-        return await this.#restore(options, target, record);
+        await requireMark(target);
+        return await restore(target, record);
       } finally {
         await session.close();
       }
@@ -125,21 +171,16 @@ export class BackupService implements Backups {
   }
 
   async #restore(options: RestoreOptions, target: BackupTarget, record: Writable<BackupRecord>): Promise<Manifest> {
-    const sql = this.#sql as SqlLayer;
-    const place = { ...this.#options, ...this.#options.env, sql };
-    await requireMark(target);
+    const place = this.#place;
+    const { sql } = place;
     const { until } = options;
-    const manifest = await copyFor(target, until);
+    const manifest = await copyFor(target, options, undefined);
     const log = until && (await logAfter(target, manifest, until));
     await requireEmpty(place);
     // The new cluster does not inherit timestamps that a clock jump had put ahead.
     const copiedMs = physicalMsOf(BigInt(manifest.ts) as Ts) - (manifest.clockSkewMs ?? 0);
     await this.#raiseTimestamps(Math.max(copiedMs, log === undefined ? 0 : wallTimeReached(log.to)) + 1);
-    await restoreCopy(place, target, manifest, {
-      concurrency: options.concurrency ?? CONCURRENCY,
-      checkInterrupted: () => options.checkInterrupted(),
-      progress: (bytes, share) => Object.assign(record, { bytes, progress: share }),
-    });
+    await restoreCopy(place, target, manifest, progressOf(options, record));
     const adopted = manifest.log?.gtids ?? '';
     if (this.#options.binlog !== undefined && adopted !== '') await adoptGtids(sql, adopted);
     if (log !== undefined && until !== undefined) {
@@ -170,7 +211,7 @@ export class BackupService implements Backups {
   async #work(
     kind: BackupRecord['kind'],
     { target: url, keyFile, connectionId }: BackupOptions | RestoreOptions,
-    work: (target: BackupTarget, record: Writable<BackupRecord>) => Promise<Manifest>,
+    work: Work,
   ): Promise<BackupRecord> {
     const { env } = this.#options;
     const { clock } = env;

@@ -3,9 +3,12 @@
  * files of earlier backups.
  */
 
-import { BlockReader } from './block-file.ts';
+import { type KeyRange, type KvPair, partitionPoint } from '../base/index.ts';
+import { BlockReader, pairsOf } from './block-file.ts';
+import type { IndexedBlock } from './block-index.ts';
 import { readIndex } from './block-index.ts';
 import { type CopiedFile, folderOf, type Manifest } from './layout.ts';
+import { isBelow, rangeOf, rangesWithin } from './plan.ts';
 import { BackupError, type BackupTarget, type TargetReader } from './target.ts';
 
 /**
@@ -15,6 +18,35 @@ import { BackupError, type BackupTarget, type TargetReader } from './target.ts';
 export function blocksOf(target: BackupTarget, manifest: Manifest, file: CopiedFile): AsyncGenerator<Buffer> {
   const name = `${folderOf(manifest)}/${file.file}`;
   return manifest.base === undefined ? ownBlocks(target, name, file) : indexedBlocks(target, name);
+}
+
+/**
+ * Yields the pairs of a file that are inside `ranges`, which are disjoint and in key order. It reads only the blocks that
+ * can contain them, unless the backup is too old to have a block index.
+ */
+export async function* pairsWithin(
+  target: BackupTarget,
+  manifest: Manifest,
+  file: CopiedFile,
+  ranges: readonly KeyRange[],
+): AsyncGenerator<readonly KvPair[]> {
+  const wanted = rangesWithin(rangeOf(file), ranges);
+  if (wanted.length === 0) return;
+  const name = `${folderOf(manifest)}/${file.file}`;
+  const index = await readIndex(target, name);
+  if (index !== undefined && index.checksum !== file.checksum)
+    throw new BackupError(`the index of ${target.url}/${name} does not match its manifest: use another backup`);
+  const overlapping = index?.blocks.filter(({ key }, at, all) => {
+    const keys = rangeOf({ ...file, start: key, end: all[at + 1]?.key ?? file.end });
+    return rangesWithin(keys, wanted).length > 0;
+  });
+  const blocks = overlapping === undefined ? blocksOf(target, manifest, file) : listedBlocks(target, overlapping);
+  for await (const block of blocks) {
+    yield pairsOf(block).filter(({ key }) => {
+      const range = wanted[partitionPoint(0, wanted.length, (at) => isBelow(wanted[at] as KeyRange, key))];
+      return range !== undefined && range.start <= key;
+    });
+  }
 }
 
 export type PlaceTaker = (place: { readonly at: number; readonly checksum: number }) => void;
@@ -53,10 +85,14 @@ async function requireFile(target: BackupTarget, name: string): Promise<TargetRe
 async function* indexedBlocks(target: BackupTarget, name: string): AsyncGenerator<Buffer> {
   const index = await readIndex(target, name);
   if (index === undefined) throw new BackupError(`the index of ${target.url}/${name} is missing: use another backup`);
+  yield* listedBlocks(target, index.blocks);
+}
+
+async function* listedBlocks(target: BackupTarget, listed: readonly IndexedBlock[]): AsyncGenerator<Buffer> {
   const readers = new Map<string, TargetReader>();
   const files = new Map<string, BlockReader>();
   try {
-    for (const { file, at, checksum } of index.blocks) {
+    for (const { file, at, checksum } of listed) {
       let blocks = files.get(file);
       if (blocks === undefined) {
         const reader = await requireFile(target, file);

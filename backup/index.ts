@@ -4,6 +4,7 @@ export { barrierHold, LocalGcHold } from './gc-holds.ts';
 export type { Manifest } from './layout.ts';
 export { openTarget } from './open-target.ts';
 export { isS3, withVariables } from './s3/s3-location.ts';
+export { scopeText } from './scope.ts';
 export type { GcHold } from './take-backup.ts';
 export { BackupError } from './target.ts';
 export { verifyTarget } from './verify.ts';

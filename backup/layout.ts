@@ -7,16 +7,21 @@
 
 import { crc32 } from 'node:zlib';
 import type { Random } from '../base/index.ts';
+import type { Scope } from './scope.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
 /** The format version of all files in a target. */
 export const FORMAT = 1;
 /** The format version in the marker file of an encrypted target. Its other files have FORMAT once decrypted. */
 export const ENCRYPTED_FORMAT = 2;
+/** The format version of the plan and the manifest of a partial backup, which earlier versions must not restore. */
+export const PARTIAL_FORMAT = 3;
 export const MARK = 'shoal-backup.json';
 const COPIES = 'copies';
 /** The folder of incremental backups. */
 const INCREMENTS = 'increments';
+/** The folder of partial backups, both full and incremental. Versions before 0.6.0 do not look into it. */
+const PARTIAL = 'partial';
 const CHECKSUM = /\n([0-9a-f]{8})\n$/;
 
 export interface TargetMark {
@@ -53,6 +58,8 @@ export interface CopyPlan {
   readonly log?: LogPlace | undefined;
   /** The timestamp of the base backup, which stores the unchanged blocks. Absent for a full backup. */
   readonly base?: string | undefined;
+  /** Present in a partial backup. */
+  readonly scope?: Scope;
   readonly ranges: readonly PlannedRange[];
 }
 
@@ -74,11 +81,11 @@ export interface Manifest extends Omit<CopyPlan, 'ranges'> {
   readonly needs?: readonly string[] | undefined;
 }
 
-export function folderOf({ ts, base }: Pick<CopyPlan, 'ts' | 'base'>): string {
+export function folderOf({ ts, base, scope }: Pick<CopyPlan, 'ts' | 'base' | 'scope'>): string {
+  if (scope !== undefined) return `${PARTIAL}/${ts}`;
   return `${base === undefined ? COPIES : INCREMENTS}/${ts}`;
 }
 
-export const isIncrement = (folder: string): boolean => folder.startsWith(INCREMENTS);
 export const planName = (folder: string): string => `${folder}/plan.json`;
 export const manifestName = (folder: string): string => `${folder}/manifest.json`;
 
@@ -112,7 +119,7 @@ export async function readRecord<T extends { readonly format: number }>(
   name: string,
 ): Promise<T | undefined> {
   const bytes = await target.get(name);
-  return bytes && decodeRecord<T>(bytes, `${target.url}/${name}`);
+  return bytes && decodeRecord<T>(bytes, `${target.url}/${name}`, PARTIAL_FORMAT);
 }
 
 /**
@@ -150,7 +157,7 @@ export async function makeMark(target: BackupTarget, random: Random): Promise<Ta
 /** Returns the folders of all backups, complete or not, oldest first. */
 export async function copiesIn(target: BackupTarget): Promise<readonly string[]> {
   const found: { readonly ts: bigint; readonly folder: string }[] = [];
-  for (const parent of [COPIES, INCREMENTS])
+  for (const parent of [COPIES, INCREMENTS, PARTIAL])
     for (const name of await target.list(parent))
       if (/^\d+$/.test(name)) found.push({ ts: BigInt(name), folder: `${parent}/${name}` });
   return found.sort((left, right) => Number(left.ts - right.ts)).map(({ folder }) => folder);

@@ -127,9 +127,10 @@ class Shipping {
       settingsMs: all.at(-1)?.atMs ?? order.sinceMs,
     };
     if (shipped !== undefined && names.has(shipped.file)) return new Shipping(options, { ...parts, place: shipped });
-    // Upload whole files, starting early enough to include the position of the newest backup.
+    // Upload whole files, starting early enough to include the position of the newest whole backup.
     const copies = (await manifestsIn(target)).filter(({ log }) => log?.start === start && names.has(log.file));
-    const [first = file] = [copies.at(-1)?.log?.file ?? file, file].sort();
+    const newest = copies.findLast(({ scope }) => scope === undefined) ?? copies.at(-1);
+    const [first = file] = [newest?.log?.file ?? file, file].sort();
     const place = { file: first, position: MAGIC.length };
     return new Shipping(options, { ...parts, place });
   }

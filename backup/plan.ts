@@ -1,6 +1,6 @@
 /** Plans a backup: divides the key space at region boundaries into ranges of similar size, one for each data file. */
 
-import { type Key, type KeyRange, keyFromBytes, keyToBytes } from '../base/index.ts';
+import { type Key, type KeyRange, keyFromBytes, keyToBytes, partitionPoint } from '../base/index.ts';
 import type { RegionStatus } from '../tikv-lite/index.ts';
 import type { PlannedRange } from './layout.ts';
 
@@ -24,6 +24,21 @@ export function rangesWithout(range: KeyRange, other: KeyRange & { readonly end:
   if (other.start > start) parts.push({ start, end: other.start });
   if (end === undefined || other.end < end) parts.push({ start: other.end, end });
   return parts;
+}
+
+/** Returns the parts of `ranges`, which are disjoint and in key order, that are inside `range`. */
+export function rangesWithin({ start, end }: KeyRange, ranges: readonly KeyRange[]): readonly KeyRange[] {
+  const first = partitionPoint(0, ranges.length, (at) => isBelow(ranges[at] as KeyRange, start));
+  const last = partitionPoint(first, ranges.length, (at) => end === undefined || (ranges[at] as KeyRange).start < end);
+  return ranges.slice(first, last).map((part) => ({
+    start: part.start > start ? part.start : start,
+    end: end === undefined || isBelow(part, end) ? part.end : end,
+  }));
+}
+
+/** Returns whether all keys of the range are less than `key`. */
+export function isBelow({ end }: KeyRange, key: Key): boolean {
+  return end !== undefined && end <= key;
 }
 
 /**

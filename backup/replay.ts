@@ -3,7 +3,7 @@
  * position of the snapshot backup.
  */
 
-import { gtidText, LogStatements, MAGIC, type ReadGtid } from '../binlog/index.ts';
+import { LogStatements, MAGIC } from '../binlog/index.ts';
 import { GtidSet, SqlError } from '../engine/index.ts';
 import {
   type ClientSession,
@@ -18,27 +18,37 @@ import {
   whyTimeIsUnreliable,
 } from '../sql/index.ts';
 import { type LogPlace, type Manifest, manifestsIn } from './layout.ts';
-import { eventsOf, filesBetween, gtidsBefore } from './log-events.ts';
+import { LogCursor, type LogToReplay, type Moment } from './log-cursor.ts';
+import { filesBetween, gtidsBefore } from './log-events.ts';
+import { covers, type Scope, scopeText } from './scope.ts';
 import { logFolder, readSettings, readShipped, type ShippedTo } from './shipped-log.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
-export type Moment = NonNullable<RestoreOptions['until']>;
-
-/** The offset of the length field in an event header. */
-const LENGTH_AT = 9;
-
-function timeText(ms: number): string {
+export function timeText(ms: number): string {
   return new Date(ms).toISOString().replace('T', ' ').replace('Z', ' UTC');
 }
 
-/** Returns the newest backup that is not later than the recovery point. Throws BackupError if there is none. */
-export async function copyFor(target: BackupTarget, until: Moment | undefined): Promise<Manifest> {
-  const all = await manifestsIn(target);
-  if (all.length === 0) {
+/**
+ * Returns the newest backup that contains `wanted` and is not later than the recovery point. Throws BackupError if there
+ * is none.
+ */
+export async function copyFor(
+  target: BackupTarget,
+  { until, backupMs }: RestoreOptions,
+  wanted: Scope,
+): Promise<Manifest> {
+  const complete = await manifestsIn(target);
+  if (complete.length === 0) {
     const remedy = 'run BACKUP on the source cluster again';
     throw new BackupError(`no backup in ${target.url} was completed: ${remedy}`);
   }
-  const manifest = all.findLast((copy) => isBefore(copy, until));
+  const all = complete.filter(({ scope }) => covers(scope, wanted));
+  if (all.length === 0) {
+    const missing = wanted === undefined ? 'all databases' : scopeText(wanted);
+    const newest = scopeText(complete.at(-1)?.scope ?? []);
+    throw new BackupError(`${target.url} has no backup of ${missing}: the newest one is for RESTORE ${newest}`);
+  }
+  const manifest = all.findLast((copy) => isBefore(copy, until) && copy.timeMs <= (backupMs ?? copy.timeMs));
   if (manifest !== undefined) return manifest;
   throw new BackupError(
     `the oldest backup in ${target.url} was taken at ${timeText(all[0]?.timeMs ?? 0)}, which is after the requested restore point: choose a later point`,
@@ -104,13 +114,6 @@ function isBehind(to: ShippedTo, { file, position }: LogPlace): boolean {
   return to.file < file || (to.file === file && to.position < position);
 }
 
-export interface LogToReplay {
-  readonly target: BackupTarget;
-  readonly from: LogPlace;
-  readonly to: ShippedTo;
-  readonly until: Moment;
-}
-
 /** Throws BackupError on failure. The transactions before the failure remain applied. */
 export async function replayLog(sql: SqlLayer, log: LogToReplay, checkInterrupted: () => void): Promise<void> {
   const session = openInternalSession(sql.sessions);
@@ -119,10 +122,8 @@ export async function replayLog(sql: SqlLayer, log: LogToReplay, checkInterrupte
   const [before] = await run('SELECT @@GLOBAL.event_scheduler AS scheduler');
   await run('SET GLOBAL event_scheduler = OFF');
   try {
-    const replay = new Replay(session, log, checkInterrupted);
-    await replay.run();
+    const untilMs = await replayStatements(session, log, checkInterrupted);
     const { all } = await readSettings(log.target, log.from.start);
-    const untilMs = replay.reachedMs;
     const settings = all.findLast(({ atMs }) => atMs <= untilMs);
     if (settings !== undefined) await restoreSettings(sql.catalog.storage, settings.pairs);
     await sql.reload();
@@ -133,86 +134,30 @@ export async function replayLog(sql: SqlLayer, log: LogToReplay, checkInterrupte
   }
 }
 
-/** Executes binlog events as statements up to the recovery point. */
-class Replay {
-  readonly #session: ClientSession;
-  readonly #log: LogToReplay;
-  readonly #checkInterrupted: () => void;
-  readonly #statements = new LogStatements();
-  #current: ReadGtid | undefined;
-  #isOver = false;
-
-  constructor(session: ClientSession, log: LogToReplay, checkInterrupted: () => void) {
-    this.#session = session;
-    this.#log = log;
-    this.#checkInterrupted = checkInterrupted;
-  }
-
-  /** The point in time to which the cluster has been restored. */
-  get reachedMs(): number {
-    const { until, to } = this.#log;
-    if (until === 'end') return to.reachedMs;
-    return 'timeMs' in until ? until.timeMs : (this.#current?.committedMicros ?? 0) / 1000;
-  }
-
-  async run(): Promise<void> {
-    const { target, from, to, until } = this.#log;
-    for (const file of filesBetween(from.file, to.file)) {
-      if (this.#isOver) break;
-      const name = `${logFolder(from.start)}/${file}`;
-      const shown = `${target.url}/${name}`;
-      const reader = await target.open(name);
-      if (reader === undefined) throw new BackupError(`${shown} is missing: use another backup`);
+/** Executes binlog events as statements up to the recovery point, and returns the point in time that was reached. */
+async function replayStatements(
+  session: ClientSession,
+  log: LogToReplay,
+  checkInterrupted: () => void,
+): Promise<number> {
+  const cursor = new LogCursor(log);
+  const statements = new LogStatements();
+  for await (const { bytes } of cursor.events()) {
+    for (const statement of statements.of(bytes)) {
+      checkInterrupted();
       try {
-        // Each file begins with a format description event, which is needed to decode the others.
-        for await (const start of eventsOf(reader, MAGIC.length, reader.bytes, shown)) {
-          await this.#play(start.subarray(0, start.readUInt32LE(LENGTH_AT)), shown);
-          break;
-        }
-        const begin = file === from.file ? from.position : MAGIC.length;
-        const end = file === to.file ? to.position : reader.bytes;
-        for await (const events of eventsOf(reader, begin, end, shown)) {
-          await this.#play(events, shown);
-          if (this.#isOver) break;
-        }
-      } finally {
-        await reader.close();
-      }
-    }
-    await resultOf(this.#session, "SET @@SESSION.GTID_NEXT = 'AUTOMATIC'");
-    if (typeof until === 'object' && 'gtid' in until && !this.#isWanted(this.#current))
-      throw new BackupError(
-        `the binary log in ${target.url} does not contain ${until.gtid}; the whole log was restored`,
-      );
-  }
-
-  async #play(events: Buffer, name: string): Promise<void> {
-    for (const statement of this.#statements.of(events, 0, (gtid) => this.#goesOn(gtid))) {
-      this.#checkInterrupted();
-      try {
-        await resultOf(this.#session, statement);
+        await resultOf(session, statement);
       } catch (error) {
         if (!(error instanceof SqlError)) throw error;
-        const at = this.#current === undefined ? '' : ` in transaction ${gtidText(this.#current)}`;
         const text = statement.replace(/\s+/g, ' ').slice(0, 200);
-        throw new BackupError(`${name}${at}: ${error.message} (${text}). All earlier transactions were restored`);
+        throw new BackupError(`${cursor.place}: ${error.message} (${text}). All earlier transactions were restored`);
       }
     }
   }
-
-  #isWanted(gtid: ReadGtid | undefined): boolean {
-    const { until } = this.#log;
-    return (
-      gtid !== undefined && typeof until === 'object' && 'gtid' in until && gtidText(gtid) === until.gtid.toLowerCase()
+  await resultOf(session, "SET @@SESSION.GTID_NEXT = 'AUTOMATIC'");
+  if (cursor.missingGtid !== undefined)
+    throw new BackupError(
+      `the binary log in ${log.target.url} does not contain ${cursor.missingGtid}; the whole log was restored`,
     );
-  }
-
-  /** Returns false for the first transaction after the recovery point. */
-  #goesOn(gtid: ReadGtid): boolean {
-    const { until } = this.#log;
-    const isLate = typeof until === 'object' && 'timeMs' in until && gtid.committedMicros > until.timeMs * 1000;
-    if (isLate || this.#isWanted(this.#current)) this.#isOver = true;
-    else this.#current = gtid;
-    return !this.#isOver;
-  }
+  return cursor.reachedMs;
 }

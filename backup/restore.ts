@@ -3,6 +3,7 @@
  * so the data becomes visible atomically.
  */
 
+import type { Key } from '../base/index.ts';
 import { assert, type KeyRange, type KvPair, type TableId, type Timers, yieldNow } from '../base/index.ts';
 import { tablePrefix } from '../engine/index.ts';
 import {
@@ -65,7 +66,10 @@ export async function restoreCopy(
   await storage.destroyRange(rows);
   const schema: KvPair[] = [];
   try {
-    await spread(place, manifest);
+    await spread(
+      place.cluster,
+      manifest.files.slice(1).map((file) => rangeOf(file).start),
+    );
     await new Filling(place, target, manifest, options, schema).run();
     schema.sort((left, right) => (left.key < right.key ? -1 : 1));
     if (!(await restoreSchema(sql.catalog, schema))) throw notEmpty('a database was created during the restore');
@@ -89,9 +93,9 @@ async function lastIdOf(target: BackupTarget, manifest: Manifest): Promise<bigin
 }
 
 /** Pre-splits and scatters regions, so that all stores share the writes from the start. */
-async function spread({ cluster }: RestorePlace, { files }: Manifest): Promise<void> {
-  if (files.length < 2 || (await cluster.stores()).length < 2) return;
-  const { regionIds } = await cluster.split(files.slice(1).map((file) => rangeOf(file).start));
+export async function spread(cluster: ClusterView, boundaries: readonly Key[]): Promise<void> {
+  if (boundaries.length === 0 || (await cluster.stores()).length < 2) return;
+  const { regionIds } = await cluster.split(boundaries);
   await cluster.scatter(regionIds);
 }
 
@@ -125,23 +129,12 @@ class Filling {
   }
 
   async #fill(file: CopiedFile): Promise<void> {
-    const { timers } = this.#place;
+    const { timers, storage } = this.#place;
     for await (const block of blocksOf(this.#target, this.#manifest, file)) {
-      let rows: KvPair[] = [];
-      let bytes = 0;
       const pairs = pairsOf(block);
-      for (const pair of pairs) {
-        if (isSchemaKey(pair.key)) {
-          this.#schema.push(pair);
-          continue;
-        }
-        rows.push(pair);
-        bytes += pair.key.length + pair.value.length;
-        if (bytes < TRANSACTION_BYTES && rows.length < TRANSACTION_PAIRS) continue;
-        await this.#write(rows);
-        [rows, bytes] = [[], 0];
-      }
-      if (rows.length > 0) await this.#write(rows);
+      for (const pair of pairs) if (isSchemaKey(pair.key)) this.#schema.push(pair);
+      const rows = pairs.filter(({ key }) => !isSchemaKey(key));
+      await writeRows(storage, rows, (key) => tableNameIn(this.#schema, key));
       this.#bytes += block.length;
       this.#pairs += pairs.length;
       this.#options.progress(this.#bytes, this.#pairs / Math.max(1, this.#manifest.pairs));
@@ -150,21 +143,31 @@ class Filling {
       await yieldNow(timers);
     }
   }
+}
 
-  async #write(rows: readonly KvPair[]): Promise<void> {
-    const { storage } = this.#place;
+/** Writes keys that were never written, in transactions of limited size. `tableOf` names a key's table for an error. */
+export async function writeRows(
+  storage: Storage,
+  rows: readonly KvPair[],
+  tableOf: (key: Key) => string | undefined,
+): Promise<void> {
+  let [first, bytes] = [0, 0];
+  for (const [at, { key, value }] of rows.entries()) {
+    bytes += key.length + value.length;
+    if (bytes < TRANSACTION_BYTES && at + 1 - first < TRANSACTION_PAIRS && at + 1 < rows.length) continue;
     const bulk = storage.beginBulkWrite(await storage.currentTs(), { writesNewKeys: true });
     try {
-      const rejected = await bulk.write(rows, false);
+      const rejected = await bulk.write(rows.slice(first, at + 1), false);
       assert(rejected.length === 0, 'a restore writes only keys that were never written');
       await bulk.commit();
     } catch (error) {
       const isLargeRow = error instanceof TransactionError && error.kind === 'too-large' && error.key !== undefined;
       if (!isLargeRow) throw error;
-      const table = tableNameIn(this.#schema, error.key);
+      const table = tableOf(error.key);
       throw new BackupError(`a row${table === undefined ? '' : ` of table '${table}'`} has ${error.message}`);
     } finally {
       await bulk.abort();
     }
+    [first, bytes] = [at + 1, 0];
   }
 }

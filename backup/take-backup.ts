@@ -1,5 +1,6 @@
 /**
- * Takes a snapshot backup: a consistent copy of the whole key space at one timestamp.
+ * Takes a snapshot backup: a consistent copy of the whole key space, or of the keys of some databases or tables, at one
+ * timestamp.
  *
  * An interrupted backup is resumed by the next one, with the same timestamp and without rewriting finished files, as
  * long as that snapshot has not been garbage collected.
@@ -7,7 +8,7 @@
 
 import { type Clock, type KeyRange, MIN_KEY, pause, physicalMsOf, Task, type Timers, type Ts } from '../base/index.ts';
 import { PdError } from '../pd/index.ts';
-import { type BinaryLog, binlogStartKey, decodeBinlogStart, MAX_SKEW_MS } from '../sql/index.ts';
+import { type BinaryLog, binlogStartKey, decodeBinlogStart, MAX_SKEW_MS, rangesOfObjects } from '../sql/index.ts';
 import { type ClusterView, PACKED_PAIRS, type Snapshot, type Storage, TransactionError } from '../tikv-lite/index.ts';
 import { BlockReader, BlockWriter } from './block-file.ts';
 import { baseBlocksIn, type FileIndex, readIndex, writeIndex } from './block-index.ts';
@@ -18,17 +19,18 @@ import {
   encodeRecord,
   FORMAT,
   folderOf,
-  isIncrement,
   type LogPlace,
   type Manifest,
   manifestName,
   manifestsIn,
+  PARTIAL_FORMAT,
   type PlannedRange,
   planName,
   readRecord,
 } from './layout.ts';
 import { secretRange } from './log-record.ts';
-import { planRanges, rangeOf, rangesWithout } from './plan.ts';
+import { planRanges, rangeOf, rangesWithin, rangesWithout } from './plan.ts';
+import { isSameScope, type Scope, scopeText } from './scope.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 import { WorkerPool } from './worker-pool.ts';
 
@@ -58,6 +60,7 @@ export interface CopySource {
 }
 
 export interface CopyOptions {
+  readonly scope?: Scope;
   /** Requests an incremental backup, based on the newest backup taken at or before this time. */
   readonly sinceMs?: number | undefined;
   readonly concurrency: number;
@@ -74,7 +77,8 @@ const PAGE_PAIRS = 256;
 export async function takeBackup(source: CopySource, target: BackupTarget, options: CopyOptions): Promise<Manifest> {
   try {
     const base = await baseFor(target, options);
-    const plan = (await planToGoOnWith(source, target, base)) ?? (await newPlan(source, target, base));
+    const plan =
+      (await planToGoOnWith(source, target, base, options)) ?? (await newPlan(source, target, base, options));
     const { ranges, ...rest } = plan;
     const copying = new Copying(source, target, plan, base, options);
     const files = await copying.run();
@@ -96,25 +100,45 @@ export async function takeBackup(source: CopySource, target: BackupTarget, optio
   }
 }
 
-/** Returns the base for an incremental backup. If no backup is old enough, the new one is a full backup. */
-async function baseFor(target: BackupTarget, { sinceMs }: CopyOptions): Promise<Manifest | undefined> {
-  return sinceMs === undefined ? undefined : (await manifestsIn(target)).findLast(({ timeMs }) => timeMs <= sinceMs);
+/**
+ * Returns the base for an incremental backup, which has the same scope. If no such backup is old enough, the new one is
+ * a full backup.
+ */
+async function baseFor(target: BackupTarget, { sinceMs, scope }: CopyOptions): Promise<Manifest | undefined> {
+  if (sinceMs === undefined) return undefined;
+  return (await manifestsIn(target)).findLast((copy) => copy.timeMs <= sinceMs && isSameScope(copy.scope, scope));
 }
 
-async function newPlan(source: CopySource, target: BackupTarget, base: Manifest | undefined): Promise<CopyPlan> {
+/** Returns the key ranges that a backup at `ts` contains, in key order. */
+async function contentsOf(storage: Storage, ts: Ts, scope: Scope): Promise<readonly KeyRange[]> {
+  if (scope === undefined) return rangesWithout({ start: MIN_KEY }, secretRange);
+  const ranges = await rangesOfObjects(storage.snapshot(ts), scope);
+  if (ranges === undefined) throw new BackupError(`${scopeText(scope)} was dropped or renamed as the backup began`);
+  return ranges;
+}
+
+async function newPlan(
+  source: CopySource,
+  target: BackupTarget,
+  base: Manifest | undefined,
+  { scope }: CopyOptions,
+): Promise<CopyPlan> {
   const { storage, cluster, binlog, garbage, serverUuid } = source;
   const ts = await storage.currentTs();
   const clockSkewMs = physicalMsOf(ts) - source.clock.nowMs();
   await garbage.hold(ts);
+  const contents = await contentsOf(storage, ts, scope);
+  const regions = await cluster.regions({ start: MIN_KEY });
   const plan: CopyPlan = {
-    format: FORMAT,
+    format: scope === undefined ? FORMAT : PARTIAL_FORMAT,
     serverUuid,
     ts: String(ts),
     timeMs: physicalMsOf(ts),
     ...(clockSkewMs > MAX_SKEW_MS && { clockSkewMs }),
     log: binlog && (await logPlaceAt(storage, binlog, ts)),
     base: base?.ts,
-    ranges: planRanges(await cluster.regions({ start: MIN_KEY })),
+    scope,
+    ranges: planRanges(regions.filter(({ keys }) => rangesWithin(keys, contents).length > 0)),
   };
   await target.put(planName(folderOf(plan)), encodeRecord(plan));
   return plan;
@@ -132,13 +156,14 @@ async function planToGoOnWith(
   source: CopySource,
   target: BackupTarget,
   base: Manifest | undefined,
+  { scope }: CopyOptions,
 ): Promise<CopyPlan | undefined> {
   let found: CopyPlan | undefined;
   for (const folder of [...(await copiesIn(target))].reverse()) {
     if ((await target.get(manifestName(folder))) !== undefined) continue;
-    const isWanted = found === undefined && isIncrement(folder) === (base !== undefined);
+    const isWanted = found === undefined && folder.startsWith(folderOf({ ts: '', base: base?.ts, scope }));
     const plan = isWanted ? await readRecord<CopyPlan>(target, planName(folder)) : undefined;
-    const isOurs = plan?.serverUuid === source.serverUuid && plan.base === base?.ts;
+    const isOurs = plan?.serverUuid === source.serverUuid && plan.base === base?.ts && isSameScope(plan.scope, scope);
     if (isOurs && (await isReadable(source, BigInt(plan.ts) as Ts))) found = plan;
     else await target.remove(folder);
   }
@@ -198,8 +223,9 @@ class Copying {
     const files: CopiedFile[] = [];
     const release = this.#snapshot.hold();
     try {
+      const contents = await contentsOf(this.#source.storage, this.#snapshot.ts, this.#plan.scope);
       await this.#workers.run(ranges, this.#options.concurrency, async (range, at) => {
-        const { blocks, ...summary } = (await this.#written(range)) ?? (await this.#write(range));
+        const { blocks, ...summary } = (await this.#written(range)) ?? (await this.#write(range, contents));
         files[at] = { ...range, ...summary };
         for (const { file } of blocks) this.#needs.add(file.slice(0, file.lastIndexOf('/')));
         this.#done++;
@@ -240,13 +266,13 @@ class Copying {
     }
   }
 
-  async #write(range: PlannedRange): Promise<FileIndex> {
+  async #write(range: PlannedRange, contents: readonly KeyRange[]): Promise<FileIndex> {
     const name = this.#nameOf(range);
     const base = this.#base && (await baseBlocksIn(this.#target, this.#base, range));
     const writer = await this.#target.create(name);
     try {
       const file = new BlockWriter(writer, { name, base });
-      for (const part of rangesWithout(rangeOf(range), secretRange)) await this.#writePart(file, part);
+      for (const part of rangesWithin(rangeOf(range), contents)) await this.#writePart(file, part);
       const index = await file.finish();
       await writeIndex(this.#target, name, index);
       return index;

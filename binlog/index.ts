@@ -19,7 +19,7 @@ export {
   rowsQuery,
   xid,
 } from './format/events.ts';
-export { placeEvents, signEvent } from './format/place-events.ts';
+export { placeEvents, signEvent, withRowsFlags } from './format/place-events.ts';
 export { beginRows, finishRows, imagesOf, type RowChange, type RowImage, writeImage } from './format/rows-event.ts';
 export { readRows, tableNumberOf } from './format/rows-reader.ts';
 export { type ReadGtid, readGtid, readQuery } from './format/statement-reader.ts';

@@ -4,20 +4,27 @@
  */
 
 import { resolve } from 'node:path';
-import { type Command, InvalidArgumentError } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 import { type LoginFlags, withLoginFlags } from './shell/login-flags.ts';
 
 interface KeyFlags {
   readonly keyFile?: string;
 }
 
-interface BackupFlags extends LoginFlags, KeyFlags {
+interface ObjectFlags {
+  readonly database?: readonly string[];
+  readonly table?: readonly string[];
+  readonly as?: string;
+}
+
+interface BackupFlags extends LoginFlags, KeyFlags, ObjectFlags {
   readonly log?: boolean;
   readonly incremental?: boolean;
   readonly rateLimit?: number;
 }
 
-interface RestoreFlags extends LoginFlags, KeyFlags {
+interface RestoreFlags extends LoginFlags, KeyFlags, ObjectFlags {
+  readonly backupTime?: string;
   readonly until?: string;
 }
 
@@ -38,6 +45,35 @@ function keyOption({ keyFile }: KeyFlags): string {
   return keyFile === undefined ? '' : ` ENCRYPTION_KEYFILE = ${quote(resolve(keyFile))}`;
 }
 
+function databaseOption(verb: string): Option {
+  return new Option('--database <name>', `${verb} only this database; may be repeated`)
+    .argParser((name, earlier: readonly string[] = []) => [...earlier, name])
+    .conflicts('table');
+}
+
+function tableOption(verb: string): Option {
+  return new Option('--table <database.table>', `${verb} only this table; may be repeated`).argParser(
+    (name, earlier: readonly string[] = []) => {
+      if (!/^[^.]+\../.test(name)) throw new InvalidArgumentError('Expected DATABASE.TABLE.');
+      return [...earlier, name];
+    },
+  );
+}
+
+/** Returns the part of the statement that names the objects. A table's name is divided at its first dot. */
+function objectsText({ database, table, as }: ObjectFlags): string {
+  const quoteName = (name: string): string => `\`${name.replaceAll('`', '``')}\``;
+  const nameText = (name: string): string =>
+    table === undefined
+      ? quoteName(name)
+      : name
+          .split(/\.(.+)/s, 2)
+          .map(quoteName)
+          .join('.');
+  const names = (table ?? database)?.map(nameText).join(', ') ?? '*';
+  return `${table === undefined ? 'DATABASE' : 'TABLE'} ${names}${as === undefined ? '' : ` AS ${nameText(as)}`}`;
+}
+
 async function ask(login: LoginFlags, statements: readonly string[]): Promise<void> {
   const { runShell } = await import('./shell/shell.ts');
   const execute = statements.join('; ');
@@ -48,9 +84,11 @@ export function addBackupCommands(program: Command, portOf: (text: string) => nu
   const withServer = (command: Command): Command => withLoginFlags(command, portOf);
 
   withServer(
-    program.command('backup').description('back up all data of a running server to a directory or an S3 bucket'),
+    program.command('backup').description('back up the data of a running server to a directory or an S3 bucket'),
   )
     .argument('[target]', 'a directory on the server, or s3://BUCKET/FOLDER; omit it to list recent backups')
+    .addOption(databaseOption('back up'))
+    .addOption(tableOption('back up'))
     .option('--log', 'also back up the binlog continuously, which `restore --until` needs')
     .option('--incremental', 'write only the changes since the newest backup in the target')
     .option('--key-file <file>', 'encrypt the backup with the key in this file on the server')
@@ -61,20 +99,33 @@ export function addBackupCommands(program: Command, portOf: (text: string) => nu
       const url = quote(urlFor(flags, target));
       const limit = flags.rateLimit === undefined ? '' : ` RATE_LIMIT = ${flags.rateLimit} MB/SECOND`;
       const last = flags.incremental === true ? " LAST_BACKUP = 'newest'" : '';
-      const copy = `BACKUP DATABASE * TO ${url}${limit}${last}${keyOption(flags)}`;
+      const copy = `BACKUP ${objectsText(flags)} TO ${url}${limit}${last}${keyOption(flags)}`;
       if (flags.log === true && /[?&]session[-_]token=/i.test(url)) process.stderr.write(TEMPORARY_CREDENTIALS);
       await ask(flags, flags.log === true ? [`BACKUP LOGS TO ${url}${keyOption(flags)}`, copy] : [copy]);
     });
 
-  withServer(program.command('restore').description('restore a backup into an empty server'))
+  withServer(
+    program
+      .command('restore')
+      .description('restore a backup into an empty server, or some of its databases or tables into any server'),
+  )
     .argument('<target>', 'the directory or S3 URL of the backup')
+    .addOption(databaseOption('restore'))
+    .addOption(tableOption('restore'))
+    .option('--as <name>', 'the new name of the one database or table')
+    .option('--backup-time <moment>', 'use the newest backup up to this time or TSO, instead of the newest of all')
     .option('--until <moment>', "replay the binlog up to a time ('2026-03-01 12:00:00'), a TSO, a GTID, or 'end'")
     .option('--key-file <file>', 'the key of an encrypted backup, in a file on the server')
-    .action(async (target: string, { until, ...server }: RestoreFlags) => {
+    .action(async (target: string, { until, backupTime, ...server }: RestoreFlags, command: Command) => {
+      const objects = server.table ?? server.database ?? [];
+      if (server.as !== undefined && objects.length !== 1)
+        command.error('error: --as needs exactly one --database or --table');
+      const backup = backupTime === undefined ? '' : ` BACKUP_TS = ${quote(backupTime)}`;
       const name = until !== undefined && GTID.test(until) ? 'RESTORED_GTID' : 'RESTORED_TS';
       const option = until === undefined ? '' : ` ${name} = ${quote(until)}`;
       const { urlFor } = await import('./backup-targets.ts');
-      await ask(server, [`RESTORE DATABASE * FROM ${quote(urlFor(server, target))}${option}${keyOption(server)}`]);
+      const restore = `RESTORE ${objectsText(server)} FROM ${quote(urlFor(server, target))}${backup}${option}${keyOption(server)}`;
+      await ask(server, objects.length === 0 ? [restore] : [restore, 'SHOW WARNINGS']);
     });
 
   program

@@ -5,7 +5,7 @@
 
 import { resolve } from 'node:path';
 import type { Manifest } from '../backup/index.ts';
-import { BackupError, isS3, openTarget, verifyTarget, withVariables } from '../backup/index.ts';
+import { BackupError, isS3, openTarget, scopeText, verifyTarget, withVariables } from '../backup/index.ts';
 import { realEnv } from '../base/index.ts';
 import type { LoginFlags } from './shell/login-flags.ts';
 
@@ -33,7 +33,8 @@ export async function printVerified(path: string, keyFile: string | undefined): 
     const target = await openTarget(realEnv, urlOf(path), keyFile && resolve(keyFile));
     const { copies, faults, unfinished, logs } = await verifyTarget(target);
     for (const copy of copies) {
-      process.stdout.write(`${timeOf(copy)}: backup verified, ${copy.pairs} keys in ${copy.bytes} bytes\n`);
+      const scope = copy.scope === undefined ? '' : ` of ${scopeText(copy.scope)}`;
+      process.stdout.write(`${timeOf(copy)}: backup${scope} verified, ${copy.pairs} keys in ${copy.bytes} bytes\n`);
     }
     for (const { first, to } of logs) {
       const time = timeOf({ timeMs: to.reachedMs });

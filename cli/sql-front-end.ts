@@ -132,7 +132,14 @@ async function openLayer(
     reserveBytes: RESERVED_DISK_BYTES,
   });
   const owner = isShared ? Buffer.from(env.random.bytes(8)).toString('hex') : 'server';
-  const backups = new BackupService({ env, logger: log, storage, cluster, binlog, garbage, owner, version });
+  const memory = {
+    statementBytes: Math.min(config.limits['statement-memory-mb'] * MEGABYTE, shares.statementBytes),
+    serverBytes: Math.min(config.limits['server-memory-mb'] * MEGABYTE, shares.statementsBytes),
+    transactionBytes: Math.floor(env.host.heapLimitBytes / HEAP_PER_WRITTEN_BYTE),
+  };
+  const systemTimeZone = Intl.DateTimeFormat().resolvedOptions().timeZone;
+  const scratch = { env, directory: join(directory, 'restore'), systemTimeZone, memory };
+  const backups = new BackupService({ env, logger: log, storage, cluster, binlog, garbage, owner, version, scratch });
   const layer = await openSql({
     env,
     storage,
@@ -155,7 +162,7 @@ async function openLayer(
     columnar: columnarSettings(config, directory, log, { feed, copiesDirectory }),
     columnarNodes,
     version,
-    systemTimeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,
+    systemTimeZone,
     variables: {
       max_connections: maxConnections,
       shoal_strict_compatibility: Number(config.server['strict-compatibility']),
@@ -168,11 +175,7 @@ async function openLayer(
     },
     temporaryFiles,
     outsideFiles: realOutsideFiles,
-    memory: {
-      statementBytes: Math.min(config.limits['statement-memory-mb'] * MEGABYTE, shares.statementBytes),
-      serverBytes: Math.min(config.limits['server-memory-mb'] * MEGABYTE, shares.statementsBytes),
-      transactionBytes: Math.floor(env.host.heapLimitBytes / HEAP_PER_WRITTEN_BYTE),
-    },
+    memory,
   });
   backups.attach(layer);
   const close = async (): Promise<void> => {

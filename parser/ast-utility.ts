@@ -425,12 +425,13 @@ export interface PurgeBinaryLogs extends Span {
   readonly before: Expression | undefined;
 }
 
-/** TiDB's BACKUP DATABASE * TO, RESTORE DATABASE * FROM, BACKUP LOGS TO and STOP BACKUP LOGS. */
+/** TiDB's BACKUP DATABASE and TABLE, RESTORE DATABASE and TABLE, BACKUP LOGS TO and STOP BACKUP LOGS. */
 export interface BackupStatement extends Span {
   readonly kind: 'backup';
   readonly action: 'backup' | 'restore' | 'ship-log' | 'stop-log';
-  /** The named databases. An empty list means all. */
-  readonly databases: readonly Identifier[];
+  /** At most one of these lists has entries, and none for `DATABASE *`. Only RESTORE can give a new name. */
+  readonly databases: readonly { readonly name: Identifier; readonly as: Identifier | undefined }[];
+  readonly tables: readonly { readonly name: TableName; readonly as: TableName | undefined }[];
   /** Empty for 'stop-log'. */
   readonly target: string;
   /** The options, with names in lower case. A unit after a number (MB/SECOND) is dropped. */

@@ -211,17 +211,26 @@ export abstract class MaintenanceParser extends ReplicationParser {
   /** Parses a backup or restore statement. Returns undefined for other statements that start with the same keyword. */
   protected backup(): BackupStatement | undefined {
     const { start } = this;
+    const all = { databases: [], tables: [] };
     if (this.acceptAll('STOP', 'BACKUP', 'LOGS'))
-      return { kind: 'backup', action: 'stop-log', databases: [], target: '', options: [], start, end: this.end };
-    if (this.acceptAll('BACKUP', 'LOGS')) return this.#backupOf('ship-log', [], start);
+      return { kind: 'backup', action: 'stop-log', ...all, target: '', options: [], start, end: this.end };
+    if (this.acceptAll('BACKUP', 'LOGS')) return this.#backupOf('ship-log', all, start);
     const action = this.is('RESTORE') ? 'restore' : 'backup';
-    if (!this.isAny('BACKUP', 'RESTORE') || !(this.peekIs(1, 'DATABASE') || this.peekIs(1, 'SCHEMA'))) return undefined;
+    const isOfTables = this.peekIs(1, 'TABLE');
+    if (!this.isAny('BACKUP', 'RESTORE') || !(isOfTables || this.peekIs(1, 'DATABASE') || this.peekIs(1, 'SCHEMA')))
+      return undefined;
     this.index += 2;
-    const databases = this.accept('*') ? [] : this.identifierList();
-    return this.#backupOf(action, databases, start);
+    const list = <Name>(name: () => Name): readonly { readonly name: Name; readonly as: Name | undefined }[] =>
+      this.commaList(() => ({ name: name(), as: action === 'restore' && this.accept('AS') ? name() : undefined }));
+    if (isOfTables) return this.#backupOf(action, { ...all, tables: list(() => this.tableName()) }, start);
+    return this.#backupOf(action, this.accept('*') ? all : { ...all, databases: list(() => this.identifier()) }, start);
   }
 
-  #backupOf(action: BackupStatement['action'], databases: readonly Identifier[], start: number): BackupStatement {
+  #backupOf(
+    action: BackupStatement['action'],
+    objects: Pick<BackupStatement, 'databases' | 'tables'>,
+    start: number,
+  ): BackupStatement {
     this.expect(action === 'restore' ? 'FROM' : 'TO');
     const target = this.stringText();
     const options: BackupStatement['options'][number][] = [];
@@ -232,7 +241,7 @@ export abstract class MaintenanceParser extends ReplicationParser {
       if (typeof value === 'number' && this.peekIs(1, '/')) this.#megabytesPerSecond();
       options.push({ name, value });
     }
-    return { kind: 'backup', action, databases, target, options, start, end: this.end };
+    return { kind: 'backup', action, ...objects, target, options, start, end: this.end };
   }
 
   #megabytesPerSecond(): void {

@@ -27,8 +27,6 @@ const OTHER_COMMANDS: readonly (readonly Keyword[])[] = [
   ['CLONE', 'LOCAL'],
   ['IMPORT', 'TABLE'],
   ['IMPORT', 'INTO'],
-  ['BACKUP', 'TABLE'],
-  ['RESTORE', 'TABLE'],
   ['RESTORE', 'POINT'],
   ['FLASHBACK', 'CLUSTER'],
   ['PLAN', 'REPLAYER'],

@@ -1,4 +1,6 @@
 /** The public API of the `sql` layer. */
+
+export { BackedUpSchema, dataRanges, definitionRanges, rangesOfObjects } from './catalog/backed-up-schema.ts';
 export {
   type BinlogNote,
   type BinlogSettings,
@@ -108,7 +110,10 @@ export type {
   BackupRecord,
   Backups,
   LogBackupStatus,
+  ObjectName,
+  ObjectRestoreOptions,
   RestoreOptions,
+  TableCopy,
 } from './statement/backups.ts';
 export { RESTORE_LOCK } from './statement/backups.ts';
 export type {
@@ -132,4 +137,4 @@ export type {
   TransactionEnd,
 } from './statement/source-stream.ts';
 export { localeNumber } from './variables/locales.ts';
-export { parseSqlMode, sqlModeNumber } from './variables/sql-mode.ts';
+export { parseSqlMode, sqlModeFromNumber, sqlModeNumber } from './variables/sql-mode.ts';

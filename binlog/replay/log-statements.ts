@@ -64,17 +64,12 @@ export class LogStatements {
    */
   #hasGtid = false;
 
-  /**
-   * Yields the statements for the events. `onGtid` is called before each transaction, and stops the conversion by
-   * returning false.
-   */
-  *of(events: Buffer, from = 0, onGtid?: (gtid: ReadGtid) => boolean): Generator<string, void> {
+  /** Yields the statements for the events. */
+  *of(events: Buffer, from = 0): Generator<string, void> {
     for (const event of readEvents(events, from)) {
       if (event.type === EVENT.gtid) {
-        const gtid = readGtid(event.body);
-        if (onGtid?.(gtid) === false) return;
         this.#hasGtid = true;
-        yield `SET @@SESSION.GTID_NEXT = '${gtidText(gtid)}'`;
+        yield `SET @@SESSION.GTID_NEXT = '${gtidText(readGtid(event.body))}'`;
       } else yield* this.#statementsOf(event, events);
     }
   }

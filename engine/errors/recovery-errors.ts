@@ -17,6 +17,14 @@ export const recoveryErrors = {
       'HY000',
       `Cannot flash back table '${table}': the time is older than tidb_gc_life_time. ${FROM_BACKUP}`,
     ),
+  restoreOntoTable: (table: string) =>
+    error(1050, '42S01', `Table '${table}' already exists. Use RESTORE TABLE ... AS with another name`),
+  restoreOntoDatabase: (database: string) =>
+    error(
+      1007,
+      'HY000',
+      `Can't create database '${database}'; database exists. Use RESTORE DATABASE ... AS with another name, or RESTORE TABLE`,
+    ),
   flashbackOntoTable: (table: string) =>
     error(1050, '42S01', `Table '${table}' already exists. Use FLASHBACK TABLE ... TO with another name`),
   flashbackOntoDatabase: (database: string) =>

@@ -46,6 +46,9 @@ export function databaseRange(databaseId: number): KeyRange {
   return prefixRange(hashPrefix(`DB:${databaseId}`));
 }
 
+/** The union of all `databaseRange`s. */
+export const databaseContents: KeyRange = prefixRange(`${META_PREFIX}DB:` as Key);
+
 /** Returns the range of one database's table definitions. */
 export function tablesRange(databaseId: number): KeyRange {
   const prefix = hashPrefix(`DB:${databaseId}`);

@@ -3,8 +3,10 @@
 import { ExpectedError, LOGICALS_PER_MS } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { BackupStatement } from '../../parser/index.ts';
+import { ObjectRestore, type RestoredItem } from '../ddl/recovery/restored-objects.ts';
 import type { Answer, Session } from '../session/session.ts';
-import type { BackupRecord, Backups, LogBackupStatus, RestoreOptions } from '../statement/backups.ts';
+import { StatementRun } from '../session/statement-run.ts';
+import type { BackupRecord, Backups, LogBackupStatus, ObjectName, RestoreOptions } from '../statement/backups.ts';
 
 const KEY_FILE = 'encryption_keyfile';
 const MEGABYTE = 1 << 20;
@@ -50,9 +52,9 @@ function countIn(options: Options, name: string, max: number): number | undefine
 }
 
 export async function runBackup(session: Session, statement: BackupStatement, answer: Answer): Promise<void> {
-  const { action, databases, target } = statement;
-  if (databases.length > 0)
-    throw sqlErrors.notSupportedYet(`${action.toUpperCase()} of single databases (use DATABASE *)`);
+  const { action, target } = statement;
+  const items = itemsOf(session, statement);
+  const objects = items.length === 0 ? undefined : items.map(({ from }) => from);
   const backups = requireBackups(session, action === 'restore' ? 'RESTORE' : 'BACKUP');
   if (action !== 'stop-log') await checkDirectory(session, target);
   if (action !== 'stop-log' && !session.access.holdsGlobally('SUPER')) {
@@ -80,20 +82,69 @@ export async function runBackup(session: Session, statement: BackupStatement, an
       const maxBytesPerSecond = rate === undefined ? undefined : rate * MEGABYTE;
       const concurrency = countIn(options, 'concurrency', MAX_CONCURRENCY);
       const sinceMs = await lastBackupIn(session, options);
+      for (const name of objects ?? []) requireStored(session, name);
       const made = await told(
-        () => backups.backUp({ ...common, maxBytesPerSecond, concurrency, sinceMs }),
+        () => backups.backUp({ ...common, objects, maxBytesPerSecond, concurrency, sinceMs }),
         sqlErrors.backupFailed,
       );
       return session.statements.runText(`SELECT ${outcomeOf(made)}`, answer);
     }
     case 'restore': {
-      const options = optionsOf(statement, 'concurrency', 'restored_ts', 'restored_gtid');
+      const options = optionsOf(statement, 'concurrency', 'restored_ts', 'restored_gtid', 'backup_ts');
       const concurrency = countIn(options, 'concurrency', MAX_CONCURRENCY);
       const until = await untilOf(session, options);
-      const done = await told(() => backups.restore({ ...common, concurrency, until }), sqlErrors.restoreFailed);
+      const backupTs = options.get('backup_ts');
+      const backupMs = backupTs === undefined ? undefined : (await momentOf(session, String(backupTs))).timeMs;
+      const restore = { ...common, concurrency, until, backupMs };
+      const done = await told(
+        () => (objects === undefined ? backups.restore(restore) : restoreItems(session, backups, restore, items)),
+        sqlErrors.restoreFailed,
+      );
       return session.statements.runText(`SELECT ${outcomeOf(done)}`, answer);
     }
   }
+}
+
+/** Returns the named databases or tables. A new name without a database stays in the table's database. */
+function itemsOf({ state }: Session, { databases, tables }: BackupStatement): readonly RestoredItem[] {
+  return [
+    ...databases.map(({ name, as = name }) => ({ from: { database: name.name }, to: { database: as.name } })),
+    ...tables.map(({ name, as = name }) => {
+      const database = name.schema?.name ?? state.database;
+      if (database === null) throw sqlErrors.noDb();
+      return {
+        from: { database, table: name.name.name },
+        to: { database: as.schema?.name ?? database, table: as.name.name },
+      };
+    }),
+  ];
+}
+
+/** Throws 1049 or 1146. System schemas and temporary tables cannot be backed up. */
+function requireStored({ planner }: Session, { database, table }: ObjectName): void {
+  const found = planner.catalog.snapshot().databases.get(database);
+  if (found === undefined) throw sqlErrors.badDb(database);
+  if (table !== undefined && !found.tables.has(table)) throw sqlErrors.noSuchTable(database, table);
+}
+
+async function restoreItems(
+  session: Session,
+  backups: Backups,
+  options: RestoreOptions,
+  items: readonly RestoredItem[],
+): Promise<BackupRecord> {
+  const { planner, plans } = session;
+  const restore = new ObjectRestore(
+    {
+      catalog: planner.catalog,
+      statement: new StatementRun(session, [], 'other', false, 0),
+      environment: planner.environmentOf(plans.request([])),
+    },
+    items,
+  );
+  await restore.checkNames();
+  const objects = items.map(({ from }) => from);
+  return backups.restoreObjects({ ...options, objects, create: (contents) => restore.run(contents) });
 }
 
 /** Parses LAST_BACKUP, which is 'newest', a time in the session's time zone, or a TSO. */
@@ -116,8 +167,16 @@ async function untilOf(session: Session, options: Options): Promise<RestoreOptio
   const time = options.get('restored_ts');
   if (time === undefined) return undefined;
   if (String(time).toLowerCase() === 'end') return 'end';
-  if (TSO.test(String(time))) return { timeMs: Math.floor(Number(time) / LOGICALS_PER_MS), isTso: true };
-  return { timeMs: await timeIn(session, String(time)) };
+  return momentOf(session, String(time));
+}
+
+/** Parses a time in the session's time zone, or a TSO. */
+async function momentOf(
+  session: Session,
+  text: string,
+): Promise<{ readonly timeMs: number; readonly isTso?: boolean }> {
+  if (TSO.test(text)) return { timeMs: Math.floor(Number(text) / LOGICALS_PER_MS), isTso: true };
+  return { timeMs: await timeIn(session, text) };
 }
 
 async function timeIn(session: Session, text: string): Promise<number> {

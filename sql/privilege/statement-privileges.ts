@@ -6,6 +6,7 @@
 
 import type { Statement, TableName } from '../../parser/index.ts';
 import { type GlobalNeed, type Need, NO_NEEDS } from '../statement/required-privileges.ts';
+import type { StatementOf } from '../statement/traits.ts';
 import { accountStatementPrivileges } from './account-privileges.ts';
 import { ddlPrivileges } from './ddl-privileges.ts';
 import {
@@ -42,7 +43,16 @@ const RESOURCE_GROUP: Need = {
 };
 
 const BACKUP_NEEDS: readonly Need[] = [{ kind: 'global', anyOf: ['SUPER', 'BACKUP_ADMIN'] }];
-const RESTORE_NEEDS: readonly Need[] = [{ kind: 'global', anyOf: ['SUPER'] }];
+/** The privileges for views, stored programs and foreign keys are checked when the backup's contents are known. */
+function restoreNeeds({ databases, tables }: StatementOf<'backup'>, database: string | null): readonly Need[] {
+  const privileges = ['CREATE', 'INSERT'];
+  const created = tables.map(({ name, as = name }) => ({ ...as, schema: as.schema ?? name.schema }));
+  return [
+    { kind: 'global', anyOf: ['SUPER'] },
+    ...databases.map(({ name, as = name }): Need => ({ kind: 'database', database: as.name, privileges })),
+    ...wholeTables(created, database, ...privileges),
+  ];
+}
 
 const XA_RECOVER: Need = { kind: 'global', anyOf: ['XA_RECOVER_ADMIN'], isForXa: true };
 
@@ -107,7 +117,7 @@ const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
     { kind: 'global', anyOf: command.action === 'reset' ? ['RELOAD'] : ['SUPER', 'REPLICATION_SLAVE_ADMIN'] },
   ],
   /** RESTORE also restores accounts, so it requires SUPER. */
-  backup: ({ action }) => (action === 'restore' ? RESTORE_NEEDS : BACKUP_NEEDS),
+  backup: (statement, database) => (statement.action === 'restore' ? restoreNeeds(statement, database) : BACKUP_NEEDS),
   split: ({ table }, database) => eachTable([table], database, 'SELECT', 'INSERT'),
   admin: globally('SUPER'),
   binding: globally('SUPER'),

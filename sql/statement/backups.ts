@@ -3,13 +3,24 @@
  * implementation, the statements fail.
  */
 
+import type { KvPair } from '../../base/index.ts';
+import type { TableInfo } from '../../engine/index.ts';
+
 /**
  * The user-level lock that a running restore holds. User locks belong to connection ids, and internal sessions normally
  * share one, so the holder has an id that no client has.
  */
 export const RESTORE_LOCK = { name: 'shoal restore', connectionId: 0xffff_ffff } as const;
 
+/** A table or view, or a whole database. */
+export interface ObjectName {
+  readonly database: string;
+  readonly table?: string | undefined;
+}
+
 export interface BackupOptions {
+  /** Makes the backup partial. If undefined, it contains everything. */
+  readonly objects?: readonly ObjectName[] | undefined;
   /** The destination: local:///DIRECTORY or s3://BUCKET/FOLDER?…, possibly with credentials. */
   readonly target: string;
   /** The path, on the server, of the file with the key of an encrypted target. */
@@ -34,6 +45,31 @@ export interface RestoreOptions
     | { readonly gtid: string }
     | 'end'
     | undefined;
+  /** Selects the newest backup up to this time, instead of the newest of all. */
+  readonly backupMs?: number | undefined;
+}
+
+/** A table in a backup, and the same definition with the ids under which it is restored. */
+export interface TableCopy {
+  readonly from: TableInfo;
+  readonly to: TableInfo;
+}
+
+/** What a backup contains at the recovery point. */
+export interface BackupContents {
+  /** Names the backup in error messages. */
+  readonly description: string;
+  /** The keys from which `BackedUpSchema` reads the definitions. */
+  readonly definitions: readonly KvPair[];
+  /** Writes the rows and index entries of the tables to the cluster. Returns the row counts by new table id. */
+  copy(tables: readonly TableCopy[]): Promise<ReadonlyMap<number, number>>;
+}
+
+export interface ObjectRestoreOptions extends RestoreOptions {
+  /** The objects to restore, under their names in the backup. */
+  readonly objects: readonly ObjectName[];
+  /** Creates the objects in the cluster. The contents are valid only during the call. */
+  create(contents: BackupContents): Promise<void>;
 }
 
 /** A backup or restore that is running, or has finished since the server started. */
@@ -78,7 +114,11 @@ export interface Backups {
    * BACKUP LOGS.
    */
   refuseForeignEndpoint(target: string, isStored: boolean): void;
+  /** Restores a whole backup into an empty cluster. */
   restore(options: RestoreOptions): Promise<BackupRecord>;
+
+  /** Restores single databases or tables into a cluster that is in use. */
+  restoreObjects(options: ObjectRestoreOptions): Promise<BackupRecord>;
   /** The operations, newest first. */
   readonly records: readonly BackupRecord[];
   /**

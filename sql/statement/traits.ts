@@ -70,6 +70,7 @@ const GLOBAL_CHANGE: StatementTraits = { ...COMMITTING, ...WRITES, logged: 'text
 const DDL: StatementTraits = { ...GLOBAL_CHANGE, runsAs: 'ddl' };
 /** DDL on objects that LOCK TABLES cannot lock. */
 const SCHEMA_DDL: StatementTraits = { ...DDL, runsUnderLockTables: false };
+const RESTORE_OBJECTS: StatementTraits = { ...SCHEMA_DDL, runsAs: 'command', returnsRows: true, logged: 'rows' };
 const TEMPORARY_DDL: StatementTraits = { ...COMMAND, runsAs: 'ddl', refusedInReadOnlyTransaction: true };
 
 const DIAGNOSTICS: ReadonlySet<string> = new Set(['warnings', 'errors', 'warning count', 'error count']);
@@ -192,7 +193,8 @@ const TRAITS: {
   'set-resource-group': COMMAND,
   'query-watch': COMMAND,
   binding: ({ scope }) => (scope === 'global' ? { ...GLOBAL_CHANGE, logged: 'never' } : COMMAND),
-  backup: COMMAND,
+  backup: ({ action, databases, tables }) =>
+    action === 'restore' && databases.length + tables.length > 0 ? RESTORE_OBJECTS : COMMAND,
   split: COMMAND,
   admin: COMMAND,
   'set-config': COMMAND,

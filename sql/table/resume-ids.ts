@@ -27,7 +27,6 @@ const PATIENCE_MS = 1_000;
 
 interface CountedTable {
   readonly table: TableInfo;
-  readonly column: ColumnInfo;
   readonly counter: Key;
 }
 
@@ -72,23 +71,27 @@ function countedTables(schema: CatalogSnapshot): Map<Key, CountedTable> {
     for (const table of tables.values()) {
       const column = table.columns.find(({ autoIncrement }) => autoIncrement);
       const counter = autoIncrementKey(info.id, table.id);
-      if (column !== undefined) counted.set(openCounterKey(counter), { table, column, counter });
+      if (column !== undefined) counted.set(openCounterKey(counter), { table, counter });
     }
   }
   return counted;
 }
 
-async function resume(
-  transaction: Transaction,
-  { table, column, counter }: CountedTable,
-  value: Uint8Array,
-): Promise<void> {
-  const { openFrom, last } = parseMark(value);
-  // The counter has been set since, by ALTER TABLE … AUTO_INCREMENT.
-  if (parseCounter(await transaction.get(counter)) !== last) return;
-  const largest = wholeId((await largestId(transaction, table, column)) ?? 0);
+async function resume(transaction: Transaction, { table, counter }: CountedTable, mark: Uint8Array): Promise<void> {
+  const stored = parseCounter(await transaction.get(counter));
+  const used = await lastUsedId(transaction, table, stored, mark);
+  if (used < stored) transaction.put(counter, encodeCounter(used));
+}
+
+/** Returns the value of an AUTO_INCREMENT counter without the reserved ids that no row of the table has used. */
+export async function lastUsedId(reader: Reader, table: TableInfo, stored: bigint, mark: Uint8Array): Promise<bigint> {
+  const { openFrom, last } = parseMark(mark);
+  const column = table.columns.find(({ autoIncrement }) => autoIncrement);
+  // A mark is obsolete if ALTER TABLE … AUTO_INCREMENT has set the counter since.
+  if (stored !== last || column === undefined) return stored;
+  const largest = wholeId((await largestId(reader, table, column)) ?? 0);
   const used = largest >= openFrom ? largest : openFrom - 1n;
-  if (used < last) transaction.put(counter, encodeCounter(used));
+  return used < last ? used : last;
 }
 
 /** Returns the largest value of an AUTO_INCREMENT column, using an index that starts with it. */

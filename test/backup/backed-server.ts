@@ -7,9 +7,10 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { BackupService } from '../../backup/backup-service.ts';
 import { LocalGcHold } from '../../backup/gc-holds.ts';
-import { createLogger, type Disk, realEnv, TemporaryFiles } from '../../base/index.ts';
+import { createLogger, type Disk, keyOf, prefixRange, realEnv, TemporaryFiles } from '../../base/index.ts';
 import { BinlogNode, SessionDecoder } from '../../binlog/index.ts';
 import { SqlError } from '../../engine/index.ts';
+import { scanAll } from '../../sql/catalog/schema-loader.ts';
 import { openSql } from '../../sql/index.ts';
 import { openMemoryStore } from '../sql/support/memory-store.ts';
 import { SqlHarness } from '../sql/support/sql-harness.ts';
@@ -19,6 +20,8 @@ export interface BackedServer extends AsyncDisposable {
   readonly backups: BackupService;
   /** Values of the first column, or of all, with spaces between them. */
   rows(sql: string): Promise<readonly string[]>;
+  /** The number of stored keys with this prefix. */
+  countKeys(prefix: string): Promise<number>;
 }
 
 type Store = Omit<Awaited<ReturnType<typeof openMemoryStore>>, 'forget' | 'committed' | 'pd'>;
@@ -41,7 +44,18 @@ export async function openBackedServer(disk: Disk, uuid: string, given?: Store):
   });
   const env = { ...realEnv, disk };
   const garbage = new LocalGcHold();
-  const backups = new BackupService({ env, logger, storage, cluster, binlog, garbage, owner: uuid, version: '0.1.0' });
+  const scratch = { env: realEnv, directory: join(directory, 'restore'), systemTimeZone: 'UTC' };
+  const backups = new BackupService({
+    env,
+    logger,
+    storage,
+    cluster,
+    binlog,
+    garbage,
+    owner: uuid,
+    version: '0.1.0',
+    scratch,
+  });
   const layer = await openSql({
     env: realEnv,
     storage,
@@ -59,6 +73,8 @@ export async function openBackedServer(disk: Disk, uuid: string, given?: Store):
     sql,
     backups,
     rows: async (text) => (await sql.query(text)).rows.map((row) => row.join(' ')),
+    countKeys: async (prefix) =>
+      (await scanAll(storage.snapshot(await storage.currentTs()), prefixRange(keyOf(prefix)))).length,
     [Symbol.asyncDispose]: async () => {
       await backups.close();
       await sql.close();

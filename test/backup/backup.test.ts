@@ -85,7 +85,7 @@ test('a copy and the log behind it bring a server back to the moment before a mi
     ["BACKUP DATABASE * TO 's3://shop/x?secret-access-key=hush&what=1'", /^8124 .*unknown parameter 'what'/],
     ["BACKUP DATABASE * TO TO 's3://shop/x?secret-access-key=hush'", /^1064 .*secret-access-key=xxxxxx'/],
     ["BACKUP DATABASE * TO 'here'", /is not an absolute path/],
-    ["BACKUP DATABASE shop TO 'local:///b'", /^1235 /],
+    ["BACKUP DATABASE shop TO 'local:///b'", /^1049 /],
     ["RESTORE DATABASE * FROM 'local:///nothing'", /^8125 .*there is no backup/],
   ] as const)
     assert.match(await refusal(old, statement), reason);

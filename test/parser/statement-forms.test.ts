@@ -96,7 +96,9 @@ const TIDB: readonly (readonly [string, Statement['kind']])[] = [
   ["RESTORE DATABASE * FROM 'x' RESTORED_TS = '2026-01-01'", 'backup'],
   ["BACKUP LOGS TO 'x'", 'backup'],
   ['STOP BACKUP LOGS', 'backup'],
-  ['BACKUP TABLE t TO "x"', 'other'],
+  ['BACKUP TABLE t, d.u TO "x"', 'backup'],
+  ["RESTORE TABLE d.t AS e.u, v FROM 'x'", 'backup'],
+  ["RESTORE SCHEMA d AS e FROM 'x'", 'backup'],
 ];
 
 test("TiDB's statements parse", () => {

@@ -4,7 +4,11 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { FORMAT as BACKUP, ENCRYPTED_FORMAT as ENCRYPTED_BACKUP } from '../../backup/layout.ts';
+import {
+  FORMAT as BACKUP,
+  ENCRYPTED_FORMAT as ENCRYPTED_BACKUP,
+  PARTIAL_FORMAT as PARTIAL_BACKUP,
+} from '../../backup/layout.ts';
 import { version } from '../../base/index.ts';
 import { FORMAT as BINLOG_CHECKPOINT } from '../../binlog/files/checkpoint.ts';
 import { FORMAT as EMBEDDED_SNAPSHOT } from '../../embedded/snapshot.ts';
@@ -38,6 +42,7 @@ const FORMATS = {
   'Binlog checkpoint': BINLOG_CHECKPOINT,
   Backup: BACKUP,
   'Encrypted backup': ENCRYPTED_BACKUP,
+  'Partial backup': PARTIAL_BACKUP,
   'Embedded snapshot': EMBEDDED_SNAPSHOT,
   'Columnar replica files': COLUMNAR_REPLICA_FILES,
   'Table statistics': TABLE_STATISTICS,

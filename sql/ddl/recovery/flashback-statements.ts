@@ -9,23 +9,16 @@ import type { CatalogSnapshot } from '../../catalog/catalog-snapshot.ts';
 import { autoIncrementKey } from '../../catalog/meta-keys.ts';
 import { readPolicies } from '../../catalog/policy-store.ts';
 import { listRecycled, oldestRecoverable, type RecycledObject } from '../../catalog/recycle-bin.ts';
-import type { ProgramInfo, ProgramKind } from '../../statement/program-info.ts';
+import type { ProgramInfo } from '../../statement/program-info.ts';
 import { isEmptyRange } from '../../table/table-scan.ts';
-import { ConstraintNames, renamedConstraints } from '../constraint-names.ts';
+import { renamedConstraints } from '../constraint-names.ts';
 import { checkDatabaseName } from '../database-statements.ts';
 import { changeSchema, type DdlContext, databaseFor, qualify } from '../ddl-context.ts';
 import { showCreateTable } from '../show-create.ts';
 import { checkTableName } from '../table-definition.ts';
 import { allocatorKeys, forgetAllocators } from '../table-statements.ts';
 import { withDatabaseRenamed } from './moved-definitions.ts';
-import { type RecoveredTable, Recovery } from './recovery.ts';
-
-const PROGRAM_PRIVILEGES: Readonly<Record<ProgramKind, string>> = {
-  procedure: 'CREATE ROUTINE',
-  function: 'CREATE ROUTINE',
-  trigger: 'TRIGGER',
-  event: 'EVENT',
-};
+import { onTable, PROGRAM_PRIVILEGES, type RecoveredTable, Recovery, withEventDisabled } from './recovery.ts';
 
 /** Runs the schema change, and then restores what is kept outside the schema. Returns the number of stored tables. */
 async function recover(
@@ -79,7 +72,7 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
       return;
     }
     const renamed = withParentsFollowed({ ...before, name: to.name }, { before, past, schema, database: to.database });
-    const named = withFreeConstraintNames(schema, recovery, to.database, {
+    const named = recovery.withFreeConstraintNames(to.database, {
       ...renamed,
       ...renamedConstraints(renamed, from.name, to.name),
     });
@@ -88,7 +81,7 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
       before,
       entry,
     });
-    recovery.checkForeignKeys(to.database);
+    recovery.checkForeignKeys();
     // After TRUNCATE, the triggers still belong to the emptied table.
     const triggers = entry.statement === 'TRUNCATE TABLE' ? [] : past.triggersOf(before);
     for (const trigger of triggers) {
@@ -111,10 +104,6 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
 function triggerObstacle(schema: SchemaEdit, trigger: ProgramInfo, database: string): string | undefined {
   if (trigger.database !== database) return 'triggers cannot move to another database';
   return schema.snapshot.program('trigger', database, trigger.name) && 'another trigger has its name';
-}
-
-function onTable(program: ProgramInfo, table: TableInfo): ProgramInfo {
-  return { ...program, trigger: program.trigger && { ...program.trigger, table: identityOf(table) } };
 }
 
 interface Refill extends Omit<RecoveredTable, 'table'> {
@@ -144,7 +133,7 @@ async function refill(
   for (const key of allocatorKeys(occupant)) transaction.delete(key);
   const definition = { ...before, options: occupant.options };
   const table = await recovery.putTable(database, { table: definition, before, entry: { ...entry, nextId } });
-  recovery.checkForeignKeys(database.name);
+  recovery.checkForeignKeys();
   await recovery.log({ refilled: [table] });
 }
 
@@ -169,39 +158,6 @@ function withParentsFollowed(table: TableInfo, { before, past, schema, database 
     return key;
   });
   return { ...table, foreignKeys };
-}
-
-/** Constraint names are unique within a database, so those that another table has get generated names. */
-function withFreeConstraintNames(
-  schema: SchemaEdit,
-  recovery: Recovery,
-  database: string,
-  table: TableInfo,
-): TableInfo {
-  const others = [...(schema.databases().get(database)?.tables.values() ?? [])];
-  const free = <T extends { readonly name: string }>(
-    own: readonly T[],
-    taken: readonly T[],
-    names: ConstraintNames,
-  ): T[] =>
-    own.map((constraint) => {
-      if (taken.every(({ name }) => name.toLowerCase() !== constraint.name.toLowerCase())) return constraint;
-      const name = names.next();
-      recovery.warn(
-        `The constraint '${constraint.name}' is recovered as '${name}', because another table has that name`,
-      );
-      return { ...constraint, name };
-    });
-  const [keys, checks] = [others.flatMap((other) => other.foreignKeys), others.flatMap((other) => other.checks)];
-  return {
-    ...table,
-    foreignKeys: free(
-      table.foreignKeys,
-      keys,
-      ConstraintNames.forForeignKeys(table.name, [...table.foreignKeys, ...keys]),
-    ),
-    checks: free(table.checks, checks, ConstraintNames.forChecks(table.name, [...table.checks, ...checks])),
-  };
 }
 
 /* ------------------------------------------------------------------ databases */
@@ -230,9 +186,7 @@ export function flashbackDatabase(context: DdlContext, node: ast.FlashbackDataba
         require(from, 'SHOW VIEW');
         require(to, 'CREATE VIEW');
         access.check([{ kind: 'definer', account: old.view.definer }]);
-        const view = { ...moved, databaseId: info.id };
-        schema.putTable(info, view);
-        tables.push(view);
+        tables.push(recovery.addTable(info, moved));
       } else if (entry === undefined) {
         recovery.warn(`The table '${old.name}' is left out, because FLASHBACK TABLE has already recovered it`);
       } else {
@@ -240,7 +194,7 @@ export function flashbackDatabase(context: DdlContext, node: ast.FlashbackDataba
         tables.push(await recovery.putTable(info, { table, before: old, entry }));
       }
     }
-    recovery.checkForeignKeys(to);
+    recovery.checkForeignKeys();
     const byIdentity = new Map(recovery.tables.map(({ before: old, table }) => [identityOf(old) as number, table]));
     for (const program of before.programs?.values() ?? []) {
       const table = program.trigger && byIdentity.get(program.trigger.table);
@@ -251,13 +205,4 @@ export function flashbackDatabase(context: DdlContext, node: ast.FlashbackDataba
     }
     await recovery.log({ databases: [info], tables });
   });
-}
-
-/** The body of an event may name the original database, so it must not start to run in a copy. */
-function withEventDisabled(recovery: Recovery, program: ProgramInfo): ProgramInfo {
-  if (program.event?.status !== 'ENABLED') return program;
-  recovery.warn(
-    `The event '${program.name}' is disabled, because its database has another name. ALTER EVENT can enable it`,
-  );
-  return { ...program, event: { ...program.event, status: 'DISABLED' } };
 }

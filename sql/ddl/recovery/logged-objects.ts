@@ -30,10 +30,12 @@ import type { SchemaEdit } from '../../catalog/catalog.ts';
 import { CatalogSnapshot } from '../../catalog/catalog-snapshot.ts';
 import { parseCounter } from '../../catalog/id-allocator.ts';
 import { autoIncrementKey } from '../../catalog/meta-keys.ts';
+import { ttlOf } from '../../catalog/table-ttl.ts';
 import { quoteIdentifier } from '../../plan/quoting.ts';
 import type { ChangeNotes } from '../../statement/binlog-metadata.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import { tableInZone } from '../../table/zoned-default.ts';
+import { ttlStatement } from '../compatibility/logged-table.ts';
 import { showCreateProgram } from '../program-text.ts';
 import { showCreateDatabase, showCreateTable, showCreateView } from '../show-create.ts';
 import { tablesOf } from '../view-references.ts';
@@ -103,7 +105,8 @@ export async function logRecoveredObjects(
   for (const table of stored) {
     const database = databaseOf(catalog, table);
     const text = showCreateTable(database, tableInZone(table, UTC), await nextId(table));
-    define({ text, database, table: table.name, variables: DUMP_SETTINGS });
+    const ttl = ttlOf(table) === undefined ? [] : [ttlStatement({ database, name: table.name }, table)];
+    for (const each of [text, ...ttl]) define({ text: each, database, table: table.name, variables: DUMP_SETTINGS });
   }
   for (const table of refilled.filter(({ columns }) => columns.some(({ autoIncrement }) => autoIncrement))) {
     const text = `ALTER TABLE ${quoteIdentifier(table.name)} AUTO_INCREMENT=${await nextId(table)}`;

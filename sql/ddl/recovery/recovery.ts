@@ -1,6 +1,7 @@
 /**
- * Puts objects from the recycle bin back into the schema, within one schema change. A table gets its old key ranges
- * back, so no row is read or written.
+ * Puts databases, tables and stored programs back into the schema, within one schema change. The `add` methods take any
+ * definition, such as one from a backup. The `put` methods also take the object out of the recycle bin. Such a table gets
+ * its old key ranges back, so no row is read or written.
  */
 
 import type { DatabaseId, Key, TableId, Ts } from '../../../base/index.ts';
@@ -19,10 +20,18 @@ import type { Policies } from '../../catalog/policy-store.ts';
 import type { RecycledObject } from '../../catalog/recycle-bin.ts';
 import { withTtlDisabled } from '../../catalog/table-ttl.ts';
 import { policiesOf, policyOf, withPolicy } from '../../placement/placed-table.ts';
-import type { ProgramInfo } from '../../statement/program-info.ts';
+import type { ProgramInfo, ProgramKind } from '../../statement/program-info.ts';
+import { ConstraintNames } from '../constraint-names.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { checkReferences, checkWaitingReferences } from '../reference-check.ts';
 import { logRecoveredObjects, type RecoveredObjects } from './logged-objects.ts';
+
+export const PROGRAM_PRIVILEGES: Readonly<Record<ProgramKind, string>> = {
+  procedure: 'CREATE ROUTINE',
+  function: 'CREATE ROUTINE',
+  trigger: 'TRIGGER',
+  event: 'EVENT',
+};
 
 export interface RecoveredTable {
   readonly table: TableInfo;
@@ -40,6 +49,7 @@ export class Recovery {
   readonly #schema: SchemaEdit;
   readonly #policies: Policies;
   readonly #programs: ProgramInfo[] = [];
+  readonly #added: { readonly database: string; readonly table: TableInfo }[] = [];
   /** The identities of the tables that exist. */
   readonly #identities = new Set<number>();
 
@@ -55,13 +65,53 @@ export class Recovery {
     this.warnings.push(sqlErrors.recoveredDifferently(message));
   }
 
-  putDatabase(before: DatabaseInfo, name: string): DatabaseInfo {
-    const keepsPolicy = before.placement === undefined || this.#hasPolicy(before.placement.name, name);
+  addDatabase(before: DatabaseInfo, name: string): DatabaseInfo {
+    const wanted = before.placement?.name;
+    const policy =
+      wanted !== undefined && this.#hasPolicy(wanted, name) ? this.#policies.get(wanted.toLowerCase()) : undefined;
     const id = this.#schema.allocateId() as DatabaseId;
-    const info = { ...before, id, name, placement: keepsPolicy ? before.placement : undefined };
-    this.#schema.transaction.delete(recycleBinKey(before.id));
+    const info = { ...before, id, name, placement: policy && { id: policy.id, name: policy.name } };
     this.#schema.putDatabase(info);
     return info;
+  }
+
+  putDatabase(before: DatabaseInfo, name: string): DatabaseInfo {
+    this.#schema.transaction.delete(recycleBinKey(before.id));
+    return this.addDatabase(before, name);
+  }
+
+  /** Adds a table or a view, and returns it as it is stored. */
+  addTable(database: DatabaseInfo, definition: TableInfo): TableInfo {
+    const table = { ...this.#withKnownPolicies(definition), databaseId: database.id, filledFrom: undefined };
+    this.#schema.putTable(database, table);
+    this.#added.push({ database: database.name, table });
+    return table;
+  }
+
+  /** Constraint names are unique within a database, so those that another table has get generated names. */
+  withFreeConstraintNames(database: string, table: TableInfo): TableInfo {
+    const others = [...(this.#schema.databases().get(database)?.tables.values() ?? [])];
+    const free = <T extends { readonly name: string }>(
+      own: readonly T[],
+      taken: readonly T[],
+      names: ConstraintNames,
+    ): T[] =>
+      own.map((constraint) => {
+        if (taken.every(({ name }) => name.toLowerCase() !== constraint.name.toLowerCase())) return constraint;
+        const name = names.next();
+        this.warn(`The constraint '${constraint.name}' is recovered as '${name}', because another table has that name`);
+        return { ...constraint, name };
+      });
+    const [keys, checks] = [others.flatMap((other) => other.foreignKeys), others.flatMap((other) => other.checks)];
+    return {
+      ...table,
+      foreignKeys: free(
+        table.foreignKeys,
+        keys,
+        ConstraintNames.forForeignKeys(table.name, [...table.foreignKeys, ...keys]),
+      ),
+      checks: free(table.checks, checks, ConstraintNames.forChecks(table.name, [...table.checks, ...checks])),
+    };
   }
 
   /** Returns the identity for a table that comes back. After TRUNCATE, its successor has the old one. */
@@ -72,7 +122,7 @@ export class Recovery {
   /** Takes a table out of the recycle bin. `definition` is `before` with the names and identity that it has from now on. */
   async putTable(database: DatabaseInfo, { table: definition, before, entry }: RecoveredTable): Promise<TableInfo> {
     const { transaction } = this.#schema;
-    const table = { ...this.#withKnownPolicies(definition), databaseId: database.id, filledFrom: undefined };
+    const table = this.addTable(database, definition);
     transaction.delete(recycleBinKey(entry.id));
     for (const id of entry.ranges) transaction.delete(discardedRangeKey(id));
     const counter = autoIncrementKey(database.id, table.id);
@@ -80,7 +130,6 @@ export class Recovery {
     transaction.delete(openCounterKey(counter));
     const lastRowId = await this.#readAt(entry.ts, rowIdKey(before.databaseId, before.id));
     if (lastRowId !== undefined) transaction.put(rowIdKey(database.id, table.id), lastRowId);
-    this.#schema.putTable(database, table);
     this.tables.push({ table, before, entry });
     return table;
   }
@@ -118,30 +167,35 @@ export class Recovery {
   }
 
   /** The program keeps its definer, so the account must be allowed to name that definer. */
-  async putProgram(database: DatabaseInfo, before: ProgramInfo): Promise<void> {
-    const { transaction } = this.#schema;
+  addProgram(database: DatabaseInfo, before: ProgramInfo): ProgramInfo {
     this.#context.statement.access.check([{ kind: 'definer', account: before.definer }]);
     const program = { ...before, id: this.#schema.allocateId(), databaseId: database.id, database: database.name };
+    this.#schema.putProgram(database, program);
+    this.#programs.push(program);
+    return program;
+  }
+
+  async putProgram(database: DatabaseInfo, before: ProgramInfo): Promise<void> {
+    const { transaction } = this.#schema;
+    const program = this.addProgram(database, before);
     const lastDue = before.event && (await transaction.get(eventTimeKey(before.id)));
     if (lastDue !== undefined) {
       transaction.put(eventTimeKey(program.id), lastDue);
       transaction.delete(eventTimeKey(before.id));
     }
-    this.#schema.putProgram(database, program);
-    this.#programs.push(program);
   }
 
   /**
    * Checks the definitions of the foreign keys between the recovered tables and all others, as CREATE TABLE does.
    * Checking the rows would read the whole table, so a warning says that this was not done.
    */
-  checkForeignKeys(database: string): void {
+  checkForeignKeys(): void {
     const schema = this.#schema;
-    const recovered = new Set(this.tables.map(({ table }) => table.name));
-    for (const { table } of this.tables) {
+    const recovered = new Set<TableId | undefined>(this.#added.map(({ table }) => table.id));
+    for (const { database, table } of this.#added) {
       if (schema.snapshot.referencing(database, table.name).length > 0) checkWaitingReferences(schema, database, table);
       const outward = table.foreignKeys.filter(
-        (key) => key.referencedDatabase !== database || !recovered.has(key.referencedTable),
+        (key) => !recovered.has(schema.table(key.referencedDatabase, key.referencedTable)?.id),
       );
       for (const { name, referencedDatabase, referencedTable } of outward) {
         const parent = { database: referencedDatabase, table: referencedTable };
@@ -165,4 +219,17 @@ export class Recovery {
     const session = { changeNotes, connectionId: evaluation.session.connectionId(), environment };
     this.warnings.push(...(await logRecoveredObjects(this.#schema, session, { ...objects, programs: this.#programs })));
   }
+}
+
+export function onTable(program: ProgramInfo, table: TableInfo): ProgramInfo {
+  return { ...program, trigger: program.trigger && { ...program.trigger, table: identityOf(table) } };
+}
+
+/** The body of an event may name the original database, so it must not start to run in a copy. */
+export function withEventDisabled(recovery: Recovery, program: ProgramInfo): ProgramInfo {
+  if (program.event?.status !== 'ENABLED') return program;
+  recovery.warn(
+    `The event '${program.name}' is disabled, because its database has another name. ALTER EVENT can enable it`,
+  );
+  return { ...program, event: { ...program.event, status: 'DISABLED' } };
 }

@@ -1,6 +1,6 @@
 /**
  * Statement files. A scenario begins with a comment line after an empty one, and runs in a database of its own. `$OTHER` names
- * a second database. `REPEAT_COLUMN(n, type)` stands for n columns of that type. The folder says what is expected:
+ * a second database, `$DATABASE` its own, and `$BACKUP` an empty directory. `REPEAT_COLUMN(n, type)` stands for n columns of that type. The folder says what is expected:
  *
  * - `follows`: nothing is refused under shoal_strict_compatibility, and the replica ends up equal.
  * - `ignored`: by default there is a warning, and the replica ends up equal.
@@ -8,7 +8,8 @@
  */
 
 import assert from 'node:assert/strict';
-import { readdirSync, readFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { RowDataPacket } from 'mysql2/promise';
 import { splitScript } from '../../../parser/index.ts';
@@ -40,7 +41,10 @@ interface Outcome {
 }
 
 async function play(port: number, database: string, script: string, settings: string): Promise<Outcome> {
+  const backup = mkdtempSync(join(tmpdir(), 'shoal-replica-'));
   const text = script
+    .replaceAll('$BACKUP', backup)
+    .replaceAll('$DATABASE', database)
     .replaceAll('$OTHER', `${database}_other`)
     .replace(/REPEAT_COLUMN\((\d+), (\w+(?:\(\d+\))?)\)/g, (_, count: string, type: string) =>
       Array.from({ length: Number(count) }, (__, i) => `c${i} ${type}`).join(', '),
@@ -58,6 +62,7 @@ async function play(port: number, database: string, script: string, settings: st
       hasWarned ||= warnings.some((warning) => COMPATIBILITY_WARNING.test(warning['Message']));
     }
   } finally {
+    rmSync(backup, { recursive: true });
     await connection.end();
   }
   return { errors, hasWarned };

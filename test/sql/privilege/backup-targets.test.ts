@@ -19,6 +19,7 @@ test('BACKUP_ADMIN stays inside secure_file_priv, and does not borrow the creden
   const { storage, cluster, close } = await openMemoryStore();
   const logger = createLogger({ level: 'silent' });
   const backups = new BackupService({
+    scratch: { env: realEnv, directory, systemTimeZone: 'UTC' },
     env: realEnv,
     logger,
     storage,
@@ -57,7 +58,28 @@ test('BACKUP_ADMIN stays inside secure_file_priv, and does not borrow the creden
     await assert.rejects(operator.query(`BACKUP DATABASE * TO '${outside}'`), { errno: 1290 }, outside);
     await assert.rejects(operator.query(`BACKUP LOGS TO '${outside}'`), { errno: 1290 }, outside);
   }
+  await root.query('CREATE DATABASE kept');
+  await root.query('CREATE TABLE kept.t (id INT)');
+  await root.query('CREATE DEFINER = operator TRIGGER kept.noted BEFORE INSERT ON kept.t FOR EACH ROW DO 1');
   await operator.query(`BACKUP DATABASE * TO 'local://${allowed}/new/folder'`);
+  const restore = `RESTORE DATABASE kept AS copy FROM 'local://${allowed}/new/folder'`;
+  await assert.rejects(operator.query(restore), { errno: 1227 });
+  await root.query('CREATE USER restorer');
+  for (const [privileges, errno] of [
+    ['SUPER ON *.*', 1044],
+    ['CREATE, INSERT ON copy.*', 1044],
+    ['TRIGGER ON copy.*', 0],
+  ] as const) {
+    await root.query(`GRANT ${privileges} TO restorer`);
+    const restorer = await server.connect({ user: 'restorer' });
+    assert.equal(
+      await restorer.query(restore).then(
+        () => 0,
+        (error: { errno: number }) => error.errno,
+      ),
+      errno,
+    );
+  }
   await root.query(`BACKUP DATABASE * TO 'local://${directory}/b'`);
 
   // The endpoint is this test's own server, which is no object store.

@@ -1,0 +1,114 @@
+/** Reads the events of a backed-up binlog, from the position of a snapshot backup up to the recovery point. */
+
+import {
+  DamagedLog,
+  EVENT,
+  gtidText,
+  MAGIC,
+  type ReadEvent,
+  type ReadGtid,
+  readEvents,
+  readGtid,
+} from '../binlog/index.ts';
+import type { RestoreOptions } from '../sql/index.ts';
+import type { LogPlace } from './layout.ts';
+import { eventsOf, filesBetween } from './log-events.ts';
+import { logFolder, type ShippedTo } from './shipped-log.ts';
+import { BackupError, type BackupTarget } from './target.ts';
+
+export type Moment = NonNullable<RestoreOptions['until']>;
+
+export interface LogToReplay {
+  readonly target: BackupTarget;
+  readonly from: LogPlace;
+  readonly to: ShippedTo;
+  readonly until: Moment;
+}
+
+export interface LoggedEvent extends ReadEvent {
+  /** The whole event, with its header and checksum. */
+  readonly bytes: Buffer;
+}
+
+/** The offset of the length field in an event header. */
+const LENGTH_AT = 9;
+
+function* split(events: Buffer): Generator<LoggedEvent> {
+  for (const event of readEvents(events, 0))
+    yield { ...event, bytes: events.subarray(event.at, event.at + events.readUInt32LE(event.at + LENGTH_AT)) };
+}
+
+export class LogCursor {
+  readonly #log: LogToReplay;
+  #file = '';
+  #current: ReadGtid | undefined;
+
+  constructor(log: LogToReplay) {
+    this.#log = log;
+  }
+
+  /** Names the file and the transaction of the last event, for an error message. */
+  get place(): string {
+    return this.#current === undefined ? this.#file : `${this.#file} in transaction ${gtidText(this.#current)}`;
+  }
+
+  /** The point in time that the events have reached. */
+  get reachedMs(): number {
+    const { until, to } = this.#log;
+    if (until === 'end') return to.reachedMs;
+    return 'timeMs' in until ? until.timeMs : (this.#current?.committedMicros ?? 0) / 1000;
+  }
+
+  /** The GTID that is the recovery point, as long as the events have not reached it. */
+  get missingGtid(): string | undefined {
+    const { until } = this.#log;
+    return typeof until === 'object' && 'gtid' in until && !this.#isAtWantedGtid() ? until.gtid : undefined;
+  }
+
+  /** Throws BackupError if a file is missing or damaged. */
+  async *events(): AsyncGenerator<LoggedEvent> {
+    const { target, from, to } = this.#log;
+    for (const file of filesBetween(from.file, to.file)) {
+      const name = `${logFolder(from.start)}/${file}`;
+      this.#file = `${target.url}/${name}`;
+      const reader = await target.open(name);
+      if (reader === undefined) throw new BackupError(`${this.#file} is missing: use another backup`);
+      try {
+        // Each file begins with a format description event, which is needed to decode the others.
+        for await (const start of eventsOf(reader, MAGIC.length, reader.bytes, this.#file)) {
+          yield* split(start.subarray(0, start.readUInt32LE(LENGTH_AT)));
+          break;
+        }
+        const begin = file === from.file ? from.position : MAGIC.length;
+        const end = file === to.file ? to.position : reader.bytes;
+        for await (const events of eventsOf(reader, begin, end, this.#file)) {
+          for (const event of split(events)) {
+            if (event.type === EVENT.gtid && !this.#enter(readGtid(event.body))) return;
+            yield event;
+          }
+        }
+      } catch (error) {
+        throw error instanceof DamagedLog
+          ? new BackupError(`${this.#file} is damaged, ${error.message}: use another backup`)
+          : error;
+      } finally {
+        await reader.close();
+      }
+    }
+  }
+
+  #isAtWantedGtid(): boolean {
+    const { until } = this.#log;
+    if (this.#current === undefined || typeof until !== 'object' || !('gtid' in until)) return false;
+    return gtidText(this.#current) === until.gtid.toLowerCase();
+  }
+
+  /** Returns false for the first transaction after the recovery point. */
+  #enter(gtid: ReadGtid): boolean {
+    const { until } = this.#log;
+    const isLate = typeof until === 'object' && 'timeMs' in until && gtid.committedMicros > until.timeMs * 1000;
+    if (isLate || this.#isAtWantedGtid()) return false;
+    this.#current = gtid;
+    return true;
+  }
+}

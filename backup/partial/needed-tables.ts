@@ -1,0 +1,88 @@
+/**
+ * Decides which tables a point-in-time restore of some databases or tables has to follow through the binlog. A table
+ * that has the wanted name at the recovery point may have had another name before, or got rows from another table
+ * through EXCHANGE PARTITION. The result is a set of names that is closed under those moves, at whatever time they
+ * happened. Foreign keys add nothing, because the binlog has the rows that cascades change.
+ */
+
+import { EVENT, type QueryEvent, readQuery } from '../../binlog/index.ts';
+import { parse, type Statement, type TableName } from '../../parser/index.ts';
+import { type ObjectName, parseSqlMode, sqlModeFromNumber } from '../../sql/index.ts';
+import { LogCursor, type LogToReplay } from '../log-cursor.ts';
+import { BackupError } from '../target.ts';
+
+export interface QualifiedName {
+  readonly database: string;
+  readonly table: string;
+}
+
+/** Rows of the table `from` become rows of the table `to`. */
+interface Move {
+  readonly from: QualifiedName;
+  readonly to: QualifiedName;
+}
+
+export function qualified({ schema, name }: TableName, database: string): QualifiedName {
+  return { database: schema?.name ?? database, table: name.name };
+}
+
+/** Returns undefined for BEGIN and COMMIT. Throws SqlError. */
+export function statementOf({ text, sqlMode }: QueryEvent): Statement | undefined {
+  if (text === 'BEGIN' || text === 'COMMIT') return undefined;
+  return parse(text, { sqlMode: parseSqlMode(sqlModeFromNumber(sqlMode)) });
+}
+
+function movesOf(statement: Statement | undefined, database: string): readonly Move[] {
+  const move = (from: TableName, to: TableName): Move => ({
+    from: qualified(from, database),
+    to: qualified(to, database),
+  });
+  if (statement?.kind === 'rename-table') return statement.renames.map(({ from, to }) => move(from, to));
+  if (statement?.kind !== 'alter-table') return [];
+  return statement.actions.flatMap((action) => {
+    if (action.kind === 'rename-table') return [move(statement.table, action.to)];
+    if (action.kind !== 'exchange-partition') return [];
+    return [move(statement.table, action.table), move(action.table, statement.table)];
+  });
+}
+
+function keyOf({ database, table }: ObjectName): string {
+  return JSON.stringify([database, table]);
+}
+
+export class NeededTables {
+  /** A whole database has the key of a name without a table. */
+  readonly #keys: Set<string>;
+
+  private constructor(wanted: readonly ObjectName[], moves: readonly Move[]) {
+    this.#keys = new Set(wanted.map(keyOf));
+    for (let size = 0; size < this.#keys.size; ) {
+      size = this.#keys.size;
+      for (const { from, to } of moves) if (this.has(to)) this.#keys.add(keyOf(from));
+    }
+  }
+
+  /** Reads the log once. Throws BackupError if it does not contain the recovery point. */
+  static async find(
+    log: LogToReplay,
+    wanted: readonly ObjectName[],
+    pace: () => Promise<void> | undefined,
+  ): Promise<NeededTables> {
+    const cursor = new LogCursor(log);
+    const moves = new Map<string, Move>();
+    for await (const { type, body, flags } of cursor.events()) {
+      await pace();
+      const event = type === EVENT.query ? readQuery(body, flags) : undefined;
+      if (event === undefined || !/rename|exchange/i.test(event.text)) continue;
+      for (const move of movesOf(statementOf(event), event.database)) moves.set(JSON.stringify(move), move);
+    }
+    if (cursor.missingGtid !== undefined)
+      throw new BackupError(`the binary log in ${log.target.url} does not contain ${cursor.missingGtid}`);
+    return new NeededTables(wanted, [...moves.values()].reverse());
+  }
+
+  /** A name without a table asks whether the whole database is needed. */
+  has(name: ObjectName): boolean {
+    return this.#keys.has(keyOf(name)) || this.#keys.has(keyOf({ database: name.database }));
+  }
+}

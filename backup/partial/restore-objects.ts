@@ -1,0 +1,73 @@
+/**
+ * Provides the contents of a backup for RESTORE of single databases and tables. The SQL layer then creates the objects
+ * (`sql/ddl/recovery/restored-objects.ts`).
+ *
+ * Without a recovery point, the rows come straight from the data files. With one, a scratch server loads the needed
+ * tables and replays the binlog, so that neither the original names nor a half-replayed state appear in the cluster.
+ */
+
+import { Task } from '../../base/index.ts';
+import { BackedUpSchema, definitionRanges, type ObjectRestoreOptions, openInternalSession } from '../../sql/index.ts';
+import type { Manifest } from '../layout.ts';
+import type { LogToReplay } from '../log-cursor.ts';
+import { timeText } from '../replay.ts';
+import type { RestorePlace, RestoreProgress } from '../restore.ts';
+import type { BackupTarget } from '../target.ts';
+import { NeededTables } from './needed-tables.ts';
+import { type ScratchOptions, withScratchServer } from './scratch-server.ts';
+import { SelectiveReplay } from './selective-replay.ts';
+import { backupSource, copyTables, type PairSource, readAll, type SourceOptions, storageSource } from './table-copy.ts';
+
+export interface ObjectRestore extends RestoreProgress, Pick<ObjectRestoreOptions, 'objects' | 'create'> {
+  readonly target: BackupTarget;
+  readonly manifest: Manifest;
+  readonly log: LogToReplay | undefined;
+  readonly scratch: ScratchOptions;
+  /** Reports the current step in SHOW RESTORES. */
+  report(step: string): void;
+}
+
+export async function restoreObjects(place: RestorePlace, restore: ObjectRestore): Promise<void> {
+  const { target, manifest, log, scratch } = restore;
+  const task = new Task(scratch.env, { priority: 'low' });
+  const pace = (): Promise<void> | undefined => {
+    restore.checkInterrupted();
+    return task.yieldIfDue();
+  };
+  const options: SourceOptions = { ...restore, pace };
+  const create = async (source: PairSource, description: string): Promise<void> => {
+    const definitions = await readAll(source, definitionRanges);
+    await restore.create({ description, definitions, copy: (copies) => copyTables(source, place, copies) });
+  };
+  const backup = backupSource(target, manifest, options);
+  if (log === undefined) return create(backup, `the backup taken at ${timeText(manifest.timeMs)}`);
+
+  restore.report('reading the binary log');
+  const needed = await NeededTables.find(log, restore.objects, pace);
+  const schema = new BackedUpSchema(await readAll(backup, definitionRanges));
+  const tables = [...schema.databases.values()].flatMap(({ info, tables }) =>
+    [...tables.values()].filter(
+      ({ name, view }) => view === undefined && needed.has({ database: info.name, table: name }),
+    ),
+  );
+  await withScratchServer(scratch, manifest.version, async (sql) => {
+    const { storage } = sql.catalog;
+    restore.report('loading the backup');
+    await copyTables(
+      backup,
+      { storage },
+      tables.map((table) => ({ from: table, to: table })),
+    );
+    await sql.catalog.change((edit) => schema.putInto(edit));
+    await sql.reload();
+    restore.report('replaying the binary log');
+    const session = openInternalSession(sql.sessions);
+    try {
+      await new SelectiveReplay(session, needed).run(log, pace);
+    } finally {
+      await session.close();
+    }
+    restore.report('copying the tables');
+    await create(storageSource(storage, options), 'the backup at the requested restore point');
+  });
+}

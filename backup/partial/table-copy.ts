@@ -1,0 +1,119 @@
+/** Copies the rows and index entries of single tables out of a backup or a scratch server, under new table ids. */
+
+import type { Key, KeyRange, KvPair, TableId } from '../../base/index.ts';
+import { isRecordKey, keyUnder, storedIds, tableIdOfKey, tablePrefix } from '../../engine/index.ts';
+import { dataRanges, type TableCopy } from '../../sql/index.ts';
+import type { Storage } from '../../tikv-lite/index.ts';
+import { pairsWithin } from '../copied-file.ts';
+import type { Manifest } from '../layout.ts';
+import { rangeOf } from '../plan.ts';
+import { type RestorePlace, type RestoreProgress, spread, writeRows } from '../restore.ts';
+import type { BackupTarget } from '../target.ts';
+import { WorkerPool } from '../worker-pool.ts';
+
+const PAGE_PAIRS = 4096;
+
+/** The keys of a backup, or of a scratch server. */
+export interface PairSource {
+  /** Keys that divide the data into large parts. */
+  readonly boundaries: readonly Key[];
+  /** `ranges` must be disjoint and in key order. Each page is in key order, but `take` may be called concurrently. */
+  read(ranges: readonly KeyRange[], take: (page: readonly KvPair[]) => Promise<void>): Promise<void>;
+}
+
+export interface SourceOptions extends Pick<RestoreProgress, 'concurrency' | 'progress'> {
+  /** Yields to other work, and throws if the restore was interrupted. */
+  pace(): Promise<void> | undefined;
+}
+
+export function backupSource(target: BackupTarget, manifest: Manifest, options: SourceOptions): PairSource {
+  const { files } = manifest;
+  return {
+    boundaries: files.slice(1).map((file) => rangeOf(file).start),
+    read: async (ranges, take) => {
+      const workers = new WorkerPool();
+      let [bytes, done] = [0, 0];
+      await workers.run(files, options.concurrency, async (file) => {
+        for await (const page of pairsWithin(target, manifest, file, ranges)) {
+          await take(page);
+          for (const { key, value } of page) bytes += key.length + value.length;
+          options.progress(bytes, done / files.length);
+          workers.checkOthers();
+          await options.pace();
+        }
+        done++;
+      });
+    },
+  };
+}
+
+/** Nothing may write to the storage any more. */
+export function storageSource(storage: Storage, { pace }: SourceOptions): PairSource {
+  return {
+    boundaries: [],
+    read: async (ranges, take) => {
+      const snapshot = storage.snapshot(await storage.currentTs());
+      for (const range of ranges) {
+        const scanner = snapshot.scan(range, {});
+        try {
+          for (let page = await scanner.next(PAGE_PAIRS); page.length > 0; page = await scanner.next(PAGE_PAIRS)) {
+            await take(page);
+            await pace();
+          }
+        } finally {
+          scanner.close();
+        }
+      }
+    },
+  };
+}
+
+export async function readAll(source: PairSource, ranges: readonly KeyRange[]): Promise<readonly KvPair[]> {
+  const pairs: KvPair[] = [];
+  await source.read(ranges, async (page) => {
+    for (const pair of page) pairs.push(pair);
+  });
+  return pairs;
+}
+
+/** Where the keys of a table or of one of its partitions go. */
+interface Destination {
+  readonly copy: TableCopy;
+  readonly prefix: Key;
+}
+
+/** The new key ranges must never have been written. Returns the number of rows of each copy, by its id. */
+export async function copyTables(
+  source: PairSource,
+  { storage, cluster }: Pick<RestorePlace, 'storage'> & Partial<Pick<RestorePlace, 'cluster'>>,
+  copies: readonly TableCopy[],
+): Promise<ReadonlyMap<number, number>> {
+  const destinations = new Map<number | undefined, Destination>();
+  for (const copy of copies) {
+    const newIds = storedIds(copy.to);
+    for (const [at, id] of storedIds(copy.from).entries())
+      destinations.set(id, { copy, prefix: tablePrefix(newIds[at] as TableId) });
+  }
+  const boundaries = source.boundaries.flatMap((key) => {
+    const destination = destinations.get(tableIdOfKey(key));
+    return destination === undefined ? [] : [keyUnder(destination.prefix, key)];
+  });
+  if (cluster !== undefined) await spread(cluster, boundaries.sort());
+  const counts = new Map<number, number>();
+  const ranges = copies.flatMap(({ from }) => dataRanges(from));
+  ranges.sort((left, right) => (left.start < right.start ? -1 : 1));
+  await source.read(ranges, async (page) => {
+    const groups = new Map<Destination, KvPair[]>();
+    for (const { key, value } of page) {
+      const destination = destinations.get(tableIdOfKey(key)) as Destination;
+      const group = groups.get(destination) ?? [];
+      if (group.length === 0) groups.set(destination, group);
+      group.push({ key: keyUnder(destination.prefix, key), value });
+    }
+    for (const [{ copy }, pairs] of groups) {
+      await writeRows(storage, pairs, () => copy.from.name);
+      counts.set(copy.to.id, (counts.get(copy.to.id) ?? 0) + pairs.filter(({ key }) => isRecordKey(key)).length);
+    }
+  });
+  return counts;
+}
