@@ -14,6 +14,7 @@ import { ttlOf } from '../catalog/table-ttl.ts';
 import type { ClientSession } from '../dispatch/client-session.ts';
 import { openInternalSession } from '../dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../dispatch/session-factory.ts';
+import { readChannels } from '../replication/channels/channel-records.ts';
 import type { ServerContext } from '../session/server-context.ts';
 import { RESTORE_LOCK } from '../statement/backups.ts';
 import { timeZoneOf } from '../variables/time-zone.ts';
@@ -25,7 +26,7 @@ import { type ExpiringTable, expiringTable, isJobOf, type RowBatch, TtlWorker } 
 const POLL_MS = 1000;
 /** The progress of a job is saved after each slice. */
 const SLICE_MS = 1000;
-/** How soon a gateway looks again at a job that another one runs, or that has failed. */
+/** How soon a gateway looks again at a job that another one runs, that has failed, or that is paused. */
 const RETRY_MS = 5000;
 /** After so many failures in a row, a job skips failing batches until one succeeds. The next job finds their rows again. */
 const DELETE_ATTEMPTS = 3;
@@ -41,7 +42,9 @@ function pausingVariable({ globals, env }: ServerContext): string | undefined {
 export async function whyTtlIsPaused(server: ServerContext): Promise<string | undefined> {
   const reason = pausingVariable(server);
   if (reason !== undefined) return reason;
-  // The binlog that a restore replays already contains the deletes of expired rows.
+  // A source's binlog, like the one that a restore replays, already contains the deletes of expired rows.
+  const { storage } = server;
+  if ((await readChannels(storage.snapshot(await storage.currentTs()))).length > 0) return 'the server is a replica';
   const holder = await (server.clusterLocks ?? server.userLocks).holder(RESTORE_LOCK.name);
   return holder === RESTORE_LOCK.connectionId ? 'a RESTORE is running' : undefined;
 }
@@ -138,7 +141,10 @@ export class TtlScheduler {
     if (this.#hasLostTables) await this.#forgetLostTables();
     if (due.length === 0) return;
     // A gateway of an earlier version would ignore REMOVE TTL.
-    if ((await whyTtlIsPaused(this.#server)) !== undefined || !(await this.#catalog.allKnowTtl())) return;
+    if ((await whyTtlIsPaused(this.#server)) !== undefined || !(await this.#catalog.allKnowTtl())) {
+      for (const tracked of due) tracked.nextLookMs = this.#nowMs + RETRY_MS;
+      return;
+    }
     for (const tracked of due) {
       if (this.#mustStop()) return;
       const session = openInternalSession(this.#sessions);

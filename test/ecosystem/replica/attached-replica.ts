@@ -24,13 +24,14 @@ export function connect(port: number, database?: string): Promise<Connection> {
   return mysql.createConnection(database === undefined ? options : { ...options, database });
 }
 
-/** The clauses that describe how the source allocates ids, which a replica does not share. */
-const ID_ALLOCATION = / AUTO_INCREMENT=\d+| \/\*T!\S* (?:AUTO_ID_CACHE|AUTO_RANDOM|SHARD_ROW_ID|PRE_SPLIT)[^*]*\*\//g;
+/** The clauses that describe how the source allocates ids and expires rows, which a replica does not share. */
+const SOURCE_CLAUSES =
+  / AUTO_INCREMENT=\d+| \/\*T!\S* (?:AUTO_ID_CACHE|AUTO_RANDOM|SHARD_ROW_ID|PRE_SPLIT|TTL)[^*]*\*\//g;
 
 /** Returns the rows as lines of bytes, sorted. */
 async function linesOf(connection: Connection, sql: string): Promise<string[]> {
   const [rows] = await connection.query({ sql, rowsAsArray: true, typeCast: (field) => field.string('latin1') });
-  return (rows as unknown[]).map((row) => JSON.stringify(row).replace(ID_ALLOCATION, '')).sort();
+  return (rows as unknown[]).map((row) => JSON.stringify(row).replace(SOURCE_CLAUSES, '')).sort();
 }
 
 function catalogQueries(database: string): readonly string[] {

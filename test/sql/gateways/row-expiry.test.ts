@@ -5,13 +5,14 @@ import { type TestContext, test } from 'node:test';
 import type { Ts } from '../../../base/index.ts';
 import { changeKeys } from '../../../sql/catalog/change-keys.ts';
 import { encodeGateway, gatewayKey, KNOWS_TTL } from '../../../sql/catalog/schema-records.ts';
+import type { SqlOptions } from '../../../sql/index.ts';
 import { openTwoGateways } from './two-gateways.ts';
 
 const OLD = 'NOW() - INTERVAL 2 DAY';
 const TTL = "TTL = at + INTERVAL 1 DAY TTL_JOB_INTERVAL = '1h'";
 
-async function open(t: TestContext) {
-  const gateways = await openTwoGateways();
+async function open(t: TestContext, options: Partial<SqlOptions> = {}) {
+  const gateways = await openTwoGateways(options);
   t.after(() => gateways.close());
   const session = gateways.a.session();
   const rows = async (sql: string): Promise<string[]> => (await session.query(sql)).map((row) => row.join(' '));
@@ -149,6 +150,17 @@ test('variables pause the jobs, and the status table says why', async (t) => {
   const { layer } = await openGateway('gateway-c');
   assert.equal(layer.context.persisted.all().get('tidb_ttl_job_schedule_window_end_time'), `${soon} +0000`);
   await world.settle(layer.close());
+});
+
+test('a replica expires no rows until it is promoted', async (t) => {
+  const { world, rows, run } = await open(t, { openSourceDecoder: () => assert.fail('the channel is never started') });
+  await run("CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'source'");
+  await run(`CREATE TABLE t (at DATETIME) ${TTL}`, `INSERT INTO t VALUES (${OLD})`);
+  await world.run(2000);
+  assert.deepEqual(await rows('SELECT paused_reason FROM t, mysql.tidb_ttl_table_status'), ['the server is a replica']);
+  await run('RESET REPLICA ALL');
+  await world.run(7000);
+  assert.deepEqual(await rows('SELECT * FROM t'), []);
 });
 
 test('rows that cannot be deleted are counted, and do not stop the job', async (t) => {
