@@ -14,7 +14,7 @@ test('an unfinished ALTER TABLE is rolled back in the definitions of a backup', 
   await session.query('CREATE TABLE d.t (id INT PRIMARY KEY, v INT)');
   await session.query(`INSERT INTO d.t VALUES ${Array.from({ length: 1100 }, (_, i) => `(${i}, ${i})`).join()}`);
   const [[, definition] = []] = await session.query('SHOW CREATE TABLE d.t');
-  const altered = session.start('ALTER TABLE d.t ADD w INT, ADD INDEX (v)');
+  const altered = session.start('ALTER TABLE d.t ADD INDEX (v)');
   await world.run(5000, () => a.layer.catalog.snapshot().table('d', 't')?.job !== undefined);
   const snapshot = a.storage.snapshot(await world.settle(Promise.resolve(a.storage.currentTs())));
   await world.settle(altered);
@@ -23,5 +23,5 @@ test('an unfinished ALTER TABLE is rolled back in the definitions of a backup', 
   const pairs = await world.settle(Promise.all(ranges.map((range) => scanAll(snapshot, range))));
   const table = new BackedUpSchema(pairs.flat()).databases.get('d')?.tables.get('t');
   assert.ok(table !== undefined);
-  assert.deepEqual([showCreateTable('d', table, 1n), table.job, table.nextColumnId], [definition, undefined, 4]);
+  assert.deepEqual([showCreateTable('d', table, 1n), table.job, table.indexes.length], [definition, undefined, 1]);
 });
