@@ -70,7 +70,7 @@ export function eventInfo(context: DdlContext, node: ast.EventDefinition, before
     originator: replicatedStep?.serverId ?? Number(context.statement.variable('server_id').value ?? 0),
     lastExecuted: before?.lastExecuted,
   };
-  if (schedule === undefined) return { ...before, ...common };
+  if (schedule === undefined) return { ...before, ...common, timeZone: before?.timeZone ?? common.timeZone };
   if (schedule.kind === 'at') {
     const at = instant(context, schedule.at, 'AT');
     return at >= nowSeconds ? { ...common, at } : pastEvent(context, { ...common, at }, before !== undefined);

@@ -265,7 +265,7 @@ function alterEvent(
     definer: definerOf(node.definer, currentUser),
     body: changes.bodyText ?? program.body,
     comment: changes.comment ?? program.comment,
-    sqlMode: String(statement.variable('sql_mode').value ?? ''),
+    sqlMode: changes.bodyText === undefined ? program.sqlMode : String(statement.variable('sql_mode').value ?? ''),
     alteredAt: Math.floor(statement.evaluation.statementMicros / MICROS),
   };
   if (event !== undefined) logEvent(context, event, altered.definer);
