@@ -61,6 +61,16 @@ export async function makePasswordKey(): Promise<string> {
   return privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
 }
 
+/** A MariaDB replica names its own plugin, but sends no password until the server has asked for that plugin. */
+function awaitsSwitch(
+  account: AccountCredentials | undefined,
+  { clientPlugin, response }: AuthenticationExchange,
+): boolean {
+  return (
+    clientPlugin === 'mysql_native_password' && response.length === 0 && (account?.authenticationString.length ?? 0) > 0
+  );
+}
+
 /** Returns the authentication strings of the account's primary and secondary passwords. */
 export function storedPasswords(account: AccountCredentials): readonly Uint8Array[] {
   const { authenticationString: first, secondAuthenticationString: second } = account;
@@ -92,7 +102,7 @@ export class Authenticator {
     let { nonce, response } = exchange;
     if (exchange.clientPlugin === undefined && plugin !== 'mysql_native_password') {
       if (response.length > 0) throw sqlErrors.notSupportedAuthMode();
-    } else if ((exchange.clientPlugin ?? plugin) !== plugin) {
+    } else if ((exchange.clientPlugin ?? plugin) !== plugin || awaitsSwitch(account, exchange)) {
       nonce = exchange.newNonce();
       exchange.send(
         Buffer.concat([Buffer.from([SWITCH_REQUEST]), Buffer.from(`${plugin}\0`), nonce, Buffer.from([0])]),

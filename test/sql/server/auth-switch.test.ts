@@ -1,0 +1,32 @@
+/** Tests when the server asks a client to authenticate again with the account's plugin. */
+
+import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
+import { test } from 'node:test';
+import { credentialsOf, newAccount } from '../../../sql/privilege/account-store.ts';
+import { Authenticator } from '../../../sql/server/auth/authenticator.ts';
+
+function sha1(...parts: readonly (Buffer | string)[]): Buffer {
+  return createHash('sha1')
+    .update(Buffer.concat(parts.map((part) => Buffer.from(part))))
+    .digest();
+}
+
+test('a client that names mysql_native_password without a response is asked for one, as a MariaDB replica expects', async () => {
+  const [hash, nonce] = [sha1('secret'), Buffer.alloc(20, 'n')];
+  const authentication = `*${sha1(hash).toString('hex').toUpperCase()}`;
+  const account = credentialsOf({ ...newAccount('replica', '%'), plugin: 'mysql_native_password', authentication });
+  const verdictFor = (response: Buffer): Promise<unknown> =>
+    new Authenticator(undefined).verify(account, {
+      tls: false,
+      clientPlugin: 'mysql_native_password',
+      nonce: Buffer.alloc(20, 'g'),
+      response: Buffer.alloc(0),
+      newNonce: () => nonce,
+      send: () => {},
+      receive: async () => response,
+    });
+  const scrambled = Buffer.from(sha1(nonce, sha1(hash)).map((byte, i) => byte ^ (hash[i] ?? 0)));
+  assert.deepEqual(await verdictFor(scrambled), { accepted: true, usedPassword: true });
+  assert.deepEqual(await verdictFor(Buffer.alloc(0)), { accepted: false, usedPassword: false });
+});
