@@ -4,15 +4,23 @@
  * while the two snapshots are read.
  */
 
+import { defined } from '../../base/index.ts';
 import { advanceTo, startChannel, stopChannel, waitForPosition } from './channel.ts';
 import type { Connection } from './connection.ts';
-import { inReadingOrder, MAX_PASSES, tooMuchDdl } from './copy.ts';
+import { MAX_PASSES, tooMuchDdl } from './copy.ts';
 import { ERRNO, MigrationError, unlessErrno } from './errors.ts';
-import { inParallel, type Migration } from './migration.ts';
+import type { Migration } from './migration.ts';
 import { counted } from './progress.ts';
 import { listDatabases, listObjects, type ObjectName, type Schema, type Table } from './schema.ts';
 import { selectsDatabase, selectsObject } from './selection.ts';
-import { describePosition, readPosition, Snapshot, startSnapshotTransaction } from './snapshot.ts';
+import {
+  describePosition,
+  openSnapshot,
+  readPosition,
+  readTables,
+  type Snapshot,
+  startSnapshotTransaction,
+} from './snapshot.ts';
 import { plainName } from './sql-text.ts';
 import { checksum } from './table-copy.ts';
 
@@ -73,7 +81,11 @@ async function openSnapshots(
   await stopChannel(target);
   try {
     const wants = (table: Table): boolean => !comparison.compared.has(plainName(table));
-    const snapshot = await Snapshot.open(migration, { hasAccounts: false, wants });
+    const snapshot = await openSnapshot(migration, {
+      hasAccounts: false,
+      wants,
+      pins: () => comparison.changed.size > 0,
+    });
     await advanceTo(migration, snapshot.position);
     await Promise.all(readers.map(startSnapshotTransaction));
     comparison.differences.push(...(await missingObjects(migration, snapshot.schema)));
@@ -90,19 +102,19 @@ async function comparePass(migration: Migration, comparison: Comparison): Promis
   const { compared, changed, differences } = comparison;
   const { snapshot, readers } = await openSnapshots(migration, comparison);
   if (differences.length > 0) return true;
-  const tables = snapshot.schema.tables.filter((table) => !compared.has(plainName(table)));
+  const { tables } = snapshot;
   progress.line(`Comparing ${counted(tables.length, 'table')} at ${describePosition(snapshot.position)}`);
   const total = compared.size + tables.length;
-  const workers = snapshot.readers.map((source, i) => ({ source, target: readers[i] as Connection }));
-  await progress.during(
-    () => `Comparing: ${compared.size} of ${counted(total, 'table')}`,
-    () =>
-      inParallel(workers, inReadingOrder(tables, changed), async ({ source, target }, table) => {
-        await snapshot.readTable(source, table, () => compareTable(source, target, table, comparison));
-        if (!compared.has(plainName(table))) changed.add(plainName(table));
-      }),
-  );
-  snapshot.close();
+  const compare = (worker: number, table: Table): Promise<void> =>
+    compareTable(
+      defined(snapshot.readers[worker], 'a reader'),
+      defined(readers[worker], 'a reader'),
+      table,
+      comparison,
+    );
+  const status = (): string => `Comparing: ${compared.size} of ${counted(total, 'table')}`;
+  await progress.during(status, () => readTables(migration, snapshot, compare));
+  for (const name of tables.map(plainName)) if (!compared.has(name)) changed.add(name);
   servers.close(readers);
   return compared.size === total || differences.length > 0;
 }

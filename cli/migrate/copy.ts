@@ -5,71 +5,48 @@
  * pass starts with a new snapshot and verifies every table against it, so the result never mixes snapshots.
  */
 
+import { defined } from '../../base/index.ts';
 import { failIfAny } from './checks.ts';
 import { MigrationError } from './errors.ts';
-import { inParallel, type Migration } from './migration.ts';
+import type { Migration } from './migration.ts';
 import { counted } from './progress.ts';
 import type { Table } from './schema.ts';
-import { describePosition, type Position, Snapshot } from './snapshot.ts';
+import { describePosition, isSmall, openSnapshot, type Position, readTables, type Snapshot } from './snapshot.ts';
 import { plainName } from './sql-text.ts';
 import { copyTable } from './table-copy.ts';
 import { createPrograms, createTables, dropPrograms, raiseCounters } from './target-schema.ts';
 
 export const MAX_PASSES = 10;
-/** Tables up to this size take no noticeable time. */
-const SMALL_TABLE_ROWS = 10_000;
 const RESUMABLE = 'solve them and run the command again to resume';
-
-/**
- * Sorts the tables that must not wait to the front: locked ones, those that DDL has changed before, and small ones. The
- * others follow from the largest down, so that the workers finish at about the same time.
- */
-export function inReadingOrder(tables: readonly Table[], changed: ReadonlySet<string>): readonly Table[] {
-  const rank = (table: Table): number => {
-    if (!table.isTransactional || changed.has(plainName(table))) return 0;
-    return table.estimatedRows <= SMALL_TABLE_ROWS ? 1 : 2;
-  };
-  const size = (table: Table): number => (rank(table) === 2 ? -table.estimatedRows : table.estimatedRows);
-  return tables.toSorted((a, b) => rank(a) - rank(b) || size(a) - size(b));
-}
 
 export function tooMuchDdl(tables: Iterable<string>): MigrationError {
   const remedy = 'pause the schema changes on the source, and run the command again to resume';
   return new MigrationError(`DDL changed ${[...tables].join(', ')} during each of ${MAX_PASSES} snapshots; ${remedy}`);
 }
 
-/** Returns the names of the tables that the snapshot could not read. */
-async function copyTables(
-  migration: Migration,
-  snapshot: Snapshot,
-  tables: readonly Table[],
-): Promise<readonly string[]> {
+/** Returns the tables that the snapshot could not read. */
+async function copyTables(migration: Migration, snapshot: Snapshot): Promise<readonly Table[]> {
+  const { tables, readers } = snapshot;
   const { servers, progress } = migration;
-  const workers = await Promise.all(
-    snapshot.readers.map(async (source, i) => ({ source, target: await servers.openWriter(i) })),
-  );
+  const writers = await Promise.all(readers.map((_, i) => servers.openWriter(i)));
   const startMs = performance.now();
   const seconds = (): number => (performance.now() - startMs) / 1000;
   const estimate = tables.reduce((sum, { estimatedRows }) => sum + estimatedRows, 0);
   const done = { rows: 0, tables: 0, kept: 0 };
-  const changed: string[] = [];
   const status = (): string => {
     const percent = Math.min(99, Math.floor((100 * done.rows) / Math.max(estimate, 1)));
     const rate = `${counted(Math.round(done.rows / seconds()), 'row')}/s`;
     return `Copying: about ${percent}%, ${done.tables} of ${counted(tables.length, 'table')}, ${counted(done.rows, 'row')}, ${rate}`;
   };
-  await progress.during(status, () =>
-    inParallel(workers, tables, async ({ source, target }, table) => {
-      const advance = (rows: number): void => void (done.rows += rows);
-      const warn = (text: string): void => progress.warn(`table ${plainName(table)}: ${text}`);
-      const isRead = await snapshot.readTable(source, table, async () => {
-        if (await copyTable({ source, target, table, advance, warn })) done.kept++;
-      });
-      if (isRead) done.tables++;
-      else changed.push(plainName(table));
-    }),
-  );
-  servers.close(workers.map(({ target }) => target));
+  const copy = async (worker: number, table: Table): Promise<void> => {
+    const [source, target] = [defined(readers[worker], 'a reader'), defined(writers[worker], 'a writer')];
+    const advance = (rows: number): void => void (done.rows += rows);
+    const warn = (text: string): void => progress.warn(`table ${plainName(table)}: ${text}`);
+    if (await copyTable({ source, target, table, advance, warn })) done.kept++;
+    done.tables++;
+  };
+  const changed = await progress.during(status, () => readTables(migration, snapshot, copy));
+  servers.close(writers);
   const kept = done.kept === 0 ? '' : `; ${done.kept} of them were already there and are now up to date`;
   progress.line(
     `Copied ${counted(done.rows, 'row')} of ${counted(done.tables, 'table')} in ${seconds().toFixed(1)} s${kept}`,
@@ -80,14 +57,17 @@ async function copyTables(
 async function copyInPasses(migration: Migration): Promise<Position> {
   const { target, progress } = migration;
   const changed = new Set<string>();
+  let known: ReadonlySet<string> | undefined;
   await dropPrograms(migration);
   for (let pass = 1; pass <= MAX_PASSES; pass++) {
-    const snapshot = await Snapshot.open(migration, { hasAccounts: true, wants: () => true });
+    // A pinned table makes DDL on the source wait, so more tables are pinned only as passes fail.
+    const pins = (table: Table): boolean =>
+      changed.has(plainName(table)) || known?.has(plainName(table)) === false || (pass > 2 && isSmall(table));
+    const snapshot = await openSnapshot(migration, { hasAccounts: true, wants: () => true, pins });
     const { schema, accounts, position } = snapshot;
     progress.line(`Copying the snapshot at ${describePosition(position)}`);
     failIfAny([...schema.unreadable, ...(await createTables(migration, schema))], RESUMABLE);
-    const unread = await copyTables(migration, snapshot, inReadingOrder(schema.tables, changed));
-    snapshot.close();
+    const unread = (await copyTables(migration, snapshot)).map(plainName);
     if (unread.length === 0) {
       await raiseCounters(target, schema.tables);
       failIfAny(await createPrograms(migration, schema, accounts), RESUMABLE);
@@ -95,6 +75,7 @@ async function copyInPasses(migration: Migration): Promise<Position> {
     }
     progress.line(`DDL has changed ${unread.join(', ')} since the snapshot; continuing with a new one`);
     for (const name of unread) changed.add(name);
+    known = new Set(schema.tables.map(plainName));
   }
   throw tooMuchDdl(changed);
 }

@@ -13,16 +13,14 @@ import type { MigrateFlags } from './flags.ts';
 import { type Migration, Servers, updateState } from './migration.ts';
 import { Progress } from './progress.ts';
 import { listDatabases } from './schema.ts';
-import { type Selection, selectsDatabase } from './selection.ts';
+import type { Selection } from './selection.ts';
 import { parseSourceUrl, type SourceUrl, withPassword } from './source-url.ts';
 import { dropState, loadState, type MigrationState } from './state.ts';
-import { adoptReplicatedDatabases } from './target-schema.ts';
+import { adoptReplicatedObjects } from './target-schema.ts';
 
-/** Returns undefined if the command line selects nothing, in which case a resumed migration keeps its selection. */
-function givenSelection(url: SourceUrl | undefined, flags: MigrateFlags): Selection | undefined {
-  const databases = [...(url?.database === undefined ? [] : [url.database]), ...(flags.databases ?? [])];
-  if (databases.length === 0 && flags.exclude === undefined && flags.accounts) return undefined;
-  return { databases: databases.toSorted(), excluded: flags.exclude?.toSorted() ?? [], hasAccounts: flags.accounts };
+function givenSelection(url: SourceUrl | undefined, flags: MigrateFlags): Selection {
+  const databases = new Set([...(url?.database === undefined ? [] : [url.database]), ...(flags.databases ?? [])]);
+  return { databases: [...databases].sort(), excluded: flags.exclude ?? [], hasAccounts: flags.accounts };
 }
 
 async function identify(server: Connection): Promise<{ id: string; isMariaDb: boolean }> {
@@ -33,12 +31,12 @@ async function identify(server: Connection): Promise<{ id: string; isMariaDb: bo
 async function newState(
   target: Connection,
   known: Pick<MigrationState, 'source' | 'sourceId'>,
-  selection: Selection | undefined,
+  selection: Selection,
 ): Promise<MigrationState> {
   return {
     ...known,
     phase: 'checking',
-    selection: selection ?? { databases: [], excluded: [], hasAccounts: true },
+    selection,
     ownDatabases: (await listDatabases(target)).map(({ name }) => name),
     ownAccounts: await listAccounts(target),
     databases: [],
@@ -75,18 +73,26 @@ async function openMigration(
   return { ...parts, state: await newState(target, { source: address, sourceId: id }, givenSelection(url, flags)) };
 }
 
-/** The selection can change whenever the data is about to be copied. */
-function reselect(migration: Migration, selection: Selection | undefined, willCopy: boolean): void {
-  const { state } = migration;
-  if (selection === undefined || JSON.stringify(selection) === JSON.stringify(state.selection)) return;
-  const isAdded = (name: string): boolean =>
-    selectsDatabase(selection, name) && !selectsDatabase(state.selection, name);
-  const taken = state.ownDatabases.find(isAdded);
-  if (taken !== undefined)
-    throw new MigrationError(`the target has its own database ${taken}; leave it out with --exclude`);
-  if (!willCopy)
-    throw new MigrationError('the migration began with other --databases or --exclude; add --resync to change them');
-  migration.state = { ...state, selection };
+/** A migration that has begun keeps its selection. Exclusions can be added whenever the data is about to be copied. */
+function addExclusions(migration: Migration, given: Selection, willCopy: boolean): void {
+  const { state, progress } = migration;
+  const { databases, excluded, hasAccounts } = state.selection;
+  if (
+    (given.databases.length > 0 && given.databases.join() !== databases.join()) ||
+    (hasAccounts && !given.hasAccounts)
+  ) {
+    throw new MigrationError('--databases and --no-accounts cannot change during a migration; omit them to resume');
+  }
+  const added = given.excluded.filter((name) => !excluded.includes(name));
+  if (added.length === 0) return;
+  if (!willCopy) throw new MigrationError('the copy is complete; add --resync to exclude more');
+  progress.warn(`whatever the target already has of ${added.join(', ')} stays there, and is no longer updated`);
+  migration.state = {
+    ...state,
+    selection: { ...state.selection, excluded: [...excluded, ...added] },
+    databases: state.databases.filter((name) => !added.includes(name)),
+    accounts: state.accounts.filter((name) => !added.includes(name)),
+  };
 }
 
 async function copyAndFollow(migration: Migration, isResync: boolean): Promise<void> {
@@ -96,7 +102,7 @@ async function copyAndFollow(migration: Migration, isResync: boolean): Promise<v
     await updateState(migration, {});
     await restartChannel(migration);
   } else {
-    if (migration.state.phase === 'replicating') await adoptReplicatedDatabases(migration);
+    if (migration.state.phase === 'replicating') await adoptReplicatedObjects(migration);
     await updateState(migration, { phase: 'copying' });
     await removeChannel(target);
     await progress.during(
@@ -141,7 +147,7 @@ async function migrate(servers: Servers, text: string | undefined, flags: Migrat
   } else if (flags.check) {
     throw new MigrationError('the migration has already begun; run the command without --check to resume it');
   }
-  reselect(migration, givenSelection(url, flags), phase === 'copying' || flags.resync === true);
+  addExclusions(migration, givenSelection(url, flags), phase === 'copying' || flags.resync === true);
   if (flags.cutover) await cutOver(migration, flags, flags.allowSourceWrites === true);
   else await copyAndFollow(migration, flags.resync === true);
 }

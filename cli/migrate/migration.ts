@@ -11,6 +11,8 @@ const LOCK = 'shoal_migrate';
 /** The time that the target gets to notice that an earlier command was killed. */
 const LOCK_WAIT_SECONDS = 15;
 const WORKER_WAIT_SECONDS = 3600;
+/** The time that a read of the source waits for DDL on its table. */
+const SOURCE_WAIT_SECONDS = 60;
 
 /**
  * The copy is not written to the target's binlog. Like a loaded dump, it is represented there by `gtid_purged`, so the
@@ -31,6 +33,7 @@ export class Servers {
 
   async openSource(login: LoginFlags): Promise<Connection> {
     const connection = this.#track(await Connection.open('source', login));
+    await connection.run(`SET lock_wait_timeout = ${SOURCE_WAIT_SECONDS}`);
     // MySQL and MariaDB have different names for the time limit.
     for (const name of ['max_execution_time', 'max_statement_time']) {
       await unlessErrno(connection.run(`SET ${name} = 0`), ERRNO.unknownVariable);
@@ -119,21 +122,4 @@ export interface Migration {
 export async function updateState(migration: Migration, change: Partial<MigrationState>): Promise<void> {
   migration.state = { ...migration.state, ...change };
   await saveState(migration.target, migration.state);
-}
-
-/** Gives each item, in order, to the next free worker. After a failure, no further item is started. */
-export async function inParallel<Worker, Item>(
-  workers: readonly Worker[],
-  items: readonly Item[],
-  work: (worker: Worker, item: Item) => Promise<void>,
-): Promise<void> {
-  let next = 0;
-  const run = async (worker: Worker): Promise<void> => {
-    try {
-      while (next < items.length) await work(worker, items[next++] as Item);
-    } finally {
-      next = items.length;
-    }
-  };
-  await Promise.all(workers.map(run));
 }

@@ -4,7 +4,7 @@
  *
  * FLUSH TABLES WITH READ LOCK stops writes while the transactions start. DDL stays blocked until the schema has been
  * read: by a backup lock if the account may take one, and otherwise by the read lock. After that, DDL is possible again,
- * and `readTable` reports the tables that it has changed.
+ * and `readTables` reports the tables that it has changed.
  */
 
 import { setTimeout as delay } from 'node:timers/promises';
@@ -19,7 +19,8 @@ import { quoteQualified } from './sql-text.ts';
 const LOCK_WAIT_SECONDS = 3;
 const LOCK_ATTEMPTS = 10;
 const PAUSE_MS = 2000;
-const TABLE_WAIT_SECONDS = 60;
+/** Tables up to this size take no noticeable time to read. */
+const SMALL_TABLE_ROWS = 10_000;
 const CHANGED = [ERRNO.definitionChanged, ERRNO.noSuchTable, ERRNO.badDatabase, ERRNO.lockWaitTimeout, ERRNO.deadlock];
 
 export interface Position {
@@ -88,70 +89,108 @@ async function lockTables(
   return holder;
 }
 
+export function isSmall(table: Table): boolean {
+  return table.estimatedRows <= SMALL_TABLE_ROWS;
+}
+
+/**
+ * Sorts the tables that must not wait to the front: those without transactions, then small ones. The others follow from
+ * the largest down, so that the readers finish at about the same time.
+ */
+function inReadingOrder(tables: readonly Table[]): readonly Table[] {
+  const rank = (table: Table): number => (table.isTransactional ? (isSmall(table) ? 1 : 2) : 0);
+  const size = (table: Table): number => (isSmall(table) ? table.estimatedRows : -table.estimatedRows);
+  return tables.toSorted((a, b) => rank(a) - rank(b) || size(a) - size(b));
+}
+
+/** Takes a metadata lock on the table. Returns false if the transaction cannot read it. */
+async function openTable(reader: Connection, table: Table): Promise<boolean> {
+  return (
+    (await unlessErrno(reader.rawRows(`SELECT 1 FROM ${quoteQualified(table)} LIMIT 1`), ...CHANGED)) !== undefined
+  );
+}
+
 export interface SnapshotOptions {
   readonly hasAccounts: boolean;
   /** Which tables will be read. */
   wants(table: Table): boolean;
+  /** Which of them are protected against DDL from the start, and read first. */
+  pins(table: Table): boolean;
 }
 
-export class Snapshot {
-  readonly #migration: Migration;
+export interface Snapshot {
   readonly readers: readonly Connection[];
   readonly position: Position;
   readonly schema: Schema;
   readonly accounts: readonly Account[];
-  /** The locked tables that have not been read yet, and the connection that holds their locks. */
-  readonly #locked: Set<Table>;
-  readonly #holder: Connection | undefined;
+  /** The wanted tables, in reading order. */
+  readonly tables: readonly Table[];
+  /** For each reader, the tables on which it holds metadata locks. */
+  readonly pinned: readonly (readonly Table[])[];
+  /** The connection that locks the tables without transactions. */
+  readonly holder: Connection | undefined;
+}
 
-  private constructor(
-    migration: Migration,
-    parts: Pick<Snapshot, 'readers' | 'position' | 'schema' | 'accounts'>,
-    locked: readonly Table[],
-    holder: Connection | undefined,
-  ) {
-    this.#migration = migration;
-    ({ readers: this.readers, position: this.position, schema: this.schema, accounts: this.accounts } = parts);
-    this.#locked = new Set(locked);
-    this.#holder = holder;
-  }
-
-  static async open(migration: Migration, { hasAccounts, wants }: SnapshotOptions): Promise<Snapshot> {
-    const { servers, sourceLogin, source, state, threads } = migration;
-    const readers = await Promise.all(Array.from({ length: threads }, () => servers.openSource(sourceLogin)));
-    for (const reader of readers) await reader.run(`SET lock_wait_timeout = ${TABLE_WAIT_SECONDS}`);
-    const { locker, hasBackupLock } = await lockSource(migration);
-    try {
-      await Promise.all(readers.map(startSnapshotTransaction));
-      const position = await readPosition(locker);
-      if (hasBackupLock && !(await hasOtherEngines(source, state.selection))) await locker.run('UNLOCK TABLES');
-      const schema = await readSchema(source, state.selection);
-      const accounts = hasAccounts ? await readAccounts(migration) : [];
-      const locked = schema.tables.filter((table) => !table.isTransactional && wants(table));
-      const holder = await lockTables(migration, locked);
-      return new Snapshot(migration, { readers, position, schema, accounts }, locked, holder);
-    } finally {
-      servers.close([locker]);
+export async function openSnapshot(
+  migration: Migration,
+  { hasAccounts, wants, pins }: SnapshotOptions,
+): Promise<Snapshot> {
+  const { servers, sourceLogin, source, state, threads } = migration;
+  const readers = await Promise.all(Array.from({ length: threads }, () => servers.openSource(sourceLogin)));
+  const { locker, hasBackupLock } = await lockSource(migration);
+  try {
+    await Promise.all(readers.map(startSnapshotTransaction));
+    const position = await readPosition(locker);
+    if (hasBackupLock && !(await hasOtherEngines(source, state.selection))) await locker.run('UNLOCK TABLES');
+    const schema = await readSchema(source, state.selection);
+    const accounts = hasAccounts ? await readAccounts(migration) : [];
+    const tables = inReadingOrder(schema.tables.filter(wants));
+    const holder = await lockTables(
+      migration,
+      tables.filter(({ isTransactional }) => !isTransactional),
+    );
+    const toPin = tables.filter((table) => pins(table) || !table.isTransactional);
+    const pinned = readers.map((_, i) => toPin.filter((_, at) => at % threads === i));
+    for (const [i, reader] of readers.entries()) {
+      await reader.run('SAVEPOINT unlocked');
+      for (const table of pinned[i] ?? []) await openTable(reader, table);
     }
+    return { readers, position, schema, accounts, tables, pinned, holder };
+  } finally {
+    servers.close([locker]);
   }
+}
 
-  /**
-   * Runs `read` while a metadata lock keeps DDL away from the table. Returns false if DDL has changed the table since the
-   * snapshot, which can then no longer read it.
-   */
-  async readTable(reader: Connection, table: Table, read: () => Promise<void>): Promise<boolean> {
-    await reader.run('SAVEPOINT unlocked');
-    const isOpen = await unlessErrno(reader.rawRows(`SELECT 1 FROM ${quoteQualified(table)} LIMIT 1`), ...CHANGED);
-    const isReadable = isOpen !== undefined && (await isUnchanged(this.#migration.source, table));
-    if (isReadable) await read();
-    // This releases the metadata lock. It fails if a deadlock has ended the transaction, and with it the snapshot.
-    await reader.run('ROLLBACK TO SAVEPOINT unlocked');
-    if (this.#locked.delete(table) && this.#locked.size === 0 && this.#holder)
-      this.#migration.servers.close([this.#holder]);
-    return isReadable;
-  }
-
-  close(): void {
-    this.#migration.servers.close([...this.readers, ...(this.#holder === undefined ? [] : [this.#holder])]);
+/**
+ * Calls `read` for the wanted tables, with the index of a reader that holds a metadata lock on the table, and then closes
+ * the snapshot. Returns the tables that DDL has changed since the snapshot, which can no longer read them.
+ */
+export async function readTables(
+  { servers, source }: Migration,
+  { readers, tables, pinned, holder }: Snapshot,
+  read: (reader: number, table: Table) => Promise<void>,
+): Promise<readonly Table[]> {
+  const first = new Set(pinned.flat());
+  const queue = tables.filter((table) => !first.has(table)).reverse();
+  const locked = new Set(tables.filter(({ isTransactional }) => !isTransactional));
+  const changed: Table[] = [];
+  const work = async (reader: Connection, index: number): Promise<void> => {
+    const readAndUnlock = async (batch: readonly Table[]): Promise<void> => {
+      for (const table of batch) {
+        if ((await openTable(reader, table)) && (await isUnchanged(source, table))) await read(index, table);
+        else changed.push(table);
+        if (locked.delete(table) && locked.size === 0 && holder !== undefined) servers.close([holder]);
+      }
+      // This releases the metadata locks. It fails if a deadlock has ended the transaction, and with it the snapshot.
+      await reader.run('ROLLBACK TO SAVEPOINT unlocked');
+    };
+    await readAndUnlock(pinned[index] ?? []);
+    for (let table = queue.pop(); table !== undefined; table = queue.pop()) await readAndUnlock([table]);
+  };
+  try {
+    await Promise.all(readers.map(work));
+    return changed;
+  } finally {
+    servers.close(readers);
   }
 }

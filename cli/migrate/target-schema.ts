@@ -1,9 +1,9 @@
 /** Creates and drops the source's objects on the target. The target itself decides what it supports. */
 
 import { createHash } from 'node:crypto';
-import { type Account, createAccounts, dropAccounts, grantPrivileges } from './accounts.ts';
+import { type Account, createAccounts, dropAccounts, grantPrivileges, listAccounts } from './accounts.ts';
 import { type Connection, SESSION_SETTINGS } from './connection.ts';
-import { ERRNO, ServerError } from './errors.ts';
+import { ERRNO, MigrationError, ServerError } from './errors.ts';
 import { type Migration, updateState } from './migration.ts';
 import {
   listDatabases,
@@ -16,7 +16,7 @@ import {
   showCreateTable,
   type Table,
 } from './schema.ts';
-import { selectsDatabase } from './selection.ts';
+import { selectsDatabase, selectsObject } from './selection.ts';
 import { quoteName, quoteQualified, replaceInBytes } from './sql-text.ts';
 import { loadFingerprints, saveFingerprint } from './state.ts';
 
@@ -55,9 +55,14 @@ async function drop(target: Connection, objects: readonly ObjectName[]): Promise
     await target.run(`DROP ${object.kind} IF EXISTS ${quoteQualified(object)}`);
 }
 
+/** Lists the migration's objects on the target. An excluded object may be the user's replacement for it. */
+async function copiedObjects({ target, state }: Migration): Promise<readonly ObjectName[]> {
+  return (await listObjects(target, state.databases)).filter((object) => selectsObject(state.selection, object));
+}
+
 /** Drops the migration's accounts, views and stored programs. No trigger may exist while rows are copied. */
 export async function dropPrograms(migration: Migration): Promise<void> {
-  const objects = await listObjects(migration.target, migration.state.databases);
+  const objects = await copiedObjects(migration);
   await drop(
     migration.target,
     objects.filter(({ kind }) => kind !== 'TABLE'),
@@ -73,17 +78,45 @@ export async function dropDatabases({ target, state }: Migration, names: readonl
   }
 }
 
-/** Adds the databases that replication has created to those of the migration, so that a new copy can replace them. */
-export async function adoptReplicatedDatabases(migration: Migration): Promise<void> {
-  const { selection, databases, ownDatabases } = migration.state;
-  const names = (await listDatabases(migration.target)).map(({ name }) => name);
-  const added = names.filter((name) => selectsDatabase(selection, name) && !ownDatabases.includes(name));
-  await updateState(migration, { databases: [...new Set([...databases, ...added])] });
+/**
+ * Adds the databases that replication has created to those of the migration, so that a new copy can replace them. What
+ * only the target has may be the user's own, and is never dropped.
+ */
+export async function adoptReplicatedObjects(migration: Migration): Promise<void> {
+  const { source, target, progress } = migration;
+  const { selection, databases, ownDatabases, accounts, ownAccounts } = migration.state;
+  const namesOn = async (server: Connection): Promise<string[]> =>
+    (await listDatabases(server)).map(({ name }) => name);
+  const added = (await namesOn(target)).filter(
+    (name) => selectsDatabase(selection, name) && !ownDatabases.includes(name) && !databases.includes(name),
+  );
+  const theirs = await namesOn(source);
+  const stray = added.find((name) => !theirs.includes(name));
+  if (stray !== undefined) {
+    throw new MigrationError(
+      `only the target has the database ${stray}; drop it there, or keep it with --exclude '${stray}'`,
+    );
+  }
+  const known = [...accounts, ...ownAccounts, ...(await listAccounts(source))];
+  for (const name of await listAccounts(target)) {
+    if (!known.includes(name))
+      progress.warn(`only the target has the account ${name}; drop it if the source has dropped it`);
+  }
+  await updateState(migration, { databases: [...databases, ...added] });
 }
 
 async function createDatabases(migration: Migration, { databases }: Schema): Promise<readonly Problem[]> {
   const { target, state } = migration;
   const names = databases.map(({ name }) => name);
+  const [own] = await listObjects(
+    target,
+    names.filter((name) => !state.databases.includes(name)),
+  );
+  if (own !== undefined) {
+    throw new MigrationError(
+      `the target has its own database ${own.database}; drop it, or add --exclude '${own.database}'`,
+    );
+  }
   await dropDatabases(
     migration,
     state.databases.filter((name) => !names.includes(name)),
@@ -113,7 +146,7 @@ export async function createTables(migration: Migration, schema: Schema): Promis
   const problems = [...(await createDatabases(migration, schema))];
   const fingerprints = await loadFingerprints(target);
   const missing = new Map(schema.tables.map((table) => [quoteQualified(table), table]));
-  for (const found of await listObjects(target, migration.state.databases)) {
+  for (const found of await copiedObjects(migration)) {
     const key = quoteQualified(found);
     const table = missing.get(key);
     if (table !== undefined && fingerprints.get(key) === (await fingerprintOf(target, table))) missing.delete(key);

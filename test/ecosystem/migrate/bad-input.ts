@@ -67,7 +67,10 @@ async function repairedAfterTheCopy(source: Source, shoal: Server): Promise<void
   assert.match(await migrate(shoal).expect(1), /2 differences[\s\S]*edges\.numbers[\s\S]*--resync/);
   await source.connection.query('UPDATE edges.parted SET v = v + 1');
   assert.match(await migrate(shoal).expect(1), /error 1032.*parted[\s\S]*--resync/);
-  await migrate(shoal, '--resync').expect(0);
+  await shoal.connection.query('CREATE DATABASE scratch; CREATE TABLE scratch.own (a INT)');
+  assert.match(await migrate(shoal, '--resync').expect(1), /only the target has the database scratch/);
+  await migrate(shoal, '--resync', '--exclude', 'scratch').expect(0);
+  await shoal.connection.query('DROP TABLE scratch.own; DROP DATABASE scratch');
 
   await shoal.connection.query("STOP REPLICA FOR CHANNEL 'migrate'");
   await source.connection.query('UPDATE edges.parted SET v = v + 1; FLUSH BINARY LOGS; FLUSH BINARY LOGS');
@@ -108,7 +111,7 @@ export function loadWholeDump(source: Source, target: Target): Promise<void> {
     const accounts = ['app', 'old@localhost', 'z_reader', 'writer', 'mover'];
     for (const server of [source, shoal]) await server.connection.query('SET print_identified_with_as_hex = ON');
     for (const sql of accounts.flatMap((name) => [`SHOW CREATE USER ${name}`, `SHOW GRANTS FOR ${name}`])) {
-      assert.deepEqual(await rowsOf(shoal, sql), await rowsOf(source, sql));
+      assert.deepEqual((await rowsOf(shoal, sql)).toSorted(), (await rowsOf(source, sql)).toSorted());
     }
     assert.deepEqual(await rowsOf(shoal, 'SELECT * FROM edges.a_outer'), [['40']]);
   });

@@ -42,7 +42,7 @@ async function rowDigest(server: Server, database: string, table: string): Promi
 
 async function contentsOf(server: Server): Promise<Portrait> {
   const found = new Map<string, string>();
-  await server.connection.query("SET time_zone = '+00:00'");
+  await server.connection.query("SET time_zone = '+00:00', character_set_results = binary");
   const tables = `SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES
     WHERE TABLE_TYPE = 'BASE TABLE' AND TABLE_SCHEMA ${USER_DATABASES}`;
   for (const [database = '', table = ''] of await rowsOf(server, tables)) {
@@ -55,6 +55,7 @@ async function contentsOf(server: Server): Promise<Portrait> {
     found.set(`rows of ${database}.${table}`, await rowDigest(server, database, table));
   }
   for (const sql of DEFINITIONS) found.set(sql, (await rowsOf(server, sql)).map(String).sort().join('\n'));
+  await server.connection.query('SET character_set_results = utf8mb4');
   return found;
 }
 

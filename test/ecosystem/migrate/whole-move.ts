@@ -10,7 +10,11 @@ import { createShop, Workload } from './workload.ts';
 
 const EVENTS = 'SELECT STATUS FROM information_schema.EVENTS ORDER BY EVENT_NAME';
 
-/** Waits until the command is loading the largest table. With one thread, all others are complete by then. */
+function step(text: string): void {
+  console.log(`  ${text}`);
+}
+
+/** Waits until the command is loading the largest table. With one thread, the small ones are complete by then. */
 function untilLargeTable(command: MigrateProcess, target: Target): Promise<void> {
   const loading = "SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO LIKE 'LOAD DATA%`large`%'";
   return withServer(target.port, (server) =>
@@ -23,6 +27,7 @@ function untilLargeTable(command: MigrateProcess, target: Target): Promise<void>
 
 async function copyWithCrashes(source: Source, target: Target): Promise<void> {
   const migrate = (...args: string[]): MigrateProcess => new MigrateProcess(target.port, args, SOURCE_PASSWORD);
+  step('killing the command during the copy');
   const killed = migrate(source.url, '--threads', '1');
   await untilLargeTable(killed, target);
   killed.child.kill('SIGKILL');
@@ -32,11 +37,13 @@ async function copyWithCrashes(source: Source, target: Target): Promise<void> {
       async () => (await rowsOf(server, "SELECT IS_FREE_LOCK('shoal_migrate_0')")).join() === '1',
     ),
   );
-  const bereft = migrate(source.url, '--threads', '1');
-  await untilLargeTable(bereft, target);
+  step('killing the target during the copy');
+  const interrupted = migrate(source.url, '--threads', '1');
+  await untilLargeTable(interrupted, target);
   await target.crash();
-  assert.match(await bereft.expect(1), /lost the connection to the target.*run the command again/);
+  assert.match(await interrupted.expect(1), /lost the connection to the target.*run the command again/);
   assert.match(await migrate('--cutover').expect(1), /the copy is not complete/);
+  step('resuming the copy');
   const output = await migrate(source.url).expect(0);
   assert.match(output, /already there and are now up to date[\s\S]*Checksums are equal/);
   assert.ok(!output.includes(SOURCE_PASSWORD));
@@ -45,6 +52,7 @@ async function copyWithCrashes(source: Source, target: Target): Promise<void> {
 async function replicateWithCrash(target: Target): Promise<void> {
   const progress = (): Promise<string> =>
     withServer(target.port, async (server) => (await rowsOf(server, 'SELECT COUNT(*) FROM edges.ticks')).join());
+  step('killing the target during replication');
   await target.crash();
   const before = await progress();
   await waitUntil('replication continues by itself', async () => (await progress()) !== before);
@@ -98,10 +106,12 @@ export async function moveEverything(source: Source, target: Target): Promise<vo
   };
   const writing = withServer(source.port, (writer) => workload.run(writer, () => isDone));
   await Promise.all([writing, underLoad().finally(() => (isDone = true))]);
+  step(`cutting over after ${workload.rounds} transactions`);
   await source.connection.query('SET GLOBAL super_read_only = ON');
   const output = await new MigrateProcess(target.port, ['--cutover'], SOURCE_PASSWORD).expect(0);
   await withServer(target.port, async (shoal) => {
     await checkCutOver(source, shoal);
+    step('following Shoal with MySQL');
     await followBack(source, shoal, output, workload);
   });
 }

@@ -3,10 +3,10 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Server } from '../dumps/programs.ts';
 
-export const LARGE_ROWS = 60_000;
+export const LARGE_ROWS = 40_000;
 const ACCOUNTS = 100;
 const ROUNDS_PER_DDL = 5;
-const PAUSE_MS = 100;
+const PAUSE_MS = 200;
 
 export async function createShop({ connection }: Server): Promise<void> {
   await connection.query(`CREATE DATABASE shop; USE shop; SET cte_max_recursion_depth = ${LARGE_ROWS};
