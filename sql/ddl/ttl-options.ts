@@ -4,7 +4,7 @@ import { parseDuration } from '../../base/index.ts';
 import { sqlErrors, type TableInfo, textFunction } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
 import { bindRowExpression } from '../binder/table-expression.ts';
-import { type TableTtl, ttlColumn, ttlOf, withTtl, withTtlDisabled } from '../catalog/table-ttl.ts';
+import { type TableTtl, ttlColumn, ttlOf, withTtl } from '../catalog/table-ttl.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { reportIgnored } from '../statement/compatibility.ts';
 import { type DdlContext, evaluateConstant } from './ddl-context.ts';
@@ -42,9 +42,7 @@ export function withTtlOptions(context: DdlContext, table: TableInfo, options: r
     const text = String(option.value ?? 'DEFAULT');
     ttl = { ...ttl, ...(option.name === 'ttl_enable' ? enabledOf(text) : jobIntervalOf(text)) };
   }
-  const changed = checked(withTtl(table, ttl));
-  // The source of a replicated table deletes the expired rows, and the replica must still have them then.
-  return context.statement.replicatedStep === undefined ? changed : withTtlDisabled(changed);
+  return checked(withTtl(table, ttl));
 }
 
 /** Applies the actions of ALTER TABLE, and verifies that the altered table can keep its setting. */

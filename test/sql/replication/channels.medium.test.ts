@@ -205,7 +205,7 @@ test('super_read_only does not stop the applier, and replicated tables do not ex
   await pair.onSource('CREATE TABLE visits (at DATETIME) TTL = at + INTERVAL 1 DAY', 'CREATE USER reader');
   await insert(1);
   await pair.verify(database).finally(() => pair.onReplica('SET GLOBAL read_only = OFF'));
-  assert.match(String((await firstRow(pair.replica, 'SHOW CREATE TABLE visits'))['Create Table']), /TTL_ENABLE='OFF'/);
+  assert.match(String((await firstRow(pair.replica, 'TABLE mysql.tidb_ttl_table_status'))['paused_reason']), /replica/);
 });
 
 test('a prepared XA transaction outlasts a restart of the channel, and is visible only after its commit', async () => {
