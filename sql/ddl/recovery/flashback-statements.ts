@@ -77,7 +77,7 @@ export async function flashbackTable(context: DdlContext, node: ast.FlashbackTab
       ...renamedConstraints(renamed, from.name, to.name),
     });
     const table = await recovery.putTable(info, {
-      table: { ...recovery.withoutExpiry(named), identity: recovery.identityFor(before) },
+      table: { ...recovery.recreated(named), identity: recovery.identityFor(before) },
       before,
       entry,
     });
@@ -190,7 +190,7 @@ export function flashbackDatabase(context: DdlContext, node: ast.FlashbackDataba
       } else if (entry === undefined) {
         recovery.warn(`The table '${old.name}' is left out, because FLASHBACK TABLE has already recovered it`);
       } else {
-        const table = { ...recovery.withoutExpiry(moved), identity: recovery.identityFor(old) };
+        const table = { ...recovery.recreated(moved), identity: recovery.identityFor(old) };
         tables.push(await recovery.putTable(info, { table, before: old, entry }));
       }
     }

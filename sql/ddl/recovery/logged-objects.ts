@@ -37,7 +37,7 @@ import type { ProgramInfo } from '../../statement/program-info.ts';
 import { tableInZone } from '../../table/zoned-default.ts';
 import { ttlStatement } from '../compatibility/logged-table.ts';
 import { showCreateProgram } from '../program-text.ts';
-import { showCreateDatabase, showCreateTable, showCreateView } from '../show-create.ts';
+import { columnLine, showCreateDatabase, showCreateTable, showCreateView, typeText } from '../show-create.ts';
 import { tablesOf } from '../view-references.ts';
 
 /** The objects as they are in the edited schema. */
@@ -104,7 +104,7 @@ export async function logRecoveredObjects(
   const stored = tables.filter(({ view }) => view === undefined);
   for (const table of stored) {
     const database = databaseOf(catalog, table);
-    const text = showCreateTable(database, tableInZone(table, UTC), await nextId(table));
+    const text = tableText(database, tableInZone(table, UTC), await nextId(table));
     const ttl = ttlOf(table) === undefined ? [] : [ttlStatement({ database, name: table.name }, table)];
     for (const each of [text, ...ttl]) define({ text: each, database, table: table.name, variables: DUMP_SETTINGS });
   }
@@ -127,6 +127,24 @@ export async function logRecoveredObjects(
 
 function databaseOf(catalog: CatalogSnapshot, table: TableInfo): string {
   return defined(catalog.databaseOf(table), 'a recovered table is in a database').info.name;
+}
+
+/** A column that inherits the table's collation must not name it, or the replica would show another definition. */
+function tableText(database: string, table: TableInfo, nextId: bigint): string {
+  const inheriting = table.columns.filter(
+    ({ type, namesCollation }) => namesCollation !== true && type.collation.name === table.collation,
+  );
+  const lines = new Map(
+    inheriting.map((column) => {
+      const line = columnLine(table, column);
+      const head = `${quoteIdentifier(column.name)} ${typeText(column.type)}`;
+      const named = `${head} COLLATE ${table.collation}`;
+      return [line, line.startsWith(named) ? head + line.slice(named.length) : line];
+    }),
+  );
+  let text = showCreateTable(database, table, nextId);
+  for (const [shown, logged] of lines) text = text.replace(`\n  ${shown}`, () => `\n  ${logged}`);
+  return text;
 }
 
 function programDefinition(catalog: CatalogSnapshot, program: ProgramInfo): Definition {

@@ -138,11 +138,14 @@ export class Recovery {
     return await this.#context.catalog.storage.snapshot(ts).get(key);
   }
 
-  /** As in TiDB, a table that comes back does not begin to delete its expired rows by itself. */
-  withoutExpiry(table: TableInfo): TableInfo {
+  /**
+   * Returns the definition of a table that a replica creates again. The indexes of its foreign keys are explicit there,
+   * so they are here too. As in TiDB, the table does not begin to delete its expired rows by itself.
+   */
+  recreated(table: TableInfo): TableInfo {
     const disabled = withTtlDisabled(table);
     if (disabled !== table) this.warn(`The table '${table.name}' is recovered with TTL_ENABLE = 'OFF'`);
-    return disabled;
+    return { ...disabled, indexes: table.indexes.map(({ implied: _, ...index }) => index) };
   }
 
   #hasPolicy(policy: string, owner: string): boolean {

@@ -149,3 +149,11 @@ test('a flashback that loses the race with the destruction of the rows fails', a
   await fails('FLASHBACK TABLE t', 1105);
   await fails('SELECT * FROM t', 1146);
 });
+
+test('a table cannot be taken back once the destruction of its rows has begun', async (t) => {
+  const { run, fails, layer, storage } = await open(t);
+  await run('DROP TABLE t');
+  const destroy = t.mock.method(storage, 'destroyRange', () => fails('FLASHBACK TABLE t', 1105));
+  await layer.catalog.discarded.collect(await storage.currentTs());
+  assert.equal(destroy.mock.callCount(), 1);
+});

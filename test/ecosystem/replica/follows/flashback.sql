@@ -15,6 +15,7 @@ FLASHBACK TABLE t;
 RECOVER TABLE p;
 INSERT INTO t (p) VALUES (1);
 UPDATE t SET late = 6;
+ALTER TABLE t ADD INDEX both_columns (p, late);
 
 -- flashback after TRUNCATE, in place and under another name
 CREATE TABLE t (id INT PRIMARY KEY AUTO_INCREMENT, v INT, CONSTRAINT positive CHECK (v > 0));
