@@ -14,7 +14,6 @@ import { JobRecorder } from '../../catalog/job-recorder.ts';
 import { autoIncrementKey, openCounterKey, rowIdKey, unfinishedCopyKey } from '../../catalog/meta-keys.ts';
 import type { TableWait } from '../../catalog/metadata-locks.ts';
 import { readPolicies } from '../../catalog/policy-store.ts';
-import { ttlOf, withTtlDisabled } from '../../catalog/table-ttl.ts';
 import { beginCopy, endCopy } from '../../catalog/unfinished-changes.ts';
 import { withNewRanges } from '../../partition/new-ranges.ts';
 import { quoteIdentifier } from '../../plan/quoting.ts';
@@ -197,11 +196,9 @@ export class ObjectRestore {
       const byIdentity = new Map<number, TableInfo>();
       for (const [at, before] of selection.tables.entries()) {
         const table = this.#putTable(recovery, item, database, {
-          ...withTtlDisabled(copies[at] as TableInfo),
+          ...recovery.recreated(copies[at] as TableInfo),
           identity: undefined,
         });
-        if (ttlOf(before)?.isEnabled === true)
-          recovery.warn(`The table '${table.name}' is restored with TTL_ENABLE = 'OFF'`);
         await putCounters(schema, backup, before, table);
         byIdentity.set(identityOf(before), table);
         tables.push(table);
