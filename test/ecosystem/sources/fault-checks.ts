@@ -7,42 +7,49 @@ import { connect, eventually, firstRow, linesOf, REPLICA_ACCOUNT } from './repli
 
 const CRASHES = 3;
 
-/** Runs changes that would show if one were applied twice or not at all, until the returned function is called. */
-async function startLoad({ pair, database }: CheckContext): Promise<() => Promise<void>> {
+async function createTables({ pair }: CheckContext): Promise<void> {
   await pair.onSource('CREATE TABLE log (n INT)', 'CREATE TABLE wide (id INT PRIMARY KEY, n INT)');
   await pair.source.query('INSERT INTO wide VALUES ?', [Array.from({ length: 500 }, (_, i) => [i, i])]);
-  const connection = await connect(pair.sourcePort);
-  await connection.query(`USE ${database}`);
-  const load = { isRunning: true };
-  const done = (async () => {
-    for (let n = 0; load.isRunning; n++) {
-      const ddl = [
-        `ALTER TABLE wide ADD INDEX i${n} (n)`,
-        `CREATE TABLE copy${n} AS SELECT * FROM wide WHERE id < 3`,
-        `ALTER TABLE wide DROP INDEX i${n}`,
-        `DROP TABLE copy${n}`,
-        `CREATE ROLE ${database}_${n}`,
-        `DROP ROLE ${database}_${n}`,
-      ];
-      for (const sql of n % 40 === 0 ? ddl : []) await connection.query(sql);
-      await connection.query('INSERT INTO log VALUES (?)', [n]);
-      await connection.query('UPDATE wide SET n = n + 1 WHERE id = ?', [n % 500]);
-      await connection.query('DO SLEEP(0.02)');
-    }
-  })();
-  return async () => {
-    load.isRunning = false;
-    await done.finally(() => connection.destroy());
-  };
+  await pair.catchUp();
 }
 
-async function untilMoved({ pair }: CheckContext): Promise<void> {
-  const positions = new Set<unknown>();
-  await eventually('the replica makes progress', async () => {
+/** Runs changes that would show if one were applied twice or not at all. */
+async function writeBurst({ pair, database }: CheckContext): Promise<void> {
+  const connection = await connect(pair.sourcePort);
+  const ddl = [
+    'ALTER TABLE wide ADD INDEX i (n)',
+    'CREATE TABLE copy AS SELECT * FROM wide WHERE id < 3',
+    `CREATE ROLE ${database}`,
+    'ALTER TABLE wide DROP INDEX i',
+    'DROP TABLE copy',
+    `DROP ROLE ${database}`,
+  ];
+  await connection.query(`USE ${database}`);
+  for (const sql of [...ddl, ...ddl]) {
+    for (let n = 0; n < 5; n++) {
+      await connection.query('INSERT INTO log VALUES (?)', [n]);
+      await connection.query('UPDATE wide SET n = n + 1 WHERE id = ?', [n]);
+    }
+    await connection.query(sql);
+  }
+  await connection.end();
+}
+
+/** Calls `fault` during a burst, once the replica has been seen at `steps` new positions or has applied it all. */
+async function duringBurst(context: CheckContext, steps: number, fault: () => Promise<void>): Promise<void> {
+  const { pair } = context;
+  const positions = new Set([(await pair.status())['Exec_Source_Log_Pos']]);
+  let end: number | undefined;
+  const burst = writeBurst(context).then(async () => {
+    end = (await pair.sourceEnd()).position;
+  });
+  const interrupted = eventually('the replica makes progress', async () => {
     const row = await pair.status();
     assert.equal(row['Replica_SQL_Running'], 'Yes', String(row['Last_SQL_Error']));
-    return positions.add(row['Exec_Source_Log_Pos']).size > 4;
-  });
+    return positions.add(row['Exec_Source_Log_Pos']).size > steps || positions.has(end);
+  }).then(fault);
+  await Promise.all([burst, interrupted]);
+  await pair.reconnect();
 }
 
 function crashCheck(byGtid: boolean): Check {
@@ -50,18 +57,9 @@ function crashCheck(byGtid: boolean): Check {
     name: `kill -9 of the replica, following by ${byGtid ? 'GTID' : 'position'}`,
     ...(byGtid && { sources: [...MYSQL, 'shoal'] }),
     run: async (context) => {
-      const { pair, replica } = context;
-      await pair.follow({ byGtid });
-      const stopLoad = await startLoad(context);
-      try {
-        for (let i = 0; i < CRASHES; i++) {
-          await untilMoved(context);
-          await replica.crash();
-          await pair.reconnect();
-        }
-      } finally {
-        await stopLoad();
-      }
+      await context.pair.follow({ byGtid });
+      await createTables(context);
+      for (let i = 1; i <= CRASHES; i++) await duringBurst(context, i, () => context.replica.crash());
     },
   };
 }
@@ -91,17 +89,16 @@ export const FAULT_CHECKS: readonly Check[] = [
     name: 'a frozen gateway is replaced and fenced',
     run: async (context) => {
       const { pair, replica, database } = context;
-      const stopLoad = await startLoad(context);
-      await untilMoved(context);
-      await defined(
-        replica.whileFrozen,
-        'the replica is a cluster',
-      )(async (port) => {
-        const other = await connect(port);
-        await pair.catchUp('', other).finally(() => other.destroy());
-      }).finally(stopLoad);
-      await pair.reconnect();
-      await pair.onSource(`INSERT INTO ${database}.log VALUES (-1)`);
+      const whileFrozen = defined(replica.whileFrozen, 'the replica is a cluster');
+      await createTables(context);
+      await duringBurst(context, 1, () =>
+        whileFrozen(async (port) => {
+          const other = await connect(port);
+          await pair.onSource(`INSERT INTO ${database}.log VALUES (-1)`);
+          await pair.catchUp('', other).finally(() => other.destroy());
+        }),
+      );
+      await writeBurst(context);
     },
   },
   {
@@ -142,6 +139,30 @@ export const FAULT_CHECKS: readonly Check[] = [
         'CHANGE REPLICATION SOURCE TO SOURCE_SSL_VERIFY_SERVER_CERT = 0',
         'START REPLICA',
       );
+    },
+  },
+  {
+    name: 'a CA file and a public key file',
+    sources: MYSQL,
+    run: async ({ pair }) => {
+      const { folder } = await firstRow(pair.source, 'SELECT @@datadir AS folder');
+      const withKey = `GET_SOURCE_PUBLIC_KEY = 0, SOURCE_PUBLIC_KEY_PATH = '${folder}public_key.pem'`;
+      const withCa = `SOURCE_SSL = 1, SOURCE_SSL_CA = '${folder}ca.pem'`;
+      const outcomes = [
+        ['GET_SOURCE_PUBLIC_KEY = 0', 'Last_IO_Errno', 2061],
+        // The certificate that MySQL generates does not name the host.
+        [`${withCa}, SOURCE_SSL_VERIFY_SERVER_CERT = 1`, 'Last_IO_Errno', 2026],
+        [`${withCa}, SOURCE_TLS_VERSION = 'TLSv1.2'`, 'Replica_IO_Running', 'Yes'],
+        [withKey, 'Replica_IO_Running', 'Yes'],
+      ] as const;
+      for (const [options, column, value] of outcomes) {
+        // This empties the source's cache of passwords, so that the replica must send the password itself.
+        await pair.onReplica('STOP REPLICA');
+        await pair.onSource('FLUSH PRIVILEGES');
+        await pair.follow({ options });
+        await pair.until(column, value);
+      }
+      await pair.onSource('CREATE TABLE t (n INT)');
     },
   },
   {

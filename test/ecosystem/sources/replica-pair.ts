@@ -61,8 +61,10 @@ export class ReplicaPair {
   static async open(sourcePort: number, replicaPort: number): Promise<ReplicaPair> {
     const source = await connect(sourcePort);
     const { user, password } = REPLICA_ACCOUNT;
-    await source.query(`CREATE USER IF NOT EXISTS ${user}@'%' IDENTIFIED BY '${password}'`);
-    await source.query(`GRANT REPLICATION SLAVE ON *.* TO ${user}@'%'`);
+    if ((await linesOf(source, `SELECT 1 FROM mysql.user WHERE user = '${user}'`)).length === 0) {
+      await source.query(`CREATE USER ${user}@'%' IDENTIFIED BY '${password}'`);
+      await source.query(`GRANT REPLICATION SLAVE ON *.* TO ${user}@'%'`);
+    }
     const isMariaDb = String((await firstRow(source, 'SELECT VERSION() AS v'))['v']).includes('MariaDB');
     // MariaDB's anonymous account for localhost would take precedence.
     if (isMariaDb) await source.query("DROP USER IF EXISTS ''@localhost");

@@ -4,7 +4,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { after, beforeEach, test } from 'node:test';
-import { SourceDecoder } from '../../../binlog/index.ts';
+import { EVENT, SourceDecoder } from '../../../binlog/index.ts';
+import { openLoggedServer } from '../../binlog/statements/logged-server.ts';
 import { eventually, firstRow, linesOf, REPLICA_ACCOUNT, ReplicaPair } from '../../ecosystem/sources/replica-pair.ts';
 import { startSqlServer } from '../session/sql-server.ts';
 import { startLoggedServer } from '../support/logged-server.ts';
@@ -81,6 +82,29 @@ test('a batch commits once, and the binlog has its transactions under their own 
   assert.ok(new Set(commits).size < commits.length, 'some transactions share a commit');
   assert.equal((await pair.status())['Executed_Gtid_Set'], gtids);
 });
+
+for (const options of [{ hasOrderRecords: true }, { memoryBytes: 1024 }]) {
+  test(`the binlog also splits a batch with ${JSON.stringify(options)}`, async () => {
+    const own = await openLoggedServer(options);
+    await own.log([`CREATE DATABASE ${database}`, `CREATE TABLE ${database}.t (id INT PRIMARY KEY, u INT UNIQUE)`]);
+    const start = await pair.sourceEnd();
+    await insert(3, 2, 1);
+    await pair.onSource('UPDATE t SET u = u + 10', 'DELETE FROM t WHERE id = 3');
+    const end = await pair.sourceEnd();
+    const events = await own.log([
+      `CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = ${source.port}, SOURCE_USER = 'root',
+         SOURCE_LOG_FILE = '${start.file}', SOURCE_LOG_POS = ${start.position}`,
+      'START REPLICA',
+      `DO SOURCE_POS_WAIT('${end.file}', ${end.position})`,
+    ]);
+    await own.close();
+    const kinds = [EVENT.writeRows, EVENT.writeRows, EVENT.writeRows, EVENT.updateRows, EVENT.deleteRows];
+    assert.deepEqual(
+      events.map(({ type }) => type).slice(-5 * kinds.length),
+      kinds.flatMap((kind) => [EVENT.gtid, EVENT.query, EVENT.tableMap, kind, EVENT.xid]),
+    );
+  });
+}
 
 test('a duplicate row stops the channel right before its transaction, which can then be retried', async () => {
   await pair.onReplica('STOP REPLICA', 'INSERT INTO t VALUES (3, 30)');
