@@ -10,7 +10,7 @@ import { quoteText } from './sql-text.ts';
 
 export const CHANNEL = 'migrate';
 const FOR_CHANNEL = `FOR CHANNEL '${CHANNEL}'`;
-const POLL_MS = 50;
+const POLL_MS = 200;
 /** The channel reconnects by itself. The command reports a source that stays unreachable for this long. */
 const UNREACHABLE_MS = 30_000;
 

@@ -13,7 +13,7 @@ import { connect, run, type Server } from '../dumps/programs.ts';
 
 const FIXTURE = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'ecosystem', 'migrate', 'source.sql');
 const WAIT_MS = 5 * 60 * 1000;
-const POLL_MS = 20;
+const POLL_MS = 50;
 
 /** The password of the account `mover` in source.sql. */
 export const SOURCE_PASSWORD = 'p@ss/w:rd%';

@@ -1,6 +1,7 @@
 /** A whole migration under load, with kill -9 of the command and of the target, the cutover and the way back. */
 
 import assert from 'node:assert/strict';
+import { setTimeout as delay } from 'node:timers/promises';
 import { createConnection } from 'mysql2/promise';
 import { MigrateProcess } from '../../support/migrate-process.ts';
 import type { Server } from '../dumps/programs.ts';
@@ -8,6 +9,8 @@ import { requireEqual } from './contents.ts';
 import { loadSakila, rowsOf, SOURCE_PASSWORD, type Source, type Target, waitUntil, withServer } from './servers.ts';
 import { createShop, Workload } from './workload.ts';
 
+const MAX_PAUSE_SECONDS = 15;
+const WRITE_INTERVAL_MS = 500;
 const EVENTS = 'SELECT STATUS FROM information_schema.EVENTS ORDER BY EVENT_NAME';
 
 function step(text: string): void {
@@ -23,6 +26,17 @@ function untilLargeTable(command: MigrateProcess, target: Target): Promise<void>
       return (await rowsOf(server, loading)).length > 0;
     }),
   );
+}
+
+/** On a busy machine, a load at a fixed rate would outrun the channel, and the migration would never catch up. */
+async function pauseIfBehind(target: Target): Promise<void> {
+  const lagOf = async ({ connection }: Server): Promise<number> => {
+    const [rows] = await connection.query('SHOW REPLICA STATUS');
+    return Number((rows as Record<string, unknown>[])[0]?.['Seconds_Behind_Source'] ?? 0);
+  };
+  // The target is down while it is being restarted.
+  const lagSeconds = await withServer(target.port, lagOf).catch(() => 0);
+  await delay(Math.min(lagSeconds, MAX_PAUSE_SECONDS) * 1000);
 }
 
 async function copyWithCrashes(source: Source, target: Target): Promise<void> {
@@ -58,7 +72,15 @@ async function replicateWithCrash(target: Target): Promise<void> {
   await waitUntil('replication continues by itself', async () => (await progress()) !== before);
   const migrate = (...args: string[]): MigrateProcess => new MigrateProcess(target.port, args, SOURCE_PASSWORD);
   assert.match(await migrate().expect(0), /Checksums are equal/);
-  assert.match(await migrate('--cutover').expect(1), /the source is still being written/);
+}
+
+async function refuseEarlyCutover(source: Source, target: Target): Promise<void> {
+  const command = new MigrateProcess(target.port, ['--cutover'], SOURCE_PASSWORD);
+  while (!command.hasEnded) {
+    await source.connection.query("INSERT INTO edges.ticks (note) VALUES ('late')");
+    await delay(WRITE_INTERVAL_MS);
+  }
+  assert.match(await command.expect(1), /the source is still being written/);
 }
 
 async function checkCutOver(source: Source, shoal: Server): Promise<void> {
@@ -104,9 +126,16 @@ export async function moveEverything(source: Source, target: Target): Promise<vo
       assert.ok(!(await rowsOf(shoal, EVENTS)).flat().includes('ENABLED')),
     );
   };
-  const writing = withServer(source.port, (writer) => workload.run(writer, () => isDone));
+  const writing = withServer(source.port, (writer) =>
+    workload.run(
+      writer,
+      () => isDone,
+      () => pauseIfBehind(target),
+    ),
+  );
   await Promise.all([writing, underLoad().finally(() => (isDone = true))]);
   step(`cutting over after ${workload.rounds} transactions`);
+  await refuseEarlyCutover(source, target);
   await source.connection.query('SET GLOBAL super_read_only = ON');
   const output = await new MigrateProcess(target.port, ['--cutover'], SOURCE_PASSWORD).expect(0);
   await withServer(target.port, async (shoal) => {

@@ -6,7 +6,7 @@ import type { Server } from '../dumps/programs.ts';
 export const LARGE_ROWS = 40_000;
 const ACCOUNTS = 100;
 const ROUNDS_PER_DDL = 5;
-const PAUSE_MS = 200;
+const PAUSE_MS = 300;
 
 export async function createShop({ connection }: Server): Promise<void> {
   await connection.query(`CREATE DATABASE shop; USE shop; SET cte_max_recursion_depth = ${LARGE_ROWS};
@@ -62,8 +62,8 @@ export class Workload {
     this.#hasSakila = hasSakila;
   }
 
-  /** Writes until `isDone` returns true. */
-  async run({ connection }: Server, isDone: () => boolean): Promise<void> {
+  /** Writes until `isDone` returns true. `pace` may hold the load back before each DDL statement. */
+  async run({ connection }: Server, isDone: () => boolean, pace?: () => Promise<void>): Promise<void> {
     await connection.query('USE shop');
     while (!isDone()) {
       const round = ++this.rounds;
@@ -71,6 +71,7 @@ export class Workload {
       if (round % ROUNDS_PER_DDL === 0)
         await connection.query(DDL[(round / ROUNDS_PER_DDL - 1) % DDL.length] as string);
       await delay(PAUSE_MS);
+      if ((round + 1) % ROUNDS_PER_DDL === 0) await pace?.();
     }
   }
 
