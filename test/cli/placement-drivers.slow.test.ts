@@ -103,13 +103,15 @@ test('one joins with the words PD has for it, one is removed, and its process is
   const gone = (await membersAt(leader)).find(({ name }) => name === leader.name);
   assert.ok(gone !== undefined);
   const channel = new GrpcChannel({ address, clock: realEnv.clock });
-  await channel.client(etcdserverpb.ClusterDefinition).memberRemove({ ID: gone.ID }, SOON);
+  const { members } = await channel.client(etcdserverpb.ClusterDefinition).memberRemove({ ID: gone.ID }, SOON);
   channel.close();
   await insert();
   assert.deepEqual(
-    (await membersAt({ host: '127.0.0.1', port })).map(({ name }) => name),
+    members.map(({ name }) => name),
     ['pd', 'pd2', 'pd3', 'pd4'].filter((name) => name !== leader.name),
   );
+  // A follower applies the removal after the leader has acknowledged it.
+  while ((await membersAt({ host: '127.0.0.1', port })).some(({ ID }) => ID === gone.ID)) await delay(50);
   const [rows] = await connection.query({ sql: 'SELECT COUNT(*) FROM d.t', rowsAsArray: true });
   assert.deepEqual(rows, [[nextId - 1]]);
 });
