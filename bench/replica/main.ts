@@ -89,7 +89,8 @@ export async function runReplicaBench(argv: readonly string[]): Promise<number> 
       ]);
     for (const pair of pairs.values()) await pair.follow();
     const admin = await connect(source.port);
-    await admin.query('CREATE DATABASE sbtest').finally(() => admin.end());
+    await admin.query('CREATE DATABASE sbtest');
+    await admin.end();
     await sysbench('prepare');
     for (const pair of pairs.values()) {
       await untilApplied(pair);

@@ -60,7 +60,7 @@ function note(session: Session, { errno, message }: SqlError): void {
   session.state.warn({ level: 'Note', errno, message });
 }
 
-function valueOf(options: readonly ReplicationOption[], name: string): ReplicationOption['value'] | undefined {
+function optionValue(options: readonly ReplicationOption[], name: string): ReplicationOption['value'] | undefined {
   return options.findLast((option) => option.name === name)?.value;
 }
 
@@ -87,7 +87,7 @@ async function changeSource(
   if (given === undefined && all.some(({ channel }) => channel.name !== ''))
     throw sqlErrors.replicaHasSeveralChannels();
   if (name.length > MAX_CHANNEL_NAME_CHARACTERS || /[\0\n]/.test(name)) throw sqlErrors.wrongReplicaChannelName();
-  const [file, position] = [valueOf(options, 'SOURCE_LOG_FILE'), valueOf(options, 'SOURCE_LOG_POS')];
+  const [file, position] = [optionValue(options, 'SOURCE_LOG_FILE'), optionValue(options, 'SOURCE_LOG_POS')];
   const hasPosition = file !== undefined || position !== undefined;
   await editChannel(session.server.storage, name, async (stored, transaction) => {
     if (stored === undefined && all.length >= MAX_CHANNELS) throw sqlErrors.tooManyReplicaChannels();
@@ -99,7 +99,7 @@ async function changeSource(
         ? sqlErrors.replicaChannelMustStop(name)
         : sqlErrors.replicaReceiverMustStop(name);
     }
-    if (channel.applies && (hasPosition || valueOf(options, 'SOURCE_DELAY') !== undefined)) {
+    if (channel.applies && (hasPosition || optionValue(options, 'SOURCE_DELAY') !== undefined)) {
       throw sqlErrors.replicaApplierMustStop(name);
     }
     if (hasPosition && source.SOURCE_AUTO_POSITION === 1) throw sqlErrors.positionWithAutoPosition();
@@ -208,7 +208,7 @@ function untilOf(options: readonly ReplicationOption[]): UntilCondition | undefi
     return { kind: first.name, gtids: String(first.value) };
   }
   if (first.name.startsWith('RELAY_')) throw sqlErrors.notSupportedYet('relay log positions');
-  const [file, position] = [valueOf(options, 'SOURCE_LOG_FILE'), valueOf(options, 'SOURCE_LOG_POS')];
+  const [file, position] = [optionValue(options, 'SOURCE_LOG_FILE'), optionValue(options, 'SOURCE_LOG_POS')];
   if (!/\.\d+$/.test(String(file)) || position === undefined || others.length > 1) throw sqlErrors.badReplicaUntil();
   return { kind: 'Source', file: String(file), position: Number(position) };
 }

@@ -20,7 +20,11 @@ function scenario(
     const source = await startSource({ hasGtids });
     try {
       const target = await startTarget();
-      await work(source, target).finally(() => target.stop());
+      try {
+        await work(source, target);
+      } finally {
+        await target.stop();
+      }
     } finally {
       await source.stop();
     }

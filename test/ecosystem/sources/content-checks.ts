@@ -18,7 +18,7 @@ export interface Check {
   /** The default is all sources. */
   readonly sources?: readonly SourceName[];
   /** Afterwards the database is compared, unless it returns 'differs'. */
-  run(context: CheckContext): Promise<'differs' | undefined | void>;
+  run(context: CheckContext): Promise<'differs' | undefined> | Promise<void>;
 }
 
 export const MYSQL: readonly SourceName[] = ['mysql8', 'mysql9'];

@@ -194,10 +194,12 @@ export const FAULT_CHECKS: readonly Check[] = [
         'SET GLOBAL sql_replica_skip_counter = 1',
         'START REPLICA',
       );
-      const row = await pair
-        .until('Last_IO_Errno', 13_117)
-        .finally(() => pair.onSource('SET GLOBAL binlog_format = ROW'));
-      assert.match(String(row['Last_IO_Error']), /binlog_format = MIXED/);
+      try {
+        const row = await pair.until('Last_IO_Errno', 13_117);
+        assert.match(String(row['Last_IO_Error']), /binlog_format = MIXED/);
+      } finally {
+        await pair.onSource('SET GLOBAL binlog_format = ROW');
+      }
       await pair.onReplica('START REPLICA');
     },
   },

@@ -100,7 +100,10 @@ async function startMariaDb(): Promise<TestServer> {
   const launch = async () => {
     const child = spawn('mariadbd', [...common, ...network, ...log, ...texts], { stdio: 'ignore' });
     const exited = once(child, 'exit');
-    await eventually('MariaDB accepts connections', async () => (await (await connect(port)).end(), true));
+    await eventually('MariaDB accepts connections', async () => {
+      await (await connect(port)).end();
+      return true;
+    });
     return async (): Promise<void> => {
       child.kill('SIGKILL');
       await exited;

@@ -228,7 +228,11 @@ test('super_read_only does not stop the applier, and replicated tables do not ex
   await pair.onReplica('SET GLOBAL super_read_only = ON');
   await pair.onSource('CREATE TABLE visits (at DATETIME) TTL = at + INTERVAL 1 DAY', 'CREATE USER reader');
   await insert(1);
-  await pair.verify(database).finally(() => pair.onReplica('SET GLOBAL read_only = OFF'));
+  try {
+    await pair.verify(database);
+  } finally {
+    await pair.onReplica('SET GLOBAL read_only = OFF');
+  }
   assert.match(String((await firstRow(pair.replica, 'TABLE mysql.tidb_ttl_table_status'))['paused_reason']), /replica/);
 });
 
