@@ -9,10 +9,22 @@ import { PlaygroundProcess } from '../../support/playground-process.ts';
 import { startStoreServer } from '../support/store-server.ts';
 import type { System } from './scenario-file.ts';
 
+const WAITING_FOR_NAMES = `SELECT id FROM information_schema.processlist
+  WHERE state LIKE 'Waiting for % lock' OR state = 'User lock'`;
+
 /** MySQL caches `innodb_trx` for as long as it is polled, so row lock waits come from the performance schema. */
 const WAITING_CONNECTIONS = `SELECT t.processlist_id FROM performance_schema.data_lock_waits w
   JOIN performance_schema.threads t ON t.thread_id = w.requesting_thread_id
-  UNION SELECT id FROM information_schema.processlist WHERE state LIKE 'Waiting for % lock' OR state = 'User lock'`;
+  UNION ${WAITING_FOR_NAMES}`;
+
+/**
+ * When a write moves a record, InnoDB creates its waiting locks again under the writer's thread id. The table lock of
+ * the waiting transaction still has the right one.
+ */
+const WAITING_IN_MYSQL = `SELECT t.processlist_id FROM performance_schema.data_lock_waits w
+  JOIN performance_schema.data_locks l ON l.engine_transaction_id = w.requesting_engine_transaction_id AND l.lock_type = 'TABLE'
+  JOIN performance_schema.threads t ON t.thread_id = l.thread_id
+  UNION ${WAITING_FOR_NAMES}`;
 
 function connectTo(url: string): Promise<Connection> {
   // Without FOUND_ROWS, an UPDATE reports the rows that it changed.
@@ -74,7 +86,8 @@ export class Target {
 
   /** Returns the ids of the connections that wait for a lock. */
   async waiting(): Promise<ReadonlySet<number>> {
-    const lists = await Promise.all(this.#observers.map((observer) => firstColumn(observer, WAITING_CONNECTIONS)));
+    const query = this.system === 'mysql' ? WAITING_IN_MYSQL : WAITING_CONNECTIONS;
+    const lists = await Promise.all(this.#observers.map((observer) => firstColumn(observer, query)));
     return new Set(lists.flat().map(Number));
   }
 
