@@ -20,8 +20,11 @@ test('events are written as MySQL writes them', () => {
     types.add(type);
     assert.equal(ours.toString('hex'), original.toString('hex'), `type ${type} at ${at}`);
   }
-  const { formatDescription, rowsQuery, stop, heartbeat, anonymousGtid, xaPrepare, ...all } = EVENT;
-  assert.deepEqual(types, new Set(Object.values(all)));
+  const { query, rotate, xid, tableMap, writeRows, updateRows, deleteRows, gtid, previousGtids } = EVENT;
+  assert.deepEqual(
+    types,
+    new Set([query, rotate, xid, tableMap, writeRows, updateRows, deleteRows, gtid, previousGtids]),
+  );
 });
 
 test('damage is noticed', () => {
