@@ -13,7 +13,10 @@ import {
 } from '../../engine/index.ts';
 
 export function datumToText(value: Datum, type: FieldType): string | null {
-  return value === null ? null : textFunction(type)(value);
+  if (value === null) return null;
+  const text = textFunction(type)(value);
+  // The text of a FLOAT has only six digits.
+  return type.class === 'real' && datumFromText(text, type) !== value ? String(value) : text;
 }
 
 /** The inverse of `datumToText` for the same type. */
@@ -25,7 +28,7 @@ export function datumFromText(text: string | null, type: FieldType): Datum {
       // The bytes of the number, one character each.
       return canonicalInt(BigInt(`0x${Buffer.from(text, 'latin1').toString('hex') || '0'}`));
     case 'real':
-      return Number(text);
+      return type.name === 'float' ? Math.fround(Number(text)) : Number(text);
     case 'decimal':
       return Decimal.parse(text) ?? null;
     case 'bytes':
