@@ -31,7 +31,7 @@ import { recordsInKeyOrder } from '../table/table-scan.ts';
 import { offsetText } from '../variables/ttl-settings.ts';
 import type { TtlJob } from './ttl-records.ts';
 
-/** A job gives way to the locks of applications, and does not depend on the global values of these variables. */
+/** A job yields to applications on lock conflicts, and does not depend on the global values of these variables. */
 const SETTINGS =
   "SET sql_mode = 'ALLOW_INVALID_DATES', sql_safe_updates = OFF, completion_type = 'NO_CHAIN', " +
   "transaction_isolation = 'READ-COMMITTED', innodb_lock_wait_timeout = 1, lock_wait_timeout = 1, NAMES utf8mb4";
