@@ -1,10 +1,10 @@
 /** The checks before anything is copied. They collect all problems, so that the user can solve them at once. */
 
+import { counted } from '../progress.ts';
 import { readAccounts } from './accounts.ts';
 import type { Connection } from './connection.ts';
 import { MigrationError } from './errors.ts';
 import type { Migration } from './migration.ts';
-import { counted } from './progress.ts';
 import { listDatabases, listObjects, type Problem, readSchema, type Schema } from './schema.ts';
 import { isSystemDatabase, selectsDatabase } from './selection.ts';
 import { plainName } from './sql-text.ts';

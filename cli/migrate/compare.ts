@@ -5,12 +5,12 @@
  */
 
 import { defined } from '../../base/index.ts';
+import { counted } from '../progress.ts';
 import { advanceTo, startChannel, stopChannel, waitForPosition } from './channel.ts';
 import type { Connection } from './connection.ts';
 import { MAX_PASSES, tooMuchDdl } from './copy.ts';
 import { ERRNO, MigrationError, unlessErrno } from './errors.ts';
 import type { Migration } from './migration.ts';
-import { counted } from './progress.ts';
 import { listDatabases, listObjects, type ObjectName, type Schema, type Table } from './schema.ts';
 import { selectsDatabase, selectsObject } from './selection.ts';
 import {

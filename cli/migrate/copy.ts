@@ -6,10 +6,10 @@
  */
 
 import { defined } from '../../base/index.ts';
+import { counted } from '../progress.ts';
 import { failIfAny } from './checks.ts';
 import { MigrationError } from './errors.ts';
 import type { Migration } from './migration.ts';
-import { counted } from './progress.ts';
 import type { Table } from './schema.ts';
 import { describePosition, isSmall, openSnapshot, type Position, readTables, type Snapshot } from './snapshot.ts';
 import { plainName } from './sql-text.ts';

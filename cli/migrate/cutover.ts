@@ -1,12 +1,12 @@
 /** Ends a migration: the target takes over, and the user gets the statements that make the source follow it. */
 
 import { setTimeout as delay } from 'node:timers/promises';
+import { counted } from '../progress.ts';
 import type { LoginFlags } from '../shell/login-flags.ts';
 import { removeChannel, restartChannel, waitForPosition } from './channel.ts';
 import { compareServers } from './compare.ts';
 import { MigrationError } from './errors.ts';
 import { type Migration, updateState } from './migration.ts';
-import { counted } from './progress.ts';
 import { readSchema } from './schema.ts';
 import { isPartial, selectsObject } from './selection.ts';
 import { describePosition, type Position, readPosition } from './snapshot.ts';

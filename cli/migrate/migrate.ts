@@ -1,5 +1,6 @@
 /** `shoal migrate`: chooses the steps that remain, from the flags and from the state that the target has recorded. */
 
+import { Progress } from '../progress.ts';
 import type { LoginFlags } from '../shell/login-flags.ts';
 import { listAccounts } from './accounts.ts';
 import { CHANNEL, createChannel, removeChannel, restartChannel, startChannel } from './channel.ts';
@@ -11,7 +12,6 @@ import { cutOver } from './cutover.ts';
 import { MigrationError } from './errors.ts';
 import type { MigrateFlags } from './flags.ts';
 import { type Migration, Servers, updateState } from './migration.ts';
-import { Progress } from './progress.ts';
 import { listDatabases } from './schema.ts';
 import type { Selection } from './selection.ts';
 import { parseSourceUrl, type SourceUrl, withPassword } from './source-url.ts';

@@ -1,10 +1,10 @@
 /** What the steps of a migration share: the connections to both servers, the state and the output. */
 
+import type { Progress } from '../progress.ts';
 import type { LoginFlags } from '../shell/login-flags.ts';
 import { Connection } from './connection.ts';
 import { ERRNO, MigrationError, unlessErrno } from './errors.ts';
 import { MAX_THREADS } from './flags.ts';
-import type { Progress } from './progress.ts';
 import { type MigrationState, saveState } from './state.ts';
 
 const LOCK = 'shoal_migrate';

@@ -1,20 +1,34 @@
-/** Prints what a migration does. The current status is one line that a terminal updates in place, and a log repeats. */
+/** Prints the progress of a command. The current status is one line that a terminal updates in place, and a log repeats. */
 
 const TERMINAL_INTERVAL_MS = 200;
 const LOG_INTERVAL_MS = 10_000;
 const CLEAR_LINE = '\r\x1b[K';
+const BAR_CELLS = 20;
 
 export function counted(count: number, noun: string): string {
   return `${count.toLocaleString('en-US')} ${noun}${count === 1 ? '' : 's'}`;
 }
 
+/** Formats the completed share of `total`, such as `[#####...............] 25%`. */
+export function progressBar(done: number, total: number): string {
+  const share = total > 0 ? Math.min(1, done / total) : 0;
+  return `[${'#'.repeat(Math.floor(share * BAR_CELLS)).padEnd(BAR_CELLS, '.')}] ${Math.floor(share * 100)}%`;
+}
+
 export class Progress {
-  readonly #isTerminal = process.stdout.isTTY === true;
+  readonly #output: NodeJS.WriteStream;
+  readonly #isTerminal: boolean;
   readonly #warnings = new Set<string>();
   #timer: NodeJS.Timeout | undefined;
 
+  /** A command whose standard output is data passes `process.stderr`. */
+  constructor(output: NodeJS.WriteStream = process.stdout) {
+    this.#output = output;
+    this.#isTerminal = output.isTTY === true;
+  }
+
   line(text: string): void {
-    process.stdout.write(`${this.#isTerminal ? CLEAR_LINE : ''}${text}\n`);
+    this.#output.write(`${this.#isTerminal ? CLEAR_LINE : ''}${text}\n`);
   }
 
   /** Prints each warning once, although a step may be repeated. */
@@ -27,7 +41,7 @@ export class Progress {
   /** Shows `status` periodically while `work` runs. Calls must not be nested. */
   async during<Result>(status: () => string, work: () => Promise<Result>): Promise<Result> {
     const show = (): void => {
-      if (this.#isTerminal) process.stdout.write(CLEAR_LINE + status().slice(0, (process.stdout.columns || 80) - 1));
+      if (this.#isTerminal) this.#output.write(CLEAR_LINE + status().slice(0, (this.#output.columns || 80) - 1));
       else this.line(status());
     };
     this.#timer = setInterval(show, this.#isTerminal ? TERMINAL_INTERVAL_MS : LOG_INTERVAL_MS);
@@ -35,7 +49,7 @@ export class Progress {
       return await work();
     } finally {
       clearInterval(this.#timer);
-      if (this.#isTerminal) process.stdout.write(CLEAR_LINE);
+      if (this.#isTerminal) this.#output.write(CLEAR_LINE);
     }
   }
 }
