@@ -23,6 +23,7 @@ export { placeholderOffsets } from './placeholder-offsets.ts';
 export { PLACEMENT_COUNTS, PLACEMENT_TEXTS } from './placement-names.ts';
 export type { PlainValue } from './plain-rows.ts';
 export { printExpression, printQuery, printStatement } from './print.ts';
+export { quoteIdentifier, quoteString } from './print-expression.ts';
 export { namesPassword, textForLists, textForLogs } from './secret-text.ts';
 export { indexOfDelimiter, type ScriptStatement, splitScript } from './split-script.ts';
 export type { ParserMode } from './sql-mode.ts';

@@ -1,5 +1,6 @@
 /** The public API of the `sql` layer. */
 
+export { quoteIdentifier } from '../parser/index.ts';
 export { BackedUpSchema, dataRanges, definitionRanges, rangesOfObjects } from './catalog/backed-up-schema.ts';
 export {
   type BinlogNote,
@@ -81,7 +82,6 @@ export type { HelperSettings } from './offload/helper-pool.ts';
 export type { Offload } from './offload/offload.ts';
 export type { PartStream } from './offload/parts.ts';
 export { openSql, type SqlLayer, type SqlOptions } from './open-sql.ts';
-export { quoteIdentifier } from './plan/quoting.ts';
 export type { AccountCredentials } from './privilege/account-store.ts';
 export type { LogReader } from './replication/binlog-reader.ts';
 export { serverUuid } from './replication/server-uuid.ts';

@@ -1,10 +1,11 @@
 /** Copies accounts and roles with their password hashes, grants and default roles. */
 
+import { quoteString } from '../../parser/index.ts';
 import type { Connection } from './connection.ts';
 import { ERRNO, hasErrno, ServerError, unlessErrno } from './errors.ts';
 import { type Migration, updateState } from './migration.ts';
 import type { Problem } from './schema.ts';
-import { quoteText, replaceInBytes } from './sql-text.ts';
+import { replaceInBytes } from './sql-text.ts';
 
 /** The accounts that MySQL and MariaDB use internally. */
 const INTERNAL = /^(mysql\.(sys|session|infoschema)|mariadb\.sys)@localhost$/;
@@ -26,9 +27,9 @@ export interface Account {
 
 function quoteAccount(name: string): string {
   const at = name.lastIndexOf('@');
-  const [user, host] = [quoteText(name.slice(0, at)), name.slice(at + 1)];
+  const [user, host] = [quoteString(name.slice(0, at)), name.slice(at + 1)];
   // MariaDB's roles have no host.
-  return host === '' ? user : `${user}@${quoteText(host)}`;
+  return host === '' ? user : `${user}@${quoteString(host)}`;
 }
 
 export async function listAccounts(server: Connection): Promise<readonly string[]> {

@@ -1,12 +1,12 @@
 /** The replication channel through which the target follows the source. It is controlled only with SQL. */
 
 import { setTimeout as delay } from 'node:timers/promises';
+import { quoteString } from '../../parser/index.ts';
 import type { Connection, NamedRow } from './connection.ts';
 import { MigrationError } from './errors.ts';
 import type { Migration } from './migration.ts';
 import { replicationFilter } from './selection.ts';
 import { describePosition, type Position } from './snapshot.ts';
-import { quoteText } from './sql-text.ts';
 
 export const CHANNEL = 'migrate';
 const FOR_CHANNEL = `FOR CHANNEL '${CHANNEL}'`;
@@ -45,7 +45,7 @@ async function changeSource({ source, target, sourceLogin }: Migration, start: s
   const texts = { HOST: host, USER: user, PASSWORD: password, SSL_CA: sslCa, SSL_CERT: sslCert, SSL_KEY: sslKey };
   const options = [
     ...Object.entries(texts).flatMap(([name, text]) =>
-      text === undefined ? [] : `SOURCE_${name} = ${quoteText(text)}`,
+      text === undefined ? [] : `SOURCE_${name} = ${quoteString(text)}`,
     ),
     `SOURCE_PORT = ${port}, SOURCE_CONNECT_RETRY = 5`,
     `SOURCE_SSL = ${Number(isEncrypted)}, GET_SOURCE_PUBLIC_KEY = ${Number(!isEncrypted)}`,
@@ -56,13 +56,13 @@ async function changeSource({ source, target, sourceLogin }: Migration, start: s
 }
 
 function filePosition(file: string, offset: number): string {
-  return `SOURCE_LOG_FILE = ${quoteText(file)}, SOURCE_LOG_POS = ${offset}`;
+  return `SOURCE_LOG_FILE = ${quoteString(file)}, SOURCE_LOG_POS = ${offset}`;
 }
 
 /** Creates the stopped channel at the position of the copied snapshot. */
 export async function createChannel(migration: Migration, { file, offset, gtids }: Position): Promise<void> {
   const { target, state } = migration;
-  if (gtids) await target.run(`SET GLOBAL gtid_purged = ${quoteText(`+${gtids}`)}`);
+  if (gtids) await target.run(`SET GLOBAL gtid_purged = ${quoteString(`+${gtids}`)}`);
   await changeSource(migration, gtids === undefined ? filePosition(file, offset) : 'SOURCE_AUTO_POSITION = 1');
   await target.run(`CHANGE REPLICATION FILTER ${replicationFilter(state.selection)} ${FOR_CHANNEL}`);
 }
@@ -87,7 +87,7 @@ export async function restartChannel(migration: Migration): Promise<void> {
 
 async function hasApplied(target: Connection, status: NamedRow, { file, offset, gtids }: Position): Promise<boolean> {
   if (status['Auto_Position'] === '1' && gtids !== undefined) {
-    return (await target.value(`SELECT GTID_SUBSET(${quoteText(gtids)}, @@GLOBAL.gtid_executed)`)) === '1';
+    return (await target.value(`SELECT GTID_SUBSET(${quoteString(gtids)}, @@GLOBAL.gtid_executed)`)) === '1';
   }
   const applied = appliedPosition(status);
   const order = applied.file.length - file.length || applied.file.localeCompare(file) || applied.offset - offset;
@@ -128,7 +128,7 @@ export async function advanceTo(migration: Migration, position: Position): Promi
   if (await hasApplied(target, status, position)) return;
   const { file, offset, gtids } = position;
   const usesGtids = status['Auto_Position'] === '1' && gtids !== undefined;
-  const until = usesGtids ? `SQL_AFTER_GTIDS = ${quoteText(gtids)}` : filePosition(file, offset);
+  const until = usesGtids ? `SQL_AFTER_GTIDS = ${quoteString(gtids)}` : filePosition(file, offset);
   await target.run(`START REPLICA UNTIL ${until} ${FOR_CHANNEL}`);
   await waitForPosition(migration, position);
   await stopChannel(target);

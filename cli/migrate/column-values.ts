@@ -1,7 +1,7 @@
 /** How the values of each column type are read, written and checksummed without loss. */
 
+import { quoteIdentifier } from '../../parser/index.ts';
 import type { Column, Table } from './schema.ts';
-import { quoteName } from './sql-text.ts';
 
 /**
  * - `plain`: numbers and times, whose text is exact and ASCII.
@@ -26,7 +26,7 @@ export function storedColumns({ columns }: Table): readonly Column[] {
 }
 
 export function readExpression(column: Column): string {
-  const [name, kind] = [quoteName(column.name), kindOf(column)];
+  const [name, kind] = [quoteIdentifier(column.name), kindOf(column)];
   if (kind === 'float') return `${name} + 0e0`;
   return kind === 'bits' ? `CAST(${name} AS UNSIGNED)` : name;
 }
@@ -37,7 +37,7 @@ export function loadClauses(columns: readonly Column[]): string {
   const isBinary = columns.some((column) => kindOf(column) === 'bytes');
   const assignments: string[] = [];
   const fields = columns.map((column, i) => {
-    const [name, kind] = [quoteName(column.name), kindOf(column)];
+    const [name, kind] = [quoteIdentifier(column.name), kindOf(column)];
     if (kind === 'bits') assignments.push(`${name} = CAST(@f${i} AS UNSIGNED)`);
     else if (kind === 'json' && isBinary) assignments.push(`${name} = CONVERT(@f${i} USING utf8mb4)`);
     else return name;

@@ -2,6 +2,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { counted } from '../progress.ts';
+import { quoteString } from '../../parser/index.ts';
 import type { LoginFlags } from '../shell/login-flags.ts';
 import { removeChannel, restartChannel, waitForPosition } from './channel.ts';
 import { compareServers } from './compare.ts';
@@ -10,7 +11,7 @@ import { type Migration, updateState } from './migration.ts';
 import { readSchema } from './schema.ts';
 import { isPartial, selectsObject } from './selection.ts';
 import { describePosition, type Position, readPosition } from './snapshot.ts';
-import { quoteQualified, quoteText } from './sql-text.ts';
+import { quoteQualified } from './sql-text.ts';
 import { dropState } from './state.ts';
 import { raiseCounters } from './target-schema.ts';
 
@@ -56,7 +57,7 @@ async function enableEvents({ source, target, state }: Migration): Promise<numbe
   for (const event of migrated) {
     const at = event.definer.lastIndexOf('@');
     // Without the clause, the current account would become the definer.
-    const definer = `${quoteText(event.definer.slice(0, at))}@${quoteText(event.definer.slice(at + 1))}`;
+    const definer = `${quoteString(event.definer.slice(0, at))}@${quoteString(event.definer.slice(at + 1))}`;
     await target.run(`ALTER DEFINER = ${definer} EVENT ${quoteQualified(event)} ENABLE`);
   }
   return migrated.length;
@@ -76,12 +77,12 @@ async function mySqlWayBack(
   const { gtid_mode: mode } = await source.variables('gtid_mode');
   const executed = (await source.value('SELECT @@GLOBAL.gtid_executed')) ?? '';
   // What the target has logged of its own before the cutover is not for the source.
-  const own = await target.value(`SELECT GTID_SUBTRACT(@@GLOBAL.gtid_executed, ${quoteText(executed)})`);
+  const own = await target.value(`SELECT GTID_SUBTRACT(@@GLOBAL.gtid_executed, ${quoteString(executed)})`);
   return [
     'SET PERSIST event_scheduler = OFF;',
     ...gtidModeSteps(mode),
     ...(own ? [`SET GLOBAL gtid_purged = '+${own.replaceAll('\n', '')}';`] : []),
-    `CHANGE REPLICATION SOURCE TO SOURCE_HOST = ${quoteText(host)}, SOURCE_PORT = ${port}, SOURCE_USER = ${quoteText(user)},`,
+    `CHANGE REPLICATION SOURCE TO SOURCE_HOST = ${quoteString(host)}, SOURCE_PORT = ${port}, SOURCE_USER = ${quoteString(user)},`,
     "  SOURCE_PASSWORD = '', SOURCE_AUTO_POSITION = 1, GET_SOURCE_PUBLIC_KEY = 1 FOR CHANNEL 'shoal';",
     "START REPLICA FOR CHANNEL 'shoal';",
   ];
@@ -98,7 +99,7 @@ async function mariaDbWayBack(
   await target.run('SET GLOBAL binlog_mariadb = ON');
   return [
     'SET GLOBAL event_scheduler = OFF;',
-    `CHANGE MASTER TO MASTER_HOST = ${quoteText(host)}, MASTER_PORT = ${port}, MASTER_USER = ${quoteText(user)},`,
+    `CHANGE MASTER TO MASTER_HOST = ${quoteString(host)}, MASTER_PORT = ${port}, MASTER_USER = ${quoteString(user)},`,
     "  MASTER_PASSWORD = '', MASTER_USE_GTID = no, MASTER_LOG_FILE = 'mariadb.000001', MASTER_LOG_POS = 4;",
     'START SLAVE;',
   ];

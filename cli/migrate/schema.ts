@@ -1,9 +1,10 @@
 /** Reads the definitions of databases, tables, views and stored programs from a server. */
 
+import { quoteString } from '../../parser/index.ts';
 import type { Connection } from './connection.ts';
 import { ERRNO, hasErrno, ServerError, unlessErrno } from './errors.ts';
 import { type Selection, selectsDatabase, selectsObject } from './selection.ts';
-import { plainName, type QualifiedName, quoteQualified, quoteText, replaceInBytes } from './sql-text.ts';
+import { plainName, type QualifiedName, quoteQualified, replaceInBytes } from './sql-text.ts';
 
 export type ObjectKind = 'TABLE' | 'FUNCTION' | 'PROCEDURE' | 'VIEW' | 'TRIGGER' | 'EVENT';
 
@@ -83,7 +84,7 @@ export async function listDatabases(server: Connection): Promise<readonly Databa
 }
 
 function among(databases: readonly string[]): string {
-  return `IN (${['', ...databases].map(quoteText).join(', ')})`;
+  return `IN (${['', ...databases].map(quoteString).join(', ')})`;
 }
 
 /** Lists the objects of the databases, in an order in which their kinds can be created. */
@@ -156,7 +157,7 @@ async function readProgram(server: Connection, object: ObjectName): Promise<Prog
   const shown = SHOWN[object.kind] ?? SHOWN_ROUTINE;
   const definition = row[shown.statement];
   const settings = Object.entries(shown.settings).map(
-    ([name, column]) => `${name} = ${quoteText(String(row[column]).replace(REMOVED_MODES, ''))}`,
+    ([name, column]) => `${name} = ${quoteString(String(row[column]).replace(REMOVED_MODES, ''))}`,
   );
   return definition ? { ...object, definition, settings: settings.join(', ') } : undefined;
 }
@@ -209,7 +210,7 @@ export async function readSchema(server: Connection, selection: Selection): Prom
 export async function isUnchanged(server: Connection, table: Table): Promise<boolean> {
   const now = await unlessErrno(showCreateTable(server, table), ...GONE);
   const createTime = await server.value(`SELECT CREATE_TIME FROM information_schema.TABLES
-    WHERE TABLE_SCHEMA = ${quoteText(table.database)} AND TABLE_NAME = ${quoteText(table.name)}`);
+    WHERE TABLE_SCHEMA = ${quoteString(table.database)} AND TABLE_NAME = ${quoteString(table.name)}`);
   return now?.definition.equals(table.definition) === true && createTime === table.createTime;
 }
 

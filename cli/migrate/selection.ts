@@ -1,6 +1,7 @@
 /** Which databases, objects and accounts are migrated, and the replication filter that selects the same. */
 
-import { plainName, type QualifiedName, quoteText } from './sql-text.ts';
+import { quoteString } from '../../parser/index.ts';
+import { plainName, type QualifiedName } from './sql-text.ts';
 
 /** The database on the target that records an unfinished migration. */
 export const STATE_DATABASE = 'shoal_migration';
@@ -37,7 +38,7 @@ function pattern(name: string): string {
 
 /** Returns the options of CHANGE REPLICATION FILTER. Account statements count as changes of the `mysql` database. */
 export function replicationFilter({ databases, excluded, hasAccounts }: Selection): string {
-  const list = (patterns: readonly string[]): string => `(${patterns.map(quoteText).join(', ')})`;
+  const list = (patterns: readonly string[]): string => `(${patterns.map(quoteString).join(', ')})`;
   const all = (database: string): string => `${pattern(database)}.%`;
   const names = excluded.filter((name) => !name.includes('@'));
   const chosen = databases.filter((name) => !names.includes(name));

@@ -1,20 +1,14 @@
 /** Quotes names and values. The sessions of a migration never use NO_BACKSLASH_ESCAPES for these. */
 
+import { quoteIdentifier } from '../../parser/index.ts';
+
 export interface QualifiedName {
   readonly database: string;
   readonly name: string;
 }
 
-export function quoteName(name: string): string {
-  return `\`${name.replaceAll('`', '``')}\``;
-}
-
 export function quoteQualified({ database, name }: QualifiedName): string {
-  return `${quoteName(database)}.${quoteName(name)}`;
-}
-
-export function quoteText(text: string): string {
-  return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
+  return `${quoteIdentifier(database)}.${quoteIdentifier(name)}`;
 }
 
 /** Returns the name as messages and `--exclude` spell it. */

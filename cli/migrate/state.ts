@@ -3,11 +3,12 @@
  * and it contains no password.
  */
 
+import { quoteString } from '../../parser/index.ts';
 import type { LoginFlags } from '../shell/login-flags.ts';
 import type { Connection } from './connection.ts';
 import { ERRNO, MigrationError, unlessErrno } from './errors.ts';
 import { type Selection, STATE_DATABASE } from './selection.ts';
-import { type QualifiedName, quoteQualified, quoteText } from './sql-text.ts';
+import { type QualifiedName, quoteQualified } from './sql-text.ts';
 
 const FORMAT = 1;
 
@@ -47,7 +48,9 @@ export async function createState(target: Connection, state: MigrationState): Pr
 }
 
 export async function saveState(target: Connection, state: MigrationState): Promise<void> {
-  await target.run(`REPLACE INTO ${STATE_DATABASE}.migration VALUES (${FORMAT}, ${quoteText(JSON.stringify(state))})`);
+  await target.run(
+    `REPLACE INTO ${STATE_DATABASE}.migration VALUES (${FORMAT}, ${quoteString(JSON.stringify(state))})`,
+  );
 }
 
 export async function dropState(target: Connection): Promise<void> {
@@ -64,6 +67,6 @@ export async function loadFingerprints(
 
 export async function saveFingerprint(target: Connection, table: QualifiedName, fingerprint: string): Promise<void> {
   await target.run(
-    `REPLACE INTO ${STATE_DATABASE}.tables VALUES (${quoteText(quoteQualified(table))}, '${fingerprint}')`,
+    `REPLACE INTO ${STATE_DATABASE}.tables VALUES (${quoteString(quoteQualified(table))}, '${fingerprint}')`,
   );
 }

@@ -7,12 +7,13 @@
  */
 
 import { Readable } from 'node:stream';
+import { quoteIdentifier } from '../../parser/index.ts';
 import { kindOf, literalOf, loadClauses, readExpression, rowHash, storedColumns } from './column-values.ts';
 import type { Connection, RawRow, Warning } from './connection.ts';
 import { MigrationError, ServerError } from './errors.ts';
 import { encodeRows } from './load-file.ts';
 import type { Column, Table } from './schema.ts';
-import { plainName, quoteName, quoteQualified } from './sql-text.ts';
+import { plainName, quoteQualified } from './sql-text.ts';
 import { isTypedJson, stringPaths, typedJsonExpression } from './typed-json.ts';
 
 const PACKET_BYTES = 256 * 1024;
@@ -93,7 +94,7 @@ async function insertTypedRows(
   const columns = storedColumns(copy.table);
   const name = quoteQualified(copy.table);
   const values = [...columns.map(readExpression), ...json.map(stringPaths)].join(', ');
-  const insert = `INSERT INTO ${name} (${columns.map((column) => quoteName(column.name)).join(', ')}) VALUES `;
+  const insert = `INSERT INTO ${name} (${columns.map((column) => quoteIdentifier(column.name)).join(', ')}) VALUES `;
   let warning: Warning | undefined;
   for await (const rows of copy.source.batches(`SELECT ${values} FROM ${name} WHERE ${condition}`)) {
     const { warnings } = await copy.target.run(insert + rows.map((row) => typedRow(copy, columns, row)).join(', '));
@@ -105,7 +106,9 @@ async function insertTypedRows(
 
 async function copyRows(copy: TableCopy, condition: string, isBulk: boolean): Promise<void> {
   const { source, target, table } = copy;
-  const json = storedColumns(table).flatMap((column) => (kindOf(column) === 'json' ? quoteName(column.name) : []));
+  const json = storedColumns(table).flatMap((column) =>
+    kindOf(column) === 'json' ? quoteIdentifier(column.name) : [],
+  );
   const isTyped = `(${json.map(isTypedJson).join(' OR ')})`;
   const warnings =
     json.length === 0

@@ -1,6 +1,7 @@
 /** Creates and drops the source's objects on the target. The target itself decides what it supports. */
 
 import { createHash } from 'node:crypto';
+import { quoteIdentifier } from '../../parser/index.ts';
 import { type Account, createAccounts, dropAccounts, grantPrivileges, listAccounts } from './accounts.ts';
 import { type Connection, SESSION_SETTINGS } from './connection.ts';
 import { ERRNO, MigrationError, ServerError } from './errors.ts';
@@ -17,7 +18,7 @@ import {
   type Table,
 } from './schema.ts';
 import { selectsDatabase, selectsObject } from './selection.ts';
-import { quoteName, quoteQualified, replaceInBytes } from './sql-text.ts';
+import { quoteQualified, replaceInBytes } from './sql-text.ts';
 import { loadFingerprints, saveFingerprint } from './state.ts';
 
 const ENABLED_EVENT = /^(.*? ON COMPLETION (?:NOT )?PRESERVE )(?:ENABLE|DISABLE ON REPLICA)\b/s;
@@ -32,7 +33,7 @@ async function create(
   settings?: string,
 ): Promise<ServerError | undefined> {
   try {
-    await target.run(`USE ${quoteName(object.database)}`);
+    await target.run(`USE ${quoteIdentifier(object.database)}`);
     if (settings !== undefined) await target.run(`SET ${settings}`);
     for (const { errno, message } of (await target.run(definition)).warnings) {
       if (!DEPRECATIONS.includes(errno)) progress.warn(problemWith(object, message).text);
@@ -74,7 +75,7 @@ export async function dropPrograms(migration: Migration): Promise<void> {
 export async function dropDatabases({ target, state }: Migration, names: readonly string[]): Promise<void> {
   for (const name of names) {
     if (state.ownDatabases.includes(name)) await drop(target, await listObjects(target, [name]));
-    else await target.run(`DROP DATABASE IF EXISTS ${quoteName(name)}`);
+    else await target.run(`DROP DATABASE IF EXISTS ${quoteIdentifier(name)}`);
   }
 }
 
@@ -125,8 +126,8 @@ async function createDatabases(migration: Migration, { databases }: Schema): Pro
   const problems: Problem[] = [];
   for (const { name, collation } of databases) {
     try {
-      await target.run(`CREATE DATABASE IF NOT EXISTS ${quoteName(name)} COLLATE ${collation}`);
-      if (state.phase !== 'checking') await target.run(`ALTER DATABASE ${quoteName(name)} COLLATE ${collation}`);
+      await target.run(`CREATE DATABASE IF NOT EXISTS ${quoteIdentifier(name)} COLLATE ${collation}`);
+      if (state.phase !== 'checking') await target.run(`ALTER DATABASE ${quoteIdentifier(name)} COLLATE ${collation}`);
     } catch (error) {
       if (!(error instanceof ServerError)) throw error;
       problems.push({ excludable: name, text: `database ${name}: ${error.reason} (error ${error.errno})` });

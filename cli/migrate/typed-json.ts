@@ -4,7 +4,7 @@
  * sets each typed value again.
  */
 
-import { quoteText } from './sql-text.ts';
+import { quoteString } from '../../parser/index.ts';
 
 const TOKEN = /"[^"\\]*(?:\\.[^"\\]*)*"|[-\d][\d.e+-]*|[a-z]+|[{}[\],]/gs;
 const PATH_KEY = /\.("[^"\\]*(?:\\.[^"\\]*)*"|[^.[]+)/gs;
@@ -61,9 +61,9 @@ export function typedJsonExpression(document: string, paths: string | undefined)
     if (token.startsWith('"') && !strings.has(path)) {
       const value = typedString(JSON.parse(token) as string);
       if (value === undefined) isExact = false;
-      else changes.push(quoteText(path), value);
-    } else if (isDecimal(token)) changes.push(quoteText(path), token);
+      else changes.push(quoteString(path), value);
+    } else if (isDecimal(token)) changes.push(quoteString(path), token);
   }
-  const parsed = `CAST(${quoteText(document)} AS JSON)`;
+  const parsed = `CAST(${quoteString(document)} AS JSON)`;
   return { sql: changes.length === 0 ? parsed : `JSON_SET(${parsed}, ${changes.join(', ')})`, isExact };
 }

@@ -7,6 +7,7 @@
 
 import type { Env, PeriodicTask } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
+import { quoteIdentifier } from '../../parser/index.ts';
 import { LOST_NOTICE_MS, notifiedTask, TransactionError } from '../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { type DdlJob, decodeJob, encodeJob } from '../catalog/ddl-job.ts';
@@ -127,7 +128,7 @@ export class DdlJobRunner {
       }
       // The statement has already passed the compatibility checks in its original session.
       await run(`SET ${STRICT_COMPATIBILITY} = OFF`);
-      if (typeof database === 'string') await run(`USE \`${database.replaceAll('`', '``')}\``);
+      if (typeof database === 'string') await run(`USE ${quoteIdentifier(database)}`);
       await run(query);
     } finally {
       this.#session = undefined;

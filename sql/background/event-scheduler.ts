@@ -5,6 +5,7 @@
 
 import { type Env, PeriodicTask } from '../../base/index.ts';
 import { findTimeZone, SqlError } from '../../engine/index.ts';
+import { quoteIdentifier } from '../../parser/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import { writeBinlogNote } from '../catalog/binlog-records.ts';
 import type { Catalog } from '../catalog/catalog.ts';
@@ -14,7 +15,6 @@ import { runEvent } from '../commands/programs/run-event.ts';
 import type { ClientSession } from '../dispatch/client-session.ts';
 import { openInternalSession } from '../dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../dispatch/session-factory.ts';
-import { quoteIdentifier } from '../plan/quoting.ts';
 import { dueAt, isOver } from '../program/event-times.ts';
 import type { ServerContext } from '../session/server-context.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';

@@ -20,11 +20,11 @@ import {
   timestampFromUtc,
   timestampToUtc,
 } from '../../engine/index.ts';
+import { quoteIdentifier, quoteString } from '../../parser/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { type TableTtl, ttlColumn, ttlOf } from '../catalog/table-ttl.ts';
 import type { ClientSession } from '../dispatch/client-session.ts';
 import { resultOf } from '../dispatch/internal-session.ts';
-import { quoteIdentifier, quoteText } from '../plan/quoting.ts';
 import { CapturingWriter } from '../session/capture.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import { recordsInKeyOrder } from '../table/table-scan.ts';
@@ -199,5 +199,5 @@ function keyLiteral(value: Datum, { type }: ColumnInfo): string {
   if (value instanceof Uint8Array) return `X'${Buffer.from(value).toString('hex')}'`;
   if (type.class === 'int' || type.class === 'enum' || type.class === 'set') return String(value);
   const text = textFunction(type)(value);
-  return type.class === 'decimal' ? text : quoteText(text);
+  return type.class === 'decimal' ? text : quoteString(text);
 }

@@ -18,11 +18,11 @@ import {
   sqlErrors,
 } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
+import { quoteIdentifier } from '../../parser/index.ts';
 import { columnOf, columnUids, coveredBy, isVolatile } from '../plan/expressions.ts';
 import type { PlanColumn } from '../plan/logical-plan.ts';
 import type { PendingApply } from '../plan/plan-builders.ts';
 import { valueStep } from '../plan/plan-builders.ts';
-import { quoteIdentifier } from '../plan/quoting.ts';
 import { textForBytes } from '../statement/literal-collation.ts';
 import { bindAggregate } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';

@@ -11,8 +11,8 @@ import {
   type TableInfo,
 } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
+import { quoteIdentifier } from '../../parser/index.ts';
 import { columnOf, columnUids } from '../plan/expressions.ts';
-import { quoteIdentifier } from '../plan/quoting.ts';
 import type { BindContext } from './bind-context.ts';
 import type { Block } from './block.ts';
 import { ExpressionText } from './expression-text.ts';

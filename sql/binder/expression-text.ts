@@ -14,8 +14,7 @@ import type {
   Window,
   WindowSpecification,
 } from '../../parser/index.ts';
-import { printExpression } from '../../parser/index.ts';
-import { quoteIdentifier, quoteText } from '../plan/quoting.ts';
+import { printExpression, quoteIdentifier, quoteString } from '../../parser/index.ts';
 import { isStoredCall } from './stored-calls.ts';
 
 export interface ExpressionContext {
@@ -188,14 +187,14 @@ export class ExpressionText {
       case 'null':
         return 'NULL';
       case 'temporal':
-        return `${node.type.toUpperCase()}${quoteText(node.value)}`;
+        return `${node.type.toUpperCase()}${quoteString(node.value)}`;
     }
   }
 
   #string(node: Extract<Expression, { kind: 'string' }>): string {
     const isPlain = node.charset === undefined && node.bytes === undefined;
-    if (isPlain && !this.#context.introducers) return quoteText(node.value);
-    if (isPlain) return `_${node.national ? 'utf8mb3' : 'utf8mb4'}${quoteText(node.value)}`;
+    if (isPlain && !this.#context.introducers) return quoteString(node.value);
+    if (isPlain) return `_${node.national ? 'utf8mb3' : 'utf8mb4'}${quoteString(node.value)}`;
     const charset = findCharset(node.charset ?? 'binary');
     const name = charset?.name ?? node.charset;
     const bytes = node.bytes ?? Buffer.from(node.value, 'utf8');
@@ -203,7 +202,7 @@ export class ExpressionText {
     const text = isShown ? charset?.decode(bytes) : undefined;
     return text === undefined
       ? `_${name} 0x${Buffer.from(bytes).toString('hex').toUpperCase()}`
-      : `_${name}${quoteText(text)}`;
+      : `_${name}${quoteString(text)}`;
   }
 
   #binary(node: BinaryExpression): string {
@@ -397,7 +396,7 @@ export class ExpressionText {
     const { type, timeZone } = node;
     const length =
       type.length === undefined ? '' : `(${type.length}${type.scale === undefined ? '' : `,${type.scale}`})`;
-    const zone = timeZone === undefined ? '' : ` AT TIME ZONE ${quoteText(timeZone)}`;
+    const zone = timeZone === undefined ? '' : ` AT TIME ZONE ${quoteString(timeZone)}`;
     const head = `cast(${this.print(node.operand)}${zone} as `;
     const array = type.array ? ' array' : '';
     if (type.array && (type.name === 'char' || type.name === 'binary'))
@@ -434,7 +433,7 @@ export class ExpressionText {
       ({ expression, descending }) => `${this.print(expression)} ${descending ? 'DESC' : 'ASC'}`,
     );
     const orderBy = order.length === 0 ? '' : ` order by ${order.join(',')}`;
-    const separator = node.name === 'group_concat' ? ` separator ${quoteText(node.separator ?? ',')}` : '';
+    const separator = node.name === 'group_concat' ? ` separator ${quoteString(node.separator ?? ',')}` : '';
     const call = `${node.name}(${node.distinct ? 'distinct ' : ''}${args}${orderBy}${separator})`;
     return node.over === undefined ? call : `${call} OVER ${this.#window(node.over)}`;
   }

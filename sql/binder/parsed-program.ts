@@ -2,8 +2,7 @@
 
 import { SoftMap } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
-import { type CreateProgram, type ParserMode, parse } from '../../parser/index.ts';
-import { quoteIdentifier } from '../plan/quoting.ts';
+import { type CreateProgram, type ParserMode, parse, quoteIdentifier } from '../../parser/index.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
 
 export interface ParsedProgram {

@@ -1,7 +1,7 @@
 /** CREATE, ALTER, DROP and SHOW CREATE PLACEMENT POLICY. */
 
 import { identityOf, sqlErrors, type TableInfo } from '../../engine/index.ts';
-import type { PlacementPolicyStatement } from '../../parser/index.ts';
+import { type PlacementPolicyStatement, quoteIdentifier } from '../../parser/index.ts';
 import type { Catalog, SchemaEdit } from '../catalog/catalog.ts';
 import { type PlacementSettings, settingsText } from '../catalog/placement-policy.ts';
 import {
@@ -17,7 +17,6 @@ import { notePlacementIgnored } from '../ddl/placement-options.ts';
 import { policiesOf } from '../placement/placed-table.ts';
 import { meaningOf } from '../placement/policy-rules.ts';
 import type { Answer, Session } from '../session/session.ts';
-import { quoteName } from './quoted.ts';
 import { answerRows, textColumn } from './rows.ts';
 
 const MAX_NAME = 64;
@@ -104,7 +103,7 @@ function rulesFollow(catalog: Catalog, schema: SchemaEdit, policies: Policies, n
 
 export async function showCreatePolicy(session: Session, name: string, answer: Answer): Promise<void> {
   const policy = policyNamed(await newestPolicies(session.server.storage), name);
-  const text = `CREATE PLACEMENT POLICY ${quoteName(policy.name)} ${settingsText(policy.settings)}`.trimEnd();
+  const text = `CREATE PLACEMENT POLICY ${quoteIdentifier(policy.name)} ${settingsText(policy.settings)}`.trimEnd();
   answerRows(
     session,
     [textColumn('Policy', MAX_NAME), textColumn('Create Policy', MAX_TEXT)],

@@ -5,13 +5,12 @@
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type Datum, type IndexInfo, SqlError, sqlErrors, type TableInfo } from '../../engine/index.ts';
-import type { HandlerRead, HandlerStatement } from '../../parser/index.ts';
+import { type HandlerRead, type HandlerStatement, quoteIdentifier } from '../../parser/index.ts';
 import type { BoundParameter, ResultWriter } from '../server/session-port.ts';
 import { CapturingWriter } from '../session/capture.ts';
 import type { OpenTable, OrderColumn, Position } from '../session/open-handlers.ts';
 import type { Answer, Session } from '../session/session.ts';
 import type { ResultColumn } from '../statement/result.ts';
-import { quoteName } from './quoted.ts';
 
 const ROW_ID = '_tidb_rowid';
 const UNKNOWN_COLUMN = 1054;
@@ -45,11 +44,11 @@ async function readRows(
   }
   const { order } = open;
   const { isBackward, condition } = await placeOf(session, open.position, order, index, read);
-  const alias = quoteName(name);
-  const keys = order.map((column) => `${alias}.${quoteName(column.name)}`);
+  const alias = quoteIdentifier(name);
+  const keys = order.map((column) => `${alias}.${quoteIdentifier(column.name)}`);
   const conditions = [condition.text, ...(read.where === undefined ? [] : [`(${read.where})`])];
   const sorted = order.map(({ descending }, i) => `${keys[i]}${descending === isBackward ? '' : ' DESC'}`);
-  const text = `SELECT ${alias}.*, ${keys.join(', ')} FROM ${quoteName(open.database)}.${quoteName(open.table.name)} AS ${alias}
+  const text = `SELECT ${alias}.*, ${keys.join(', ')} FROM ${quoteIdentifier(open.database)}.${quoteIdentifier(open.table.name)} AS ${alias}
     WHERE ${conditions.join(' AND ')} ORDER BY ${sorted.join(', ')} LIMIT ${read.limit ?? 1}`;
   session.statements.unbound = [...condition.parameters, ...session.statements.unbound];
   const writer = new HandlerWriter(answer.writer, order.length);
@@ -130,7 +129,7 @@ function boundValues(columns: readonly ResultColumn[], row: readonly Datum[]): r
 }
 
 function equal(order: readonly OrderColumn[], values: readonly BoundParameter[]): Condition {
-  const texts = values.map((_, i) => `${quoteName((order[i] as OrderColumn).name)} <=> ?`);
+  const texts = values.map((_, i) => `${quoteIdentifier((order[i] as OrderColumn).name)} <=> ?`);
   return { text: texts.length === 0 ? 'TRUE' : `(${texts.join(' AND ')})`, parameters: values };
 }
 
@@ -146,7 +145,7 @@ function beyond(order: readonly OrderColumn[], values: readonly BoundParameter[]
   const conditions = values.map((bound, i): Condition => {
     const { name, descending } = order[i] as OrderColumn;
     const before = equal(order, values.slice(0, i));
-    const column = quoteName(name);
+    const column = quoteIdentifier(name);
     if (bound.value === null) {
       const text = descending === isBackward ? `${column} IS NOT NULL` : 'FALSE';
       return { text: `(${before.text} AND ${text})`, parameters: before.parameters };

@@ -1,4 +1,4 @@
-/** Quotes identifiers and strings for SQL that the session generates internally. */
+/** Quotes strings for SQL that the session generates internally. */
 
 import type { Session } from '../session/session.ts';
 
@@ -6,8 +6,4 @@ import type { Session } from '../session/session.ts';
 export function quoteText(session: Session, text: string): string {
   const doubled = text.replaceAll("'", "''");
   return `'${session.state.sqlMode.noBackslashEscapes ? doubled : doubled.replaceAll('\\', '\\\\')}'`;
-}
-
-export function quoteName(name: string): string {
-  return `\`${name.replaceAll('`', '``')}\``;
 }

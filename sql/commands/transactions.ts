@@ -1,15 +1,15 @@
 /** Transaction control statements: BEGIN, COMMIT, ROLLBACK, savepoints and SET TRANSACTION. */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
-import type {
-  EndTransaction,
-  Expression,
-  SavepointStatement,
-  SetTransaction,
-  StartTransaction,
+import {
+  type EndTransaction,
+  type Expression,
+  quoteIdentifier,
+  type SavepointStatement,
+  type SetTransaction,
+  type StartTransaction,
 } from '../../parser/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
-import { quoteIdentifier } from '../plan/quoting.ts';
 import type { Answer, Session } from '../session/session.ts';
 import { timestampOf } from '../session/stale-reads.ts';
 import type { IsolationLevel, TransactionCharacteristics } from '../session/transaction-control.ts';

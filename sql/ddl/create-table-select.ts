@@ -6,11 +6,11 @@
 import type { FieldType, TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import type * as ddl from '../../parser/index.ts';
+import { quoteIdentifier } from '../../parser/index.ts';
 import type { OutputColumn } from '../binder/block.ts';
 import { prepareQuery } from '../binder/prepare-query.ts';
 import { binlogSettingsKey, decodeBinlogSettings, EXACT_FORMAT } from '../catalog/binlog-records.ts';
 import type { WrittenRow } from '../dml/written-rows.ts';
-import { quoteIdentifier } from '../plan/quoting.ts';
 import { type DdlContext, qualify } from './ddl-context.ts';
 import { storedType, withSource } from './query-column.ts';
 import { createFilledTable, createTable, dropTables, type FilledWith } from './table-statements.ts';

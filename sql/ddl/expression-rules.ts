@@ -4,10 +4,9 @@
  */
 
 import { type ColumnInfo, functionTraits, type SqlError, sqlErrors } from '../../engine/index.ts';
-import type { Expression, FunctionCall, WindowFunction } from '../../parser/index.ts';
+import { type Expression, type FunctionCall, quoteIdentifier, type WindowFunction } from '../../parser/index.ts';
 import { isCondition } from '../binder/expression-text.ts';
 import { isStoredCall } from '../binder/stored-calls.ts';
-import { quoteIdentifier } from '../plan/quoting.ts';
 import { columnsOf } from './column-dependents.ts';
 
 export interface ExpressionOwner {

@@ -1,8 +1,7 @@
 /** Prints the FROM clause of a view in its canonical stored form, and lists the columns of each table in it. */
 
 import type { Identifier, Join, JsonTableColumn, TableReference } from '../../parser/index.ts';
-import { plainQuery, plainSelect, printStatement } from '../../parser/index.ts';
-import { quoteIdentifier } from '../plan/quoting.ts';
+import { plainQuery, plainSelect, printStatement, quoteIdentifier } from '../../parser/index.ts';
 
 /** A column that a query may reference, with its qualified name. */
 export interface NamedColumn {

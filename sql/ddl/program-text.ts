@@ -2,8 +2,7 @@
 
 import type { FieldType, TimeZone } from '../../engine/index.ts';
 import { DateTime } from '../../engine/index.ts';
-import type { CreateProgram } from '../../parser/index.ts';
-import { quoteIdentifier } from '../plan/quoting.ts';
+import { type CreateProgram, quoteIdentifier } from '../../parser/index.ts';
 import type { EventInfo, ProgramInfo, RoutineInfo } from '../statement/program-info.ts';
 import { typeText } from './show-create.ts';
 

@@ -11,11 +11,11 @@ import {
   textFunction,
   type ViewInfo,
 } from '../../engine/index.ts';
+import { quoteIdentifier } from '../../parser/index.ts';
 import { AUTO_ID_CACHE } from '../catalog/id-allocator.ts';
 import { ttlColumn, ttlOf } from '../catalog/table-ttl.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { policyOf } from '../placement/placed-table.ts';
-import { quoteIdentifier } from '../plan/quoting.ts';
 import { DEFAULT_RANGE_BITS } from './column-definition.ts';
 import { byName } from './constraint-names.ts';
 import { partitionText } from './show-partitions.ts';

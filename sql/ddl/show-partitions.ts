@@ -1,10 +1,9 @@
 /** PARTITION BY … as SHOW CREATE TABLE prints it. */
 
 import type { PartitionInfo, PartitioningInfo, PartitionPart, PartitionRule } from '../../engine/index.ts';
-import { NONRESERVED_WORDS, RESERVED_WORDS } from '../../parser/index.ts';
+import { NONRESERVED_WORDS, quoteIdentifier, RESERVED_WORDS } from '../../parser/index.ts';
 import { MAXVALUE } from '../partition/partition-value.ts';
 import { policyOf } from '../placement/placed-table.ts';
-import { quoteIdentifier } from '../plan/quoting.ts';
 
 type PlacementText = (policy: string | undefined) => string;
 

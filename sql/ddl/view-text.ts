@@ -14,11 +14,10 @@ import type {
   SelectItem,
   TableReference,
 } from '../../parser/index.ts';
-import { isSameUnion } from '../../parser/index.ts';
+import { isSameUnion, quoteIdentifier } from '../../parser/index.ts';
 import { containsNode } from '../binder/ast-walk.ts';
 import type { PlanEnvironment } from '../binder/bind-context.ts';
 import { ExpressionText } from '../binder/expression-text.ts';
-import { quoteIdentifier } from '../plan/quoting.ts';
 import { type FromText, fromText, type NamedColumn } from './from-text.ts';
 
 export interface ViewTables {

@@ -3,6 +3,7 @@
 import type { DataType, Field, RecordBatch, Schema, Vector } from 'apache-arrow';
 import { RpcError } from '../../base/rpc/index.ts';
 import { canonicalInt, DateTime, Decimal, type FieldType, fieldTypes } from '../../engine/index.ts';
+import { quoteIdentifier } from '../../parser/index.ts';
 import { boundBytes, boundText } from '../server/protocol/bound-parameters.ts';
 import type { BoundParameter } from '../server/session-port.ts';
 import type { Arrow } from './arrow-columns.ts';
@@ -159,7 +160,7 @@ function moment(micros: bigint, type: FieldType): BoundParameter {
 
 /** Returns the SQL column definition for an Arrow field. */
 export function columnDefinition(arrow: Arrow, { name, type, nullable }: Field): string {
-  return `\`${name.replaceAll('`', '``')}\` ${typeName(arrow, type)}${nullable ? '' : ' NOT NULL'}`;
+  return `${quoteIdentifier(name)} ${typeName(arrow, type)}${nullable ? '' : ' NOT NULL'}`;
 }
 
 function typeName(arrow: Arrow, type: DataType): string {

@@ -6,6 +6,7 @@
 import type { Clock, Random } from '../../base/index.ts';
 import { RpcError } from '../../base/rpc/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
+import { quoteIdentifier } from '../../parser/index.ts';
 import type { BoundParameter, ConnectionIdentity, SessionFactory } from '../server/session-port.ts';
 import { FlightSession } from './flight-session.ts';
 import { MAX_HANDLES, MAX_SESSIONS, SESSION_IDLE_MS } from './limits.ts';
@@ -16,10 +17,6 @@ export interface LoginContext {
   readonly random: Random;
   readonly sessions: SessionFactory;
   newConnectionId(): number;
-}
-
-export function quotedName(name: string): string {
-  return `\`${name.replaceAll('`', '``')}\``;
 }
 
 export interface PreparedStatement {
@@ -93,7 +90,7 @@ export class FlightLogin {
   /** Sets the default database of the first idle session and of future ones. Throws 1049. */
   async use(database: string): Promise<void> {
     const session = await this.session();
-    await session.query(`USE ${quotedName(database)}`).affectedRows();
+    await session.query(`USE ${quoteIdentifier(database)}`).affectedRows();
     this.#database = database;
   }
 
@@ -185,14 +182,14 @@ export class FlightLogin {
 
   async beginSavepoint(transaction: Uint8Array, name: string): Promise<Uint8Array> {
     const { session } = this.find('transaction', transaction);
-    await session.query(`SAVEPOINT ${quotedName(name)}`).affectedRows();
+    await session.query(`SAVEPOINT ${quoteIdentifier(name)}`).affectedRows();
     return this.keep('savepoint', { session, name });
   }
 
   async endSavepoint(savepoint: Uint8Array, how: 'RELEASE SAVEPOINT' | 'ROLLBACK TO SAVEPOINT'): Promise<void> {
     const { session, name } =
       how === 'RELEASE SAVEPOINT' ? this.take('savepoint', savepoint) : this.find('savepoint', savepoint);
-    await session.query(`${how} ${quotedName(name)}`).affectedRows();
+    await session.query(`${how} ${quoteIdentifier(name)}`).affectedRows();
   }
 
   async prepare(

@@ -1,9 +1,10 @@
 /** Flight SQL bulk ingestion. It creates the table if requested, and inserts the client's Arrow rows atomically. */
 
 import { flightSql, RpcError } from '../../base/rpc/index.ts';
+import { quoteIdentifier } from '../../parser/index.ts';
 import type { Arrow } from './arrow-columns.ts';
 import { type ArrowRows, columnDefinition, parameterRows } from './arrow-parameters.ts';
-import { type FlightLogin, quotedName } from './flight-login.ts';
+import type { FlightLogin } from './flight-login.ts';
 import type { FlightSession } from './flight-session.ts';
 import { INSERT_PARAMETERS, INSERT_ROWS } from './limits.ts';
 
@@ -21,7 +22,9 @@ export async function ingest(
   const { table, schema: database, temporary, transactionId, tableDefinitionOptions: options } = command;
   if (schema.fields.length === 0) throw new RpcError('invalid-argument', 'the data has no columns');
   const name =
-    database === undefined || database === '' ? quotedName(table) : `${quotedName(database)}.${quotedName(table)}`;
+    database === undefined || database === ''
+      ? quoteIdentifier(table)
+      : `${quoteIdentifier(database)}.${quoteIdentifier(table)}`;
   const session = await login.sessionOf(transactionId);
   const run = async (sql: string): Promise<void> => void (await session.query(sql).affectedRows());
   if (options?.ifExists === REPLACE) await run(`DROP TABLE IF EXISTS ${name}`);
@@ -48,7 +51,7 @@ async function insertAll(
   table: string,
   { schema, batches }: ArrowRows,
 ): Promise<number> {
-  const names = schema.fields.map(({ name }) => quotedName(name)).join();
+  const names = schema.fields.map(({ name }) => quoteIdentifier(name)).join();
   const row = `(${schema.fields.map(() => '?').join()})`;
   const rowsAtOnce = Math.max(1, Math.min(INSERT_ROWS, Math.floor(INSERT_PARAMETERS / schema.fields.length)));
   const insertOf = (rows: number): string =>

@@ -10,8 +10,8 @@ import {
   recordRange,
   type TableInfo,
 } from '../../engine/index.ts';
+import { quoteIdentifier } from '../../parser/index.ts';
 import { policyOf } from '../placement/placed-table.ts';
-import { quoteIdentifier } from '../plan/quoting.ts';
 import { PAGE_BYTES } from '../statistics/table-summary.ts';
 import { eachPage } from '../table/table-scan.ts';
 import type { VirtualContext, VirtualRow } from './virtual-rows.ts';

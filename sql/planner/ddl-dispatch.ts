@@ -9,6 +9,7 @@ import {
   type CreateTable,
   type CreateTableLike,
   type DropTable,
+  quoteIdentifier,
   statementSource,
   type TableName,
 } from '../../parser/index.ts';
@@ -26,7 +27,6 @@ import { showTableLike } from '../ddl/show-create.ts';
 import { jobRecorderOf } from '../ddl/statement-job.ts';
 import { copyIntoTable, copyWithStatement, type SessionView } from '../dml/copy-into-table.ts';
 import { okOutcome } from '../dml/write-outcome.ts';
-import { quoteIdentifier } from '../plan/quoting.ts';
 import type { StatementOutcome } from '../statement/statement-context.ts';
 import type { SchemaChange } from '../statement/traits.ts';
 import { tableInZone } from '../table/zoned-default.ts';

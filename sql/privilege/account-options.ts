@@ -10,6 +10,7 @@ import {
   tryParseJson,
 } from '../../engine/index.ts';
 import type { UserOptions } from '../../parser/index.ts';
+import { quoteIdentifier } from '../../parser/index.ts';
 import { type Account, LIMIT_NAMES, type PasswordPolicy } from './account-store.ts';
 import { roleListText } from './roles.ts';
 
@@ -113,7 +114,7 @@ export function createUserText(account: Account): string {
   const limited = LIMIT_NAMES.flatMap((name) => (limits?.[name] ? [`${name.toUpperCase()} ${limits[name]}`] : []));
   const metadata = metadataOf(account);
   return [
-    `CREATE USER ${backquoted(user)}@${backquoted(host)} IDENTIFIED WITH '${plugin}'`,
+    `CREATE USER ${quoteIdentifier(user)}@${quoteIdentifier(host)} IDENTIFIED WITH '${plugin}'`,
     authentication !== '' && `AS ${secret}`,
     defaultRoles.length > 0 && `DEFAULT ROLE ${roleListText(defaultRoles)}`,
     `REQUIRE ${requiredText(account)}`,
@@ -124,10 +125,6 @@ export function createUserText(account: Account): string {
   ]
     .filter((part) => part !== false)
     .join(' ');
-}
-
-function backquoted(name: string): string {
-  return `\`${name.replaceAll('`', '``')}\``;
 }
 
 function quoted(text: string): string {

@@ -1,7 +1,7 @@
 /** Adds and removes the grants of an account, and formats them for SHOW GRANTS. */
 
 import { sqlErrors } from '../../engine/index.ts';
-import type { Privilege, PrivilegeLevel } from '../../parser/index.ts';
+import { type Privilege, type PrivilegeLevel, quoteIdentifier } from '../../parser/index.ts';
 import type { Account, Grant } from './account-store.ts';
 import {
   ALL,
@@ -152,14 +152,10 @@ export function removeGrant(
   return isEmpty ? others : [...others, rest];
 }
 
-function quoted(name: string): string {
-  return `\`${name.replaceAll('`', '``')}\``;
-}
-
 function objectText({ schema, object }: Grant): string {
-  const part = (name: string): string => (name === '*' ? '*' : quoted(name));
+  const part = (name: string): string => (name === '*' ? '*' : quoteIdentifier(name));
   const routine = routineOf(object);
-  if (routine !== undefined) return `${routine.type} ${quoted(schema)}.${quoted(routine.name)}`;
+  if (routine !== undefined) return `${routine.type} ${quoteIdentifier(schema)}.${quoteIdentifier(routine.name)}`;
   return `${part(schema)}.${part(object)}`;
 }
 
@@ -174,7 +170,7 @@ function privilegeText(grant: Grant, known: readonly string[]): string {
   for (const name of known) {
     if (isWhole || grant.privileges.includes(name)) parts.push(name);
     const columns = grant.columns[name];
-    if (columns !== undefined) parts.push(`${name} (${[...columns].sort().map(quoted).join(', ')})`);
+    if (columns !== undefined) parts.push(`${name} (${[...columns].sort().map(quoteIdentifier).join(', ')})`);
   }
   return parts.join(', ') || 'USAGE';
 }
@@ -218,7 +214,7 @@ function union(left: Grant, right: Grant): Grant {
  */
 export function grantTexts(account: Account, using: readonly Account[] = []): readonly string[] {
   const grants = using.length === 0 ? account.grants : addedUp([account, ...using]);
-  const to = `${quoted(account.user)}@${quoted(account.host)}`;
+  const to = `${quoteIdentifier(account.user)}@${quoteIdentifier(account.host)}`;
   const row = (what: string, grant: Grant): string =>
     `GRANT ${what} ON ${objectText(grant)} TO ${to}${grant.grantOption ? ' WITH GRANT OPTION' : ''}`;
   const global = grants.find(({ schema }) => schema === '*');
@@ -240,7 +236,7 @@ export function grantTexts(account: Account, using: readonly Account[] = []): re
   }
   const roles = account.roles.map(({ role, adminOption }) => {
     const at = role.lastIndexOf('@');
-    return { name: `${quoted(role.slice(0, at))}@${quoted(role.slice(at + 1))}`, adminOption };
+    return { name: `${quoteIdentifier(role.slice(0, at))}@${quoteIdentifier(role.slice(at + 1))}`, adminOption };
   });
   for (const withAdmin of [false, true]) {
     const names = roles.filter(({ adminOption }) => adminOption === withAdmin).map(({ name }) => name);

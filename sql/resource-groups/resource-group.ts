@@ -2,8 +2,7 @@
 
 import { parseDuration } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
-import type { ResourceGroupOption } from '../../parser/index.ts';
-import { quoteIdentifier } from '../plan/quoting.ts';
+import { quoteIdentifier, type ResourceGroupOption } from '../../parser/index.ts';
 import { CHOOSE_GROUP_PRIVILEGES } from '../privilege/statement-privileges.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 

@@ -5,10 +5,10 @@
 
 import { defined } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
+import { quoteIdentifier } from '../../../parser/index.ts';
 import { readProgress } from '../../catalog/replica-progress.ts';
 import { resultOf } from '../../dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../../dispatch/session-factory.ts';
-import { quoteIdentifier } from '../../plan/quoting.ts';
 import { ReplicationFilter } from '../../replication/channels/replication-filter.ts';
 import { MAX_BATCH_BYTES, MAX_BATCH_TRANSACTIONS } from '../../replication/limits.ts';
 import type { ServerContext } from '../../session/server-context.ts';

@@ -13,8 +13,7 @@ import type {
   UserOptions,
   UserSpecification,
 } from '../../../parser/index.ts';
-import { DefinitionEditor, statementSource } from '../../../parser/index.ts';
-import { quoteIdentifier } from '../../plan/quoting.ts';
+import { DefinitionEditor, quoteIdentifier, statementSource } from '../../../parser/index.ts';
 import { accountName } from '../../privilege/account-store.ts';
 import { type GrantLevel, levelOf, routineOf } from '../../privilege/grants.ts';
 import { ALL, GLOBAL_PRIVILEGES, isForeignPrivilege } from '../../privilege/privilege-names.ts';

@@ -1,7 +1,7 @@
 /** Translates the rows of MySQL's and MariaDB's grant tables, as a dump has them, into account statements. */
 
+import { quoteIdentifier, quoteString } from '../../../parser/index.ts';
 import { accountName } from '../../privilege/account-store.ts';
-import { quoteName } from '../quoted.ts';
 
 /** The values of a row by lower-case column name. NULL is undefined. */
 export type DumpedRow = ReadonlyMap<string, Buffer | undefined>;
@@ -36,6 +36,7 @@ const LIMIT_COLUMNS = {
   MAX_CONNECTIONS_PER_HOUR: 'max_connections',
   MAX_USER_CONNECTIONS: 'max_user_connections',
 };
+const LISTED_PRIVILEGE = /^(\w+|(create|show) view|(alter|show create) routine)$/i;
 const MARIADB_SSL_TYPES = ['', 'ANY', 'X509', 'SPECIFIED'];
 const INTERNAL_ACCOUNT = /^(mysql\.(sys|session|infoschema)|mariadb\.sys)@localhost$/;
 
@@ -51,15 +52,10 @@ function text(row: DumpedRow, column: string): string {
   return row.get(column)?.toString() ?? '';
 }
 
-/** The statements are parsed without NO_BACKSLASH_ESCAPES. */
-function quote(value: string): string {
-  return `'${value.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
-}
-
 /** MariaDB's roles have no host. */
 function accountOf(row: DumpedRow, user = 'user', host = 'host'): { key: string; sql: string } {
   const [name, place] = [text(row, user), text(row, host) || '%'];
-  return { key: accountName(name, place), sql: `${quote(name)}@${quote(place)}` };
+  return { key: accountName(name, place), sql: `${quoteString(name)}@${quoteString(place)}` };
 }
 
 function privilegeName(word: string): string {
@@ -85,23 +81,26 @@ function flaggedPrivileges(row: DumpedRow): readonly string[] {
     .map(privilegeName);
 }
 
-/** Returns the members of a SET column. Shoal has no system-versioned tables, and so no privilege for their history. */
+/**
+ * Returns the members of a SET column. Shoal has no system-versioned tables, and so no privilege for their history. Any
+ * other text becomes one word, which GRANT refuses as an unknown privilege.
+ */
 function listedPrivileges(row: DumpedRow, column: string): readonly string[] {
   return text(row, column)
     .split(',')
     .filter((word) => word !== '' && word !== 'Delete versioning rows')
-    .map(privilegeName);
+    .map((word) => (LISTED_PRIVILEGE.test(word) ? privilegeName(word) : word.replace(/\W/g, '_')));
 }
 
 function objectOf(row: DumpedRow, column: string): string {
-  return `${quoteName(text(row, 'db'))}.${quoteName(text(row, column))}`;
+  return `${quoteIdentifier(text(row, 'db'))}.${quoteIdentifier(text(row, column))}`;
 }
 
 function tlsClause(row: DumpedRow): string {
   const type = text(row, 'ssl_type');
   if (type !== 'SPECIFIED') return `REQUIRE ${type === 'ANY' ? 'SSL' : type === 'X509' ? 'X509' : 'NONE'}`;
   const parts = Object.entries({ SUBJECT: 'x509_subject', ISSUER: 'x509_issuer', CIPHER: 'ssl_cipher' });
-  return `REQUIRE ${parts.flatMap(([word, column]) => (text(row, column) ? `${word} ${quote(text(row, column))}` : [])).join(' AND ')}`;
+  return `REQUIRE ${parts.flatMap(([word, column]) => (text(row, column) ? `${word} ${quoteString(text(row, column))}` : [])).join(' AND ')}`;
 }
 
 function passwordClauses(row: DumpedRow, { Password_locking: locking }: UserAttributes): readonly string[] {
@@ -142,14 +141,14 @@ function fromUser(row: DumpedRow): readonly DumpedStatement[] {
     'hex',
   );
   const clauses = [
-    `CREATE USER ${sql} IDENTIFIED WITH ${quote(text(row, 'plugin') || 'mysql_native_password')}`,
+    `CREATE USER ${sql} IDENTIFIED WITH ${quoteString(text(row, 'plugin') || 'mysql_native_password')}`,
     hash ? `AS 0x${hash}` : '',
     tlsClause(row),
     'WITH',
     ...Object.entries(LIMIT_COLUMNS).map(([word, column]) => `${word} ${Number(text(row, column))}`),
     ...passwordClauses(row, attributes),
     `ACCOUNT ${text(row, 'account_locked') === 'Y' || text(row, 'is_role') === 'Y' ? 'LOCK' : 'UNLOCK'}`,
-    attributes.metadata === undefined ? '' : `ATTRIBUTE ${quote(JSON.stringify(attributes.metadata))}`,
+    attributes.metadata === undefined ? '' : `ATTRIBUTE ${quoteString(JSON.stringify(attributes.metadata))}`,
   ];
   const loss = attributes.additional_password === undefined ? undefined : 'its secondary password was not loaded';
   const role = new Map([...row, ['role', row.get('default_role')]]);
@@ -188,16 +187,17 @@ function defaultRole(to: Named, role: Named): readonly DumpedStatement[] {
   return [{ account: to.key, needs: [`${to.key}\0${role.key}`], sql: `${DEFAULT_ROLE}${role.sql} TO ${to.sql}` }];
 }
 
+/** The statements are parsed without NO_BACKSLASH_ESCAPES. */
 export const GRANT_TABLES: Readonly<Record<string, (row: DumpedRow) => readonly DumpedStatement[]>> = {
   user: fromUser,
   global_priv: fromGlobalPriv,
   global_grants: (row) =>
     grant(row, [text(row, 'priv').replace(/\W/g, '')], '*.*', text(row, 'with_grant_option') === 'Y'),
-  db: (row) => grant(row, flaggedPrivileges(row), `${quoteName(text(row, 'db'))}.*`),
+  db: (row) => grant(row, flaggedPrivileges(row), `${quoteIdentifier(text(row, 'db'))}.*`),
   tables_priv: (row) => grant(row, listedPrivileges(row, 'table_priv'), objectOf(row, 'table_name')),
   columns_priv: (row) => {
     const privileges = listedPrivileges(row, 'column_priv').map(
-      (name) => `${name} (${quoteName(text(row, 'column_name'))})`,
+      (name) => `${name} (${quoteIdentifier(text(row, 'column_name'))})`,
     );
     return grant(row, privileges, objectOf(row, 'table_name'));
   },

@@ -2,10 +2,10 @@
 
 import { physicalMsOf, type Ts } from '../../../base/index.ts';
 import { fieldTypes } from '../../../engine/index.ts';
+import { quoteIdentifier } from '../../../parser/index.ts';
 import type { Deadlock } from '../../monitoring/locks/deadlock-log.ts';
 import { lockText, type NamedTable, tablesById } from '../../monitoring/locks/lock-text.ts';
 import type { ReportedLock, TransactionReport } from '../../monitoring/locks/transaction-reports.ts';
-import { quoteIdentifier } from '../../plan/quoting.ts';
 import { clusterTransactions } from '../../session/cluster-transactions.ts';
 import type { Answer, Session } from '../../session/session.ts';
 import { answerRows, resultColumn, textColumn } from '../rows.ts';

@@ -5,11 +5,18 @@
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
-import type { DescribeTable, ShowFilter, ShowStatement, ShowTarget, TableName } from '../../../parser/index.ts';
+import {
+  type DescribeTable,
+  quoteIdentifier,
+  type ShowFilter,
+  type ShowStatement,
+  type ShowTarget,
+  type TableName,
+} from '../../../parser/index.ts';
 import type { Answer, Session } from '../../session/session.ts';
 import { showBackups } from '../backup.ts';
 import { showBindings } from '../bindings.ts';
-import { quoteName, quoteText } from '../quoted.ts';
+import { quoteText } from '../quoted.ts';
 import { showBinaryLogs } from './show-binary-logs.ts';
 import { showCreate } from './show-create.ts';
 import { isPlacement, showPlacement } from './show-placement.ts';
@@ -19,7 +26,8 @@ import { showTableRegions } from './show-regions.ts';
 /** Returns the WHERE clause for the statement's filter. LIKE applies to `firstColumn`. */
 function condition(session: Session, filter: ShowFilter | undefined, firstColumn: string, source: Buffer): string {
   if (filter === undefined) return '';
-  if (filter.kind === 'like') return ` WHERE ${quoteName(firstColumn)} LIKE ${quoteText(session, filter.pattern)}`;
+  if (filter.kind === 'like')
+    return ` WHERE ${quoteIdentifier(firstColumn)} LIKE ${quoteText(session, filter.pattern)}`;
   return ` WHERE ${source.toString('utf8', filter.condition.start, filter.condition.end)}`;
 }
 
@@ -98,7 +106,10 @@ function queryOf(session: Session, what: ShowTarget, filter: ShowFilter | undefi
   switch (what.kind) {
     case 'databases': {
       const title = titled('Database', filter);
-      return { firstColumn: title, text: `SELECT SCHEMA_NAME AS ${quoteName(title)} FROM information_schema.SCHEMATA` };
+      return {
+        firstColumn: title,
+        text: `SELECT SCHEMA_NAME AS ${quoteIdentifier(title)} FROM information_schema.SCHEMATA`,
+      };
     }
     case 'tables':
       return tablesQuery(session, what, filter);
@@ -156,7 +167,7 @@ function tablesQuery(
   return {
     firstColumn: title,
     text:
-      `SELECT TABLE_NAME AS ${quoteName(title)}${type} FROM information_schema.TABLES ` +
+      `SELECT TABLE_NAME AS ${quoteIdentifier(title)}${type} FROM information_schema.TABLES ` +
       `WHERE TABLE_SCHEMA = ${quoteText(session, database)}`,
   };
 }

@@ -1,8 +1,9 @@
 /** Sends the rows of a SHOW statement that are not in a system table. */
 
 import type { ValueOrPromise } from '../../../base/index.ts';
+import { quoteIdentifier } from '../../../parser/index.ts';
 import type { Answer, Session } from '../../session/session.ts';
-import { quoteName, quoteText } from '../quoted.ts';
+import { quoteText } from '../quoted.ts';
 
 /** `where` is the SQL text of the WHERE clause that filters the rows, or empty. */
 export function answerShown(
@@ -14,7 +15,7 @@ export function answerShown(
 ): ValueOrPromise<void> {
   const lines = (rows.length === 0 ? [titles.map(() => '')] : rows).map(
     (row) =>
-      `SELECT ${row.map((text, at) => `${quoteText(session, text)} AS ${quoteName(titles[at] ?? '')}`).join(', ')}`,
+      `SELECT ${row.map((text, at) => `${quoteText(session, text)} AS ${quoteIdentifier(titles[at] ?? '')}`).join(', ')}`,
   );
   const limit = rows.length === 0 ? ' LIMIT 0' : '';
   return session.statements.runText(`SELECT * FROM (${lines.join(' UNION ALL ')}${limit}) AS shown${where}`, answer);

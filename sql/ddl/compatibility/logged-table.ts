@@ -5,9 +5,8 @@
 
 import type { ColumnInfo, TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
-import { DefinitionEditor } from '../../../parser/index.ts';
+import { DefinitionEditor, quoteIdentifier, quoteString } from '../../../parser/index.ts';
 import type { JobRecorder } from '../../catalog/job-recorder.ts';
-import { quoteIdentifier, quoteText } from '../../plan/quoting.ts';
 import { hasZonedDefault, tableInZone } from '../../table/zoned-default.ts';
 import type { DdlContext, QualifiedName } from '../ddl-context.ts';
 import { withReferencedColumns } from '../foreign-key.ts';
@@ -120,7 +119,7 @@ function sqlModeWithout({ statement }: DdlContext, unwanted: RegExp): string | u
  * It repeats the table's comment, because the binlog omits an ALTER TABLE that has only extensions.
  */
 export function ttlStatement(place: QualifiedName, table: TableInfo, hasBackslashEscapes = true): string {
-  const comment = hasBackslashEscapes ? quoteText(table.comment) : `'${table.comment.replaceAll("'", "''")}'`;
+  const comment = hasBackslashEscapes ? quoteString(table.comment) : `'${table.comment.replaceAll("'", "''")}'`;
   return `ALTER TABLE ${nameText(place)} COMMENT=${comment}${ttlText(table) || ' /*T![ttl] , REMOVE TTL */'}`;
 }
 

@@ -14,7 +14,7 @@ import {
   sqlErrors,
   type TableInfo,
 } from '../../../engine/index.ts';
-import { parse } from '../../../parser/index.ts';
+import { parse, quoteIdentifier } from '../../../parser/index.ts';
 import type { PlanEnvironment } from '../../binder/bind-context.ts';
 import { settingsOf, viewDatabase } from '../../binder/bind-view.ts';
 import { prepareQuery } from '../../binder/prepare-query.ts';
@@ -31,7 +31,6 @@ import { CatalogSnapshot } from '../../catalog/catalog-snapshot.ts';
 import { parseCounter } from '../../catalog/id-allocator.ts';
 import { autoIncrementKey } from '../../catalog/meta-keys.ts';
 import { ttlOf } from '../../catalog/table-ttl.ts';
-import { quoteIdentifier } from '../../plan/quoting.ts';
 import type { ChangeNotes } from '../../statement/binlog-metadata.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import { tableInZone } from '../../table/zoned-default.ts';

@@ -2,10 +2,9 @@
 
 import type { TableInfo } from '../../../engine/index.ts';
 import type * as ast from '../../../parser/index.ts';
-import { parse } from '../../../parser/index.ts';
+import { parse, quoteIdentifier } from '../../../parser/index.ts';
 import { nodesOf } from '../../binder/ast-walk.ts';
 import { VIEW_DATABASE_OPTION } from '../../binder/bind-view.ts';
-import { quoteIdentifier } from '../../plan/quoting.ts';
 
 /** Returns a table or view whose foreign keys or query refer to the database `to` wherever they referred to `from`. */
 export function withDatabaseRenamed(table: TableInfo, from: string, to: string): TableInfo {

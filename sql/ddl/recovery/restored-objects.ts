@@ -6,6 +6,7 @@
 
 import { defined } from '../../../base/index.ts';
 import { type DatabaseInfo, identityOf, sqlErrors, type TableInfo, tableRanges } from '../../../engine/index.ts';
+import { quoteIdentifier } from '../../../parser/index.ts';
 import { BackedUpSchema, type Selection, select } from '../../catalog/backed-up-schema.ts';
 import type { SchemaEdit } from '../../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../catalog/catalog-snapshot.ts';
@@ -16,7 +17,6 @@ import type { TableWait } from '../../catalog/metadata-locks.ts';
 import { readPolicies } from '../../catalog/policy-store.ts';
 import { beginCopy, endCopy } from '../../catalog/unfinished-changes.ts';
 import { withNewRanges } from '../../partition/new-ranges.ts';
-import { quoteIdentifier } from '../../plan/quoting.ts';
 import type { BackupContents, ObjectName } from '../../statement/backups.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import { lastUsedId } from '../../table/resume-ids.ts';

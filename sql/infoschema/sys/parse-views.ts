@@ -14,7 +14,7 @@
 
 import { type DatabaseId, defined, type TableId } from '../../../base/index.ts';
 import { plainTable, type TableInfo } from '../../../engine/index.ts';
-import { quoteIdentifier } from '../../plan/quoting.ts';
+import { quoteIdentifier } from '../../../parser/index.ts';
 import { parseColumn } from '../definitions/parse-tables.ts';
 
 /** The definer that MySQL shows. The views run with the invoker's privileges, so the account need not exist. */
