@@ -1,8 +1,8 @@
 /** Ends a migration: the target takes over, and the user gets the statements that make the source follow it. */
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { counted } from '../progress.ts';
 import { quoteString } from '../../parser/index.ts';
+import { counted } from '../progress.ts';
 import type { LoginFlags } from '../shell/login-flags.ts';
 import { removeChannel, restartChannel, waitForPosition } from './channel.ts';
 import { compareServers } from './compare.ts';

@@ -137,3 +137,13 @@ test('a dump needs the privileges of the account statements, and cannot create t
   await root.query('SET unique_checks = 1');
   await assert.rejects(root.query("INSERT INTO user (Host, User) VALUES ('%', 'plain')"), { errno: 1288 });
 });
+
+test('the text of a privilege column never becomes SQL', async () => {
+  const dump = await openDump();
+  await dump.query('CREATE USER plain');
+  await dumpTable(dump, 'user', USER_COLUMNS, "('%','odd','N','caching_sha2_password','','N',NULL)");
+  const row = "('%','shop','odd','t','Select on *.* to plain -- ')";
+  const warnings = await dumpTable(dump, 'tables_priv', 'Host Db User Table_name Table_priv', row);
+  assert.match(warnings.join(), /TO 'odd'@'%' was not loaded/);
+  assert.deepEqual(await column(dump, 'SHOW GRANTS FOR plain'), ['GRANT USAGE ON *.* TO `plain`@`%`']);
+});
