@@ -1,6 +1,6 @@
 /**
- * Fetches and starts real MySQL servers for all suites. The oracle is MySQL 8.0, the version that Shoal announces. MySQL 9 serves
- * only as a replica or client of Shoal. Both are conda-forge's builds.
+ * Fetches and starts real MySQL servers for all suites. The oracle is MySQL 8.0, the version that Shoal announces. MySQL 8.4 and 9
+ * serve only as sources, replicas or clients of Shoal. All are conda-forge's builds.
  */
 
 import { spawn, spawnSync } from 'node:child_process';
@@ -13,7 +13,7 @@ import { createConnection } from 'mysql2/promise';
 import { condaFolder } from './conda.ts';
 import { freePorts } from './free-ports.ts';
 
-const RELEASES = { '8.0': '8.0.33', '9': '9.6.0' } as const;
+const RELEASES = { '8.0': '8.0.33', '8.4': '8.4.2', '9': '9.6.0' } as const;
 export type MySqlVersion = keyof typeof RELEASES;
 
 const START_TIMEOUT_MS = 4 * 60 * 1000;

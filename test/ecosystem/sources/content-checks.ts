@@ -21,7 +21,7 @@ export interface Check {
   run(context: CheckContext): Promise<'differs' | undefined> | Promise<void>;
 }
 
-export const MYSQL: readonly SourceName[] = ['mysql8', 'mysql9'];
+export const MYSQL: readonly SourceName[] = ['mysql8', 'mysql84', 'mysql9'];
 
 const ALL_TYPES = `CREATE TABLE types (id INT AUTO_INCREMENT PRIMARY KEY, ti TINYINT UNSIGNED, mi MEDIUMINT, bi BIGINT UNSIGNED,
   de DECIMAL(30, 8), db DOUBLE, bt BIT(11), y YEAR, d DATE, dt DATETIME(6), ts TIMESTAMP(3) NULL, tm TIME(2), c CHAR(70),

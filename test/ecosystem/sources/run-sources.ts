@@ -1,6 +1,6 @@
 /**
  * `npm run test:ecosystem -- sources [--source NAME,…] [--cluster] [--only WORD]`: Shoal replicates from MySQL 8.0,
- * MySQL 9, MariaDB and another Shoal. With `--cluster`, the replica is a cluster with two gateways.
+ * 8.4 and 9, MariaDB and another Shoal. With `--cluster`, the replica is a cluster with two gateways.
  */
 
 import { parseArgs } from 'node:util';

@@ -11,7 +11,7 @@ import { startMySql } from '../../support/mysql-server.ts';
 import { startServer } from '../../support/server-process.ts';
 import { connect, eventually, firstRow } from './replica-pair.ts';
 
-export const SOURCES = ['mysql8', 'mysql9', 'mariadb', 'shoal'] as const;
+export const SOURCES = ['mysql8', 'mysql84', 'mysql9', 'mariadb', 'shoal'] as const;
 export type SourceName = (typeof SOURCES)[number];
 
 export interface TestServer {
@@ -23,6 +23,7 @@ export interface TestServer {
   stop(): Promise<void>;
 }
 
+const MYSQL_VERSIONS = { mysql8: '8.0', mysql84: '8.4', mysql9: '9' } as const;
 const MYSQL_OPTIONS = [
   '--server-id=3200',
   '--log-bin=binlog',
@@ -37,7 +38,7 @@ const MYSQL_OPTIONS = [
 export async function startSource(name: SourceName): Promise<TestServer> {
   if (name === 'shoal') return startShoal();
   if (name === 'mariadb') return startMariaDb();
-  const { port, restart, stop } = await startMySql(MYSQL_OPTIONS, { version: name === 'mysql8' ? '8.0' : '9' });
+  const { port, restart, stop } = await startMySql(MYSQL_OPTIONS, { version: MYSQL_VERSIONS[name] });
   return { port, crash: restart, stop };
 }
 
