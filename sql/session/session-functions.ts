@@ -20,6 +20,7 @@ import { waitForGtids } from '../replication/wait-for-gtids.ts';
 import type { ConnectionIdentity } from '../server/session-port.ts';
 import { MAX_WAIT_MS } from '../statement/limits.ts';
 import { findVariable } from '../variables/variable-definition.ts';
+import { withReplicatedChanges } from './replicated-changes.ts';
 import type { ServerContext } from './server-context.ts';
 import type { SessionState } from './session-state.ts';
 import type { StatementWaits } from './statement-waits.ts';
@@ -145,11 +146,15 @@ export class SessionFunctionsView implements SessionFunctions {
   }
 
   waitForGtids(gtids: GtidSet, timeoutSeconds: number): number {
-    return Number(this.#waits().ask((signal) => waitForGtids(this.#server, gtids, timeoutSeconds, signal)));
+    const server = this.#server;
+    return this.#waits().ask((signal) =>
+      withReplicatedChanges(server, waitForGtids(server, gtids, timeoutSeconds, signal)),
+    );
   }
 
   waitForSourcePosition(wait: SourcePositionWait): number | null {
-    return this.#waits().ask((signal) => waitForPosition(this.#server, wait, signal));
+    const server = this.#server;
+    return this.#waits().ask((signal) => withReplicatedChanges(server, waitForPosition(server, wait, signal)));
   }
 
   loadFile(name: string): FileContents {

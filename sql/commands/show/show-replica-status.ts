@@ -5,6 +5,7 @@ import type { ShowTarget } from '../../../parser/index.ts';
 import type { ChannelError } from '../../replication/channels/channel-records.ts';
 import { type ChannelStatus, channelStatuses, gtidsOf } from '../../replication/channels/channel-status.ts';
 import { ruleText } from '../../replication/channels/replication-filter.ts';
+import { withReplicatedChanges } from '../../session/replicated-changes.ts';
 import type { Answer, Session } from '../../session/session.ts';
 import { answerRows, resultColumn, textColumn } from '../rows.ts';
 
@@ -118,7 +119,7 @@ export async function showReplicaStatus(
   answer: Answer,
 ): Promise<void> {
   const name = what.channel?.toLowerCase();
-  const all = await channelStatuses(session.server);
+  const all = await withReplicatedChanges(session.server, channelStatuses(session.server));
   const shown = all.filter(({ channel }) => name === undefined || channel.name === name);
   if (shown.length === 0 && name !== undefined && name !== '') throw sqlErrors.slaveChannelDoesNotExist(name);
   // The channels' own sets cover what the binlog does not have yet, so the statement need not wait for it.

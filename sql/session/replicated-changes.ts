@@ -1,0 +1,14 @@
+/**
+ * A channel's position commits together with a schema or account change, but other gateways load that change only later.
+ * A client that has been told the position must not find an older schema, so the gateway catches up before it answers.
+ */
+
+import type { ServerContext } from './server-context.ts';
+
+/** Returns the result of `read`, once this gateway has loaded every change that committed before the read ended. */
+export async function withReplicatedChanges<T>(server: ServerContext, read: Promise<T>): Promise<T> {
+  const result = await read;
+  if (server.gateways !== undefined)
+    await Promise.all([server.sharedPlanner.catalog.reload(), server.accounts.refresh()]);
+  return result;
+}
