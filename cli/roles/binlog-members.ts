@@ -3,7 +3,7 @@
  * node's address. The list of barriers therefore also serves as the list of nodes.
  */
 
-import { type Logger, PeriodicTask, type Timers } from '../../base/index.ts';
+import { type Logger, NO_TS, PeriodicTask, type Timers } from '../../base/index.ts';
 import { type BinlogNode, useNewestFormat } from '../../binlog/index.ts';
 import { eventFormats } from '../../binlog/remote/index.ts';
 import type { GrpcPdClient } from '../../pd/rpc/index.ts';
@@ -51,7 +51,9 @@ export class BinlogMembers {
         // A node that has lost its history needs no old versions. It gives up its barrier, so that other nodes in the
         // same state do not wait for it.
         if (node.hasLostHistory) await pd.setGcBarrier(`${BARRIER}${address}`, await storage.currentTs(), 1);
-        else await pd.setGcBarrier(`${BARRIER}${address}`, node.neededAfter, HOLD_SECONDS);
+        // Until a node has opened its files, it does not know what it needs, and keeps the barrier of its last run.
+        else if (node.neededAfter !== NO_TS || (await pd.getGcState()).txnSafePoint === NO_TS)
+          await pd.setGcBarrier(`${BARRIER}${address}`, node.neededAfter, HOLD_SECONDS);
       },
       failed: (error) => logger.warn({ err: error }, 'failed to renew the GC barrier of the binlog; will retry'),
     });

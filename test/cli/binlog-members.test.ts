@@ -1,0 +1,28 @@
+/** The GC barrier of a binlog node. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { NO_TS, type Ts } from '../../base/index.ts';
+import type { BinlogNode } from '../../binlog/index.ts';
+import { BinlogMembers } from '../../cli/roles/binlog-members.ts';
+import { LocalPdClient, PlacementDriver } from '../../pd/index.ts';
+import { SimulatedWorld } from '../simulation/env/index.ts';
+
+test('a node that is still opening its files does not ask for collected versions', async () => {
+  const world = new SimulatedWorld(1);
+  const env = world.machine('pd');
+  const driver = await world.settle(PlacementDriver.open({ env, directory: '/pd' }));
+  const pd = new LocalPdClient(driver);
+  await world.settle(pd.advanceTxnSafePoint(100n as Ts));
+  const warnings: unknown[] = [];
+  const logger = { warn: (fields: unknown) => warnings.push(fields) };
+  const node = { hasLostHistory: false, neededAfter: NO_TS };
+  const holds = new BinlogMembers({ pd, timers: env.timers, logger } as never).hold('node', node as BinlogNode);
+  await world.run(1000);
+  node.neededAfter = 200n as Ts;
+  await world.run(10_000);
+  holds.close();
+  assert.deepEqual(warnings, []);
+  assert.equal(await world.settle(pd.advanceTxnSafePoint(300n as Ts)), 200n);
+  await world.settle(driver.close());
+});
