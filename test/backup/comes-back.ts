@@ -96,6 +96,12 @@ export async function comesBack(target: string, keyFile?: string): Promise<void>
       if (name === 'sql-1') assert.deepEqual(settings, [[4321]]);
       connection.destroy();
     }
+    await shoal(playground, 'restore', target, '--database', 'd', '--as', 'copy', '--until', moment);
+    connection = await connect(playground, 'sql-2');
+    const [copies] = await connection.query('CHECKSUM TABLE copy.t, copy.u, copy.doc');
+    const sums = (rows: unknown): unknown[] => (rows as unknown[][]).map(([, sum]) => sum);
+    assert.deepEqual(sums(copies), sums(wanted[0]), 'a database restored into the running cluster');
+    connection.destroy();
   } catch (error) {
     console.error(playground.log.slice(-LOG_CHARACTERS));
     throw error;
