@@ -61,13 +61,17 @@ export { pause, within } from './env/pauses.ts';
 export { PeriodicTask, type PeriodicTaskOptions } from './env/periodic-task.ts';
 export type { ChildProcess, ParentLink, ProcessEnding, Processes } from './env/processes.ts';
 export { readDirectly, writeDirectly } from './env/real/direct-socket.ts';
+export { loadInstalled, programDirectory } from './env/real/installed-package.ts';
 export { realEnv } from './env/real/real-env.ts';
 export { realOutsideFiles } from './env/real/real-outside-files.ts';
 export { connectToParent, realProcesses } from './env/real/real-processes.ts';
 export { realThreads } from './env/real/real-threads.ts';
+export { runtime } from './env/real/runtime.ts';
+export { listenOnSocket } from './env/real/unix-socket.ts';
 export { wallClock } from './env/real/wall-clock.ts';
 export { SeededRandom } from './env/seeded-random.ts';
 export { type SpanOptions, TRACE_PARENT_BYTES, type Tracer, traceParentOf } from './env/trace.ts';
+export { unavailableInBrowser } from './env/unavailable.ts';
 export { ExpectedError } from './expected-error.ts';
 export { GcFriendlyMap, GcFriendlySet } from './gc-friendly-map.ts';
 export type {

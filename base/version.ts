@@ -12,4 +12,4 @@ const packageFile = join(import.meta.dirname, '..', '..', 'package.json');
 export const version = (JSON.parse(readFileSync(packageFile, 'utf8')) as PackageFile).version;
 
 /** Identifies the sources that a bundle was built from. Processes with the same build can exchange query plans. */
-export const build = 'sources';
+export const build: string = 'sources';

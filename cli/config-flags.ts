@@ -18,6 +18,7 @@ const SQL: Flags = {
   '--data-dir <dir>': 'server.data-dir',
   '--host <address>': 'server.host',
   '--sql-port <port>': 'server.sql-port',
+  '--socket <path>': 'server.socket',
   '--status-port <port>': 'server.status-port',
   '--helper <mode>': 'helper.mode',
   '--secure-file-priv <dir>': 'server.secure-file-priv',

@@ -81,6 +81,11 @@ function nodeKeys(command: ServerCommand, statusPort: number) {
 const server = z.strictObject({
   host: key(z.string().min(1).default('127.0.0.1'), SQL, 'The address that the MySQL and status ports listen on.'),
   'sql-port': key(port.default(4000), SQL, 'The port for MySQL clients, or 0 for any free port.'),
+  socket: key(
+    path.default(''),
+    SQL,
+    'The path of a Unix socket for MySQL clients, in addition to the port. Every local user may connect to it, as `localhost`. With several gateways, the first one listens on it.',
+  ),
   'status-port': key(port.default(10_080), SQL, STATUS_PORT),
   'data-dir': key(
     z.string().min(1).default('shoal-data'),

@@ -3,7 +3,7 @@
  * gateway share this code.
  */
 
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { GcHold } from '../backup/index.ts';
 import { BackupService } from '../backup/index.ts';
 import {
@@ -103,6 +103,10 @@ const RESERVED_DISK_BYTES = 128 * MEGABYTE;
 const GATEWAY_TABLES = ['server', 'limits', 'helper', 'security', 'log'] as const;
 const SERVER_TABLES = ['server', 'limits', 'helper', 'pd', 'store', 'binlog', 'log'] as const;
 
+function socketPathOf({ server }: Config): string | undefined {
+  return server.socket === '' ? undefined : resolve(server.socket);
+}
+
 function alone(own: () => OwnMember): ClusterMembers {
   return { own: () => ownReport(own()), others: async () => [] };
 }
@@ -167,6 +171,7 @@ async function openLayer(
       max_connections: maxConnections,
       shoal_strict_compatibility: Number(config.server['strict-compatibility']),
       port: config.server['sql-port'],
+      socket: socketPathOf(config) ?? '',
       datadir: `${config.server['data-dir']}/`,
       bind_address: config.server.host,
       tmpdir: directory,
@@ -315,6 +320,7 @@ export async function openSqlFrontEnd(
   const server = new MySqlServer(env, sql.sessions, {
     host: settings.host,
     port: settings['sql-port'],
+    socketPath: socketPathOf(config),
     version,
     maxConnections: await hardConnectionLimit(env.disk),
     connectTimeoutMs: CONNECT_TIMEOUT_MS,

@@ -23,9 +23,27 @@ export interface ShoalOptions {
   readonly shortcuts?: boolean;
 }
 
+/** Describes a column of a result. */
+export interface Field {
+  /** The column's name or alias. */
+  readonly name: string;
+  /** The name or alias of its table, or '' for an expression. */
+  readonly table: string;
+  /** The SQL type in lower case and without its length, such as 'varchar' or 'decimal'. */
+  readonly type: string;
+  readonly nullable: boolean;
+}
+
+export interface QueryOptions {
+  /** With 'array', each row is an array in the order of `fields`, which keeps columns that have the same name. */
+  readonly rowMode?: 'object' | 'array';
+}
+
 export interface Result<Row = Record<string, unknown>> {
   /** The result rows. It is empty for statements without a result set. */
   readonly rows: Row[];
+  /** The columns of the result set, even if it has no rows. */
+  readonly fields: readonly Field[];
   /** The number of rows inserted, deleted, or matched by an UPDATE. */
   readonly affectedRows: number;
   /** The first AUTO_INCREMENT value that an INSERT generated, or 0. */
@@ -34,14 +52,29 @@ export interface Result<Row = Record<string, unknown>> {
 
 /**
  * A statement parameter. Strings, numbers, booleans, bigints, null, Dates and bytes map to SQL values. An array expands
- * to a list, as for `IN (?)`. Other objects become JSON.
+ * to a list, as for `IN (?)`. Other objects become JSON. As in mysql2, `VALUES ?` takes an array of rows, `SET ?` an
+ * object of columns, and `??` an identifier.
  */
 export type Parameter = unknown;
 
 /** An object that runs SQL statements. */
 export interface Queryable {
   /** Runs one statement, with one value for each `?` placeholder. Rejects with a SqlError. */
-  query<Row = Record<string, unknown>>(sql: string, parameters?: readonly Parameter[]): Promise<Result<Row>>;
+  query<Row = Record<string, unknown>>(
+    sql: string,
+    parameters?: readonly Parameter[],
+    options?: { readonly rowMode?: 'object' },
+  ): Promise<Result<Row>>;
+  query<Row = unknown[]>(
+    sql: string,
+    parameters: readonly Parameter[] | undefined,
+    options: QueryOptions,
+  ): Promise<Result<Row>>;
+  /** Runs a tagged template as one statement. Each interpolated value is a parameter, and never becomes SQL text. */
+  sql<Row = Record<string, unknown>>(
+    parts: TemplateStringsArray,
+    ...values: readonly Parameter[]
+  ): Promise<Result<Row>>;
   /**
    * Runs a script of statements, such as a migration or a dump. DELIMITER is supported. It stops at the first statement
    * that fails.
@@ -64,8 +97,11 @@ export interface Mysql2Options {
 }
 
 export interface Listening extends AsyncDisposable {
-  /** mysql://root@127.0.0.1:PORT/DATABASE */
+  /** mysql://root@127.0.0.1:PORT/DATABASE, or for a socket mysql://root@localhost/DATABASE?socketPath=PATH */
   readonly url: string;
+  /** The port, or 0 for a socket. */
   readonly port: number;
+  /** The absolute path of the Unix socket, if there is one. */
+  readonly socketPath?: string;
   close(): Promise<void>;
 }

@@ -4,13 +4,16 @@
  */
 
 import { createReadStream } from 'node:fs';
-import { LruCache } from '../base/index.ts';
+import { LruCache, runtime, unavailableInBrowser } from '../base/index.ts';
 import type { TimeZone } from '../engine/index.ts';
-import { placeholderOffsets, splitScript } from '../parser/index.ts';
-import type { BoundParameter, ConnectionControl, ResultWriter, SqlSession } from '../sql/index.ts';
+import type { ConnectionControl, ResultWriter, SqlSession } from '../sql/index.ts';
 import type { Parameter, Result, Session } from './api.ts';
+import { publicError } from './errors.ts';
 import type { Instance } from './instance.ts';
+import { checkParameterCount, expandPlaceholders } from './placeholders.ts';
 import { RowsWriter } from './rows-writer.ts';
+import { lineOf, statementsOf } from './script.ts';
+import { type Query, Statements } from './statements.ts';
 import { parameterOf } from './values.ts';
 
 /**
@@ -32,7 +35,7 @@ export interface ConnectionOptions {
   readonly zone: TimeZone;
 }
 
-export class Connection implements Session {
+export class Connection extends Statements implements Session {
   readonly #session: SqlSession;
   readonly #zone: TimeZone;
   readonly #prepared = new LruCache<string, Prepared>(MAX_PREPARED, {
@@ -42,6 +45,7 @@ export class Connection implements Session {
   #isClosed = false;
 
   private constructor(session: SqlSession, zone: TimeZone) {
+    super();
     this.#session = session;
     this.#zone = zone;
   }
@@ -51,7 +55,10 @@ export class Connection implements Session {
     const control: ConnectionControl = {
       disconnect: () => void connection?.close(),
       tlsDetails: () => undefined,
-      requestLocalFile: (name) => createReadStream(name),
+      requestLocalFile: (name) => {
+        if (runtime === 'browser') throw unavailableInBrowser('LOAD DATA LOCAL');
+        return createReadStream(name);
+      },
     };
     const identity = {
       user: 'root',
@@ -72,20 +79,30 @@ export class Connection implements Session {
     return this.#isClosed;
   }
 
-  query<Row = Record<string, unknown>>(sql: string, parameters: readonly Parameter[] = []): Promise<Result<Row>> {
+  runQuery<Row>({ sql, parameters, rowMode }: Query): Promise<Result<Row>> {
     return this.#enqueue(async () => {
-      const writer = new RowsWriter(this.#zone);
-      if (parameters.length === 0) await this.#session.query(Buffer.from(sql), writer, { multiStatements: false });
-      else await this.#execute(sql, parameters, writer);
+      const writer = new RowsWriter(this.#zone, rowMode);
+      try {
+        if (parameters.length === 0) await this.#session.query(Buffer.from(sql), writer, { multiStatements: false });
+        else await this.#execute(sql, parameters, writer);
+      } catch (error) {
+        throw await publicError(error);
+      }
       return writer.result<Row>();
     });
   }
 
-  run(script: string): Promise<void> {
+  runScript(script: string): Promise<void> {
     return this.#enqueue(async () => {
-      for (const { sql } of splitScript(script)) {
+      const bytes = Buffer.from(script);
+      for (const statement of statementsOf(bytes)) {
+        const { sql } = statement;
         const text = Buffer.from(sql.buffer, sql.byteOffset, sql.byteLength);
-        await this.#session.query(text, new RowsWriter(this.#zone), { multiStatements: false });
+        try {
+          await this.#session.query(text, new RowsWriter(this.#zone, 'array'), { multiStatements: false });
+        } catch (error) {
+          throw await publicError(error, lineOf(bytes, statement));
+        }
       }
     });
   }
@@ -119,19 +136,12 @@ export class Connection implements Session {
     return done;
   }
 
-  #execute(sql: string, parameters: readonly Parameter[], writer: ResultWriter): Promise<void> {
-    const hasLists = parameters.some(Array.isArray);
-    const text = hasLists ? withLists(sql, parameters) : sql;
-    const values = (hasLists ? parameters.flat(1) : parameters).map((value) => parameterOf(value, this.#zone));
-    return this.#executeWith(text, values, writer);
-  }
-
-  async #executeWith(text: string, values: readonly BoundParameter[], writer: ResultWriter): Promise<void> {
+  async #execute(sql: string, parameters: readonly Parameter[], writer: ResultWriter): Promise<void> {
+    const { text, values } = expandPlaceholders(sql, parameters);
+    const bound = values.map((value) => parameterOf(value, this.#zone));
     const { id, parameterCount } = this.#prepared.get(text) ?? (await this.#prepare(text));
-    if (parameterCount !== values.length) {
-      throw new TypeError(`the statement has ${parameterCount} parameters, ${values.length} values were given`);
-    }
-    await this.#session.execute(id, values, writer);
+    checkParameterCount(parameterCount, bound.length);
+    await this.#session.execute(id, bound, writer);
   }
 
   async #prepare(text: string): Promise<Prepared> {
@@ -140,18 +150,4 @@ export class Connection implements Session {
     this.#prepared.set(text, prepared);
     return prepared;
   }
-}
-
-/** Expands array parameters: `IN (?)` with [[1, 2]] becomes `IN (?,?)`. */
-function withLists(sql: string, parameters: readonly Parameter[]): string {
-  const bytes = Buffer.from(sql);
-  const parts: string[] = [];
-  let from = 0;
-  for (const [i, at] of placeholderOffsets(bytes).entries()) {
-    const value = parameters[i];
-    const count = Array.isArray(value) ? value.length : 1;
-    parts.push(bytes.toString('utf8', from, at), count === 0 ? 'NULL' : new Array(count).fill('?').join(','));
-    from = at + 1;
-  }
-  return parts.join('') + bytes.toString('utf8', from);
 }

@@ -1,8 +1,20 @@
 /** The public API of the library: `import { Shoal } from 'shoal'`. */
-export type { Listening, Mysql2Options, Parameter, Queryable, Result, Session, ShoalOptions } from './api.ts';
+export type {
+  Field,
+  Listening,
+  Mysql2Options,
+  Parameter,
+  Queryable,
+  QueryOptions,
+  Result,
+  Session,
+  ShoalOptions,
+} from './api.ts';
 export type { Change, ChangesOptions, ChangeToken } from './changes.ts';
 export type { CreateOptions } from './create-options.ts';
+export { SqlError, type SqlErrorFields } from './errors.ts';
 export type { Fault, FaultOptions, Faults } from './faults.ts';
 export { type PreparedOptions, prepared } from './prepared.ts';
 export { Shoal } from './shoal.ts';
 export { Snapshot } from './snapshot.ts';
+export type { Statements } from './statements.ts';

@@ -4,7 +4,6 @@
  */
 
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 import {
   createLogger,
   type Env,
@@ -14,7 +13,7 @@ import {
   pause,
   type Random,
   realEnv,
-  realThreads,
+  runtime,
   TemporaryFiles,
   type Ts,
   type ValueOrPromise,
@@ -41,6 +40,7 @@ import { embeddedEnv, unfakedTimers } from './environment.ts';
 import type { Faults } from './faults.ts';
 import { wrapSessions } from './session-wrapper.ts';
 import { slowed } from './slow-disk.ts';
+import { packageThreads } from './worker-threads.ts';
 
 export interface InstanceOptions {
   /** A data directory or an in-memory engine. The instance modifies it. */
@@ -91,13 +91,16 @@ export async function openInstance(options: InstanceOptions): Promise<Instance> 
   }
 }
 
-/** The script of the worker thread for columnar replicas, which is located next to this module. */
-const COPIES_SCRIPT = fileURLToPath(new URL('./helper.js', import.meta.url));
+/** The script of the worker thread for columnar replicas. */
+const COPIES_SCRIPT = 'helper.js';
 const COPIES_HEAP_MEGABYTES = 2048;
+
+/** A browser's spill files are in memory, outside the JavaScript heap. */
+const SPILL_QUOTA_BYTES = runtime === 'browser' ? 1 << 30 : Number.MAX_SAFE_INTEGER;
 
 /** Large statements spill to the real disk, even if the data is in memory. */
 function temporaryFiles(directory: string): TemporaryFiles {
-  return new TemporaryFiles(realEnv.disk, { directory, quotaBytes: Number.MAX_SAFE_INTEGER });
+  return new TemporaryFiles(realEnv.disk, { directory, quotaBytes: SPILL_QUOTA_BYTES });
 }
 
 function ownDirectory(random: Random): string {
@@ -193,15 +196,18 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
       systemTimeZone: timeZone,
       variables: { port: 0, datadir: `${isStored ? place : NO_DIRECTORY}/`, max_connections: MAX_CONNECTIONS },
       temporaryFiles: temporaryFiles(aside),
-      columnar: {
-        feed,
-        processes: realThreads,
-        script: COPIES_SCRIPT,
-        heapMegabytes: COPIES_HEAP_MEGABYTES,
-        copiesMegabytes: COPIES_HEAP_MEGABYTES,
-        temporaryDirectory: aside,
-        directory: isStored ? join(place, 'columnar') : undefined,
-      },
+      columnar:
+        runtime === 'browser'
+          ? undefined
+          : {
+              feed,
+              processes: packageThreads,
+              script: COPIES_SCRIPT,
+              heapMegabytes: COPIES_HEAP_MEGABYTES,
+              copiesMegabytes: COPIES_HEAP_MEGABYTES,
+              temporaryDirectory: aside,
+              directory: isStored ? join(place, 'columnar') : undefined,
+            },
     }),
     (it) => it.close(),
   );
@@ -213,7 +219,11 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
     maxConnections: MAX_CONNECTIONS,
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
   });
-  opened.add(server, (it) => it.close());
+  opened.add(server, async (it) => {
+    await it.close();
+    // In-process clients see the end of their streams within this turn, so that pools drop them before the next query.
+    await new Promise<void>((resolve) => timers.nextTurn(resolve));
+  });
   return {
     sql,
     sessions,

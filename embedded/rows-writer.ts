@@ -1,19 +1,21 @@
-/** A ResultWriter that converts a statement's result rows to JavaScript objects. */
+/** A ResultWriter that converts a statement's result rows to JavaScript objects or arrays. */
 
 import type { Batch, TimeZone } from '../engine/index.ts';
 import type { OkResult, ResultColumn, ResultWriter } from '../sql/index.ts';
-import type { Result } from './api.ts';
+import type { Field, Result } from './api.ts';
 import { type ToValue, valueFunction } from './values.ts';
 
 export class RowsWriter implements ResultWriter {
   readonly #zone: TimeZone;
-  #names: readonly string[] = [];
+  readonly #rowMode: 'object' | 'array';
+  #fields: readonly Field[] = [];
   #values: readonly ToValue[] = [];
-  #rows: Record<string, unknown>[] = [];
+  #rows: unknown[] = [];
   #ok: OkResult | undefined;
 
-  constructor(zone: TimeZone) {
+  constructor(zone: TimeZone, rowMode: 'object' | 'array') {
     this.#zone = zone;
+    this.#rowMode = rowMode;
   }
 
   ok(result: OkResult): void {
@@ -21,29 +23,43 @@ export class RowsWriter implements ResultWriter {
   }
 
   columns(columns: readonly ResultColumn[]): void {
-    this.#names = columns.map(({ name }) => name);
+    this.#fields = columns.map(fieldOf);
     this.#values = columns.map(({ type }) => valueFunction(type, this.#zone));
     this.#rows = [];
   }
 
   rows(batch: Batch): void {
-    const names = this.#names;
     for (let row = 0; row < batch.length; row++) {
-      const object: Record<string, unknown> = {};
-      for (let i = 0; i < names.length; i++) {
-        const value = batch.columns[i]?.values[row] ?? null;
-        set(object, names[i] as string, value === null ? null : this.#values[i]?.(value));
-      }
-      this.#rows.push(object);
+      this.#rows.push(this.#rowMode === 'array' ? this.#arrayAt(batch, row) : this.#objectAt(batch, row));
     }
+  }
+
+  #arrayAt(batch: Batch, row: number): unknown[] {
+    return this.#fields.map((_, column) => this.#valueAt(batch, row, column));
+  }
+
+  #objectAt(batch: Batch, row: number): Record<string, unknown> {
+    const fields = this.#fields;
+    const object: Record<string, unknown> = {};
+    for (let i = 0; i < fields.length; i++) set(object, (fields[i] as Field).name, this.#valueAt(batch, row, i));
+    return object;
+  }
+
+  #valueAt(batch: Batch, row: number, column: number): unknown {
+    const value = batch.columns[column]?.values[row] ?? null;
+    return value === null ? null : this.#values[column]?.(value);
   }
 
   end(): void {}
 
   result<Row>(): Result<Row> {
     const { affectedRows = 0, lastInsertId = 0 } = this.#ok ?? {};
-    return { rows: this.#rows as Row[], affectedRows, insertId: lastInsertId };
+    return { rows: this.#rows as Row[], fields: this.#fields, affectedRows, insertId: lastInsertId };
   }
+}
+
+function fieldOf({ name, table, type }: ResultColumn): Field {
+  return { name, table, type: type.geometry?.kind ?? type.name, nullable: type.nullable };
 }
 
 /** Sets a property, even if the column is named `__proto__`. */

@@ -1,21 +1,22 @@
 /** `Shoal`, the embedded database that an application holds. It wraps an instance, which `reset` replaces. */
 
-import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { SeededRandom } from '../base/index.ts';
+import { runtime, SeededRandom, unavailableInBrowser } from '../base/index.ts';
 import { findTimeZone, type TimeZone } from '../engine/index.ts';
 import { quoteIdentifier } from '../sql/index.ts';
 import { MemoryEngine } from '../tikv-lite/index.ts';
-import type { Listening, Mysql2Options, Parameter, Queryable, Result, Session, ShoalOptions } from './api.ts';
+import type { Listening, Mysql2Options, Queryable, Result, Session, ShoalOptions } from './api.ts';
 import { type Change, type ChangesOptions, changesOf, startOf } from './changes.ts';
 import { Connection } from './connection.ts';
 import { type CreateOptions, createOptionsOf } from './create-options.ts';
 import { keepAlive } from './environment.ts';
 import { Faults } from './faults.ts';
 import { type Instance, type InstanceOptions, openInstance } from './instance.ts';
+import { openListener } from './listener.ts';
 import { mysql2Zone } from './mysql2-zone.ts';
 import { initializeDirectory, stageReplacement } from './restore-directory.ts';
 import { openedSnapshot, type Snapshot, snapshotOf } from './snapshot.ts';
+import { type Query, Statements } from './statements.ts';
 import { streamPair } from './stream-pair.ts';
 
 const DEFAULT_DATABASE = 'test';
@@ -28,7 +29,7 @@ interface Settings extends ShoalOptions {
   readonly faults: Faults;
 }
 
-export class Shoal implements Queryable, AsyncDisposable {
+export class Shoal extends Statements implements AsyncDisposable {
   readonly #settings: Settings;
   #instance: Instance;
   #main: Connection | Promise<Connection>;
@@ -45,6 +46,8 @@ export class Shoal implements Queryable, AsyncDisposable {
   #ended = new Promise<void>((resolve) => (this.#end = resolve));
 
   private constructor(settings: Settings, instance: Instance, main: Connection, origin: Snapshot | undefined) {
+    super();
+    if (!(main instanceof Connection)) throw new TypeError('use await Shoal.create() instead of new Shoal()');
     this.#settings = settings;
     this.#instance = instance;
     this.#main = main;
@@ -81,15 +84,17 @@ export class Shoal implements Queryable, AsyncDisposable {
     }
   }
 
-  query<Row = Record<string, unknown>>(sql: string, parameters?: readonly Parameter[]): Promise<Result<Row>> {
+  /** @internal */
+  runQuery<Row>(query: Query): Promise<Result<Row>> {
     const main = this.#main;
     const isReady = main instanceof Connection && !main.isClosed;
-    if (isReady && this.#closed === undefined && this.#resetting === undefined) return main.query<Row>(sql, parameters);
-    return this.#open(async () => (await this.#connected()).query<Row>(sql, parameters));
+    if (isReady && this.#closed === undefined && this.#resetting === undefined) return main.runQuery<Row>(query);
+    return this.#open(async () => (await this.#connected()).runQuery<Row>(query));
   }
 
-  run(script: string): Promise<void> {
-    return this.#open(async () => (await this.#connected()).run(script));
+  /** @internal */
+  runScript(script: string): Promise<void> {
+    return this.#open(async () => (await this.#connected()).runScript(script));
   }
 
   /**
@@ -142,6 +147,7 @@ export class Shoal implements Queryable, AsyncDisposable {
   }
 
   get mysql2(): Mysql2Options {
+    if (runtime === 'browser') throw unavailableInBrowser('db.mysql2');
     const { database, timeZone, zone, now = Date.now } = this.#settings;
     const { timezone, isExact } = mysql2Zone(zone, now());
     if (!isExact && !warnedZones.has(timeZone)) {
@@ -155,32 +161,19 @@ export class Shoal implements Queryable, AsyncDisposable {
   }
 
   /**
-   * Accepts connections from other processes on 127.0.0.1, on a free port unless one is given. The listener does not
-   * keep the process alive.
+   * Accepts connections from other processes: on a port of 127.0.0.1, by default a free one, or on the Unix socket with
+   * the given path. The listener does not keep the process alive.
    */
-  async listen(port = 0): Promise<Listening> {
-    const clients = new Set<Socket>();
-    const server = createServer({ noDelay: true }, (socket: Socket) => {
-      socket.unref();
-      clients.add(socket);
-      socket.once('close', () => clients.delete(socket));
-      this.#accept(socket);
-    });
-    await this.#open(
-      () =>
-        new Promise<void>((resolve, reject) => {
-          server.once('error', reject).listen({ host: '127.0.0.1', port }, resolve);
-        }),
-    );
-    server.unref();
-    const { port: taken } = server.address() as AddressInfo;
-    const close = async (): Promise<void> => {
+  async listen(portOrPath: number | string = 0): Promise<Listening> {
+    if (runtime === 'browser') throw unavailableInBrowser('db.listen()');
+    const { database } = this.#settings;
+    const accept = this.#accept.bind(this);
+    const listener = await this.#open(() => openListener(portOrPath, { database, accept }));
+    const close = (): Promise<void> => {
       this.#listeners.delete(listening);
-      for (const client of clients) client.destroy();
-      await closed(server);
+      return listener.close();
     };
-    const url = `mysql://root@127.0.0.1:${taken}/${encodeURIComponent(this.#settings.database)}`;
-    const listening: Listening = { url, port: taken, close, [Symbol.asyncDispose]: close };
+    const listening: Listening = { ...listener, close, [Symbol.asyncDispose]: close };
     this.#listeners.add(listening);
     return listening;
   }
@@ -277,9 +270,9 @@ export class Shoal implements Queryable, AsyncDisposable {
     return client;
   }
 
-  #accept(client: Duplex): void {
-    if (this.#resetting === undefined) this.#instance.server.accept(client);
-    else void this.#resetting.then(() => this.#instance.server.accept(client));
+  #accept(client: Duplex, isUnixSocket = false): void {
+    if (this.#resetting === undefined) this.#instance.server.accept(client, isUnixSocket);
+    else void this.#resetting.then(() => this.#instance.server.accept(client, isUnixSocket));
   }
 }
 
@@ -298,8 +291,4 @@ async function enter(instance: Instance, { database, zone }: Settings): Promise<
     await first.close();
   }
   return Connection.open(instance, { database, zone });
-}
-
-function closed(server: Server): Promise<void> {
-  return new Promise((resolve) => server.close(() => resolve()));
 }

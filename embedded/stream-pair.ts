@@ -14,6 +14,15 @@ class End extends Duplex {
     super({ allowHalfOpen: false });
   }
 
+  /** Drivers call these methods of a socket. A stream has no handle that could keep the process alive. */
+  ref(): this {
+    return this;
+  }
+
+  unref(): this {
+    return this;
+  }
+
   override _read(): void {
     const goOn = this.#goOn;
     this.#goOn = undefined;

@@ -14,6 +14,7 @@ import {
   textFunction,
 } from '../engine/index.ts';
 import { type BoundParameter, boundBytes, boundText } from '../sql/index.ts';
+import { ArgumentError } from './errors.ts';
 
 const BIGINT = fieldTypes.bigint();
 const UNSIGNED_BIGINT = fieldTypes.bigint({ unsigned: true });
@@ -59,7 +60,7 @@ export function parameterOf(value: unknown, zone: TimeZone): BoundParameter {
     case 'string':
       return boundText(value);
     case 'number':
-      if (!Number.isFinite(value)) throw new TypeError(`${value} is not a valid SQL value; pass null for NULL`);
+      if (!Number.isFinite(value)) throw new ArgumentError(`${value} is not a valid SQL value; pass null for NULL`);
       return { value, type: Number.isSafeInteger(value) ? BIGINT : DOUBLE };
     case 'bigint':
       return { value: canonicalInt(value), type: value > MAX_SIGNED ? UNSIGNED_BIGINT : BIGINT };
@@ -68,7 +69,7 @@ export function parameterOf(value: unknown, zone: TimeZone): BoundParameter {
     case 'object':
       return value === null ? NULL : objectParameter(value, zone);
     default:
-      throw new TypeError(`${typeof value} is not a valid SQL value; pass null for NULL`);
+      throw new ArgumentError(`${typeof value} is not a valid SQL value; pass null for NULL`);
   }
 }
 
@@ -86,7 +87,7 @@ function refuseOpaque(_name: string, value: unknown): unknown {
   const kind = kindOf(value);
   const isOpaque = /^(Map|Set|Promise|Error|Blob|File)$/.test(kind) || Object.keys(value).length === 0;
   if (!isOpaque || /^(Object|Array|String|Number|Boolean)$/.test(kind)) return value;
-  throw new TypeError(`${kind} is not a valid SQL or JSON value; convert it to a plain object, an array or bytes`);
+  throw new ArgumentError(`${kind} is not a valid SQL or JSON value; convert it to a plain object, an array or bytes`);
 }
 
 function objectParameter(value: object, zone: TimeZone): BoundParameter {
@@ -99,6 +100,6 @@ function objectParameter(value: object, zone: TimeZone): BoundParameter {
   const micros = (value as Date).getTime() * 1000;
   const local = Number.isNaN(micros) ? undefined : micros + zone.offsetSecondsAt(micros) * 1_000_000;
   const date = local === undefined ? undefined : DateTime.fromEpochMicros(local);
-  if (date === undefined) throw new TypeError('an invalid Date is not a valid SQL value; pass null for NULL');
+  if (date === undefined) throw new ArgumentError('an invalid Date is not a valid SQL value; pass null for NULL');
   return { value: date, type: DATETIME };
 }

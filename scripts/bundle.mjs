@@ -8,6 +8,7 @@
  */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'rolldown';
 
@@ -27,6 +28,34 @@ for (const [name, value] of Object.entries(exports))
   Object.defineProperty(module.exports, name, value === undefined ? { get: () => exports[name] } : { value });
 `;
 
+/**
+ * The start of every chunk. Jest's jsdom environment has its own Uint8Array, of which a Buffer is not an instance, so
+ * the code uses the class that Buffer extends. Early versions of Bun and Deno lack `getBuiltinModule`.
+ */
+const PRELUDE = `
+const loadBuiltin = process.getBuiltinModule ?? require;
+const Uint8Array = Object.getPrototypeOf(loadBuiltin('node:buffer').Buffer.prototype).constructor;
+`;
+
+/** The globals that are imported explicitly. `Buffer` is a getter that V8 calls on every use, and jsdom lacks the others. */
+const IMPORTED_GLOBALS = {
+  Buffer: ['node:buffer', 'Buffer'],
+  TextDecoder: ['node:util', 'TextDecoder'],
+  TextEncoder: ['node:util', 'TextEncoder'],
+};
+
+/** Loads Node's modules without `require`, which is undefined once an application bundles the library as an ES module. */
+const builtinsWithoutRequire = {
+  name: 'builtins-without-require',
+  renderChunk: (code) => ({
+    code: code.replace(/(?<![\w.$])require\("([\w:/]+)"\)/g, (call, name) =>
+      isBuiltin(name) ? `loadBuiltin("${name}")` : call,
+    ),
+    // No line moves, so the source map stays usable.
+    map: null,
+  }),
+};
+
 /** Returns a hash of the sources, which identifies a build regardless of where it was made. */
 function digestOf(folders) {
   const hash = createHash('sha256');
@@ -41,15 +70,13 @@ function digestOf(folders) {
   return hash.digest('hex').slice(0, 16);
 }
 
-function versionText(version) {
+/** Returns the hash of the sources, and a plugin that puts it and the version in place of `base/version.ts`. */
+export function buildIdentity() {
+  const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
   const digest = digestOf(['base', 'engine', 'sql', 'tikv-lite']);
-  return {
-    name: 'version-text',
-    load: (id) =>
-      id === join(root, 'base', 'version.ts')
-        ? `export const version = '${version}'; export const build = '${digest}';`
-        : null,
-  };
+  const text = `export const version = '${version}'; export const build = '${digest}';`;
+  const plugin = { name: 'version-text', load: (id) => (id === join(root, 'base', 'version.ts') ? text : null) };
+  return { digest, plugin };
 }
 
 /** Returns the folder of the npm package that contains a module, or undefined for Shoal's own modules. */
@@ -66,23 +93,22 @@ function licenceOf(folder) {
   return `${name} ${version}\n\n${text}\n`;
 }
 
-function licencesOf(modules) {
+export function licencesOf(modules) {
   const folders = new Set(modules.map(packageOf).filter((folder) => folder !== undefined));
   const intro = 'The following packages are bundled into the files in this directory, each under its own licence.\n';
   return [intro, ...[...folders].sort().map(licenceOf)].join(`\n${'-'.repeat(80)}\n\n`);
 }
 
 export async function bundle() {
-  const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
+  const { digest, plugin: versionText } = buildIdentity();
   rmSync(target, { recursive: true, force: true });
   const { output } = await build({
     cwd: root,
     input: { index: 'embedded/index.ts', main: 'cli/main.ts', helper: 'cli/helper.ts' },
     platform: 'node',
-    // Imports `Buffer` explicitly, because the global is a getter that V8 calls on every use.
-    transform: { target: 'node20.19', inject: { Buffer: ['node:buffer', 'Buffer'] } },
+    transform: { target: 'node20.19', inject: IMPORTED_GLOBALS },
     external: EXTERNAL,
-    plugins: [versionText(version)],
+    plugins: [versionText, builtinsWithoutRequire],
     logLevel: 'warn',
     output: {
       dir: target,
@@ -91,6 +117,7 @@ export async function bundle() {
       dynamicImportInCjs: false,
       // Names are not mangled, to keep stack traces and profiles readable.
       minify: { compress: true, mangle: false, codegen: { removeWhitespace: true } },
+      intro: PRELUDE,
       footer: ({ isEntry, isDynamicEntry }) => (isEntry || isDynamicEntry ? '' : EXPORTS_AS_VALUES),
       minifyInternalExports: false,
       chunkFileNames: '[name].js',
@@ -99,7 +126,7 @@ export async function bundle() {
   });
   const face = output.find(({ name, isEntry }) => isEntry && name === 'index');
   const write = (name, text) => writeFileSync(join(target, name), text);
-  write('package.json', '{ "type": "commonjs" }\n');
+  write('package.json', `${JSON.stringify({ type: 'commonjs', shoalBuild: digest })}\n`);
   write('index.mjs', `import shoal from './index.js';\n\nexport const { ${face.exports.join(', ')} } = shoal;\n`);
   write('LICENCES.txt', licencesOf(output.flatMap(({ moduleIds = [] }) => moduleIds)));
 }

@@ -45,6 +45,8 @@ function layOut({ server, store, binlog, helper }: Config, stores: number): read
     const statusPort = isFront ? front : port + STATUS_OFFSET;
     const listen = role === 'sql' ? ['--host', server.host, '--sql-port', String(port)] : ['--addr', `${HOST}:${port}`];
     const common = ['--data-dir', own, '--status-port', String(statusPort)];
+    // The other gateways must not take the socket from a configuration file or the environment.
+    const socket = role === 'sql' ? ['--socket', isFront ? server.socket : ''] : [];
     const place = role === 'pd' ? [] : ['--pd', driver];
     return {
       role,
@@ -52,7 +54,7 @@ function layOut({ server, store, binlog, helper }: Config, stores: number): read
       port,
       statusPort,
       directory: own,
-      words: [role, ...listen, ...place, ...common, ...words],
+      words: [role, ...listen, ...socket, ...place, ...common, ...words],
     };
   };
   const several = (role: PlaygroundRole, count: number, words: readonly string[] = []): readonly PlannedProcess[] =>

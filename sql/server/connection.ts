@@ -205,6 +205,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   #authenticationExchange(response: HandshakeResponse, nonce: Buffer): AuthenticationExchange {
     return {
       tls: this.#transport?.tls ?? false,
+      isUnixSocket: this.#transport?.isUnixSocket ?? false,
       clientPlugin: response.plugin,
       nonce,
       response: response.authResponse,

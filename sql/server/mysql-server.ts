@@ -6,7 +6,15 @@
 import { createServer, type Server } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { createSecureContext } from 'node:tls';
-import { type Address, chain, type Env, PeriodicTask, type ValueOrPromise, within } from '../../base/index.ts';
+import {
+  type Address,
+  chain,
+  type Env,
+  listenOnSocket,
+  PeriodicTask,
+  type ValueOrPromise,
+  within,
+} from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import { Authenticator } from './auth/authenticator.ts';
 import { Connection, type ConnectionHost } from './connection.ts';
@@ -52,14 +60,14 @@ export class MySqlServer {
   readonly figures = new QueryStatistics();
   readonly #env: Env;
   readonly #options: MySqlServerOptions;
-  readonly #server: Server;
+  readonly #listeners: Server[] = [];
   readonly #host: ConnectionHost;
   readonly #connections = new Set<Connection>();
   readonly #checks: PeriodicTask;
   #nextConnectionId = 1;
   #accepted = 0;
   #closing = false;
-  #closed: Promise<void> | undefined;
+  #closed: Promise<unknown> | undefined;
   /** The connections that a draining server is waiting for. */
   readonly #leaving = new Set<Connection>();
   #allLeft: () => void = () => undefined;
@@ -95,26 +103,42 @@ export class MySqlServer {
         this.#left(connection);
       },
     };
-    this.#server = createServer({ noDelay: true }, (socket) => {
-      // libuv accepts one client per event-loop iteration, and thousands may be waiting.
-      env.timers.scheduler.skipNextSlice();
-      this.accept(socket);
-    });
   }
 
   /** Rejects with Node's error, such as EADDRINUSE, if the address cannot be bound. */
   async listen(): Promise<Address> {
-    const { host, port } = this.#options;
+    const { host, port, socketPath } = this.#options;
+    const server = this.#newListener(false);
     await new Promise<void>((resolve, reject) => {
-      this.#server.once('error', reject);
-      this.#server.listen({ host, port, backlog: BACKLOG }, () => {
-        this.#server.removeListener('error', reject);
+      server.once('error', reject);
+      server.listen({ host, port, backlog: BACKLOG }, () => {
+        server.removeListener('error', reject);
         resolve();
       });
     });
+    if (socketPath !== undefined) await this.#listenOnSocket(socketPath);
     this.watchTimeouts();
-    const address = this.#server.address();
+    const address = server.address();
     return { host, port: typeof address === 'object' && address !== null ? address.port : port };
+  }
+
+  async #listenOnSocket(path: string): Promise<void> {
+    try {
+      await listenOnSocket(this.#newListener(true), { path, backlog: BACKLOG, readableAll: true, writableAll: true });
+    } catch (error) {
+      await this.close();
+      throw error;
+    }
+  }
+
+  #newListener(isUnixSocket: boolean): Server {
+    const server = createServer({ noDelay: true }, (socket) => {
+      // libuv accepts one client per event-loop iteration, and thousands may be waiting.
+      this.#env.timers.scheduler.skipNextSlice();
+      this.accept(socket, isUnixSocket);
+    });
+    this.#listeners.push(server);
+    return server;
   }
 
   /** Starts enforcing timeouts such as wait_timeout. `listen` calls it. */
@@ -171,16 +195,16 @@ export class MySqlServer {
   }
 
   /** Resolves when the last connection is closed. */
-  #stopListening(): Promise<void> {
+  #stopListening(): Promise<unknown> {
     this.#closing = true;
-    this.#closed ??= new Promise((resolve) => this.#server.close(() => resolve()));
+    this.#closed ??= Promise.all(this.#listeners.map((server) => new Promise((resolve) => server.close(resolve))));
     return this.#closed;
   }
 
   /** Serves a client on a stream, which may come from another listener or from this process. */
-  accept(socket: Duplex): void {
+  accept(socket: Duplex, isUnixSocket = false): void {
     const connection = new Connection(this.newConnectionId(), this.#host);
-    const transport = new Transport(socket, connection);
+    const transport = new Transport(socket, connection, isUnixSocket);
     this.#accepted++;
     if (this.#closing) {
       socket.destroy();

@@ -12,6 +12,8 @@ export interface MySqlServerOptions {
   readonly host: string;
   /** 0 lets the system choose. */
   readonly port: number;
+  /** The path of a Unix socket on which the server also listens. As in MySQL, every local user may connect to it. */
+  readonly socketPath?: string | undefined;
   /** Follows `8.0.44-Shoal-` in the version string. */
   readonly version: string;
   /** The process's own connection limit. `SessionFactory.maxConnections` may be lower. */

@@ -32,11 +32,12 @@ export interface TransportListener {
   onClose(): void;
 }
 
-/** The address reported for an in-process stream. */
+/** The address reported for an in-process stream and a Unix socket. */
 const LOOPBACK = '127.0.0.1';
 
 export class Transport {
   readonly remoteAddress: string;
+  readonly isUnixSocket: boolean;
   #socket: Duplex;
   /** The same socket, while it is an unencrypted OS socket. */
   #plain: Socket | undefined;
@@ -45,11 +46,12 @@ export class Transport {
   #tls = false;
   #asksForCertificate = false;
 
-  constructor(socket: Duplex, listener: TransportListener) {
+  constructor(socket: Duplex, listener: TransportListener, isUnixSocket = false) {
+    this.isUnixSocket = isUnixSocket;
     this.#socket = socket;
     this.#listener = listener;
     this.remoteAddress = LOOPBACK;
-    if (socket instanceof Socket) {
+    if (socket instanceof Socket && !isUnixSocket) {
       this.remoteAddress = socket.remoteAddress ?? '';
       socket.setNoDelay(true);
       socket.setKeepAlive(true, 60_000);
@@ -66,9 +68,9 @@ export class Transport {
     return this.#tls;
   }
 
-  /** Whether the bytes are encrypted, or never leave this process. */
+  /** Whether the bytes are encrypted, or never pass through a network. */
   get isSecure(): boolean {
-    return !(this.#socket instanceof Socket) || this.#socket instanceof TLSSocket;
+    return this.isUnixSocket || !(this.#socket instanceof Socket) || this.#socket instanceof TLSSocket;
   }
 
   /** Negotiated protocol and cipher, for the Ssl_version and Ssl_cipher status variables. */

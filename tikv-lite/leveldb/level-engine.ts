@@ -20,6 +20,7 @@ import {
   type KvPair,
   keyFromBytes,
   keyToBytes,
+  loadInstalled,
   nextKey,
   scratchKeyBytes,
   type TimerHandle,
@@ -93,17 +94,32 @@ interface ExclusiveWork {
 
 function toDiskError(error: unknown, directory: string): DiskError {
   if (error instanceof DiskError) return error;
-  const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
-  const message = cause instanceof Error ? cause.message : String(cause);
-  const code = cause instanceof Error && 'code' in cause ? cause.code : '';
+  // `instanceof Error` would be false for the native module's errors inside Jest's VM context.
+  const cause = (error as Error | undefined)?.cause ?? error;
+  const { message = String(cause), code } = (cause ?? {}) as Partial<NodeJS.ErrnoException>;
   if (code === 'LEVEL_LOCKED') return new DiskError('ELOCKED', `${directory} is in use by another process: ${message}`);
   const isFull = /no space left|quota exceeded|file too large/i.test(message);
   return new DiskError(isFull ? 'ENOSPC' : 'EIO', message.includes(directory) ? message : `${directory}: ${message}`);
 }
 
+/** Loads the native module lazily, because in-memory stores do not need it. */
+async function loadLevel(): Promise<typeof import('classic-level')> {
+  try {
+    return await import('classic-level');
+  } catch (cause) {
+    // An application's bundler may have copied the module without its binary.
+    const installed = loadInstalled<typeof import('classic-level')>('classic-level');
+    if (installed !== undefined) return installed;
+    const remedy =
+      'Install shoal with its optional dependencies, and keep it installed next to a bundle that contains it';
+    throw new Error(`a data directory needs the native package classic-level, which failed to load. ${remedy}.`, {
+      cause,
+    });
+  }
+}
+
 async function openDatabase(options: LevelEngineOptions): Promise<Database> {
-  // Load the native module lazily, because in-memory stores do not need it.
-  const { ClassicLevel } = await import('classic-level');
+  const { ClassicLevel } = await loadLevel();
   const database: Database = new ClassicLevel(options.directory, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
   try {
     await database.open({

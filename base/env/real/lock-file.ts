@@ -3,17 +3,23 @@
  * process id and, where /proc exists, its start time. The start time is needed because ids are reused, and a server in
  * a container has the same id after every restart.
  *
+ * A worker thread can end without releasing its lock while the process lives on. It therefore keeps the file open and
+ * records the descriptor, which Node closes when the thread ends.
+ *
  * This cannot see processes in other containers, and two processes can race for a stale file. LevelDB's kernel lock in
  * the same data directory covers those cases.
  */
 
-import { promises as fs } from 'node:fs';
+import { closeSync, promises as fs, fstatSync, openSync, writeFileSync } from 'node:fs';
+import { isMainThread, threadId } from 'node:worker_threads';
 import { DiskError } from '../env.ts';
 import { systemCodeOf } from './system-code.ts';
 
 interface Holder {
   readonly pid: number;
   readonly startedAt: string;
+  /** The open descriptor of the lock file, if the holder is a worker thread. */
+  readonly descriptor: number | undefined;
 }
 
 /**
@@ -38,8 +44,9 @@ function isRunning(pid: number): boolean {
 
 async function readHolder(path: string): Promise<Holder | undefined> {
   try {
-    const [pid = '', startedAt = ''] = (await fs.readFile(path, 'utf8')).trim().split(' ');
-    return /^\d+$/.test(pid) ? { pid: Number(pid), startedAt } : undefined;
+    const [pid = '', startedAt = '', descriptor] = (await fs.readFile(path, 'utf8')).trim().split(' ');
+    if (!/^\d+$/.test(pid)) return undefined;
+    return { pid: Number(pid), startedAt, descriptor: descriptor === undefined ? undefined : Number(descriptor) };
   } catch {
     return undefined;
   }
@@ -48,57 +55,94 @@ async function readHolder(path: string): Promise<Holder | undefined> {
 /** The locks that this process holds, for systems that do not report process start times. */
 const heldHere = new Set<string>();
 
-async function holdsStill(path: string, { pid, startedAt }: Holder): Promise<boolean> {
-  if (!isRunning(pid)) return false;
-  const { startedAt: runningSince, hasEnded } = await statusOf(pid);
-  if (hasEnded) return false;
-  if (startedAt !== '' && runningSince !== '') return startedAt === runningSince;
-  return pid !== process.pid || heldHere.has(path);
+/** Returns true if that cannot be determined, as for another process on a system without /proc. */
+async function isOpenIn(pid: number, descriptor: number, path: string): Promise<boolean> {
+  try {
+    if (pid !== process.pid) await fs.readdir(`/proc/${pid}/fd`);
+  } catch {
+    return true;
+  }
+  try {
+    const open = pid === process.pid ? fstatSync(descriptor) : await fs.stat(`/proc/${pid}/fd/${descriptor}`);
+    const file = await fs.stat(path);
+    return open.dev === file.dev && open.ino === file.ino;
+  } catch (error) {
+    return !['EBADF', 'ENOENT'].includes(systemCodeOf(error));
+  }
 }
 
-/** On a full disk the file stays empty. The server must still be able to start, so that data can be dropped. */
-async function write(path: string, contents: string): Promise<void> {
-  const file = await fs.open(path, 'wx', 0o600);
+async function holdsStill(path: string, { pid, startedAt, descriptor }: Holder): Promise<boolean> {
+  if (!isRunning(pid)) return false;
+  const { startedAt: runningSince, hasEnded } = await statusOf(pid);
+  const isStartKnown = startedAt !== '' && runningSince !== '';
+  if (hasEnded || (isStartKnown && startedAt !== runningSince)) return false;
+  if (descriptor !== undefined) return isOpenIn(pid, descriptor, path);
+  return isStartKnown || pid !== process.pid || heldHere.has(path);
+}
+
+function closeIfOpen(descriptor: number | undefined): void {
+  if (descriptor !== undefined) closeSync(descriptor);
+}
+
+/**
+ * Returns the descriptor that a worker thread keeps open. On a full disk the file stays empty. The server must still be
+ * able to start, so that data can be dropped.
+ */
+function write(path: string, holder: string): number | undefined {
+  const descriptor = openSync(path, 'wx', 0o600);
   try {
-    await file.writeFile(contents);
+    writeFileSync(descriptor, isMainThread ? `${holder}\n` : `${holder} ${descriptor}\n`);
   } catch (error) {
-    if (!['ENOSPC', 'EDQUOT'].includes(systemCodeOf(error))) throw error;
-  } finally {
-    await file.close();
+    if (!['ENOSPC', 'EDQUOT'].includes(systemCodeOf(error))) {
+      closeSync(descriptor);
+      throw error;
+    }
   }
+  if (!isMainThread) return descriptor;
+  closeSync(descriptor);
+  return undefined;
 }
 
 let drafts = 0;
 
 /** Creates the file atomically with its contents. Another process would treat an empty file as a stale lock. */
-async function writeNew(path: string, contents: string): Promise<void> {
-  const draft = `${path}.${process.pid}-${++drafts}`;
+async function writeNew(path: string, holder: string): Promise<number | undefined> {
+  const draft = `${path}.${process.pid}-${threadId}-${++drafts}`;
   await fs.rm(draft, { force: true });
-  await write(draft, contents);
+  const descriptor = write(draft, holder);
   try {
     await fs.link(draft, path);
+    return descriptor;
   } catch (error) {
+    closeIfOpen(descriptor);
     // Not every file system supports hard links.
     if (!['EPERM', 'ENOSYS', 'ENOTSUP', 'EOPNOTSUPP'].includes(systemCodeOf(error))) throw error;
-    await write(path, contents);
+    return write(path, holder);
   } finally {
     await fs.rm(draft, { force: true });
   }
 }
 
-async function release(path: string): Promise<void> {
-  heldHere.delete(path);
-  await fs.rm(path, { force: true });
+function heldLock(path: string, descriptor: number | undefined): { release(): Promise<void> } {
+  heldHere.add(path);
+  let open = descriptor;
+  return {
+    release: async () => {
+      heldHere.delete(path);
+      // The file is removed first. Once it is closed, another thread may replace it with its own.
+      await fs.rm(path, { force: true });
+      closeIfOpen(open);
+      open = undefined;
+    },
+  };
 }
 
 /** Takes the lock or rejects with DiskError ELOCKED, whose message names the process that holds it. */
 export async function lockFile(path: string): Promise<{ release(): Promise<void> }> {
-  const contents = `${process.pid} ${(await statusOf(process.pid)).startedAt}\n`;
+  const self = `${process.pid} ${(await statusOf(process.pid)).startedAt}`;
   for (let attempt = 0; attempt < 3; attempt++) {
     try {
-      await writeNew(path, contents);
-      heldHere.add(path);
-      return { release: () => release(path) };
+      return heldLock(path, await writeNew(path, self));
     } catch (error) {
       const code = systemCodeOf(error);
       if (code !== 'EEXIST') throw new DiskError(code === 'EACCES' ? 'EACCES' : 'EIO', `${path}: ${String(error)}`);

@@ -29,6 +29,8 @@ export const DEFAULT_PLUGIN: AuthenticationPlugin = 'caching_sha2_password';
 /** The connection during authentication. */
 export interface AuthenticationExchange {
   readonly tls: boolean;
+  /** Clients of caching_sha2_password send the password unencrypted over a Unix socket, as they do inside TLS. */
+  readonly isUnixSocket?: boolean;
   /** The plugin that the client used first. Undefined for clients without CLIENT_PLUGIN_AUTH. */
   readonly clientPlugin: string | undefined;
   /** The 20 bytes sent in the greeting. `response` is the client's reply to them. */
@@ -159,7 +161,8 @@ export class Authenticator {
     let packet = first;
     // Some clients ask for the key inside TLS, too.
     const asksForKey = packet.length === 1 && packet[0] === keyRequest;
-    if (exchange.tls && !asksForKey) return withoutNul(packet);
+    const isCleartext = exchange.tls || (exchange.isUnixSocket === true && keyRequest === REQUEST_PUBLIC_KEY);
+    if (isCleartext && !asksForKey) return withoutNul(packet);
     const key = await this.#key();
     if (asksForKey) {
       const pem = createPublicKey(key).export({ type: 'spki', format: 'pem' });

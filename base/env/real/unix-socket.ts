@@ -1,0 +1,46 @@
+/** Listens on a Unix domain socket, or on a named pipe on Windows. */
+
+import { promises as fs } from 'node:fs';
+import { connect, type ListenOptions, type Server } from 'node:net';
+import { ExpectedError } from '../../expected-error.ts';
+import { systemCodeOf } from './system-code.ts';
+
+/** The size of `sun_path` without its NUL. Node silently truncates a longer path. */
+const MAX_PATH_BYTES = process.platform === 'linux' ? 107 : process.platform === 'win32' ? 256 : 103;
+
+/** Node reports a missing directory as EACCES. */
+const REASONS: Readonly<Record<string, string>> = {
+  EADDRINUSE: 'another server listens on it, or it is not a socket',
+  EACCES: 'its directory does not exist or is not writable',
+};
+
+/** A server that was killed leaves its socket file behind, and that file refuses connections. */
+async function isAbandoned(path: string): Promise<boolean> {
+  const stats = await fs.lstat(path).catch(() => undefined);
+  if (stats?.isSocket() !== true) return false;
+  return new Promise((resolve) => {
+    const probe = connect(path, () => {
+      probe.destroy();
+      resolve(false);
+    });
+    probe.once('error', (error) => resolve(systemCodeOf(error) === 'ECONNREFUSED'));
+  });
+}
+
+/** Replaces an abandoned socket, but never any other file. Closing the server removes the socket. */
+export async function listenOnSocket(server: Server, options: ListenOptions & { path: string }): Promise<void> {
+  const { path } = options;
+  const refusal = (reason: string): Error => new ExpectedError(`cannot listen on the socket ${path}: ${reason}`);
+  if (Buffer.byteLength(path) > MAX_PATH_BYTES) throw refusal(`its path is longer than ${MAX_PATH_BYTES} bytes`);
+  try {
+    if (await isAbandoned(path)) await fs.unlink(path);
+    await new Promise<void>((resolve, reject) => {
+      server.once('error', reject).listen(options, () => {
+        server.off('error', reject);
+        resolve();
+      });
+    });
+  } catch (error) {
+    throw refusal(REASONS[systemCodeOf(error)] ?? String(error));
+  }
+}
