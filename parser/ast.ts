@@ -899,4 +899,14 @@ export interface LoadData extends Span {
   /** An empty list means all columns in order. */
   readonly columns: readonly (ColumnReference | UserVariable)[];
   readonly assignments: readonly Assignment[];
+  /** The clauses that only IMPORT INTO has. The statement's handler validates them and derives the fields above. */
+  readonly importClauses?: ImportClauses;
+}
+
+export interface ImportClauses {
+  /** FROM STREAM: the client sends the data, and no file is named. */
+  readonly isStream: boolean;
+  readonly format: string | undefined;
+  /** The WITH list. Names are in lower case. */
+  readonly options: readonly { readonly name: string; readonly value: string | number | undefined }[];
 }

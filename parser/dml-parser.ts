@@ -7,6 +7,7 @@ import type {
   Delete,
   Expression,
   Identifier,
+  ImportClauses,
   Insert,
   InsertSource,
   LoadData,
@@ -240,7 +241,7 @@ export class DmlParser extends QueryParser {
     };
   }
 
-  /** Parses TiDB's IMPORT INTO … FROM 'file'. Returns undefined for the unsupported forms. */
+  /** Parses TiDB's IMPORT INTO … FROM 'file', and FROM STREAM. Returns undefined for FROM SELECT. */
   protected importInto(): LoadData | undefined {
     const { start, index } = this;
     this.expect('IMPORT', 'INTO');
@@ -248,16 +249,18 @@ export class DmlParser extends QueryParser {
     const columns = this.is('(') ? this.#loadColumns() : [];
     const assignments = this.accept('SET') ? this.assignments() : [];
     this.expect('FROM');
-    const file = this.type === TOKEN.string ? this.stringText() : undefined;
-    const format = this.accept('FORMAT') ? this.identifierOrText().toLowerCase() : 'csv';
-    if (file === undefined || (format !== 'csv' && format !== 'parquet') || this.is('WITH')) {
+    if (this.isAny('SELECT', 'WITH', '(')) {
       this.index = index;
       return undefined;
     }
+    const isStream = this.accept('STREAM');
+    const file = isStream ? '' : this.stringText();
+    const format = this.accept('FORMAT') ? this.identifierOrText().toLowerCase() : undefined;
+    const options = this.accept('WITH') ? this.commaList(() => this.#importOption()) : [];
     return {
       kind: 'load-data',
-      format: format === 'csv' ? 'data' : 'parquet',
-      local: false,
+      format: 'data',
+      local: isStream,
       priority: undefined,
       file,
       duplicates: undefined,
@@ -269,9 +272,16 @@ export class DmlParser extends QueryParser {
       ignoreLines: 0,
       columns,
       assignments,
+      importClauses: { isStream, format, options },
       start,
       end: this.end,
     };
+  }
+
+  #importOption(): ImportClauses['options'][number] {
+    const name = this.identifier().name.toLowerCase();
+    if (!this.accept('=')) return { name, value: undefined };
+    return { name, value: this.type === TOKEN.string ? this.stringText() : this.integer() };
   }
 
   /** Parses an optional IGNORE n LINES. */

@@ -25,6 +25,13 @@ export const fileErrors = {
   cannotGetStat: (path: string, cause: SystemFailure) => failure(13, `Can't get stat of '${path}'`, cause),
   fileNotFound: (path: string, cause: SystemFailure) => failure(29, `File '${path}' not found`, cause),
   notParquet: (file: string, reason: string) => error(1105, `File '${file}' cannot be read as Parquet: ${reason}`),
+  parquetFieldWithoutColumn: (field: string, table: string) =>
+    new SqlError(
+      1054,
+      '42S22',
+      `The Parquet file has a field '${field}', but table '${table}' has no such column; to skip the field, give a column list with a user variable in its place`,
+    ),
+  incompleteStream: () => error(1105, "The client's data ended without the end marker; no rows were imported"),
   wrongFieldTerminators: () =>
     new SqlError(1083, '42000', 'Field separator argument is not what is expected; check the manual'),
   blobsAndNoTerminated: () =>
@@ -39,4 +46,14 @@ export const fileErrors = {
       'First character of the FIELDS TERMINATED string is ambiguous; please use non-optional and non-empty FIELDS ENCLOSED BY',
     ),
   nonAsciiSeparators: () => error(1638, 'Non-ASCII separator arguments are not fully supported'),
+  // TiDB's errors for IMPORT INTO.
+  unsupportedImportFormat: (format: string) =>
+    error(
+      8157,
+      `The FORMAT '${format}' is not supported; IMPORT INTO reads 'csv' and 'parquet', and the command shoal import also reads JSON and xlsx`,
+    ),
+  unknownImportOption: (name: string) => error(8163, `Unknown option ${name}`),
+  invalidImportOption: (name: string) => error(8164, `Invalid option value for ${name}`),
+  duplicateImportOption: (name: string) => error(8165, `Option ${name} specified more than once`),
+  unsupportedImportOption: (name: string, where: string) => error(8166, `Unsupported option ${name} for ${where}`),
 };

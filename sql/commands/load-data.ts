@@ -1,5 +1,5 @@
 /**
- * LOAD DATA and LOAD XML. The rows of a client or server file are inserted in batches, all in one transaction. The
+ * LOAD DATA, LOAD XML and IMPORT INTO. The rows of a client or server file are inserted in batches, all in one transaction. The
  * statement yields to other connections between batches.
  */
 
@@ -14,7 +14,7 @@ import {
   sqlErrors,
   type TableInfo,
 } from '../../engine/index.ts';
-import type { ColumnReference, FunctionCall, LoadData } from '../../parser/index.ts';
+import { type ColumnReference, type FunctionCall, type LoadData, parse, quoteIdentifier } from '../../parser/index.ts';
 import { containsNode } from '../binder/ast-walk.ts';
 import { columnOffset } from '../binder/bind-insert.ts';
 import { isStoredCall } from '../binder/stored-calls.ts';
@@ -23,14 +23,17 @@ import { type DelimitedFormat, DelimitedReader, type RowReader } from '../files/
 import { asBytes, type FileFormat, fileFormat, hasNonAsciiSeparator } from '../files/file-format.ts';
 import { FileText } from '../files/file-text.ts';
 import { FixedReader } from '../files/fixed-rows.ts';
-import { clientFile, InputFile } from '../files/input-file.ts';
+import { clientFile, InputFile, withoutEndMarker } from '../files/input-file.ts';
 import { wideCharacters } from '../files/multibyte-characters.ts';
 import { type RowSource, type SourceRow, TextSource } from '../files/row-source.ts';
 import { requireFiles } from '../files/server-files.ts';
 import { XmlReader } from '../files/xml-rows.ts';
 import { columnLength } from '../server/protocol/column-definition.ts';
+import { textOptions } from '../session/client-text.ts';
 import type { Answer, Session } from '../session/session.ts';
+import type { HiddenTable } from '../session/statement-planner.ts';
 import { StatementRun } from '../session/statement-run.ts';
+import { type Load, withImportOptions } from './import-options.ts';
 
 const ROWS_PER_BATCH = 256;
 /** The batch size if the SET clause has functions that wait, because each wait restarts its batch. */
@@ -40,55 +43,107 @@ const SAVEPOINT = '\0load data';
 /** A file above this size is loaded into an empty table through a shadow table, which costs a schema change. */
 const LARGE_FILE_BYTES = 1024 * 1024;
 
-export async function runLoadData(session: Session, statement: LoadData, answer: Answer): Promise<void> {
-  if (statement.local && session.state.number('local_infile') === 0) throw sqlErrors.clientLocalFilesDisabled();
-  const { records, deleted, skipped, affectedRows } = await (statement.format === 'parquet'
-    ? loadParquet(session, statement)
-    : loadText(session, statement));
+export async function runLoadData(session: Session, given: LoadData, answer: Answer): Promise<void> {
+  const statement = withImportOptions(session, given);
+  // local_infile protects the client's files. A stream names no file, so it needs no such protection.
+  if (statement.local && !isStream(statement) && session.state.number('local_infile') === 0)
+    throw sqlErrors.clientLocalFilesDisabled();
+  const totals = new LoadTotals();
+  const load = (hidden?: HiddenTable): Promise<void> =>
+    (statement.format === 'parquet' ? loadParquet : loadText)(session, statement, { totals, hidden });
+  await (statement.newColumns === undefined ? load() : createAndLoad(session, statement, load));
+  const { records, deleted, skipped, affectedRows } = totals;
   const warnings = session.state.warningCount;
   const info = `Records: ${records}  Deleted: ${deleted}  Skipped: ${skipped}  Warnings: ${warnings}`;
   session.ok(answer, affectedRows, info);
 }
 
-async function loadText(session: Session, statement: LoadData): Promise<LoadTotals> {
-  const loader = new Loader(session, statement);
-  const reader = loader.textReader();
+function isStream({ importClauses }: LoadData): boolean {
+  return importClauses?.isStream === true;
+}
+
+/** Implements the option create_table of IMPORT INTO. The table appears with all of its rows, or not at all. */
+async function createAndLoad(
+  session: Session,
+  statement: Load,
+  load: (hidden: HiddenTable) => Promise<void>,
+): Promise<void> {
+  const { planner, plans, state } = session;
+  if (statement.assignments.length > 0) throw sqlErrors.unsupportedImportOption('create_table', 'a statement with SET');
+  const { schema, name } = statement.table;
+  const qualified = [...(schema === undefined ? [] : [schema]), name].map((part) => quoteIdentifier(part.name));
+  const source = Buffer.from(`CREATE TABLE ${qualified.join('.')} (${statement.newColumns})`);
+  const definition = parse(source, textOptions(plans.parsing));
+  if (definition.kind !== 'create-table' || definition.as !== undefined || definition.options.length > 0)
+    throw sqlErrors.invalidImportOption('create_table');
+  session.access.check(planner.needsOf(definition, state.database));
+  const run = new StatementRun(session, [], 'insert', false, 0);
+  await planner.loadIntoNewTable(definition, source, plans.request([]), run, load);
+}
+
+interface Destination {
+  readonly totals: LoadTotals;
+  /** Set if the statement creates its table. */
+  readonly hidden: HiddenTable | undefined;
+}
+
+async function loadText(session: Session, statement: Load, destination: Destination): Promise<void> {
+  const loader = new Loader(session, statement, destination);
+  const format = loader.textFormat();
+  let reader = loader.textReader(format);
   const file = await openFile(session, statement);
   try {
-    await loader.load(new TextSource(new InputFile(file), reader));
+    const input = new InputFile(file);
+    if (statement.importClauses !== undefined && !isStream(statement) && loader.isUtf8) await input.skipByteOrderMark();
+    if (statement.importClauses !== undefined && statement.fields.linesTerminatedBy === undefined)
+      reader = loader.textReader({ ...format, lineTerminator: await input.firstLineEnd(format.enclosure) });
+    await loader.load(new TextSource(input, reader));
   } finally {
     await file.close();
   }
-  return loader.totals;
 }
 
 /** Loads a Parquet file. Fields are matched to columns by name, unless the statement has a column list. */
-async function loadParquet(session: Session, statement: LoadData): Promise<LoadTotals> {
+async function loadParquet(session: Session, statement: Load, destination: Destination): Promise<void> {
   const { ParquetSource } = await import('../files/parquet/parquet-source.ts');
   const file = await openRandomAccess(session, statement);
   try {
     const source = await ParquetSource.open(statement.file, file, session.state.timeZone);
+    const table = destination.hidden?.info ?? tableOf(session, statement);
     const { start, end } = statement;
-    const named = source.names.map((name): ColumnReference => {
+    const columnFor = (name: string): ColumnReference => {
+      if (!table.columns.some((column) => column.name.toLowerCase() === name.toLowerCase()))
+        throw sqlErrors.parquetFieldWithoutColumn(name, table.name);
       return { kind: 'column', schema: undefined, table: undefined, name: { name, quoted: true }, start, end };
-    });
-    const columns = statement.columns.length === 0 ? named : statement.columns;
-    const loader = new Loader(session, { ...statement, columns, charset: 'utf8mb4' });
+    };
+    const columns = statement.columns.length === 0 ? source.names.map(columnFor) : statement.columns;
+    const loader = new Loader(session, { ...statement, columns, charset: 'utf8mb4' }, destination);
     await source.convertFor(loader.targetTypes);
     await loader.load(source);
-    return loader.totals;
   } finally {
     await file.close();
   }
 }
 
+function tableOf({ planner, state }: Session, { table }: LoadData): TableInfo {
+  const database = table.schema?.name ?? state.database;
+  if (database === null) throw sqlErrors.noDb();
+  const named = planner.schema().table(database, table.name.name);
+  return named?.view === undefined ? planner.storedTable(database, table.name.name) : named;
+}
+
+function clientData({ control }: Session, statement: LoadData): AsyncIterable<Uint8Array> {
+  const pieces = control.requestLocalFile(statement.file);
+  return isStream(statement) ? withoutEndMarker(pieces) : pieces;
+}
+
 /** Opens the file for random access. A client's file is first copied to disk, because Parquet is read from the end. */
-async function openRandomAccess(session: Session, { local, file: name }: LoadData): Promise<RandomAccessFile> {
-  if (!local) return requireFiles(session.server).openRandomAccess(name);
+async function openRandomAccess(session: Session, statement: LoadData): Promise<RandomAccessFile> {
+  if (!statement.local) return requireFiles(session.server).openRandomAccess(statement.file);
   const copy = defined(session.server.memory.files, 'the server has a directory for temporary files').create();
   let sizeBytes = 0;
   try {
-    for await (const piece of session.control.requestLocalFile(name)) {
+    for await (const piece of clientData(session, statement)) {
       copy.append(Uint8Array.from(piece));
       sizeBytes += piece.byteLength;
       await copy.whenWritten();
@@ -100,9 +155,9 @@ async function openRandomAccess(session: Session, { local, file: name }: LoadDat
   return { sizeBytes, read: async (offset, length) => copy.read(offset, length), close: () => copy.close() };
 }
 
-async function openFile(session: Session, { local, file: name }: LoadData): Promise<SourceFile> {
-  if (local) return clientFile(session.control.requestLocalFile(name));
-  const file = await requireFiles(session.server).open(name);
+async function openFile(session: Session, statement: LoadData): Promise<SourceFile> {
+  if (statement.local) return clientFile(clientData(session, statement));
+  const file = await requireFiles(session.server).open(statement.file);
   // The file may be a pipe with a slow writer, so the wait must be interruptible.
   const waits = new InterruptibleWaits(session.env.timers);
   return { next: async () => waits.until(file.next(), () => session.checkKilled()), close: () => file.close() };
@@ -169,9 +224,10 @@ function rowsPerBatch({ assignments }: LoadData): number {
 type InsertBatch = (batch: LoadBatch) => Promise<void>;
 
 class Loader {
-  readonly totals = new LoadTotals();
+  readonly #totals: LoadTotals;
+  readonly #hidden: HiddenTable | undefined;
   readonly #session: Session;
-  readonly #statement: LoadData;
+  readonly #statement: Load;
   readonly #ignore: boolean;
   readonly #text: FileText;
   readonly #targets: readonly Target[];
@@ -179,21 +235,23 @@ class Loader {
   /** The rows collected for the next batch. */
   #rows: SourceRow[] = [];
 
-  constructor(session: Session, statement: LoadData) {
+  constructor(session: Session, statement: Load, { totals, hidden }: Destination) {
     const { state } = session;
     const { table, duplicates, local } = statement;
-    const database = table.schema?.name ?? state.database;
-    if (database === null) throw sqlErrors.noDb();
+    if (table.schema === undefined && state.database === null) throw sqlErrors.noDb();
     this.#session = session;
     this.#statement = statement;
+    this.#totals = totals;
+    this.#hidden = hidden;
     this.#rowsPerBatch = rowsPerBatch(statement);
     // LOCAL implies IGNORE, because the client cannot be stopped once it is sending the file.
-    this.#ignore = duplicates === 'ignore' || (local && duplicates === undefined);
+    this.#ignore = duplicates === 'ignore' || (local && !isStream(statement) && duplicates === undefined);
     this.#text = new FileText(statement.charset ?? String(state.variables.getByName('character_set_database')));
-    const { planner } = session;
-    const named = planner.schema().table(database, table.name.name);
-    const target = named?.view === undefined ? planner.storedTable(database, table.name.name) : named;
-    this.#targets = targetsOf(statement, target);
+    this.#targets = targetsOf(statement, hidden?.info ?? tableOf(session, statement));
+  }
+
+  get isUtf8(): boolean {
+    return this.#text.charset.name.startsWith('utf8');
   }
 
   /** The type of the column that each field goes to; undefined for a user variable. */
@@ -202,12 +260,16 @@ class Loader {
   }
 
   /** Throws 1083. */
-  textReader(): RowReader {
-    const statement = this.#statement;
-    const { charset } = this.#text;
-    const format = delimitedFormat(fileFormat(statement.fields, this.#session.state.sqlMode), charset.name);
+  textFormat(): DelimitedFormat {
+    const fields = fileFormat(this.#statement.fields, this.#session.state.sqlMode);
+    const format = delimitedFormat(fields, this.#text.charset.name);
     if (hasNonAsciiSeparator(format)) this.#warn(sqlErrors.nonAsciiSeparators());
-    if (statement.format === 'xml') return xmlReader(statement, this.#targets, charset);
+    return format;
+  }
+
+  textReader(format: DelimitedFormat): RowReader {
+    const statement = this.#statement;
+    if (statement.format === 'xml') return xmlReader(statement, this.#targets, this.#text.charset);
     return readerOf(format, this.#targets, statement.ignoreLines);
   }
 
@@ -224,10 +286,11 @@ class Loader {
 
   async load(file: RowSource): Promise<void> {
     const { planner, plans, transaction } = this.#session;
-    const isLarge = await file.isLongerThan(LARGE_FILE_BYTES);
-    if (!transaction.isAutocommit) return this.#loadInside(file);
     const options = { fieldType: this.#text.type, ignore: this.#ignore };
     const fill = (insert: InsertBatch): Promise<void> => this.#takeAll(file, insert);
+    if (this.#hidden !== undefined) return this.#hidden.load(this.#statement, options, fill);
+    const isLarge = await file.isLongerThan(LARGE_FILE_BYTES);
+    if (!transaction.isAutocommit) return this.#loadInside(file);
     if (isLarge) {
       const run = new StatementRun(this.#session, [], 'insert', this.#ignore, 0);
       if (await planner.loadThroughShadowTable(this.#statement, plans.request([]), run, options, fill)) return;
@@ -275,13 +338,13 @@ class Loader {
     // Assign the row's user variables first, because a stored function may receive them as arguments.
     if (this.#rowsPerBatch === 1) this.#fieldsOf(rows[0] as SourceRow);
     await insert(this.#batchOf(rows));
-    if (rows.at(-1)?.isTooLong === true) this.#reportTooLong(this.totals.records);
+    if (rows.at(-1)?.isTooLong === true) this.#reportTooLong(this.#totals.records);
     await yieldNow(this.#session.env.timers);
   }
 
   #batchOf(rows: readonly SourceRow[]): LoadBatch {
     const { state } = this.#session;
-    const { totals } = this;
+    const totals = this.#totals;
     const before = totals.records;
     const diagnostics = state.diagnostics.mark();
     return {
@@ -300,8 +363,9 @@ class Loader {
   /** Returns the row's column values, and assigns the other fields to their user variables. */
   #fieldsOf({ fields }: SourceRow): readonly (Datum | undefined)[] {
     const values: (Datum | undefined)[] = [];
+    const { nullField } = this.#statement;
     for (const [i, target] of this.#targets.entries()) {
-      const field = fields[i];
+      const field = nullField !== undefined && fields[i] === nullField ? null : fields[i];
       const value = typeof field === 'string' ? this.#text.valueOf(field) : field;
       if ('column' in target) values.push(value);
       else this.#session.state.setUserVariable(target.variable, { value: value ?? null, type: this.#text.type });

@@ -3,7 +3,7 @@
  * order. A column selected from a table inherits its default and comment.
  */
 
-import type { FieldType, TableInfo } from '../../engine/index.ts';
+import { type FieldType, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import type * as ddl from '../../parser/index.ts';
 import { quoteIdentifier } from '../../parser/index.ts';
@@ -79,6 +79,22 @@ export async function createTableAsSelect(
     await dropAgain(context, node, `${quoteIdentifier(database)}.${quoteIdentifier(table.name)}`);
     throw error;
   }
+}
+
+/** Creates a table atomically with the rows of a file. Throws 1235 if that is not possible. */
+export async function createLoadedTable(
+  context: DdlContext,
+  node: ddl.CreateTable,
+  loadRows: NonNullable<DdlContext['loadRows']>,
+): Promise<void> {
+  if (!(await comesWithRows(context, node)))
+    throw sqlErrors.notSupportedYet('create_table with foreign keys, partitions or a binlog in an old event format');
+  const { database } = qualify(context, node.table);
+  const fill = async (table: TableInfo): Promise<FilledWith<void>> => ({
+    answer: await loadRows(database, table),
+    rows: [],
+  });
+  await createFilledTable(context, node, (table) => table, fill);
 }
 
 /**

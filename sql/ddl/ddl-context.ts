@@ -9,6 +9,7 @@ import {
   findCollation,
   sqlErrors,
   storedCollation,
+  type TableInfo,
 } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import type { PlanEnvironment } from '../binder/bind-context.ts';
@@ -40,6 +41,8 @@ export interface DdlContext {
   readonly knowsTtl?: boolean;
   /** Records the statement's DDL job. Absent for temporary tables. */
   readonly job?: JobRecorder | undefined;
+  /** Writes the rows of the table that CREATE TABLE defines, before the table is published. IMPORT INTO sets it. */
+  readonly loadRows?: ((database: string, table: TableInfo) => Promise<void>) | undefined;
   /** The statistics of the cluster's tables. */
   readonly statistics?: StatisticsManager | undefined;
   /** The placement policies. Loaded only if the statement may name one. */

@@ -8,7 +8,7 @@ import type { StatementContext, StatementOutcome } from '../statement/statement-
 import type { SchemaChange } from '../statement/traits.ts';
 import { preSplit } from '../table/pre-split.ts';
 import { alterTable } from './alter-table.ts';
-import { createTableAsSelect, type RowCopier } from './create-table-select.ts';
+import { createLoadedTable, createTableAsSelect, type RowCopier } from './create-table-select.ts';
 import { alterDatabase, createDatabase, dropDatabase } from './database-statements.ts';
 import { type DdlContext, qualify } from './ddl-context.ts';
 import { createIndex, dropIndex } from './index-statements.ts';
@@ -129,7 +129,8 @@ async function run(statement: SchemaChange, context: DdlContext, copier: RowCopi
       return dropDatabase(context, statement);
     case 'create-table':
       if (statement.as !== undefined) return createTableAsSelect(context, statement, statement.as, copier);
-      await createTable(context, statement);
+      if (context.loadRows === undefined) await createTable(context, statement);
+      else await createLoadedTable(context, statement, context.loadRows);
       return 0;
     case 'create-table-like':
       await createTableLike(context, statement);

@@ -76,13 +76,7 @@ export async function loadThroughShadowTable(
     };
     try {
       await takeOverCounter(catalog, table, full);
-      await preSplit(catalog, context, full);
-      // Scanning the new range lets the store learn that it is empty.
-      await isEmpty(catalog, full);
-      const later = full.indexes.filter(mayComeLater);
-      const indexes = full.indexes.filter((index) => !later.includes(index));
-      await fillAndSettle(new NewTable(load, database, { ...full, indexes }), fill);
-      await loadIndexes({ storage: catalog.storage, evaluation: context.evaluation }, full, later);
+      await fillHiddenTable(load, database, full, fill);
       await replace(load, database, table, full);
     } catch (error) {
       await catalog.storage.destroyRange(tableRange(full.id));
@@ -92,6 +86,23 @@ export async function loadThroughShadowTable(
     }
     return true;
   });
+}
+
+/** Writes the rows and indexes of a table that no other session can see. */
+export async function fillHiddenTable(
+  load: ShadowTableLoad,
+  database: string,
+  table: TableInfo,
+  fill: (insert: InsertBatch) => Promise<void>,
+): Promise<void> {
+  const { catalog, context } = load;
+  await preSplit(catalog, context, table);
+  // Scanning the new range lets the store learn that it is empty.
+  await isEmpty(catalog, table);
+  const later = table.indexes.filter(mayComeLater);
+  const indexes = table.indexes.filter((index) => !later.includes(index));
+  await fillAndSettle(new NewTable(load, database, { ...table, indexes }), fill);
+  await loadIndexes({ storage: catalog.storage, evaluation: context.evaluation }, table, later);
 }
 
 /**

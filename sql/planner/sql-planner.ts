@@ -13,7 +13,13 @@ import {
   type TimeZone,
 } from '../../engine/index.ts';
 import type { FlashbackToTimestamp } from '../../parser/index.ts';
-import { bindingText, type LoadData, type QueryExpression, type Statement } from '../../parser/index.ts';
+import {
+  bindingText,
+  type CreateTable,
+  type LoadData,
+  type QueryExpression,
+  type Statement,
+} from '../../parser/index.ts';
 import type { BindContext, PlanEnvironment } from '../binder/bind-context.ts';
 import { bindInsert, bindLoad, type LoadOptions } from '../binder/bind-insert.ts';
 import { lockedTables } from '../binder/prelocked-tables.ts';
@@ -48,7 +54,7 @@ import { readEngines } from '../plan/read-engines.ts';
 import { boundStatement, isBindable } from '../plan-bindings/bound-statement.ts';
 import type { PlanRequest } from '../plan-cache/plan-settings.ts';
 import { requiredPrivileges } from '../privilege/required-privileges.ts';
-import type { CreateText, OlderTransaction, StatementPlanner } from '../session/statement-planner.ts';
+import type { CreateText, HiddenTable, OlderTransaction, StatementPlanner } from '../session/statement-planner.ts';
 import type { ReplayedRows } from '../statement/event-decoder.ts';
 import type { Need } from '../statement/required-privileges.ts';
 import type { ResultColumn } from '../statement/result.ts';
@@ -63,7 +69,7 @@ import { tableInZone } from '../table/zoned-default.ts';
 import type { TemporaryTables } from '../temporary/temporary-tables.ts';
 import { dispatchDdl } from './ddl-dispatch.ts';
 import { reportIgnoredHints } from './ignored-hints.ts';
-import { type InsertBatch, loadThroughShadowTable } from './shadow-table-load.ts';
+import { fillHiddenTable, type InsertBatch, loadThroughShadowTable } from './shadow-table-load.ts';
 
 /** Makes the plan report when parameter values or new statistics call for replanning. */
 function renewed(plan: ExecutablePlan, values: StatementValues): ExecutablePlan {
@@ -395,6 +401,29 @@ export class SqlPlanner implements StatementPlanner {
     const { catalog } = this;
     const environment = this.#environment(request, this.schema());
     return loadThroughShadowTable({ catalog, environment, context, statement, options }, fill);
+  }
+
+  async loadIntoNewTable(
+    definition: CreateTable,
+    source: Uint8Array,
+    request: PlanRequest,
+    context: StatementContext,
+    load: (table: HiddenTable) => Promise<void>,
+  ): Promise<void> {
+    const { catalog, statistics } = this;
+    const environment = this.#environment(request, catalog.snapshot());
+    const loadRows = (database: string, info: TableInfo): Promise<void> =>
+      load({
+        info,
+        load: (statement, options, fill) =>
+          fillHiddenTable({ catalog, environment, context, statement, options }, database, info, fill),
+      });
+    await dispatchDdl(definition, {
+      catalog,
+      temporary: this.#temporary,
+      openTemporary: () => request.temporaryTables(),
+      definition: { environment, statement: context, source, statistics, loadRows },
+    });
   }
 
   /** Throws 1146 and 1347. */

@@ -2,7 +2,7 @@
 
 import type { Steps, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { TableInfo, TimeZone } from '../../engine/index.ts';
-import type { LoadData, Statement } from '../../parser/index.ts';
+import type { CreateTable, LoadData, Statement } from '../../parser/index.ts';
 import type { PlanEnvironment } from '../binder/bind-context.ts';
 import type { LoadOptions } from '../binder/bind-insert.ts';
 import type { Catalog } from '../catalog/catalog.ts';
@@ -81,6 +81,14 @@ export interface StatementPlanner {
     options: LoadOptions,
     fill: (insert: (batch: LoadBatch) => Promise<void>) => Promise<void>,
   ): Promise<boolean>;
+  /** Runs `definition`, whose text is `source`, and publishes the table only after `load` has filled it. Throws SqlError. */
+  loadIntoNewTable(
+    definition: CreateTable,
+    source: Uint8Array,
+    request: PlanRequest,
+    context: StatementContext,
+    load: (table: HiddenTable) => Promise<void>,
+  ): Promise<void>;
   hasDatabase(name: string): boolean;
   /** A stored table. Throws 1049, 1146, and 1347 for a view. */
   storedTable(database: string, name: string): TableInfo;
@@ -103,4 +111,15 @@ export interface StatementPlanner {
   showCreateDatabase(database: string, ifNotExists: boolean): string;
   /** Columns of a stored or virtual table, for COM_FIELD_LIST. Throws 1146. */
   fieldList(database: string | null, table: string): readonly ResultColumn[];
+}
+
+/** A new table that is not published yet. */
+export interface HiddenTable {
+  readonly info: TableInfo;
+  /** Inserts the batches that `fill` supplies. */
+  load(
+    statement: LoadData,
+    options: LoadOptions,
+    fill: (insert: (batch: LoadBatch) => Promise<void>) => Promise<void>,
+  ): Promise<void>;
 }

@@ -71,6 +71,8 @@ const DDL: StatementTraits = { ...GLOBAL_CHANGE, runsAs: 'ddl' };
 /** DDL on objects that LOCK TABLES cannot lock. */
 const SCHEMA_DDL: StatementTraits = { ...DDL, runsUnderLockTables: false };
 const RESTORE_OBJECTS: StatementTraits = { ...SCHEMA_DDL, runsAs: 'command', returnsRows: true, logged: 'rows' };
+const LOAD: StatementTraits = { ...UNPREPARABLE, refusedInPrograms: 'LOAD DATA', logged: 'rows' };
+const LOAD_NEW_TABLE: StatementTraits = { ...LOAD, ...WRITES, commitsImplicitly: true, runsUnderLockTables: false };
 const TEMPORARY_DDL: StatementTraits = { ...COMMAND, runsAs: 'ddl', refusedInReadOnlyTransaction: true };
 
 const DIAGNOSTICS: ReadonlySet<string> = new Set(['warnings', 'errors', 'warning count', 'error count']);
@@ -126,7 +128,8 @@ const TRAITS: {
   update: DML,
   delete: DML,
   'flashback-to-timestamp': { ...DML, refusedInFunctions: 'FLASHBACK', runsUnderLockTables: false },
-  'load-data': { ...UNPREPARABLE, refusedInPrograms: 'LOAD DATA', logged: 'rows' },
+  'load-data': ({ importClauses }) =>
+    importClauses?.options.some(({ name }) => name === 'create_table') === true ? LOAD_NEW_TABLE : LOAD,
   binlog: { ...COMMAND, logged: 'rows' },
   batch: { ...COMMAND, logged: 'rows' },
   handler: { ...UNPREPARABLE, runsUnderLockTables: false },

@@ -146,7 +146,7 @@ export function logCreatedTable(context: DdlContext, database: string, table: Ta
   const node = editor.statement;
   if (node.kind !== 'create-table') return;
   editOptions(editor, node, table);
-  const hasRows = node.as !== undefined;
+  const hasRows = node.as !== undefined || context.loadRows !== undefined;
   // SHOW CREATE TABLE escapes with backslashes.
   const sqlMode = sqlModeWithout(context, /^NO_BACKSLASH_ESCAPES$/);
   if (!editor.isEdited && (!hasRows || (fitsOneTransaction(table) && sqlMode === undefined))) return;

@@ -11,6 +11,8 @@ export interface FileColumn {
   readonly name: string;
   readonly fieldOf: FieldOf;
   readonly kind: 'number' | 'uuid' | 'other';
+  /** A column type that holds the values. */
+  readonly sqlType: string;
 }
 
 const UUID_BYTES = 16;

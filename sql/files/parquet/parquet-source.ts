@@ -5,15 +5,25 @@
 
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { decompress as unpackZstd } from 'fzstd';
-import { type AsyncBuffer, type Compressors, parquetMetadataAsync, parquetScan, snappyUncompress } from 'hyparquet';
+import {
+  type AsyncBuffer,
+  type Compressors,
+  parquetMetadataAsync,
+  parquetScan,
+  parquetSchema,
+  type SchemaTree,
+  snappyUncompress,
+} from 'hyparquet';
 import type { RandomAccessFile } from '../../../base/index.ts';
 import { type FieldType, SqlError, sqlErrors, type TimeZone } from '../../../engine/index.ts';
 import type { RowSource, SourceRow } from '../row-source.ts';
 import { durationUnits } from './arrow-durations.ts';
 import { type FileColumn, fieldFor, kindOf } from './column-values.ts';
 import { uncompressHadoopLz4, uncompressLz4 } from './lz4.ts';
+import { isNested, jsonConverter } from './nested-values.ts';
 import { verifyPages } from './page-checksums.ts';
 import { fieldOf } from './read-values.ts';
+import { sqlTypeOf } from './sql-types.ts';
 
 /** The number of values, across all columns, that are decoded at a time. */
 const VALUES_AT_A_TIME = 65_536;
@@ -85,12 +95,8 @@ export class ParquetSource implements RowSource {
       const buffer = bufferOf(file);
       const metadata = await parquetMetadataAsync(buffer, { geoparquet: false });
       const [root, ...elements] = metadata.schema;
-      const columns = topLevel(elements).filter((element) => !INDEX.test(element.name));
-      const known = columns.map((element) => ({
-        name: element.name,
-        fieldOf: fieldOf(element, zone),
-        kind: kindOf(element),
-      }));
+      const columns = parquetSchema(metadata).children.filter(({ element }) => !INDEX.test(element.name));
+      const known = columns.map((column) => fileColumn(column, zone));
       // Without type annotations, the library returns the raw physical values.
       for (const element of elements) {
         delete element.converted_type;
@@ -112,6 +118,16 @@ export class ParquetSource implements RowSource {
   /** The column names, in file order. */
   get names(): readonly string[] {
     return this.#columns.map(({ name }) => name);
+  }
+
+  get rowCount(): number {
+    return Number(this.#scan.metadata.num_rows);
+  }
+
+  /** Returns the column types of a table that can hold the file, in file order. */
+  async sqlTypes(): Promise<readonly string[]> {
+    const units = await orExplain(this.#name, () => durationUnits(this.#scan.metadata));
+    return this.#columns.map(({ name, sqlType }) => (units.has(name) ? 'TIME(6)' : sqlType));
   }
 
   /** Sets the types of the target columns, in file order. Call it once, before `eachRow`. */
@@ -145,11 +161,11 @@ export class ParquetSource implements RowSource {
     }
   }
 
-  async #read({ name, fieldOf: textOf }: FileColumn, rowStart: number, rowEnd: number): Promise<Fields> {
-    const values = await orExplain(this.#name, () => this.#scan.readColumn({ column: name, rowStart, rowEnd }));
-    return Array.from(values as ArrayLike<unknown>, (value) =>
-      value === null || value === undefined ? null : textOf(value),
-    );
+  #read({ name, fieldOf: textOf }: FileColumn, rowStart: number, rowEnd: number): Promise<Fields> {
+    return orExplain(this.#name, async () => {
+      const values: ArrayLike<unknown> = await this.#scan.readColumn({ column: name, rowStart, rowEnd });
+      return Array.from(values, (value) => (value === null || value === undefined ? null : textOf(value)));
+    });
   }
 
   close(): Promise<void> {
@@ -157,16 +173,11 @@ export class ParquetSource implements RowSource {
   }
 }
 
-/** Returns the top-level columns, and skips their nested elements. */
-function topLevel<Element extends { readonly num_children?: number | undefined }>(
-  elements: readonly Element[],
-): readonly Element[] {
-  const found: Element[] = [];
-  for (let at = 0; at < elements.length; ) {
-    found.push(elements[at]!);
-    for (let parts = 1; parts > 0 && at < elements.length; at++) parts += (elements[at]!.num_children ?? 0) - 1;
-  }
-  return found;
+function fileColumn(column: SchemaTree, zone: TimeZone): FileColumn {
+  const { element } = column;
+  const { name } = element;
+  if (isNested(column)) return { name, fieldOf: jsonConverter(column, zone), kind: 'other', sqlType: 'JSON' };
+  return { name, fieldOf: fieldOf(element, zone), kind: kindOf(element), sqlType: sqlTypeOf(element) };
 }
 
 async function orExplain<T>(name: string, work: () => Promise<T>): Promise<T> {

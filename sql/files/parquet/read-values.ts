@@ -47,12 +47,10 @@ function textOrBytes(value: unknown): string | Uint8Array {
   return isUtf8(bytes) ? bytes.toString('latin1') : bytes;
 }
 
-/** Returns the converter for a column. Throws 1235 for nested and other unsupported types. */
+/** Returns the converter for a primitive column. Throws 1235 for unsupported types. */
 export function fieldOf(element: SchemaElement, zone: TimeZone): FieldOf {
   const { type, converted_type: converted, logical_type: logical, scale = 0 } = element;
-  const isNested = (element.num_children ?? 0) > 0 || element.repetition_type === 'REPEATED';
   const unit = logical?.type === 'TIMESTAMP' || logical?.type === 'TIME' ? logical.unit : undefined;
-  if (isNested) throw refused(element, 'of nested values');
   if (converted === 'DECIMAL' || logical?.type === 'DECIMAL') {
     return (value) => new Decimal(canonicalInt(unscaled(value)), scale).toString();
   }

@@ -134,8 +134,10 @@ test('zstd, pages of the second version, unsigned numbers; fields go where the s
 test('what cannot be read or written is refused', async () => {
   const importing = (name: string, table = 'none'): Promise<unknown> =>
     connection.query(`IMPORT INTO ${table} FROM '${pathOf(name)}' FORMAT 'parquet'`);
-  await assert.rejects(importing('nested.parquet'), { errno: 1235, message: /column tags .* nested values/ });
-  await assert.rejects(importing('pandas.parquet'), { errno: 1054, message: /'id'/ });
+  await assert.rejects(importing('pandas.parquet'), {
+    errno: 1054,
+    message: /has a field 'id', but table 'none' has no/,
+  });
   await writeFile(pathOf('text'), 'a text\n'.repeat(10));
   await assert.rejects(importing('text'), { errno: 1105, message: /cannot be read as Parquet/ });
   const damaged = await readFile(pathOf('zstd.parquet'));
@@ -202,4 +204,65 @@ test('BIGINT UNSIGNED is marked only by its converted type, which every reader a
   await connection.query(`SELECT CAST(1 AS UNSIGNED) AS id INTO OUTFILE '${pathOf('unsigned')}' FORMAT PARQUET`);
   const { schema } = parquetMetadata(new Uint8Array(await readFile(pathOf('unsigned'))).buffer);
   assert.deepEqual([schema[1]?.converted_type, schema[1]?.logical_type], ['UINT_64', undefined]);
+});
+
+test('a Parquet list goes into a JSON column, and the extension gives the format', async () => {
+  await connection.query(
+    `CREATE TABLE nested (id INT, tags JSON); IMPORT INTO nested FROM '${pathOf('nested.parquet')}'`,
+  );
+  assert.deepEqual(await rowsOf('TABLE nested'), [[1, ['a', 'b']]]);
+});
+
+test("IMPORT INTO takes TiDB's options, a byte-order mark and any line end", async () => {
+  await connection.query('CREATE TABLE options (id INT, name VARCHAR(20))');
+  const imported = async (bytes: string | Buffer, options: string): Promise<unknown[][]> => {
+    await writeFile(pathOf('options.csv'), bytes);
+    await connection.query(`DELETE FROM options; IMPORT INTO options FROM '${pathOf('options.csv')}' ${options}`);
+    return rowsOf('TABLE options');
+  };
+  const expected = [
+    [1, 'Käse'],
+    [2, null],
+  ];
+  assert.deepEqual(await imported('\ufeff1,Käse\r\n2,\\N\r\n', ''), expected);
+  assert.deepEqual(await imported('id,name\r1,"Käse"\r2,\\N', 'WITH skip_rows = 1, thread = 4'), expected);
+  const dialect = `WITH CHARACTER_SET = 'latin1', fields_terminated_by = ';', fields_enclosed_by = '*', fields_escaped_by = '',
+    lines_terminated_by = '|', fields_defined_null_by = '-'`;
+  assert.deepEqual(await imported(Buffer.from('1;*Käse*|2;-|', 'latin1'), dialect), expected);
+  await connection.query(`IMPORT INTO options FROM '${pathOf('options.csv')}' WITH split_file, skip_rows = 9`);
+  assert.match(String((await rowsOf('SHOW WARNINGS'))[0]), /split_file/);
+  for (const [options, errno] of [
+    ["FORMAT 'json'", 8157],
+    ['WITH skip_row = 1', 8163],
+    ["WITH skip_rows = 'one'", 8164],
+    ['WITH skip_rows = 1, skip_rows = 1', 8165],
+    ['WITH detached', 8166],
+    ["FORMAT 'parquet' WITH skip_rows = 1", 8166],
+  ] as const)
+    await assert.rejects(imported('', options), { errno });
+});
+
+test('FROM STREAM is strict, needs its end marker, and creates its table only with the rows', async () => {
+  await connection.query('SET GLOBAL local_infile = 0; CREATE USER loader; GRANT SELECT, INSERT ON d.* TO loader');
+  const send = (data: string, columns = 'id INT', client = connection): Promise<unknown> =>
+    client.query({
+      sql: `IMPORT INTO d.streamed FROM STREAM WITH create_table = '${columns}'`,
+      infileStreamFactory: (name) => {
+        assert.equal(name, 'shoal-import-stream');
+        return Readable.from([...Buffer.from(data)].map((byte) => Buffer.of(byte)));
+      },
+    });
+  const complete = '1\n2\n\n\\.\n';
+  await assert.rejects(send('1\n2\n'), { errno: 1105, message: /end marker/ });
+  await assert.rejects(send('1\nx\n\n\\.\n'), { errno: 1366 });
+  await assert.rejects(send(complete, 'id INT) SELECT (1'), { errno: 8164 });
+  await assert.rejects(send(complete, 'id INT, FOREIGN KEY (id) REFERENCES one (id)'), { errno: 1235 });
+  await assert.rejects(send(complete, 'id INT', await server.connect({ user: 'loader', flags: ['+LOCAL_FILES'] })), {
+    errno: 1142,
+  });
+  assert.deepEqual(await rowsOf("SHOW TABLES LIKE 'streamed'"), []);
+  await send(complete, 'id INT, KEY (id)');
+  assert.deepEqual(await rowsOf('SELECT id FROM streamed FORCE INDEX (id) WHERE id > 0'), [[1], [2]]);
+  await assert.rejects(send(complete), { errno: 1050 });
+  await connection.query('SET GLOBAL local_infile = 1');
 });

@@ -1,0 +1,4 @@
+/** Parquet for `shoal import` and `shoal export`. It is separate from `sql/index.ts`, so that it is loaded only when needed. */
+
+export { ParquetOutput } from './parquet-output.ts';
+export { ParquetSource } from './parquet-source.ts';
