@@ -13,6 +13,7 @@ import type { PlaygroundFlags } from './playground/playground.ts';
 import { type OpenRole, runRole } from './run-role.ts';
 import { type LoginFlags, withLoginFlags } from './shell/login-flags.ts';
 import { explainStartError } from './start-error.ts';
+import { addTransferCommands } from './transfer/commands.ts';
 
 /** The flags that this file reads itself. The others only set configuration keys. */
 interface CommonFlags {
@@ -152,6 +153,7 @@ program
 
 addCertCommands(program, orExplain);
 addBackupCommands(program, parsePort);
+addTransferCommands(program, parsePort);
 addMigrateCommand(program, parsePort);
 
 interface ShellFlags extends LoginFlags {
@@ -176,6 +178,7 @@ Examples:
   shoal start                         run a server on 127.0.0.1:4000, with its data in shoal-data/
   shoal shell                         connect to it (any MySQL client works too)
   shoal start --memory --init a.sql   run an in-memory server for tests, initialized by a.sql
+  shoal import items.csv              turn a file into a table
   shoal playground                    run a test cluster on this machine
   shoal migrate mysql://USER@HOST     move in from a running MySQL server
   shoal backup DIRECTORY --log        take a full backup, then back up the binlog continuously`,

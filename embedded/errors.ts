@@ -34,6 +34,13 @@ export async function publicError(error: unknown, line?: number): Promise<unknow
   return new SqlError(message, { code, errno, sqlState, ...(line !== undefined && { line }) });
 }
 
+/** Converts mysql2's error for a failed statement, and returns any other error as it is. @internal */
+export function fromDriverError(error: unknown): unknown {
+  const { sqlMessage, sqlState, errno, code } = Object(error) as Partial<SqlErrorFields & { sqlMessage: string }>;
+  if (sqlMessage === undefined || sqlState === undefined || errno === undefined) return error;
+  return new SqlError(sqlMessage, { code: code ?? `ER_${errno}`, errno, sqlState });
+}
+
 /** The stack of a call into the library. A statement runs later, when that stack is gone. @internal */
 export interface Caller {
   readonly stack?: string;

@@ -1,4 +1,5 @@
 /** The public API of the library: `import { Shoal } from 'shoal'`. */
+export type { ImportFormat, ImportOptions, ImportProgress, ImportResult } from '../importer/api.ts';
 export type {
   Field,
   Listening,

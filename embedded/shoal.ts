@@ -3,6 +3,7 @@
 import type { Duplex } from 'node:stream';
 import { runtime, SeededRandom, unavailableInBrowser } from '../base/index.ts';
 import { findTimeZone, type TimeZone } from '../engine/index.ts';
+import type { ImportOptions, ImportResult } from '../importer/api.ts';
 import { quoteIdentifier } from '../sql/index.ts';
 import { MemoryEngine } from '../tikv-lite/index.ts';
 import type { Listening, Mysql2Options, Queryable, Result, Session, ShoalOptions } from './api.ts';
@@ -10,6 +11,7 @@ import { type Change, type ChangesOptions, changesOf, startOf } from './changes.
 import { Connection } from './connection.ts';
 import { type CreateOptions, createOptionsOf } from './create-options.ts';
 import { keepAlive } from './environment.ts';
+import { fromDriverError } from './errors.ts';
 import { Faults } from './faults.ts';
 import { type Instance, type InstanceOptions, openInstance } from './instance.ts';
 import { openListener } from './listener.ts';
@@ -139,6 +141,19 @@ export class Shoal extends Statements implements AsyncDisposable {
         yield* changesOf(instance, { zone, from: await place, closed });
       },
     };
+  }
+
+  /**
+   * Turns a CSV, TSV, JSON, JSON Lines, xlsx or Parquet file into a table, with all of its rows or not at all. Takes the file's path or
+   * its contents.
+   */
+  async import(file: string | URL | Uint8Array, options: ImportOptions = {}): Promise<ImportResult> {
+    if (runtime === 'browser') throw unavailableInBrowser('db.import()');
+    const { importForLibrary } = await import('../importer/library.ts');
+    const login = { stream: () => this.#connect(), user: 'root', database: this.#settings.database };
+    return this.#open(() => keepAlive.during(importForLibrary(login, file, options))).catch((error: unknown) => {
+      throw fromDriverError(error);
+    });
   }
 
   /** Fault injection, for testing retries. */

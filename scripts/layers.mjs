@@ -14,8 +14,9 @@ export const TOP_LEVEL_IMPORTS = {
   sql: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser'],
   binlog: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql'],
   backup: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'binlog'],
-  embedded: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'binlog'],
-  cli: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'binlog', 'backup', 'embedded'],
+  importer: ['base', 'engine', 'parser', 'sql'],
+  embedded: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'binlog', 'importer'],
+  cli: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'binlog', 'backup', 'importer', 'embedded'],
 };
 
 /**
@@ -25,8 +26,9 @@ export const TOP_LEVEL_IMPORTS = {
 const PUBLIC_MODULES = {
   base: ['base/index.ts', 'base/rpc/index.ts'],
   binlog: ['binlog/index.ts', 'binlog/remote/index.ts'],
+  importer: ['importer/index.ts', 'importer/api.ts', 'importer/library.ts'],
   pd: ['pd/index.ts', 'pd/rpc/index.ts'],
-  sql: ['sql/index.ts', 'sql/columnar/worker/index.ts', 'sql/flight/index.ts'],
+  sql: ['sql/index.ts', 'sql/columnar/worker/index.ts', 'sql/files/parquet/index.ts', 'sql/flight/index.ts'],
   'tikv-lite': ['tikv-lite/index.ts', 'tikv-lite/server/index.ts'],
 };
 

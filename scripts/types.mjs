@@ -34,7 +34,7 @@ function declare() {
 export function writeTypes() {
   declare();
   const face = readFileSync(join(root, 'embedded', 'index.ts'), 'utf8');
-  const parts = [...face.matchAll(/from '\.\/([\w-]+)\.ts'/g)].map(([, name]) =>
+  const parts = [...face.matchAll(/from '(\.[\w./-]+)\.ts'/g)].map(([, name]) =>
     readFileSync(join(declarations, 'embedded', `${name}.d.ts`), 'utf8').replace(RELATIVE, ''),
   );
   const imports = new Set(parts.flatMap((part) => part.match(IMPORT) ?? []));

@@ -1,0 +1,179 @@
+/** Chooses the type of one column and the conversion of its values. No conversion changes a value. */
+
+import { defined } from '../../base/index.ts';
+import { type Cell, ImportError, type Settings, shown, textOf } from '../reading.ts';
+import { type DateOrder, parseMoment } from './dates.ts';
+import { type DecimalMark, numberText, parseNumber } from './numbers.ts';
+import { DATE, type Example, FITS, NUMBER, type Profile } from './profile.ts';
+
+export type Conversion = 'text' | 'json' | 'boolean' | 'time' | DecimalMark | DateOrder;
+
+export interface ColumnType {
+  readonly type: string;
+  readonly conversion: Conversion;
+}
+
+/** What the choice for one column may use from the rest of the file. */
+export interface ColumnContext {
+  readonly settings: Settings;
+  readonly notes: string[];
+  /** The profiles of all columns. */
+  readonly profiles: readonly Profile[];
+  readonly isCommaSeparated: boolean;
+  readonly isJson: boolean;
+  /** False if so many columns are text that VARCHAR would exceed the row size. */
+  readonly allowsVarchar: boolean;
+}
+
+const VARCHAR_CHARACTERS = 255;
+/** A UTF-16 code unit takes at most three bytes in UTF-8. */
+const TEXT_CHARACTERS = Math.floor(65_535 / 3);
+const PLAIN_NUMBER = /^-?\d+(\.\d+)?$/;
+
+function where({ line, text }: Example): string {
+  return `${shown(text)} on line ${line}`;
+}
+
+/** Chooses between two interpretations that both fit. Another column that fits only one of them decides. */
+function decide<Choice extends DecimalMark | DateOrder>(
+  name: string,
+  profile: Profile,
+  [first, second]: readonly [Choice, Choice],
+  { settings, notes, profiles, isCommaSeparated }: ColumnContext,
+): Choice {
+  const both = FITS[first] | FITS[second];
+  const { ambiguous } = profile.examples;
+  if ((profile.fits & both) !== both) return (profile.fits & FITS[second]) === 0 ? first : second;
+  if (ambiguous === undefined) return first;
+  const key = first === 'point' ? 'decimal' : 'dateOrder';
+  const evident = [first, second].filter((choice) =>
+    profiles.some(({ fits, count }) => count > 0 && fits === FITS[choice]),
+  );
+  const isUsual = key === 'decimal' && isCommaSeparated && ambiguous.text.includes('.') && !evident.includes(second);
+  const choice = evident.length === 1 ? evident[0] : isUsual ? first : undefined;
+  if (choice === undefined) {
+    const doubt = key === 'decimal' ? 'a decimal or a thousands separator' : 'the day or the month first';
+    const remedy = `choose with ${settings.option(key, first)} or ${settings.option(key, second)}`;
+    throw new ImportError(
+      `${shown(ambiguous.text)} in column ${shown(name)} may have ${doubt}; ${remedy}`,
+      ambiguous.line,
+    );
+  }
+  const reason = evident.length === 1 ? 'like another column' : 'as is usual in comma-separated files';
+  notes.push(
+    `Column ${shown(name)} has ambiguous values, such as ${where(ambiguous)}. It was read as with ${settings.option(key, choice)}, ${reason}.`,
+  );
+  return choice;
+}
+
+function markOf(name: string, profile: Profile, context: ColumnContext): DecimalMark {
+  return decide(name, profile, ['point', 'comma'], context);
+}
+
+function orderOf(name: string, profile: Profile, context: ColumnContext): DateOrder {
+  const { settings, notes } = context;
+  if (profile.hasOffset)
+    notes.push(`The times in column ${shown(name)} that have a UTC offset were converted to the session's time zone.`);
+  return settings.dateOrder ?? decide(name, profile, ['dmy', 'mdy'], context);
+}
+
+function textType(name: string, profile: Profile, { settings, notes, allowsVarchar }: ColumnContext): ColumnType {
+  const { misfit, code, shortYear, inexactJson } = profile.examples;
+  const explain = (reason: string): unknown => notes.push(`Column ${shown(name)} is text ${reason}.`);
+  if (inexactJson !== undefined) explain(`because the JSON type would round ${where(inexactJson)}`);
+  else if (shortYear !== undefined)
+    explain(`because ${where(shortYear)} has no four-digit year. To read dates, use ${settings.option('dateOrder')}`);
+  else if (misfit !== undefined && 2 * profile.typedCount >= profile.count)
+    explain(
+      `because ${where(misfit)} does not fit the other values. If it stands for a missing value, use ${settings.option('null')}`,
+    );
+  else if (misfit !== undefined && profile.amountCount + profile.typedCount === profile.count)
+    explain(`because values such as ${where(misfit)} are not plain numbers`);
+  else if (misfit === undefined && code !== undefined)
+    explain(`to keep values such as ${where(code)} as they are written`);
+  const { longest } = profile;
+  const type =
+    longest <= VARCHAR_CHARACTERS && allowsVarchar
+      ? `VARCHAR(${VARCHAR_CHARACTERS})`
+      : longest <= TEXT_CHARACTERS
+        ? 'TEXT'
+        : 'LONGTEXT';
+  return { type, conversion: profile.hasJson ? 'json' : 'text' };
+}
+
+export function isText({ fits, count, examples }: Profile): boolean {
+  return fits === 0 || count === 0 || examples.code !== undefined;
+}
+
+export function inferredType(name: string, profile: Profile, context: ColumnContext): ColumnType {
+  const { fits, hasJson, hasTime, decimals, examples } = profile;
+  if (hasJson && examples.inexactJson === undefined) return { type: 'JSON', conversion: 'json' };
+  if (isText(profile)) return textType(name, profile, context);
+  const precision = decimals === 0 ? '' : '(6)';
+  if (fits === FITS.boolean) return { type: 'BOOLEAN', conversion: 'boolean' };
+  if (fits === FITS.time) return { type: `TIME${precision}`, conversion: 'time' };
+  if ((fits & DATE) !== 0)
+    return { type: hasTime ? `DATETIME${precision}` : 'DATE', conversion: orderOf(name, profile, context) };
+  const conversion = markOf(name, profile, context);
+  const { type } = profile.numbers[conversion];
+  return type === undefined ? textType(name, profile, context) : { type, conversion };
+}
+
+/** Checks the values against a type that the user or an existing table gives. The server would round them without an error. */
+export function declaredType(name: string, type: string, profile: Profile, context: ColumnContext): ColumnType {
+  const [, base = '', first = '0', second] =
+    /^\s*(\w*)\s*(?:\(\s*(\d+)\s*(?:,\s*(\d+))?)?/.exec(type.toLowerCase()) ?? [];
+  const { fits, count, examples } = profile;
+  const refuse = (example: Example | undefined, problem: string): never => {
+    const value = example === undefined ? 'the values' : shown(example.text);
+    throw new ImportError(`column ${shown(name)} has the type ${type}, which ${problem} ${value}`, example?.line);
+  };
+  const require = (kinds: number): void => {
+    if ((fits & kinds) === 0) refuse(examples.misfit, 'cannot hold');
+  };
+  if (base === 'json') return { type, conversion: context.isJson ? 'json' : 'text' };
+  if (/^((tiny|small|medium|big)?int(eger)?|bool(ean)?|dec(imal)?|numeric|float|double|real)$/.test(base)) {
+    if (fits === FITS.boolean) return { type, conversion: 'boolean' };
+    require(NUMBER);
+    const conversion = markOf(name, profile, context);
+    const isExact = second !== undefined || !/^(float|double|real)$/.test(base);
+    if (isExact && profile.numbers[conversion].neededScale > Number(second ?? 0))
+      refuse(examples.finest, 'would round');
+    return { type, conversion };
+  }
+  if (/^(date|datetime|timestamp|time)$/.test(base)) {
+    if (examples.shortYear !== undefined)
+      refuse(examples.shortYear, `needs ${context.settings.option('dateOrder')} to read`);
+    // In a column that is declared as TIME, 12:30 is a time of day, and the server checks the values.
+    if (base === 'time' && fits === 0) return { type, conversion: 'time' };
+    require(base === 'time' ? FITS.time : DATE);
+    if (base === 'date' && examples.timeOfDay !== undefined) refuse(examples.timeOfDay, 'would lose the time of');
+    if (profile.decimals > Number(first)) refuse(examples.finest, 'would round');
+    return { type, conversion: base === 'time' ? 'time' : orderOf(name, profile, context) };
+  }
+  if (base === 'bit' && count > 0) refuse(undefined, 'cannot be filled from text, so it cannot hold');
+  return { type, conversion: 'text' };
+}
+
+/** Returns the function that gives the text of a value in MySQL's notation, or null for a missing value. */
+export function converter(
+  conversion: Conversion,
+  profile: Profile,
+  settings: Settings,
+): (cell: NonNullable<Cell>) => string | null {
+  if (conversion === 'text') return textOf;
+  if (conversion === 'json')
+    return (cell) => (typeof cell !== 'string' && cell.kind === 'string' ? JSON.stringify(cell.text) : textOf(cell));
+  return (cell) => {
+    const text = textOf(cell);
+    if (profile.isMissing(text)) return null;
+    if (conversion === 'time') return text;
+    if (conversion === 'boolean') return text.toLowerCase() === 'true' ? '1' : '0';
+    if (conversion === 'point' || conversion === 'comma') {
+      if (typeof cell !== 'string' || (conversion === 'point' && PLAIN_NUMBER.test(text))) return text;
+      return numberText(defined(parseNumber(text, conversion), 'the profile has seen every number'));
+    }
+    return defined(parseMoment(text, conversion, settings.dateOrder !== undefined), 'the profile has seen every date')
+      .text;
+  };
+}

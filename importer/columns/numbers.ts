@@ -1,0 +1,89 @@
+/** Parses numbers as people write them, and finds the column type that holds a set of them exactly. */
+
+export type DecimalMark = 'point' | 'comma';
+
+export interface WrittenNumber {
+  readonly sign: string;
+  readonly whole: string;
+  readonly fraction: string;
+  readonly exponent: number;
+}
+
+/** A plain space is no thousands separator, because it more often groups the digits of a phone or account number. */
+const PATTERNS: Readonly<Record<DecimalMark, RegExp>> = {
+  point: /^([+-]?)(\d*|[1-9]\d{0,2}([,'’\xa0\u202f])\d{3}(?:\3\d{3})*)(?:\.(\d+))?(?:[eE]([+-]?\d{1,3}))?$/,
+  comma: /^([+-]?)(\d*|[1-9]\d{0,2}([.'’\xa0\u202f])\d{3}(?:\3\d{3})*)(?:,(\d+))?(?:[eE]([+-]?\d{1,3}))?$/,
+};
+const MAX_LENGTH = 400;
+const BIGINT_SAFE_DIGITS = 18;
+const DOUBLE_SAFE_DIGITS = 15;
+const DECIMAL_PRECISIONS = [18, 38, 65];
+const MAX_DECIMAL_SCALE = 30;
+/** Numbers with more decimals than this are taken to be computed, and become DOUBLE if that loses nothing. */
+const MAX_FIXED_SCALE = 9;
+
+export function parseNumber(text: string, mark: DecimalMark): WrittenNumber | undefined {
+  const match = text.length > MAX_LENGTH ? null : PATTERNS[mark].exec(text);
+  if (match === null) return undefined;
+  const [, sign = '', grouped = '', separator, fraction = '', exponent = '0'] = match;
+  if (grouped === '' && fraction === '') return undefined;
+  return {
+    sign,
+    whole: separator === undefined ? grouped : grouped.replaceAll(separator, ''),
+    fraction,
+    exponent: Number(exponent),
+  };
+}
+
+export function numberText({ sign, whole, fraction, exponent }: WrittenNumber): string {
+  return `${sign}${whole || '0'}${fraction === '' ? '' : '.'}${fraction}${exponent === 0 ? '' : `e${exponent}`}`;
+}
+
+export function fitsBigint(number: WrittenNumber): boolean {
+  const { sign, whole, fraction, exponent } = number;
+  if (fraction.length > exponent) return false;
+  if (whole.length + exponent <= BIGINT_SAFE_DIGITS) return true;
+  const value = BigInt(sign + whole + fraction.padEnd(exponent, '0'));
+  return BigInt.asIntN(64, value) === value;
+}
+
+/** Returns whether the nearest double prints as the same number. */
+export function fitsDouble(number: WrittenNumber): boolean {
+  const { whole, fraction, exponent } = number;
+  if (exponent === 0 && whole.length + fraction.length <= DOUBLE_SAFE_DIGITS) return true;
+  const significant = (digits: string): string => digits.replace(/^0+|0+$/g, '');
+  const printed = Math.abs(Number(numberText(number))).toExponential();
+  return significant(printed.replace(/\.|e.*/g, '')) === significant(whole + fraction);
+}
+
+/** The extent of the numbers of a column. */
+export class NumberRange {
+  /** The most decimals of any number, without trailing zeros. */
+  neededScale = 0;
+  #wholeDigits = 0;
+  #scale = 0;
+  #fitsBigint = true;
+  #fitsDouble = true;
+
+  add(number: WrittenNumber): void {
+    const { whole, fraction, exponent } = number;
+    const scale = fraction.length - exponent;
+    this.#wholeDigits = Math.max(this.#wholeDigits, whole.length + exponent);
+    this.#scale = Math.max(this.#scale, scale);
+    this.#fitsBigint &&= fitsBigint(number);
+    this.#fitsDouble &&= fitsDouble(number);
+    if (scale <= this.neededScale) return;
+    const digits = whole + fraction;
+    this.neededScale = Math.max(this.neededScale, scale - (digits.length - digits.replace(/0+$/, '').length));
+  }
+
+  /** Undefined if no numeric type holds all of the numbers. The types are coarse, so that later rows rarely change them. */
+  get type(): string | undefined {
+    if (this.#fitsBigint) return 'BIGINT';
+    const scale = this.#scale;
+    const precision =
+      scale > MAX_DECIMAL_SCALE ? undefined : DECIMAL_PRECISIONS.find((each) => each >= this.#wholeDigits + scale);
+    if (this.#fitsDouble && (scale > MAX_FIXED_SCALE || precision === undefined)) return 'DOUBLE';
+    return precision === undefined ? undefined : `DECIMAL(${precision},${scale})`;
+  }
+}

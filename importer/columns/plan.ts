@@ -1,0 +1,103 @@
+/** Derives the columns of the import from the profiles of the file's columns. */
+
+import { ImportError, type Reading, type Settings, shown } from '../reading.ts';
+import { type ColumnType, declaredType, inferredType, isText } from './column-type.ts';
+import { columnNames } from './names.ts';
+import type { Profile } from './profile.ts';
+
+/** This many columns of VARCHAR(255) leave room for others in MySQL's row size of 65,535 bytes. */
+const MAX_VARCHAR_COLUMNS = 50;
+
+export interface NamedType {
+  readonly name: string;
+  readonly type: string;
+}
+
+export interface PlannedColumn extends ColumnType, NamedType {
+  /** The position of its cells in a row. */
+  readonly position: number;
+}
+
+export interface Plan {
+  readonly columns: readonly PlannedColumn[];
+  readonly notes: readonly string[];
+}
+
+function named<Column extends { readonly name: string }>(columns: readonly Column[], name: string): Column | undefined {
+  return columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
+}
+
+/**
+ * Returns the name of each column and its type if that is given, by an option or by the table that exists. Throws if a name is
+ * unknown.
+ */
+export function declarations(
+  names: readonly string[],
+  existing: readonly NamedType[] | undefined,
+  settings: Settings,
+): readonly { readonly name: string; readonly type?: string }[] {
+  const given = Object.entries(settings.types ?? {}).map(([name, type]) => ({ name, type }));
+  const columns = names.map((name) => ({ name }));
+  for (const name of [...given.map((each) => each.name), ...(settings.primaryKey ?? [])]) {
+    if (named(columns, name) === undefined)
+      throw new ImportError(`the file has no column ${shown(name)}; its columns are ${names.map(shown).join(', ')}`);
+  }
+  return names.map((name) => {
+    if (existing === undefined) return { ...named(given, name), name };
+    const column = named(existing, name);
+    if (column !== undefined) return column;
+    throw new ImportError(
+      `the table has no column ${shown(name)}; its columns are ${existing.map((each) => shown(each.name)).join(', ')}`,
+    );
+  });
+}
+
+/** `existing` holds the columns of the table that the rows are added to. Throws if the file is ambiguous or does not fit. */
+export function planOf(
+  reading: Reading,
+  profiles: readonly Profile[],
+  existing: readonly NamedType[] | undefined,
+): Plan {
+  const { settings, detected } = reading;
+  const notes: string[] = [];
+  const isPositional = existing !== undefined && detected.header === false;
+  // A column with neither a name nor values comes from a trailing separator, or from a margin of the sheet.
+  const positions = [...profiles.keys()].filter(
+    (at) =>
+      (reading.names[at] ?? '').trim() !== '' ||
+      (profiles[at] as Profile).longest > 0 ||
+      (detected.header === false && at < reading.names.length && detected.sheet === undefined),
+  );
+  if (positions.length === 0) throw new ImportError('the file has no data');
+  const written = positions.map((position, at) => (isPositional ? existing[at]?.name : reading.names[position]) ?? '');
+  const context = {
+    settings,
+    notes,
+    profiles,
+    isCommaSeparated: detected.separator?.startsWith(',') === true,
+    isJson: detected.header === undefined,
+    allowsVarchar: profiles.filter(isText).length <= MAX_VARCHAR_COLUMNS,
+  };
+  const columns = declarations(columnNames(written, notes), existing, settings).map(
+    ({ name, type }, at): PlannedColumn => {
+      const position = positions[at] as number;
+      const profile = profiles[position] as Profile;
+      const chosen =
+        type === undefined ? inferredType(name, profile, context) : declaredType(name, type, profile, context);
+      const { missing } = profile.examples;
+      if (
+        missing !== undefined &&
+        missing.text !== '' &&
+        chosen.conversion !== 'text' &&
+        chosen.conversion !== 'json'
+      ) {
+        const example = `${shown(missing.text)} on line ${missing.line}`;
+        notes.push(
+          `In column ${shown(name)}, values such as ${example} became NULL. To say which values do, use ${settings.option('null')}.`,
+        );
+      }
+      return { name, position, ...chosen };
+    },
+  );
+  return { columns, notes };
+}

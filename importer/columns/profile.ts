@@ -1,0 +1,184 @@
+/**
+ * The profile of a column: the interpretations that fit every value seen so far. Each value rules out the ones that it does not fit,
+ * and a column for which none is left is text.
+ */
+
+import { type Cell, type Settings, type TypedCell, textOf } from '../reading.ts';
+import { type DateOrder, dependsOnOrder, parseMoment, timeDecimals } from './dates.ts';
+import { fitsBigint, fitsDouble, NumberRange, parseNumber } from './numbers.ts';
+
+/** The interpretations, as bits of a set. */
+export const FITS = { boolean: 1, point: 2, comma: 4, dmy: 8, mdy: 16, ymd: 32, time: 64 } as const;
+export const NUMBER = FITS.point | FITS.comma;
+export const DATE = FITS.dmy | FITS.mdy | FITS.ymd;
+const ANY = FITS.boolean | NUMBER | DATE | FITS.time;
+
+/** A text column is examined for this many values, to tell whether it is mostly numbers or dates. */
+const EXAMINED_VALUES = 1000;
+const MISSING = /^(null|na|n\/a|#n\/a|nan)$/i;
+const INTEGER = /^-?[1-9]\d*$|^0$/;
+/** A number whose notation carries information, as in a postal code or a phone number. */
+const CODE = /^(\+|-?0\d)/;
+/** Identifiers that would parse as numbers: 12E3, and 192.168.100.200 with a decimal comma. */
+const IDENTIFIER = /^\d+e\d+$|^([12]\d\d|[1-9]\d?)(\.[0-2]\d\d){3}$/i;
+/** A number with a currency or a unit, or in a JSON string. */
+const AMOUNT = /^-?(\p{Sc} ?)?-?\d[\d.,]*( ?[%\p{Sc}]| \p{L}{1,3})?$/u;
+const SHORT_DATE = /^\d{1,2}([-/])\d{1,2}\1\d\d\b|^\d\d\.\d\d\.\d\d\b/;
+
+export interface Example {
+  readonly line: number;
+  readonly text: string;
+}
+
+/** Returns whether a cell looks like data rather than like a column name. */
+export function looksLikeValue(cell: Cell | undefined): boolean {
+  const text = textOf(cell);
+  return (
+    typeof cell === 'object' || MISSING.test(text) || SHORT_DATE.test(text) || new Profile({}).fitsOf(text, 0) !== 0
+  );
+}
+
+export class Profile {
+  /** The set of interpretations that fit all values. */
+  fits = ANY;
+  /** The number of values, without NULL. It stops growing once the column is known to be text. */
+  count = 0;
+  /** How many of those fit any interpretation. */
+  typedCount = 0;
+  /** How many of the others look like amounts. */
+  amountCount = 0;
+  longest = 0;
+  hasJson = false;
+  hasTime = false;
+  hasOffset = false;
+  /** The most decimals of seconds. */
+  decimals = 0;
+  readonly numbers = { point: new NumberRange(), comma: new NumberRange() };
+  /** The first value of each kind that needs an explanation. */
+  readonly examples: {
+    /** The value that ruled out the last interpretation. */
+    misfit?: Example;
+    missing?: Example;
+    code?: Example;
+    ambiguous?: Example;
+    shortYear?: Example;
+    inexactJson?: Example;
+    timeOfDay?: Example;
+    /** The value with the most decimals. */
+    finest?: Example;
+  } = {};
+  readonly #settings: Pick<Settings, 'dateOrder' | 'decimal' | 'null'>;
+
+  constructor(settings: Pick<Settings, 'dateOrder' | 'decimal' | 'null'>) {
+    const { dateOrder, decimal } = settings;
+    this.#settings = settings;
+    if (dateOrder !== undefined) this.fits &= ~DATE | FITS[dateOrder];
+    if (decimal !== undefined) this.fits &= ~NUMBER | FITS[decimal];
+  }
+
+  /** Returns whether the text stands for a missing value in a column that is not text. */
+  isMissing(text: string): boolean {
+    return text.length <= 4 && (text === '' || (this.#settings.null === undefined && MISSING.test(text)));
+  }
+
+  add(cell: string | TypedCell, line: number): void {
+    const text = textOf(cell);
+    if (text.length > this.longest) this.longest = text.length;
+    if (typeof cell !== 'string' && cell.kind === 'json') this.#addJson(text, line);
+    if (this.fits === 0 && this.count >= EXAMINED_VALUES) return;
+    if (this.isMissing(text)) {
+      this.examples.missing ??= { line, text };
+      return;
+    }
+    const fits = this.fitsOf(cell, line);
+    this.count++;
+    if (fits !== 0) this.typedCount++;
+    else if (AMOUNT.test(text) && !CODE.test(text)) this.amountCount++;
+    this.fits &= fits;
+    if (this.fits === 0) this.examples.misfit ??= { line, text };
+  }
+
+  /** Returns the interpretations of one value, and records its extent. */
+  fitsOf(cell: string | TypedCell, line: number): number {
+    if (typeof cell !== 'string') {
+      if (cell.kind === 'number') return this.#addUnambiguous(cell.text, line);
+      return cell.kind === 'string' ? this.#addTemporal(cell.text, line) : 0;
+    }
+    if (INTEGER.test(cell)) return this.#addUnambiguous(cell, line);
+    if (/^(true|false)$/i.test(cell)) return FITS.boolean;
+    // The kind that fitted the earlier values is tried first. No value is both a number and a date.
+    if ((this.fits & NUMBER) === 0) return this.#addTemporal(cell, line) || this.#addNumber(cell, line);
+    return this.#addNumber(cell, line) || this.#addTemporal(cell, line);
+  }
+
+  #addUnambiguous(text: string, line: number): number {
+    const number = parseNumber(text, 'point');
+    if (number === undefined) return 0;
+    const { point, comma } = this.numbers;
+    const before = point.neededScale;
+    point.add(number);
+    comma.add(number);
+    if (point.neededScale > before) this.examples.finest = { line, text };
+    return NUMBER;
+  }
+
+  #addNumber(text: string, line: number): number {
+    if (this.#settings.decimal === undefined && IDENTIFIER.test(text)) return 0;
+    let fits = 0;
+    for (const mark of ['point', 'comma'] as const) {
+      const number = parseNumber(text, mark);
+      if (number === undefined) continue;
+      const range = this.numbers[mark];
+      const before = range.neededScale;
+      range.add(number);
+      if (range.neededScale > before && (this.fits & FITS[mark]) !== 0) this.examples.finest = { line, text };
+      fits |= FITS[mark];
+    }
+    if (fits !== 0 && CODE.test(text)) this.examples.code ??= { line, text };
+    if (fits === NUMBER && /[.,]/.test(text)) this.examples.ambiguous ??= { line, text };
+    return fits;
+  }
+
+  #addTemporal(text: string, line: number): number {
+    const { dateOrder } = this.#settings;
+    const isOrdered = dependsOnOrder(text);
+    const orders: readonly DateOrder[] = dateOrder !== undefined ? [dateOrder] : isOrdered ? ['dmy', 'mdy'] : ['ymd'];
+    let fits = 0;
+    let other: string | undefined;
+    for (const order of orders) {
+      const moment = parseMoment(text, order, dateOrder !== undefined);
+      if (moment === undefined) continue;
+      if (other !== undefined && other !== moment.text) this.examples.ambiguous ??= { line, text };
+      other = moment.text;
+      fits |= isOrdered ? FITS[order] : DATE;
+      this.hasTime ||= moment.hasTime;
+      this.hasOffset ||= moment.hasOffset;
+      if (!moment.isMidnight) this.examples.timeOfDay ??= { line, text };
+      this.#addDecimals(moment.decimals, text, line);
+    }
+    if (fits !== 0) return fits;
+    if (dateOrder === undefined && this.count === 0 && SHORT_DATE.test(text)) this.examples.shortYear = { line, text };
+    const decimals = timeDecimals(text);
+    if (decimals === undefined) return 0;
+    this.#addDecimals(decimals, text, line);
+    return FITS.time;
+  }
+
+  #addDecimals(decimals: number, text: string, line: number): void {
+    if (decimals <= this.decimals) return;
+    this.decimals = decimals;
+    this.examples.finest = { line, text };
+  }
+
+  #addJson(json: string, line: number): void {
+    this.hasJson = true;
+    if (!/[\d.]{17}|\de[+-]?\d{3}/i.test(json)) return;
+    // The JSON type stores a number as a 64-bit integer or a double.
+    const outsideStrings = json.replace(/\\./g, '').replace(/"[^"]*"/g, '');
+    for (const [text] of outsideStrings.matchAll(/-?\d[\d.e+-]*/gi)) {
+      const number = parseNumber(text, 'point');
+      if (number === undefined || !(fitsDouble(number) || (INTEGER.test(text) && fitsBigint(number))))
+        this.examples.inexactJson ??= { line, text };
+    }
+  }
+}

@@ -1,0 +1,185 @@
+/** Reads delimited text. Papa Parse splits the rows; this file detects the dialect and keeps track of line numbers. */
+
+import Papa from 'papaparse';
+import { MAX_RECORD_CHARACTERS } from '../limits.ts';
+import { type Batches, countLines, ImportError, type Reading, type Row, type Settings, shown } from '../reading.ts';
+import { textChunks } from './text.ts';
+
+/** In order of preference. A comma is the most likely to be part of the values. */
+const SEPARATORS = ['\t', ';', '|', ','];
+const SNIFFED_ROWS = 200;
+/** A separator must split at least this share of the rows evenly, or else the file has one column. */
+const MIN_EVEN_SHARE = 0.3;
+/** Excel's way to state the separator. */
+const SEPARATOR_LINE = /^"?sep=(.)"?(?:\r\n|\r|\n)/i;
+const LINE = /[^\r\n]*(?:\r\n|\r|\n)/y;
+const SPACE = 0x20;
+
+interface Dialect {
+  readonly delimiter: string;
+  readonly newline: '\n' | '\r';
+  /** Undefined if quotes are ordinary characters. */
+  readonly quote: string | undefined;
+}
+
+interface Step {
+  readonly data: readonly [string[]];
+  readonly errors: readonly Papa.ParseError[];
+  readonly meta: { readonly cursor: number };
+}
+
+/** Calls `step` for each row that has a line end. */
+function parse(text: string, { delimiter, newline, quote }: Dialect, step: (row: Step) => void): void {
+  const quoting = quote === undefined ? { fastMode: true } : { quoteChar: quote };
+  new Papa.Parser({ delimiter, newline, ...quoting, step: step as () => void }).parse(text, 0, true);
+}
+
+/** Returns the share of the rows that have the most frequent number of fields above one. */
+function evenness(sample: string, dialect: Dialect): number {
+  const frequencies = new Map<number, number>();
+  let rows = 0;
+  parse(sample + dialect.newline, dialect, ({ data: [fields], errors }) => {
+    if (rows >= SNIFFED_ROWS || fields.join('').trim() === '') return;
+    rows++;
+    if (fields.length > 1 && errors.length === 0)
+      frequencies.set(fields.length, (frequencies.get(fields.length) ?? 0) + 1);
+  });
+  return Math.max(0, ...frequencies.values()) / Math.max(1, rows);
+}
+
+function dialectOf(
+  sample: string,
+  stated: string | undefined,
+  fallback: string,
+  { quote: given = '"' }: Settings,
+): Dialect {
+  const quote = given === 'none' ? undefined : given;
+  const unquoted =
+    quote === undefined
+      ? sample
+      : sample
+          .split(quote)
+          .filter((_, at) => at % 2 === 0)
+          .join(' ');
+  const newline = /\r[^\n]/.test(unquoted) && !unquoted.includes('\n') ? '\r' : '\n';
+  let best: Dialect = { delimiter: stated ?? fallback, newline, quote };
+  let bestShare = MIN_EVEN_SHARE;
+  for (const separator of stated === undefined ? SEPARATORS : [stated]) {
+    // A quote opens a field only directly after the delimiter, so a space that always follows the separator is made part of it.
+    for (const delimiter of [separator, `${separator} `]) {
+      const share = sample.includes(delimiter) ? evenness(sample, { delimiter, newline, quote }) : 0;
+      if (share > bestShare) [best, bestShare] = [{ delimiter, newline, quote }, share];
+    }
+  }
+  return best;
+}
+
+class CsvReader {
+  readonly #reading: Reading;
+  readonly #dialect: Dialect;
+  #line: number;
+  /** The text of an incomplete row. */
+  #rest = '';
+  #hasTrimmed = false;
+
+  constructor(reading: Reading, dialect: Dialect, line: number) {
+    this.#reading = reading;
+    this.#dialect = dialect;
+    this.#line = line;
+  }
+
+  /** Returns the rows that `chunk` completes. It is undefined at the end of the file. */
+  rows(chunk: string | undefined): readonly Row[] {
+    const { newline } = this.#dialect;
+    const text = this.#rest + (chunk ?? newline);
+    const rows: Row[] = [];
+    let start = 0;
+    parse(text, this.#dialect, ({ data: [cells], errors, meta: { cursor } }) => {
+      if (errors.length > 0)
+        throw this.#quoteError('a quoted field has text after its closing quote, or is not closed');
+      const source = text.slice(start, cursor);
+      this.#clean(cells, source);
+      rows.push({ line: this.#line, cells });
+      this.#line += countLines(source, 0, source.length, newline);
+      start = cursor;
+    });
+    this.#rest = text.slice(start);
+    if (chunk === undefined && this.#rest !== '') throw this.#quoteError('a quoted field is not closed');
+    if (this.#rest.length > MAX_RECORD_CHARACTERS)
+      throw new ImportError(
+        `the row exceeds the limit of ${MAX_RECORD_CHARACTERS} characters, or a quote is not closed`,
+        this.#line,
+      );
+    return rows;
+  }
+
+  #quoteError(problem: string): ImportError {
+    const remedy = `write a quote inside a field twice, or use ${this.#reading.settings.option('quote', 'none')} if the file does not quote its fields`;
+    return new ImportError(`${problem}; ${remedy}`, this.#line);
+  }
+
+  /** Removes the CR of a CRLF, and the spaces around unquoted fields. `source` is the text of the row. */
+  #clean(fields: string[], source: string): void {
+    const last = fields.length - 1;
+    const final = fields[last] as string;
+    if (final.endsWith('\r') && !this.#isQuoted(final, source)) fields[last] = final.replace(/\r{1,2}$/, '');
+    const other = this.#dialect.newline === '\n' ? '\r' : '\n';
+    const otherAt = source.indexOf(other);
+    const hasOther = otherAt >= 0 && otherAt !== source.length - 2;
+    if (hasOther && fields.some((field) => field.includes(other) && !this.#isQuoted(field, source)))
+      throw new ImportError('the file mixes CR and LF line ends; convert it to one kind', this.#line);
+    if (this.#reading.settings.keepSpaces === true) return;
+    for (let at = 0; at <= last; at++) {
+      const field = fields[at] as string;
+      if (field === '' || (field.charCodeAt(0) !== SPACE && field.charCodeAt(field.length - 1) !== SPACE)) continue;
+      if (!this.#isQuoted(field, source)) fields[at] = this.#trimmed(field);
+    }
+  }
+
+  /** The parser does not report which fields were quoted. */
+  #isQuoted(field: string, source: string): boolean {
+    const { quote } = this.#dialect;
+    return quote !== undefined && source.includes(quote + field.replaceAll(quote, quote + quote) + quote);
+  }
+
+  #trimmed(field: string): string {
+    const { quote } = this.#dialect;
+    const text = field.trim();
+    if (text !== '' && !this.#hasTrimmed) {
+      this.#hasTrimmed = true;
+      const { notes, settings } = this.#reading;
+      const example = `such as ${shown(field)} on line ${this.#line}`;
+      notes.add(
+        `Spaces around unquoted fields were removed, ${example}. To keep them, use ${settings.option('keepSpaces', true)}.`,
+      );
+    }
+    const isEnclosed = quote !== undefined && text.length > 1 && text.startsWith(quote) && text.endsWith(quote);
+    return isEnclosed ? text.slice(1, -1).replaceAll(quote + quote, quote) : text;
+  }
+}
+
+/** `fallback` is the separator of a file that appears to have one column. */
+export async function* csvRows(reading: Reading, fallback: string): Batches {
+  const { settings } = reading;
+  let reader: CsvReader | undefined;
+  for await (let text of textChunks(reading)) {
+    if (reader === undefined) {
+      if (/[\0-\x08]/.test(text.slice(0, 8)) || text.startsWith('%PDF'))
+        throw new ImportError('the file is not text, a workbook or Parquet');
+      const stated = SEPARATOR_LINE.exec(text);
+      let line = 1;
+      let start = 0;
+      for (; line <= Math.max(settings.skip ?? 0, stated === null ? 0 : 1); line++) {
+        LINE.lastIndex = start;
+        if (!LINE.test(text)) break;
+        start = LINE.lastIndex;
+      }
+      text = text.slice(start);
+      const dialect = dialectOf(text, settings.separator ?? stated?.[1], fallback, settings);
+      reading.detected.separator = dialect.delimiter;
+      reader = new CsvReader(reading, dialect, line);
+    }
+    yield reader.rows(text);
+  }
+  if (reader !== undefined) yield reader.rows(undefined);
+}

@@ -1,0 +1,173 @@
+/** Finds the table in the rows of a CSV file or a sheet: the titles above it, its header, and a row of totals below it. */
+
+import { looksLikeValue } from '../columns/profile.ts';
+import { MAX_COLUMNS, SAMPLE_CHARACTERS } from '../limits.ts';
+import { type Batches, type Cell, ImportError, type Reading, type Row, shown, textOf } from '../reading.ts';
+
+const SAMPLE_ROWS = 200;
+const MAX_TITLE_ROWS = 50;
+const TOTAL = /^((grand |sub-?)?totals?|totale|totaal|sum|summe|gesamt(summe)?|итого|всего|合計|合计|总计|합계)\s*:?$/i;
+
+interface SampledRow extends Row {
+  readonly followsBlank: boolean;
+}
+
+function isEmpty(cell: Cell | undefined): boolean {
+  return textOf(cell) === '';
+}
+
+function filled({ cells }: Row): readonly (Cell | undefined)[] {
+  return cells.filter((cell) => !isEmpty(cell));
+}
+
+function hasValues(row: Row): boolean {
+  return filled(row).some(looksLikeValue);
+}
+
+/** Returns the position of the table's first row. Only sparse rows can be titles, so a full row of data is never skipped. */
+function tableStart(rows: readonly SampledRow[]): number {
+  const body = rows.slice(rows.length >> 1);
+  const width = new Set(body.flatMap(({ cells }) => cells.flatMap((cell, at) => (isEmpty(cell) ? [] : [at])))).size;
+  const counts = rows.slice(0, MAX_TITLE_ROWS).map((row) => filled(row).length);
+  const headers = [...counts.keys()].filter((at) => {
+    const [row, count] = [rows[at] as SampledRow, counts[at] as number];
+    const widestTitle = Math.max(0, ...counts.slice(0, at));
+    const areTitles = widestTitle <= Math.max(2, Math.ceil(width / 2)) && (widestTitle < count || row.followsBlank);
+    return areTitles && count >= Math.max(width - 1, Math.min(width, 2)) && !hasValues(row);
+  });
+  const header = headers.findLast((at) => rows.slice(at + 1, at + 3).some(hasValues)) ?? headers[0];
+  if (header !== undefined || width < 3) return header ?? 0;
+  return Math.max(
+    0,
+    counts.findIndex((count, at) => count > 1 || hasValues(rows[at] as Row)),
+  );
+}
+
+/** Returns whether the first row has a label above a column of values. */
+function hasLabelAboveValues([first, ...others]: readonly Row[]): boolean {
+  const isAboveValues = (at: number): boolean => {
+    const below = others.map(({ cells }) => cells[at]).filter((cell) => !isEmpty(cell));
+    return below.length > 0 && below.every(looksLikeValue);
+  };
+  return first?.cells.some((cell, at) => !isEmpty(cell) && !looksLikeValue(cell) && isAboveValues(at)) === true;
+}
+
+/** A header has no values, or a label above a column of values, or consecutive years. */
+function startsWithHeader(rows: readonly Row[]): boolean {
+  const [first] = rows;
+  if (first === undefined || !hasValues(first) || hasLabelAboveValues(rows)) return true;
+  const years = filled(first).filter(looksLikeValue).map(textOf);
+  return (
+    years.length > 1 && years.every((year, at) => /^(19|20)\d\d$/.test(year) && Number(year) === Number(years[0]) + at)
+  );
+}
+
+function isTotal(row: Row): boolean {
+  const [label, ...others] = filled(row);
+  return TOTAL.test(textOf(label).trim()) && others.length > 0 && others.every(looksLikeValue);
+}
+
+/** Yields the rows that have a value and are below the skipped lines. The first batch is the sample. */
+async function* sampled(batches: Batches, { settings }: Reading): AsyncGenerator<readonly SampledRow[], void> {
+  let rows: SampledRow[] = [];
+  let followsBlank = false;
+  let isSampling = true;
+  let characters = 0;
+  for await (const batch of batches) {
+    for (const { line, cells } of batch) {
+      if (line <= (settings.skip ?? 0)) continue;
+      if (cells.length > MAX_COLUMNS) throw new ImportError(`the row has more than ${MAX_COLUMNS} fields`, line);
+      const isBlank = cells.every(isEmpty);
+      if (!isBlank) rows.push({ line, cells, followsBlank });
+      if (isSampling) for (const cell of cells) characters += textOf(cell).length;
+      followsBlank = isBlank;
+    }
+    if (isSampling && rows.length < SAMPLE_ROWS && (characters < SAMPLE_CHARACTERS || rows.length < 2)) continue;
+    isSampling = false;
+    yield rows;
+    rows = [];
+  }
+  yield rows;
+}
+
+/** Sets the column names, and returns the data rows of the sample. */
+function takeHeader(sample: readonly SampledRow[], reading: Reading): readonly Row[] {
+  const { settings, notes, names } = reading;
+  const head = sample.slice(0, SAMPLE_ROWS);
+  const start = settings.skip === undefined && settings.header !== false ? tableStart(head) : 0;
+  const first = sample[start];
+  if (first === undefined) throw new ImportError('the file has no data');
+  if (start > 0) {
+    const title = shown(textOf(filled(sample[0] as Row)[0]));
+    notes.add(
+      `The lines above line ${first.line} were skipped as a title (${title}). To set their number, use ${settings.option('skip')}.`,
+    );
+  }
+  const hasHeader = settings.header ?? startsWithHeader(head.slice(start));
+  reading.detected.header = hasHeader;
+  names.push(...Array.from(first.cells, (cell) => (hasHeader ? textOf(cell) : '')));
+  if (settings.header === undefined && !(hasHeader && head.slice(start + 1).some(hasValues))) {
+    const choice = hasHeader ? 'the column names' : 'data';
+    notes.add(
+      `Line ${first.line} was read as ${choice}. If that is wrong, use ${settings.option('header', !hasHeader)}.`,
+    );
+  }
+  const data = sample.slice(start + (hasHeader ? 1 : 0));
+  if (hasHeader && settings.skipFirst === undefined) refuseUnits(data.slice(0, SAMPLE_ROWS), reading);
+  return data;
+}
+
+function refuseUnits(rows: readonly Row[], { settings }: Reading): void {
+  const [first] = rows;
+  if (first === undefined || rows.length < 3 || hasValues(first) || !hasLabelAboveValues(rows)) return;
+  const remedy = `leave it out with ${settings.option('skipFirst', 1)}, or keep it with ${settings.option('skipFirst', 0)}`;
+  const start = shown(textOf(filled(first)[0]));
+  throw new ImportError(
+    `the row below the header looks like units or a second header (${start}); ${remedy}`,
+    first.line,
+  );
+}
+
+/** In delimited text, a row of another length usually means a stray separator or a truncated file. */
+function checkLength({ line, cells }: Row, { names, settings, detected }: Reading): void {
+  if (cells.length === names.length) return;
+  const problem = `the row has ${cells.length} ${cells.length === 1 ? 'field' : 'fields'}, but the first row has ${names.length}`;
+  if (cells.length > names.length) {
+    if (cells.slice(names.length).every(isEmpty)) return;
+    const remedy = `quote the values that contain ${shown(detected.separator ?? '')}, or use ${settings.option('separator')} or ${settings.option('skip')}`;
+    throw new ImportError(`${problem}; ${remedy}`, line);
+  }
+  const lacksOnlyUnnamed = detected.header === true && names.slice(cells.length).every((name) => name === '');
+  if (lacksOnlyUnnamed || settings.allowShortRows === true) return;
+  const remedy = `use ${settings.option('allowShortRows', true)} to fill it with NULL, or ${settings.option('skipLast')} to leave out a footer`;
+  throw new ImportError(`${problem} (it starts with ${shown(textOf(cells[0]))}); ${remedy}`, line);
+}
+
+/** Yields the data rows. */
+export async function* tableRows(batches: Batches, reading: Reading): Batches {
+  const { settings, detected } = reading;
+  const checked = (rows: readonly Row[]): readonly Row[] => {
+    if (detected.separator !== undefined) for (const row of rows) checkLength(row, reading);
+    return rows;
+  };
+  let held: readonly Row[] | undefined;
+  let skipped = settings.skipFirst ?? 0;
+  for await (const batch of sampled(batches, reading)) {
+    const data = held === undefined ? takeHeader(batch, reading) : batch;
+    const rows = (held ?? []).concat(data.slice(skipped));
+    skipped = Math.max(0, skipped - data.length);
+    const end = Math.max(0, rows.length - (settings.skipLast ?? 1));
+    held = rows.slice(end);
+    yield checked(rows.slice(0, end));
+  }
+  const [last] = held ?? [];
+  if (settings.skipLast !== undefined || last === undefined) return;
+  if (isTotal(last)) {
+    const remedy = `leave it out with ${settings.option('skipLast', 1)}, or keep it with ${settings.option('skipLast', 0)}`;
+    throw new ImportError(
+      `the last row looks like a row of totals (${shown(textOf(filled(last)[0]))}); ${remedy}`,
+      last.line,
+    );
+  }
+  yield checked([last]);
+}

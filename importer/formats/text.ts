@@ -1,0 +1,125 @@
+/** Reads a file as text: decompresses gzip, detects the encoding, and refuses bytes that are invalid in it. */
+
+import { isAscii } from 'node:buffer';
+import { pipeline, Readable } from 'node:stream';
+import { TextDecoder } from 'node:util';
+import { createGunzip } from 'node:zlib';
+import iconv from 'iconv-lite';
+import { CHUNK_BYTES } from '../limits.ts';
+import { countLines, ImportError, type Reading } from '../reading.ts';
+import { guessLegacyEncoding } from './legacy-encoding.ts';
+
+const BYTE_ORDER_MARKS = [
+  ['efbbbf', 'utf-8'],
+  ['fffe0000', 'utf-32le'],
+  ['0000feff', 'utf-32be'],
+  ['fffe', 'utf-16le'],
+  ['feff', 'utf-16be'],
+] as const;
+const REPLACEMENT = '\ufffd';
+
+export async function* fileChunks(reading: Reading): AsyncGenerator<Buffer, void> {
+  const { file, settings } = reading;
+  for (let at = 0; at < file.sizeBytes; ) {
+    settings.signal?.throwIfAborted();
+    const bytes = await file.read(at, Math.min(CHUNK_BYTES, file.sizeBytes - at));
+    if (bytes.length === 0) throw new ImportError('the file was truncated while it was being read');
+    at += bytes.length;
+    reading.share = at / file.sizeBytes;
+    yield Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  }
+}
+
+async function* plainChunks(reading: Reading): AsyncGenerator<Buffer, void> {
+  const [first, second] = await reading.file.read(0, Math.min(2, reading.file.sizeBytes));
+  if (first !== 0x1f || second !== 0x8b) return yield* fileChunks(reading);
+  const source = Readable.from(fileChunks(reading), { objectMode: false });
+  try {
+    // An error of either stream ends the iteration.
+    yield* pipeline(source, createGunzip({ chunkSize: CHUNK_BYTES }), () => {});
+  } catch (error) {
+    const { code, message } = error as NodeJS.ErrnoException;
+    throw String(code).startsWith('Z_') ? new ImportError(`the gzip data is damaged: ${message}`) : error;
+  }
+}
+
+/** Returns the encoding that a byte-order mark names, or that the zero bytes of UTF-16 reveal. */
+function unicodeEncoding(start: Buffer): string | undefined {
+  const marked = BYTE_ORDER_MARKS.find(([mark]) => start.toString('hex', 0, 4).startsWith(mark));
+  if (marked !== undefined) return marked[1];
+  const sample = start.subarray(0, 1024);
+  const [even = 0, odd = 0] = [0, 1].map(
+    (parity) => sample.filter((byte, at) => byte === 0 && at % 2 === parity).length,
+  );
+  if (Math.max(even, odd) <= sample.length / 8) return undefined;
+  if (odd > 4 * even) return 'utf-16le';
+  return even > 4 * odd ? 'utf-16be' : undefined;
+}
+
+/** Mostly valid UTF-8 counts as UTF-8, so that a damaged character is reported instead of changing how the others are read. */
+function isMostlyUtf8(bytes: Buffer): boolean {
+  const characters = new TextDecoder().decode(bytes, { stream: true }).replace(/[\0-\x7f]+/g, '');
+  const invalid = countLines(characters, 0, characters.length, REPLACEMENT);
+  return invalid === 0 || characters.length >= 3 * invalid;
+}
+
+class Decoder {
+  readonly #reading: Reading;
+  readonly #encoding: string;
+  readonly #decoder: ReturnType<typeof iconv.getDecoder>;
+  /** UTF-8 text may contain U+FFFD itself, so it is validated separately. */
+  readonly #validator: TextDecoder | undefined;
+
+  constructor(reading: Reading, encoding: string) {
+    if (!(iconv.encodingExists(encoding) as boolean)) throw new ImportError(`there is no encoding called ${encoding}`);
+    this.#reading = reading;
+    this.#encoding = encoding;
+    this.#decoder = iconv.getDecoder(encoding as Parameters<typeof iconv.getDecoder>[0]);
+    this.#validator = /^utf-?8$/i.test(encoding) ? new TextDecoder('utf-8', { fatal: true }) : undefined;
+    reading.detected.encoding = encoding;
+  }
+
+  /** `bytes` is undefined at the end of the file, and `line` is the line on which they start. */
+  decode(bytes: Buffer | undefined, line: number): string {
+    const text = bytes === undefined ? (this.#decoder.end() ?? '') : this.#decoder.write(bytes);
+    if (this.#validator === undefined ? !text.includes(REPLACEMENT) : this.#isValidUtf8(bytes)) return text;
+    const problem = `the text is not valid ${this.#encoding}; repair it, or name the file's encoding with ${this.#reading.settings.option('encoding')}`;
+    throw new ImportError(problem, line + countLines(text, 0, Math.max(0, text.indexOf(REPLACEMENT))));
+  }
+
+  #isValidUtf8(bytes: Buffer | undefined): boolean {
+    try {
+      this.#validator?.decode(bytes, { stream: bytes !== undefined });
+      return true;
+    } catch {
+      return false;
+    }
+  }
+}
+
+/**
+ * Yields the text without its byte-order mark. Most encodings agree on ASCII, so the choice is put off until the first chunk that has
+ * other bytes.
+ */
+export async function* textChunks(reading: Reading): AsyncGenerator<string, void> {
+  const chunks = plainChunks(reading);
+  let decoder: Decoder | undefined;
+  let line = 1;
+  let isFirst = true;
+  reading.detected.encoding = 'utf-8';
+  for await (let bytes of chunks) {
+    const stated = isFirst ? (reading.settings.encoding ?? unicodeEncoding(bytes)) : undefined;
+    if (stated !== undefined) decoder = new Decoder(reading, stated);
+    if (decoder === undefined && !isAscii(bytes)) {
+      // The first such byte may be the last of its chunk.
+      const { value: following } = await chunks.next();
+      if (following !== undefined) bytes = Buffer.concat([bytes, following]);
+      decoder = new Decoder(reading, isMostlyUtf8(bytes) ? 'utf-8' : await guessLegacyEncoding(reading, bytes, line));
+    }
+    const text = decoder?.decode(bytes, line) ?? bytes.toString('latin1');
+    line += countLines(text);
+    isFirst = false;
+    yield text;
+  }
+  if (decoder !== undefined) yield decoder.decode(undefined, line);
+}

@@ -1,0 +1,196 @@
+/**
+ * Imports a file whose column types must be inferred. Loading starts with the types of a sample, and every later row is profiled before
+ * it is sent. If one changes the plan, the load is abandoned, the rest of the file is profiled, and the load starts again. The result
+ * is therefore the same as if the whole file had been examined first, and most files are read only once.
+ */
+
+import type { ImportFormat, ImportProgress, ImportResult } from './api.ts';
+import { converter } from './columns/column-type.ts';
+import { type Plan, planOf } from './columns/plan.ts';
+import { Profile } from './columns/profile.ts';
+import { rowsOf } from './formats/detect.ts';
+import { SAMPLE_CHARACTERS } from './limits.ts';
+import { type Batches, ImportError, newReading, type Reading, type Row, textOf } from './reading.ts';
+import type { Target } from './target.ts';
+
+type RowFormat = Exclude<ImportFormat, 'parquet'>;
+export type Imported = Omit<ImportResult, 'database' | 'table' | 'format'>;
+
+const DEFAULT_NULLS = ['', '\\N'];
+const SPECIAL = /[\\\t\n]/;
+
+class PlanChanged extends Error {}
+
+/** One pass over the rows, which profiles them as they are read. */
+class Scan {
+  readonly reading: Reading;
+  readonly profiles: Profile[];
+  rowCount = 0;
+  /** The size of the values that have been read. */
+  characters = 0;
+  readonly #batches: Batches;
+  readonly #nulls: readonly string[];
+
+  /** A second pass continues the profiles of the first, so it also notices if the file has changed. */
+  constructor(reading: Reading, format: RowFormat, profiles: Profile[] = []) {
+    this.reading = reading;
+    this.profiles = profiles;
+    this.#batches = rowsOf(reading, format);
+    this.#nulls = reading.settings.null ?? DEFAULT_NULLS;
+  }
+
+  /** Returns undefined at the end of the file. */
+  async next(phase: ImportProgress['phase']): Promise<readonly Row[] | undefined> {
+    const { value: rows } = await this.#batches.next();
+    if (rows === undefined) return undefined;
+    const { settings, names, share } = this.reading;
+    this.#widen(names.length);
+    for (const row of rows) this.#add(row);
+    this.rowCount += rows.length;
+    settings.onProgress?.({ phase, share });
+    return rows;
+  }
+
+  #widen(width: number): void {
+    while (this.profiles.length < width) this.profiles.push(new Profile(this.reading.settings));
+  }
+
+  #add({ line, cells }: Row): void {
+    this.#widen(cells.length);
+    this.characters += cells.length + 1;
+    for (let at = 0; at < cells.length; at++) {
+      const cell = cells[at];
+      if (cell === undefined || cell === null) continue;
+      const text = textOf(cell);
+      this.characters += text.length;
+      // An empty string of JSON is a value, unless the user says otherwise.
+      const mayBeNull = typeof cell === 'string' || this.#nulls !== DEFAULT_NULLS;
+      if (mayBeNull && this.#nulls.includes(text)) cells[at] = null;
+      else (this.profiles[at] as Profile).add(cell, line);
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.#batches.return();
+  }
+}
+
+/** Returns the function that encodes rows in the default format of LOAD DATA. */
+function encoder({ columns }: Plan, { profiles, reading }: Scan): (rows: readonly Row[]) => Buffer {
+  const fields = columns.map(({ position, conversion }, at) => ({
+    position,
+    convert: converter(conversion, profiles[position] as Profile, reading.settings),
+    end: at === columns.length - 1 ? '\n' : '\t',
+  }));
+  return (rows) => {
+    let lines = '';
+    for (const { cells } of rows) {
+      for (const { position, convert, end } of fields) {
+        const cell = cells[position];
+        const text = cell === undefined || cell === null ? null : convert(cell);
+        lines += (text === null ? '\\N' : SPECIAL.test(text) ? text.replace(/[\\\t\n]/g, '\\$&') : text) + end;
+      }
+    }
+    return Buffer.from(lines);
+  };
+}
+
+export class RowImport {
+  readonly #target: Target;
+  readonly #format: RowFormat;
+  readonly #first: Scan;
+
+  constructor(reading: Reading, format: RowFormat, target: Target) {
+    this.#target = target;
+    this.#format = format;
+    this.#first = new Scan(reading, format);
+  }
+
+  async run(): Promise<Imported> {
+    const first = this.#first;
+    try {
+      const isDry = first.reading.settings.dryRun === true;
+      const warnings = isDry ? undefined : await this.#loadWithSampleTypes();
+      while ((await first.next('analyzing')) !== undefined);
+      const plan = planOf(first.reading, first.profiles, this.#target.existing);
+      const later = isDry ? [] : (warnings ?? (await this.#loadAgain(plan)));
+      const { detected, notes } = first.reading;
+      const columns = plan.columns.map(({ name, type }) => ({ name, type }));
+      return { rowCount: first.rowCount, columns, ...detected, notes: [...notes, ...plan.notes, ...later] };
+    } finally {
+      await first.close();
+    }
+  }
+
+  /** Returns undefined while the rows so far are ambiguous or do not fit. */
+  #currentPlan(): Plan | undefined {
+    try {
+      return planOf(this.#first.reading, this.#first.profiles, this.#target.existing);
+    } catch (error) {
+      if (error instanceof ImportError) return undefined;
+      throw error;
+    }
+  }
+
+  /** Returns the server's warnings, or undefined if nothing was loaded because the sample does not determine the plan. */
+  async #loadWithSampleTypes(): Promise<readonly string[] | undefined> {
+    const scan = this.#first;
+    const sample: (readonly Row[])[] = [];
+    while (scan.characters < SAMPLE_CHARACTERS) {
+      const rows = await scan.next('loading');
+      if (rows === undefined) break;
+      if (rows.length > 0) sample.push(rows);
+    }
+    const plan = this.#currentPlan();
+    try {
+      return plan && (await this.#load(plan, scan, sample));
+    } catch (error) {
+      if (error instanceof PlanChanged) return undefined;
+      throw error;
+    }
+  }
+
+  async #loadAgain(plan: Plan): Promise<readonly string[]> {
+    const { reading, profiles } = this.#first;
+    const scan = new Scan(newReading(reading, reading.settings), this.#format, profiles);
+    try {
+      return await this.#load(plan, scan, []);
+    } catch (error) {
+      throw error instanceof PlanChanged ? new ImportError('the file changed while it was being read') : error;
+    } finally {
+      await scan.close();
+    }
+  }
+
+  async #load(plan: Plan, scan: Scan, sample: (readonly Row[])[]): Promise<readonly string[]> {
+    try {
+      return (await this.#target.load(plan.columns, 'text', this.#encoded(plan, scan, sample))).warnings;
+    } catch (error) {
+      throw await this.#withLine(error);
+    }
+  }
+
+  async *#encoded(plan: Plan, scan: Scan, sample: (readonly Row[])[]): AsyncGenerator<Buffer> {
+    const encode = encoder(plan, scan);
+    const planned = JSON.stringify(plan.columns);
+    for (const rows of sample.splice(0)) yield encode(rows);
+    for (let rows = await scan.next('loading'); rows !== undefined; rows = await scan.next('loading')) {
+      if (JSON.stringify(this.#currentPlan()?.columns) !== planned) throw new PlanChanged();
+      yield encode(rows);
+    }
+  }
+
+  /** Replaces the row number in an error of the server with the line of the file. */
+  async #withLine(error: unknown): Promise<unknown> {
+    const [, message, row] =
+      /^(.*) at row (\d+)$/s.exec((error as { readonly sqlMessage?: string }).sqlMessage ?? '') ?? [];
+    if (message === undefined) return error;
+    const { reading } = this.#first;
+    let rest = Number(row) - 1;
+    for await (const rows of rowsOf(newReading(reading, reading.settings), this.#format)) {
+      if (rest < rows.length) return new ImportError(message, rows[rest]?.line);
+      rest -= rows.length;
+    }
+    return error;
+  }
+}

@@ -1,0 +1,39 @@
+/** `db.import()`. It logs in to the embedded database like any other client, over a stream within the process. */
+
+import { fileURLToPath } from 'node:url';
+import { type ConnectionOptions, createConnection } from 'mysql2/promise';
+import type { ImportOptions, ImportResult } from './api.ts';
+import { type ImportSource, importFile } from './index.ts';
+
+function propertyOf(name: string, value?: string | number | boolean): string {
+  if (value === undefined) return `the option ${name}`;
+  return `{ ${name}: ${typeof value === 'string' ? `'${value}'` : value} }`;
+}
+
+function sourceOf(file: string | URL | Uint8Array): ImportSource {
+  if (typeof file === 'string') return { path: file };
+  if (ArrayBuffer.isView(file)) return file;
+  if (typeof file?.href === 'string') return { path: fileURLToPath(file.href) };
+  throw new TypeError('import takes a path, a file URL or a Uint8Array');
+}
+
+export async function importForLibrary(
+  login: Pick<ConnectionOptions, 'stream' | 'user' | 'database'>,
+  file: string | URL | Uint8Array,
+  options: ImportOptions,
+): Promise<ImportResult> {
+  const source = sourceOf(file);
+  const driver = await createConnection({
+    ...login,
+    charset: 'utf8mb4',
+    rowsAsArray: true,
+    typeCast: (field) => field.buffer(),
+  });
+  // A connection that breaks while it is idle fails at its next statement.
+  driver.on('error', () => {});
+  try {
+    return await importFile({ driver, encode: (sql) => sql }, source, options, propertyOf);
+  } finally {
+    await driver.end().catch(() => driver.destroy());
+  }
+}

@@ -1,0 +1,29 @@
+/** The limits of an import. A file that exceeds one is refused. */
+
+const MIB = 1024 * 1024;
+
+/** Files are read in chunks of this size. */
+export const CHUNK_BYTES = 128 * 1024;
+/** Loading starts once the column types have been derived from this much data. */
+export const SAMPLE_CHARACTERS = 2 * MIB;
+/** The size of one CSV row, JSON record or XML element. */
+export const MAX_RECORD_CHARACTERS = 16 * MIB;
+/** InnoDB's limit. */
+export const MAX_COLUMNS = 1017;
+/** The nesting of JSON and XML. MySQL's JSON type has the same limit. */
+export const MAX_DEPTH = 100;
+/** Rows that are left out at the end are held in memory. */
+export const MAX_SKIP_LAST = 10_000;
+
+/** A workbook is held in memory in its compressed form. */
+export const MAX_WORKBOOK_BYTES = 256 * MIB;
+export const MAX_WORKBOOK_PARTS = 10_000;
+/** The uncompressed size of a sheet, which is streamed. */
+export const MAX_SHEET_BYTES = 1024 * MIB;
+/** The uncompressed size of the shared strings, which are held in memory. */
+export const MAX_SHARED_STRINGS_BYTES = 256 * MIB;
+/** The uncompressed size of any other part, and of any part that is compressed by more than `MAX_COMPRESSION_RATIO`. */
+export const MAX_SMALL_PART_BYTES = 32 * MIB;
+export const MAX_COMPRESSION_RATIO = 200;
+/** Excel's limit. */
+export const MAX_CELL_CHARACTERS = 32_767;

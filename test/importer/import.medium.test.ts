@@ -1,0 +1,154 @@
+/** Tests the types that `db.import()` chooses, and the files that it refuses. */
+
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { gzipSync } from 'node:zlib';
+import iconv from 'iconv-lite';
+import { type ImportOptions, Shoal, SqlError } from '../../embedded/index.ts';
+import { CSV, FILES, imported, RECORDS, workbook } from './support.ts';
+
+let db: Shoal;
+
+before(async () => {
+  db = await Shoal.create();
+});
+
+after(() => db.close());
+
+async function refuses(data: string | Uint8Array, message: RegExp, options: ImportOptions = {}): Promise<void> {
+  await assert.rejects(imported(db, data, options), { message });
+  assert.deepEqual((await db.query('SHOW TABLES')).rows, []);
+}
+
+test('each column gets a type that holds its values exactly', async () => {
+  const cases = [
+    ['BIGINT', ['9223372036854775807', '-1']],
+    ['DECIMAL(38,0)', ['9223372036854775808', '1']],
+    ['BIGINT', ['1.2e3', '9.007199254740993e+15'], ['1200', '9007199254740993']],
+    ['DOUBLE', ['0.30000000000000004', '1e-300']],
+    ['DECIMAL(38,20)', ['0.12345678901234567891', '1'], ['0.12345678901234567891', '1.00000000000000000000']],
+    ['BIGINT', ['1', 'N/A'], ['1', null]],
+    ['BOOLEAN', ['TRUE', 'false'], ['1', '0']],
+    ['TIME', ['100:00:01', '09:30:00']],
+    ['DATETIME', ['1950-01-02T03:04:05+02:00', '2 Jan 2024 12:30 AM'], ['1950-01-02 01:04:05', '2024-01-02 00:30:00']],
+    [
+      'DATETIME(6)',
+      ['2024-01-02T03:04:05.5Z', '2024-01-02'],
+      ['2024-01-02 03:04:05.500000', '2024-01-02 00:00:00.000000'],
+    ],
+    ...[
+      ['+4930123', '7'],
+      ['12E3', '1'],
+      ['192.168.100.200', '10.100.100.100'],
+      ['2024-02-30', '2024-01-01'],
+      ['1.2.10', '1.3.11'],
+      ['NA', 'a\\b\tc'],
+    ].map((values) => ['VARCHAR(255)', values] as const),
+    ['TEXT', ['x'.repeat(256), '😀']],
+  ] as const;
+  const lines = [cases.map((_, at) => `c${at}`), ...[0, 1].map((row) => cases.map(([, values]) => values[row]))];
+  const { types, rows } = await imported(db, lines.map((line) => `${line.join()}\n`).join(''));
+  const found = cases.map((_, at) => [types[at], rows.map((row) => row[at])]);
+  assert.deepEqual(
+    found,
+    cases.map((each) => [each[0], each.at(-1)]),
+  );
+});
+
+test('quoted text is kept as it is, and names are made valid', async () => {
+  const { columns, rows } = await imported(db, 'a,A,,"x\ny"\n" a ","b\r\n""c""",1,\\N\n');
+  assert.deepEqual(
+    columns.map(({ name }) => name),
+    ['a', 'A_2', 'column_3', 'x y'],
+  );
+  assert.deepEqual(rows, [[' a ', 'b\r\n"c"', '1', null]]);
+});
+
+test('an ambiguous file names the option that decides', async () => {
+  const dates = 'a,day\nx,01/01/2024\ny,01/02/2024\n';
+  await refuses(dates, /^line 3: "01\/02\/2024" in column "day" .* \{ dateOrder: 'dmy' \} or \{ dateOrder: 'mdy' \}/);
+  assert.equal((await imported(db, dates, { dateOrder: 'dmy' })).rows[1]?.[1], '2024-02-01');
+  await refuses('a;n\nx;1.234\n', /^line 2: .* \{ decimal: 'point' \} or \{ decimal: 'comma' \}/);
+  const { rows, notes } = await imported(db, 'm;n\n0,5;1.234\n');
+  assert.deepEqual(rows, [['0.5', '1234']]);
+  assert.match(notes.join(), /\{ decimal: 'comma' \}, like another column/);
+  await refuses(
+    iconv.encode('id,city\n1,Москва\n', 'windows-1251'),
+    /^line 2: .* option encoding.*"Москва" in windows-1251/,
+  );
+  await refuses(iconv.encode(CSV, 'macintosh'), /^line 2: .*"Käse" in macintosh/);
+  await refuses(`${CSV}Total,,1235.25,,\n`, /^line 4: .*totals.*\{ skipLast: 1 \}/);
+  await refuses(CSV.replace('\n', '\n,,EUR,,\n'), /^line 2: .*units.*\{ skipFirst: 1 \}/);
+  await refuses('{"a": [{"x": 1}], "b": [{"x": 2}]}', /several arrays .* option records/);
+});
+
+test('a damaged file is refused with its line and the cause', async () => {
+  await refuses('', /the file is empty/);
+  await refuses('a,b\n"x\ny",1\n2,3,4\n5,6\n', /^line 4: the row has 3 fields, but the first row has 2/);
+  await refuses(CSV.slice(0, -18), /^line 3: the row has 3 fields.*allowShortRows/);
+  await refuses('a,b\n1,2\n3,"x\n', /^line 3: a quoted field is not closed/);
+  await refuses(Buffer.concat([Buffer.from('a\näöü\n'), Buffer.of(0xff, 10)]), /^line 3: the text is not valid utf-8/);
+  await refuses(gzipSync(CSV).subarray(0, 60), /gzip data is damaged/);
+  await refuses(`[${RECORDS[0]},\n`, /ends before its array is closed/);
+  await refuses('{"a":1}\n{"a":NaN}\n', /^line 2: the record is not valid JSON/);
+  await refuses('{"a":1,"a":2}', /the key "a" twice/);
+  await refuses(`{"a":${'['.repeat(5000)}`, /nested more than 100 levels/);
+  await refuses(CSV, /there is no option seperator/, { seperator: ';' } as ImportOptions);
+});
+
+test('JSON keeps long numbers, empty strings and nested values', async () => {
+  const { types, rows } = await imported(
+    db,
+    '{"id":9007199254740993,"s":"","j":{"a":[1]},"long":[0.12345678901234567891]}\n{"id":1,"j":"x\\"","late":true}',
+  );
+  assert.deepEqual(types, ['BIGINT', 'VARCHAR(255)', 'JSON', 'VARCHAR(255)', 'BOOLEAN']);
+  assert.deepEqual(rows, [
+    ['9007199254740993', '', '{"a": [1]}', '[0.12345678901234567891]', null],
+    ['1', null, '"x\\""', null, '1'],
+  ]);
+});
+
+test('the dates of a workbook, and its limits', async () => {
+  const cells = '<row><c s="1"><v>45366.5</v></c><c s="2"><v>1.5</v></c><c><v>19.989999999999998</v></c></row>';
+  assert.deepEqual((await imported(db, workbook(cells))).rows, [['2024-03-15 12:00:00', '36:00:00', '19.99']]);
+  assert.equal((await imported(db, workbook(cells, { is1904: true }))).rows[0]?.[0], '2028-03-16 12:00:00');
+  await refuses(workbook(cells, { statedSize: 3 * 2 ** 30 }), /expands to 3221225472 bytes, above the limit/);
+  await refuses(workbook(cells, { statedSize: 10 }), /workbook is damaged: too many bytes/);
+  await refuses(workbook('<a>'.repeat(200)), /nested more than 100 levels/);
+  await refuses(
+    workbook('<row r="7"><c r="A7"><f>1+1</f></c></row>'),
+    /^line 7: the formula in cell A7 has no saved result/,
+  );
+});
+
+test("Parquet's lists, maps and structs become JSON", async () => {
+  const { rows } = await imported(db, pathToFileURL(join(FILES, 'nested.parquet')));
+  const point = '{"x": 4611686018427387905, "day": "2024-01-02", "grid": [[1.5], [], null]}';
+  assert.deepEqual(rows, [
+    ['["a", "ü\\""]', '{"k": 1}', point, '[{"raw": "/w==", "price": 1.25}, null]'],
+    [null, '{}', null, '[]'],
+    ['[]', null, '{"x": null, "day": null, "grid": null}', null],
+  ]);
+});
+
+test('given types are checked, and a failure leaves no table', async () => {
+  await refuses(CSV, /^line 3: .*DECIMAL\(8,1\), which would round "0.75"/, { types: { price: 'DECIMAL(8,1)' } });
+  await refuses(`Title\n\n${CSV}`, /^line 4: Data too long for column 'name'/, { types: { name: 'CHAR(4)' } });
+  await assert.rejects(
+    imported(db, 'id\n1\n1\n', { primaryKey: ['id'] }),
+    (error) => error instanceof SqlError && error.code === 'ER_DUP_ENTRY',
+  );
+  assert.equal((await db.import(Buffer.from(CSV), { table: 't', dryRun: true })).rowCount, 2);
+  assert.deepEqual((await db.query('SHOW TABLES')).rows, []);
+});
+
+test('rows are added to an existing table by name, only on request', async () => {
+  await db.run('CREATE TABLE t (n INT AUTO_INCREMENT PRIMARY KEY, zip INT, Price CHAR(9), day DATE)');
+  await assert.rejects(imported(db, CSV), { message: /already exists; add the rows with \{ append: true \}/ });
+  await assert.rejects(imported(db, CSV, { append: true }), { message: /the table has no column "id"/ });
+  await assert.rejects(imported(db, 'day\n2024-01-02 03:04\n', { append: true }), { message: /would lose the time/ });
+  const { rows } = await imported(db, 'day;price;zip\n15.03.2024;1,50;01067\n', { append: true });
+  assert.deepEqual(rows, [['2024-03-15', '1,50', '1067']]);
+});
