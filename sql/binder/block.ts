@@ -3,7 +3,7 @@
  * functions.
  */
 
-import type { Expression } from '../../engine/index.ts';
+import type { Expression, FieldType } from '../../engine/index.ts';
 import type { AggregateFunction, ColumnReference, LockingClause, WindowSpecification } from '../../parser/index.ts';
 import type {
   AggregateCall,
@@ -94,6 +94,8 @@ export interface OutputColumn {
   readonly origin: ColumnOrigin | undefined;
   /** True for MIN and MAX, whose result has the type of their argument. */
   readonly isExtreme?: boolean | undefined;
+  /** For a literal with invalid bytes, the string type that it was meant to have. */
+  readonly meantAs?: FieldType | undefined;
 }
 
 export interface BoundQuery {

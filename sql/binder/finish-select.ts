@@ -52,12 +52,13 @@ export function finishSelect(end: SelectEnd, rows: PendingRows, stage: BlockExpr
     outputColumn(end.context, own, withKeptDigits(end, stage, expression), name),
   );
   const output = stage.items.map(
-    ({ name, table, origin, isExtreme }, i): OutputColumn => ({
+    ({ expression, name, table, origin, isExtreme }, i): OutputColumn => ({
       column: visible[i] as PlanColumn,
       name,
       table,
       origin,
       isExtreme,
+      meantAs: expression.kind === 'constant' ? expression.meantAs : undefined,
     }),
   );
   if (end.distinct) return { plan: distinctRows(end, child, stage, visible), output };

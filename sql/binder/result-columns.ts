@@ -73,7 +73,7 @@ function timestampFlags({ default: value, onUpdateNow }: ColumnInfo): number {
 }
 
 export function resultColumn(output: OutputColumn): ResultColumn {
-  const { column, name, table, origin } = output;
+  const { column, name, table, origin, meantAs } = output;
   return {
     database: origin?.database ?? '',
     table,
@@ -82,5 +82,6 @@ export function resultColumn(output: OutputColumn): ResultColumn {
     originalName: origin?.column ?? '',
     type: origin?.width === undefined ? column.type : { ...column.type, length: origin.width },
     flags: origin?.flags ?? 0,
+    ...(meantAs !== undefined && { meantAs }),
   };
 }

@@ -11,6 +11,8 @@ export interface ResultColumn {
   readonly name: string;
   readonly originalName: string;
   readonly type: FieldType;
+  /** For a string literal with invalid bytes, whose `type` is binary, the string type that it was meant to have. */
+  readonly meantAs?: FieldType;
   /** MySQL's field flags beyond what the type says: PRI_KEY, UNIQUE_KEY, MULTIPLE_KEY, AUTO_INCREMENT, NO_DEFAULT_VALUE, ON_UPDATE_NOW. */
   readonly flags: number;
 }

@@ -167,13 +167,21 @@ function writeName(out: PacketBuffer, name: string, results: ResultCharset | und
   else out.lenencBytes(results.encode(name));
 }
 
+/**
+ * A literal with invalid bytes, such as an emoji on a utf8mb3 connection, is held as a binary string. Where its bytes need
+ * no conversion, it is described as text, as in MySQL, so that drivers decode it.
+ */
+function describedType({ type, meantAs }: ResultColumn, results: ResultCharset | undefined): FieldType {
+  return meantAs !== undefined && (results === undefined || results.name === meantAs.charset.name) ? meantAs : type;
+}
+
 /** Writes the payload of one definition. The caller begins and ends the packet. */
 export function writeColumnDefinition(
   out: PacketBuffer,
   column: ResultColumn,
   results: ResultCharset | undefined,
 ): void {
-  const { type } = column;
+  const type = describedType(column, results);
   const isStored = column.table !== '';
   const isComputedJson = type.class === 'json' && !isStored;
   writeName(out, 'def', results);
