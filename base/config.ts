@@ -7,18 +7,9 @@
  * SHOAL_SERVER_SQL_PORT.
  */
 
-import { parse } from 'smol-toml';
 import type { z } from 'zod';
-
-export class ConfigError extends Error {
-  override readonly name = 'ConfigError';
-}
-
-type Tree = { [key: string]: unknown };
-
-function isTree(value: unknown): value is Tree {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
+import { ConfigError, ConfigFile, isTree, type Tree } from './config-file.ts';
+import { closestName } from './spelling.ts';
 
 function merge(base: Tree, over: Tree): Tree {
   const merged: Tree = { ...base };
@@ -27,14 +18,6 @@ function merge(base: Tree, over: Tree): Tree {
     merged[key] = isTree(old) && isTree(value) ? merge(old, value) : value;
   }
   return merged;
-}
-
-function parseToml(text: string, path: string): Tree {
-  try {
-    return parse(text) as Tree;
-  } catch (error) {
-    throw new ConfigError(`${path}: ${error instanceof Error ? error.message.split('\n')[0] : String(error)}`);
-  }
 }
 
 /** Converts the text of an environment variable to the value that TOML would give it. */
@@ -68,16 +51,35 @@ function fromEnvironment(defaults: Tree, variables: Readonly<Record<string, stri
   const unknown = Object.keys(variables).find(
     (name) => name.startsWith('SHOAL_') && !known.has(name) && !isOfService(name, variables[name]),
   );
-  if (unknown !== undefined) throw new ConfigError(`unknown environment variable ${unknown}`);
+  if (unknown !== undefined)
+    throw new ConfigError(`unknown environment variable ${unknown}${suggestion(closestName(unknown, [...known]))}`);
   return tree;
 }
 
-function describe(issue: z.core.$ZodIssue): string {
-  const at = issue.path.join('.');
-  if (issue.code === 'unrecognized_keys') {
-    return `unknown key ${issue.keys.map((key) => (at === '' ? key : `${at}.${key}`)).join(', ')}`;
-  }
-  return `${at}: ${issue.message}`;
+function suggestion(name: string | undefined): string {
+  return name === undefined ? '' : ` (did you mean ${name}?)`;
+}
+
+/** Returns the key or table that is probably meant: one with a similar name, at best in the same table. */
+function intendedKey(defaults: Tree, path: readonly PropertyKey[]): string | undefined {
+  const keys = Object.entries(defaults).flatMap(([table, settings]) =>
+    Object.keys(isTree(settings) ? settings : {}).map((key) => ({ table, key })),
+  );
+  const given = String(path.at(-1));
+  const among = (candidates: typeof keys): string | undefined => {
+    const names = candidates.map(({ key }) => key);
+    const isPartOf = (name: string): boolean => `-${name}-`.includes(`-${given.replaceAll('_', '-')}-`);
+    const name = closestName(given, names) ?? names.find(isPartOf);
+    const found = candidates.find(({ key }) => key === name);
+    return found && `${found.table}.${found.key}`;
+  };
+  if (path.length === 1) return closestName(given, Object.keys(defaults)) ?? among(keys);
+  return among(keys.filter(({ table }) => table === path[0])) ?? among(keys);
+}
+
+function hasKey(tree: unknown, [table, key]: readonly PropertyKey[]): boolean {
+  const settings = isTree(tree) ? tree[String(table)] : undefined;
+  return key === undefined ? settings !== undefined : isTree(settings) && String(key) in settings;
 }
 
 export interface ConfigSources {
@@ -90,10 +92,18 @@ export interface ConfigSources {
 /** Merges and validates the sources. Throws a ConfigError that names the key and the problem. */
 export function loadConfig<Schema extends z.ZodType>(schema: Schema, sources: ConfigSources): z.infer<Schema> {
   const defaults = schema.parse({}) as Tree;
-  const fromFile = sources.file === undefined ? {} : parseToml(sources.file.text, sources.file.path);
-  const environment = fromEnvironment(defaults, sources.environment);
-  const result = schema.safeParse(merge(merge(fromFile, environment), sources.flags as Tree));
+  const file = sources.file && new ConfigFile(sources.file.path, sources.file.text);
+  const overrides = merge(fromEnvironment(defaults, sources.environment), sources.flags as Tree);
+  const result = schema.safeParse(merge(file?.values ?? {}, overrides));
   if (result.success) return result.data;
-  const origin = sources.file === undefined ? 'configuration' : sources.file.path;
-  throw new ConfigError(`${origin}: ${result.error.issues.map(describe).join('; ')}`);
+  const origin = (path: readonly PropertyKey[]): string =>
+    file === undefined || hasKey(overrides, path) ? 'configuration' : file.locate(path);
+  const problems = result.error.issues.flatMap((issue) => {
+    if (issue.code !== 'unrecognized_keys') return `${origin(issue.path)}: ${issue.path.join('.')}: ${issue.message}`;
+    const paths = issue.keys.map((key) => [...issue.path, key]);
+    return paths.map(
+      (path) => `${origin(path)}: unknown key ${path.join('.')}${suggestion(intendedKey(defaults, path))}`,
+    );
+  });
+  throw new ConfigError(problems.join('; '));
 }

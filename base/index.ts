@@ -24,7 +24,8 @@ export { readUvarint, uvarintLength, writeUvarint } from './codec/varint.ts';
 export { lowerBound, partitionPoint } from './collections/binary-search.ts';
 export { Heap } from './collections/heap.ts';
 export { LruCache } from './collections/lru-cache.ts';
-export { ConfigError, type ConfigSources, loadConfig } from './config.ts';
+export { type ConfigSources, loadConfig } from './config.ts';
+export { ConfigError } from './config-file.ts';
 export { detachString } from './detach-string.ts';
 export { parseDuration } from './duration.ts';
 export type {
@@ -129,8 +130,19 @@ export {
   singleBatch,
 } from './sort/k-way-merge.ts';
 export { type RecordOrder, SortedRuns } from './sort/sorted-runs.ts';
+export { closestName, isWithinEdits } from './spelling.ts';
 export { SPILL_BLOCK_BYTES, type SpillBlock, SpillFile, SpillReader } from './spill/spill-file.ts';
 export { type TemporaryFile, TemporaryFiles, type TemporaryFilesOptions } from './spill/temporary-files.ts';
 export { TextBuilder } from './text-builder.ts';
+export {
+  decodeTextFile,
+  lineAt,
+  NOT_UTF8,
+  TextFileDecoder,
+  TextFileError,
+  textFileBytes,
+  type UnicodeForm,
+  unicodeFormOf,
+} from './text-file.ts';
 export { chain, isPromise, optional, type ValueOrPromise, withFinally } from './value-or-promise.ts';
 export { build, version } from './version.ts';

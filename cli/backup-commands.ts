@@ -77,7 +77,7 @@ function objectsText({ database, table, as }: ObjectFlags): string {
 async function ask(login: LoginFlags, statements: readonly string[]): Promise<void> {
   const { runShell } = await import('./shell/shell.ts');
   const execute = statements.join('; ');
-  process.exitCode = await runShell({ ...login, database: undefined, execute, table: false });
+  process.exitCode = await runShell({ ...login, database: undefined, execute });
 }
 
 export function addBackupCommands(program: Command, portOf: (text: string) => number): void {

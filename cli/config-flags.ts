@@ -1,7 +1,7 @@
 /** The command-line flags that set configuration keys. A flag takes its help text and its default from its key. */
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
-import { assert } from '../base/index.ts';
+import { assert, ConfigError } from '../base/index.ts';
 import { CONFIG_KEYS, type ConfigKey, type ConfigurableCommand, type KeyName } from './config.ts';
 
 /** Maps a flag, as `--help` shows it, to the key that it sets. */
@@ -67,6 +67,16 @@ export const CONFIG_FLAGS: Readonly<Record<ConfigurableCommand, Flags>> = {
   ctl: { ...PD, ...TLS },
 };
 
+/** Second names of flags: the one that the mysql client uses, and the one of `shoal playground`. */
+const ALIASES: Readonly<Record<string, string>> = { '--sql-port <port>': '--port', '--stores <count>': '--store' };
+
+/** Divides `HOST:PORT` or `[IPV6]:PORT`. Returns undefined for an address without a port. */
+export function splitHostAndPort(text: string): { readonly host: string; readonly port: number } | undefined {
+  const [, ipv6, name, port] = /^(?:\[(.+)\]|([^:]+)):(\d{1,5})$/.exec(text) ?? [];
+  const host = ipv6 ?? name;
+  return host === undefined || Number(port) > 65_535 ? undefined : { host, port: Number(port) };
+}
+
 export function parsePort(text: string): number {
   const port = Number(text);
   if (!/^\d+$/.test(text) || port > 65_535) throw new InvalidArgumentError('Expected a port number from 0 to 65535.');
@@ -97,7 +107,7 @@ export function helpFor(name: KeyName): string {
 
 export function withConfigFlags(command: Command, name: ConfigurableCommand): Command {
   for (const [flag, key] of Object.entries(CONFIG_FLAGS[name])) {
-    const option = new Option(flag, helpFor(key));
+    const option = new Option(flag in ALIASES ? `${ALIASES[flag]}, ${flag}` : flag, helpFor(key));
     if (flag.endsWith('<port>')) option.argParser(parsePort);
     if (flag.endsWith('<count>')) option.argParser(parseCount);
     command.addOption(option);
@@ -113,5 +123,9 @@ export function flagValues(name: ConfigurableCommand, given: object): Record<str
     const { table, key } = keyNamed(keyName);
     if (value !== undefined) tables[table] = { ...tables[table], [key]: value };
   }
-  return tables;
+  const { host, 'sql-port': port } = tables['server'] ?? {};
+  const address = typeof host === 'string' ? splitHostAndPort(host) : undefined;
+  if (address === undefined) return tables;
+  if (port !== undefined && port !== address.port) throw new ConfigError('--host and --sql-port name different ports');
+  return { ...tables, server: { ...tables['server'], host: address.host, 'sql-port': address.port } };
 }

@@ -1,9 +1,9 @@
 /** `--init FILE`: runs a SQL script at the first start of a server. */
 
 import { readFileSync } from 'node:fs';
-import { ExpectedError } from '../base/index.ts';
+import { ExpectedError, textFileBytes } from '../base/index.ts';
 import { splitScript } from '../parser/index.ts';
-import { CapturingWriter, type SqlLayer } from '../sql/index.ts';
+import { CapturingWriter, hasNoBackslashEscapes, type SqlLayer } from '../sql/index.ts';
 
 /** Runs the script if the server has no databases yet. Rejects with ExpectedError if a statement fails. */
 export async function runInitScript({ catalog, sessions }: SqlLayer, path: string): Promise<void> {
@@ -17,11 +17,10 @@ export async function runInitScript({ catalog, sessions }: SqlLayer, path: strin
     },
   });
   try {
-    for (const { sql, offset } of splitScript(script)) {
+    for (const { sql, line } of splitScript(script, { noBackslashEscapes: () => hasNoBackslashEscapes(session) })) {
       try {
         await session.query(Buffer.from(sql), new CapturingWriter());
       } catch (error) {
-        const line = script.subarray(0, offset).toString('latin1').split('\n').length;
         const reason = error instanceof Error ? error.message : String(error);
         throw new ExpectedError(
           `${path}: the statement at line ${line} failed: ${reason}. Earlier statements took effect: undo them, or remove the data ` +
@@ -36,8 +35,8 @@ export async function runInitScript({ catalog, sessions }: SqlLayer, path: strin
 
 function readScript(path: string): Buffer {
   try {
-    return readFileSync(path);
+    return textFileBytes(readFileSync(path));
   } catch (error) {
-    throw new ExpectedError(`--init: ${error instanceof Error ? error.message : String(error)}`);
+    throw new ExpectedError(`--init ${path}: ${error instanceof Error ? error.message : String(error)}`);
   }
 }

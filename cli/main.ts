@@ -2,7 +2,7 @@
 
 import { readFileSync } from 'node:fs';
 import { Command, Option } from 'commander';
-import { ConfigError, loadConfig, version } from '../base/index.ts';
+import { ConfigError, decodeTextFile, loadConfig, version } from '../base/index.ts';
 import { addBackupCommands } from './backup-commands.ts';
 import { addCertCommands } from './certificates/commands.ts';
 import { type Config, type ConfigurableCommand, configSchema, type ServerCommand } from './config.ts';
@@ -11,7 +11,7 @@ import { addCtlCommands } from './ctl/commands.ts';
 import { addMigrateCommand } from './migrate/command.ts';
 import type { PlaygroundFlags } from './playground/playground.ts';
 import { type OpenRole, runRole } from './run-role.ts';
-import { type LoginFlags, withLoginFlags } from './shell/login-flags.ts';
+import { addShellCommand } from './shell/command.ts';
 import { explainStartError } from './start-error.ts';
 import { addTransferCommands } from './transfer/commands.ts';
 
@@ -30,7 +30,7 @@ interface StartFlags extends CommonFlags {
 
 function readConfigFile(path: string): { path: string; text: string } {
   try {
-    return { path, text: readFileSync(path, 'utf8') };
+    return { path, text: decodeTextFile(readFileSync(path)) };
   } catch (error) {
     throw new ConfigError(`${path}: ${error instanceof Error ? error.message : String(error)}`);
   }
@@ -131,8 +131,8 @@ program
   .command('playground')
   .description('run a test cluster on this machine, with a separate process for each node')
   .option('--pd <count>', 'the number of PD members (default: 3)', parseCount)
-  .option('--store <count>', 'the number of stores (default: 3)', parseCount)
-  .option('--sql <count>', 'the number of MySQL gateways (default: 2)', parseCount)
+  .option('--stores, --store <count>', 'the number of stores (default: 3)', parseCount)
+  .option('--gateways, --sql <count>', 'the number of MySQL gateways (default: 2)', parseCount)
   .option('--binlog <count>', 'the number of binlog nodes (default: 1)', parseCount)
   .option(
     '--columnar <count>',
@@ -155,21 +155,7 @@ addCertCommands(program, orExplain);
 addBackupCommands(program, parsePort);
 addTransferCommands(program, parsePort);
 addMigrateCommand(program, parsePort);
-
-interface ShellFlags extends LoginFlags {
-  readonly execute?: string;
-  readonly table?: boolean;
-}
-
-withLoginFlags(program.command('shell'), parsePort)
-  .description('run SQL statements on a server, interactively or from standard input')
-  .argument('[database]', 'the default database')
-  .option('-e, --execute <statements>', 'run these statements and exit')
-  .option('-t, --table', 'format results as tables even if the output is not a terminal')
-  .action(async (database: string | undefined, { execute, table, ...login }: ShellFlags) => {
-    const { runShell } = await import('./shell/shell.ts');
-    process.exitCode = await runShell({ ...login, database, execute, table: table === true });
-  });
+addShellCommand(program, parsePort);
 
 program.addHelpText(
   'after',

@@ -20,6 +20,7 @@ export class Progress {
   readonly #isTerminal: boolean;
   readonly #warnings = new Set<string>();
   #timer: NodeJS.Timeout | undefined;
+  #isShown = false;
 
   /** A command whose standard output is data passes `process.stderr`. */
   constructor(output: NodeJS.WriteStream = process.stdout) {
@@ -38,18 +39,27 @@ export class Progress {
     this.line(`warning: ${text}`);
   }
 
-  /** Shows `status` periodically while `work` runs. Calls must not be nested. */
-  async during<Result>(status: () => string, work: () => Promise<Result>): Promise<Result> {
+  /** Removes the status from a terminal, before the caller prints something itself. */
+  clear(): void {
+    if (this.#isShown) this.#output.write(CLEAR_LINE);
+    this.#isShown = false;
+  }
+
+  /** Shows `status` periodically while `work` runs, unless it returns undefined. Calls must not be nested. */
+  async during<Result>(status: () => string | undefined, work: () => Promise<Result>): Promise<Result> {
     const show = (): void => {
-      if (this.#isTerminal) this.#output.write(CLEAR_LINE + status().slice(0, (this.#output.columns || 80) - 1));
-      else this.line(status());
+      const text = status();
+      if (text === undefined) this.clear();
+      else if (this.#isTerminal) this.#output.write(CLEAR_LINE + text.slice(0, (this.#output.columns || 80) - 1));
+      else this.line(text);
+      this.#isShown = this.#isTerminal && text !== undefined;
     };
     this.#timer = setInterval(show, this.#isTerminal ? TERMINAL_INTERVAL_MS : LOG_INTERVAL_MS);
     try {
       return await work();
     } finally {
       clearInterval(this.#timer);
-      if (this.#isTerminal) this.#output.write(CLEAR_LINE);
+      this.clear();
     }
   }
 }

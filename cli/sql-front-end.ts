@@ -42,6 +42,7 @@ import { watchClock } from './clock-watch.ts';
 import type { Config } from './config.ts';
 import { connectionLimit, hardConnectionLimit } from './connection-limit.ts';
 import { openFlight } from './flight.ts';
+import { serverGreeting } from './greeting.ts';
 import { columnarSettings, helperSettings } from './helper-settings.ts';
 import { runInitScript } from './init-script.ts';
 import { type OwnMember, ownReport } from './members/own-report.ts';
@@ -383,7 +384,6 @@ export async function openSqlFrontEnd(
     newConnectionId: () => server.newConnectionId(),
     certificate,
   });
-  const { host, port } = sqlAddress;
   /** A single server does not drain: clients have no other gateway to go to, so a fast restart serves them best. */
   const drain = async (): Promise<void> => {
     isStopping = true;
@@ -397,7 +397,7 @@ export async function openSqlFrontEnd(
       { role: 'status', address: status.address },
       ...(flight === undefined ? [] : [{ role: 'flight', address: flight }]),
     ],
-    greeting: `Shoal is ready: mariadb --host ${host} --port ${port} --user root (or mysql, or mysql://root@${host}:${port})`,
+    greeting: serverGreeting(sqlAddress, status.address),
     settle: async () => {
       await status.settle();
       await certificate();

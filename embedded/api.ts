@@ -77,9 +77,9 @@ export interface Queryable {
   ): Promise<Result<Row>>;
   /**
    * Runs a script of statements, such as a migration or a dump. DELIMITER is supported. It stops at the first statement
-   * that fails.
+   * that fails, and the error names its line. Bytes are the content of a file, which may be in UTF-16.
    */
-  run(script: string): Promise<void>;
+  run(script: string | Uint8Array): Promise<void>;
 }
 
 /** A separate connection, with its own transaction, variables and temporary tables. */

@@ -6,13 +6,13 @@
 import { createReadStream } from 'node:fs';
 import { LruCache, runtime, unavailableInBrowser } from '../base/index.ts';
 import type { TimeZone } from '../engine/index.ts';
-import type { ConnectionControl, ResultWriter, SqlSession } from '../sql/index.ts';
+import { splitScript } from '../parser/index.ts';
+import { type ConnectionControl, hasNoBackslashEscapes, type ResultWriter, type SqlSession } from '../sql/index.ts';
 import type { Parameter, Result, Session } from './api.ts';
 import { publicError } from './errors.ts';
 import type { Instance } from './instance.ts';
 import { checkParameterCount, expandPlaceholders } from './placeholders.ts';
 import { RowsWriter } from './rows-writer.ts';
-import { lineOf, statementsOf } from './script.ts';
 import { type Query, Statements } from './statements.ts';
 import { parameterOf } from './values.ts';
 
@@ -92,16 +92,15 @@ export class Connection extends Statements implements Session {
     });
   }
 
-  runScript(script: string): Promise<void> {
+  runScript(script: string | Uint8Array): Promise<void> {
     return this.#enqueue(async () => {
-      const bytes = Buffer.from(script);
-      for (const statement of statementsOf(bytes)) {
-        const { sql } = statement;
+      const noBackslashEscapes = (): boolean => hasNoBackslashEscapes(this.#session);
+      for (const { sql, line } of splitScript(script, { keepsLineEnds: true, noBackslashEscapes })) {
         const text = Buffer.from(sql.buffer, sql.byteOffset, sql.byteLength);
         try {
           await this.#session.query(text, new RowsWriter(this.#zone, 'array'), { multiStatements: false });
         } catch (error) {
-          throw await publicError(error, lineOf(bytes, statement));
+          throw await publicError(error, line);
         }
       }
     });

@@ -4,6 +4,7 @@
  */
 
 import { fileURLToPath } from 'node:url';
+import { isWithinEdits } from '../base/index.ts';
 import type { ShoalOptions } from './api.ts';
 import { Snapshot } from './snapshot.ts';
 
@@ -53,15 +54,4 @@ function reportUnknown(name: string): void {
   process.emitWarning(`Shoal ignores the unknown option '${name}'. The options are ${KNOWN.join(', ')}.`, {
     code: 'SHOAL_UNKNOWN_OPTION',
   });
-}
-
-/** Returns whether the Levenshtein distance is at most `edits`. */
-function isWithinEdits(a: string, b: string, edits: number): boolean {
-  if (edits < 0) return false;
-  if (a === '' || b === '') return a.length + b.length <= edits;
-  const [restA, restB] = [a.slice(1), b.slice(1)];
-  if (a[0] === b[0]) return isWithinEdits(restA, restB, edits);
-  return (
-    isWithinEdits(restA, b, edits - 1) || isWithinEdits(a, restB, edits - 1) || isWithinEdits(restA, restB, edits - 1)
-  );
 }

@@ -95,7 +95,7 @@ export class Shoal extends Statements implements AsyncDisposable {
   }
 
   /** @internal */
-  runScript(script: string): Promise<void> {
+  runScript(script: string | Uint8Array): Promise<void> {
     return this.#open(async () => (await this.#connected()).runScript(script));
   }
 

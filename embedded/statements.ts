@@ -61,7 +61,7 @@ export abstract class Statements implements Queryable {
     return calledBy(callerOf(Statements.prototype.sql), () => this.runQuery(queryOf(textOfTemplate(parts), values)));
   }
 
-  run(script: string): Promise<void> {
+  run(script: string | Uint8Array): Promise<void> {
     return calledBy(callerOf(Statements.prototype.run), () => this.runScript(script));
   }
 
@@ -69,5 +69,5 @@ export abstract class Statements implements Queryable {
   abstract runQuery<Row>(query: Query): Promise<Result<Row>>;
 
   /** @internal */
-  abstract runScript(script: string): Promise<void>;
+  abstract runScript(script: string | Uint8Array): Promise<void>;
 }

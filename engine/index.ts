@@ -157,7 +157,7 @@ export { parseJsonPath } from './expression/json/json-path.ts';
 export { parseJsonText, tryParseJson } from './expression/json/parse-json.ts';
 export { mayTakeLong } from './expression/long-calls.ts';
 export { printExpression } from './expression/print.ts';
-export { callsFunction, findFunction, functionTraits } from './expression/registry.ts';
+export { callsFunction, findFunction, functionNames, functionTraits } from './expression/registry.ts';
 export { resolveFunction } from './expression/resolve.ts';
 export {
   bigintType,

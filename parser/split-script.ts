@@ -1,64 +1,234 @@
 /**
- * Splits a script for the mysql client into statements, at semicolons outside quotes and comments. DELIMITER lines
- * change the delimiter.
+ * Splits a script into statements as the mysql client does: at the delimiter, `\g` or `\G` outside quotes and comments.
+ * DELIMITER lines change the delimiter. Unlike in the mysql client, a stored program needs no DELIMITER.
+ *
+ * The splitter works on binary strings (see `source.ts`), so bytes that are not UTF-8 pass through it.
  */
 
-import { tokenize } from './lexer.ts';
+import { ExpectedError, textFileBytes } from '../base/index.ts';
+import { SqlError } from '../engine/index.ts';
+import { parse } from './parse.ts';
 import { sourceBytes, sourceOf } from './source.ts';
-import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
-import { TOKEN } from './tokens.ts';
+import { DEFAULT_PARSER_MODE, VERSION_COMMENT_LIMIT } from './sql-mode.ts';
 
-export interface ScriptStatement {
-  /** The statement's bytes without its delimiter. */
+export interface ScriptItem {
+  /** A `command` is one that `SplitOptions.commandAt` recognized. */
+  readonly kind: 'statement' | 'command';
+  /** The bytes without the delimiter. */
   readonly sql: Uint8Array;
-  /** Byte offset in the script. */
-  readonly offset: number;
+  /** The line on which the item begins, counted from 1. */
+  readonly line: number;
+  /** True if the statement ended with `\G`, which requests vertical output. */
+  readonly isVertical: boolean;
 }
 
-/**
- * Returns the statements, without those that are only white space or comments. A versioned comment counts as a
- * statement.
- */
-export function splitScript(script: Uint8Array | string, mode: ParserMode = DEFAULT_PARSER_MODE): ScriptStatement[] {
-  const source = sourceOf(script);
-  const statements: ScriptStatement[] = [];
-  let delimiter = ';';
-  let at = 0;
-  while (at < source.length) {
-    const tokens = tokenize(source, at, mode);
-    const command = /delimiter[ \t]+(\S+)[^\n]*\n?/iy;
-    command.lastIndex = tokens.starts[0]!;
-    const found = command.exec(source);
-    if (found !== null) {
-      delimiter = found[1]!;
-      at = command.lastIndex;
-      continue;
+export interface SplitOptions {
+  readonly delimiter?: string;
+  /** Returns whether the session has NO_BACKSLASH_ESCAPES. It is asked again after each item has been consumed. */
+  readonly noBackslashEscapes?: () => boolean;
+  /** Keeps CR LF inside statements. By default it becomes LF, as in the mysql client. */
+  readonly keepsLineEnds?: boolean;
+  /** Given the rest of a line where a statement could begin, returns the length of the client command there, or 0. */
+  readonly commandAt?: (rest: string, delimiter: string) => number;
+}
+
+/** V8's strings end at 512 MB. */
+const MAX_STATEMENT_BYTES = 500 * 1024 * 1024;
+/** White space and byte-order marks, which concatenated files have in the middle. `\s` would match the byte A0. */
+const BLANKS = /(?:[ \t-\r]|\xef\xbb\xbf)*/y;
+const LINE_COMMENT = /#|--(?![^\x00- ])/y;
+const DELIMITER_COMMAND = /(?:delimiter|\\d)[ \t]+(?:(['"`])([^\x00- ]+)\1|([^\x00- ]+))/iy;
+const COMMENT_START = /\/\*(?:(M?)!(\d{5,6})?|T!)?/y;
+const PROGRAM_START =
+  /(?:create|alter)\s+(?:or\s+replace\s+)?(?:definer\s*=[^;]{1,400}?\s)?(?:procedure|function|trigger|event)\b/iy;
+/** A compound statement ends with END and at most two more words, such as `END LOOP label`. */
+const MAY_END_PROGRAM = /\bend\b[^;]*$/i;
+
+function matchAt(pattern: RegExp, text: string, at: number): RegExpExecArray | null {
+  pattern.lastIndex = at;
+  return pattern.exec(text);
+}
+
+/** Returns a pattern for everything that can end a statement, or begin quoted text or a comment. */
+function marksOf(delimiter: string): RegExp {
+  const escaped = delimiter.replace(/[^\w\x80-\xff]/g, '\\$&');
+  return new RegExp(`${escaped}|['"\`]|${LINE_COMMENT.source}|/\\*|\\\\[gGc]`, 'g');
+}
+
+/** Splits input that arrives in parts. Each generator must be consumed before the next call. */
+export class ScriptSplitter {
+  readonly #options: SplitOptions;
+  #delimiter: string;
+  #marks: RegExp;
+  /** The part of the current line that has arrived. */
+  #unscanned = '';
+  #line = 0;
+  /** The current statement up to the line that is being scanned, with the block comments in front of it. */
+  #text = '';
+  /** Where in `#text` and on which line the first token is. Undefined while there are only comments. */
+  #start: { readonly offset: number; readonly line: number } | undefined;
+  /** What closes the quoted text or the comment that is open. */
+  #closer: string | undefined;
+  #commentLine = 0;
+  /** The offset in `#text` of the last semicolon inside a stored program, or 0. */
+  #programSemicolon = 0;
+
+  constructor(options: SplitOptions = {}) {
+    this.#options = options;
+    this.#delimiter = options.delimiter ?? ';';
+    this.#marks = marksOf(this.#delimiter);
+  }
+
+  get delimiter(): string {
+    return this.#delimiter;
+  }
+
+  /** True if the complete lines so far end inside a statement or a comment. */
+  get isInStatement(): boolean {
+    return this.#start !== undefined || this.#closer !== undefined;
+  }
+
+  /** Yields the items that end in the lines which these bytes complete. Throws ExpectedError for a huge statement. */
+  *write(bytes: Uint8Array): Generator<ScriptItem> {
+    const source = sourceOf(bytes);
+    for (let from = 0; from < source.length; ) {
+      const end = source.indexOf('\n', from) + 1 || source.length;
+      if (this.#text.length + this.#unscanned.length + end - from > MAX_STATEMENT_BYTES)
+        throw new ExpectedError(`line ${this.#start?.line ?? this.#line + 1}: the statement is longer than 500 MB`);
+      this.#unscanned += source.slice(from, end);
+      from = end;
+      if (source[end - 1] !== '\n') break;
+      const line = this.#unscanned;
+      this.#unscanned = '';
+      yield* this.#scan(line.endsWith('\r\n') && !this.#options.keepsLineEnds ? `${line.slice(0, -2)}\n` : line);
     }
-    const next = delimiter === ';' ? tokens.statementEnd : indexOfDelimiter(source, delimiter, at, mode);
-    const end = next < 0 ? source.length : next;
-    if (tokens.types[0] !== TOKEN.end) statements.push({ sql: sourceBytes(source.slice(at, end)), offset: at });
-    at = end + delimiter.length;
   }
-  return statements;
+
+  /** Yields the remaining items. The last statement needs no delimiter. */
+  *end(): Generator<ScriptItem> {
+    // In a script without any LF, a CR outside quotes ends a line. Otherwise one comment would hide the whole script.
+    const lines = this.#line === 0 ? this.#unscanned.split('\r') : [this.#unscanned];
+    this.#unscanned = '';
+    for (const [i, line] of lines.entries()) {
+      if (i > 0 && this.#text !== '') this.#text += this.#closer === undefined ? '\n' : '\r';
+      yield* this.#scan(line);
+    }
+    // The server reports a comment that is never closed.
+    if (this.#closer !== undefined) this.#start ??= { offset: 0, line: this.#commentLine };
+    yield* this.#finish('');
+  }
+
+  *#scan(line: string): Generator<ScriptItem> {
+    this.#line++;
+    for (let at = 0; at < line.length; ) {
+      if (this.#closer !== undefined) at = this.#scanToCloser(line, at, this.#closer);
+      else if (this.#start === undefined) at = yield* this.#scanBeforeStatement(line, at);
+      else at = yield* this.#scanStatement(line, at);
+    }
+  }
+
+  #append(line: string, from: number, to: number): number {
+    this.#text += line.slice(from, to);
+    return to;
+  }
+
+  #scanToCloser(line: string, from: number, closer: string): number {
+    const hasEscapes = (closer === "'" || closer === '"') && this.#options.noBackslashEscapes?.() !== true;
+    for (let at = line.indexOf(closer, from); at >= 0; at = line.indexOf(closer, at + 1)) {
+      let backslashes = 0;
+      if (hasEscapes) while (line[at - 1 - backslashes] === '\\') backslashes++;
+      if (backslashes % 2 === 1) continue;
+      this.#closer = undefined;
+      return this.#append(line, from, at + closer.length);
+    }
+    return this.#append(line, from, line.length);
+  }
+
+  *#scanBeforeStatement(line: string, from: number): Generator<ScriptItem, number> {
+    const at = from + matchAt(BLANKS, line, from)![0].length;
+    const isDelimiter = line.startsWith(this.#delimiter, at);
+    if (at === line.length || (!isDelimiter && matchAt(LINE_COMMENT, line, at) !== null)) return line.length;
+    if (!isDelimiter && matchAt(COMMENT_START, line, at)?.[0] === '/*') return this.#openComment(line, at);
+    const command = matchAt(DELIMITER_COMMAND, line, at);
+    if (command !== null) {
+      this.#delimiter = command[2] ?? command[3]!;
+      this.#marks = marksOf(this.#delimiter);
+      this.#text = '';
+      return line.length;
+    }
+    const length = this.#options.commandAt?.(line.slice(at), this.#delimiter) ?? 0;
+    if (length > 0) {
+      this.#text = '';
+      yield { kind: 'command', sql: sourceBytes(line.slice(at, at + length)), line: this.#line, isVertical: false };
+    } else this.#start = { offset: this.#text.length, line: this.#line };
+    return at + length;
+  }
+
+  *#scanStatement(line: string, from: number): Generator<ScriptItem, number> {
+    const found = matchAt(this.#marks, line, from);
+    if (found === null) return this.#append(line, from, line.length);
+    const [mark] = found;
+    const at = this.#append(line, from, found.index);
+    if (mark === this.#delimiter || mark.startsWith('\\')) {
+      if (mark === ';' && this.#isInsideProgram()) return this.#append(line, at, at + 1);
+      yield* this.#finish(mark);
+      return at + mark.length;
+    }
+    if (mark === '/*') return this.#openComment(line, at);
+    if (mark === '#' || mark === '--') return this.#append(line, at, line.length);
+    this.#closer = mark;
+    return this.#append(line, at, at + 1);
+  }
+
+  /** The content of a versioned comment counts as code, unless it is meant for a newer server or for MariaDB. */
+  #openComment(line: string, at: number): number {
+    const [start, mariadb, version] = matchAt(COMMENT_START, line, at)!;
+    if (start === '/*' || mariadb === 'M' || Number(version) > VERSION_COMMENT_LIMIT) this.#closer = '*/';
+    this.#commentLine = this.#line;
+    return this.#append(line, at, at + start.length);
+  }
+
+  /** Returns whether the statement defines a stored program whose body continues after a semicolon at this point. */
+  #isInsideProgram(): boolean {
+    const text = this.#text;
+    const isInside =
+      this.#programSemicolon > 0
+        ? !MAY_END_PROGRAM.test(text.slice(this.#programSemicolon)) || this.#continues(text)
+        : matchAt(PROGRAM_START, text, this.#start?.offset ?? 0) !== null && this.#continues(text);
+    if (isInside) this.#programSemicolon = text.length + 1;
+    return isInside;
+  }
+
+  /** The body continues if the text is no statement by itself, but the parser gets past a semicolon after it. */
+  #continues(text: string): boolean {
+    const sqlMode = { ...DEFAULT_PARSER_MODE, noBackslashEscapes: this.#options.noBackslashEscapes?.() === true };
+    const errorOf = (source: string): string | undefined => {
+      try {
+        parse(sourceBytes(source), { sqlMode });
+        return undefined;
+      } catch (error) {
+        if (error instanceof SqlError) return error.message;
+        throw error;
+      }
+    };
+    return errorOf(text) !== undefined && errorOf(`${text};)`)?.includes("near ')' at line") === true;
+  }
+
+  /** `\c` discards the statement. */
+  *#finish(mark: string): Generator<ScriptItem> {
+    const [text, start] = [this.#text, this.#start];
+    this.#text = '';
+    this.#start = undefined;
+    this.#closer = undefined;
+    this.#programSemicolon = 0;
+    if (start === undefined || start.offset === text.length || mark === '\\c') return;
+    yield { kind: 'statement', sql: sourceBytes(text), line: start.line, isVertical: mark === '\\G' };
+  }
 }
 
-/** Quoted text and comments, up to the end of the source if they are not closed. Versioned comments count as code. */
-function skippedText({ noBackslashEscapes }: ParserMode): RegExp {
-  const quoted = (quote: string): string =>
-    noBackslashEscapes
-      ? `${quote}[^${quote}]*${quote}?`
-      : String.raw`${quote}[^${quote}\\]*(?:\\[^][^${quote}\\]*)*${quote}?`;
-  const comments = String.raw`(?:#|--\s)[^\n]*|/\*(?!!)[^]*?(?:\*/|$)`;
-  return new RegExp([quoted("'"), quoted('"'), '`[^`]*`?', comments].join('|'), 'y');
-}
-
-/** Returns the offset of the next delimiter outside quotes and comments, or -1. */
-export function indexOfDelimiter(source: string, delimiter: string, from = 0, mode = DEFAULT_PARSER_MODE): number {
-  const skipped = skippedText(mode);
-  for (let at = from; at < source.length; ) {
-    if (source.startsWith(delimiter, at)) return at;
-    skipped.lastIndex = at;
-    at = skipped.test(source) ? skipped.lastIndex : at + 1;
-  }
-  return -1;
+/** Splits a whole script. Bytes are the content of a file, which may be in UTF-16. Throws ExpectedError. */
+export function* splitScript(script: Uint8Array | string, options: SplitOptions = {}): Generator<ScriptItem> {
+  const splitter = new ScriptSplitter(options);
+  yield* splitter.write(typeof script === 'string' ? Buffer.from(script) : textFileBytes(script));
+  yield* splitter.end();
 }

@@ -104,6 +104,7 @@ export type {
   SessionFactory,
   SqlSession,
 } from './server/session-port.ts';
+export { hasNoBackslashEscapes } from './server/session-port.ts';
 export { CapturingWriter } from './session/capture.ts';
 export type { ServerContext } from './session/server-context.ts';
 export type {

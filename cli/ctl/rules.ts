@@ -2,7 +2,7 @@
 
 import { readFile } from 'node:fs/promises';
 import type { Command } from 'commander';
-import { ConfigError } from '../../base/index.ts';
+import { ConfigError, decodeTextFile, lineAt, NOT_UTF8, partitionPoint } from '../../base/index.ts';
 import type { RuleChangeQuestion, RuleGroupJson, RuleJson } from '../../pd/index.ts';
 import type { CtlQuestion } from './commands.ts';
 
@@ -19,11 +19,34 @@ export function addRuleCommands(ctl: Command, ask: (question: CtlQuestion) => Pr
     .action((groupId: string, id: string | undefined) => ask({ kind: 'change-rules', dropped: [{ groupId, id }] }));
 }
 
+/** Like `JSON.parse`, but an error names the line. */
+function parseJson(text: string): unknown {
+  if (text.includes('\ufffd')) throw new Error(`line ${lineAt(text, text.indexOf('\ufffd'))}: ${NOT_UTF8}`);
+  try {
+    return JSON.parse(text);
+  } catch (error) {
+    throw new Error(`line ${lineAt(text, errorOffset(text))}: ${(error as Error).message.replace(/\s+/g, ' ')}`);
+  }
+}
+
+/** Not every message of V8 has a position, so this searches for the longest prefix that is only incomplete. */
+function errorOffset(text: string): number {
+  return partitionPoint(0, text.length, (index) => {
+    try {
+      JSON.parse(text.slice(0, index + 1));
+      return true;
+    } catch (error) {
+      const { message } = error as Error;
+      return message.includes('end of JSON input') || Number(/at position (\d+)/.exec(message)?.[1]) > index;
+    }
+  });
+}
+
 /** Rejects with ConfigError if the file is not JSON. PD validates the rules themselves. */
 async function changeIn(path: string): Promise<RuleChangeQuestion> {
   let value: unknown;
   try {
-    value = JSON.parse(await readFile(path, 'utf8'));
+    value = parseJson(decodeTextFile(await readFile(path)));
   } catch (error) {
     throw new ConfigError(`failed to read placement rules from ${path}: ${(error as Error).message}`);
   }

@@ -1,18 +1,9 @@
 /** Reads the address of the source from its URL, and its password from the URL, a file or the environment. */
 
 import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
-import { type LoginFlags, SSL_MODES } from '../shell/login-flags.ts';
+import type { LoginFlags } from '../shell/login-flags.ts';
+import { parseLoginUrl } from '../shell/login-url.ts';
 import { MigrationError } from './errors.ts';
-
-const FILE_PARAMETERS: Readonly<Record<string, keyof LoginFlags>> = {
-  'ssl-ca': 'sslCa',
-  'ssl-cert': 'sslCert',
-  'ssl-key': 'sslKey',
-};
-
-/** The text is not quoted in messages, because it may contain a password. */
-const MALFORMED = 'the source must be mysql://USER@HOST:PORT, with special characters percent-encoded';
 
 export interface SourceUrl {
   readonly login: LoginFlags;
@@ -20,33 +11,12 @@ export interface SourceUrl {
   readonly database: string | undefined;
 }
 
-function tlsOptions(parameters: URLSearchParams): Partial<LoginFlags> {
-  const entries = [...parameters].map(([name, value]) => {
-    const key = FILE_PARAMETERS[name];
-    if (key !== undefined) return [key, resolve(value)];
-    if (name !== 'ssl-mode')
-      throw new MigrationError("the source's URL takes only ssl-mode, ssl-ca, ssl-cert and ssl-key");
-    const mode = SSL_MODES.find((each) => each === value.toUpperCase());
-    if (mode === undefined) throw new MigrationError(`ssl-mode must be one of ${SSL_MODES.join(', ')}`);
-    return ['sslMode', mode];
-  });
-  return Object.fromEntries(entries);
-}
-
 export function parseSourceUrl(text: string): SourceUrl {
   try {
-    const url = new URL(text);
-    if (url.protocol !== 'mysql:' || url.hostname === '' || url.hash !== '') throw new MigrationError(MALFORMED);
-    const login = {
-      host: url.hostname.replace(/^\[(.*)\]$/, '$1'),
-      port: url.port === '' ? 3306 : Number(url.port),
-      user: url.username === '' ? 'root' : decodeURIComponent(url.username),
-      ...(url.password !== '' && { password: decodeURIComponent(url.password) }),
-      ...tlsOptions(url.searchParams),
-    };
-    return { login, database: url.pathname.length > 1 ? decodeURIComponent(url.pathname.slice(1)) : undefined };
+    const { login, database } = parseLoginUrl(text, 'the source');
+    return { login: { port: 3306, user: 'root', ...login }, database };
   } catch (error) {
-    throw error instanceof MigrationError ? error : new MigrationError(MALFORMED);
+    throw new MigrationError((error as Error).message);
   }
 }
 

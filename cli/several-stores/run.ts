@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { ConfigError, createLogger, DiskError, realEnv } from '../../base/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import type { Config } from '../config.ts';
+import { waysToConnect } from '../greeting.ts';
 import { HOST, nameOf, type PlannedProcess, type PlaygroundRole } from '../playground/layout.ts';
 import { ProcessGroup } from '../playground/process-group.ts';
 import { untilStopped } from '../run-role.ts';
@@ -177,4 +178,6 @@ function announce(planned: readonly PlannedProcess[], directory: string, isJson:
   const stores = planned.filter(({ role }) => role === 'store').length;
   const urls = gateways.map(({ port }) => `mysql://root@${HOST}:${port}`).join(' and ');
   process.stdout.write(`Shoal is ready on ${urls}, with ${stores} stores in ${directory}/\n`);
+  for (const { port, statusPort } of gateways.slice(0, 1))
+    process.stdout.write(`${waysToConnect({ host: HOST, port }, { host: HOST, port: statusPort })}\n`);
 }

@@ -2,20 +2,25 @@
 
 import { readFileSync } from 'node:fs';
 import { connect, type Socket } from 'node:net';
-import { type Connection, createConnection, type SslOptions } from 'mysql2/promise';
+import { type Connection, type ConnectionOptions, createConnection, type SslOptions } from 'mysql2/promise';
 import type { LoginFlags, SslMode } from './login-flags.ts';
 
 const BINARY_COLLATION = 63;
 
 /**
  * The connection takes statements as binary strings, with one character for each byte, and returns values as Buffers. Rejects with an
- * error whose message is meant for the user.
+ * error whose message is meant for the user. With `countsChangedRows`, an UPDATE reports the rows that it changed instead of those that it found.
  */
-export async function logIn(flags: LoginFlags, database: string | undefined): Promise<Connection> {
+export async function logIn(
+  flags: LoginFlags,
+  database: string | undefined,
+  { countsChangedRows = false } = {},
+): Promise<Connection> {
   const mode = flags.sslMode ?? (flags.sslCa === undefined ? 'PREFERRED' : 'VERIFY_CA');
-  const connection = await open(flags, database, sslOptionsOf(flags, mode)).catch((error: unknown) => {
+  const session = { ...(database !== undefined && { database }), flags: countsChangedRows ? ['-FOUND_ROWS'] : [] };
+  const connection = await open(flags, session, sslOptionsOf(flags, mode)).catch((error: unknown) => {
     const hasNoTls = (error as { readonly code?: string }).code === 'HANDSHAKE_NO_SSL_SUPPORT';
-    if (mode === 'PREFERRED' && hasNoTls) return open(flags, database, undefined);
+    if (mode === 'PREFERRED' && hasNoTls) return open(flags, session, undefined);
     throw error;
   });
   // This changes only how mysql2 encodes statements. For the server the session stays utf8mb4. mysql2 would assign the
@@ -40,15 +45,18 @@ function sslOptionsOf({ sslCa, sslCert, sslKey }: LoginFlags, mode: SslMode): Ss
   };
 }
 
-async function open(flags: LoginFlags, database: string | undefined, ssl: SslOptions | undefined): Promise<Connection> {
-  const { host, port, user, password = process.env['MYSQL_PWD'] } = flags;
+async function open(flags: LoginFlags, session: ConnectionOptions, ssl: SslOptions | undefined): Promise<Connection> {
+  const { host, port, socket, user, password = process.env['MYSQL_PWD'] } = flags;
   // For an IP address mysql2 passes no name to TLS. Node then checks the certificate against `_host`, or else against 'localhost'.
-  const stream: Socket = Object.assign(connect({ host, port, noDelay: true, keepAlive: true }), { _host: host });
+  const stream: Socket = Object.assign(
+    connect(socket === undefined ? { host, port, noDelay: true, keepAlive: true } : { path: socket }),
+    { _host: host },
+  );
   try {
     return await createConnection({
       ...{ host, port, user, stream, rowsAsArray: true, multipleStatements: false },
       ...(password !== undefined && { password }),
-      ...(database !== undefined && { database }),
+      ...session,
       ...(ssl !== undefined && { ssl }),
       typeCast: (field) => field.buffer(),
     });

@@ -1,58 +1,82 @@
-/** Formats result sets as the mysql client does: as a table, as tab-separated lines, or vertically. */
+/** Draws tables with borders, as the mysql client does. */
+
+import { paddingOf, visible, widthOf } from './text-width.ts';
+
+export type TextRow = readonly (string | null)[];
 
 export interface TextResult {
   readonly names: readonly string[];
   /** Which columns are numeric, and therefore right-aligned. */
   readonly isNumber: readonly boolean[];
-  readonly rows: readonly (readonly (string | null)[])[];
+  readonly rows: readonly TextRow[];
 }
 
-// Control characters are escaped, so that data cannot move the cursor or reconfigure the terminal.
-const CONTROL = /[\u0000-\u001f\u007f-\u009f]/g;
-
-function visible(value: string | null): string {
-  if (value === null) return 'NULL';
-  return value.replace(CONTROL, (character) => {
-    if (character === '\n') return '\\n';
-    if (character === '\t') return '\\t';
-    return `\\x${character.charCodeAt(0).toString(16).padStart(2, '0')}`;
-  });
+export interface TableOptions {
+  readonly hasHeader: boolean;
+  /** Shows a value with line breaks on several lines, instead of escaping them. */
+  readonly breaksLines: boolean;
 }
 
-function widthOf(text: string): number {
-  return [...text].length;
+/** Other rows are not padded beyond this width, so that one huge value does not multiply the output. */
+const MAX_COLUMN_WIDTH = 1024;
+
+/** Draws one table from batches of rows. A later batch may widen a column. */
+export class TableDrawing {
+  readonly #names: TextRow;
+  readonly #isNumber: readonly boolean[];
+  readonly #options: TableOptions;
+  readonly #widths: number[];
+  #isStarted = false;
+
+  constructor({ names, isNumber }: Omit<TextResult, 'rows'>, options: TableOptions) {
+    this.#names = names;
+    this.#isNumber = isNumber;
+    this.#options = options;
+    this.#widths = names.map(() => 0);
+  }
+
+  rows(rows: readonly TextRow[]): string {
+    const header = !this.#isStarted && this.#options.hasHeader ? this.#measuredLines(this.#names) : [];
+    const body = rows.flatMap((row) => this.#measuredLines(row));
+    const top = this.#isStarted ? '' : this.#border();
+    this.#isStarted = true;
+    const head = header.length === 0 ? '' : this.#draw(header, []) + this.#border();
+    return top + head + this.#draw(body, this.#isNumber);
+  }
+
+  end(): string {
+    return this.#isStarted ? this.#border() : '';
+  }
+
+  /** Returns the cells of each line that the row takes, and widens the columns for them. */
+  #measuredLines(row: TextRow): string[][] {
+    const lines: string[][] = [];
+    for (const [column, value] of row.entries()) {
+      const text = value ?? 'NULL';
+      for (const [i, part] of (this.#options.breaksLines ? text.split(/\r?\n/) : [text]).entries()) {
+        const cell = visible(part);
+        (lines[i] ??= [])[column] = cell;
+        this.#widths[column] = Math.min(MAX_COLUMN_WIDTH, Math.max(this.#widths[column] ?? 0, widthOf(cell)));
+      }
+    }
+    return lines;
+  }
+
+  #draw(lines: readonly (readonly string[])[], isRightAligned: readonly boolean[]): string {
+    const draw = (cells: readonly string[]): string[] =>
+      this.#widths.map((width, column) => {
+        const cell = cells[column] ?? '';
+        return isRightAligned[column] === true ? paddingOf(cell, width) + cell : cell + paddingOf(cell, width);
+      });
+    return lines.map((cells) => `| ${draw(cells).join(' | ')} |\n`).join('');
+  }
+
+  #border(): string {
+    return `+${this.#widths.map((width) => '-'.repeat(width + 2)).join('+')}+\n`;
+  }
 }
 
-export function tableText({ names, isNumber, rows }: TextResult): string {
-  const cells = [names.map(visible), ...rows.map((row) => row.map(visible))];
-  const widths = names.map((_, column) => cells.reduce((most, row) => Math.max(most, widthOf(row[column] ?? '')), 0));
-  const border = `+${widths.map((width) => '-'.repeat(width + 2)).join('+')}+`;
-  const lines = cells.map((row, i) => {
-    const padded = row.map((text, column) => {
-      const space = ' '.repeat((widths[column] ?? 0) - widthOf(text));
-      return i > 0 && isNumber[column] === true ? ` ${space}${text} ` : ` ${text}${space} `;
-    });
-    return `|${padded.join('|')}|`;
-  });
-  return [border, lines[0], border, ...lines.slice(1), border, ''].join('\n');
-}
-
-export function verticalText({ names, rows }: TextResult): string {
-  const width = Math.max(...names.map((name) => widthOf(visible(name))));
-  const stars = '*'.repeat(27);
-  return rows
-    .map((row, i) => {
-      const lines = names.map((name, column) => `${visible(name).padStart(width)}: ${visible(row[column] ?? null)}\n`);
-      return `${stars} ${i + 1}. row ${stars}\n${lines.join('')}`;
-    })
-    .join('');
-}
-
-const ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\t': '\\t', '\0': '\\0', '\\': '\\\\' };
-
-/** Formats one tab-separated line for each row, with separators inside values escaped. */
-export function tabbedText({ names, rows }: TextResult): string {
-  const line = (row: readonly (string | null)[]): string =>
-    `${row.map((value) => (value ?? 'NULL').replace(/[\n\t\0\\]/g, (character) => ESCAPES[character] ?? '')).join('\t')}\n`;
-  return [names, ...rows].map(line).join('');
+export function tableText(result: TextResult): string {
+  const table = new TableDrawing(result, { hasHeader: true, breaksLines: false });
+  return table.rows(result.rows) + table.end();
 }

@@ -87,6 +87,11 @@ const ALIASES: Readonly<Record<string, string>> = {
   rlike: 'regexp',
 };
 
+/** Returns the names of the functions, without operators. */
+export function functionNames(): readonly string[] {
+  return [...functions.keys()].filter((name) => /^[a-z]\w+$/.test(name));
+}
+
 /** `name` must be in lowercase. */
 export function findFunction(name: string): FunctionDefinition | undefined {
   return functions.get(ALIASES[name] ?? name);

@@ -9,6 +9,7 @@ import type { AccountCredentials } from '../privilege/account-store.ts';
 import type { DumpClient } from '../statement/binary-log.ts';
 import type { OkResult, ResultColumn } from '../statement/result.ts';
 import type { TlsVersion } from './tls-versions.ts';
+import { Status } from './wire/constants.ts';
 
 /** Result rows that are already encoded as packets, so `columns` is empty. The sender sets their sequence ids. */
 export interface EncodedRows extends Batch {
@@ -165,4 +166,9 @@ export interface ConnectionControl {
   tlsDetails(): { readonly version: string; readonly cipher: string } | undefined;
   /** LOAD DATA LOCAL INFILE: asks the client for a file and yields its chunks. */
   requestLocalFile(name: string): AsyncIterable<Uint8Array>;
+}
+
+/** Returns whether a backslash is an ordinary character in the session's string literals. */
+export function hasNoBackslashEscapes(session: Pick<SqlSession, 'statusFlags'>): boolean {
+  return (session.statusFlags() & Status.NO_BACKSLASH_ESCAPES) !== 0;
 }

@@ -79,7 +79,7 @@ test('the bytes of a script reach the server unchanged', async () => {
   ];
   const { code, output } = await shell(['shop'], Buffer.from(script.join('\n'), 'latin1'));
   match(output, /b\tvoilà\n0x89504E47FF0DD8A0\tà\n/);
-  match(output, /ERROR 1366 /);
+  match(output, /ERROR 1366 \(HY000\) at line 4: /);
   equal(code, 1);
 });
 

@@ -22,7 +22,7 @@ test('what drivers, ORMs and change-data tools send', () => {
 
 test('dumps', () => {
   for (const file of ['chinook.sql', 'sakila-schema.sql', 'sakila-data.sql']) {
-    const statements = splitScript(readFileSync(externalData('data', file)));
+    const statements = [...splitScript(readFileSync(externalData('data', file)))];
     assert.ok(statements.length > 20, file);
     for (const { sql } of statements) assert.ok(parse(sql), file);
   }

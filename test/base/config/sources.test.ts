@@ -45,7 +45,7 @@ test('later sources win: defaults, file, environment, flags', () => {
 test('unknown keys are refused by name, wherever they come from', () => {
   assert.match(
     refusal(() => load('[server]\nsqlport = 1')),
-    /shoal\.toml: unknown key server\.sqlport/,
+    /shoal\.toml: line 2: unknown key server\.sqlport \(did you mean server\.sql-port\?\)/,
   );
   assert.match(
     refusal(() => load('[sevrer]\nhost = "x"')),
@@ -91,5 +91,36 @@ test('wrong types and syntax errors name the place', () => {
   assert.match(
     refusal(() => load('[server\n')),
     /^shoal\.toml: /,
+  );
+});
+
+test('a mistake in the file is reported with its line, its key and the likely cause', () => {
+  const cases: readonly (readonly [string, RegExp])[] = [
+    ['[server]\nsql_port = 1', /line 2: unknown key server\.sql_port \(did you mean server\.sql-port\?\)$/],
+    ['[server]\nport = 1', /line 2: unknown key server\.port \(did you mean server\.sql-port\?\)$/],
+    ['host = "x"', /line 1: unknown key host \(did you mean server\.host\?\)$/],
+    ['\n[sevrer]', /line 2: unknown key sevrer \(did you mean server\?\)$/],
+    ['[server]\ncolour = 1', /unknown key server\.colour$/],
+    ['[server]\r\n\r\nsql-port = "x"', /line 3: server\.sql-port: /],
+    ['[server]\nhost = localhost', /line 2: server\.host: .*text must be in quotes/],
+    ['[server]\nhost = “x”', /line 2: server\.host: .*straight quotes/],
+    ['[server]\nhost = "C:\\Users\\me"', /line 2: server\.host: .*single quotes/],
+    ['[server]\nhost = "C:\\temp\\new"', /line 2: server\.host: .*single quotes/],
+    ['[server]\nhost = "K\ufffdse"', /line 2: server\.host: the text is not valid UTF-8/],
+  ];
+  for (const [text, message] of cases)
+    assert.match(
+      refusal(() => load(text)),
+      message,
+    );
+});
+
+test('a comment may be in any encoding, and a wrong flag is not blamed on the file', () => {
+  assert.deepEqual(load("# K\ufffdse\r[server]\rhost = 'C:\\temp'"), {
+    server: { host: 'C:\\temp', 'sql-port': 4000 },
+  });
+  assert.match(
+    refusal(() => load('[server]\nsql-port = 1', {}, { server: { 'sql-port': 70_000 } })),
+    /^configuration: server\.sql-port/,
   );
 });

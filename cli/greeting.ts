@@ -1,0 +1,30 @@
+/** The message with which a server that is ready tells the user how to connect. */
+
+import type { Address } from '../base/index.ts';
+
+const DEFAULT: Address = { host: '127.0.0.1', port: 4000 };
+
+/** A server that listens on all interfaces is reached from its own machine through the loopback address. */
+function reachableHost(host: string): string {
+  return host === '0.0.0.0' || host === '::' ? DEFAULT.host : host;
+}
+
+function authority({ host, port }: Address): string {
+  const name = reachableHost(host);
+  return `${name.includes(':') ? `[${name}]` : name}:${port}`;
+}
+
+/** Returns indented lines that name the shell, other clients and the status page. */
+export function waysToConnect(sql: Address, status: Address): string {
+  const host = reachableHost(sql.host);
+  const flags = `${host === DEFAULT.host ? '' : ` --host ${host}`}${sql.port === DEFAULT.port ? '' : ` --port ${sql.port}`}`;
+  return [
+    `  Shell:        shoal shell${flags}`,
+    `  Any client:   mysql --host ${host} --port ${sql.port} --user root`,
+    `  Status page:  http://${authority(status)}`,
+  ].join('\n');
+}
+
+export function serverGreeting(sql: Address, status: Address): string {
+  return `Shoal is ready: mysql://root@${authority(sql)}\n${waysToConnect(sql, status)}`;
+}

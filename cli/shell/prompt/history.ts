@@ -1,0 +1,51 @@
+/**
+ * The statements that were typed, newest first. The file has one entry on each line, with CR for the line breaks inside
+ * an entry. It is read again before each write, so that shells which run at the same time keep each other's entries.
+ */
+
+import { readFileSync, writeFileSync } from 'node:fs';
+import { namesPassword, withoutSecrets } from '../../../parser/index.ts';
+
+const MAX_ENTRIES = 1000;
+/** Longer entries, such as pasted dumps, are not remembered. */
+const MAX_ENTRY_LENGTH = 64 * 1024;
+
+function withNewest(entry: string, entries: readonly string[]): readonly string[] {
+  return [entry, ...entries.filter((each) => each !== entry)].slice(0, MAX_ENTRIES);
+}
+
+export class History {
+  readonly #path: string;
+  #entries: readonly string[];
+
+  constructor(path: string) {
+    this.#path = path;
+    this.#entries = this.#read();
+  }
+
+  get entries(): readonly string[] {
+    return this.#entries;
+  }
+
+  /** An entry that may contain a password or a key is remembered only until the shell exits. */
+  add(entry: string): void {
+    if (entry.trim() === '' || entry.length > MAX_ENTRY_LENGTH) return;
+    this.#entries = withNewest(entry, this.#entries);
+    if (namesPassword(entry) || withoutSecrets(entry) !== entry) return;
+    const lines = withNewest(entry, this.#read()).map((each) => `${each.replaceAll('\n', '\r')}\n`);
+    try {
+      writeFileSync(this.#path, lines.join(''), { mode: 0o600 });
+    } catch {
+      // If the home directory is not writable, only the history is lost.
+    }
+  }
+
+  #read(): readonly string[] {
+    try {
+      const lines = readFileSync(this.#path, 'utf8').split('\n', MAX_ENTRIES);
+      return lines.filter((line) => line !== '').map((line) => line.replaceAll('\r', '\n'));
+    } catch {
+      return [];
+    }
+  }
+}
