@@ -10,6 +10,7 @@ import { runDml } from './dml/main.ts';
 import { runEmbedded } from './embedded/main.ts';
 import { runFollowers } from './followers/main.ts';
 import { runGrowth } from './growth/main.ts';
+import { runImport } from './import/main.ts';
 import { runLoad } from './load/main.ts';
 import { runMigrate } from './migrate/main.ts';
 import { runNeighbours } from './neighbours/main.ts';
@@ -36,6 +37,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   embedded: runEmbedded,
   followers: runFollowers,
   growth: runGrowth,
+  import: runImport,
   load: runLoad,
   migrate: runMigrate,
   neighbours: runNeighbours,
