@@ -60,9 +60,10 @@ const tsv: FormatterFactory = (columns, { hasHeader, isRaw }) => {
   return lineFormatter(hasHeader ? line(namesOf(columns)) : '', line);
 };
 
-/** NULL is an empty field, and the empty string is a pair of quotes. */
+/** NULL is an empty field, and the empty string is a pair of quotes. Quotes also keep readers from trimming spaces. */
 const csv: FormatterFactory = (columns, { hasHeader }) => {
-  const field = (value: string): string => (/^$|[",\r\n]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value);
+  const field = (value: string): string =>
+    /^$|^ | $|[",\r\n]/.test(value) ? `"${value.replaceAll('"', '""')}"` : value;
   const line = (row: TextRow): string => `${row.map((value) => (value === null ? '' : field(value))).join(',')}\n`;
   return lineFormatter(hasHeader ? line(namesOf(columns)) : '', line);
 };

@@ -2,6 +2,7 @@
 
 import { type Command, InvalidArgumentError } from 'commander';
 import { withLoginFlags } from '../shell/login-flags.ts';
+import type { ExportFlags } from './export.ts';
 import type { ImportFlags } from './import.ts';
 
 const IMPORT_HELP = `
@@ -13,6 +14,12 @@ Examples:
   shoal import sales.xlsx -D shop --sheet 2024   create shop.sales from one sheet
   shoal import more.csv --table items --append   add rows to a table
   shoal import items.csv --dry-run               only show what would be imported`;
+
+const EXPORT_HELP = `
+Examples:
+  shoal export shop.items items.parquet             write a table
+  shoal export shop.items items.csv --spreadsheet   write CSV that is safe to open in Excel
+  shoal export 'SELECT id FROM items' -D shop       print a result as CSV`;
 
 function count(text: string): number {
   if (!/^\d+$/.test(text)) throw new InvalidArgumentError('Expected a whole number.');
@@ -69,6 +76,27 @@ function addImportCommand(program: Command, portOf: (text: string) => number): v
     });
 }
 
+function addExportCommand(program: Command, portOf: (text: string) => number): void {
+  const command = program
+    .command('export')
+    .description('write a table or the result of a query to a CSV, JSON, JSON Lines or Parquet file')
+    .argument('<source>', 'TABLE, DATABASE.TABLE or a query')
+    .argument('[file]', 'the file, or - for standard output', '-')
+    .option('-D, --database <name>', 'the database (default: test)')
+    .option('--format <name>', "csv, json, jsonl or parquet (default: the file's extension, or csv)")
+    .option('--overwrite', 'replace the file if it exists')
+    .option('--spreadsheet', "CSV: put ' before text that looks like a formula, and start with a byte-order mark")
+    .option('--null <text>', 'CSV: the text for NULL (default: an empty field)')
+    .option('--no-header', 'CSV: leave out the column names');
+  withLoginFlags(command, portOf)
+    .addHelpText('after', EXPORT_HELP)
+    .action(async (source: string, file: string, flags: ExportFlags) => {
+      const { runExport } = await import('./export.ts');
+      process.exitCode = await runExport(source, file, flags);
+    });
+}
+
 export function addTransferCommands(program: Command, portOf: (text: string) => number): void {
   addImportCommand(program, portOf);
+  addExportCommand(program, portOf);
 }

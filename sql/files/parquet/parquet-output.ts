@@ -23,7 +23,12 @@ export class ParquetOutput implements FileOutput {
   #size = 0;
 
   /** Throws 1060 for duplicate column names, because Parquet readers identify columns by name. */
-  constructor(writing: ParquetWriting, columns: readonly ResultColumn[], zone: TimeZone, createdBy: string) {
+  constructor(
+    writing: ParquetWriting,
+    columns: readonly Pick<ResultColumn, 'name' | 'type'>[],
+    zone: TimeZone,
+    createdBy: string,
+  ) {
     const names = new Set<string>();
     for (const { name } of columns) {
       if (names.has(name.toLowerCase())) throw sqlErrors.dupFieldName(name);

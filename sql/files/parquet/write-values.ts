@@ -28,7 +28,7 @@ const INT64_DIGITS = 18;
 
 type Form = Omit<SchemaElement, 'name' | 'repetition_type'>;
 
-export function parquetColumn({ name, type }: ResultColumn, zone: TimeZone): ParquetColumn {
+export function parquetColumn({ name, type }: Pick<ResultColumn, 'name' | 'type'>, zone: TimeZone): ParquetColumn {
   const [form, toParquet] = formOf(type, zone);
   return { element: { name, repetition_type: 'OPTIONAL', ...form }, toParquet };
 }
