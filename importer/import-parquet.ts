@@ -7,11 +7,17 @@ import { columnNames } from './columns/names.ts';
 import { declarations } from './columns/plan.ts';
 import { fileChunks } from './formats/text.ts';
 import type { Imported } from './import-rows.ts';
-import { ImportError, type Reading } from './reading.ts';
+import { ImportError, type Reading, shown } from './reading.ts';
 import type { Target } from './target.ts';
 
 /** A key needs a type of limited length. */
 const KEY_TYPES: Readonly<Record<string, string>> = { LONGTEXT: 'VARCHAR(255)', LONGBLOB: 'VARBINARY(255)' };
+
+/** The server converts the values as in an INSERT, which rounds numbers and times without an error. */
+function mayRound(stored: string, type: string): boolean {
+  const given = type.toUpperCase().replaceAll(' ', '');
+  return /^(FLOAT|DOUBLE|DECIMAL|DATETIME|TIME)/.test(stored) && given !== stored && !/CHAR|TEXT/.test(given);
+}
 
 async function schemaOf({ name, file }: Reading): Promise<readonly [ParquetSource, readonly string[]]> {
   try {
@@ -30,6 +36,10 @@ export async function importParquet(reading: Reading, target: Target): Promise<I
   const columns = declarations(columnNames(source.names, notes), target.existing, settings).map(
     ({ name, type }, at) => {
       const stored = types[at] as string;
+      if (type !== undefined && mayRound(stored, type))
+        notes.push(
+          `Column ${shown(name)} is ${stored} in the file and ${type} in the table, so its values may have been rounded.`,
+        );
       return { name, type: type ?? (key.includes(name.toLowerCase()) ? KEY_TYPES[stored] : undefined) ?? stored };
     },
   );

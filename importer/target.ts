@@ -2,8 +2,7 @@
 
 import { Readable } from 'node:stream';
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
-import { quoteIdentifier, quoteString } from '../parser/index.ts';
-import { STREAM_END_MARKER } from '../sql/index.ts';
+import { quoteIdentifier, quoteString, STREAM_END_MARKER } from '../parser/index.ts';
 import type { NamedType } from './columns/plan.ts';
 import { CHUNK_BYTES } from './limits.ts';
 import { ImportError, type Settings } from './reading.ts';

@@ -20,6 +20,9 @@ import type {
 import { QueryParser } from './query-parser.ts';
 import { TOKEN } from './tokens.ts';
 
+/** Ends the data of IMPORT INTO … FROM STREAM. The protocol has no other way to tell complete data from data that was cut short. */
+export const STREAM_END_MARKER = '\n\\.\n';
+
 /** The default file format of IMPORT INTO. */
 const CSV: DataFormat = {
   fieldsTerminatedBy: ',',

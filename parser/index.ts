@@ -6,6 +6,7 @@ export type * from './ast-program.ts';
 export type * from './ast-utility.ts';
 export { DefinitionEditor } from './definition-editor.ts';
 export { bindingText, digestText, KEYWORD_FUNCTIONS } from './digest.ts';
+export { STREAM_END_MARKER } from './dml-parser.ts';
 export { flashbackTarget } from './flashback-target.ts';
 export { NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.ts';
 export { isLeafKind, isLiteralKind } from './literals.ts';

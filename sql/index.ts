@@ -77,7 +77,6 @@ export type { ClientSession } from './dispatch/client-session.ts';
 export { NO_CLIENT, openInternalSession, type ResultRow, resultOf } from './dispatch/internal-session.ts';
 export type { SessionLayerOptions } from './dispatch/open-server-context.ts';
 export { SqlSessionFactory } from './dispatch/session-factory.ts';
-export { STREAM_END_MARKER } from './files/input-file.ts';
 export { ColumnsUnavailable, packFailure, unpackFailure } from './offload/failure.ts';
 export type { HelperSettings } from './offload/helper-pool.ts';
 export type { Offload } from './offload/offload.ts';

@@ -2,9 +2,9 @@
 
 import { defined } from '../../base/index.ts';
 import { type Cell, ImportError, type Settings, shown, textOf } from '../reading.ts';
-import { type DateOrder, parseMoment } from './dates.ts';
+import { type DateOrder, ISO, parseMoment } from './dates.ts';
 import { type DecimalMark, numberText, parseNumber } from './numbers.ts';
-import { DATE, type Example, FITS, NUMBER, type Profile } from './profile.ts';
+import { DATE, type Example, FITS, NUMBER, PLAIN_NUMBER, type Profile } from './profile.ts';
 
 export type Conversion = 'text' | 'json' | 'boolean' | 'time' | DecimalMark | DateOrder;
 
@@ -28,7 +28,6 @@ export interface ColumnContext {
 const VARCHAR_CHARACTERS = 255;
 /** A UTF-16 code unit takes at most three bytes in UTF-8. */
 const TEXT_CHARACTERS = Math.floor(65_535 / 3);
-const PLAIN_NUMBER = /^-?\d+(\.\d+)?$/;
 
 function where({ line, text }: Example): string {
   return `${shown(text)} on line ${line}`;
@@ -173,6 +172,7 @@ export function converter(
       if (typeof cell !== 'string' || (conversion === 'point' && PLAIN_NUMBER.test(text))) return text;
       return numberText(defined(parseNumber(text, conversion), 'the profile has seen every number'));
     }
+    if (ISO.test(text)) return text;
     return defined(parseMoment(text, conversion, settings.dateOrder !== undefined), 'the profile has seen every date')
       .text;
   };

@@ -15,7 +15,8 @@ export interface Moment {
 const MAX_LENGTH = 48;
 const MAX_DECIMALS = 6;
 const MONTHS = 'january february march april may june july august september october november december'.split(' ');
-const ISO = /^\d{4}-\d\d-\d\d(?: (?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d)?$/;
+/** The forms that are already MySQL's notation. */
+export const ISO = /^\d{4}-\d\d-\d\d(?: (?:[01]\d|2[0-3]):[0-5]\d:[0-5]\d)?$/;
 const NUMERIC = /^(\d{1,4})([-/.])(\d{1,2})\2(\d{1,4})(.*)$/;
 const DAY_AND_NAME = /^(\d{1,2})\.?[ -]([a-z]{3,9})\.?[ -](\d{4})(.*)$/i;
 const NAME_AND_DAY = /^([a-z]{3,9})\.? (\d{1,2}),? (\d{4})(.*)$/i;

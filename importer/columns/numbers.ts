@@ -65,6 +65,11 @@ export class NumberRange {
   #fitsBigint = true;
   #fitsDouble = true;
 
+  /** Returns whether a number of this size, without an exponent, would leave the range as it is. */
+  covers(wholeDigits: number, scale: number): boolean {
+    return wholeDigits <= this.#wholeDigits && scale <= this.neededScale && wholeDigits + scale <= DOUBLE_SAFE_DIGITS;
+  }
+
   add(number: WrittenNumber): void {
     const { whole, fraction, exponent } = number;
     const scale = fraction.length - exponent;

@@ -17,12 +17,13 @@ const ANY = FITS.boolean | NUMBER | DATE | FITS.time;
 const EXAMINED_VALUES = 1000;
 const MISSING = /^(null|na|n\/a|#n\/a|nan)$/i;
 const INTEGER = /^-?[1-9]\d*$|^0$/;
+export const PLAIN_NUMBER = /^-?(?:0|[1-9]\d*)(?:\.\d+)?$/;
 /** A number whose notation carries information, as in a postal code or a phone number. */
 const CODE = /^(\+|-?0\d)/;
 /** Identifiers that would parse as numbers: 12E3, and 192.168.100.200 with a decimal comma. */
 const IDENTIFIER = /^\d+e\d+$|^([12]\d\d|[1-9]\d?)(\.[0-2]\d\d){3}$/i;
 /** A number with a currency or a unit, or in a JSON string. */
-const AMOUNT = /^-?(\p{Sc} ?)?-?\d[\d.,]*( ?[%\p{Sc}]| \p{L}{1,3})?$/u;
+const AMOUNT = /^-?(\p{Sc} ?)?-?\d[\d.,]*(?:(?: \d{3})+,\d+)?( ?[%\p{Sc}]| \p{L}{1,3})?$/u;
 const SHORT_DATE = /^\d{1,2}([-/])\d{1,2}\1\d\d\b|^\d\d\.\d\d\.\d\d\b/;
 
 export interface Example {
@@ -104,11 +105,22 @@ export class Profile {
       if (cell.kind === 'number') return this.#addUnambiguous(cell.text, line);
       return cell.kind === 'string' ? this.#addTemporal(cell.text, line) : 0;
     }
+    if (this.#isCovered(cell)) return cell.includes('.') ? FITS.point : NUMBER;
     if (INTEGER.test(cell)) return this.#addUnambiguous(cell, line);
     if (/^(true|false)$/i.test(cell)) return FITS.boolean;
     // The kind that fitted the earlier values is tried first. No value is both a number and a date.
     if ((this.fits & NUMBER) === 0) return this.#addTemporal(cell, line) || this.#addNumber(cell, line);
     return this.#addNumber(cell, line) || this.#addTemporal(cell, line);
+  }
+
+  /** Most values of a numeric column are plain numbers that tell nothing new, and need not be parsed. */
+  #isCovered(text: string): boolean {
+    if ((this.fits & FITS.point) === 0 || !PLAIN_NUMBER.test(text)) return false;
+    const { point, comma } = this.numbers;
+    const sign = text.startsWith('-') ? 1 : 0;
+    const mark = text.indexOf('.');
+    if (mark >= 0) return this.fits === FITS.point && point.covers(mark - sign, text.length - mark - 1);
+    return point.covers(text.length - sign, 0) && (this.fits === FITS.point || comma.covers(text.length - sign, 0));
   }
 
   #addUnambiguous(text: string, line: number): number {

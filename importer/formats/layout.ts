@@ -1,5 +1,7 @@
 /** Finds the table in the rows of a CSV file or a sheet: the titles above it, its header, and a row of totals below it. */
 
+import { parseMoment } from '../columns/dates.ts';
+import { parseNumber } from '../columns/numbers.ts';
 import { looksLikeValue } from '../columns/profile.ts';
 import { MAX_COLUMNS, SAMPLE_CHARACTERS } from '../limits.ts';
 import { type Batches, type Cell, ImportError, type Reading, type Row, shown, textOf } from '../reading.ts';
@@ -20,6 +22,10 @@ function filled({ cells }: Row): readonly (Cell | undefined)[] {
   return cells.filter((cell) => !isEmpty(cell));
 }
 
+function isComment({ cells }: Row): boolean {
+  return /^#+ \S/.test(textOf(cells[0]));
+}
+
 function hasValues(row: Row): boolean {
   return filled(row).some(looksLikeValue);
 }
@@ -28,7 +34,7 @@ function hasValues(row: Row): boolean {
 function tableStart(rows: readonly SampledRow[]): number {
   const body = rows.slice(rows.length >> 1);
   const width = new Set(body.flatMap(({ cells }) => cells.flatMap((cell, at) => (isEmpty(cell) ? [] : [at])))).size;
-  const counts = rows.slice(0, MAX_TITLE_ROWS).map((row) => filled(row).length);
+  const counts = rows.slice(0, MAX_TITLE_ROWS).map((row) => (isComment(row) ? 1 : filled(row).length));
   const headers = [...counts.keys()].filter((at) => {
     const [row, count] = [rows[at] as SampledRow, counts[at] as number];
     const widestTitle = Math.max(0, ...counts.slice(0, at));
@@ -52,10 +58,13 @@ function hasLabelAboveValues([first, ...others]: readonly Row[]): boolean {
   return first?.cells.some((cell, at) => !isEmpty(cell) && !looksLikeValue(cell) && isAboveValues(at)) === true;
 }
 
-/** A header has no values, or a label above a column of values, or consecutive years. */
+/** A header has no values, or a label above a column of values, or dates above numbers, or consecutive years. */
 function startsWithHeader(rows: readonly Row[]): boolean {
   const [first] = rows;
   if (first === undefined || !hasValues(first) || hasLabelAboveValues(rows)) return true;
+  const isDate = (cell: Cell | undefined): boolean => parseMoment(textOf(cell), 'ymd', false) !== undefined;
+  const isNumber = (cell: Cell | undefined): boolean => parseNumber(textOf(cell), 'point') !== undefined;
+  if (first.cells.filter((cell, at) => isDate(cell) && isNumber(rows[1]?.cells[at])).length > 1) return true;
   const years = filled(first).filter(looksLikeValue).map(textOf);
   return (
     years.length > 1 && years.every((year, at) => /^(19|20)\d\d$/.test(year) && Number(year) === Number(years[0]) + at)

@@ -63,37 +63,54 @@ function isMostlyUtf8(bytes: Buffer): boolean {
   return invalid === 0 || characters.length >= 3 * invalid;
 }
 
+/** Decodes a chunk, which is undefined at the end of the file. Returns undefined if it is invalid. */
+type Decode = (bytes: Buffer | undefined) => string | undefined;
+
+/** UTF-8 text may contain U+FFFD itself, so it needs a decoder that reports errors. */
+function utf8Decoding(): Decode {
+  const decoder = new TextDecoder('utf-8', { fatal: true });
+  return (bytes) => {
+    try {
+      return decoder.decode(bytes, { stream: bytes !== undefined });
+    } catch {
+      return undefined;
+    }
+  };
+}
+
+function otherDecoding(encoding: iconv.Encoding): Decode {
+  const decoder = iconv.getDecoder(encoding);
+  return (bytes) => {
+    const text = bytes === undefined ? (decoder.end() ?? '') : decoder.write(bytes);
+    return text.includes(REPLACEMENT) ? undefined : text;
+  };
+}
+
 class Decoder {
   readonly #reading: Reading;
-  readonly #encoding: string;
-  readonly #decoder: ReturnType<typeof iconv.getDecoder>;
-  /** UTF-8 text may contain U+FFFD itself, so it is validated separately. */
-  readonly #validator: TextDecoder | undefined;
+  readonly #encoding: iconv.Encoding;
+  readonly #decode: Decode;
 
   constructor(reading: Reading, encoding: string) {
     if (!(iconv.encodingExists(encoding) as boolean)) throw new ImportError(`there is no encoding called ${encoding}`);
     this.#reading = reading;
     this.#encoding = encoding;
-    this.#decoder = iconv.getDecoder(encoding as Parameters<typeof iconv.getDecoder>[0]);
-    this.#validator = /^utf-?8$/i.test(encoding) ? new TextDecoder('utf-8', { fatal: true }) : undefined;
+    this.#decode = /^utf-?8$/i.test(encoding) ? utf8Decoding() : otherDecoding(encoding);
     reading.detected.encoding = encoding;
   }
 
-  /** `bytes` is undefined at the end of the file, and `line` is the line on which they start. */
+  /** `line` is the line on which the bytes start. */
   decode(bytes: Buffer | undefined, line: number): string {
-    const text = bytes === undefined ? (this.#decoder.end() ?? '') : this.#decoder.write(bytes);
-    if (this.#validator === undefined ? !text.includes(REPLACEMENT) : this.#isValidUtf8(bytes)) return text;
-    const problem = `the text is not valid ${this.#encoding}; repair it, or name the file's encoding with ${this.#reading.settings.option('encoding')}`;
-    throw new ImportError(problem, line + countLines(text, 0, Math.max(0, text.indexOf(REPLACEMENT))));
-  }
-
-  #isValidUtf8(bytes: Buffer | undefined): boolean {
-    try {
-      this.#validator?.decode(bytes, { stream: bytes !== undefined });
-      return true;
-    } catch {
-      return false;
-    }
+    const text = this.#decode(bytes);
+    if (text !== undefined) return text;
+    const damaged = bytes === undefined ? '' : iconv.decode(bytes, this.#encoding);
+    // The chunk may start inside a character.
+    const at = damaged.indexOf(REPLACEMENT, /^\ufffd*/.exec(damaged)?.[0].length);
+    const remedy = `repair it, or name the file's encoding with ${this.#reading.settings.option('encoding')}`;
+    throw new ImportError(
+      `the text is not valid ${this.#encoding}; ${remedy}`,
+      line + countLines(damaged, 0, Math.max(0, at)),
+    );
   }
 }
 

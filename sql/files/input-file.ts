@@ -2,12 +2,11 @@
 
 import type { SourceFile } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
+import { STREAM_END_MARKER } from '../../parser/index.ts';
 
 const BYTE_ORDER_MARK = Buffer.from('\ufeff');
 /** How much of a file is searched for its first line end. */
 const FIRST_LINE_BYTES = 1024 * 1024;
-/** Ends the data of IMPORT INTO … FROM STREAM. The protocol has no other way to tell complete data from data that was cut short. */
-export const STREAM_END_MARKER = '\n\\.\n';
 
 export class InputFile {
   readonly #source: SourceFile;

@@ -106,6 +106,7 @@ test('standard input, as an account that may only create and insert', async () =
 test('the binlog has the new table and its rows in one transaction', async () => {
   const [[file, position]] = (await rowsOf('SHOW MASTER STATUS')) as [[string, number]];
   await shoal(['import', '-', '-D', 'd', '--table', 'logged', '--primary-key', 'id'], 'id\n1\n2\n');
+  // This statement waits until the binlog has every earlier commit.
   await rowsOf('SHOW MASTER STATUS');
   const events = await rowsOf(`SHOW BINLOG EVENTS IN '${file}' FROM ${position}`);
   assert.deepEqual(

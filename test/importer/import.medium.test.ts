@@ -66,6 +66,15 @@ test('quoted text is kept as it is, and names are made valid', async () => {
   assert.deepEqual(rows, [[' a ', 'b\r\n"c"', '1', null]]);
 });
 
+test('a header may consist of years or dates, and may be absent', async () => {
+  for (const [line, header] of [
+    ['name,2020,2021', true],
+    ['name,2024-01-01,2024-02-01', true],
+    ['x,7,9', false],
+  ] as const)
+    assert.equal((await db.import(Buffer.from(`${line}\ny,1,2\n`), { table: 't', dryRun: true })).header, header);
+});
+
 test('an ambiguous file names the option that decides', async () => {
   const dates = 'a,day\nx,01/01/2024\ny,01/02/2024\n';
   await refuses(dates, /^line 3: "01\/02\/2024" in column "day" .* \{ dateOrder: 'dmy' \} or \{ dateOrder: 'mdy' \}/);

@@ -42,6 +42,7 @@ const VARIANTS: Readonly<Record<string, readonly [data: string | Uint8Array | UR
   'spaces after the separators': [CSV.replace(/,(?! )/g, ', ')],
   'trailing separators': [CSV.replaceAll('\n', ',\n')],
   'titles above the header': [`Stock report\nExported,2024-04-01\n\n${CSV}`],
+  'comments above the header': [`# one, two, three, four, five, six\n# more\n${CSV}`],
   'units and totals': [`${CSV.replace('\n', '\n,,EUR,,\n')}Total,,1235.25,,\n`, { skipFirst: 1, skipLast: 1 }],
   'a JSON array': [`[\n${RECORDS.join(',\n')}\n]`],
   'JSON Lines': [`\ufeff${RECORDS.join('\r\n')}`],
