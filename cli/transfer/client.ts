@@ -33,7 +33,10 @@ export async function withConnection(
     return 0;
   } catch (error) {
     const { aborted, reason } = interruption.signal;
-    process.stderr.write(`shoal: ${((aborted ? reason : error) as Error).message}\n`);
+    const { message, code, syscall, fatal } = (aborted ? reason : error) as NodeJS.ErrnoException & { fatal?: boolean };
+    // A reader such as `head` has closed the output. mysql2 marks the errors of its own socket as fatal.
+    const isOutputClosed = code === 'EPIPE' && syscall === 'write' && fatal !== true;
+    if (!isOutputClosed) process.stderr.write(`shoal: ${message}\n`);
     connection?.destroy();
     return aborted ? INTERRUPTED_EXIT_CODE : 1;
   } finally {
