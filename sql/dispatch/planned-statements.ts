@@ -57,15 +57,15 @@ export class PlannedStatements {
 
   /** Runs a single query or DML statement through the plan cache. Any other text is parsed. */
   runText(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
-    return this.#runCached(text, { writer, more: false }, this.#runParsed, true);
+    return this.#runCached(text, { writer, more: false }, this.#runParsed);
   }
 
   /** Like `runText`, for one statement of a multi-statement text. `runParsed` runs it if it cannot use the cache. */
   runPart(text: Buffer, answer: Answer, runParsed: RunParsed): ValueOrPromise<void> {
-    return this.#runCached(text, answer, runParsed, false);
+    return this.#runCached(text, answer, runParsed);
   }
 
-  #runCached(text: Buffer, answer: Answer, runParsed: RunParsed, isWhole: boolean): ValueOrPromise<void> {
+  #runCached(text: Buffer, answer: Answer, runParsed: RunParsed): ValueOrPromise<void> {
     const { writer } = answer;
     const { normalizer } = this.#session.server;
     const { cache: plans, planner } = this.#session.plans;
@@ -74,7 +74,7 @@ export class PlannedStatements {
     const isDoubtful = firstDoubtfulByte <= 0xff && hasByteFrom(text, firstDoubtfulByte);
     if (isDoubtful || !this.#mayUsePlanCache()) return runParsed(text, writer);
     const normalized = normalizer.normalize(text, state.sqlMode);
-    if (normalized !== undefined && isWhole) {
+    if (normalized !== undefined && normalized.next >= text.length) {
       this.#session.process.summary = this.#session.server.summaries.ofHash(
         state.database,
         normalized.hash,
@@ -85,11 +85,11 @@ export class PlannedStatements {
     const literals = normalized === undefined || normalized.next < text.length ? undefined : literalValues(normalizer);
     if (normalized === undefined || literals === undefined) return runParsed(text, writer);
     const known = plans.find(normalized, literals, state.planSettings, planner.schema().version);
-    if (known === undefined) return this.#planText(text, literals, answer, runParsed, isWhole);
+    if (known === undefined) return this.#planText(text, literals, answer, runParsed);
     this.#session.server.status.queries++;
     state.startDiagnostics();
     const done = this.#runner.run(known.plan, literals.values, known.kind, known.ignore, answer);
-    return isPromise(done) ? this.#orAgain(done, () => this.#runCached(text, answer, runParsed, isWhole)) : done;
+    return isPromise(done) ? this.#orAgain(done, () => this.#runCached(text, answer, runParsed)) : done;
   }
 
   /**
@@ -103,13 +103,7 @@ export class PlannedStatements {
   }
 
   /** Plans a normalized statement with its literals as parameters, and caches the plan. */
-  #planText(
-    text: Buffer,
-    literals: LiteralValues,
-    answer: Answer,
-    runParsed: RunParsed,
-    isWhole: boolean,
-  ): ValueOrPromise<void> {
+  #planText(text: Buffer, literals: LiteralValues, answer: Answer, runParsed: RunParsed): ValueOrPromise<void> {
     const { normalizer } = this.#session.server;
     const { cache: plans, planner } = this.#session.plans;
     const { state } = this.#session;
@@ -135,7 +129,7 @@ export class PlannedStatements {
         plans.keep(key, literals, state.planSettings, version, { plan: ready, kind, ignore, memoryBytes });
       }
       const done = this.#runner.run(ready, literals.values, kind, ignore, answer);
-      return isPromise(done) ? this.#orAgain(done, () => this.#runCached(text, answer, runParsed, isWhole)) : done;
+      return isPromise(done) ? this.#orAgain(done, () => this.#runCached(text, answer, runParsed)) : done;
     };
     const planAndRun = (): ValueOrPromise<void> =>
       chain(

@@ -104,15 +104,13 @@ export class StatementDispatcher implements StatementRunner {
     text: Buffer,
     writer: ResultWriter,
   ): Promise<void> {
-    const { env, planRunner, process, server } = this.#session;
+    const { env, planRunner, process } = this.#session;
     let started = first;
     for (let count = 1; ; count++) {
       if (isPromise(started.done)) await started.done;
       if (started.next >= text.length) return;
-      if (server.logs.watchesEnds) {
-        process.logEnd(env.clock.monotonicMs());
-        planRunner.begin();
-      }
+      process.nextStatement(text.subarray(started.next));
+      planRunner.begin();
       if (count % STATEMENTS_PER_SLICE === 0) await yieldNow(env.timers);
       started = this.#runNext(statements, started.next, text, writer);
     }

@@ -74,8 +74,8 @@ function* failures(context: VirtualContext): Generator<VirtualRow> {
       SUM_ERRORS: summary.errors,
       LAST_ERRNO: summary.lastFailure.errno,
       LAST_MESSAGE: summary.lastFailure.message,
-      LAST_SEEN: timeOf(summary.lastMs),
-      QUERY_SAMPLE_TEXT: summary.sample,
+      LAST_SEEN: timeOf(summary.lastFailure.atMs),
+      QUERY_SAMPLE_TEXT: summary.lastFailure.sample,
     };
   }
 }

@@ -40,6 +40,8 @@ export interface Process {
   info(): string | null;
   /** The same text as it was sent. It is for planning only, and is never shown. */
   statementText(): string | null;
+  /** The latest finished statement of the open transaction, without passwords and keys. It may be truncated. */
+  lastStatement(): string | null;
   kill(target: 'connection' | 'query'): void;
   isCompressed(): boolean;
   /** The connection attributes that the client sent at login. */

@@ -3,7 +3,7 @@
  * map lookup and a few additions. The digest text is built only the first time that a statement is seen.
  */
 
-import type { Clock } from '../../base/index.ts';
+import { type Clock, detachString } from '../../base/index.ts';
 import { digestText, namesPassword, type ParserMode, withoutSecrets } from '../../parser/index.ts';
 import { StatementTotals } from './account-activity.ts';
 import { MAX_STATEMENT_SUMMARIES, MAX_SUMMARY_SAMPLE_CHARACTERS } from './limits.ts';
@@ -27,6 +27,13 @@ export interface StatementFailure {
   readonly message: string;
 }
 
+export interface FailedStatement extends StatementFailure {
+  /** The statement that failed, or null if it may hold a password. */
+  readonly sample: string | null;
+  /** On the monotonic clock. */
+  readonly atMs: number;
+}
+
 export class StatementSummary extends StatementTotals {
   /** The current database. */
   readonly schema: string | null;
@@ -37,7 +44,7 @@ export class StatementSummary extends StatementTotals {
   readonly event: string;
   firstMs = 0;
   lastMs = 0;
-  lastFailure: StatementFailure | undefined;
+  lastFailure: FailedStatement | undefined;
   readonly #counts = new Uint32Array(CLASSES);
 
   constructor(schema: string | null, text: string | null, sample: string | null) {
@@ -78,8 +85,13 @@ export class StatementSummary extends StatementTotals {
     this.errors++;
     own.errors++;
     const isSecret = this.text === null || namesPassword(sent);
-    // Copy the message. An error object retains its stack, and a sliced string retains its source.
-    this.lastFailure = { errno: failure.errno, message: isSecret ? '' : Buffer.from(failure.message).toString() };
+    // The strings are copied. An error object retains its stack, and a sliced string retains its source.
+    this.lastFailure = {
+      errno: failure.errno,
+      message: isSecret ? '' : detachString(failure.message),
+      sample: isSecret ? null : detachString(withoutSecrets(sent).slice(0, MAX_SUMMARY_SAMPLE_CHARACTERS)),
+      atMs: this.lastMs,
+    };
   }
 
   /** Returns the latency quantile `share`, rounded up to a histogram bucket. */

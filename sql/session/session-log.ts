@@ -5,16 +5,15 @@ import type { GeneralCommand } from '../monitoring/logs/general-log.ts';
 import type { LoggedSession } from '../monitoring/logs/logged-session.ts';
 import type { ServerLogs } from '../monitoring/logs/server-logs.ts';
 import { loggedText, type RunStatement, StatementEnd } from '../monitoring/logs/statement-end.ts';
-import type { Process } from '../monitoring/process-list.ts';
 import { trimmedText } from './binlog-metadata.ts';
 import { OWN_CONNECTION } from './limits.ts';
 import type { SessionState } from './session-state.ts';
 
-type LoggedProcess = Omit<LoggedSession, 'database'> & Pick<Process, 'sinceMs'>;
+type LoggedProcess = Omit<LoggedSession, 'database'>;
 
 export interface EndedCommand extends Pick<RunStatement, 'isPrepared' | 'summary' | 'executedText'> {
   readonly text: Buffer;
-  readonly endedMs: number;
+  readonly tookMs: number;
   readonly error: SqlError | undefined;
 }
 
@@ -24,7 +23,6 @@ export class SessionLog {
   readonly #logs: ServerLogs;
   /** The current statement of a multi-statement text. */
   piece: Buffer | undefined;
-  #pieceSinceMs = 0;
 
   constructor(process: LoggedProcess, state: SessionState, logs: ServerLogs) {
     this.#process = process;
@@ -43,18 +41,14 @@ export class SessionLog {
   }
 
   ended(
-    { text, endedMs, error, ...run }: EndedCommand,
+    { text, tookMs, error, ...run }: EndedCommand,
     { readsWholeTable, rowsExamined }: { readonly readsWholeTable: boolean; readonly rowsExamined: number },
   ): void {
     const { piece } = this;
-    const { sinceMs } = this.#process;
     const state = this.#state;
     const sent = { ...run, summary: piece === undefined ? run.summary : undefined };
-    const tookMs = endedMs - Math.max(sinceMs, this.#pieceSinceMs);
     const course = { tookMs, readsWholeTable, rowsExamined, errno: error?.errno ?? 0 };
     const end = new StatementEnd({ ...sent, sentText: () => trimmedText(piece ?? text) }, course, state);
     this.#logs.ended(this.names, state, end);
-    // The next statement of a multi-statement text is timed from here.
-    this.#pieceSinceMs = endedMs;
   }
 }

@@ -7,6 +7,7 @@ import type { ValueOrPromise } from '../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../engine/index.ts';
 import { textForLists } from '../../parser/index.ts';
 import type { AccountActivity } from '../monitoring/account-activity.ts';
+import { MAX_SUMMARY_SAMPLE_CHARACTERS } from '../monitoring/limits.ts';
 import type { OpenTransaction, Process, ProcessCommand } from '../monitoring/process-list.ts';
 import type { StatementSummary } from '../monitoring/statement-summaries.ts';
 import { tracedStatement } from '../monitoring/traced-statement.ts';
@@ -45,6 +46,11 @@ export class SessionProcess implements Process {
   readonly #activity: AccountActivity;
   #command: ProcessCommand = 'Sleep';
   #text: Buffer | undefined;
+  /** The start of the running statement, which is later than `sinceMs` in a multi-statement text. */
+  #statementSinceMs = 0;
+  /** A copy of the start of the open transaction's latest statement. The buffer is reused. */
+  #lastText: Buffer | undefined;
+  #lastTextBytes = 0;
   #killed: 'query' | 'connection' | undefined;
   /** The client has disconnected without being killed. */
   #hasLeft = false;
@@ -104,6 +110,11 @@ export class SessionProcess implements Process {
     return this.#text?.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS) ?? null;
   }
 
+  lastStatement(): string | null {
+    if (this.#lastText === undefined || !this.transaction.inTransaction) return null;
+    return textForLists(this.#lastText.toString('utf8', 0, this.#lastTextBytes).trim(), this.#session.state.sqlMode);
+  }
+
   /** Returns the whole text of the running statement, with the values of a prepared statement filled in. */
   runningText(): string {
     return this.detachString?.() ?? trimmedText(this.#text ?? NO_TEXT);
@@ -159,6 +170,7 @@ export class SessionProcess implements Process {
     this.detachString = undefined;
     this.log.piece = undefined;
     this.sinceMs = env.clock.monotonicMs();
+    this.#statementSinceMs = this.sinceMs;
     this.clearQueryKill();
     status.questions++;
     env.timers.scheduler.noteRequest();
@@ -193,25 +205,43 @@ export class SessionProcess implements Process {
     this.sinceMs = endedMs;
   }
 
+  /** Ends one statement of a multi-statement text. `rest` stands for the next one until that has been parsed. */
+  nextStatement(rest: Buffer): void {
+    const endedMs = this.#session.env.clock.monotonicMs();
+    if (this.connectionId !== OWN_CONNECTION) this.#summarize(endedMs, undefined);
+    this.#statementSinceMs = endedMs;
+    this.summary = undefined;
+    this.log.piece = rest;
+  }
+
   #summarize(endedMs: number, error: SqlError | undefined): void {
     const { server, state, planRunner } = this.#session;
     const { database, foundRows, rowCount, sqlMode, warningCount } = state;
-    const summary = this.summary ?? server.summaries.ofText(database, this.#text ?? NO_TEXT, sqlMode);
+    const text = this.log.piece ?? this.#text ?? NO_TEXT;
+    const summary = this.summary ?? server.summaries.ofText(database, text, sqlMode);
     const hasRows = rowCount < 0 && error === undefined;
     const own = this.#activity.statementsOf(summary.event);
-    const tookMs = endedMs - this.sinceMs;
+    const tookMs = endedMs - this.#statementSinceMs;
     summary.addWith(own, endedMs, tookMs, Math.max(0, rowCount), hasRows ? foundRows : 0, warningCount);
     summary.readWith(own, planRunner.rowsExamined, planRunner.readsWholeTable);
-    if (error !== undefined) summary.failWith(own, error, this.statementText() ?? '');
-    if (server.logs.watchesEnds || tookMs > state.longQueryMs) this.logEnd(endedMs, summary, error);
+    if (error !== undefined)
+      summary.failWith(own, error, text.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS).trim());
+    if (this.transaction.inTransaction) this.#keepLastText(text);
+    if (server.logs.watchesEnds || tookMs > state.longQueryMs) this.#logEnd(tookMs, summary, error);
+  }
+
+  /** The text is a view of a packet buffer, which is reused after the statement. */
+  #keepLastText(text: Buffer): void {
+    this.#lastText ??= Buffer.alloc(MAX_SUMMARY_SAMPLE_CHARACTERS);
+    this.#lastTextBytes = text.copy(this.#lastText);
   }
 
   /** Reports the end of a statement to the slow log and the audit log. */
-  logEnd(endedMs: number, summary?: StatementSummary, error?: SqlError): void {
+  #logEnd(tookMs: number, summary: StatementSummary, error: SqlError | undefined): void {
     const isPrepared = this.#command === 'Execute';
     const executedText = (): string | undefined => this.detachString?.();
     const text = this.#text ?? NO_TEXT;
-    this.log.ended({ isPrepared, summary, executedText, text, endedMs, error }, this.#session.planRunner);
+    this.log.ended({ isPrepared, summary, executedText, text, tookMs, error }, this.#session.planRunner);
   }
 
   close(): void {

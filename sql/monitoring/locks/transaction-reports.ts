@@ -23,6 +23,8 @@ export interface TransactionReport {
   readonly user: string;
   readonly host: string;
   readonly statement: string | null;
+  /** Absent in reports from earlier versions. */
+  readonly lastStatement?: string | null;
   readonly stage: string | null;
   readonly isolation: string;
   readonly isReadOnly: boolean;
@@ -61,6 +63,7 @@ export function transactionReports(
       user: process.user,
       host: process.host,
       statement: process.info()?.slice(0, MAX_STATEMENT_CHARACTERS) ?? null,
+      lastStatement: process.lastStatement(),
       stage: process.command() === 'Sleep' ? null : process.stage(),
       isolation: process.transaction.isolation,
       isReadOnly: process.transaction.isReadOnly,
