@@ -142,6 +142,8 @@ export interface Disk {
   lock(path: string): Promise<{ release(): Promise<void> }>;
   /** Returns the available space of the file system that contains `path`. */
   freeBytes(path: string): Promise<number>;
+  /** Returns the size of the file system that contains `path`. A disk without a fixed size lacks this method. */
+  totalBytes?(path: string): Promise<number>;
 }
 
 export interface Address {

@@ -3,6 +3,7 @@
  */
 
 import type { StoreId } from '../../base/index.ts';
+import type { StoreHeartbeat } from '../protocol/messages.ts';
 import type { ClusterView, StoreView } from './cluster-view.ts';
 import { isServing } from './cluster-view.ts';
 import type { ScheduleConfig } from './config.ts';
@@ -14,6 +15,11 @@ const SIZE_WEIGHT = 1;
 const SPACE_WEIGHT = 256;
 const NO_SPACE_WEIGHT = 1e10;
 
+/** Returns the space that the store can use. Other programs on a shared disk must not make the store look full. */
+function usableBytes({ capacityBytes, availableBytes, usedBytes }: StoreHeartbeat): number {
+  return Math.min(capacityBytes, availableBytes + usedBytes);
+}
+
 /**
  * Returns the region score of TiKV's PD (version 2): the total region size while there is plenty of space, rising
  * steeply as space runs out. The reserve is a fraction of the capacity instead of PD's 50 GiB, so that small disks work
@@ -22,7 +28,7 @@ const NO_SPACE_WEIGHT = 1e10;
 function regionScore(bytes: number, { heartbeat }: StoreView, config: ScheduleConfig): number {
   const size = Math.max(0, bytes) / MIB;
   if (heartbeat === undefined) return size;
-  const capacity = heartbeat.capacityBytes / GIB;
+  const capacity = usableBytes(heartbeat) / GIB;
   const available = heartbeat.availableBytes / GIB;
   if (available >= capacity || capacity < 1) return size;
   const reserve = capacity * (1 - config.lowSpaceRatio);
@@ -80,7 +86,7 @@ export function refusalToTakePeer(
     if (heartbeat.receivingSnapshots >= config.maxSnapshotCount) return 'snapshots';
     if (heartbeat.sendingSnapshots >= config.maxSnapshotCount) return 'snapshots';
     const isKnown = heartbeat.capacityBytes > 0;
-    if (isKnown && heartbeat.availableBytes < (1 - config.lowSpaceRatio) * heartbeat.capacityBytes) return 'low-space';
+    if (isKnown && heartbeat.availableBytes < (1 - config.lowSpaceRatio) * usableBytes(heartbeat)) return 'low-space';
   }
   return operators.admitsStore('add', storeId, view) ? undefined : 'store-limit';
 }

@@ -27,6 +27,7 @@ const GOLDEN_RATIO = 0.618_033_988_75;
 /** One sampled request. Its keys are user keys or raw keys. */
 export interface LoadSample {
   readonly isRaw: boolean;
+  readonly isWrite: boolean;
   /** The key to which the load is attributed. */
   readonly key: Key;
   /** The smallest and the largest key of the request. */
@@ -48,7 +49,8 @@ export class LoadSampler {
   /** Records a read or a lock request at a user key, or at a raw key. */
   noteRead(key: Key, keys: number, bytes: number, isRaw: boolean): void {
     this.#untilSample -= loadOfRead(1, keys, bytes);
-    if (this.#untilSample <= 0) this.#add({ isRaw, key, first: key, last: key, fixedShare: 0, isOnePhase: false });
+    if (this.#untilSample > 0) return;
+    this.#add({ isRaw, isWrite: false, key, first: key, last: key, fixedShare: 0, isOnePhase: false });
   }
 
   /** Records an applied write. It counts twice, because the leader both prepares and applies it. */
@@ -106,7 +108,7 @@ function sampleOfWrite(
   const first = keys.reduce((a, b) => (b < a ? b : a));
   const last = keys.reduce((a, b) => (b > a ? b : a));
   const isRaw = families.has(RAW_FAMILY);
-  return { isRaw, key, first, last, fixedShare, isOnePhase: !isRaw && !families.has(LOCK_FAMILY) };
+  return { isRaw, isWrite: true, key, first, last, fixedShare, isOnePhase: !isRaw && !families.has(LOCK_FAMILY) };
 }
 
 /**

@@ -32,7 +32,7 @@ import { type RegionAdmin, RegionError, type RegionKv, type RegionObserver } fro
 import { retryUntilPdResponds } from './join-cluster.ts';
 import { RecoveryWorker } from './recovery-worker.ts';
 import { splitInSteps } from './split-in-steps.ts';
-import { StoreFlowMeter } from './store-flow.ts';
+import { type FlowListener, StoreFlowMeter } from './store-flow.ts';
 
 /** What the worker needs of the store it speaks for. */
 export interface ReportedStore {
@@ -53,6 +53,7 @@ export interface PdWorkerOptions {
   readonly descriptor: StoreDescriptor;
   /** Returns the store's space and load statistics. */
   readonly figures: () => Promise<StoreUsage>;
+  readonly onFlow?: FlowListener | undefined;
   /** Chooses the split keys if PD gives none. Returns region keys, or none if the region is too small. */
   readonly findSplitKeys?: (region: RegionKv) => Promise<readonly Key[]>;
   /** The interval of region heartbeats. The default is 60. */
@@ -84,7 +85,7 @@ export class PdWorker implements RegionObserver {
   constructor(options: PdWorkerOptions) {
     this.#options = options;
     this.#pd = options.pd;
-    this.#flow = new StoreFlowMeter(options.clock);
+    this.#flow = new StoreFlowMeter(options.clock, options.onFlow);
     this.#rounds = new PeriodicTask({ timers: options.timers, intervalMs: TICK_MS, round: () => this.#tick() });
     this.#recovery = new RecoveryWorker({
       carryOut: (orders) => defined(this.#store, 'only a store that registered gets orders').recovery.carryOut(orders),

@@ -16,12 +16,17 @@ const MAX_REGIONS = 1000;
 /** The number of regions, from the busiest, for which a heartbeat has the keys of a load-based split. */
 const MAX_SPLITTABLE_REGIONS = 8;
 
+/** Receives, at each store heartbeat, the flow of the regions that the store leads and that had requests. */
+export type FlowListener = (regions: readonly SampledFlow[], intervalMs: number) => void;
+
 export class StoreFlowMeter {
   readonly #clock: Clock;
+  readonly #listener: FlowListener | undefined;
   #takenAtMs: number;
 
-  constructor(clock: Clock) {
+  constructor(clock: Clock, listener?: FlowListener) {
     this.#clock = clock;
+    this.#listener = listener;
     this.#takenAtMs = clock.monotonicMs();
   }
 
@@ -32,9 +37,11 @@ export class StoreFlowMeter {
     this.#takenAtMs = nowMs;
     const total = { bytesRead: 0, keysRead: 0, readRequests: 0, bytesWritten: 0, keysWritten: 0, writeRequests: 0 };
     const busy: (SampledFlow & Pick<RegionFlow, 'regionId'>)[] = [];
+    const active: SampledFlow[] = [];
     for (const region of regions) {
       const sampled = region.takeFlow();
       if (sampled === undefined || !region.isLeader) continue;
+      active.push(sampled);
       const { flow } = sampled;
       total.bytesRead += flow.bytesRead;
       total.keysRead += flow.keysRead;
@@ -44,6 +51,7 @@ export class StoreFlowMeter {
       total.writeRequests += flow.writeRequests;
       if (isMuch(flow, intervalMs / MS_PER_SECOND)) busy.push({ regionId: region.regionId, ...sampled });
     }
+    this.#listener?.(active, intervalMs);
     busy.sort((a, b) => loadOf(b.flow) - loadOf(a.flow));
     const reported = busy.slice(0, MAX_REGIONS).map(({ regionId, flow, samples }, rank): RegionFlow => {
       const loadKeys = rank < MAX_SPLITTABLE_REGIONS ? loadKeysOf(samples) : [];

@@ -42,6 +42,7 @@ import { WriteQuota } from '../txn/write-quota.ts';
 import { joinCluster, joined } from './join-cluster.ts';
 import { largeEntrySupport } from './large-entry-support.ts';
 import { PdWorker, type StoreUsage } from './pd-worker.ts';
+import type { FlowListener } from './store-flow.ts';
 
 export interface StoreNodeOptions {
   /** Created if it does not exist. */
@@ -66,6 +67,7 @@ export interface StoreNodeOptions {
   /** The interval of region heartbeats to PD. The default is one minute. */
   readonly regionHeartbeatSeconds?: number | undefined;
   readonly observers?: readonly RegionObserver[] | undefined;
+  readonly onFlow?: FlowListener | undefined;
   /** The client for the deadlock detector. Without it, only deadlocks within this store are detected immediately. */
   readonly deadlocks?: DeadlockClient | undefined;
   /** The client that sends safe timestamps to other stores. Without it, their replicas cannot serve stale reads. */
@@ -133,6 +135,7 @@ export async function openStoreNode(env: Env, options: StoreNodeOptions): Promis
     pd,
     descriptor: { ...descriptorOf(env, options), storeId },
     figures: () => figuresOf(env, options.directory, store),
+    onFlow: options.onFlow,
     findSplitKeys: (region) => checker.findMiddle(region),
     regionHeartbeatSeconds: options.regionHeartbeatSeconds,
     expelled: (reason) => {
@@ -249,7 +252,7 @@ async function figuresOf(env: Env, directory: string, store: Store | undefined):
   const availableBytes = await env.disk.freeBytes(directory);
   const usedBytes = store?.statistics.logBytes ?? 0;
   return {
-    capacityBytes: availableBytes + usedBytes,
+    capacityBytes: (await env.disk.totalBytes?.(directory)) ?? availableBytes + usedBytes,
     availableBytes,
     usedBytes,
     sendingSnapshots: 0,

@@ -301,4 +301,9 @@ export const realDisk: Disk = {
       const stats = await fs.statfs(path);
       return stats.bavail * stats.bsize;
     }),
+  totalBytes: (path) =>
+    translate(path, async () => {
+      const stats = await fs.statfs(path);
+      return stats.blocks * stats.bsize;
+    }),
 };

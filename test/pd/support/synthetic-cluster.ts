@@ -146,7 +146,7 @@ export class SyntheticCluster {
         storeId: id as StoreId,
         capacityBytes: 1000 * GIB,
         availableBytes: 900 * GIB,
-        usedBytes: 0,
+        usedBytes: 100 * GIB,
         regionCount: this.peersOn(id),
         leaderCount: this.leadersOn(id),
         sendingSnapshots: 0,
