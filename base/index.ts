@@ -100,7 +100,7 @@ export {
   physicalMsOf,
 } from './ids.ts';
 export { createLogger, type Logger, type LogLevel, type LogOptions } from './log.ts';
-export { type Counter, type Gauge, type Histogram, Metrics } from './metrics.ts';
+export { type Counter, type Gauge, type Histogram, Metrics, type MetricValue } from './metrics.ts';
 export { Opened } from './opened.ts';
 export { readableLine } from './readable-log.ts';
 export { BatchSizer } from './scheduler/batch-sizer.ts';

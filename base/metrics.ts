@@ -17,12 +17,21 @@ export interface HistogramData {
   readonly sum: number;
 }
 
+/** A metric with a label has one number for each value of the label. */
+export type MetricValue = number | ReadonlyMap<string | number, number> | HistogramData;
+
 /** The longest interval that a timer accepts. */
 const NEVER_MS = 2 ** 31 - 1;
 const NANOSECONDS_PER_SECOND = 1e9;
 
 export class Metrics {
   readonly #registry = new Registry();
+  readonly #readers = new Map<string, () => ValueOrPromise<MetricValue>>();
+
+  /** Returns the present value of a metric that has a `read` function, or undefined if there is no such metric. */
+  read(name: string): ValueOrPromise<MetricValue | undefined> {
+    return this.#readers.get(name)?.();
+  }
 
   /** Adds the standard process metrics: CPU, memory, event loop delay and garbage collection. */
   collectProcessMetrics(): void {
@@ -59,6 +68,7 @@ export class Metrics {
 
   /** `read` is called when the metrics are scraped, so that counting costs nothing on hot paths. */
   gauge(name: string, help: string, read: () => ValueOrPromise<number>): void {
+    this.#readers.set(name, read);
     const gauge: Gauge = new Gauge({
       name,
       help,
@@ -69,6 +79,7 @@ export class Metrics {
 
   /** Registers a counter with one label. `read` is called when the metrics are scraped. */
   countersBy(label: string, name: string, help: string, read: () => ReadonlyMap<string | number, number>): void {
+    this.#readers.set(name, read);
     this.#add(name, help, 'counter', () =>
       Array.from(read(), ([value, count]) => ({ value: count, labels: { [label]: value } })),
     );
@@ -76,6 +87,7 @@ export class Metrics {
 
   /** Like `countersBy`, but for a gauge. */
   gaugesBy(label: string, name: string, help: string, read: () => ValueOrPromise<ReadonlyMap<string, number>>): void {
+    this.#readers.set(name, read);
     this.#add(name, help, 'gauge', async () =>
       Array.from(await read(), ([value, level]) => ({ value: level, labels: { [label]: value } })),
     );
@@ -83,6 +95,7 @@ export class Metrics {
 
   /** Registers a histogram whose data the caller maintains. `read` is called when the metrics are scraped. */
   histogramOf(name: string, help: string, read: () => HistogramData): void {
+    this.#readers.set(name, read);
     this.#add(name, help, 'histogram', () => {
       const { bounds, counts, sum } = read();
       let total = 0;

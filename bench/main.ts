@@ -6,6 +6,7 @@ import { runBinlog } from './binlog/main.ts';
 import { runClusterBench } from './cluster/main.ts';
 import { runColumnar } from './columnar/main.ts';
 import { runContention } from './contention/main.ts';
+import { runDashboard } from './dashboard/main.ts';
 import { runDml } from './dml/main.ts';
 import { runEmbedded } from './embedded/main.ts';
 import { runFollowers } from './followers/main.ts';
@@ -33,6 +34,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   cluster: runClusterBench,
   columnar: runColumnar,
   contention: runContention,
+  dashboard: runDashboard,
   dml: runDml,
   embedded: runEmbedded,
   followers: runFollowers,

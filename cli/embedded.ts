@@ -22,6 +22,7 @@ import type { Config } from './config.ts';
 import type { RunningRole } from './run-role.ts';
 import { MEGABYTE, scheduleOf, splitLimitsOf } from './schedule-options.ts';
 import { openSqlFrontEnd } from './sql-front-end.ts';
+import { HeatHistory } from './status/history/heat-history.ts';
 import { exportMetric } from './status/metric-definitions.ts';
 import { registerStoreMetrics } from './status/store-metrics.ts';
 
@@ -36,6 +37,7 @@ interface StorageRoles {
   readonly storage: LocalStorage;
   readonly cluster: ClusterView;
   readonly feed: ChangeFeed;
+  readonly heat: HeatHistory;
 }
 
 async function openStorageRoles(
@@ -55,6 +57,7 @@ async function openStorageRoles(
   await refuseForeignDirectory(disk, directory);
   await disk.makeDirectory(directory);
   opened.add(await lockDirectory(disk, pdDirectory), (lock) => lock.release());
+  const heat = new HeatHistory(clock);
   const { node, pd, feed } = opened.add(
     await openLoneStore(env, {
       directory,
@@ -67,6 +70,7 @@ async function openStorageRoles(
       shortcuts,
       blockCacheBytes: config.store['block-cache-mb'] * MEGABYTE,
       regionHeartbeatSeconds: config.store['pd-heartbeat-interval-s'],
+      onFlow: heat.record,
       logger: log,
       ...(engine && { openEngine: async () => engine }),
     }),
@@ -78,7 +82,7 @@ async function openStorageRoles(
     recordSafePoint: (safePoint) => pd.advanceTxnSafePoint(safePoint),
   };
   const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers, gc }), (it) => it.close());
-  return { store: node.store, storage, cluster: clusterViewOf(pd), feed };
+  return { store: node.store, storage, cluster: clusterViewOf(pd), feed, heat };
 }
 
 /** Replaces the data directory with a temporary one, which holds spill files and is removed at shutdown. */
@@ -99,7 +103,14 @@ export async function openEmbeddedCluster(env: Env, given: Config, log: Logger):
     const stored = config.server.memory ? { ...env, disk: new MemoryDisk() } : env;
     const binlog = new BinlogGcLink(config);
     const garbage = new LocalGcHold();
-    const { store, storage, cluster, feed } = await openStorageRoles(stored, config, log, opened, binlog, garbage);
+    const { store, storage, cluster, feed, heat } = await openStorageRoles(
+      stored,
+      config,
+      log,
+      opened,
+      binlog,
+      garbage,
+    );
     binlog.node = await openBinlog(stored, config, log, opened, { storage, feed });
     return await openSqlFrontEnd(env, config, log, opened, {
       storage,
@@ -110,6 +121,7 @@ export async function openEmbeddedCluster(env: Env, given: Config, log: Logger):
       copiesDirectory: config.server.memory ? undefined : join(config.server['data-dir'], 'columnar'),
       cluster,
       certificateDisk: stored.disk,
+      topics: { heat: (sinceMs) => heat.since(sinceMs) },
       registerMetrics: (metrics, timestamps) => {
         registerMetrics(metrics, store, storage);
         if (binlog.node !== undefined) registerBinlogMetrics(metrics, timestamps, binlog.node);

@@ -45,10 +45,12 @@ import { openFlight } from './flight.ts';
 import { serverGreeting } from './greeting.ts';
 import { columnarSettings, helperSettings } from './helper-settings.ts';
 import { runInitScript } from './init-script.ts';
-import { type OwnMember, ownReport } from './members/own-report.ts';
+import { type OwnMember, ownReport, type Topics } from './members/own-report.ts';
 import type { RunningRole } from './run-role.ts';
 import { MEGABYTE } from './schedule-options.ts';
 import { secureFolder } from './secure-folder.ts';
+import { gatewayTopics } from './status/gateway-topics.ts';
+import { MetricHistory } from './status/history/metric-history.ts';
 import { exportMetric } from './status/metric-definitions.ts';
 import { registerCertificates, registerDisk } from './status/process-metrics.ts';
 import { startStatusServer } from './status/status-server.ts';
@@ -77,6 +79,8 @@ export interface SqlFrontEndOptions {
   readonly copiesDirectory?: string | undefined;
   /** Collects reports from the other processes of the cluster. Absent in a single-process server. */
   readonly members?: ((own: () => OwnMember) => ClusterMembers) | undefined;
+  /** The report topics of the layers below SQL that run in this process. */
+  readonly topics?: Topics | undefined;
   /** Absent if log_bin is OFF. */
   readonly binlog?: BinaryLog | undefined;
   /** Returns this process's current certificate for mutual TLS within the cluster, in PEM. */
@@ -109,7 +113,7 @@ function socketPathOf({ server }: Config): string | undefined {
 }
 
 function alone(own: () => OwnMember): ClusterMembers {
-  return { own: () => ownReport(own()), others: async () => [] };
+  return { own: (request) => ownReport(own(), request), others: async () => [] };
 }
 
 async function openLayer(
@@ -118,16 +122,20 @@ async function openLayer(
   log: Logger,
   maxConnections: number,
   options: SqlFrontEndOptions,
+  history: MetricHistory,
 ): Promise<SqlLayer> {
   const { storage, isShared, cluster, binlog, feed, garbage, copiesDirectory, members = alone } = options;
   const { columnarNodes } = options;
   const { host, 'sql-port': port, 'status-port': statusPort } = config.server;
+  // Other gateways can ask for a report while the layer is still opening.
+  let sqlTopics: Topics = {};
   const own = (): OwnMember => ({
     type: 'tidb',
     instance: `${host}:${port}`,
     statusAddress: `${host}:${statusPort}`,
     config,
     tables: isShared ? GATEWAY_TABLES : SERVER_TABLES,
+    topics: { metrics: (sinceMs) => history.report(sinceMs), ...sqlTopics, ...options.topics },
   });
   const shares = memoryShares(env.host);
   const directory = join(config.server['data-dir'], 'tmp');
@@ -184,6 +192,7 @@ async function openLayer(
     memory,
   });
   backups.attach(layer);
+  sqlTopics = gatewayTopics(layer);
   const close = async (): Promise<void> => {
     await backups.close();
     await layer.close();
@@ -314,7 +323,8 @@ export async function openSqlFrontEnd(
 ): Promise<RunningRole> {
   const { server: settings } = config;
   const maxConnections = await connectionLimit(env.disk, settings['max-connections'], log);
-  const sql = opened.add(await openLayer(env, config, log, maxConnections, options), (it) => it.close());
+  const history = opened.add(new MetricHistory(env), (it) => it.close());
+  const sql = opened.add(await openLayer(env, config, log, maxConnections, options, history), (it) => it.close());
   if (settings.init !== '') await runInitScript(sql, settings.init);
   const keys = options.certificateDisk ?? env.disk;
   const certificate = await certificateIn(keys, env.clock, settings['data-dir']);
@@ -357,9 +367,11 @@ export async function openSqlFrontEnd(
   const watch = watchClock({ timers: env.timers, logger: log, metrics, skew, sample: () => clockHistory.observe() });
   opened.add(watch, (it) => it.close());
   options.registerMetrics(metrics, skew);
+  history.start(metrics);
   const status = await startStatusServer(
     { host: settings.host, port: settings['status-port'] },
     {
+      role: 'SQL server',
       metrics,
       health: async () => {
         if (isStopping) throw new Error('the server is stopping');
@@ -367,9 +379,9 @@ export async function openSqlFrontEnd(
         await options.storage.currentTs();
         await options.storage.getLatest(CATALOG_KEY);
       },
-      page: async () => {
-        const { StatusPage } = await import('./status/page/status-page.ts');
-        return new StatusPage({ sql, server, clock: env.clock, version: serverVersion(version), address: sqlAddress });
+      dashboard: async () => {
+        const { Dashboard } = await import('./status/dashboard/dashboard.ts');
+        return Dashboard.open({ env, sql, server, address: sqlAddress });
       },
       status: () => ({
         version: serverVersion(version),

@@ -56,6 +56,7 @@ export {
   type Handle,
   handleInIndexKey,
   handleOfRecordKey,
+  INDEX_VALUES_START,
   indexIdOfKey,
   indexPrefix,
   indexRange,

@@ -52,14 +52,17 @@ export async function build() {
   await generateProtobuf();
   const project = join(root, 'tsconfig.json');
   const { include } = JSON.parse(readFileSync(project, 'utf8'));
-  const sources = include.map((folder) => join(root, folder)).filter(existsSync);
+  const sources = [...include, 'dashboard'].map((folder) => join(root, folder)).filter(existsSync);
   if (modifiedMs(stamp) >= Math.max(modifiedMs(project), ...sources.map(newestSourceMs))) return;
   // The stamp gets the start time, so that a source edited during the build triggers another build.
   const startedAt = new Date();
   for (const folder of include) removeLeftovers(folder);
   if (!include.every(hasAllOutput)) rmSync(buildInfo, { force: true });
-  const { status } = spawnSync(process.execPath, [compiler, '-p', project], { stdio: ['ignore', 2, 2] });
-  if (status !== 0) process.exit(status ?? 1);
+  // The dashboard's browser code is checked against the DOM's types instead of Node's.
+  for (const path of [project, join(root, 'dashboard')]) {
+    const { status } = spawnSync(process.execPath, [compiler, '-p', path], { stdio: ['ignore', 2, 2] });
+    if (status !== 0) process.exit(status ?? 1);
+  }
   const { bundle } = await import('./bundle.mjs');
   await bundle();
   writeFileSync(stamp, '');

@@ -11,6 +11,7 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { isBuiltin } from 'node:module';
 import { join } from 'node:path';
 import { build } from 'rolldown';
+import { bundleDashboard } from './bundle-dashboard.mjs';
 
 const root = join(import.meta.dirname, '..');
 const target = join(root, 'dist', 'program');
@@ -128,5 +129,6 @@ export async function bundle() {
   const write = (name, text) => writeFileSync(join(target, name), text);
   write('package.json', `${JSON.stringify({ type: 'commonjs', shoalBuild: digest })}\n`);
   write('index.mjs', `import shoal from './index.js';\n\nexport const { ${face.exports.join(', ')} } = shoal;\n`);
-  write('LICENCES.txt', licencesOf(output.flatMap(({ moduleIds = [] }) => moduleIds)));
+  const dashboardModules = await bundleDashboard(join(target, 'dashboard'));
+  write('LICENCES.txt', licencesOf([...output.flatMap(({ moduleIds = [] }) => moduleIds), ...dashboardModules]));
 }

@@ -65,7 +65,7 @@ export { gatewayRecords, gatewaysWithoutOrderRecords } from './catalog/schema-re
 export type { VirtualSchema, VirtualTable } from './catalog/virtual-schema.ts';
 export { type ClockHistory, type SkewedPeriod, whyTimeIsUnreliable } from './cluster/clock-history.ts';
 export { ClockSkew, MAX_SKEW_MS } from './cluster/clock-skew.ts';
-export type { ClusterMembers, LoadMetric, MemberReport } from './cluster/cluster-members.ts';
+export type { ClusterMembers, DetailRequest, LoadMetric, MemberReport } from './cluster/cluster-members.ts';
 export type { ColumnarSettings } from './columnar/columnar-replicas.ts';
 export { ColumnarNode } from './columnar/nodes/columnar-node.ts';
 export type { NodeLinks, PartRequest } from './columnar/nodes/node-links.ts';
@@ -77,6 +77,8 @@ export type { ClientSession } from './dispatch/client-session.ts';
 export { NO_CLIENT, openInternalSession, type ResultRow, resultOf } from './dispatch/internal-session.ts';
 export type { SessionLayerOptions } from './dispatch/open-server-context.ts';
 export { SqlSessionFactory } from './dispatch/session-factory.ts';
+export { lockText, tablesById } from './monitoring/locks/lock-text.ts';
+export type { TransactionReport } from './monitoring/locks/transaction-reports.ts';
 export { ColumnsUnavailable, packFailure, unpackFailure } from './offload/failure.ts';
 export type { HelperSettings } from './offload/helper-pool.ts';
 export type { Offload } from './offload/offload.ts';
@@ -89,7 +91,12 @@ export type { Share as ResourceShare } from './resource-groups/share.ts';
 export { makePasswordKey } from './server/auth/authenticator.ts';
 export { hashCachingSha2Password } from './server/auth/caching-sha2-password.ts';
 export { hashNativePassword } from './server/auth/native-password.ts';
-export { openWithPassword, type PlainCredentials } from './server/auth/plain-password.ts';
+export {
+  type Admission,
+  checkPlainPassword,
+  isStillAdmitted,
+  type PlainCredentials,
+} from './server/auth/plain-password.ts';
 export { MySqlServer } from './server/mysql-server.ts';
 export { boundBytes, boundText } from './server/protocol/bound-parameters.ts';
 export { QueryStatistics } from './server/query-statistics.ts';
@@ -105,6 +112,7 @@ export type {
 } from './server/session-port.ts';
 export { hasNoBackslashEscapes } from './server/session-port.ts';
 export { CapturingWriter } from './session/capture.ts';
+export { clusterTransactions } from './session/cluster-transactions.ts';
 export type { ServerContext } from './session/server-context.ts';
 export type {
   BackupOptions,

@@ -1,13 +1,13 @@
 /**
  * The gRPC service through which each cluster process reports its configuration and load, and the client that collects
- * these reports for the CLUSTER_* tables of information_schema.
+ * these reports for the dashboard and the CLUSTER_* tables of information_schema.
  */
 
 import type { Clock, Logger } from '../../base/index.ts';
-import { GrpcChannel, type GrpcServer, memberinfo, pdpb, type RpcSecurity } from '../../base/rpc/index.ts';
+import { GrpcChannel, type GrpcServer, memberinfo, pdpb, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
 import { binlogAddresses } from '../../binlog/remote/index.ts';
 import type { GrpcPdClient } from '../../pd/rpc/index.ts';
-import type { ClusterMembers, MemberReport } from '../../sql/index.ts';
+import type { ClusterMembers, DetailRequest, MemberReport } from '../../sql/index.ts';
 import { withColumnarNodeList } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 import { type OwnMember, ownReport } from './own-report.ts';
@@ -17,7 +17,9 @@ const TIMEOUT_MS = 2000;
 /** Must be called before the server listens. `member` is called for each request. */
 export function addMemberService(server: GrpcServer, member: () => OwnMember): void {
   server.add(memberinfo.MemberInfoDefinition, {
-    report: () => ({ report: JSON.stringify(ownReport(member())) }),
+    report: async ({ topic, sinceMs }) => ({
+      report: JSON.stringify(await ownReport(member(), { topic, sinceMs: Number(sinceMs) })),
+    }),
   });
 }
 
@@ -35,10 +37,10 @@ type Place = Pick<MemberReport, 'type' | 'instance'> & Partial<MemberReport>;
 
 export function clusterMembers(links: MemberLinks, own: () => OwnMember): ClusterMembers {
   return {
-    own: () => ownReport(own()),
-    others: async () => {
+    own: (request) => ownReport(own(), request),
+    others: async (request) => {
       const places = await Promise.all([drivers(links), stores(links), columnarNodes(links), binlogs(links)]);
-      return await Promise.all(places.flat().map((place) => reportOf(links, place)));
+      return await Promise.all(places.flat().map((place) => reportOf(links, place, request)));
     },
   };
 }
@@ -79,16 +81,21 @@ async function binlogs({ storage }: MemberLinks): Promise<readonly Place[]> {
   return (await binlogAddresses(storage)).map((instance) => ({ type: 'binlog', instance }));
 }
 
-async function reportOf({ clock, security, logger }: MemberLinks, place: Place): Promise<MemberReport> {
+async function reportOf(
+  { clock, security, logger }: MemberLinks,
+  place: Place,
+  wanted: DetailRequest | undefined,
+): Promise<MemberReport> {
   const channel = new GrpcChannel({ address: place.instance, clock, security });
-  const request = memberinfo.ReportRequest.create();
+  const request = memberinfo.ReportRequest.create(wanted && { ...wanted, sinceMs: BigInt(wanted.sinceMs) });
   try {
     const { report } = await channel.client(memberinfo.MemberInfoDefinition).report(request, { timeoutMs: TIMEOUT_MS });
     return { ...(JSON.parse(report) as MemberReport), instance: place.instance };
   } catch (error) {
     // The process is down, or runs a version without this service.
     logger.debug({ err: error, address: place.instance }, 'failed to get the report of a cluster member');
-    return { statusAddress: '', version: '', startedAtMs: 0, config: {}, load: [], ...place };
+    const isDown = !(error instanceof RpcError && error.code === 'unimplemented');
+    return { statusAddress: '', version: '', startedAtMs: 0, config: {}, load: [], isDown, ...place };
   } finally {
     channel.close();
   }

@@ -5,19 +5,28 @@
 
 import { cpus, freemem, loadavg, totalmem } from 'node:os';
 import { version } from '../../base/index.ts';
-import type { LoadMetric, MemberReport } from '../../sql/index.ts';
+import type { DetailRequest, LoadMetric, MemberReport } from '../../sql/index.ts';
 import type { Config } from '../config.ts';
 
 export interface OwnMember extends Pick<MemberReport, 'type' | 'instance' | 'statusAddress'> {
   readonly config: Config;
   /** The sections of the configuration that the process uses. */
   readonly tables: readonly (keyof Config)[];
+  /** The details that the process can add to its report, by topic. */
+  readonly topics: Topics;
 }
+
+export type Topics = Readonly<Record<string, (sinceMs: number) => unknown>>;
 
 const startedAtMs = Date.now() - Math.round(process.uptime() * 1000);
 
-export function ownReport({ config, tables, ...place }: OwnMember): MemberReport {
-  return { ...place, version, startedAtMs, config: flat(config, tables), load: load() };
+export async function ownReport(
+  { config, tables, topics, ...place }: OwnMember,
+  request: DetailRequest | undefined,
+): Promise<MemberReport> {
+  const isKnown = request !== undefined && Object.hasOwn(topics, request.topic);
+  const details = isKnown ? await topics[request.topic]?.(request.sinceMs) : undefined;
+  return { ...place, version, startedAtMs, config: flat(config, tables), load: load(), details };
 }
 
 /**

@@ -32,6 +32,7 @@ import {
 import type { Config } from '../config.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
+import { MetricHistory } from '../status/history/metric-history.ts';
 import { BinlogMembers } from './binlog-members.ts';
 import { openRoleStatus } from './role-status.ts';
 
@@ -74,12 +75,14 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
     const node = await openBinlogNode(place, opened);
     const server = opened.add(new GrpcServer({ security, logger: log }), (it) => it.close());
     addBinlogService(server, node);
+    const history = opened.add(new MetricHistory(env), (it) => it.close());
     addMemberService(server, () => ({
       type: 'binlog',
       instance: advertised(settings['advertise-addr'], wanted),
       statusAddress: statusAddressOf(wanted, settings['status-port']),
       config,
       tables: ['binlog', 'security', 'log'],
+      topics: { metrics: (sinceMs) => history.report(sinceMs) },
     }));
     const address = await server.listen(wanted);
     reachedAt = advertised(settings['advertise-addr'], address);
@@ -94,8 +97,13 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
     opened.add(watchClock({ timers, logger: log, metrics, skew, sample: () => skew.sample() }), (it) => it.close());
     registerBinlogMetrics(metrics, skew, node);
     const status = await openRoleStatus(
-      { opened, disk: env.disk, host: wanted.host, settings, security, tlsStatus },
-      { metrics, status: () => ({ binlog: node.written.file }), health: async () => void (await node.status()) },
+      { opened, history, disk: env.disk, host: wanted.host, settings, security, tlsStatus },
+      {
+        role: 'Binlog node',
+        metrics,
+        status: () => ({ binlog: node.written.file }),
+        health: async () => void (await node.status()),
+      },
     );
     return {
       listeners: [

@@ -26,6 +26,7 @@ import type { Config } from '../config.ts';
 import { columnarSettings } from '../helper-settings.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
+import { MetricHistory } from '../status/history/metric-history.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { openRoleStatus } from './role-status.ts';
 
@@ -66,12 +67,14 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
     let node: ColumnarNode | undefined;
     const server = opened.add(new GrpcServer({ security, logger: log }), (it) => it.close());
     addColumnarService(server, () => node);
+    const history = opened.add(new MetricHistory(env), (it) => it.close());
     addMemberService(server, () => ({
       type: 'tiflash',
       instance: address,
       statusAddress: statusAddressOf(wanted, settings['status-port']),
       config,
       tables: ['columnar', 'helper', 'security', 'log'],
+      topics: { metrics: (sinceMs) => history.report(sinceMs) },
     }));
     await server.listen(wanted);
     let remove: (reason: string) => void = () => undefined;
@@ -98,8 +101,9 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
     metrics.collectProcessMetrics();
     exportMetric(metrics, 'shoal_columnar_copies', () => running.replicas?.readyCount ?? 0);
     const status = await openRoleStatus(
-      { opened, disk, host: wanted.host, settings, security, tlsStatus },
+      { opened, history, disk, host: wanted.host, settings, security, tlsStatus },
       {
+        role: 'Columnar node',
         metrics,
         status: () => ({ columnar: running.status() }),
         health: async () => void (await storage.currentTs()),

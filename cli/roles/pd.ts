@@ -30,6 +30,7 @@ import type { Config } from '../config.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
 import { scheduleOf } from '../schedule-options.ts';
+import { MetricHistory } from '../status/history/metric-history.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { openRoleStatus } from './role-status.ts';
 
@@ -191,19 +192,22 @@ export async function openPdRole(env: Env, config: Config, log: Logger): Promise
     const server = new GrpcServer({ security, logger: log, isTikvOnly, directStreams: timers });
     opened.add(addReplicatedService(server, member, { clock, timers, security }), (it) => it.close());
     opened.add(server, (it) => it.close());
+    const history = opened.add(new MetricHistory(env), (it) => it.close());
     addMemberService(server, () => ({
       type: 'pd',
       instance: reachedAt,
       statusAddress: statusAddressOf(wanted, settings['status-port']),
       config,
       tables: ['pd', 'security', 'log'],
+      topics: { metrics: (sinceMs) => history.report(sinceMs) },
     }));
     const address = await server.listen(wanted);
     member.reachableAt(advertised(settings['advertise-addr'], address));
     const metrics = metricsOf(member);
     const status = await openRoleStatus(
-      { opened, disk: env.disk, host: wanted.host, settings, security, tlsStatus },
+      { opened, history, disk: env.disk, host: wanted.host, settings, security, tlsStatus },
       {
+        role: 'Placement driver',
         metrics,
         status: () => clusterStatus(member),
         health: async () => {

@@ -19,6 +19,8 @@ import type { Config } from '../config.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
 import { MEGABYTE, splitLimitsOf } from '../schedule-options.ts';
+import { HeatHistory } from '../status/history/heat-history.ts';
+import { MetricHistory } from '../status/history/metric-history.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { registerStoreMetrics } from '../status/store-metrics.ts';
 import { openRoleStatus } from './role-status.ts';
@@ -74,6 +76,7 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
     const expelled = new Promise<string>((resolve) => {
       expel = resolve;
     });
+    const heat = new HeatHistory(clock);
     const node = opened.add(
       await openStoreNode(env, {
         expelled: (reason) =>
@@ -92,6 +95,7 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
         blockCacheBytes: settings['block-cache-mb'] * MEGABYTE,
         splitLimits: splitLimitsOf(config),
         regionHeartbeatSeconds: settings['pd-heartbeat-interval-s'],
+        onFlow: heat.record,
         logger: log,
       }),
       (it) => it.close(),
@@ -113,20 +117,23 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
       tracer: env.tracer,
     });
     addChangeDataService(server, { feeds: node.servedFeeds, clusterId: pd.clusterId });
+    const history = opened.add(new MetricHistory(env), (it) => it.close());
     addMemberService(server, () => ({
       type: 'tikv',
       instance: advertised(settings['advertise-addr'], wanted),
       statusAddress,
       config,
       tables: ['store', 'security', 'log'],
+      topics: { metrics: (sinceMs) => history.report(sinceMs), heat: (sinceMs) => heat.since(sinceMs) },
     }));
     addDebugService(server, { node, pd, timers, address: advertised(settings['advertise-addr'], wanted) });
     const address = await server.listen(wanted);
     await node.registered;
     const metrics = metricsOf(node);
     const status = await openRoleStatus(
-      { opened, disk: env.disk, host: wanted.host, settings, security, tlsStatus },
+      { opened, history, disk: env.disk, host: wanted.host, settings, security, tlsStatus },
       {
+        role: 'Store',
         metrics,
         status: () => statusOf(node),
         health: async () => {

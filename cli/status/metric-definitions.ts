@@ -158,6 +158,7 @@ export const METRICS = {
     "How far PD's timestamps are ahead of this process's clock. The value is negative if they are behind.",
   ),
   shoal_disk_free_bytes: gauge(SERVER_COMMANDS, 'Free space on the file system of the data directory.'),
+  shoal_disk_capacity_bytes: gauge(SERVER_COMMANDS, 'The size of the file system of the data directory.'),
   shoal_certificate_expires_seconds: gaugeBy(
     'use',
     SERVER_COMMANDS,

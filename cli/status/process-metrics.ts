@@ -9,6 +9,11 @@ export function registerDisk(metrics: Metrics, disk: Disk, directory: string): v
     // If even this call fails, other alerts will report the disk.
     disk.freeBytes(directory).catch(() => Number.NaN),
   );
+  exportMetric(
+    metrics,
+    'shoal_disk_capacity_bytes',
+    () => disk.totalBytes?.(directory).catch(() => Number.NaN) ?? Number.NaN,
+  );
 }
 
 type Pem = string | Uint8Array;

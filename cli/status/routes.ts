@@ -1,8 +1,9 @@
-/** The HTTP routes of the status port: `/metrics`, `/status`, `/live`, `/health` and the status page. */
+/** The HTTP routes of the status port: `/metrics`, `/status`, `/live`, `/health` and the page at `/`. */
 
 import { getRequestListener } from '@hono/node-server';
 import { Hono } from 'hono';
-import type { RequestHandler, StatusSource } from './status-server.ts';
+import { processPage } from './process-page.ts';
+import type { Routes, StatusSource } from './status-server.ts';
 
 /**
  * The timeout of the health check: longer than any delay in a healthy process, and shorter than a load balancer's
@@ -24,7 +25,7 @@ async function problemOf(source: StatusSource): Promise<string | undefined> {
   }
 }
 
-async function routes(source: StatusSource): Promise<Hono> {
+export async function openRoutes(source: StatusSource): Promise<Routes> {
   const app = new Hono();
   app.get('/metrics', async (context) =>
     context.text(await source.metrics.render(), 200, { 'content-type': source.metrics.contentType }),
@@ -36,10 +37,8 @@ async function routes(source: StatusSource): Promise<Hono> {
     const problem = await problemOf(source);
     return problem === undefined ? context.json({ status: 'ok' }) : context.json({ status: 'failing', problem }, 503);
   });
-  (await source.page?.())?.mount(app, () => problemOf(source));
-  return app;
-}
-
-export async function requestHandler(source: StatusSource): Promise<RequestHandler> {
-  return getRequestListener((await routes(source)).fetch);
+  const dashboard = await source.dashboard?.();
+  if (dashboard !== undefined) dashboard.mount(app, () => problemOf(source));
+  else app.get('/', async (context) => processPage(context, source.role, await problemOf(source)));
+  return { handle: getRequestListener(app.fetch), close: async () => dashboard?.close() };
 }

@@ -1,26 +1,31 @@
 /**
  * The HTTP server of the status port. It serves `/metrics` for Prometheus, `/status` as JSON, `/health` for load
- * balancers, `/live` for liveness probes and, on SQL servers, the status page. The routes are loaded lazily to keep
+ * balancers, `/live` for liveness probes and, on SQL servers, the dashboard. The routes are loaded lazily to keep
  * startup fast.
  */
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Address, Metrics } from '../../base/index.ts';
-import type { StatusPage } from './page/status-page.ts';
+import type { Dashboard } from './dashboard/dashboard.ts';
 
 export interface StatusSource {
+  /** The kind of process, such as `Store`. */
+  readonly role: string;
   readonly metrics: Metrics;
   /** Returns the contents of `/status`. */
   status(): Readonly<Record<string, unknown>>;
   /** Checks the process's dependencies and rejects if one fails. A check that times out also counts as failed. */
   health(): Promise<void>;
-  /** Loads the status page that is served at `/`. */
-  readonly page?: (() => Promise<StatusPage>) | undefined;
+  /** Loads the dashboard. Without one, `/` is a small page about this process. */
+  readonly dashboard?: (() => Promise<Dashboard>) | undefined;
 }
 
-/** Handles a request, and resolves when the response has been sent. */
-export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => Promise<void>;
+export interface Routes {
+  /** Handles a request, and resolves when the response has been sent. */
+  handle(request: IncomingMessage, response: ServerResponse): Promise<void>;
+  close(): Promise<void>;
+}
 
 export interface StatusServer {
   readonly address: Address;
@@ -34,21 +39,24 @@ export interface StatusServer {
 
 /** Rejects if the port is in use. */
 export function startStatusServer({ host, port }: Address, source: StatusSource): Promise<StatusServer> {
-  let loaded: Promise<RequestHandler> | undefined;
-  const load = (): Promise<RequestHandler> => {
-    loaded ??= import('./routes.ts').then(({ requestHandler }) => requestHandler(source));
+  let loaded: Promise<Routes> | undefined;
+  const load = (): Promise<Routes> => {
+    loaded ??= import('./routes.ts').then(({ openRoutes }) => openRoutes(source));
     return loaded;
   };
   const server = createServer((request, response) => {
     load()
-      .then((answer) => answer(request, response))
+      .then(({ handle }) => handle(request, response))
       .catch((error: unknown) => response.destroy(error instanceof Error ? error : undefined));
   });
-  const close = (): Promise<void> =>
-    new Promise((done) => {
-      server.close(() => done());
+  const close = async (): Promise<void> => {
+    await new Promise((done) => {
+      server.close(done);
       server.closeAllConnections();
     });
+    // A failure to load the routes has been reported already.
+    await (await loaded?.catch(() => undefined))?.close();
+  };
   return new Promise((resolve, reject) => {
     server.once('error', reject).listen({ host, port }, () => {
       server.off('error', reject);

@@ -22,14 +22,25 @@ export interface MemberReport {
   readonly startedAtMs: number;
   readonly config: Readonly<Record<string, string>>;
   readonly load: readonly LoadMetric[];
+  /** True if the process could not be reached. */
+  readonly isDown?: boolean | undefined;
+  /** The response to a `DetailRequest`, as plain JSON. Absent if the process does not know the topic. */
+  readonly details?: unknown;
+}
+
+/** Asks for more than the basic report. The layer above defines the topics. Earlier versions ignore the request. */
+export interface DetailRequest {
+  readonly topic: string;
+  /** Limits a history to the entries after this Unix time. */
+  readonly sinceMs: number;
 }
 
 /** Collects the reports of the cluster's processes. */
 export interface ClusterMembers {
-  own(): MemberReport;
+  own(request?: DetailRequest): Promise<MemberReport>;
   /**
    * Returns the reports of all processes except gateways, which query each other directly. An unresponsive process gets
    * a partial report.
    */
-  others(): Promise<readonly MemberReport[]>;
+  others(request?: DetailRequest): Promise<readonly MemberReport[]>;
 }

@@ -18,7 +18,7 @@ import type { ServerLogs } from '../monitoring/logs/server-logs.ts';
 import type { SlowStatement } from '../monitoring/logs/slow-log.ts';
 import type { Process, ProcessList } from '../monitoring/process-list.ts';
 import type { RegisteredReplica, ReplicaIdentity, ReplicaList } from '../replication/replica-list.ts';
-import type { ClusterMembers, MemberReport } from './cluster-members.ts';
+import type { ClusterMembers, DetailRequest, MemberReport } from './cluster-members.ts';
 
 const SERVER_SHIFT = 2 ** 21;
 const MAX_LOCAL_ID = 2 ** 20 - 1;
@@ -48,7 +48,7 @@ type Question =
   | { readonly kind: 'transactions'; readonly options: ReportOptions }
   | { readonly kind: 'deadlock' }
   | { readonly kind: 'replicas' }
-  | { readonly kind: 'reports' }
+  | { readonly kind: 'reports'; readonly request?: DetailRequest | undefined }
   | { readonly kind: 'slow-statements' }
   /** Propagates SET GLOBAL. The value is formatted by `variableText`. */
   | { readonly kind: 'set-global'; readonly name: string; readonly value: string }
@@ -165,12 +165,12 @@ export class GatewayGroup {
     return (await this.#askAll<readonly RegisteredReplica[]>({ kind: 'replicas' })).flatMap(([, list]) => list);
   }
 
-  /** Returns each gateway's report. For earlier versions, only the address is known. */
-  async reports(): Promise<readonly MemberReport[]> {
-    const lists = await this.#askAll<readonly MemberReport[]>({ kind: 'reports' });
+  /** Returns each gateway's report. For one that does not respond, only the address is known. */
+  async reports(request?: DetailRequest): Promise<readonly MemberReport[]> {
+    const lists = await this.#askAll<readonly MemberReport[]>({ kind: 'reports', request });
     return lists.map(([instance, [report]]) => {
       const unknown = { statusAddress: '', version: '', startedAtMs: 0, config: {}, load: [] };
-      return { ...unknown, ...report, type: 'tidb', instance };
+      return { ...unknown, ...report, isDown: report === undefined, type: 'tidb', instance };
     });
   }
 
@@ -265,7 +265,8 @@ export class GatewayGroup {
       return transactionReports(this.#processes.all(), this.#clock, question.options).slice(0, MAX_LISTED);
     if (question.kind === 'deadlock') return this.#deadlocks.latest === undefined ? [] : [this.#deadlocks.latest];
     if (question.kind === 'replicas') return this.#replicas.registered();
-    if (question.kind === 'reports') return this.#members === undefined ? [] : [this.#members.own()];
+    if (question.kind === 'reports')
+      return this.#members === undefined ? [] : Promise.all([this.#members.own(question.request)]);
     if (question.kind === 'slow-statements') return this.#slowStatements();
     if (question.kind === 'globals') return [...this.#globals];
     if (question.kind === 'set-global') {

@@ -5,13 +5,7 @@ import type { ServerStatus } from '../monitoring/server-status.ts';
 import { AccountAccess, fullAccess, INTERNAL_ACCOUNT } from '../privilege/account-access.ts';
 import { type Account, type AccountCredentials, credentialsOf } from '../privilege/account-store.ts';
 import type { RoleSettings } from '../privilege/roles.ts';
-import type {
-  ConnectionControl,
-  ConnectionIdentity,
-  RefusedLogin,
-  SessionFactory,
-  SqlSession,
-} from '../server/session-port.ts';
+import type { ConnectionControl, ConnectionIdentity, RefusedLogin, SessionFactory } from '../server/session-port.ts';
 import { type TlsVersion, tlsVersionsOf } from '../server/tls-versions.ts';
 import { AccountLimits, checkConnections, isExpired } from '../session/account-limits.ts';
 import { OWN_CONNECTION } from '../session/limits.ts';
@@ -84,7 +78,7 @@ export class SqlSessionFactory implements SessionFactory {
     this.#server.logs.refused(session, { tls, errno, attributes }, message);
   }
 
-  async open(identity: ConnectionIdentity, control: ConnectionControl): Promise<SqlSession> {
+  async open(identity: ConnectionIdentity, control: ConnectionControl): Promise<ClientSession> {
     const { accounts, activities, sharedPlanner, processes, status } = this.#server;
     const account = await this.#match(identity.user, identity.host);
     if (account === undefined) throw sqlErrors.accessDenied(identity.user, identity.host, true);

@@ -14,7 +14,7 @@ async function reports({ server, statement }: VirtualContext): Promise<readonly 
   if (!statement.access.holdsGlobally('PROCESS')) throw sqlErrors.specificAccessDenied('PROCESS');
   const { members, gateways } = server;
   if (members === undefined) return [];
-  const [here, others] = await Promise.all([gateways?.reports() ?? [members.own()], members.others()]);
+  const [here, others] = await Promise.all([gateways?.reports() ?? Promise.all([members.own()]), members.others()]);
   return [...here, ...others].sort(
     (a, b) => ORDER.indexOf(a.type) - ORDER.indexOf(b.type) || (a.instance < b.instance ? -1 : 1),
   );

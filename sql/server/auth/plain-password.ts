@@ -3,7 +3,7 @@
 import { defined } from '../../../base/index.ts';
 import { SqlError } from '../../../engine/index.ts';
 import type { AccountCredentials } from '../../privilege/account-store.ts';
-import type { ConnectionControl, SessionFactory, SqlSession } from '../session-port.ts';
+import type { SessionFactory } from '../session-port.ts';
 import { admit, checkTransport } from './admission.ts';
 import { storedPasswords } from './authenticator.ts';
 import { checkPassword } from './caching-sha2-password.ts';
@@ -69,25 +69,4 @@ export async function isStillAdmitted(
     if (error instanceof SqlError) return false;
     throw error;
   }
-}
-
-/** Throws what `checkPlainPassword` does. The caller closes the session. */
-export async function openWithPassword(
-  sessions: SessionFactory,
-  credentials: PlainCredentials,
-  control: ConnectionControl,
-): Promise<SqlSession> {
-  await checkPlainPassword(sessions, credentials);
-  const { user, host } = credentials;
-  const identity = {
-    user,
-    host,
-    connectionId: 0,
-    database: undefined,
-    collationId: 255,
-    attributes: new Map<string, string>(),
-    tls: false,
-    capabilities: 0,
-  };
-  return sessions.open(identity, control);
 }

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtemp, rm, statfs } from 'node:fs/promises';
 import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { type Connection, createConnection } from 'mysql2/promise';
-import { type ServerProcess, startServer } from '../support/server-process.ts';
+import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
+import { type ServerProcess, startServer } from '../../support/server-process.ts';
+import { DashboardClient } from './dashboard-client.ts';
 
 let dataDirectory: string;
 let server: ServerProcess;
@@ -25,8 +26,6 @@ after(async () => {
   await rm(dataDirectory, { recursive: true, force: true });
 });
 
-const open = async (headers: Record<string, string> = {}): Promise<string> => (await fetch(page, { headers })).text();
-
 const statusOf = async (headers: Record<string, string> = {}): Promise<number> =>
   (await fetch(page, { headers })).status;
 
@@ -35,32 +34,41 @@ function basic(user: string, password: string): Record<string, string> {
   return { 'x-forwarded-for': '10.1.1.1', authorization: `Basic ${credentials}` };
 }
 
-test('the page shows statements as text, what failed and why, and the tables', async () => {
+test('the views show what failed and why, the tables and the server', async () => {
   await client.query('CREATE DATABASE shop');
   await client.query('CREATE TABLE shop.item (id INT PRIMARY KEY)');
-  await assert.rejects(client.query("SELECT '<img src=x>' FROM shop.missing"));
-  const html = await open();
-  assert.match(html, /&lt;img src=x&gt;/);
-  assert.ok(!html.includes('<img'));
-  assert.match(html, /1146: Table &#39;shop.missing&#39; doesn&#39;t exist/);
-  assert.match(html, /shop\.item/);
-  assert.match(html, new RegExp(`jdbc:mysql://127.0.0.1:${server.sqlPort}/shop`));
-  assert.ok(!/class="bad"/.test(html), 'every part has an answer');
+  await assert.rejects(client.query("SELECT 'x' FROM shop.missing"));
+  const dashboard = await DashboardClient.open(server.statusPort);
+  const [failure] = (await dashboard.view('statements')).failures;
+  assert.equal(failure?.statement, "SELECT 'x' FROM shop.missing");
+  assert.equal(failure.message, "Table 'shop.missing' doesn't exist");
+  assert.equal((await dashboard.view('tables'))[0]?.name, 'item');
+  const { state, port, members, load } = await dashboard.view('status');
+  assert.deepEqual([state, port, members.map(({ role }) => role)], ['healthy', server.sqlPort, ['server']]);
+  assert.ok(load.queriesPerSecond > 0, 'the first request sees the load');
+  assert.equal((await dashboard.view('jobs')).ddl[0]?.name, 'shop.item');
+  assert.deepEqual(await dashboard.view('replication'), { readers: [], channels: [] });
+  assert.equal((await dashboard.view('slow')).isLogOn, false);
 });
 
-test('its button ends a statement, and nobody else’s page does', async () => {
+test('a store reports the size of its disk', async () => {
+  const { blocks, bsize } = await statfs(dataDirectory);
+  const [rows] = await client.query('SELECT CAPACITY FROM information_schema.TIKV_STORE_STATUS');
+  assert.deepEqual(rows, [{ CAPACITY: `${((blocks * bsize) / 2 ** 30).toPrecision(4)}GiB` }]);
+});
+
+test('/kill ends a statement, but only for the page itself', async () => {
   const sleeper = await createConnection(server.url);
   try {
     const sleep = sleeper.query('SELECT SLEEP(60) AS woken');
-    let html = '';
-    while (!html.includes('SLEEP(60)')) html = await open();
-    const token = /name="token" value="(\w+)"/.exec(html)?.[1] ?? '';
+    const dashboard = await DashboardClient.open(server.statusPort);
+    const isRunning = "SELECT 1 FROM information_schema.PROCESSLIST WHERE INFO LIKE 'SELECT SLEEP%'";
+    for (let rows: unknown[] = []; rows.length === 0; ) [rows] = await client.query<RowDataPacket[]>(isRunning);
+    assert.equal((await dashboard.view('activity')).running[0]?.id, sleeper.threadId);
     const id = String(sleeper.threadId);
-    const end = (body: Record<string, string>): Promise<Response> =>
-      fetch(`${page}kill`, { method: 'POST', body: new URLSearchParams(body), redirect: 'manual' });
-    assert.equal((await end({ id, token: 'x'.repeat(token.length) })).status, 403);
-    assert.equal((await end({ id: `${id}; DROP DATABASE shop`, token })).status, 403);
-    assert.equal((await end({ id, token })).status, 303);
+    assert.equal(await dashboard.kill({ id, token: 'x'.repeat(dashboard.token.length) }), 403);
+    assert.equal(await dashboard.kill({ id: `${id}; DROP DATABASE shop` }), 403);
+    assert.equal(await dashboard.kill({ id }), 303);
     const [rows] = await sleep;
     assert.deepEqual(rows, [{ woken: 1 }]);
   } finally {
@@ -96,6 +104,7 @@ test('other loopback addresses, which sidecar proxies use, need an account', {
 test('once root has a password, this machine needs an account too', async () => {
   await client.query("ALTER USER root@localhost IDENTIFIED BY 'secret'");
   assert.equal(await statusOf(), 401);
+  assert.equal((await fetch(`${page}api/activity`)).status, 401);
   assert.equal((await fetch(`${page}kill`, { method: 'POST' })).status, 401);
   const { authorization = '' } = basic('root', 'secret');
   assert.equal(await statusOf({ authorization }), 200);

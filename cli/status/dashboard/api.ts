@@ -1,0 +1,307 @@
+/**
+ * The JSON that the dashboard's routes exchange with its browser code. Times are Unix milliseconds. This file imports
+ * nothing, because the browser code is compiled separately.
+ */
+
+export type Role = 'server' | 'gateway' | 'pd' | 'store' | 'binlog' | 'columnar';
+
+export interface Member {
+  readonly role: Role;
+  readonly address: string;
+  readonly statusAddress: string;
+  /** `Up`, `Down`, or another of PD's store states. */
+  readonly state: string;
+  readonly version: string;
+  /** 0 if it is unknown. */
+  readonly startedMs: number;
+  readonly labels: readonly string[];
+  readonly isLeader: boolean;
+  readonly cpuCores: number | null;
+  readonly memoryBytes: number | null;
+  readonly disk: { readonly freeBytes: number; readonly capacityBytes: number } | null;
+  readonly store: { readonly id: number; readonly regions: number; readonly leaders: number } | null;
+}
+
+export interface Load {
+  readonly queriesPerSecond: number;
+  readonly errorsPerSecond: number;
+  /** Null without queries. */
+  readonly p50Ms: number | null;
+  readonly p99Ms: number | null;
+  readonly connections: number;
+}
+
+export interface Status {
+  readonly state: 'healthy' | 'degraded' | 'unavailable';
+  readonly problems: readonly string[];
+  readonly version: string;
+  readonly nowMs: number;
+  /** The CSRF token that POST requests send back. */
+  readonly token: string;
+  /** The MySQL port of this gateway. */
+  readonly host: string;
+  readonly port: number;
+  readonly members: readonly Member[];
+  readonly load: Load;
+}
+
+export interface Series {
+  readonly name: string;
+  /** One value for each time. Null where nothing was recorded. */
+  readonly values: readonly (number | null)[];
+}
+
+export type GraphName = 'queries' | 'latency' | 'errors' | 'connections' | 'cpu' | 'memory' | 'disk' | 'lag';
+
+export interface History {
+  readonly timesMs: readonly number[];
+  readonly graphs: Readonly<Record<GraphName, readonly Series[]>>;
+}
+
+export interface TableSize {
+  readonly database: string;
+  readonly name: string;
+  readonly rows: number;
+  readonly bytes: number;
+}
+
+export interface Digest {
+  readonly database: string | null;
+  /** Null for the statements beyond the limit on digests. */
+  readonly text: string | null;
+  /** One statement with this digest. Null if it may hold a password. */
+  readonly sample: string | null;
+  readonly count: number;
+  readonly errors: number;
+  readonly totalMs: number;
+  readonly maxMs: number;
+  /** The highest among the gateways. */
+  readonly p99Ms: number;
+  readonly rowsExamined: number;
+  readonly rowsSent: number;
+  readonly rowsAffected: number;
+  readonly fullScans: number;
+  readonly lastSeenMs: number;
+}
+
+/** The latest failure of a digest. */
+export interface FailedStatement {
+  readonly database: string | null;
+  readonly digest: string | null;
+  /** Null if it may hold a password. */
+  readonly statement: string | null;
+  readonly errno: number;
+  readonly message: string;
+  readonly count: number;
+  readonly atMs: number;
+}
+
+export interface Statements {
+  readonly digests: readonly Digest[];
+  readonly failures: readonly FailedStatement[];
+}
+
+export interface SlowQuery {
+  readonly atMs: number;
+  readonly gateway: string;
+  readonly account: string;
+  readonly database: string;
+  readonly statement: string;
+  readonly tookMs: number;
+  readonly rowsExamined: number;
+  readonly rowsSent: number;
+}
+
+export interface SlowQueries {
+  readonly isLogOn: boolean;
+  readonly thresholdMs: number;
+  readonly queries: readonly SlowQuery[];
+}
+
+export interface RunningStatement {
+  readonly id: number;
+  readonly gateway: string;
+  readonly account: string;
+  readonly database: string | null;
+  readonly seconds: number;
+  readonly state: string | null;
+  readonly statement: string | null;
+}
+
+export interface OpenTransaction {
+  readonly connectionId: number;
+  readonly account: string;
+  readonly startedMs: number;
+  readonly isIdle: boolean;
+  /** The running statement or, in an idle transaction, the last one. */
+  readonly statement: string | null;
+  readonly locks: number;
+  readonly writes: number;
+}
+
+export interface LockWait {
+  readonly waiter: OpenTransaction;
+  /** Null if the holder has no connection, like a prepared XA transaction. */
+  readonly holder: OpenTransaction | null;
+  readonly waitedMs: number;
+  readonly object: string | null;
+}
+
+export interface Activity {
+  readonly running: readonly RunningStatement[];
+  readonly waits: readonly LockWait[];
+  readonly idle: readonly OpenTransaction[];
+}
+
+export interface HeatRow {
+  /** The keys of the row, such as `4,096 – 8,191`. Empty if the row is the whole table or index. */
+  readonly range: string;
+  /** Keys per second in each column. */
+  readonly reads: readonly number[];
+  readonly writes: readonly number[];
+}
+
+export interface HeatGroup {
+  readonly table: string;
+  /** The partition and the index, or '' for the rows of a table without partitions. */
+  readonly part: string;
+  readonly rows: readonly HeatRow[];
+}
+
+export interface HeatMap {
+  readonly startMs: number;
+  readonly columnMs: number;
+  readonly columns: number;
+  readonly groups: readonly HeatGroup[];
+}
+
+export interface DdlJob {
+  readonly id: number;
+  readonly name: string;
+  readonly type: string;
+  readonly state: string;
+  readonly schemaState: string;
+  readonly rowsDone: number;
+  /** The table's estimated number of rows. */
+  readonly rows: number | null;
+  readonly startedMs: number | null;
+  readonly finishedMs: number | null;
+}
+
+export interface BackupJob {
+  readonly kind: 'backup' | 'restore';
+  readonly gateway: string;
+  /** The target and the message are empty for a visitor who may not run SHOW BACKUPS. */
+  readonly target: string;
+  readonly message: string;
+  readonly state: 'Running' | 'Completed' | 'Failed';
+  readonly progress: number;
+  readonly bytes: number;
+  readonly startedMs: number;
+  readonly finishedMs: number | null;
+}
+
+export interface ColumnarJob {
+  readonly name: string;
+  readonly gateway: string;
+  readonly origin: string;
+  /** 1 or 0. */
+  readonly available: number;
+  readonly progress: number;
+  readonly bytes: number;
+}
+
+export interface Jobs {
+  readonly ddl: readonly DdlJob[];
+  readonly backups: readonly BackupJob[];
+  readonly columnar: readonly ColumnarJob[];
+}
+
+export interface BinlogReader {
+  readonly account: string;
+  readonly gateway: string;
+  readonly file: string;
+  readonly position: number;
+  readonly lagBytes: number;
+  readonly lagSeconds: number;
+}
+
+export interface Channel {
+  readonly name: string;
+  readonly source: string;
+  readonly receiver: string;
+  readonly applier: string;
+  readonly lagSeconds: number | null;
+  readonly error: string;
+}
+
+export interface Replication {
+  readonly readers: readonly BinlogReader[];
+  readonly channels: readonly Channel[];
+}
+
+export interface ResultSet {
+  /** Empty for a statement that returns no rows. */
+  readonly columns: readonly { readonly name: string; readonly isNumber: boolean }[];
+  readonly rows: readonly (readonly (string | null)[])[];
+  readonly affectedRows: number;
+  readonly warnings: number;
+  /** Whether rows were left out because of the console's limits. */
+  readonly isTruncated: boolean;
+}
+
+export interface QueryOutcome {
+  readonly results: readonly ResultSet[];
+  /** The number of results that were left out because of the console's limits. */
+  readonly omittedResults: number;
+  /** The error that ended the statements after those in `results`. */
+  readonly error: string | null;
+  readonly tookMs: number;
+  readonly database: string | null;
+  readonly inTransaction: boolean;
+}
+
+export interface Plan {
+  /** The output of EXPLAIN FORMAT=TREE. */
+  readonly tree: string;
+  /** Whether made-up values stood in for the placeholders of a prepared statement. */
+  readonly hasPlaceholders: boolean;
+}
+
+export interface SchemaObject {
+  readonly name: string;
+  /** The type of a column, or the kind of a table. */
+  readonly detail: string;
+}
+
+/** The responses of `GET api/NAME`. */
+export interface Views {
+  readonly status: Status;
+  readonly history: History;
+  readonly tables: readonly TableSize[];
+  readonly statements: Statements;
+  readonly slow: SlowQueries;
+  readonly activity: Activity;
+  readonly heat: HeatMap;
+  readonly jobs: Jobs;
+  readonly replication: Replication;
+}
+
+/** The requests and responses of `POST api/NAME`. */
+export interface Actions {
+  readonly login: [
+    { readonly user: string; readonly password: string },
+    { readonly session: string; readonly account: string },
+  ];
+  readonly logout: [object, object];
+  readonly query: [{ readonly sql: string }, QueryOutcome];
+  readonly cancel: [object, object];
+  /** Lists the databases, the tables of a database, or the columns of a table. */
+  readonly schema: [{ readonly database?: string; readonly table?: string }, readonly SchemaObject[]];
+  readonly plan: [{ readonly database: string | null; readonly sql: string }, Plan];
+}
+
+export const TOKEN_HEADER = 'x-shoal-token';
+export const SESSION_HEADER = 'x-shoal-session';
+/** The status of a response that asks for the dashboard's own login. A 401 would open the browser's password dialog. */
+export const LOGIN_REQUIRED = 428;

@@ -1,0 +1,26 @@
+/** The page at `/` of a process that has no dashboard. It gives the process's health and links to its other routes. */
+
+import type { Context } from 'hono';
+import { html } from 'hono/html';
+import { version } from '../../base/index.ts';
+
+export function processPage(context: Context, role: string, problem: string | undefined): Response | Promise<Response> {
+  context.header('Content-Security-Policy', "default-src 'none'; img-src data:; frame-ancestors 'none'");
+  context.header('Cache-Control', 'no-store');
+  return context.html(html`<!doctype html>
+<html lang="en">
+<meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<meta name="color-scheme" content="light dark">
+<link rel="icon" href="data:,">
+<title>${role} · Shoal</title>
+<h1>${role}</h1>
+<p>Shoal ${version}. ${problem === undefined ? 'This process is healthy.' : `This process is failing: ${problem}.`}</p>
+<ul>
+<li><a href="status">/status</a>: its state as JSON
+<li><a href="metrics">/metrics</a>: its Prometheus metrics
+<li><a href="health">/health</a> and <a href="live">/live</a>: readiness and liveness probes
+</ul>
+<p>The cluster's dashboard is on the status port of each SQL gateway.</p>
+</html>`);
+}

@@ -1,0 +1,65 @@
+/** A table whose numeric columns can be sorted. On a narrow screen, each row becomes a block of labelled values. */
+
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import type { Format } from '../format.ts';
+
+export interface Column<Row> {
+  readonly title: string;
+  /** A wide column takes the spare width, and a line of its own on a narrow screen. */
+  readonly kind?: 'number' | 'wide' | 'action';
+  readonly cell: (row: Row) => ComponentChildren;
+  readonly sortKey?: (row: Row) => number;
+}
+
+export function numeric<Row>(title: string, value: (row: Row) => number | null, format: Format): Column<Row> {
+  return { title, kind: 'number', cell: (row) => format(value(row)), sortKey: (row) => value(row) ?? -1 };
+}
+
+interface TableProps<Row> {
+  readonly columns: readonly Column<Row>[];
+  readonly rows: readonly Row[];
+  /** Identifies a row across refreshes, so that its buttons keep the focus. */
+  readonly keyOf: (row: Row) => string | number;
+  /** Shown instead of a table without rows. */
+  readonly empty: ComponentChildren;
+}
+
+export function Table<Row>({ columns, rows, keyOf, empty }: TableProps<Row>) {
+  const [sortedBy, setSortedBy] = useState<string>();
+  if (rows.length === 0) return <>{empty}</>;
+  const sortKey = columns.find(({ title }) => title === sortedBy)?.sortKey;
+  const sorted = sortKey === undefined ? rows : rows.toSorted((a, b) => sortKey(b) - sortKey(a));
+  return (
+    <div class="scroll">
+      <table class="list">
+        <thead>
+          <tr>
+            {columns.map(({ title, kind, sortKey: isSortable }) => (
+              <th key={title} scope="col" class={kind} aria-sort={title === sortedBy ? 'descending' : undefined}>
+                {isSortable ? (
+                  <button type="button" onClick={() => setSortedBy(title === sortedBy ? undefined : title)}>
+                    {title}
+                  </button>
+                ) : (
+                  <span class={kind === 'action' ? 'unseen' : undefined}>{title}</span>
+                )}
+              </th>
+            ))}
+          </tr>
+        </thead>
+        <tbody>
+          {sorted.map((row) => (
+            <tr key={keyOf(row)}>
+              {columns.map(({ title, kind, cell }) => (
+                <td key={title} class={kind} data-title={title}>
+                  {cell(row)}
+                </td>
+              ))}
+            </tr>
+          ))}
+        </tbody>
+      </table>
+    </div>
+  );
+}

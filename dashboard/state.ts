@@ -1,0 +1,79 @@
+/** The state that several components share. */
+
+import { useEffect, useState } from 'preact/hooks';
+
+/** A value whose changes render the components that use it again. */
+export class Shared<T> {
+  #value: T;
+  readonly #listeners = new Set<() => void>();
+
+  constructor(value: T) {
+    this.#value = value;
+  }
+
+  get value(): T {
+    return this.#value;
+  }
+
+  set(value: T): void {
+    this.#value = value;
+    for (const listener of this.#listeners) listener();
+  }
+
+  /** Returns a function that ends the subscription. */
+  subscribe(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => this.#listeners.delete(listener);
+  }
+}
+
+export function useShared<T>(shared: Shared<T>): T {
+  const [, setValue] = useState(() => shared.value);
+  useEffect(() => {
+    const update = (): void => setValue(() => shared.value);
+    update();
+    return shared.subscribe(update);
+  }, [shared]);
+  return shared.value;
+}
+
+/** The part of the URL after `#`, which selects the view. */
+export const route = new Shared(location.hash.slice(1));
+addEventListener('hashchange', () => route.set(location.hash.slice(1)));
+
+/** The time span of the graphs and the heat map. */
+export const spanMinutes = new Shared(15);
+
+/** The text in the console's editor. */
+export const draft = new Shared('');
+
+export function openInConsole(sql: string): void {
+  draft.set(draft.value.trim() === '' ? sql : `${draft.value.trimEnd()}\n\n${sql}`);
+  location.hash = 'console';
+}
+
+export type Theme = 'light' | 'dark';
+
+const THEME_KEY = 'shoal-theme';
+const prefersDark = matchMedia('(prefers-color-scheme: dark)');
+const systemTheme = (): Theme => (prefersDark.matches ? 'dark' : 'light');
+
+export const theme = new Shared<Theme>('light');
+
+function applyTheme(): void {
+  const stored = localStorage.getItem(THEME_KEY);
+  const chosen = stored === 'light' || stored === 'dark' ? stored : systemTheme();
+  document.documentElement.dataset['theme'] = chosen;
+  theme.set(chosen);
+}
+
+/** Switching back to the system's theme makes the page follow the system again. */
+export function toggleTheme(): void {
+  const next = theme.value === 'dark' ? 'light' : 'dark';
+  if (next === systemTheme()) localStorage.removeItem(THEME_KEY);
+  else localStorage.setItem(THEME_KEY, next);
+  applyTheme();
+}
+
+prefersDark.addEventListener('change', applyTheme);
+applyTheme();

@@ -1,0 +1,143 @@
+/** Tests the recording of metrics and key statistics, and how the dashboard combines those of several members. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { encodeInt64, type IndexId, type Key, keyOf, Metrics, type TableId } from '../../../base/index.ts';
+import { historyOf } from '../../../cli/status/dashboard/graphs.ts';
+import { heatMapOf } from '../../../cli/status/dashboard/heat-map.ts';
+import { MemberHistories } from '../../../cli/status/dashboard/member-reports.ts';
+import { HeatHistory } from '../../../cli/status/history/heat-history.ts';
+import { HISTORY_MS, MetricHistory, type Sample, sum } from '../../../cli/status/history/metric-history.ts';
+import { exportMetric } from '../../../cli/status/metric-definitions.ts';
+import { indexPrefix, recordKey, recordPrefix } from '../../../engine/index.ts';
+import { type MemberReport, QueryStatistics } from '../../../sql/index.ts';
+import type { FlowListener } from '../../../tikv-lite/index.ts';
+import { SimulatedWorld } from '../../simulation/env/simulated-world.ts';
+
+const MINUTE_MS = 60_000;
+
+test('metrics are recorded without a visitor, for one hour', async () => {
+  const world = new SimulatedWorld(1);
+  const [metrics, queries, history] = [
+    new Metrics(),
+    new QueryStatistics(),
+    new MetricHistory(world.machine('server')),
+  ];
+  exportMetric(metrics, 'shoal_sql_query_seconds', () => ({ bounds: [], counts: queries.counts, sum: 0 }));
+  exportMetric(metrics, 'shoal_replication_lag_seconds', () => new Map(Object.entries({ a: 3, b: 7 })));
+  history.start(metrics);
+  for (let minute = 0; minute < 62; minute++) {
+    queries.answered(2);
+    await world.run(MINUTE_MS);
+  }
+  const { samples } = await history.report(0);
+  history.close();
+  assert.equal(samples.length, 360);
+  assert.equal(sum(samples.flatMap((sample) => sample.queries ?? [])), 60);
+  assert.deepEqual([samples[0]?.sourceLagSeconds, samples[0]?.connections], [7, undefined]);
+  assert.equal((await history.report(samples.at(-3)?.atMs ?? 0)).samples.length, 2);
+});
+
+function gatewaySample(atMs: number, bucket: number, count: number, intervalMs = 10_000): Sample {
+  const queries = Array.from({ length: 17 }, (_, at) => (at === bucket ? count : 0));
+  return { atMs, intervalMs, cpuCores: 0, memoryBytes: 0, queries, errors: 0 };
+}
+
+test('rates are added over the gateways, and percentiles come from their combined histogram', () => {
+  const fast = [gatewaySample(20_003, 2, 900), gatewaySample(40_100, 2, 1809, 20_100)];
+  const slow = [gatewaySample(19_998, 8, 100)];
+  const members = Object.entries({ fast, slow }).map(([name, samples]) => ({ name, samples, hasData: false }));
+  const { timesMs, graphs } = historyOf(members, 42_000, 40_000);
+  assert.deepEqual(timesMs, [10_000, 20_000, 30_000, 40_000]);
+  assert.deepEqual(graphs.queries[0], { name: 'total', values: [null, 100, 90, 90] });
+  assert.deepEqual(
+    graphs.latency.map(({ values }) => values[1]),
+    [0.7778, 75, 95],
+  );
+  assert.deepEqual(graphs.lag, []);
+});
+
+test('the history of a dead member is kept for an hour, and a member that was missed is fetched in full', async () => {
+  const histories = new MemberHistories<{ atMs: number }>();
+  const update = (nowMs: number, instances: readonly string[]) => {
+    const entries = Array.from({ length: nowMs / MINUTE_MS }, (_, at) => ({ atMs: (at + 1) * MINUTE_MS }));
+    const collect = async (sinceMs: number) =>
+      instances.map(
+        (instance) => ({ instance, details: entries.filter(({ atMs }) => atMs > sinceMs) }) as MemberReport,
+      );
+    return histories.update(nowMs, collect, (details) => details as typeof entries);
+  };
+  const counts = () => histories.members.map(({ instance, entries }) => `${instance} ${entries.length}`);
+  await update(3 * MINUTE_MS, ['a']);
+  await update(5 * MINUTE_MS, ['b']);
+  assert.deepEqual(counts(), ['a 3', 'b 5']);
+  await update(HISTORY_MS + 5 * MINUTE_MS, ['b']);
+  assert.deepEqual(counts(), ['b 60']);
+});
+
+function region(
+  read: readonly Key[],
+  written: readonly Key[],
+  keysPerSample: number,
+): Parameters<FlowListener>[0][number] {
+  const sample = (isWrite: boolean) => (key: Key) => ({
+    key,
+    first: key,
+    last: key,
+    isWrite,
+    isRaw: false,
+    fixedShare: 0,
+    isOnePhase: false,
+  });
+  const [keysRead, keysWritten] = [read.length * keysPerSample, written.length * keysPerSample];
+  return {
+    flow: { keysRead, keysWritten, bytesRead: 0, bytesWritten: 0, readRequests: 0, writeRequests: 0 },
+    samples: [...read.map(sample(false)), ...written.map(sample(true))],
+  };
+}
+
+const row = (table: number, id: number): Key => recordKey(table as TableId, encodeInt64(id));
+
+function heatHistory(): { readonly history: HeatHistory; readonly time: { nowMs: number } } {
+  const time = { nowMs: 10_000 };
+  return { time, history: new HeatHistory({ nowMs: () => time.nowMs }) };
+}
+
+test('the heat map separates the tables, indexes and key ranges of one region', () => {
+  const { history, time } = heatHistory();
+  const entry = `${indexPrefix(7 as TableId, 2 as IndexId)}\x01abc` as Key;
+  history.record([region([row(7, -1), row(7, 1000), row(7, 1001), keyOf('mx')], [entry], 100)], 10_000);
+  time.nowMs = 25_000;
+  history.record([region([`${row(7, 1002)}\0\0` as Key, recordPrefix(7 as TableId)], [], 100)], 10_000);
+  const { groups } = heatMapOf(history.since(0), new Map(), 40_000, 30_000);
+  const busy = groups.flatMap(({ table, part, rows }) =>
+    rows
+      .filter(({ reads, writes }) => sum([...reads, ...writes]) > 0)
+      .map(({ range, reads, writes }) => [table, part, range, reads, writes]),
+  );
+  assert.deepEqual(busy, [
+    ['Table 7', '', '-128 – -1', [10, 5, 5], [0, 0, 0]],
+    ['Table 7', '', '896 – 1,023', [20, 5, 5], [0, 0, 0]],
+    ['Table 7', 'index 2', '0x016162630000…', [0, 0, 0], [10, 0, 0]],
+    ['Metadata', '', '', [10, 0, 0], [0, 0, 0]],
+  ]);
+});
+
+test('the key statistics are bounded, and lose no load', () => {
+  const { history, time } = heatHistory();
+  const regions = Array.from({ length: 50 }, (_, table) =>
+    region(
+      Array.from({ length: 100 }, (_, id) => row(table + 1, id * 2 ** 40)),
+      [],
+      20,
+    ),
+  );
+  history.record(regions, 10_000);
+  const parts = history.since(0)[0]?.parts ?? [];
+  assert.equal(parts.length, 33);
+  assert.ok(parts.every(({ bins }) => bins.length <= 32));
+  assert.equal(sum(parts.flatMap(({ bins }) => bins.map(([, reads]) => reads))), 100_000);
+  time.nowMs += HISTORY_MS;
+  history.record([], 10_000);
+  assert.deepEqual(history.since(0), []);
+});
