@@ -25,7 +25,15 @@ export function servePipeline(pipeline: Pipeline, { env, storage, serverUuid, su
   const catchUp = async (): Promise<void> => {
     const reached = pipeline.reach(await storage.currentTs()).then(() => true);
     if ((await within(timers, CATCH_UP_MS, reached)) !== true)
-      throw sqlErrors.binlogLoggingImpossible(`${subject} is far behind, or its disk is full`);
+      throw sqlErrors.binlogLoggingImpossible(`${subject} ${reasonForLag(pipeline)}`);
   };
   return new ServedLog({ files: pipeline.files, timers, serverUuid, catchUp });
+}
+
+function reasonForLag({ holdUp }: Pipeline): string {
+  if (holdUp === undefined) return 'is far behind, or its disk is full';
+  const { regionId, transaction } = holdUp;
+  return transaction === undefined
+    ? `is waiting for region ${regionId}, which has no leader or is being scanned`
+    : `is waiting for the transaction with start_ts ${transaction.startTs} in region ${regionId}`;
 }

@@ -36,6 +36,7 @@ import type { Storage } from '../../tikv-lite/index.ts';
 import { LOST_NOTICE_MS, notifiedTask } from '../../tikv-lite/index.ts';
 import { startNoteCleanup } from '../note-cleanup.ts';
 import { readerOf } from '../serve/mariadb-client.ts';
+import { CATCH_UP_MS } from '../serve-pipeline.ts';
 import { DumpPosition } from './dump-position.ts';
 import { binlogAddresses } from './node-addresses.ts';
 
@@ -60,8 +61,8 @@ interface Node {
   readonly service: Service;
 }
 
-/** The timeout is long because a status request waits for the binlog to catch up. */
-const CALL = { timeoutMs: 30_000 } as const;
+/** A request waits for the binlog to catch up. The node gives up first, so that the client learns the reason. */
+const CALL = { timeoutMs: CATCH_UP_MS + 5000 } as const;
 const CONNECT = { timeoutMs: 2000 } as const;
 const WATCH_MS = 1000;
 const UNREAD_MS = 60_000;
