@@ -105,8 +105,9 @@ class Prometheus {
 /** Checks that every metric in the rules is exported by some process. */
 async function isAllTold(prometheus: Prometheus): Promise<void> {
   const names = new Set((await readFile(RULES, 'utf8')).match(/\bshoal_[a-z_]+\b/g));
-  // These metrics are absent, because there is no log backup and there have been no errors.
-  for (const absent of ['shoal_backup_log_lag_seconds', 'shoal_sql_errors']) names.delete(absent);
+  // These metrics are absent, because there is no log backup, no running channel, and there have been no errors.
+  for (const absent of ['shoal_backup_log_lag_seconds', 'shoal_replication_lag_seconds', 'shoal_sql_errors'])
+    names.delete(absent);
   const endMs = Date.now() + FIRING_TIMEOUT_MS;
   for (const name of names)
     while ((await prometheus.query(`count(${name})`, '')).size === 0) {
@@ -133,8 +134,13 @@ async function clusterIsWatched(): Promise<void> {
     await connection.query('CREATE DATABASE d');
     await connection.query('CREATE TABLE d.t (id INT PRIMARY KEY)');
     await connection.query('ALTER TABLE d.t SET TIFLASH REPLICA 1');
+    const source = `SOURCE_HOST = '${host}', SOURCE_PORT = ${port}, SOURCE_USER = 'nobody', SOURCE_SSL = 1`;
+    await connection.query(`CHANGE REPLICATION SOURCE TO ${source}`);
     await isAllTold(prometheus);
     await prometheus.isQuiet();
+
+    await connection.query('START REPLICA');
+    await prometheus.fires('ShoalReplicationFailed');
 
     await refused(connection, "BACKUP DATABASE * TO 'local:///proc/nothing'");
     const others = [
