@@ -22,6 +22,9 @@ function scenario(
       const target = await startTarget();
       try {
         await work(source, target);
+      } catch (error) {
+        console.error(target.log?.() ?? '');
+        throw error;
       } finally {
         await target.stop();
       }

@@ -27,6 +27,8 @@ export interface Target {
   readonly port: number;
   /** Kills all processes with SIGKILL, and starts them again on the same data and ports. */
   crash(): Promise<void>;
+  /** Returns the log since the last start, unless that goes to the standard error anyway. */
+  log?(): string;
   stop(): Promise<void>;
 }
 
@@ -82,6 +84,7 @@ export async function startPlayground(): Promise<Target> {
   };
   return {
     port: playground.parts.find(({ role }) => role === 'sql')?.port ?? 0,
+    log: () => playground.log,
     crash: async () => {
       await kill();
       playground = await start();
