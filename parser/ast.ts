@@ -488,7 +488,8 @@ export type AggregateName =
   | 'st_collect'
   | 'json_arrayagg'
   | 'json_objectagg'
-  | 'approx_count_distinct';
+  | 'approx_count_distinct'
+  | 'approx_percentile';
 
 export interface AggregateFunction extends Span {
   readonly kind: 'aggregate';
@@ -652,12 +653,19 @@ export interface Select extends Span {
   readonly groupBy: GroupBy | undefined;
   readonly having: Expression | undefined;
   readonly windows: readonly NamedWindow[];
+  readonly qualify?: Expression;
 }
 
 export interface GroupBy {
   readonly items: readonly OrderItem[];
+  /** The whole list is one ROLLUP, in MySQL's sense. */
   readonly rollup: boolean;
+  /** The result of expanding CUBE, GROUPING SETS and any other ROLLUP. */
+  readonly sets?: readonly GroupingSet[];
 }
+
+/** Positions in the items of GROUP BY. */
+export type GroupingSet = readonly number[];
 
 export type SelectItem = SelectExpression | SelectWildcard;
 
@@ -790,7 +798,7 @@ export type JsonTableColumn =
 /** Joins without condition are CROSS; a parenthesised comma list is a chain of cross joins. */
 export interface Join extends Span {
   readonly kind: 'join';
-  readonly type: 'inner' | 'cross' | 'left' | 'right' | 'straight';
+  readonly type: 'inner' | 'cross' | 'left' | 'right' | 'full' | 'straight';
   readonly natural: boolean;
   readonly left: TableReference;
   readonly right: TableReference;

@@ -24,10 +24,11 @@ export const AGGREGATES = new Map<string, AggregateName>([
   ['json_arrayagg', 'json_arrayagg'],
   ['json_objectagg', 'json_objectagg'],
   ['approx_count_distinct', 'approx_count_distinct'],
+  ['approx_percentile', 'approx_percentile'],
 ]);
 
 /** The aggregates whose names are not keywords, so that white space may precede the parenthesis. */
-export const SPACED_AGGREGATES = new Set(['avg', 'approx_count_distinct']);
+export const SPACED_AGGREGATES = new Set(['avg', 'approx_count_distinct', 'approx_percentile']);
 
 /** The function names that are keywords only if the parenthesis follows immediately, or under IGNORE_SPACE. */
 export const ADJACENT_FUNCTIONS = new Set([

@@ -563,7 +563,7 @@ export abstract class FunctionParser extends TypeParser {
     if (name === 'group_concat') {
       if (this.acceptAll('ORDER', 'BY')) orderBy = this.orderItems();
       if (this.accept('SEPARATOR')) separator = this.#separator();
-    } else if (args.length > 1 && !(distinct || name === 'json_objectagg' || name === 'approx_count_distinct')) {
+    } else if (args.length > 1 && !(distinct || name === 'json_objectagg' || name.startsWith('approx_'))) {
       throw this.unexpected();
     }
     this.expect(')');

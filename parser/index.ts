@@ -22,8 +22,9 @@ export {
 export { placeholderOffsets } from './placeholder-offsets.ts';
 export { PLACEMENT_COUNTS, PLACEMENT_TEXTS } from './placement-names.ts';
 export type { PlainValue } from './plain-rows.ts';
-export { printExpression, printQuery, printStatement } from './print.ts';
+export { groupByText, printExpression, printQuery, printStatement } from './print.ts';
 export { quoteIdentifier, quoteString } from './print-expression.ts';
+export { isSameUnion } from './query/unions.ts';
 export { namesPassword, textForLists, textForLogs } from './secret-text.ts';
 export { type ScriptItem, ScriptSplitter, type SplitOptions, splitScript } from './split-script.ts';
 export { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
@@ -31,5 +32,4 @@ export type * from './statement.ts';
 export { statementSource, withoutVersionedComments } from './statement-source.ts';
 export { nestingTooDeep } from './syntax-error.ts';
 export { plainQuery, plainSelect, queryOf } from './synthetic-query.ts';
-export { isSameUnion } from './unions.ts';
 export { withoutSecrets } from './url-secrets.ts';

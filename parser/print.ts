@@ -5,6 +5,7 @@ import type {
   Assignment,
   Delete,
   Expression,
+  GroupBy,
   Hint,
   Identifier,
   Insert,
@@ -12,6 +13,7 @@ import type {
   JsonTableColumn,
   Limit,
   LockingClause,
+  OrderItem,
   QueryBody,
   QueryExpression,
   Select,
@@ -105,9 +107,8 @@ function printSelect(select: Select): string {
   parts.push(...select.options, select.items.map(printItem).join(', '));
   if (select.from.length > 0) parts.push(`from ${select.from.map(printReference).join(', ')}`);
   if (select.where !== undefined) parts.push(`where ${expressions.print(select.where)}`);
-  if (select.groupBy !== undefined) {
-    parts.push(`group by ${expressions.order(select.groupBy.items)}${select.groupBy.rollup ? ' with rollup' : ''}`);
-  }
+  if (select.groupBy !== undefined)
+    parts.push(`group by ${groupByText(select.groupBy, (item) => expressions.order([item]), ', ')}`);
   if (select.having !== undefined) parts.push(`having ${expressions.print(select.having)}`);
   if (select.windows.length > 0) {
     const windows = select.windows.map(
@@ -115,7 +116,19 @@ function printSelect(select: Select): string {
     );
     parts.push(`window ${windows.join(', ')}`);
   }
+  if (select.qualify !== undefined) parts.push(`qualify ${expressions.print(select.qualify)}`);
   return parts.join(' ');
+}
+
+/** Returns the text after GROUP BY. */
+export function groupByText(
+  { items, rollup, sets }: GroupBy,
+  print: (item: OrderItem) => string,
+  comma: string,
+): string {
+  const texts = items.map(print);
+  if (sets === undefined) return `${texts.join(comma)}${rollup ? ' with rollup' : ''}`;
+  return `grouping sets(${sets.map((set) => `(${set.map((at) => texts[at]).join(comma)})`).join(comma)})`;
 }
 
 function printHints(hints: readonly Hint[]): string {
@@ -226,6 +239,7 @@ function printJoin(join: Extract<TableReference, { readonly kind: 'join' }>): st
     cross: 'cross join',
     left: 'left join',
     right: 'right join',
+    full: 'full outer join',
     straight: 'straight_join',
   };
   const operator = `${join.natural ? 'natural ' : ''}${words[join.type]}`;

@@ -8,6 +8,7 @@ import type {
   Expression,
   FrameBound,
   GroupBy,
+  GroupingSet,
   Hint,
   Identifier,
   IndexHint,
@@ -31,19 +32,24 @@ import type {
 } from './ast.ts';
 import { ExpressionParser } from './expression-parser.ts';
 import { parseHints } from './hint-text.ts';
-import { JoinChain, type JoinOperator } from './join-chain.ts';
 import { MAX_SET_OPERATIONS, UNION_GROUP } from './limits.ts';
+import { combinedSets, cubeSets, listedSets, rollupSets } from './query/grouping-sets.ts';
+import { JoinChain, type JoinOperator } from './query/join-chain.ts';
+import { isSameUnion } from './query/unions.ts';
 import { nameOfAlias, resultName } from './result-name.ts';
 import { decodeSource } from './source.ts';
 import { derivedTableNeedsAlias, misplacedInto, nestingTooDeep, repeatedInto, wrongUsage } from './syntax-error.ts';
+import type { TokenSymbol } from './token-reader.ts';
 import { TOKEN } from './tokens.ts';
-import { isSameUnion } from './unions.ts';
 
 const INTERSECT_LEVEL = 2;
 /** The tokens that may follow a table in FROM. */
 const AFTER_TABLE = [
   ')', ',', 'WHERE', 'ON', 'USING', 'JOIN', 'INNER', 'CROSS', 'LEFT', 'RIGHT', 'NATURAL', 'STRAIGHT_JOIN', 'GROUP',
   'HAVING', 'WINDOW', 'ORDER', 'LIMIT', 'UNION', 'INTO', 'FOR', 'SET',
+] as const; // biome-ignore format: a list of words
+const AFTER_ALIAS = [
+  ...AFTER_TABLE, '}', 'USE', 'IGNORE', 'FORCE', 'TABLESAMPLE', 'EXCEPT', 'INTERSECT', 'LOCK', 'WITH', 'PARTITION',
 ] as const; // biome-ignore format: a list of words
 const SET_OPERATORS = { INTERSECT: 'intersect', UNION: 'union', EXCEPT: 'except' } as const;
 const UNION_LEVEL = 1;
@@ -209,6 +215,7 @@ export class QueryParser extends ExpressionParser {
     const groupBy = this.acceptAll('GROUP', 'BY') ? this.#groupBy() : undefined;
     const having = this.accept('HAVING') ? this.expression() : undefined;
     const windows = this.accept('WINDOW') ? this.commaList(() => this.#namedWindow()) : [];
+    const qualify = this.accept('QUALIFY') ? this.expression() : undefined;
     if (into !== undefined) this.#earlyInto = into;
     return {
       kind: 'select',
@@ -220,6 +227,7 @@ export class QueryParser extends ExpressionParser {
       groupBy,
       having,
       windows,
+      ...(qualify && { qualify }),
       start,
       end: this.end,
     };
@@ -284,22 +292,53 @@ export class QueryParser extends ExpressionParser {
   }
 
   #groupBy(): GroupBy {
-    if (this.is('ROLLUP') && this.peekIs(1, '(')) {
-      this.index += 2;
-      const items = this.orderItems();
-      this.expect(')');
-      return { items, rollup: true };
+    const items: OrderItem[] = [];
+    const first = this.index;
+    let isPlain = true;
+    const elements = this.commaList(() => {
+      const sets = this.#groupingElement(items);
+      isPlain &&= sets === undefined;
+      return sets ?? [[items.push(this.#orderItem()) - 1]];
+    });
+    if (isPlain) {
+      if (this.acceptAll('WITH', 'CUBE')) return { items, rollup: false, sets: cubeSets(elements.flat()) };
+      return { items, rollup: this.acceptAll('WITH', 'ROLLUP') };
     }
-    const items = this.orderItems();
-    return { items, rollup: this.acceptAll('WITH', 'ROLLUP') };
+    const sets = combinedSets(elements);
+    const isRollup = elements.length === 1 && this.peekIs(first - this.index, 'ROLLUP');
+    return isRollup && sets.length === items.length + 1 ? { items, rollup: true } : { items, rollup: false, sets };
+  }
+
+  /** Parses ROLLUP, CUBE, GROUPING SETS or `()`, if one comes next, and adds its expressions to `items`. */
+  #groupingElement(items: OrderItem[]): readonly GroupingSet[] | undefined {
+    const list = <T>(item: () => T): T[] => {
+      this.enter();
+      const parsed = this.commaList(item);
+      this.expect(')');
+      this.leave();
+      return parsed;
+    };
+    const set = (): GroupingSet => {
+      const { expression, descending } = this.#orderItem();
+      const members = expression.kind === 'row' ? expression.items : [expression];
+      return members.map((member) => items.push({ expression: member, descending }) - 1);
+    };
+    const opens = (...symbols: readonly TokenSymbol[]): boolean =>
+      symbols.every((symbol, i) => this.peekIs(i, symbol)) && this.acceptAll(...symbols);
+    if (opens('(', ')')) return [[]];
+    if (opens('ROLLUP', '(')) return rollupSets(list(set));
+    if (opens('CUBE', '(')) return cubeSets(list(set));
+    if (opens('GROUPING', 'SETS', '(')) return listedSets(list(() => this.#groupingElement(items) ?? [set()]));
+    return undefined;
   }
 
   protected orderItems(): OrderItem[] {
-    return this.commaList(() => {
-      const expression = this.expression();
-      const descending = this.acceptOneOf('ASC', 'DESC') === 'DESC';
-      return { expression, descending };
-    });
+    return this.commaList(() => this.#orderItem());
+  }
+
+  #orderItem(): OrderItem {
+    const expression = this.expression();
+    return { expression, descending: this.acceptOneOf('ASC', 'DESC') === 'DESC' };
   }
 
   protected limitClause(): Limit | undefined {
@@ -480,15 +519,22 @@ export class QueryParser extends ExpressionParser {
 
   /** Parses a table factor and its joins. */
   protected tableReference(): TableReference {
-    const chain = new JoinChain(this.#tableFactor());
+    let table = this.#tableFactor();
+    const chain = new JoinChain(table);
     for (;;) {
+      const left = table;
+      const followsFull = this.is('JOIN') && this.peekIs(-1, 'FULL') && !this.peekIs(-2, 'AS');
       const operator = this.#joinOperator();
       if (operator === undefined) break;
       this.enter();
-      chain.push(operator, this.#tableFactor(), this.end);
+      table = this.#tableFactor();
+      chain.push(operator, table, this.end);
       while (chain.takesCondition) {
         if (this.accept('ON')) {
-          chain.condition(this.expression(), [], this.end);
+          const first = this.index;
+          const on = this.expression();
+          if (followsFull && left.kind === 'table' && this.#ignoresAlias(left, first)) chain.takeAliasAsFull(left);
+          chain.condition(on, [], this.end);
         } else if (this.accept('USING')) {
           const using = this.identifiersInParentheses();
           chain.condition(undefined, using, this.end);
@@ -498,6 +544,19 @@ export class QueryParser extends ExpressionParser {
     for (let i = 0; i < chain.joins; i++) this.leave();
     if (!chain.isComplete) throw this.unexpected();
     return chain.finish();
+  }
+
+  /**
+   * In MySQL, FULL in `a FULL JOIN b` is an alias. It is a keyword only if the tokens from `first` on qualify a column
+   * with the table's own name and none with the alias, which MySQL would refuse.
+   */
+  #ignoresAlias({ table, alias }: BaseTable, first: number): boolean {
+    const end = this.index;
+    const qualifiers = new Set<string>();
+    for (this.index = first; this.index < end; this.index++)
+      if (this.isIdentifier() && this.peekIs(1, '.')) qualifiers.add(this.identifier().name);
+    this.index = end;
+    return alias !== undefined && qualifiers.has(table.name.name) && !qualifiers.has(alias.name);
   }
 
   #joinOperator(): JoinOperator | undefined {
@@ -519,9 +578,11 @@ export class QueryParser extends ExpressionParser {
       case 'LEFT':
       case 'RIGHT':
         return this.#outerJoin(false);
+      case 'FULL':
+        return this.peekIs(1, 'OUTER') || this.peekIs(1, 'JOIN') ? this.#outerJoin(false) : undefined;
       case 'NATURAL':
         this.index++;
-        if (this.isAny('LEFT', 'RIGHT')) return this.#outerJoin(true);
+        if (this.isAny('LEFT', 'RIGHT', 'FULL')) return this.#outerJoin(true);
         this.accept('INNER');
         this.expect('JOIN');
         return { type: 'inner', natural: true };
@@ -531,7 +592,7 @@ export class QueryParser extends ExpressionParser {
   }
 
   #outerJoin(natural: boolean): JoinOperator {
-    const type = this.expectOneOf('LEFT', 'RIGHT') === 'LEFT' ? 'left' : 'right';
+    const type = ({ LEFT: 'left', RIGHT: 'right', FULL: 'full' } as const)[this.expectOneOf('LEFT', 'RIGHT', 'FULL')];
     this.accept('OUTER');
     this.expect('JOIN');
     return { type, natural };
@@ -596,7 +657,7 @@ export class QueryParser extends ExpressionParser {
     const asOf = this.#asOf();
     const sample = this.#sample();
     const hasAs = this.accept('AS');
-    const alias = hasAs || this.isIdentifier() ? this.identifier() : undefined;
+    const alias = hasAs || this.#isAlias() ? this.identifier() : undefined;
     const indexHints = this.#indexHints();
     return {
       kind: 'table',
@@ -609,6 +670,14 @@ export class QueryParser extends ExpressionParser {
       start,
       end: this.end,
     };
+  }
+
+  /** FULL and QUALIFY are not reserved. They are keywords where an alias could not be followed by the next token. */
+  #isAlias(): boolean {
+    if (this.is('FULL')) return !this.peekIs(1, 'OUTER');
+    if (!this.is('QUALIFY')) return this.isIdentifier();
+    if (this.peekIs(1, 'LEFT') || this.peekIs(1, 'RIGHT')) return !this.peekIs(2, '(');
+    return this.peekType(1) === TOKEN.end || AFTER_ALIAS.some((symbol) => this.peekIs(1, symbol));
   }
 
   /** Parses an optional PARTITION (p0, p1). */

@@ -523,6 +523,12 @@ export const sqlErrors = {
   variableIsReadonly: (scope: string, name: string, where: string) =>
     error(1621, 'HY000', `${scope} variable '${name}' is read-only. Use SET ${where} to assign the value`),
   unknownLocale: (name: string) => error(1649, 'HY000', `Unknown locale: '${cut(name, 64)}'`),
+  fullAsIdentifier: () =>
+    error(
+      4119,
+      'HY000',
+      'Using FULL as unquoted identifier is deprecated, please use quotes or rename the identifier.',
+    ),
   warnDeprecatedSyntaxNoReplacement: (what: string) =>
     error(1681, 'HY000', `'${what}' is deprecated and will be removed in a future release.`),
   spatialMustHaveGeometry: () => error(1687, '42000', 'A SPATIAL index may only contain a geometrical type column'),

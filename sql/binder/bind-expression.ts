@@ -84,6 +84,7 @@ const LENDS_ALIASES: ReadonlySet<ClauseName> = new Set([
   'field list',
   'group statement',
   'having clause',
+  'qualify clause',
   'order clause',
 ]);
 
@@ -91,6 +92,7 @@ const CONDITIONS: ReadonlySet<ClauseName> = new Set([
   'where clause',
   'on clause',
   'having clause',
+  'qualify clause',
   'a table function argument',
 ]);
 

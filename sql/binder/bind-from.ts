@@ -2,7 +2,7 @@
  * Binds the FROM clause (tables, views, derived tables, common table expressions and joins) to a plan and a name scope.
  */
 
-import { assertNever } from '../../base/index.ts';
+import { assertNever, defined } from '../../base/index.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
@@ -18,7 +18,7 @@ import {
   noIndexHints,
   type PlanColumn,
 } from '../plan/logical-plan.ts';
-import { apply, applyPending, join, oneRow, type PendingApply, select } from '../plan/plan-builders.ts';
+import { apply, applyPending, join, oneRow, type PendingApply, project, select } from '../plan/plan-builders.ts';
 import { type CompatibilityHost, reportIgnored } from '../statement/compatibility.ts';
 import { arrayText } from '../table/array-index.ts';
 import { type BindContext, privilegeTargetOf } from './bind-context.ts';
@@ -36,7 +36,7 @@ import {
 } from './block.ts';
 import { isMaterializedQuery } from './materialized-derived-table.ts';
 import { roundMaterialized } from './materialized-digits.ts';
-import { outerJoin } from './outer-join.ts';
+import { fullOuterJoin, outerJoin } from './outer-join.ts';
 import { originOf, valueType } from './result-columns.ts';
 import { checkLockedNames, lockSources, rowLock } from './row-locks.ts';
 import { FromScope, type IndexedExpression, type Relation, type ScopeColumn } from './scope.ts';
@@ -368,8 +368,9 @@ function bindJoin(
 ): BoundFrom {
   const left = bindReference(context, block, reference.left, outerLeft);
   const visibleLeft = outerLeft === undefined ? left : { ...left, scope: outerLeft.scope.join(left.scope) };
-  // The right table of a RIGHT JOIN is read first, so it cannot reference the left side.
-  const isFirst = reference.type === 'right';
+  // The right table of a RIGHT or FULL JOIN is read by itself, so it cannot reference the left side.
+  const isFirst = reference.type === 'right' || reference.type === 'full';
+  warnOfFullAsAlias(context, reference);
   const right = bindReference(context, block, reference.right, isFirst ? outerLeft : visibleLeft);
   const scopes = joinScopes(reference, left.scope, right.scope);
   const applies: PendingApply[] = [];
@@ -380,7 +381,54 @@ function bindJoin(
     conditions.push(...conjuncts(binder.bind(reference.on)));
   }
   const plan = joinPlans(context, reference, left.plan, right.plan, conditions, applies);
-  return { plan, scope: scopes.result };
+  if (reference.type !== 'full') return { plan, scope: scopes.result };
+  return withFullJoinScope(context, reference, plan, left, right);
+}
+
+/** `a FULL JOIN b USING (…)` is an inner join in MySQL, with FULL as an alias, which is rarely what was meant. */
+function warnOfFullAsAlias(context: BindContext, { left }: ast.Join): void {
+  const table = left.kind === 'join' ? left.right : left;
+  if (table.kind === 'join' || table.alias?.quoted !== false || table.alias.name.toLowerCase() !== 'full') return;
+  const { errno, message } = sqlErrors.fullAsIdentifier();
+  context.warnings.push({ level: 'Warning', errno, message });
+}
+
+/** Names the columns of a full outer join. A common column of USING or NATURAL has the value of either side. */
+function withFullJoinScope(
+  context: BindContext,
+  reference: ast.Join,
+  plan: LogicalPlan,
+  left: BoundFrom,
+  right: BoundFrom,
+): BoundFrom {
+  const outputs = new Map(
+    [...left.plan.columns, ...right.plan.columns].map(({ uid }, i) => [uid, plan.columns[i]?.uid]),
+  );
+  const [one, other] = [left, right].map(({ scope }) =>
+    nullableScope(scope, (uid) => defined(outputs.get(uid), 'a column in scope is in the plan')),
+  ) as [FromScope, FromScope];
+  const both = one.join(other);
+  const names = commonNames(reference, one, other);
+  if (names.length === 0) return { plan, scope: both };
+  const sources = names.map((name) => [one, other].map((side) => columnNamed(side, name, 'from clause')));
+  for (const column of sources.flat()) context.needsColumn(column);
+  const values = sources.map((pair) => context.call('coalesce', pair.map(columnOf)));
+  const common = values.map(
+    ({ type }, i): ScopeColumn => ({
+      uid: context.nextUid(),
+      type,
+      name: sources[i]?.[0]?.name ?? '',
+      relation: { alias: '', database: '' },
+      origin: undefined,
+      hidden: false,
+    }),
+  );
+  const rest = both.visible.filter((column) => !sources.some((pair) => pair.includes(column)));
+  const columns = [...plan.columns, ...common.map(({ uid, type, name }) => ({ uid, type, name }))];
+  return {
+    plan: project(plan, columns, [...plan.columns.map(columnOf), ...values]),
+    scope: new FromScope([...both.columns, ...common], [...common, ...rest], both.relations),
+  };
 }
 
 function joinPlans(
@@ -404,6 +452,8 @@ function joinPlans(
       return outerJoin(context, left, right, conditions, applies);
     case 'right':
       return outerJoin(context, right, left, conditions, applies);
+    case 'full':
+      return fullOuterJoin(context, left, right, conditions, applies);
     default:
       return assertNever(reference.type);
   }
@@ -416,9 +466,10 @@ interface JoinScopes {
   equalities(context: BindContext): readonly Expression[];
 }
 
-function nullableScope(scope: FromScope): FromScope {
+function nullableScope(scope: FromScope, uidOf = (uid: number): number => uid): FromScope {
   const byColumn = new Map<ScopeColumn, ScopeColumn>();
-  for (const column of scope.columns) byColumn.set(column, { ...column, type: { ...column.type, nullable: true } });
+  for (const column of scope.columns)
+    byColumn.set(column, { ...column, uid: uidOf(column.uid), type: { ...column.type, nullable: true } });
   const mapped = (column: ScopeColumn): ScopeColumn => byColumn.get(column) ?? column;
   return new FromScope(scope.columns.map(mapped), scope.visible.map(mapped), scope.relations);
 }

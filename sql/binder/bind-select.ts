@@ -1,6 +1,6 @@
 /**
- * Binds one SELECT query block. The stages follow MySQL's order: FROM, WHERE, grouping, HAVING, windows, select list,
- * DISTINCT, ORDER BY, LIMIT. All expressions are bound before the aggregation is built, because the aggregates in them
+ * Binds one SELECT query block. The stages follow MySQL's order: FROM, WHERE, grouping, HAVING, windows, QUALIFY, select
+ * list, DISTINCT, ORDER BY, LIMIT. All expressions are bound before the aggregation is built, because the aggregates in them
  * determine its output.
  */
 
@@ -77,6 +77,7 @@ export function bindSelect(context: BindContext, block: Block, node: ast.Select,
   const groupBy = bindGroupBy(context, node, items, { ...clauses, applies: stages.group });
   if (node.windows.length > 0) checkNamedWindows(windows);
   const having = bindHaving(node, items, groupBy, { ...clauses, clause: 'having clause', applies: stages.having });
+  const qualify = bindQualify(node, { ...clauses, applies: stages.having });
   const isAggregated = node.groupBy !== undefined || aggregates.calls.length > 0;
   block.isUngrouped = !isAggregated && !node.distinct;
   const requests = bindOrderBy(tail.orderBy, items, { ...clauses, clause: 'order clause' }, isAggregated);
@@ -85,6 +86,7 @@ export function bindSelect(context: BindContext, block: Block, node: ast.Select,
   let stage: BlockExpressions = {
     items,
     having,
+    qualify,
     // The result is a single row, so ORDER BY is dropped.
     sorts: isAggregated && node.groupBy === undefined ? [] : requests,
     windows,
@@ -109,13 +111,13 @@ export function bindSelect(context: BindContext, block: Block, node: ast.Select,
   } else {
     stage = rewriteStage(stage, withoutGroups);
   }
-  const filtered = addHaving(context, plan, stage);
+  const filtered = addFilter(context, { plan, applies: stage.applies }, stage.having);
   const windowed = addWindows(context, filtered.plan, stage.windows, filtered.applies);
   const distinct = node.distinct && !isDistinctByGroups(node, items, groupBy);
   const isKept = block.isBranch === true || node.distinct || node.groupBy !== undefined || windows.windows.length > 0;
   const query = finishSelect(
     { context, scope: from.scope, distinct, isKept, anyValues, limit: tail.limit, aggregates: aggregates.calls },
-    windowed,
+    addFilter(context, windowed, stage.qualify),
     stage,
   );
   const { indexed } = from.scope;
@@ -144,7 +146,7 @@ function newStages(node: ast.Select): Stages {
 
 /** Returns whether DISTINCT is redundant because every GROUP BY expression is selected. */
 function isDistinctByGroups(node: ast.Select, items: readonly SelectItem[], groupBy: readonly Expression[]): boolean {
-  if (node.groupBy === undefined || node.groupBy.rollup) return false;
+  if (node.groupBy === undefined || node.groupBy.rollup || node.groupBy.sets !== undefined) return false;
   return groupBy.every((group) => items.some((item) => sameExpression(item.expression, group)));
 }
 
@@ -291,6 +293,15 @@ function bindHaving(
   return conjuncts(new ExpressionBinder({ ...options, having }).bind(node.having));
 }
 
+/** Throws 1221 if neither the select list nor the condition has a window function. */
+function bindQualify(node: ast.Select, options: ExpressionBinderOptions): readonly Expression[] {
+  if (node.qualify === undefined) return [];
+  const binder = new ExpressionBinder({ ...options, clause: 'qualify clause', aliases: 'fallback', fixLiterals: true });
+  const condition = binder.bind(node.qualify);
+  if (options.windows?.windows.length === 0) throw sqlErrors.wrongUsage('QUALIFY', 'a query without window functions');
+  return conjuncts(condition);
+}
+
 function bindOrderBy(
   orderBy: readonly ast.OrderItem[],
   items: readonly SelectItem[],
@@ -340,6 +351,7 @@ function rewriteStage(stage: BlockExpressions, over: Rewrite): BlockExpressions 
   return {
     items: stage.items.map((item) => ({ ...item, expression: over(item.expression) })),
     having: stage.having.map(over),
+    qualify: stage.qualify.map(over),
     sorts: stage.sorts.map(({ item, position }) => ({ item: sortItem(item), position })),
     windows: {
       named: stage.windows.named,
@@ -355,13 +367,14 @@ function rewriteStage(stage: BlockExpressions, over: Rewrite): BlockExpressions 
   };
 }
 
-/** Returns the plan with HAVING, and the subqueries that are still to be applied. */
-function addHaving(context: BindContext, child: LogicalPlan, { applies, having }: BlockExpressions): PendingRows {
-  if (having.length === 0) return { plan: child, applies };
-  const [used, others] = splitApplies(applies, usedBy(having, []));
-  const plan = select(applyPending(child, used), having);
-  const placed = outputUids(needingPlace(context, used, having).keys());
-  if (!withOperands(having, used).some((condition) => readsInBranch(condition, placed)))
+/** Returns the plan with the conditions of HAVING or QUALIFY, and the subqueries that are still to be applied. */
+function addFilter(context: BindContext, rows: PendingRows, conditions: readonly Expression[]): PendingRows {
+  if (conditions.length === 0) return rows;
+  const { plan: child, applies } = rows;
+  const [used, others] = splitApplies(applies, usedBy(conditions, []));
+  const plan = select(applyPending(child, used), conditions);
+  const placed = outputUids(needingPlace(context, used, conditions).keys());
+  if (!withOperands(conditions, used).some((condition) => readsInBranch(condition, placed)))
     return { plan, applies: others };
   // A row can pass without a result for an aliased subquery, so the select list runs that again.
   return { plan: keep(plan, child.columns), applies };

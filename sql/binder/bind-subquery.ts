@@ -71,7 +71,8 @@ export function bindScalarSubquery(binder: ExpressionBinder, node: ast.QueryExpr
 /** Returns whether the query always returns one row, because it has no tables or conditions. */
 function isAlwaysThere({ body, limit }: ast.QueryExpression): boolean {
   if (body.kind !== 'select' || limit !== undefined) return false;
-  return body.from.length === 0 && body.where === undefined && body.having === undefined && body.groupBy === undefined;
+  const { from, where, having, groupBy, qualify } = body;
+  return from.length === 0 && [where, having, groupBy, qualify].every((clause) => clause === undefined);
 }
 
 /** Binds a subquery that is a row operand of a comparison. */

@@ -96,7 +96,14 @@ interface WriteNode {
   readonly targets?: readonly ast.TableName[] | undefined;
 }
 
+function hasFullJoin(reference: ast.TableReference): boolean {
+  return (
+    reference.kind === 'join' && (reference.type === 'full' || [reference.left, reference.right].some(hasFullJoin))
+  );
+}
+
 function bindSource(environment: PlanEnvironment, node: WriteNode, tables: readonly ast.TableReference[]): Source {
+  if (tables.some(hasFullJoin)) throw sqlErrors.notSupportedYet('FULL OUTER JOIN in UPDATE and DELETE');
   const context = newBindContext(environment);
   context.isWrite = true;
   context.write = node;

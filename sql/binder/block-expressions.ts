@@ -29,6 +29,7 @@ export interface SortRequest {
 export interface BlockExpressions {
   readonly items: readonly SelectItem[];
   readonly having: readonly Expression[];
+  readonly qualify: readonly Expression[];
   readonly sorts: readonly SortRequest[];
   readonly windows: WindowCollector;
   /** Subqueries evaluated after grouping. */

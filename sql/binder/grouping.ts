@@ -4,6 +4,7 @@
  */
 
 import {
+  type Datum,
   declaredType,
   type Expression,
   type FieldType,
@@ -16,8 +17,8 @@ import {
 import type * as ast from '../../parser/index.ts';
 import { columnOf, forEachColumn, rewrite, sameExpression, uidsOf } from '../plan/expressions.ts';
 import { determinedColumns } from '../plan/functional-dependency.ts';
-import type { AggregateCall, Expand, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
-import { type PendingApply, project, sort } from '../plan/plan-builders.ts';
+import type { AggregateCall, Aggregation, Expand, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
+import { join, type PendingApply, project, sort } from '../plan/plan-builders.ts';
 import { mapExpressions, mapMode } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 import { type BlockExpressions, columnsOfApply } from './block-expressions.ts';
@@ -48,9 +49,13 @@ interface Group {
   readonly output: PlanColumn;
 }
 
+/** Returns whether the group at this position is absent from the grouping set of the row. */
+type RolledUp = (group: number) => Expression;
+
 export function groupBlock(request: GroupRequest): Grouping {
-  const rollup = request.node.groupBy?.rollup === true;
-  return rollup ? groupWithRollup(request) : groupPlainly(request);
+  const { rollup, sets } = request.node.groupBy ?? {};
+  if (sets !== undefined) return groupBySets(request, sets);
+  return rollup === true ? groupWithRollup(request) : groupPlainly(request);
 }
 
 function groupPlainly(request: GroupRequest): Grouping {
@@ -94,7 +99,7 @@ function outputOf(call: AggregateCall): PlanColumn {
 function rewriter(
   context: BindContext,
   groups: readonly Group[],
-  rolledUp: PlanColumn | undefined,
+  rolledUp: RolledUp | undefined,
 ): (expression: Expression) => Expression {
   const replace = (node: Expression): Expression | undefined => {
     if (node.kind === 'call' && node.name === 'any_value') return node.args[0] && rewrite(node.args[0], replace);
@@ -137,21 +142,24 @@ function appliesOver(applies: readonly PendingApply[], groups: readonly Group[])
   }));
 }
 
+function int(value: number): Expression {
+  return { kind: 'constant', value, type: fieldTypes.bigint() };
+}
+
 /** Builds GROUPING(a, b): one bit per argument, set if the row is a super-aggregate over that argument. */
 function groupingCall(
   context: BindContext,
   groups: readonly Group[],
-  rolledUp: PlanColumn | undefined,
+  rolledUp: RolledUp | undefined,
   args: readonly Expression[],
 ): Expression {
-  const int = (value: number): Expression => ({ kind: 'constant', value, type: fieldTypes.bigint() });
   let bits: Expression = int(0);
   args.forEach((arg, i) => {
     const index = groups.findIndex((group) => sameExpression(group.expression, arg));
     if (arg.kind === 'constant' && arg.type.class === 'int') throw sqlErrors.wrongArguments('GROUPING function');
     if (index < 0) throw sqlErrors.fieldInGroupingNotGroupBy(i + 1);
     if (rolledUp === undefined) return;
-    const bit = context.call('>', [columnOf(rolledUp), int(groups.length - 1 - index)]);
+    const bit = rolledUp(index);
     bits = i === 0 ? bit : context.call('+', [context.call('*', [bits, int(2)]), bit]);
   });
   return bits;
@@ -188,6 +196,7 @@ function stageExpressions(stage: BlockExpressions): readonly Expression[] {
   return [
     ...stage.items.map((item) => item.expression),
     ...stage.having,
+    ...stage.qualify,
     ...stage.sorts.map(({ item }) => item.expression),
     ...stage.windows.windows.flatMap((window) => [
       ...window.partitionBy,
@@ -235,6 +244,9 @@ function checkFullGroupBy(
   request.stage.having.forEach((expression, i) => {
     check(expression, i + 1, 'HAVING clause');
   });
+  request.stage.qualify.forEach((expression, i) => {
+    check(expression, i + 1, 'QUALIFY clause');
+  });
   request.stage.sorts.forEach(({ item }, i) => {
     check(item.expression, i + 1, 'ORDER BY clause');
   });
@@ -264,53 +276,129 @@ export function qualifiedName(scope: FromScope, uid: number): string {
   return parts.filter((part) => part !== '').join('.');
 }
 
-/* ------------------------------------------------------------------ WITH ROLLUP */
+/* ------------------------------------------------------------------ WITH ROLLUP and grouping sets */
 
-/**
- * Builds GROUP BY … WITH ROLLUP. An Expand operator repeats each row once per prefix of the group list. The result is
- * grouped by the expanded keys and the level, and sorted so that each super-aggregate row follows its group, as in
- * MySQL.
- */
-function groupWithRollup(request: GroupRequest): Grouping {
+interface Expansion extends Grouping {
+  readonly plan: Aggregation;
+  readonly groups: readonly Group[];
+  /** The position of the row's grouping set. */
+  readonly level: PlanColumn;
+}
+
+/** An Expand operator repeats each row once per grouping set. The result is grouped by the expanded keys and the set. */
+function expandAndGroup(
+  request: GroupRequest,
+  keys: readonly Expression[],
+  sets: readonly ast.GroupingSet[],
+  rolledUp: (level: Expression, group: number) => Expression,
+): Expansion {
   const { context, child } = request;
-  const groups = request.groupBy.map(
+  const groups = keys.map(
     (expression): Group => ({
       expression,
       output: { uid: context.nextUid(), type: ofLevel(declaredType(expression.type)), name: 'group' },
     }),
   );
   const level: PlanColumn = { uid: context.nextUid(), type: fieldTypes.bigint(), name: 'level' };
-  const outputs = groups.map((group) => group.output);
+  const outputs = [...groups.map((group) => group.output), level];
   const expand: Expand = {
     kind: 'expand',
     child,
-    columns: [...child.columns, ...outputs, level],
-    groups: groups.map((group) => roundedToDeclaredScale(group.expression)),
+    columns: [...child.columns, ...outputs],
+    groups: keys.map(roundedToDeclaredScale),
+    sets,
   };
-  const rewriteOver = rewriter(context, groups, level);
+  const rewriteOver = rewriter(context, groups, (group) => rolledUp(columnOf(level), group));
   const applies = appliesOver(request.stage.applies, groups);
   const loose = looseColumns(request, groups, applies, rewriteOver);
   checkFullGroupBy(request, loose, applies, rewriteOver);
   const aggregates = [...request.aggregates, ...anyValues(request, loose)];
-  const keys = [...outputs, level];
-  const aggregation: LogicalPlan = {
+  const plan: Aggregation = {
     kind: 'aggregation',
     child: expand,
-    columns: [...keys, ...aggregates.map(outputOf)],
-    groupBy: keys.map(columnOf),
+    columns: [...outputs, ...aggregates.map(outputOf)],
+    groupBy: outputs.map(columnOf),
     aggregates,
   };
-  const items = outputs.flatMap((output, i) => [
-    {
-      expression: context.call('>', [
-        columnOf(level),
-        { kind: 'constant', value: outputs.length - 1 - i, type: fieldTypes.bigint() },
-      ]),
-      descending: false,
-    },
+  return { plan, rewrite: rewriteOver, applies, groups, level };
+}
+
+/** Builds GROUP BY … WITH ROLLUP. As in MySQL, it is sorted so that each super-aggregate row follows its group. */
+function groupWithRollup(request: GroupRequest): Grouping {
+  const { context, groupBy } = request;
+  const sets = Array.from({ length: groupBy.length + 1 }, (_, level) =>
+    [...groupBy.keys()].slice(0, groupBy.length - level),
+  );
+  const rolledUp = (level: Expression, group: number): Expression =>
+    context.call('>', [level, int(groupBy.length - 1 - group)]);
+  const { plan, groups, level, ...rest } = expandAndGroup(request, groupBy, sets, rolledUp);
+  const items = groups.flatMap(({ output }, i) => [
+    { expression: rolledUp(columnOf(level), i), descending: false },
     { expression: columnOf(output), descending: false },
   ]);
-  return { plan: withGroupedColumns(sort(aggregation, items), groups), rewrite: rewriteOver, applies };
+  return { ...rest, plan: withGroupedColumns(sort(plan, items), groups) };
+}
+
+/** Builds GROUPING SETS and CUBE. An expression that is written several times is one key. */
+function groupBySets(request: GroupRequest, written: readonly ast.GroupingSet[]): Grouping {
+  const { context } = request;
+  const keys: Expression[] = [];
+  const positions = request.groupBy.map((expression) => {
+    const at = keys.findIndex((key) => sameExpression(key, expression));
+    return at >= 0 ? at : keys.push(expression) - 1;
+  });
+  const sets = written.map((set) => [...new Set(set.map((item) => positions[item] as number))]);
+  const rolledUp = (level: Expression, group: number): Expression =>
+    isAmong(
+      context,
+      level,
+      [...sets.keys()].filter((at) => !sets[at]?.includes(group)),
+    );
+  // Only the keys of every set determine other columns.
+  const groupBy = keys.filter((_, group) => sets.every((set) => set.includes(group)));
+  const { plan, groups, level, ...rest } = expandAndGroup({ ...request, groupBy }, keys, sets, rolledUp);
+  const emptySets = [...sets.keys()].filter((at) => sets[at]?.length === 0);
+  return { ...rest, plan: withGroupedColumns(withGrandTotals(context, plan, level, emptySets), groups) };
+}
+
+function isAmong(context: BindContext, level: Expression, levels: readonly number[]): Expression {
+  return levels.length === 0 ? int(0) : context.call('in', [level, ...levels.map(int)]);
+}
+
+/**
+ * An empty grouping set has a row even if there is no input. So a list of those sets is left-joined to the groups, each
+ * of which matches exactly one of them.
+ */
+function withGrandTotals(
+  context: BindContext,
+  plan: Aggregation,
+  level: PlanColumn,
+  emptySets: readonly number[],
+): LogicalPlan {
+  const [first] = emptySets;
+  if (first === undefined) return plan;
+  const own: PlanColumn = { ...level, uid: context.nextUid() };
+  const totals: LogicalPlan = { kind: 'values', columns: [own], rows: emptySets.map((at) => [int(at)]) };
+  const copies = plan.columns.map((column) => ({ ...column, uid: context.nextUid() }));
+  const groups = project(plan, copies, plan.columns.map(columnOf));
+  const copyLevel = columnOf(copies[plan.columns.indexOf(level)] as PlanColumn);
+  const partner = context.call('if', [isAmong(context, copyLevel, emptySets), copyLevel, int(first)]);
+  const joined = join('left', totals, groups, [context.call('=', [columnOf(own), partner])]);
+  const values = plan.columns.map((column, i): Expression => {
+    const { uid, type } = column;
+    const value = columnOf(joined.columns[i + 1] as PlanColumn);
+    if (type.nullable && column !== level) return value;
+    const call = plan.aggregates.find((each) => each.uid === uid);
+    const otherwise = call === undefined ? columnOf(own) : ({ kind: 'constant', value: ofNoRows(call), type } as const);
+    return { kind: 'call', name: 'ifnull', args: [value, otherwise], type };
+  });
+  return project(joined, plan.columns, values);
+}
+
+/** Returns the result over no rows of an aggregate that is never NULL: COUNT, BIT_AND, BIT_OR or BIT_XOR. */
+function ofNoRows({ descriptor: { name, type } }: AggregateCall): Datum {
+  if (type.class === 'bytes') return new Uint8Array(type.length).fill(name === 'bit_and' ? 255 : 0);
+  return name === 'bit_and' ? 2n ** 64n - 1n : 0;
 }
 
 /**

@@ -16,7 +16,7 @@ export function isMaterializedQuery(query: ast.QueryExpression, bound: BoundQuer
 
 export function isMergeable({ body, limit }: ast.QueryExpression): boolean {
   if (body.kind !== 'select' || limit !== undefined || body.from.length === 0 || body.distinct) return false;
-  if (body.groupBy !== undefined || body.having !== undefined) return false;
+  if (body.groupBy !== undefined || body.having !== undefined || body.qualify !== undefined) return false;
   return !containsNode(body.items, (node) => {
     if (node.kind === 'aggregate' || node.kind === 'window-function' || node.kind === 'variable-assignment')
       return true;

@@ -1,12 +1,22 @@
 /**
- * Builds an outer join whose ON clause may have subqueries and stored function calls. One that refers to only one side is
+ * Builds outer joins, whose ON clause may have subqueries and stored function calls. One that refers to only one side is
  * applied to that side. Otherwise the inner side is evaluated again for each outer row.
  */
 
-import { coercibilityOf, type Expression, fieldTypes } from '../../engine/index.ts';
+import { coercibilityOf, type Expression, fieldTypes, resolveWindowFunction } from '../../engine/index.ts';
 import { columnOf, isVolatile, rewrite, touches, uidsOf } from '../plan/expressions.ts';
-import type { LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
-import { apply, applyPending, join, keep, type PendingApply, project, select } from '../plan/plan-builders.ts';
+import type { CteDefinition, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
+import {
+  apply,
+  applyPending,
+  join,
+  keep,
+  nullableColumns,
+  type PendingApply,
+  project,
+  select,
+  unionAll,
+} from '../plan/plan-builders.ts';
 import type { BindContext } from './bind-context.ts';
 import { columnsOfApply, partitionApplies } from './block-expressions.ts';
 import { needingPlace } from './evaluation-order.ts';
@@ -43,6 +53,63 @@ export function outerJoin(
     uidsOf(left.plan.columns),
   );
   return join('left', left.plan, right.plan, right.conditions);
+}
+
+/**
+ * Builds a full outer join: the left join, followed by the right rows that are not in it. The right rows are numbered,
+ * and they and the left join are materialized, so each side and the condition are evaluated only once. The result has
+ * the columns of both sides, in their order but with new uids.
+ */
+export function fullOuterJoin(
+  context: BindContext,
+  left: LogicalPlan,
+  right: LogicalPlan,
+  conditions: readonly Expression[],
+  applies: readonly PendingApply[],
+): LogicalPlan {
+  const fresh = (columns: readonly PlanColumn[]): PlanColumn[] =>
+    columns.map((column) => ({ ...column, uid: context.nextUid() }));
+  const read = (definition: CteDefinition, columns: readonly PlanColumn[]): LogicalPlan => ({
+    kind: 'cte-reference',
+    definition,
+    alias: definition.name,
+    columns,
+  });
+  const last = (plan: LogicalPlan): Expression => columnOf(plan.columns.at(-1) as PlanColumn);
+
+  const numbered = withRowNumbers(context, right);
+  const copies = project(numbered, fresh(numbered.columns), numbered.columns.map(columnOf));
+  const rightRows: CteDefinition = { name: 'right side', plan: copies, references: 2 };
+  // The conditions refer to the right side by its own uids.
+  const joined = outerJoin(context, left, read(rightRows, numbered.columns), conditions, applies);
+  const pairs = keep(joined, [...left.columns, ...nullableColumns(numbered.columns)]);
+  const leftJoin: CteDefinition = { name: 'left join', plan: pairs, references: 2 };
+
+  const columns = fresh(nullableColumns([...left.columns, ...right.columns]));
+  const matched = read(leftJoin, fresh(pairs.columns));
+  const [all, used] = [read(rightRows, fresh(numbered.columns)), read(leftJoin, fresh(pairs.columns))];
+  const unmatched = join('anti', all, used, [context.call('=', [last(all), last(used)])]);
+  const nulls = nullableColumns(left.columns).map(({ type }): Expression => ({ kind: 'constant', value: null, type }));
+  const branches = [
+    project(matched, columns, matched.columns.slice(0, -1).map(columnOf)),
+    project(unmatched, columns, [...nulls, ...all.columns.slice(0, -1).map(columnOf)]),
+  ];
+  return unionAll(branches, columns);
+}
+
+function withRowNumbers(context: BindContext, child: LogicalPlan): LogicalPlan {
+  const descriptor = resolveWindowFunction('row_number', [], {}, context.resolveOptions);
+  const uid = context.nextUid();
+  const columns = [...child.columns, { uid, type: descriptor.type, name: descriptor.name }];
+  return {
+    kind: 'window',
+    child,
+    columns,
+    partitionBy: [],
+    orderBy: [],
+    frame: undefined,
+    calls: [{ uid, descriptor }],
+  };
 }
 
 /**

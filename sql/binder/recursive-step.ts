@@ -27,7 +27,8 @@ export function checkRecursiveStep(step: ast.QueryBody, name: string): void {
   const places = step.from.flatMap((reference) => placesOf(reference, name, false));
   if (mentions > 1 || places.length === 0) throw sqlErrors.cteRecursiveRequiresSingleReference(name);
   const aggregates = step.items.some((item) => item.kind === 'expression' && hasAggregate(item.expression));
-  if (aggregates || step.groupBy !== undefined) throw sqlErrors.cteRecursiveForbidsAggregation(name);
+  if (aggregates || step.groupBy !== undefined || step.qualify !== undefined)
+    throw sqlErrors.cteRecursiveForbidsAggregation(name);
   if (places.includes('optional')) throw sqlErrors.cteRecursiveForbiddenJoinOrder(name);
 }
 
@@ -36,7 +37,7 @@ function placesOf(reference: ast.TableReference, name: string, isOptional: boole
   if (reference.kind === 'table') return isNamed(reference, name) ? [isOptional ? 'optional' : 'required'] : [];
   if (reference.kind !== 'join') return [];
   return [
-    ...placesOf(reference.left, name, isOptional || reference.type === 'right'),
-    ...placesOf(reference.right, name, isOptional || reference.type === 'left'),
+    ...placesOf(reference.left, name, isOptional || reference.type === 'right' || reference.type === 'full'),
+    ...placesOf(reference.right, name, isOptional || reference.type === 'left' || reference.type === 'full'),
   ];
 }

@@ -53,6 +53,7 @@ export type ClauseName =
   | 'from clause'
   | 'group statement'
   | 'having clause'
+  | 'qualify clause'
   | 'order clause'
   | 'window partition by'
   | 'window order by'

@@ -22,14 +22,14 @@ function rowsOfTables({ with: ctes, body, limit }: QueryExpression): Select | un
   if (body.kind !== 'select' || body.from.length === 0) return undefined;
   const { distinct, groupBy, having, windows, items } = body;
   if (distinct || groupBy !== undefined || having !== undefined || windows.length > 0) return undefined;
-  if (body.from.some(hasOuterJoin)) return undefined;
+  if (body.qualify !== undefined || body.from.some(hasOuterJoin)) return undefined;
   return items.some((item) => item.kind === 'expression' && combinesRows(item.expression)) ? undefined : body;
 }
 
 function hasOuterJoin(reference: TableReference): boolean {
   if (reference.kind !== 'join') return false;
   const { type, left, right } = reference;
-  return type === 'left' || type === 'right' || hasOuterJoin(left) || hasOuterJoin(right);
+  return type === 'left' || type === 'right' || type === 'full' || hasOuterJoin(left) || hasOuterJoin(right);
 }
 
 /** Returns whether some base table column can be changed through the view. `find` looks up tables and views. */

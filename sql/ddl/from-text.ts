@@ -121,13 +121,22 @@ function plainText(reference: TableReference): string {
   return text.slice('select * from '.length);
 }
 
+const JOIN_WORDS: Readonly<Record<Join['type'], string>> = {
+  inner: 'join',
+  cross: 'join',
+  left: 'left join',
+  right: 'left join',
+  full: 'full outer join',
+  straight: 'straight_join',
+};
+
 function joinText(context: FromContext, join: Join, outerLeft: FromText | undefined): FromText {
   const first = referenceText(context, join.left, outerLeft);
   const second = referenceText(context, join.right, first);
   // A right join is printed as the equivalent left join.
   const isRight = join.type === 'right';
   const [left, right] = isRight ? [second, first] : [first, second];
-  const word = isRight || join.type === 'left' ? 'left join' : join.type === 'straight' ? 'straight_join' : 'join';
+  const word = JOIN_WORDS[join.type];
   const common = commonColumns(join, left, right);
   const both = joined(first, second, '');
   const on = join.on === undefined ? mergedCondition(common) : context.condition(join.on, both);
@@ -135,9 +144,12 @@ function joinText(context: FromContext, join: Join, outerLeft: FromText | undefi
   if (common.length === 0) return { ...both, text };
   const isCommon = ({ name }: NamedColumn): boolean =>
     common.some(([column]) => column.name.toLowerCase() === name.toLowerCase());
-  const merged = new Map([...both.merged, ...common.map(([column]) => [column.name.toLowerCase(), column] as const)]);
+  const kept = common.map(([one, other]) =>
+    join.type === 'full' ? { name: one.name, text: `coalesce(${one.text},${other.text})` } : one,
+  );
+  const merged = new Map([...both.merged, ...kept.map((column) => [column.name.toLowerCase(), column] as const)]);
   const star = [
-    ...common.map(([column]) => column),
+    ...kept,
     ...left.star.filter((column) => !isCommon(column)),
     ...right.star.filter((column) => !isCommon(column)),
   ];

@@ -14,7 +14,7 @@ import type {
   SelectItem,
   TableReference,
 } from '../../parser/index.ts';
-import { isSameUnion, quoteIdentifier } from '../../parser/index.ts';
+import { groupByText, isSameUnion, quoteIdentifier } from '../../parser/index.ts';
 import { containsNode } from '../binder/ast-walk.ts';
 import type { PlanEnvironment } from '../binder/bind-context.ts';
 import { ExpressionText } from '../binder/expression-text.ts';
@@ -172,10 +172,8 @@ class ViewPrinter {
       const alias = isName && first === 'alias' ? byName.get(expression.name.name.toLowerCase()) : undefined;
       return alias ?? late.print(expression);
     };
-    if (select.groupBy !== undefined) {
-      const groups = select.groupBy.items.map((group) => item(group, 'column')).join(',');
-      parts.push(` group by ${groups}${select.groupBy.rollup ? ' with rollup' : ''}`);
-    }
+    if (select.groupBy !== undefined)
+      parts.push(` group by ${groupByText(select.groupBy, (group) => item(group, 'column'), ',')}`);
     if (select.having !== undefined) parts.push(` having ${late.condition(select.having)}`);
     if (select.windows.length > 0) {
       const windows = select.windows.map(
@@ -184,6 +182,7 @@ class ViewPrinter {
       );
       parts.push(` window ${windows.join(', ')}`);
     }
+    if (select.qualify !== undefined) parts.push(` qualify ${late.condition(select.qualify)}`);
     if (orderBy.length > 0) {
       const order = orderBy.map((one) => `${item(one, 'alias')}${one.descending ? ' desc' : ''}`);
       parts.push(` order by ${order.join(',')}`);

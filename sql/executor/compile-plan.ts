@@ -177,7 +177,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       const child = pacedFor(plan, compilePlan(plan.child));
       const groups = plan.groups.map(compileExpression);
       const output = typesOf(plan);
-      return (context) => new Expand(child(context), groups, output, context.evaluation);
+      return (context) => new Expand(child(context), { groups, sets: plan.sets }, output, context.evaluation);
     }
     case 'window':
       return compileWindow(plan, compilePlan(plan.child));

@@ -1,63 +1,65 @@
 /**
- * The Expand operator for WITH ROLLUP. It repeats each row once per prefix of the group keys, with the remaining keys
- * set to NULL.
+ * The Expand operator for ROLLUP, CUBE and GROUPING SETS. It repeats each row once per grouping set, with the keys
+ * that the set lacks set to NULL.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { Batch, CompiledExpression, Datum, EvaluationContext, FieldType, Operator } from '../../engine/index.ts';
 
+export interface GroupingSets {
+  readonly groups: readonly CompiledExpression[];
+  /** Each set lists positions in `groups`. */
+  readonly sets: readonly (readonly number[])[];
+}
+
 export class Expand implements Operator {
   readonly output: readonly FieldType[];
   readonly #input: Operator;
-  readonly #groups: readonly CompiledExpression[];
+  readonly #grouping: GroupingSets;
   readonly #context: EvaluationContext;
-  #pending: Batch[] = [];
+  /** The remaining copies of the current batch. */
+  #pending: Iterator<Batch, undefined> | undefined;
 
-  constructor(
-    input: Operator,
-    groups: readonly CompiledExpression[],
-    output: readonly FieldType[],
-    context: EvaluationContext,
-  ) {
+  constructor(input: Operator, grouping: GroupingSets, output: readonly FieldType[], context: EvaluationContext) {
     this.output = output;
     this.#input = input;
-    this.#groups = groups;
+    this.#grouping = grouping;
     this.#context = context;
   }
 
   open(): ValueOrPromise<void> {
-    this.#pending = [];
+    this.#pending = undefined;
     return this.#input.open();
   }
 
   next(): ValueOrPromise<Batch | null> {
-    const ready = this.#pending.shift();
+    const ready = this.#pending?.next().value;
     if (ready !== undefined) return ready;
     return chain(this.#input.next(), (batch) => {
       if (batch === null) return null;
-      const groups = this.#groups.map((group) => group.evaluate(batch, this.#context).values);
-      for (let level = 0; level <= groups.length; level++) this.#pending.push(this.#copy(batch, groups, level));
-      return this.#pending.shift() ?? null;
+      this.#pending = this.#copies(batch);
+      return this.#pending.next().value ?? null;
     });
   }
 
-  /** Returns the batch with the last `level` group keys rolled up. */
-  #copy(batch: Batch, groups: readonly (readonly Datum[])[], level: number): Batch {
+  *#copies(batch: Batch): Generator<Batch, undefined> {
     const { length } = batch;
-    const kept = groups.length - level;
-    const columns: Datum[][] = batch.columns.map((column) => column.values);
-    groups.forEach((values, i) => {
-      columns.push(i < kept ? values.slice() : new Array<Datum>(length).fill(null));
-    });
-    columns.push(new Array<Datum>(length).fill(level));
-    return {
-      length,
-      columns: columns.map((values, i) => ({ kind: 'plain', type: this.output[i] as FieldType, values })),
-    };
+    const keys = this.#grouping.groups.map((group) => group.evaluate(batch, this.#context).values.slice());
+    for (const [level, set] of this.#grouping.sets.entries()) {
+      const columns: Datum[][] = [
+        ...batch.columns.map((column) => column.values),
+        ...keys.map((values, i) => (set.includes(i) ? values.slice() : new Array<Datum>(length).fill(null))),
+        new Array<Datum>(length).fill(level),
+      ];
+      yield {
+        length,
+        columns: columns.map((values, i) => ({ kind: 'plain', type: this.output[i] as FieldType, values })),
+      };
+    }
   }
 
   close(): ValueOrPromise<void> {
-    this.#pending = [];
+    this.#pending = undefined;
     return this.#input.close();
   }
 }

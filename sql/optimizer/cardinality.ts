@@ -62,7 +62,7 @@ function estimate(plan: LogicalPlan): number {
         plan.columns.map(({ uid, type, name }) => ({ kind: 'column', index: uid, type, name })),
       );
     case 'expand':
-      return estimateRows(plan.child) * (plan.groups.length + 1);
+      return estimateRows(plan.child) * plan.sets.length;
     case 'limit': {
       const rows = estimateRows(plan.child);
       return plan.count.kind === 'constant' ? Math.min(rows, Number(plan.count.value)) : Math.min(rows, 100);

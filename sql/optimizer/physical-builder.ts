@@ -77,7 +77,14 @@ export function buildPhysical(plan: LogicalPlan, context: BuildContext): Physica
     case 'expand': {
       const child = buildPhysical(plan.child, context);
       const groups = new Resolver(child.columns, context.outer).all(plan.groups);
-      return { kind: 'expand', columns: appended(plan, plan.child, child), estimatedRows, child, groups };
+      return {
+        kind: 'expand',
+        columns: appended(plan, plan.child, child),
+        estimatedRows,
+        child,
+        groups,
+        sets: plan.sets,
+      };
     }
     case 'window': {
       const child = buildWindowInput(plan, context);

@@ -74,7 +74,7 @@ function withHints(site: HintSite, given: HintSite): HintSite {
     case 'table':
       return { ...site, indexHints: (given as BaseTable).indexHints };
     case 'join': {
-      if (site.type === 'left' || site.type === 'right') return site;
+      if (site.type === 'left' || site.type === 'right' || site.type === 'full') return site;
       if ((given as Join).type === 'straight') return { ...site, type: 'straight' };
       return site.type === 'straight' ? { ...site, type: 'inner' } : site;
     }

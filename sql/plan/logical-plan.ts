@@ -237,14 +237,16 @@ export interface Aggregation {
 }
 
 /**
- * WITH ROLLUP: repeats each row once per prefix of `groups`, from all of them down to none. `columns` are the child's
- * columns, then one copy per group that is NULL where it is rolled up, then the number of groups rolled up.
+ * Repeats each row once per grouping set. `columns` are the child's columns, then one copy per group that is NULL where
+ * the set lacks it, then the position of the set.
  */
 export interface Expand {
   readonly kind: 'expand';
   readonly child: LogicalPlan;
   readonly columns: readonly PlanColumn[];
   readonly groups: readonly Expression[];
+  /** Each set lists positions in `groups`. */
+  readonly sets: readonly (readonly number[])[];
 }
 
 export interface SortItem {

@@ -366,6 +366,7 @@ export interface PhysicalExpand extends PhysicalBase {
   readonly kind: 'expand';
   readonly child: PhysicalPlan;
   readonly groups: readonly Expression[];
+  readonly sets: readonly (readonly number[])[];
 }
 
 export interface PhysicalWindow extends PhysicalBase {

@@ -107,9 +107,9 @@ export class Distinct implements Accumulator, DistinctValues {
 }
 
 /** Groups with at least this many items are sorted cooperatively. */
-const MANY_ITEMS = 2048;
+export const MANY_ITEMS = 2048;
 
-function yieldPointOf(context: EvaluationContext): YieldPoint {
+export function yieldPointOf(context: EvaluationContext): YieldPoint {
   return () => {
     context.checkInterrupted();
     return context.yieldIfDue?.();

@@ -10,6 +10,7 @@ import type { Accumulator } from './accumulator.ts';
 import { Distinct, GroupConcat, JsonAggregate } from './collecting.ts';
 import type { AggregateDescriptor } from './descriptor.ts';
 import { GeometryAggregate } from './geometries.ts';
+import { Percentile } from './percentile.ts';
 import { AnyValue, BitAggregate, ByteAggregate, Extreme, Variance } from './simple.ts';
 import { AverageMerge, Count, CountMerge, CountRows, ExactSum, RealSum } from './sum.ts';
 
@@ -68,6 +69,8 @@ function accumulatorFactory(descriptor: AggregateDescriptor): () => Accumulator 
       const order = isSorted ? args.map((expression) => ({ expression, descending: false })) : given;
       return () => new GroupConcat(args, { separator: descriptor.separator, order, type });
     }
+    case 'approx_percentile':
+      return () => new Percentile(arg, args[1]!);
     case 'st_collect':
       return () => new GeometryAggregate(arg);
     case 'json_arrayagg':

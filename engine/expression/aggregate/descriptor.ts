@@ -75,6 +75,7 @@ const ARGUMENT_COUNTS: Readonly<Record<string, readonly [number, number]>> = {
   var_pop: [1, 1],
   var_samp: [1, 1],
   group_concat: [1, Number.POSITIVE_INFINITY],
+  approx_percentile: [2, 2],
   st_collect: [1, 1],
   json_arrayagg: [1, 1],
   json_objectagg: [2, 2],
@@ -166,6 +167,8 @@ function shapeOf(name: string, args: readonly Expression[], resolve: ResolveOpti
         type: concatType(resolve.groupConcatMaxLength ?? DEFAULT_GROUP_CONCAT_LENGTH, collation),
       };
     }
+    case 'approx_percentile':
+      return percentileShape(arg!, args[1]!);
     case 'st_collect':
       return { args, type: geometryType };
     case 'json_arrayagg':
@@ -188,6 +191,16 @@ function extremeShape(arg: Expression): Shape {
   }
   if (type.name === 'bit') return { args: [arg], type: withNullable(bigintType(true), true) };
   return { args: [arg], type: withNullable(type.name === 'year' ? { ...type, zerofill: false } : type, true) };
+}
+
+const ORDERED_CLASSES: ReadonlySet<string> = new Set(['int', 'decimal', 'real', 'datetime', 'time', 'null']);
+
+/** A fraction such as 0.5 is refused, because other systems read it as the median. */
+function percentileShape(arg: Expression, percentage: Expression): Shape {
+  const isFixed = percentage.kind === 'constant' || percentage.kind === 'parameter';
+  if (!isFixed || percentage.type.class !== 'int' || !ORDERED_CLASSES.has(arg.type.class))
+    throw sqlErrors.wrongArguments('APPROX_PERCENTILE');
+  return { args: [arg, percentage], type: extremeShape(arg).type };
 }
 
 function sumShape(name: 'sum' | 'avg', arg: Expression, resolve: ResolveOptions): Shape {

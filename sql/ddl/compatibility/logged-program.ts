@@ -47,16 +47,26 @@ export function checkBodyForReplicas({ job, statement }: DdlContext): void {
   if (refusal !== undefined) reportUnreplicable(statement, refusal);
 }
 
+function extensionOf(node: { readonly kind?: unknown }): string | undefined {
+  if (node.kind === 'join' && (node as ast.Join).type === 'full') return 'FULL OUTER JOIN';
+  if (node.kind !== 'select') return undefined;
+  const { groupBy, qualify } = node as ast.Select;
+  if (qualify !== undefined) return 'QUALIFY';
+  if (groupBy?.sets !== undefined) return 'GROUPING SETS';
+  return groupBy?.items.some(({ descending }) => descending) === true ? 'DESC' : undefined;
+}
+
 function queryRefusal(root: ast.Statement): SqlError | undefined {
   for (const node of nodesOf(root)) {
-    if (node.kind === 'select' && (node as ast.Select).groupBy?.items.some(({ descending }) => descending) === true)
-      return sqlErrors.syntaxOfShoalOnly('DESC');
+    const extension = extensionOf(node);
+    if (extension !== undefined) return sqlErrors.syntaxOfShoalOnly(extension);
     // MySQL finds the following only when it resolves a query, which it does not do for the body of a program.
     if (root.kind !== 'create-view') continue;
     if ((node.kind === 'in-subquery' || node.kind === 'quantified') && (node as ast.InSubquery).query.limit)
       return sqlErrors.notSupportedYet('LIMIT & IN/ALL/ANY/SOME subquery');
     if (node.kind !== 'aggregate') continue;
     const { name, distinct, over } = node as ast.AggregateFunction;
+    if (name.startsWith('approx_')) return sqlErrors.spDoesNotExist('FUNCTION', name);
     if (over !== undefined && name === 'group_concat')
       return sqlErrors.notSupportedYet('group_concat as window function');
     if (over !== undefined && distinct) return sqlErrors.notSupportedYet('<window function>(DISTINCT ..)');

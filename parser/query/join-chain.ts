@@ -4,8 +4,8 @@
  * inside the left operand of the next join. In `a JOIN b JOIN c ON x`, the condition can therefore refer to a, b and c.
  */
 
-import { assert } from '../base/index.ts';
-import type { Expression, Identifier, Join, TableReference } from './ast.ts';
+import { assert } from '../../base/index.ts';
+import type { BaseTable, Expression, Identifier, Join, TableReference } from '../ast.ts';
 
 export interface JoinOperator {
   readonly type: Join['type'];
@@ -49,9 +49,18 @@ export class JoinChain {
     this.#operands.push(this.#make(operator, left, right, on, using, end));
   }
 
+  /** Turns the open join `table full JOIN …` into a full outer join of `table`, which loses that alias. */
+  takeAliasAsFull(table: BaseTable): void {
+    if (this.#operands.at(-2) !== table) return;
+    this.#operands.splice(-2, 1, { ...table, alias: undefined });
+    this.#operators.splice(-1, 1, { type: 'full', natural: false });
+  }
+
   /** True if every outer join has its condition. */
   get isComplete(): boolean {
-    return this.#operators.every((operator) => operator.type !== 'left' && operator.type !== 'right');
+    return this.#operators.every(
+      (operator) => operator.type !== 'left' && operator.type !== 'right' && operator.type !== 'full',
+    );
   }
 
   finish(): TableReference {

@@ -7,7 +7,7 @@
  * are never mistaken for a group.
  */
 
-import type { QueryBody, SetOperation } from './ast.ts';
+import type { QueryBody, SetOperation } from '../ast.ts';
 
 export function isSameUnion(body: QueryBody, other: Pick<SetOperation, 'operator' | 'all'>): body is SetOperation {
   return (
