@@ -217,10 +217,18 @@ function streamOf(
   call: GrpcCall,
   sides: ConstructorParameters<typeof GrpcStream>[1],
 ): GrpcStream<unknown, unknown> {
-  const stream = new GrpcStream<unknown, unknown>(call, sides, () => call.cancel?.());
+  let hasSucceeded = false;
+  const stream = new GrpcStream<unknown, unknown>(call, sides, (error) =>
+    hasSucceeded ? stream.closed(error) : call.cancel?.(),
+  );
   call.on('error', (error) => stream.closed(security.explain(error)));
   call.on('status', (result: { code: number }) => {
-    if (result.code === 0) stream.closed(undefined);
+    if (result.code !== 0) return;
+    hasSucceeded = true;
+    // The status overtakes the messages that a paused stream has buffered.
+    const { readable } = sides;
+    if (readable === undefined || readable.readableLength === 0) stream.closed(undefined);
+    else readable.once('end', () => stream.closed(undefined));
   });
   return stream;
 }

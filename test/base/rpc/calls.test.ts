@@ -8,6 +8,7 @@ import {
   binlogpb,
   health,
   kvrpcpb,
+  messagesOf,
   pdpb,
   RpcError,
   raft_serverpb,
@@ -48,6 +49,26 @@ test('a stream that its server ends with an error tells code and message', async
   stream.onMessage(() => undefined);
   const error = await new Promise<RpcError | undefined>((resolve) => stream.onClose(resolve));
   assert.deepEqual([error?.code, error?.message], ['not-found', 'no such table']);
+});
+
+test('a slow reader gets the messages that arrived before the end of the stream', async (context) => {
+  const { channel } = await openLoopback(context, (server) =>
+    server.add(binlogpb.BinaryLogDefinition, {
+      dump: (stream) => {
+        for (let i = 0; i < 10; i++) stream.send(binlogpb.Events.create());
+        stream.end();
+      },
+      files: () => binlogpb.FilesResponse.create(),
+    }),
+  );
+  const client = channel.client(binlogpb.BinaryLogDefinition);
+  let count = 0;
+  for await (const _ of messagesOf(client.dump(binlogpb.DumpRequest.create()))) {
+    // The response follows the stream's status on the same connection.
+    await client.files({}, SOON);
+    count++;
+  }
+  assert.equal(count, 10);
 });
 
 test('a message may be as long as the sender likes, both ways', async (context) => {
