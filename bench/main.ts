@@ -3,6 +3,7 @@
 import { runApps } from './apps/main.ts';
 import { runBackup } from './backup/main.ts';
 import { runBinlog } from './binlog/main.ts';
+import { runBrowser } from './browser/main.ts';
 import { runClusterBench } from './cluster/main.ts';
 import { runColumnar } from './columnar/main.ts';
 import { runContention } from './contention/main.ts';
@@ -31,6 +32,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   apps: runApps,
   backup: runBackup,
   binlog: runBinlog,
+  browser: runBrowser,
   cluster: runClusterBench,
   columnar: runColumnar,
   contention: runContention,

@@ -4,7 +4,7 @@
  */
 
 import { fileURLToPath } from 'node:url';
-import { isWithinEdits } from '../base/index.ts';
+import { isWithinEdits, runtime, unavailableInBrowser } from '../base/index.ts';
 import type { ShoalOptions } from './api.ts';
 import { Snapshot } from './snapshot.ts';
 
@@ -42,6 +42,8 @@ function directoryOf(place: unknown): string | undefined {
   if (typeof text !== 'string' || text === '') throw new TypeError('dataDir must be the path of a directory');
   const scheme = /^([a-z][a-z0-9+.-]+):\/\//i.exec(text)?.[1]?.toLowerCase();
   if (scheme === 'memory' || text === ':memory:') return undefined;
+  if (runtime === 'browser')
+    throw unavailableInBrowser('dataDir', 'To keep the data, store the result of snapshot.toBytes().');
   if (scheme === undefined) return text;
   if (scheme !== 'file') throw new TypeError(`dataDir must be the path of a directory, not a ${scheme}:// URL`);
   return text.startsWith('file://.') ? text.slice('file://'.length) : fileURLToPath(text);

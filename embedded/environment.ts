@@ -34,7 +34,7 @@ export const unfakedTimers = withScheduler(
     },
     nextTurn: (callback) => void setImmediate(callback),
   },
-  () => performance.nodeTiming.idleTime,
+  () => performance.nodeTiming?.idleTime ?? 0,
 );
 
 /** Storage orders its data by a clock that never jumps. */

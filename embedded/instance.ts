@@ -162,10 +162,11 @@ async function withoutLog({ clock, timers }: Env, engine: MemoryEngine): Promise
 async function open(options: InstanceOptions, opened: Opened): Promise<Instance> {
   const { place, timeZone, now, random, faults } = options;
   const env = embeddedEnv({ disk: slowed(realEnv.disk, faults), now, random });
-  const isStored = typeof place === 'string';
+  // The first condition lets the browser build leave out Raft, LevelDB and the binlog.
+  const isStored = runtime !== 'browser' && typeof place === 'string';
   const { host, oracle, recordSafePoint, cluster, feed, copy } = isStored
     ? await storeInDirectory(env.storage, place, options, opened)
-    : storeInMemory(env.storage, place, options, opened);
+    : storeInMemory(env.storage, place as MemoryEngine, options, opened);
   const { clock, timers } = env.storage;
   let binlog: BinlogNode | undefined;
   // Hold GC back until it is known whether there is a binlog that needs the history.

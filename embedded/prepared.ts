@@ -1,20 +1,12 @@
-/**
- * Cached database templates for tests. A setup function runs once, and its result is shared by all test files, workers
- * and later test runs. Each test gets its own copy of that database. The result is stored as a snapshot in
- * node_modules/.cache, under a hash of all inputs of the setup.
- */
+/** Database templates for tests. A setup function runs once, and each test gets its own copy of the result. */
 
-import { createHash } from 'node:crypto';
-import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
-import { DiskError, pause, realEnv, version } from '../base/index.ts';
+import { runtime } from '../base/index.ts';
 import type { ShoalOptions } from './api.ts';
-import { type CallSite, callSitesOf } from './call-site.ts';
-import { keepAlive, unfakedTimers } from './environment.ts';
+import { callSitesOf } from './call-site.ts';
+import { keepAlive } from './environment.ts';
+import { cachedSetup } from './setup-cache.ts';
 import { Shoal } from './shoal.ts';
-import { Snapshot } from './snapshot.ts';
-import { filesOf } from './watched-files.ts';
+import type { Snapshot } from './snapshot.ts';
 
 export interface PreparedOptions extends Omit<ShoalOptions, 'dataDir'> {
   /**
@@ -29,43 +21,32 @@ export interface PreparedOptions extends Omit<ShoalOptions, 'dataDir'> {
   readonly key?: string;
 }
 
-const LOOK_EVERY_MS = 20;
-/** The maximum number of cached snapshots. The oldest is removed when another is added. */
-const MAX_KEPT = 50;
-const ENDING = '.snapshot';
-/**
- * Marks a cache key whose call site has created several setups. They cannot be distinguished, so they are never cached.
- */
-const AMBIGUOUS_ENDING = '.ambiguous';
-
-/** Everything that identifies a setup, apart from file contents. */
-interface Recipe {
-  readonly setup: (db: Shoal) => Promise<unknown>;
-  readonly files: readonly string[];
-  readonly options: ShoalOptions;
-  /** A closure's variables cannot be inspected. The callers that have passed them, and their source files, stand in for them. */
-  readonly callers: readonly CallSite[];
-  readonly identity: string;
-}
-
-/** How often `prepared` was called without a key, by identity. There is one entry for each call site. */
-const calls = new Map<string, number>();
-
 /**
  * Returns a function that opens a new database with the result of `setup`. `setup` runs again when its source text, a
  * source file that calls `prepared`, one of `files` or the version of Shoal changes. Declare any other dependency in
- * `files` or `key`.
+ * `files` or `key`. A browser has no cache, so there `setup` runs once for each page.
  */
 export function prepared(
   setup: (db: Shoal) => Promise<unknown>,
   { files = [], key, ...options }: PreparedOptions = {},
 ): () => Promise<Shoal> {
-  const callers = key === undefined ? callSitesOf(prepared) : [];
-  const identity = JSON.stringify([version, String(setup), options, files, key, callers]);
-  if (key === undefined) calls.set(identity, (calls.get(identity) ?? 0) + 1);
+  const run = async (): Promise<Snapshot> => {
+    const db = await Shoal.create(options);
+    try {
+      await setup(db);
+      return await db.snapshot();
+    } finally {
+      await db.close();
+    }
+  };
+  const inputs = [String(setup), options, files, key];
+  const prepare =
+    runtime === 'browser'
+      ? run
+      : cachedSetup({ run, inputs, files, callers: key === undefined ? callSitesOf(prepared) : undefined });
   let template: Promise<Snapshot> | undefined;
   return async () => {
-    template ??= keepAlive.during(prepare({ setup, files, options, callers, identity }));
+    template ??= keepAlive.during(prepare());
     try {
       return await Shoal.create({ ...options, from: await template });
     } catch (error) {
@@ -74,89 +55,4 @@ export function prepared(
       throw error;
     }
   };
-}
-
-async function prepare(recipe: Recipe): Promise<Snapshot> {
-  const directory = cacheDirectory();
-  await mkdir(directory, { recursive: true });
-  const base = join(directory, await nameOf(recipe));
-  // The marker protects later runs that reach only one of the calls, for example because of a test filter.
-  if ((calls.get(recipe.identity) ?? 0) > 1) await writeFile(`${base}${AMBIGUOUS_ENDING}`, '');
-  if (existsSync(`${base}${AMBIGUOUS_ENDING}`)) return run(recipe);
-  const path = `${base}${ENDING}`;
-  for (;;) {
-    const known = await load(path);
-    if (known !== undefined) return known;
-    const lock = await tryLock(`${path}.lock`);
-    if (lock === undefined) {
-      await pause(unfakedTimers, LOOK_EVERY_MS);
-      continue;
-    }
-    try {
-      // Another process may have finished the setup in the meantime.
-      return (await load(path)) ?? (await make(recipe, path));
-    } finally {
-      await lock.release();
-    }
-  }
-}
-
-async function run({ setup, options }: Recipe): Promise<Snapshot> {
-  await using db = await Shoal.create(options);
-  await setup(db);
-  return await db.snapshot();
-}
-
-async function make(recipe: Recipe, path: string): Promise<Snapshot> {
-  const snapshot = await run(recipe);
-  await snapshot.save(path);
-  await forgetOld(join(path, '..'));
-  return snapshot;
-}
-
-/** Returns undefined if there is no snapshot that this version can read. */
-async function load(path: string): Promise<Snapshot | undefined> {
-  return existsSync(path) ? Snapshot.load(path).catch(() => undefined) : undefined;
-}
-
-/** Returns undefined while another process is running the same setup. */
-async function tryLock(path: string): Promise<{ release(): Promise<void> } | undefined> {
-  try {
-    return await realEnv.disk.lock(path);
-  } catch (error) {
-    if (error instanceof DiskError && error.code === 'ELOCKED') return undefined;
-    throw error;
-  }
-}
-
-function cacheDirectory(): string {
-  const modules = join(process.cwd(), 'node_modules');
-  return existsSync(modules)
-    ? join(modules, '.cache', 'shoal')
-    : join(realEnv.host.temporaryDirectory, 'shoal-prepared');
-}
-
-async function nameOf({ identity, callers, files }: Recipe): Promise<string> {
-  const hash = createHash('sha256');
-  const add = (part: string | Uint8Array): void => void hash.update(`${part.length}:`).update(part);
-  add(identity);
-  // Code that was evaluated from a string has no file.
-  for (const { path } of callers) add(await readFile(path).catch(() => ''));
-  for (const path of filesOf(files)) {
-    add(path);
-    add(await readFile(path));
-  }
-  return hash.digest('hex').slice(0, 32);
-}
-
-async function forgetOld(directory: string): Promise<void> {
-  const names = (await readdir(directory)).filter((name) => name.endsWith(ENDING) || name.endsWith(AMBIGUOUS_ENDING));
-  const aged = await Promise.all(
-    names.map(async (name) => ({
-      name,
-      usedMs: (await stat(join(directory, name)).catch(() => undefined))?.mtimeMs ?? 0,
-    })),
-  );
-  const old = aged.sort((a, b) => b.usedMs - a.usedMs).slice(MAX_KEPT);
-  for (const { name } of old) await rm(join(directory, name), { force: true });
 }

@@ -1,7 +1,7 @@
 /** Writes the contents of a snapshot into a data directory. */
 
 import { join } from 'node:path';
-import { realEnv } from '../base/index.ts';
+import { realEnv, runtime, unavailableInBrowser } from '../base/index.ts';
 import { copyToDirectory, type MemoryEngine, refuseForeignDirectory } from '../tikv-lite/index.ts';
 import { embeddedEnv } from './environment.ts';
 
@@ -12,6 +12,7 @@ const { disk } = realEnv;
  * database does.
  */
 export function stageReplacement(dataDir: string, data: MemoryEngine): Promise<void> {
+  if (runtime === 'browser') throw unavailableInBrowser('dataDir');
   return copyToDirectory(embeddedEnv({ disk, now: undefined, random: undefined }).storage, data, dataDir);
 }
 

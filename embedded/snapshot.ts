@@ -7,7 +7,7 @@
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { promisify } from 'node:util';
 import { deflateRaw, inflateRaw } from 'node:zlib';
-import type { Key, KvPair } from '../base/index.ts';
+import { type Key, type KvPair, runtime, unavailableInBrowser } from '../base/index.ts';
 import { MemoryEngine } from '../tikv-lite/index.ts';
 import { readWithLog } from './snapshot-with-log.ts';
 
@@ -40,11 +40,22 @@ const contentsOf = new WeakMap<Snapshot, Opened>();
 export class Snapshot {
   private constructor() {}
 
+  /** Returns the contents of a snapshot file, for example to keep them in a browser's IndexedDB. */
+  async toBytes(): Promise<Uint8Array> {
+    return encode(openedSnapshot(this));
+  }
+
+  /** Reads the result of `toBytes`, or the contents of a snapshot file. Rejects like `load`. */
+  static async fromBytes(bytes: Uint8Array | ArrayBuffer): Promise<Snapshot> {
+    return read(Buffer.from(new Uint8Array(bytes)), 'the data');
+  }
+
   /** Writes the snapshot to a file atomically. */
   async save(path: string): Promise<void> {
+    if (runtime === 'browser') throw unavailableInBrowser('snapshot.save()', 'Use snapshot.toBytes().');
     const temporary = `${path}.${process.pid}.tmp`;
     try {
-      await writeFile(temporary, await encode(openedSnapshot(this)));
+      await writeFile(temporary, await this.toBytes());
       await rename(temporary, path);
     } catch (error) {
       await rm(temporary, { force: true });
@@ -54,17 +65,24 @@ export class Snapshot {
 
   /** Reads a snapshot file. Rejects if it is missing, damaged, or from a newer version. */
   static async load(path: string): Promise<Snapshot> {
-    const bytes = await readFile(path);
-    if (bytes.toString('latin1', 0, MAGIC.length) !== MAGIC) throw new Error(`${path} is not a snapshot of Shoal`);
-    const format = bytes.readUInt32LE(MAGIC.length);
-    if (format > FORMAT) {
-      throw new Error(`${path} was written by a newer version of Shoal (format ${format}; this one reads ${FORMAT})`);
-    }
-    try {
-      return await decode(bytes.subarray(HEADER_BYTES), format);
-    } catch (error) {
-      throw new Error(`${path} is damaged`, { cause: error });
-    }
+    if (runtime === 'browser') throw unavailableInBrowser('Snapshot.load()', 'Use Snapshot.fromBytes().');
+    return read(await readFile(path), path);
+  }
+}
+
+async function read(bytes: Buffer, name: string): Promise<Snapshot> {
+  if (bytes.length < HEADER_BYTES || bytes.toString('latin1', 0, MAGIC.length) !== MAGIC)
+    throw new Error(`${name} is not a snapshot of Shoal`);
+  const format = bytes.readUInt32LE(MAGIC.length);
+  if (format === 1 && runtime === 'browser')
+    throw unavailableInBrowser('Snapshot format 1', 'Load and save it with Node.js first.');
+  if (format > FORMAT) {
+    throw new Error(`${name} was written by a newer version of Shoal (format ${format}; this one reads ${FORMAT})`);
+  }
+  try {
+    return await decode(bytes.subarray(HEADER_BYTES), format);
+  } catch (error) {
+    throw new Error(`${name} is damaged`, { cause: error });
   }
 }
 
@@ -110,7 +128,7 @@ async function decode(compressed: Uint8Array, format: number): Promise<Snapshot>
   };
   const contents = JSON.parse(next().toString()) as Contents;
   const { database } = contents;
-  if (format === 1) return snapshotOf(await readWithLog(contents, next), { database });
+  if (format === 1 && runtime !== 'browser') return snapshotOf(await readWithLog(contents, next), { database });
   const pairs: KvPair[] = [];
   for (let i = 0; i < contents.pairs; i++) pairs.push({ key: next().toString('latin1') as Key, value: next() });
   return snapshotOf(new MemoryEngine(pairs), { database });

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { build, type Processes, programDirectory, realThreads } from '../base/index.ts';
+import { backgroundProcesses, build, type Processes, programDirectory, realThreads, runtime } from '../base/index.ts';
 
 let hasWarned = false;
 
@@ -21,7 +21,10 @@ function pathOf(script: string): string {
   return join(process.cwd(), 'shoal-is-not-installed', script);
 }
 
+/** Bun 1.3 can crash when a worker thread ends, so there a process replaces the thread. */
+const workers = runtime === 'bun' ? backgroundProcesses : realThreads;
+
 /** Takes the file name of a script of the package, and looks for it only when a thread is needed. */
 export const packageThreads: Processes = {
-  start: (script, ...rest) => realThreads.start(pathOf(script), ...rest),
+  start: (script, ...rest) => workers.start(pathOf(script), ...rest),
 };

@@ -83,7 +83,7 @@ export function buildIdentity() {
 /** Returns the folder of the npm package that contains a module, or undefined for Shoal's own modules. */
 function packageOf(module) {
   const [before, scope, name] = module.split(/(?<=.*\/node_modules)\/([^/]+)\/([^/]+)/);
-  if (scope === undefined) return undefined;
+  if (scope === undefined || module.startsWith('\0')) return undefined;
   return scope.startsWith('@') ? join(before, scope, name) : join(before, scope);
 }
 
@@ -127,7 +127,11 @@ export async function bundle() {
   });
   const face = output.find(({ name, isEntry }) => isEntry && name === 'index');
   const write = (name, text) => writeFileSync(join(target, name), text);
-  write('package.json', `${JSON.stringify({ type: 'commonjs', shoalBuild: digest })}\n`);
+  // Jest's jsdom environment sets the `browser` condition too, but must get the library for Node. Unlike Jest, a
+  // bundler either sets the `module` condition or follows the `browser` field.
+  write('browser-or-node.mjs', "export * from './index.mjs';\n");
+  const browser = { './index.mjs': './browser.mjs' };
+  write('package.json', `${JSON.stringify({ type: 'commonjs', browser, shoalBuild: digest })}\n`);
   write('index.mjs', `import shoal from './index.js';\n\nexport const { ${face.exports.join(', ')} } = shoal;\n`);
   const dashboardModules = await bundleDashboard(join(target, 'dashboard'));
   write('LICENCES.txt', licencesOf([...output.flatMap(({ moduleIds = [] }) => moduleIds), ...dashboardModules]));

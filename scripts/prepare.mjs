@@ -15,9 +15,10 @@ const root = join(import.meta.dirname, '..');
 function install() {
   // Overrides settings inherited from an outer npm command (--dry-run, --omit, NODE_ENV=production).
   const args = ['ci', '--include=dev', '--no-dry-run', '--no-audit', '--no-fund', '--loglevel=error'];
+  const env = { ...process.env, SHOAL_DEVELOPMENT_INSTALL: '1' };
   // Output goes to standard error, because `npm pack` prints its file name to standard output. On Windows, npm needs a
   // shell.
-  const options = { cwd: root, stdio: ['ignore', 2, 2], shell: process.platform === 'win32' };
+  const options = { cwd: root, stdio: ['ignore', 2, 2], shell: process.platform === 'win32', env };
   const { status } = spawnSync('npm', args, options);
   if (status === 0) return;
   console.error(`npm ${args.join(' ')} failed`);
@@ -43,7 +44,11 @@ const isLinked = lstatSync(join(root, 'node_modules'), { throwIfNoEntry: false }
 if (!isInstalling && !isLinked && !isInstalled()) install();
 // After `npm ci --omit=dev` there is no compiler, so the user must supply a prebuilt dist.
 if (!isInstalling || existsSync(compiler)) await build();
-if (process.env['npm_lifecycle_event'] === 'prepare' && existsSync(compiler)) {
+// Only the package needs the types and the browser build, so the install above skips them.
+const mayBePacked = process.env['npm_lifecycle_event'] === 'prepare' && !process.env['SHOAL_DEVELOPMENT_INSTALL'];
+if (mayBePacked && existsSync(compiler)) {
   const { writeTypes } = await import('./types.mjs');
   writeTypes();
+  const { bundleForBrowsers } = await import('./bundle-browser.mjs');
+  await bundleForBrowsers();
 }

@@ -37,7 +37,7 @@ const MEASUREMENTS: readonly Measurement[] = [
   { task: 'later-selects', what: '1,000 point selects later', count: 1000 },
 ];
 
-async function fetchPeer(): Promise<string> {
+export async function fetchPeer(): Promise<string> {
   const directory = join(tmpdir(), `shoal-bench-${PEER.replace(/\W+/g, '-')}`);
   if (existsSync(join(directory, 'node_modules'))) return directory;
   await mkdir(directory, { recursive: true });

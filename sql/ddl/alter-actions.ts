@@ -5,6 +5,7 @@
  * indexes and constraints.
  */
 
+import { runtime } from '../../base/index.ts';
 import {
   type Collation,
   type ColumnInfo,
@@ -118,6 +119,7 @@ function applyOption(context: DdlContext, draft: TableDraft, action: ddl.AlterTa
       draft.table = { ...draft.table, partitioning: partitionPlaced(context, draft.table, action) };
       return;
     case 'set-tiflash-replica':
+      if (runtime === 'browser' && action.count > 0) throw sqlErrors.notSupportedYet('columnar replicas in a browser');
       draft.table = { ...draft.table, options: withColumnarReplicas(draft.table.options, action.count) };
       return;
     case 'discard-tablespace':

@@ -260,13 +260,13 @@ function makeSecureContext(
   { key, certificate, authority }: TlsCredentials,
   versions: readonly TlsVersion[],
 ): TlsContext {
-  const secureContext = createSecureContext({
+  const options = {
     key,
     cert: certificate,
     minVersion: versions[0],
     maxVersion: versions.at(-1),
     // Without a session id context, OpenSSL refuses to resume a session in which a client certificate was requested.
     ...(authority === undefined ? {} : { ca: authority, sessionIdContext: 'shoal' }),
-  });
-  return { secureContext, requestCert: authority !== undefined };
+  };
+  return { secureContext: createSecureContext(options), options, requestCert: authority !== undefined };
 }

@@ -3,14 +3,17 @@
  * caller can reuse its buffer. Otherwise the stream retains it.
  */
 
+import { X509Certificate } from 'node:crypto';
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { type SecureContext, TLSSocket } from 'node:tls';
-import { readDirectly, writeDirectly } from '../../base/index.ts';
+import { type SecureContext, type SecureContextOptions, TLSSocket } from 'node:tls';
+import { acceptTlsByRelay, readDirectly, runtime, writeDirectly } from '../../base/index.ts';
 import type { ClientCertificate } from './auth/admission.ts';
 
 export interface TlsContext {
   readonly secureContext: SecureContext;
+  /** The options from which `secureContext` was created. */
+  readonly options: SecureContextOptions;
   /** Clients are asked for a certificate, but need not present one. */
   readonly requestCert: boolean;
 }
@@ -56,7 +59,8 @@ export class Transport {
       socket.setNoDelay(true);
       socket.setKeepAlive(true, 60_000);
     }
-    if (socket instanceof Socket && !(socket instanceof TLSSocket)) {
+    // Bun and Deno imitate the internals that direct reads and writes use, but not closely enough.
+    if (runtime === 'node' && socket instanceof Socket && !(socket instanceof TLSSocket)) {
       this.#plain = socket;
       readDirectly(socket, (chunk) => listener.onData(chunk));
     }
@@ -83,8 +87,11 @@ export class Transport {
   clientCertificate(): ClientCertificate | undefined {
     const socket = this.#socket;
     if (!(socket instanceof TLSSocket) || !this.#asksForCertificate) return undefined;
-    if ((socket as unknown as VerifiedSocket).ssl.verifyError() !== null) return undefined;
-    const shown = socket.getPeerX509Certificate();
+    const isVerified =
+      runtime === 'bun' ? socket.authorized : (socket as unknown as VerifiedSocket).ssl.verifyError() === null;
+    if (!isVerified) return undefined;
+    const { raw } = socket.getPeerCertificate();
+    const shown = raw && new X509Certificate(raw);
     return shown && { subject: oneLine(shown.subject), issuer: oneLine(shown.issuer), cipher: socket.getCipher().name };
   }
 
@@ -128,9 +135,18 @@ export class Transport {
     plain.removeAllListeners('error');
     plain.on('error', () => plain.destroy());
     plain.pause();
+    const { secureContext, options, requestCert } = context;
+    this.#asksForCertificate = requestCert;
+    if (runtime === 'bun') {
+      const relayed = { ...options, requestCert, rejectUnauthorized: false };
+      acceptTlsByRelay(plain, rest, relayed, (secure) => this.#continueOn(secure)).catch(() => this.destroy());
+      return;
+    }
     if (rest.length > 0) plain.unshift(rest);
-    const secure = new TLSSocket(plain, { ...context, isServer: true, rejectUnauthorized: false });
-    this.#asksForCertificate = context.requestCert;
+    this.#continueOn(new TLSSocket(plain, { secureContext, requestCert, isServer: true, rejectUnauthorized: false }));
+  }
+
+  #continueOn(secure: TLSSocket): void {
     this.#socket = secure;
     this.#plain = undefined;
     this.#tls = true;

@@ -49,7 +49,7 @@ const realRandom: Random = {
 /** The environment of a running server. */
 export const realEnv: Env = {
   clock: realClock,
-  timers: { ...withScheduler(realClock, nodeTimers, () => performance.nodeTiming.idleTime), coalesce },
+  timers: { ...withScheduler(realClock, nodeTimers, () => performance.nodeTiming?.idleTime ?? 0), coalesce },
   random: realRandom,
   disk: realDisk,
   network: realNetwork,

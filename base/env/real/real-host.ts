@@ -7,6 +7,7 @@ import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Host } from '../env.ts';
 import { YOUNG_BYTES } from '../heap-headroom.ts';
+import { runtime } from './runtime.ts';
 
 /** Without a container limit, `constrainedMemory` returns 0 or a huge number. */
 function memoryBytes(): number {
@@ -50,10 +51,27 @@ function processSpaceId(): string {
   return hash.digest('hex').slice(0, 16);
 }
 
+type Heap = Pick<Host, 'heapLimitBytes' | 'heapUsedBytes' | 'collectGarbage'>;
+
+function v8Heap(): Heap {
+  return { heapLimitBytes: heapLimitBytes(), heapUsedBytes: () => getHeapStatistics().used_heap_size, collectGarbage };
+}
+
+declare const Bun: { gc(isSynchronous: boolean): void };
+
+const MAX_BUN_HEAP_BYTES = 4 * 1024 ** 3;
+
+/** Bun's heap has no limit, so it gets about that of Node. Its `getHeapStatistics` walks the whole heap. */
+function bunHeap(): Heap {
+  return {
+    heapLimitBytes: Math.min(Math.floor(memoryBytes() / 2), MAX_BUN_HEAP_BYTES),
+    heapUsedBytes: () => process.memoryUsage().heapUsed,
+    collectGarbage: () => Bun.gc(true),
+  };
+}
+
 export const realHost: Host = {
-  heapLimitBytes: heapLimitBytes(),
-  heapUsedBytes: () => getHeapStatistics().used_heap_size,
-  collectGarbage,
+  ...(runtime === 'bun' ? bunHeap() : v8Heap()),
   memoryBytes: memoryBytes(),
   temporaryDirectory: tmpdir(),
   processors: cpus().length,

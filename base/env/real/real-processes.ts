@@ -8,11 +8,12 @@
  */
 
 import { spawn } from 'node:child_process';
-import { Socket } from 'node:net';
+import { connect, Socket } from 'node:net';
 import { Worker } from 'node:worker_threads';
 import type { ChildProcess, ParentLink, ProcessEnding, Processes } from '../processes.ts';
 import { wrapSocket } from './real-network.ts';
 import { connectToStarter } from './real-threads.ts';
+import { runtime } from './runtime.ts';
 
 /** File descriptor numbers in the child. */
 const LINK = 3;
@@ -26,58 +27,71 @@ const INTERRUPTED_SLOTS = 1024;
 /** Sizes V8's pool of compiler and GC threads to the number of cores minus one, instead of four. */
 const THREADS_BY_CORES = '--v8-pool-size=0';
 
-export const realProcesses: Processes = {
-  start(script: string, heapMegabytes: number, ...scriptArguments: readonly string[]): ChildProcess {
-    const flags = [`--max-old-space-size=${heapMegabytes}`, THREADS_BY_CORES];
-    const child = spawn(process.execPath, [...flags, script, ...scriptArguments], {
-      // Node's sockets need 'overlapped' on Windows. On other systems it means 'pipe'.
-      stdio: ['ignore', 'ignore', 'pipe', 'overlapped', 'overlapped'],
-      env: { ...process.env, NODE_OPTIONS: '' },
-      windowsHide: true,
-    });
-    let lastWords = '';
-    child.stderr?.setEncoding('utf8').on('data', (text: string) => {
-      lastWords = (lastWords + text).slice(-MAX_LAST_WORDS);
-    });
-    let unansweredProbes = 0;
-    const lifeline = child.stdio[LIFELINE] as Socket;
-    lifeline.on('error', () => undefined);
-    lifeline.on('data', () => {
-      unansweredProbes = 0;
-    });
-    const tell = (work: number): void => {
-      const bytes = Buffer.alloc(4);
-      bytes.writeUInt32LE(work);
-      lifeline.write(bytes);
-    };
-    return {
-      processId: child.pid,
-      connection: wrapSocket(child.stdio[LINK] as Socket),
-      interrupt: tell,
-      probe: () => {
-        unansweredProbes++;
-        tell(PROBE);
-      },
-      get unansweredProbes() {
-        return unansweredProbes;
-      },
-      kill: () => void child.kill('SIGKILL'),
-      ending: new Promise<ProcessEnding>((resolve) => {
-        child.once('error', (error) => resolve({ code: undefined, signal: undefined, lastWords: error.message }));
-        child.once('close', (code, signal) =>
-          resolve({ code: code ?? undefined, signal: signal ?? undefined, lastWords }),
-        );
-      }),
-    };
-  },
-};
+function start(
+  keepsParentAlive: boolean,
+  ...[script, heapMegabytes, ...scriptArguments]: Parameters<Processes['start']>
+): ChildProcess {
+  const flags = [`--max-old-space-size=${heapMegabytes}`, THREADS_BY_CORES];
+  const child = spawn(process.execPath, [...flags, script, ...scriptArguments], {
+    // Node's sockets need 'overlapped' on Windows. On other systems it means 'pipe'.
+    stdio: ['ignore', 'ignore', 'pipe', 'overlapped', 'overlapped'],
+    // Without BUN_BE_BUN, an application that Bun has compiled into an executable would start itself.
+    env: { ...process.env, NODE_OPTIONS: '', BUN_BE_BUN: '1' },
+    windowsHide: true,
+  });
+  if (!keepsParentAlive) for (const handle of [child, ...child.stdio]) (handle as Partial<Socket> | null)?.unref?.();
+  let lastWords = '';
+  child.stderr?.setEncoding('utf8').on('data', (text: string) => {
+    lastWords = (lastWords + text).slice(-MAX_LAST_WORDS);
+  });
+  let unansweredProbes = 0;
+  const lifeline = child.stdio[LIFELINE] as Socket;
+  lifeline.on('error', () => undefined);
+  lifeline.on('data', () => {
+    unansweredProbes = 0;
+  });
+  const tell = (work: number): void => {
+    const bytes = Buffer.alloc(4);
+    bytes.writeUInt32LE(work);
+    lifeline.write(bytes);
+  };
+  return {
+    processId: child.pid,
+    connection: wrapSocket(child.stdio[LINK] as Socket),
+    interrupt: tell,
+    probe: () => {
+      unansweredProbes++;
+      tell(PROBE);
+    },
+    get unansweredProbes() {
+      return unansweredProbes;
+    },
+    kill: () => void child.kill('SIGKILL'),
+    ending: new Promise<ProcessEnding>((resolve) => {
+      child.once('error', (error) => resolve({ code: undefined, signal: undefined, lastWords: error.message }));
+      child.once('close', (code, signal) =>
+        resolve({ code: code ?? undefined, signal: signal ?? undefined, lastWords }),
+      );
+    }),
+  };
+}
+
+export const realProcesses: Processes = { start: (...args) => start(true, ...args) };
+
+/** Starts processes that do not keep this one alive. */
+export const backgroundProcesses: Processes = { start: (...args) => start(false, ...args) };
+
+/** Bun's Socket ignores the option `fd`, which its `connect` takes instead. */
+function inheritedSocket(fd: number): Socket {
+  return runtime === 'bun' ? connect({ fd, path: '' }) : new Socket({ fd });
+}
 
 const WATCH = `
-const { Socket } = require('node:net');
+const { connect, Socket } = require('node:net');
 const { workerData: slots } = require('node:worker_threads');
 const end = () => process.kill(process.pid, 'SIGKILL');
 let rest = Buffer.alloc(0);
-const lifeline = new Socket({ fd: ${LIFELINE} });
+const lifeline = ${runtime === 'bun' ? 'connect' : 'new Socket'}({ fd: ${LIFELINE} });
 lifeline
   .on('error', end)
   .on('close', end)
@@ -99,7 +113,7 @@ export function connectToParent(): ParentLink {
   const limits = { maxOldGenerationSizeMb: 8, maxYoungGenerationSizeMb: 1 };
   new Worker(WATCH, { eval: true, workerData: slots, resourceLimits: limits }).unref();
   return {
-    connection: wrapSocket(new Socket({ fd: LINK })),
+    connection: wrapSocket(inheritedSocket(LINK)),
     isInterrupted: (work) => slots[work % INTERRUPTED_SLOTS] === work,
   };
 }

@@ -1,0 +1,94 @@
+/**
+ * Bundles the library for browsers into one ES module, `dist/program/browser.mjs`. It is built from the same sources as
+ * the library for Node, with `base/env/browser/` in place of Node's environment. Only packing, the browser's tests and
+ * its benchmark need it, so `npm run build` does not make it.
+ */
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire, isBuiltin } from 'node:module';
+import { join } from 'node:path';
+import { build } from 'rolldown';
+import { buildIdentity, licencesOf } from './bundle.mjs';
+
+const root = join(import.meta.dirname, '..');
+const program = join(root, 'dist', 'program');
+const require = createRequire(import.meta.url);
+const inBrowserEnv = (name) => join(root, 'base', 'env', 'browser', name);
+
+const REPLACED_FILES = new Map([
+  [join(root, 'base', 'env', 'real', 'real-env.ts'), inBrowserEnv('browser-env.ts')],
+  [join(root, 'base', 'env', 'real', 'runtime.ts'), inBrowserEnv('runtime.ts')],
+]);
+
+/** Packages that only features with files or sockets load, by `import()`. Loading one fails with the feature's name. */
+const ABSENT_PACKAGES = new Map([
+  ['apache-arrow', 'Arrow'],
+  ['classic-level', 'A data directory'],
+  ['hyparquet-writer', 'Parquet'],
+  ['selfsigned', 'TLS'],
+]);
+
+const UNAVAILABLE = `import { unavailableInBrowser } from ${JSON.stringify(join(root, 'base', 'env', 'unavailable.ts'))};`;
+const VIRTUAL = '\0browser:';
+
+function implementationOf(builtin) {
+  if (builtin === 'path') return 'pathe';
+  const file = inBrowserEnv(`node-${builtin.replaceAll('_', '-')}.ts`);
+  return existsSync(file) ? file : undefined;
+}
+
+/** Returns a module with the exports of one of Node's. Those without an implementation throw when they are called. */
+function substituteFor(builtin) {
+  const implementation = implementationOf(builtin);
+  if (implementation === 'pathe') return "export * from 'pathe';";
+  const source = implementation === undefined ? '' : readFileSync(implementation, 'utf8');
+  const implemented = [...source.matchAll(/^export (?:function|const) (?:\{ )?(\w+)/gm)].map(([, name]) => name);
+  // Dependencies inspect these modules to detect features, so they must not appear to have more than they do.
+  const missing =
+    builtin === 'buffer' ? [] : Object.keys(require(`node:${builtin}`)).filter((name) => !implemented.includes(name));
+  const refusal = (name) => `export function ${name}() { throw unavailableInBrowser('${name} of node:${builtin}'); }`;
+  const exported = implementation === undefined ? [] : [`export * from ${JSON.stringify(implementation)};`];
+  return [UNAVAILABLE, ...exported, ...missing.map(refusal)].join('\n');
+}
+
+const browserEnvironment = {
+  name: 'browser-environment',
+  async resolveId(source, importer) {
+    // iconv-lite's own package.json removes its streams in browsers.
+    if (source === 'stream' && importer?.includes('iconv-lite')) return null;
+    if (isBuiltin(source)) return VIRTUAL + source.replace(/^node:/, '');
+    if (ABSENT_PACKAGES.has(source)) return VIRTUAL + source;
+    if (importer?.startsWith(VIRTUAL) === true) return this.resolve(source, inBrowserEnv('runtime.ts'));
+    return (source.startsWith('.') && REPLACED_FILES.get(join(importer, '..', source))) || null;
+  },
+  load(id) {
+    if (!id.startsWith(VIRTUAL)) return null;
+    const name = id.slice(VIRTUAL.length);
+    if (!ABSENT_PACKAGES.has(name)) return substituteFor(name);
+    return `${UNAVAILABLE} throw unavailableInBrowser('${ABSENT_PACKAGES.get(name)}');`;
+  },
+};
+
+/** Writes the bundle and the licences of its dependencies into `directory`. */
+export async function bundleForBrowsers(directory = program) {
+  const { output } = await build({
+    cwd: root,
+    input: 'embedded/index.ts',
+    platform: 'browser',
+    transform: {
+      target: 'es2023',
+      inject: {
+        Buffer: [inBrowserEnv('node-buffer.ts'), 'Buffer'],
+        process: [inBrowserEnv('node-process.ts'), 'process'],
+      },
+    },
+    plugins: [buildIdentity().plugin, browserEnvironment],
+    // A module whose exports are unused is dropped with its imports, which removes the server's metrics, log and disk.
+    treeshake: { moduleSideEffects: (id) => id.includes('node_modules') || id.startsWith(VIRTUAL) },
+    optimization: { inlineConst: { mode: 'all' } },
+    logLevel: 'warn',
+    output: { file: join(directory, 'browser.mjs'), format: 'esm', codeSplitting: false, minify: true },
+  });
+  writeFileSync(join(directory, 'LICENCES-browser.txt'), licencesOf(output[0].moduleIds));
+}
+
+if (process.argv[1] === import.meta.filename) await bundleForBrowsers(process.argv[2]);
