@@ -81,6 +81,7 @@ export const MORE = [
   isolation('random', 'random', '--seed', '1000', '--count', '5000', '--jobs', '2'),
   { ...isolation('random-mysql', 'random', '--on', 'mysql', '--count', '1000', '--jobs', '2'), installs: true },
   { ...isolation('random-cluster', 'random', '--on', 'cluster', '--count', '300', '--jobs', '3'), alone: true },
+  { name: 'package-full', command: npmRun('test:package', '--full'), minutes: 20, installs: true },
   { name: 'full-disk', command: npmRun('test:full-disk'), minutes: 10 },
   { name: 'fuzz-plans', command: npmRun('fuzz', 'plans', '--seed', '1'), minutes: 20, installs: true },
   { name: 'fuzz-planted', command: npmRun('fuzz', 'planted'), minutes: 20, installs: true },

@@ -161,7 +161,7 @@ test('hashes, ciphers, compression, character sets, time zones, accounts and spi
     "SELECT 1 / 3, 123456789012345678901234567890.5 * 1.25, FORMAT(1234.5, 2, 'de_DE'), UPPER('i'), LENGTH(RANDOM_BYTES(9))",
     "CREATE USER a IDENTIFIED BY 'x', b IDENTIFIED WITH mysql_native_password BY 'x', c IDENTIFIED WITH sha256_password BY 'x'",
     "SELECT user, authentication_string FROM mysql.user WHERE user IN ('a', 'b', 'c')",
-    'SET cte_max_recursion_depth = 100000, tidb_mem_quota_query = 2000000',
+    'SET cte_max_recursion_depth = 100000, sort_buffer_size = 65536, tmp_table_size = 65536',
     'CREATE TABLE big (id INT PRIMARY KEY, note CHAR(64))',
     'INSERT INTO big WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 5000) SELECT i, SHA2(i, 256) FROM n',
     'SELECT SUM(r * id) FROM (SELECT id, ROW_NUMBER() OVER (ORDER BY REPEAT(note, 20)) AS r FROM big) ranked',

@@ -15,12 +15,26 @@ const run = promisify(execFile);
 const TOOLS = {
   '@types/node': '20.19.43',
   'drizzle-orm': '0.45.4',
+  esbuild: '0.28.2',
   jest: '30.5.2',
+  'jest-environment-jsdom': '30.5.2',
   knex: '3.3.0',
   kysely: '0.28.21',
+  mariadb: '3.5.5',
   mysql2: '3.24.5',
   typescript: '5.9.3',
   vitest: '3.2.4',
+};
+
+/** The packages of docs/orms.md. */
+const ORMS = {
+  '@mikro-orm/core': '6.6.17',
+  '@mikro-orm/mysql': '6.6.17',
+  '@prisma/adapter-mariadb': '7.10.1',
+  '@prisma/client': '7.10.1',
+  prisma: '7.10.1',
+  sequelize: '6.37.8',
+  typeorm: '1.1.4',
 };
 
 export interface Example {
@@ -30,7 +44,7 @@ export interface Example {
 
 /** Blocks of a page that are files: JavaScript, and whatever names itself in its first line. */
 export async function examplesOf(page: string): Promise<readonly Example[]> {
-  const blocks = (await readFile(page, 'utf8')).matchAll(/^```(js|sql)\n([\s\S]*?)^```$/gm);
+  const blocks = (await readFile(page, 'utf8')).matchAll(/^```(js|sql|prisma)\n([\s\S]*?)^```$/gm);
   return [...blocks].flatMap(([, language, text = ''], i) => {
     const name = /^(?:\/\/|--) (\S+\.\w+)\n/.exec(text)?.[1];
     if (name === undefined && language !== 'js') return [];
@@ -38,12 +52,19 @@ export async function examplesOf(page: string): Promise<readonly Example[]> {
   });
 }
 
-export async function installTools(directory: string, environment: NodeJS.ProcessEnv): Promise<void> {
-  const packages = Object.entries(TOOLS).map(([name, version]) => `${name}@${version}`);
+async function install(versions: object, directory: string, environment: NodeJS.ProcessEnv): Promise<void> {
+  const packages = Object.entries(versions).map(([name, version]) => `${name}@${version}`);
   await run('npm', ['install', '--save-dev', '--ignore-scripts', ...packages], { cwd: directory, env: environment });
 }
 
+export const installTools = install.bind(undefined, TOOLS);
+export const installOrms = install.bind(undefined, ORMS);
+
+/** Prisma would otherwise download its schema engine, which `generate` does not use, and report its usage. */
+const OFFLINE_PRISMA = { PRISMA_SCHEMA_ENGINE_BINARY: process.execPath, CHECKPOINT_DISABLE: '1' };
+
 function commandOf(name: string): readonly string[] | undefined {
+  if (name.endsWith('.prisma')) return ['npx', 'prisma', 'generate'];
   if (name.startsWith('vitest.')) return ['npx', 'vitest', 'run', name];
   if (name.startsWith('jest.')) return ['npx', 'jest', '--testMatch', `**/${name}`];
   if (name.endsWith('.test.mjs')) return ['node', '--test', name];
@@ -59,7 +80,7 @@ export function exampleRun(
   const [command, ...args] = commandOf(name) ?? [];
   if (command === undefined) return undefined;
   return async () => {
-    const { stdout } = await run(command, args, { cwd: directory, env: environment });
+    const { stdout } = await run(command, args, { cwd: directory, env: { ...environment, ...OFFLINE_PRISMA } });
     const promised = [...text.matchAll(/^console\.log\(.*\) \/\/ (.*)$/gm)].map(([, line]) => line);
     if (promised.length > 0) deepEqual(stdout.trimEnd().split('\n'), promised);
   };
@@ -70,7 +91,7 @@ export async function writeExamples(directory: string, examples: readonly Exampl
 }
 
 const TYPED = `
-import { type Fault, prepared, type Session, Shoal, Snapshot } from 'shoal'
+import { type Fault, prepared, type Session, Shoal, Snapshot, SqlError } from 'shoal'
 
 const fault: Fault = 'deadlock'
 async function use(session: Session): Promise<number> {
@@ -78,6 +99,11 @@ async function use(session: Session): Promise<number> {
   // @ts-expect-error: a row has what was said, no more.
   rows[0]?.other
   return rows[0]?.n ?? 0
+}
+export async function others(db: Shoal): Promise<unknown[] | string | undefined> {
+  const { rows, fields } = await db.sql<{ readonly n: number }>\`SELECT \${1} AS n\`
+  const arrays = await db.query('SELECT ?, ?', [rows[0]?.n, fields[0]?.name], { rowMode: 'array' })
+  return db.run('').then(() => arrays.rows[0], (error) => (error instanceof SqlError ? error.code : undefined))
 }
 export const fresh = prepared(async (db: Shoal) => use(await db.session()), { files: ['a'] })
 export const later = Snapshot.load('x').then((from) => Shoal.create({ from })).then((db) => db.faults.next(fault))

@@ -1,9 +1,10 @@
 /**
- * `npm run test:package`
+ * `npm run test:package [-- --full]`
  *
  * Tests the package as users install it: from a tarball packed in a fresh clone, and from git. In both cases `npx shoal
  * start` must serve SQL and exit with its npx, and the manual's examples must work. Every other command is started
  * once, and the package must be small and free of unneeded files. The test uses the last commit, not the working tree.
+ * `--full` adds the checks that need large downloads: the ORMs of the manual, and Chromium.
  */
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
@@ -16,12 +17,21 @@ import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { createConnection } from 'mysql2/promise';
 import { freePorts, type RoleLine } from '../support/role-process.ts';
-import { checkTypes, exampleRun, examplesOf, installTools, writeExamples } from './examples.ts';
+import {
+  browserBuildBytes,
+  bundlesForBrowsers,
+  runsInChromium,
+  runsInEsbuildBundles,
+  runsUnderJsdom,
+  servesMariadbDriver,
+} from './environments.ts';
+import { checkTypes, exampleRun, examplesOf, installOrms, installTools, writeExamples } from './examples.ts';
 import { brokenLinks } from './links.ts';
 
 const run = promisify(execFile);
 const repository = join(import.meta.dirname, '..', '..', '..');
 const STOP_LIMIT_MS = 10_000;
+/** Without the browser build, which has its own limit. */
 const MAX_PACKAGE_BYTES = 3e6;
 const MAX_INSTALLED_BYTES = 30e6;
 const PAGES = ['README.md', 'docs/in-tests.md', 'docs/library.md'];
@@ -175,7 +185,8 @@ async function sizeOf(directory: string): Promise<number> {
 async function isSmall(directory: string, file: string): Promise<void> {
   const [packed, installed] = [(await stat(file)).size, await sizeOf(join(directory, 'node_modules'))];
   console.log(`     ${(packed / 1e6).toFixed(1)} MB packed, ${(installed / 1e6).toFixed(1)} MB installed`);
-  if (packed > MAX_PACKAGE_BYTES || installed > MAX_INSTALLED_BYTES) throw new Error('too large');
+  const browser = await browserBuildBytes({ directory, environment });
+  if (packed - browser > MAX_PACKAGE_BYTES || installed > MAX_INSTALLED_BYTES) throw new Error('too large');
 }
 
 /** Without the native storage engine: a database in memory needs none. */
@@ -186,17 +197,31 @@ async function runsInMemoryAlone(directory: string): Promise<void> {
   if (stdout !== 'ok\n') throw new Error(stdout);
 }
 
+async function examplesOfPageRun(directory: string, page: string): Promise<void> {
+  const examples = await examplesOf(join(repository, page));
+  await writeExamples(directory, examples);
+  for (const example of examples) {
+    const action = exampleRun(directory, example, environment);
+    if (action !== undefined) await check(`${page}: ${example.name}`, action);
+  }
+}
+
 async function examplesRun(directory: string): Promise<void> {
   await check('the tools of the examples', () => installTools(directory, environment));
-  for (const page of PAGES) {
-    const examples = await examplesOf(join(repository, page));
-    await writeExamples(directory, examples);
-    for (const example of examples) {
-      const action = exampleRun(directory, example, environment);
-      if (action !== undefined) await check(`${page}: ${example.name}`, action);
-    }
-  }
+  for (const page of PAGES) await examplesOfPageRun(directory, page);
   await check('types for import and require', () => checkTypes(directory, environment));
+}
+
+async function otherEnvironmentsRun(directory: string): Promise<void> {
+  const installed = { directory, environment };
+  await check('Jest and Vitest with jsdom', () => runsUnderJsdom(installed));
+  await check('the mariadb driver', () => servesMariadbDriver(installed));
+  await check('esbuild bundles for a server', () => runsInEsbuildBundles(installed));
+  await check('the browser build', () => bundlesForBrowsers(installed));
+  if (!process.argv.includes('--full')) return;
+  await check('Vite, esbuild and Rolldown bundles in Chromium', () => runsInChromium(installed));
+  await check('the ORMs of the examples', () => installOrms(directory, environment));
+  await examplesOfPageRun(directory, 'docs/orms.md');
 }
 
 async function fromFile(directory: string): Promise<void> {
@@ -215,6 +240,7 @@ async function fromFile(directory: string): Promise<void> {
   await check('npx shoal start', () => servesWhileNpmRuns(installed, 'npx', ['shoal', 'start']));
   await check('shoal pd, store and sql', () => rolesStart(installed));
   await examplesRun(installed);
+  await otherEnvironmentsRun(installed);
   await check('in memory, without the native engine', () => runsInMemoryAlone(installed));
   await check('npm run build, alone', async () => {
     for (const made of ['dist', 'base/rpc/generated']) await rm(join(clone, made), { recursive: true });

@@ -107,7 +107,7 @@ async function loadLevel(): Promise<typeof import('classic-level')> {
   try {
     return await import('classic-level');
   } catch (cause) {
-    // An application's bundler may have copied the module without its binary.
+    // An application's bundler may have copied the module without its binary, or jsdom may lack a global that it needs.
     const installed = loadInstalled<typeof import('classic-level')>('classic-level');
     if (installed !== undefined) return installed;
     const remedy =

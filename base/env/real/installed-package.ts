@@ -7,6 +7,7 @@ import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { runInThisContext } from 'node:vm';
 import { build } from '../../version.ts';
 
 /** Returns undefined if `find` throws, which means that nothing is at the place where it looks. */
@@ -32,8 +33,15 @@ export function programDirectory(): string | undefined {
     .find((directory) => directory !== undefined && isThisBuild(directory));
 }
 
-/** Loads a dependency of the installed package, or returns undefined if it cannot be loaded. */
+/**
+ * Loads a dependency of the installed package, or returns undefined if it cannot be loaded. It uses the loader of the main
+ * context, because Jest's jsdom context lacks some of Node's globals.
+ */
 export function loadInstalled<T>(name: string): T | undefined {
   const directory = programDirectory();
-  return directory === undefined ? undefined : attempt(() => createRequire(join(directory, 'index.js'))(name) as T);
+  if (directory === undefined) return undefined;
+  return attempt(() => {
+    const modules = (runInThisContext('process') as NodeJS.Process).getBuiltinModule('node:module');
+    return modules.createRequire(join(directory, 'index.js'))(name) as T;
+  });
 }

@@ -24,7 +24,11 @@ function connectionOver(port: Worker | MessagePort, close: () => void): Connecti
       return true;
     },
     close,
-    onData: (listener) => void (port as MessagePort).on('message', (bytes: Uint8Array) => listener(bytes)),
+    onData: (listener) => {
+      (port as MessagePort).on('message', (bytes: Uint8Array) => listener(bytes));
+      // Adding a message listener undoes `unref`, and the thread would keep the application alive.
+      if (port instanceof Worker) port.unref();
+    },
     onDrain: () => undefined,
     onClose: (listener) =>
       void (port as MessagePort).on(port instanceof Worker ? 'exit' : 'close', () => listener(undefined)),
