@@ -1,12 +1,13 @@
 /** `--init FILE`: runs a SQL script at the first start of a server. */
 
 import { readFileSync } from 'node:fs';
-import { ExpectedError, textFileBytes } from '../base/index.ts';
+import { ExpectedError, type Logger, textFileBytes } from '../base/index.ts';
 import { splitScript } from '../parser/index.ts';
 import { CapturingWriter, hasNoBackslashEscapes, type SqlLayer } from '../sql/index.ts';
+import { hasInvalidText, NOT_UTF8_HINT, withSyntaxHint } from './shell/script-hints.ts';
 
 /** Runs the script if the server has no databases yet. Rejects with ExpectedError if a statement fails. */
-export async function runInitScript({ catalog, sessions }: SqlLayer, path: string): Promise<void> {
+export async function runInitScript({ catalog, sessions }: SqlLayer, path: string, log: Logger): Promise<void> {
   const script = readScript(path);
   if (catalog.snapshot().databases.size > 0) return;
   const session = sessions.openInternal(0, {
@@ -16,12 +17,17 @@ export async function runInitScript({ catalog, sessions }: SqlLayer, path: strin
       throw new ExpectedError(`${path}: LOAD DATA LOCAL is not supported in an init script`);
     },
   });
+  let hasWarned = false;
   try {
     for (const { sql, line } of splitScript(script, { noBackslashEscapes: () => hasNoBackslashEscapes(session) })) {
+      if (!hasWarned && hasInvalidText(sql, String(session.protocolVariable('character_set_client')))) {
+        hasWarned = true;
+        log.warn(`${path}: line ${line}: ${NOT_UTF8_HINT}`);
+      }
       try {
         await session.query(Buffer.from(sql), new CapturingWriter());
       } catch (error) {
-        const reason = error instanceof Error ? error.message : String(error);
+        const reason = error instanceof Error ? withSyntaxHint(error.message) : String(error);
         throw new ExpectedError(
           `${path}: the statement at line ${line} failed: ${reason}. Earlier statements took effect: undo them, or remove the data ` +
             'directory, before the next start',

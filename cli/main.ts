@@ -171,5 +171,9 @@ Examples:
 );
 
 export async function runCommand(): Promise<void> {
-  await program.parseAsync();
+  await program.parseAsync().catch((error: unknown) => {
+    if (!(error instanceof ConfigError)) throw error;
+    process.stderr.write(`shoal: ${error.message}\n`);
+    process.exitCode = 1;
+  });
 }

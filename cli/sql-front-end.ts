@@ -325,7 +325,7 @@ export async function openSqlFrontEnd(
   const maxConnections = await connectionLimit(env.disk, settings['max-connections'], log);
   const history = opened.add(new MetricHistory(env), (it) => it.close());
   const sql = opened.add(await openLayer(env, config, log, maxConnections, options, history), (it) => it.close());
-  if (settings.init !== '') await runInitScript(sql, settings.init);
+  if (settings.init !== '') await runInitScript(sql, settings.init, log);
   const keys = options.certificateDisk ?? env.disk;
   const certificate = await certificateIn(keys, env.clock, settings['data-dir']);
   const server = new MySqlServer(env, sql.sessions, {

@@ -2,9 +2,15 @@
 
 import { readFile } from 'node:fs/promises';
 import type { Command } from 'commander';
-import { ConfigError, decodeTextFile, lineAt, NOT_UTF8, partitionPoint } from '../../base/index.ts';
+import { ConfigError, closestName, decodeTextFile, lineAt, NOT_UTF8, partitionPoint } from '../../base/index.ts';
 import type { RuleChangeQuestion, RuleGroupJson, RuleJson } from '../../pd/index.ts';
 import type { CtlQuestion } from './commands.ts';
+
+/** The keys of groups, rules and label constraints. */
+const KEYS = [
+  ...['group_id', 'group_index', 'group_override', 'rules', 'id', 'index', 'override', 'start_key', 'end_key', 'role'],
+  ...['count', 'label_constraints', 'location_labels', 'isolation_level', 'key', 'op', 'values'],
+];
 
 export function addRuleCommands(ctl: Command, ask: (question: CtlQuestion) => Promise<void>): void {
   const rules = ctl.command('rules').description('show or change the placement rules');
@@ -22,10 +28,22 @@ export function addRuleCommands(ctl: Command, ask: (question: CtlQuestion) => Pr
 /** Like `JSON.parse`, but an error names the line. */
 function parseJson(text: string): unknown {
   if (text.includes('\ufffd')) throw new Error(`line ${lineAt(text, text.indexOf('\ufffd'))}: ${NOT_UTF8}`);
+  let value: unknown;
   try {
-    return JSON.parse(text);
+    value = JSON.parse(text);
   } catch (error) {
     throw new Error(`line ${lineAt(text, errorOffset(text))}: ${(error as Error).message.replace(/\s+/g, ' ')}`);
+  }
+  refuseMisspeltKeys(text);
+  return value;
+}
+
+/** PD ignores unknown keys, because its own output has more of them. A rule would silently lose a misspelt constraint. */
+function refuseMisspeltKeys(json: string): void {
+  for (const { 1: key = '', 2: colon, index } of json.matchAll(/"((?:[^"\\]|\\.)*)"(\s*:)?/g)) {
+    const meant = colon === undefined || KEYS.includes(key) ? undefined : closestName(key, KEYS);
+    if (meant !== undefined)
+      throw new Error(`line ${lineAt(json, index)}: unknown key ${key} (did you mean ${meant}?)`);
   }
 }
 

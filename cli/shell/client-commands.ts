@@ -69,8 +69,8 @@ export function commandAt(rest: string, delimiter: string): number {
   const { name } = nameAtStart(rest);
   if (name === undefined) return 0;
   const end = rest.indexOf(delimiter);
-  // A quoted name may contain the delimiter, and the server understands that statement.
-  if (name === 'use' && end >= 0 && /^use\s*`|\/\*/i.test(rest)) return 0;
+  // The server understands a terminated USE, and it knows best how to read quotes, comments and the character set.
+  if (end >= 0 && /^use\b.*(`|\/\*|[\x80-\xff])/i.test(rest.slice(0, end))) return 0;
   const text = end < 0 ? rest : rest.slice(0, end);
   return parseCommand(text) === undefined ? 0 : text.length;
 }

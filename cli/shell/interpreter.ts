@@ -8,6 +8,7 @@ import { FORMATS, type Format } from './format-names.ts';
 import { localFileOf, openLocalFile } from './local-files.ts';
 import { defaultPagerCommand, type Output } from './output.ts';
 import { type PrintOptions, printResults } from './result-printer.ts';
+import { hasInvalidText, NOT_UTF8_HINT, withSyntaxHint } from './script-hints.ts';
 import { quotedName, type ServerError, type ServerSession } from './server-session.ts';
 import { statusText } from './status-text.ts';
 
@@ -58,9 +59,11 @@ export class Interpreter {
   #activity = new Activity();
   #stop: Stop | undefined;
   #hasFailed = false;
+  #hasWarnedOfEncoding = false;
   #depth = 0;
   /** Ends when the server has received the request to cancel, which must not hit the next statement. */
   #canceling: Promise<void> | undefined;
+  #abandonCanceling = (): void => {};
 
   constructor(session: ServerSession, output: Output, options: InterpreterOptions) {
     this.#session = session;
@@ -92,10 +95,12 @@ export class Interpreter {
     this.#activity = new Activity();
     this.#stop = undefined;
     this.#hasFailed = false;
+    this.#hasWarnedOfEncoding = false;
     const wasConnected = this.#session.isConnected;
     const status = (): string | undefined => (this.#output.isPaging ? undefined : this.#activity.status());
     const work = (): Promise<void> => this.#runScript(script);
     await (process.stderr.isTTY ? this.#output.progress.during(status, work) : work());
+    await this.#canceling;
     if (this.#options.isInteractive && wasConnected && !this.#session.isConnected)
       await this.#reconnect().catch((error) => this.#report(error, ''));
     return this.#stop;
@@ -106,13 +111,15 @@ export class Interpreter {
     this.#stop = 'interrupted';
     if (this.#activity.isCanceling) {
       this.#session.disconnect('closed by Ctrl-C');
+      this.#abandonCanceling();
       return;
     }
     this.#activity.isCanceling = true;
     this.#output.warn('^C -- canceling the statement');
-    this.#canceling = this.#session.killQuery().catch(({ message }: Error) => {
+    const killed = this.#session.killQuery().catch(({ message }: Error) => {
       this.#output.warn(`The statement cannot be canceled (${message}). Press Ctrl-C again to disconnect.`);
     });
+    this.#canceling = Promise.race([killed, new Promise<void>((resolve) => (this.#abandonCanceling = resolve))]);
   }
 
   #newSplitter(): ScriptSplitter {
@@ -156,13 +163,18 @@ export class Interpreter {
   }
 
   async #runItem(item: ScriptItem, { name }: ScriptPosition): Promise<void> {
+    const hasLine = name !== undefined || (item.line > 1 && !this.#options.isInteractive);
+    const place = hasLine ? ` at line ${item.line}${name === undefined ? '' : ` of ${name}`}` : '';
+    if (!this.#hasWarnedOfEncoding && hasInvalidText(item.sql, this.#session.clientCharset)) {
+      this.#hasWarnedOfEncoding = true;
+      this.#output.warn(`Warning${place}: ${NOT_UTF8_HINT}`);
+    }
     this.#activity.isBusy = true;
     try {
       if (item.kind === 'statement') await this.#runStatement(item.sql, item.isVertical ? 'vertical' : this.#format);
       else await this.#runCommand(parseCommand(Buffer.from(item.sql).toString()));
     } catch (error) {
-      const hasLine = name !== undefined || (item.line > 1 && !this.#options.isInteractive);
-      this.#report(error, hasLine ? ` at line ${item.line}${name === undefined ? '' : ` of ${name}`}` : '');
+      this.#report(error, place);
       // A deadlock, for example, ends the transaction, and KILL ends the connection.
       await this.#session.refreshStatus();
       if (!this.#session.isConnected) this.#stop ??= 'disconnected';
@@ -177,7 +189,7 @@ export class Interpreter {
     const { errno, sqlState, message } = error as ServerError;
     const code = errno !== undefined && errno > 0 ? ` ${errno} (${sqlState || 'HY000'})` : '';
     this.#hasFailed = true;
-    this.#output.warn(`ERROR${code}${place}: ${message}`);
+    this.#output.warn(`ERROR${code}${place}: ${withSyntaxHint(message)}`);
   }
 
   /** Replaces a connection that was lost at the prompt. A script never continues in another session. */

@@ -21,6 +21,11 @@ export interface SessionOptions extends LoginFlags {
   readonly defaultCharacterSet?: string | undefined;
 }
 
+interface StateChanges {
+  readonly schema: string | null;
+  readonly systemVariables: Readonly<Record<string, string>>;
+}
+
 export type TextRows = readonly (readonly string[])[];
 
 const IN_TRANSACTION = 0x1;
@@ -45,6 +50,8 @@ export function quotedName(name: string): string {
 export class ServerSession {
   readonly options: SessionOptions;
   database: string | undefined;
+  /** Follows SET NAMES if the server reports changes of the session. */
+  clientCharset = 'utf8mb4';
   #connection: Connection | undefined;
   #closed = new AbortController();
   #status = AUTOCOMMIT;
@@ -92,6 +99,7 @@ export class ServerSession {
     this.#closed = new AbortController();
     connection.on('error', (error: Error) => this.#connection === connection && this.disconnect(error.message));
     const charset = this.options.defaultCharacterSet;
+    this.clientCharset = charset ?? 'utf8mb4';
     if (charset !== undefined) await this.rows(`SET NAMES ${quotedName(charset)}`);
     await this.refreshStatus();
   }
@@ -160,8 +168,9 @@ export class ServerSession {
     }
   }
 
-  #track({ serverStatus, stateChanges }: ResultSetHeader & { stateChanges?: { schema: string | null } }): void {
+  #track({ serverStatus, stateChanges }: ResultSetHeader & { readonly stateChanges?: StateChanges }): void {
     this.#status = serverStatus;
+    this.clientCharset = stateChanges?.systemVariables['character_set_client'] ?? this.clientCharset;
     if (typeof stateChanges?.schema === 'string') this.database = stateChanges.schema || undefined;
   }
 

@@ -105,6 +105,13 @@ test('a script is read in its encoding and in the sql_mode that it sets', async 
   equal((await shell("SET sql_mode = NO_BACKSLASH_ESCAPES; SELECT 'a\\'; SELECT 2", '-Nr')).out, 'a\\\n2\n');
 });
 
+test('text in another encoding and no-break spaces are named as the cause', async () => {
+  const { err } = await shell(Buffer.from("DO 1;\nCREATE TABLE kind (k ENUM('Käse'));", 'latin1'));
+  match(err, /^Warning at line 2: the statement is not valid UTF-8/);
+  equal((await shell(Buffer.from("SET NAMES latin1;\nDO 'Käse';", 'latin1'))).err, '');
+  match((await shell('SELECT\u00a01')).err, /^ERROR 1064 .*no-break space/);
+});
+
 test('a large result arrives whole', async () => {
   const rows = 'WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1000)';
   const { out } = await shell(`${rows} SELECT i, REPEAT('x', 20000) FROM n; SELECT 'end'`, '-N');
@@ -133,14 +140,18 @@ test('a mistake in a flag, a configuration file or a rule file gives one line wi
   await writeFile(join(directory, 'wide.toml'), '\ufeff[server]\r\nsql_port = 1\r\n', 'utf16le');
   await writeFile(join(directory, 'latin.toml'), '[server]\ndata-dir = "Käse"\n', 'latin1');
   await writeFile(join(directory, 'rules.json'), '\ufeff[\n{"id": "a"},\n]\n\n');
+  await writeFile(join(directory, 'typo.json'), '{"id": "roles", "version": 1,\n"label_constraint": []}');
+  const start = ['start', '--memory', '--status-port', '0'];
+  const setRules = ['ctl', '--pd', `127.0.0.1:${server.sqlPort}`, 'rules', 'set'];
   const cases: readonly (readonly [readonly string[], RegExp])[] = [
-    [['start', '--config', 'wide.toml'], /line 2: unknown key server\.sql_port \(did you mean server\.sql-port\?\)/],
-    [['start', '--config', 'latin.toml'], /line 2: server\.data-dir: the text is not valid UTF-8/],
     [
-      ['start', '--memory', '--host', `127.0.0.1:${server.sqlPort}`, '--status-port', '0'],
-      /port \d+ on 127\.0\.0\.1 is already in use/,
+      [...start, '--port', '0', '--config', 'wide.toml'],
+      /line 2: unknown key server\.sql_port \(did you mean server\.sql-port\?\)/,
     ],
-    [['ctl', 'rules', 'set', 'rules.json'], /rules\.json: line 3: /],
+    [[...start, '--port', '0', '--config', 'latin.toml'], /line 2: server\.data-dir: the text is not valid UTF-8/],
+    [[...start, '--host', `127.0.0.1:${server.sqlPort}`], /port \d+ on 127\.0\.0\.1 is already in use/],
+    [[...setRules, 'rules.json'], /^shoal: failed to read .*rules\.json: line 3: /],
+    [[...setRules, 'typo.json'], /line 2: unknown key label_constraint \(did you mean label_constraints\?\)/],
   ];
   for (const [args, message] of cases) {
     const { code, err } = await shoal(args);

@@ -210,7 +210,7 @@ test('a script shows its progress, and Ctrl-C ends it on the server too', async 
   deepEqual(await rowsOf("SELECT ID FROM information_schema.PROCESSLIST WHERE INFO LIKE 'DO SLEEP(601)%'"), []);
 });
 
-test('a backup shows its progress', async () => {
+test('a backup shows its progress, and Ctrl-C cancels it', async () => {
   await admin.query('CREATE TABLE shop.large (id INT PRIMARY KEY, data BLOB)');
   await admin.query(
     `INSERT INTO shop.large SELECT i, CONCAT(${Array(6).fill('RANDOM_BYTES(1000)')}) FROM (${numbers(1000)}) n`,
@@ -219,6 +219,23 @@ test('a backup shows its progress', async () => {
   await terminal.expect('', /^Backing up \[[#.]{20}\] \d+%/);
   await terminal.expect('', /^\+-+\+[\s\S]*Destination/);
   equal(await terminal.exitCode, 0);
+  await using canceled = shoal('backup', [join(directory, 'canceled'), '--rate-limit', '1']);
+  await canceled.expect('', /^Backing up/);
+  await canceled.expect(KEYS.ctrlC, /ERROR 1317/);
+  equal(await canceled.exitCode, 130);
+});
+
+test('a second Ctrl-C disconnects from a server that does not respond', async () => {
+  await using terminal = await openShell();
+  await terminal.expect('SELECT SLEEP(600);\r', /Ctrl-C cancels\)$/);
+  server.child.kill('SIGSTOP');
+  try {
+    await terminal.expect(KEYS.ctrlC, /Ctrl-C again disconnects\)$/);
+    await terminal.expect(KEYS.ctrlC, /ERROR 2013 .*closed by Ctrl-C/);
+  } finally {
+    server.child.kill('SIGCONT');
+  }
+  await terminal.expect('', /Reconnected[\s\S]*shoal shop>$/);
 });
 
 test('a terminal without cursor movement gets a plain prompt', async () => {
