@@ -74,12 +74,12 @@ function victimOf({ connectionId, account, statement }: OpenTransaction, target:
 }
 
 function Party({ transaction, nowMs }: { readonly transaction: OpenTransaction; readonly nowMs: number }) {
-  const { connectionId, account, startedMs, statement, isIdle, locks } = transaction;
+  const { connectionId, account, startedMs, statement, locks } = transaction;
   return (
     <>
       <code class="clamped">{statement ?? '(the statement is unknown)'}</code>
       <p class="quiet">
-        {isIdle && 'Its last statement. '}Connection {connectionId} of {account}, open for{' '}
+        Connection {connectionId} of {account}, open for{' '}
         {duration(Math.max(0, nowMs - startedMs))}, with {plural(locks, 'lock')}.
       </p>
     </>
@@ -160,7 +160,7 @@ function Lists({
         <Table<OpenTransaction>
           columns={[
             {
-              title: 'Last statement',
+              title: 'Latest write, or latest statement',
               kind: 'wide',
               cell: ({ statement }) => <code class="clamped">{statement}</code>,
             },

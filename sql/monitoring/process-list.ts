@@ -40,7 +40,10 @@ export interface Process {
   info(): string | null;
   /** The same text as it was sent. It is for planning only, and is never shown. */
   statementText(): string | null;
-  /** The latest finished statement of the open transaction, without passwords and keys. It may be truncated. */
+  /**
+   * The latest write or locking read of the open transaction, or else its latest statement. The text has no passwords
+   * and keys, and may be truncated.
+   */
   lastStatement(): string | null;
   kill(target: 'connection' | 'query'): void;
   isCompressed(): boolean;

@@ -22,6 +22,9 @@ const MAX_KNOWN_PREPARED_BYTES = 2_048;
 /** The limit of the cache from normalized-text hash to summary. Many hashes can share one digest. */
 const MAX_KNOWN_HASHES = 4 * MAX_STATEMENT_SUMMARIES;
 
+/** Matches the digests of writes and locking reads. */
+const LOCKING = /^(INSERT|UPDATE|DELETE|REPLACE|LOAD|CALL|EXECUTE)\b| FOR (UPDATE|SHARE)\b| IN SHARE MODE\b/;
+
 export interface StatementFailure {
   readonly errno: number;
   readonly message: string;
@@ -42,6 +45,7 @@ export class StatementSummary extends StatementTotals {
   readonly sample: string | null;
   /** The kind of statement, as performance_schema names it. */
   readonly event: string;
+  readonly mayLock: boolean;
   firstMs = 0;
   lastMs = 0;
   lastFailure: FailedStatement | undefined;
@@ -53,6 +57,7 @@ export class StatementSummary extends StatementTotals {
     this.text = text;
     this.sample = sample;
     this.event = statementEvent(text);
+    this.mayLock = text === null || LOCKING.test(text);
   }
 
   /** Counts one execution here and in `own`, the account's totals. `endedMs` is on the monotonic clock. */

@@ -3,7 +3,7 @@
  * summaries and the server's logs.
  */
 
-import type { ValueOrPromise } from '../../base/index.ts';
+import type { Ts, ValueOrPromise } from '../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../engine/index.ts';
 import { textForLists } from '../../parser/index.ts';
 import type { AccountActivity } from '../monitoring/account-activity.ts';
@@ -48,9 +48,11 @@ export class SessionProcess implements Process {
   #text: Buffer | undefined;
   /** The start of the running statement, which is later than `sinceMs` in a multi-statement text. */
   #statementSinceMs = 0;
-  /** A copy of the start of the open transaction's latest statement. The buffer is reused. */
+  /** A copy of the start of the text that `lastStatement` returns. The buffer is reused. */
   #lastText: Buffer | undefined;
   #lastTextBytes = 0;
+  /** The start timestamp of the latest transaction that ran a write or a locking read. */
+  #lockingTs: Ts | undefined;
   #killed: 'query' | 'connection' | undefined;
   /** The client has disconnected without being killed. */
   #hasLeft = false;
@@ -226,12 +228,15 @@ export class SessionProcess implements Process {
     summary.readWith(own, planRunner.rowsExamined, planRunner.readsWholeTable);
     if (error !== undefined)
       summary.failWith(own, error, text.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS).trim());
-    if (this.transaction.inTransaction) this.#keepLastText(text);
+    if (this.transaction.inTransaction) this.#keepLastText(text, summary.mayLock);
     if (server.logs.watchesEnds || tookMs > state.longQueryMs) this.#logEnd(tookMs, summary, error);
   }
 
   /** The text is a view of a packet buffer, which is reused after the statement. */
-  #keepLastText(text: Buffer): void {
+  #keepLastText(text: Buffer, mayLock: boolean): void {
+    const startTs = this.transaction.open?.startTs;
+    if (mayLock) this.#lockingTs = startTs;
+    else if (startTs !== undefined && startTs === this.#lockingTs) return;
     this.#lastText ??= Buffer.alloc(MAX_SUMMARY_SAMPLE_CHARACTERS);
     this.#lastTextBytes = text.copy(this.#lastText);
   }

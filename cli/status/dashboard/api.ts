@@ -133,7 +133,7 @@ export interface OpenTransaction {
   readonly account: string;
   readonly startedMs: number;
   readonly isIdle: boolean;
-  /** The running statement or, in an idle transaction, the last one. */
+  /** The running statement or, in an idle transaction, the latest one that could take a lock, if there is one. */
   readonly statement: string | null;
   readonly locks: number;
   readonly writes: number;

@@ -95,10 +95,10 @@ test('the graphs cover all processes, and the topology has their roles and label
 
 test('a lock wait shows its idle holder, which can be killed after a login', async () => {
   const [holder, waiter] = [await connect('sql-1'), await connect('sql-1')];
-  await holder.query("BEGIN; UPDATE shop.item SET name = 'held' WHERE id = 1");
+  await holder.query("BEGIN; UPDATE shop.item SET name = 'held' WHERE id = 1; SELECT 1");
   const waited = waiter.query("SET innodb_lock_wait_timeout = 300; UPDATE shop.item SET name = 'waited' WHERE id = 1");
   await open('Activity');
-  await card('Lock waits').getByText("UPDATE shop.item SET name = 'held' WHERE id = 1", { exact: true }).waitFor();
+  await card('Lock waits').getByText("UPDATE shop.item SET name = 'held' WHERE id = 1;", { exact: true }).waitFor();
   await card('Lock waits').getByText('for shop.item').waitFor();
 
   await button(`Kill connection ${holder.threadId}`, card('Lock waits')).focus();
