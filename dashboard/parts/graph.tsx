@@ -20,11 +20,13 @@ interface GraphProps {
   readonly series: readonly Series[];
   readonly format: Format;
   readonly isBytes: boolean;
+  /** Keeps one very slow query from flattening the rest of the graph. */
+  readonly isLogarithmic: boolean;
   /** Gives a series the same color in all graphs. */
   readonly colorOf: (name: string, at: number) => number;
 }
 
-function optionsOf({ series, format, isBytes, colorOf }: GraphProps, element: HTMLElement): Plot.Options {
+function optionsOf({ series, format, isBytes, isLogarithmic, colorOf }: GraphProps, element: HTMLElement): Plot.Options {
   const style = getComputedStyle(element);
   const colors = COLORS[theme.value];
   const axis = {
@@ -51,7 +53,7 @@ function optionsOf({ series, format, isBytes, colorOf }: GraphProps, element: HT
     padding: [8, 14, 0, 0],
     cursor: { y: false, drag: { x: false }, sync: { key: 'graphs', setSeries: false } },
     legend: { markers: { width: 0, fill: (_plot, index) => (lines[index - 1]?.stroke as string | undefined) ?? '' } },
-    scales: { y: { range: (_plot, _least, most) => [0, most > 0 ? most * 1.1 : 1] } },
+    scales: { y: isLogarithmic ? { distr: 3, range: powersAround } : { range: (_plot, _least, most) => [0, most > 0 ? most * 1.1 : 1] } },
     axes: [
       {
         ...axis,
@@ -65,6 +67,7 @@ function optionsOf({ series, format, isBytes, colorOf }: GraphProps, element: HT
         size: 62,
         space: 28,
         ...(isBytes && { incrs: BYTE_STEPS }),
+...(isLogarithmic && { splits: (_plot, _axis, least, most) => powersBetween(least, most), filter: (_plot, values) => values }),
         values: (_plot, values) => values.map((value) => (value === 0 ? '0' : format(value))),
       },
     ],
@@ -76,6 +79,14 @@ function optionsOf({ series, format, isBytes, colorOf }: GraphProps, element: HT
       ...lines,
     ],
   };
+}
+
+function powersAround(_plot: Plot, least: number, most: number): [number, number] {
+  return [10 ** Math.floor(Math.log10(least)), 10 ** (Math.floor(Math.log10(most)) + 1)];
+}
+
+function powersBetween(least: number, most: number): number[] {
+  return Array.from({ length: Math.round(Math.log10(most / least)) + 1 }, (_, power) => least * 10 ** power);
 }
 
 /** Returns the points without a neighbour, which a line cannot show. */

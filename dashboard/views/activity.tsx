@@ -79,8 +79,8 @@ function Party({ transaction, nowMs }: { readonly transaction: OpenTransaction; 
     <>
       <code class="clamped">{statement ?? '(the statement is unknown)'}</code>
       <p class="quiet">
-        Connection {connectionId} of {account}, open for{' '}
-        {duration(Math.max(0, nowMs - startedMs))}, with {plural(locks, 'lock')}.
+        Connection {connectionId} of {account}, open for {duration(Math.max(0, nowMs - startedMs))}, with{' '}
+        {plural(locks, 'lock')}.
       </p>
     </>
   );

@@ -10,7 +10,7 @@ import { spanMinutes, useShared } from '../state.ts';
 
 const GRAPHS: readonly (readonly [name: GraphName, title: string, unit: string, format: Format])[] = [
   ['queries', 'Queries', 'per second', compact],
-  ['latency', 'Latency', 'percentiles of all queries', duration],
+  ['latency', 'Latency', 'percentiles, logarithmic', duration],
   ['errors', 'Errors', 'per second', compact],
   ['connections', 'Connections', 'open', compact],
   ['cpu', 'CPU', 'share of one core', percent],
@@ -58,6 +58,7 @@ function Graphs({ history: { timesMs, graphs } }: { readonly history: History })
               series={graphs[name].map((series) => ({ ...series, name: short(series.name) }))}
               format={format}
               isBytes={format === bytes}
+isLogarithmic={name === 'latency'}
               colorOf={(series, at) => (name === 'queries' || !members.includes(series) ? at : members.indexOf(series))}
             />
           ) : members.length === 0 ? (

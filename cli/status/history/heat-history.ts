@@ -34,8 +34,8 @@ export interface KeyPart {
   /** 0 for the rows. */
   readonly indexId: number;
   /**
-   * A position is the integer in the key's first column, or else the key's leading bytes. A scan from the start has a key
-   * without columns, and no position.
+   * A position is the integer in the key's first column, or else the key's leading bytes. A scan from the start has the
+   * lowest possible key, which would stretch the range, so it gets no position.
    */
   readonly keys: 'integer' | 'bytes' | 'start';
 }
@@ -93,7 +93,8 @@ function locate(key: Key): Located {
   });
   // The bound of a scan can be shorter or longer than a stored key.
   const [flag, padded] = [key.charCodeAt(start), key.padEnd(start + 1 + INTEGER_BYTES, '\0') as Key];
-  if (key.length <= start + 1) return at('start', 0);
+  const isLowest = (from: number): boolean => bytesAsNumber(padded, from, INTEGER_BYTES) === 0;
+  if (key.length <= start + 1 || isLowest(flag === SIGNED_FLAG ? start + 1 : start)) return at('start', 0);
   if (flag === SIGNED_FLAG) return at('integer', decodeInt64(padded, start + 1));
   if (flag === UNSIGNED_FLAG) return at('integer', bytesAsNumber(padded, start + 1, INTEGER_BYTES));
   if (indexId === 0 && flag > LAST_FLAG && flag < 0xff - LAST_FLAG) return at('integer', decodeInt64(padded, start));

@@ -9,7 +9,7 @@ import { MemberHistories } from '../../../cli/status/dashboard/member-reports.ts
 import { HeatHistory } from '../../../cli/status/history/heat-history.ts';
 import { HISTORY_MS, MetricHistory, type Sample, sum } from '../../../cli/status/history/metric-history.ts';
 import { exportMetric } from '../../../cli/status/metric-definitions.ts';
-import { indexPrefix, recordKey, recordPrefix } from '../../../engine/index.ts';
+import { indexPrefix, recordKey } from '../../../engine/index.ts';
 import { type MemberReport, QueryStatistics } from '../../../sql/index.ts';
 import type { FlowListener } from '../../../tikv-lite/index.ts';
 import { SimulatedWorld } from '../../simulation/env/simulated-world.ts';
@@ -108,7 +108,7 @@ test('the heat map separates the tables, indexes and key ranges of one region', 
   const entry = `${indexPrefix(7 as TableId, 2 as IndexId)}\x01abc` as Key;
   history.record([region([row(7, -1), row(7, 1000), row(7, 1001), keyOf('mx')], [entry], 100)], 10_000);
   time.nowMs = 25_000;
-  history.record([region([`${row(7, 1002)}\0\0` as Key, recordPrefix(7 as TableId)], [], 100)], 10_000);
+  history.record([region([`${row(7, 1002)}\0\0` as Key, recordKey(7 as TableId, '\0'.repeat(8))], [], 100)], 10_000);
   const { groups } = heatMapOf(history.since(0), new Map(), 40_000, 30_000);
   const busy = groups.flatMap(({ table, part, rows }) =>
     rows
