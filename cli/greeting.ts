@@ -14,14 +14,14 @@ function authority({ host, port }: Address): string {
   return `${name.includes(':') ? `[${name}]` : name}:${port}`;
 }
 
-/** Returns indented lines that name the shell, other clients and the status page. */
+/** Returns indented lines that name the shell, other clients and the dashboard. */
 export function waysToConnect(sql: Address, status: Address): string {
   const host = reachableHost(sql.host);
   const flags = `${host === DEFAULT.host ? '' : ` --host ${host}`}${sql.port === DEFAULT.port ? '' : ` --port ${sql.port}`}`;
   return [
     `  Shell:        shoal shell${flags}`,
     `  Any client:   mysql --host ${host} --port ${sql.port} --user root`,
-    `  Status page:  http://${authority(status)}`,
+    `  Dashboard:    http://${authority(status)}`,
   ].join('\n');
 }
 

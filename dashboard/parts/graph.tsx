@@ -26,7 +26,10 @@ interface GraphProps {
   readonly colorOf: (name: string, at: number) => number;
 }
 
-function optionsOf({ series, format, isBytes, isLogarithmic, colorOf }: GraphProps, element: HTMLElement): Plot.Options {
+function optionsOf(
+  { series, format, isBytes, isLogarithmic, colorOf }: GraphProps,
+  element: HTMLElement,
+): Plot.Options {
   const style = getComputedStyle(element);
   const colors = COLORS[theme.value];
   const axis = {
@@ -53,7 +56,11 @@ function optionsOf({ series, format, isBytes, isLogarithmic, colorOf }: GraphPro
     padding: [8, 14, 0, 0],
     cursor: { y: false, drag: { x: false }, sync: { key: 'graphs', setSeries: false } },
     legend: { markers: { width: 0, fill: (_plot, index) => (lines[index - 1]?.stroke as string | undefined) ?? '' } },
-    scales: { y: isLogarithmic ? { distr: 3, range: powersAround } : { range: (_plot, _least, most) => [0, most > 0 ? most * 1.1 : 1] } },
+    scales: {
+      y: isLogarithmic
+        ? { distr: 3, range: powersAround }
+        : { range: (_plot, _least, most) => [0, most > 0 ? most * 1.1 : 1] },
+    },
     axes: [
       {
         ...axis,
@@ -67,7 +74,10 @@ function optionsOf({ series, format, isBytes, isLogarithmic, colorOf }: GraphPro
         size: 62,
         space: 28,
         ...(isBytes && { incrs: BYTE_STEPS }),
-...(isLogarithmic && { splits: (_plot, _axis, least, most) => powersBetween(least, most), filter: (_plot, values) => values }),
+        ...(isLogarithmic && {
+          splits: (_plot, _axis, least, most) => powersBetween(least, most),
+          filter: (_plot, values) => values,
+        }),
         values: (_plot, values) => values.map((value) => (value === 0 ? '0' : format(value))),
       },
     ],

@@ -58,7 +58,7 @@ function Graphs({ history: { timesMs, graphs } }: { readonly history: History })
               series={graphs[name].map((series) => ({ ...series, name: short(series.name) }))}
               format={format}
               isBytes={format === bytes}
-isLogarithmic={name === 'latency'}
+              isLogarithmic={name === 'latency'}
               colorOf={(series, at) => (name === 'queries' || !members.includes(series) ? at : members.indexOf(series))}
             />
           ) : members.length === 0 ? (

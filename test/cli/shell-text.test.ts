@@ -77,12 +77,12 @@ test('commands are told from SQL', () => {
   for (const line of ['use', 'use `a;b`;', "help 'select';", 'user', 'status_of: LOOP']) equal(commandIn(line), '');
 });
 
-test('a ready server names the shell and the status page', () => {
+test('a ready server names the shell and the dashboard', () => {
   const lines = serverGreeting({ host: '0.0.0.0', port: 4001 }, { host: '::1', port: 10_080 }).split('\n');
   deepEqual(lines, [
     'Shoal is ready: mysql://root@127.0.0.1:4001',
     '  Shell:        shoal shell --port 4001',
     '  Any client:   mysql --host 127.0.0.1 --port 4001 --user root',
-    '  Status page:  http://[::1]:10080',
+    '  Dashboard:    http://[::1]:10080',
   ]);
 });
