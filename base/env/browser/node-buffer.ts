@@ -61,7 +61,21 @@ function override(target: object, name: string, replace: (original: Method) => (
 
 Object.assign(Buffer.prototype, { utf8Slice, latin1Slice, utf8Write, latin1Write });
 
-for (const name of ['copy', 'equals', 'indexOf', 'lastIndexOf']) {
+/** Node finds an empty value at the position where the search starts. */
+for (const name of ['indexOf', 'lastIndexOf']) {
+  override(
+    Buffer.prototype,
+    name,
+    (original) =>
+      function (this: Bytes, value: { length?: number }, from?: unknown, encoding?: unknown) {
+        if (value.length !== 0) return original.call(this, asBuffer(value), from, encoding);
+        if (typeof from !== 'number') return name === 'indexOf' ? 0 : this.length;
+        return Math.max(0, Math.min(this.length, from < 0 ? this.length + from : from));
+      },
+  );
+}
+
+for (const name of ['copy', 'equals']) {
   override(
     Buffer.prototype,
     name,
@@ -90,6 +104,7 @@ override(
     function (this: Bytes, text: string, ...rest: (number | string | undefined)[]) {
       const [at = 0, room = this.length - at] = rest.filter((argument) => typeof argument === 'number');
       const encoding = rest.find((argument) => typeof argument === 'string');
+      if (encoding === 'utf16le') return original.call(this, text, at, Math.min(room, this.length - at) & ~1, encoding);
       const write = isUtf8Name(encoding) ? utf8Write : encoding === 'latin1' ? latin1Write : undefined;
       return write === undefined || at > this.length
         ? original.call(this, text, ...rest)
