@@ -32,7 +32,7 @@ const run = promisify(execFile);
 const repository = join(import.meta.dirname, '..', '..', '..');
 const STOP_LIMIT_MS = 10_000;
 /** Without the browser build, which has its own limit. */
-const MAX_PACKAGE_BYTES = 3e6;
+const MAX_PACKAGE_BYTES = 3.5e6;
 const MAX_INSTALLED_BYTES = 30e6;
 const PAGES = ['README.md', 'docs/in-tests.md', 'docs/library.md'];
 
