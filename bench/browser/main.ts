@@ -29,11 +29,15 @@ interface Figures extends Times {
   readonly gzippedBytes: number;
 }
 
-/** Runs in the page. */
-async function measureInPage({ module, name, marker }: Subject): Promise<Times> {
+interface Database {
+  query(sql: string, values?: readonly unknown[]): Promise<{ readonly rows: readonly { readonly n?: number }[] }>;
+}
+
+/** Runs in the page. `open` imports the library and creates a database. */
+async function measureInPage(open: () => Promise<Database>, marker: string): Promise<Times> {
   const startedMs = performance.now();
-  const db = await (await import(module))[name].create();
-  if ((await db.query('SELECT 1 AS n')).rows[0].n !== 1) throw new Error('wrong answer');
+  const db = await open();
+  if ((await db.query('SELECT 1 AS n')).rows[0]?.n !== 1) throw new Error('wrong answer');
   const firstAnswerMs = performance.now() - startedMs;
   await db.query('CREATE TABLE item (id INT PRIMARY KEY, name VARCHAR(40))');
   const repeated = async (sql: string): Promise<number> => {
@@ -50,7 +54,8 @@ async function measure(browser: Browser, url: string, subject: Subject, loaded: 
   try {
     await page.goto(url);
     page.on('response', (response) => response.ok() && loaded.add(new URL(response.url()).pathname));
-    return await page.evaluate(measureInPage, subject);
+    const open = `async () => (await import('${subject.module}')).${subject.name}.create()`;
+    return await page.evaluate<Times>(`(${measureInPage})(${open}, '${subject.marker}')`);
   } finally {
     await page.close();
   }
