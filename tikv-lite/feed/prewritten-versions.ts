@@ -8,8 +8,9 @@ import type { Key, Ts } from '../../base/index.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import { keyCountOf, type SortedBatch } from '../kv/sorted-batch.ts';
 import { areIndexKeys } from '../mvcc/index-keys.ts';
-import { historyRange, LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
+import { LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
 import { decodeLock, decodeLockedChange, forUpdateTsOf, hasManyKeys } from '../mvcc/lock.ts';
+import { fillOldValues, type OldValueRequest } from '../mvcc/older-versions.ts';
 import { fetchNewest } from '../mvcc/read.ts';
 import { commitTsOf, isPut, valueBytesOf } from '../mvcc/version.ts';
 import type { CommittedChange } from './change-feed.ts';
@@ -62,23 +63,13 @@ export class PrewrittenKeys {
       else found.add(plainUserKey(operation.key), operation.value);
     }
     // The old value is found even if this and later transactions have committed by now.
-    for (const { change, baseTs } of found.takeOldValues(await fetchNewest(reader, found.keys))) {
-      const [older] = await reader.scan(historyRange(change.key, baseTs), 1, false);
-      change.oldValue = valueIn(older?.value);
-    }
+    await fillOldValues(reader, found.takeOldValues(await fetchNewest(reader, found.keys)));
     return found.changes;
   }
 }
 
 interface FoundLock extends PrewrittenChange {
   oldValue: Uint8Array | undefined;
-}
-
-/** A key that has a newer version than it had when it was locked. */
-interface Overtaken {
-  readonly change: FoundLock;
-  /** The old value was committed at or below this timestamp, and the transaction commits above it. */
-  readonly baseTs: Ts;
 }
 
 class WantedLocks {
@@ -106,10 +97,13 @@ class WantedLocks {
     this.changes.push({ key, startTs: this.#startTs, value, order, oldValue: undefined });
   }
 
-  /** Sets the old values from the `d` records of `keys`, and returns the changes that need a history lookup. */
-  takeOldValues(newest: readonly (Uint8Array | undefined)[]): readonly Overtaken[] {
+  /**
+   * Sets the old values from the `d` records of `keys`, and returns the changes whose key has a newer version than it
+   * had when it was locked.
+   */
+  takeOldValues(newest: readonly (Uint8Array | undefined)[]): readonly OldValueRequest[] {
     const startTs = this.#startTs;
-    const overtaken: Overtaken[] = [];
+    const overtaken: OldValueRequest[] = [];
     for (let i = 0; i < newest.length; i++) {
       const record = newest[i];
       const change = this.changes[i]!;
@@ -117,7 +111,7 @@ class WantedLocks {
       if (record === undefined || commitTsOf(record) <= startTs) continue;
       const forUpdateTs = forUpdateTsOf(this.#records[i]!);
       if (commitTsOf(record) > forUpdateTs)
-        overtaken.push({ change, baseTs: forUpdateTs > startTs ? forUpdateTs : startTs });
+        overtaken.push({ change, ts: forUpdateTs > startTs ? forUpdateTs : startTs });
     }
     return overtaken;
   }

@@ -10,8 +10,7 @@ import { type Key, type RegionId, type Timers, type Ts, yieldNow } from '../../b
 import { rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { isIndexKey } from '../mvcc/index-keys.ts';
-import { historyRange } from '../mvcc/keys.ts';
-import { isPut, valueBytesOf } from '../mvcc/version.ts';
+import { fillOldValues } from '../mvcc/older-versions.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import type { CommittedChange } from './change-feed.ts';
@@ -312,15 +311,14 @@ export class StoreStream implements FeedStream {
       bytes += write.sizeBytes;
     }
     this.#waiting = this.#waiting.slice(at);
-    for (const change of unread) await this.#findOldValue(change);
+    if (unread.length > 0) await this.#findOldValues(unread);
     return events.filter((event) => event.kind !== 'changes' || event.changes.length > 0);
   }
 
-  async #findOldValue(change: FoundChange): Promise<void> {
-    const range = historyRange(change.key, (change.commitTs - 1n) as Ts);
-    const [older] = await this.#host.reader().scan(range, 1, false);
-    if (older !== undefined && isPut(older.value)) change.oldValue = valueBytesOf(older.value);
-    change.needsOldValue = false;
+  async #findOldValues(changes: readonly FoundChange[]): Promise<void> {
+    const requests = changes.map((change) => ({ change, ts: (change.commitTs - 1n) as Ts }));
+    await fillOldValues(this.#host.reader(), requests);
+    for (const change of changes) change.needsOldValue = false;
   }
 
   async #nextOfBacklog(): Promise<readonly FeedEvent[]> {
@@ -333,7 +331,8 @@ export class StoreStream implements FeedStream {
     if (done !== true) {
       this.#owing.push(registration);
       const changes = (value as readonly FoundChange[]).filter((change) => registration.wants(change, true));
-      for (const change of changes) if (change.needsOldValue) await this.#findOldValue(change);
+      const unread = changes.filter(({ needsOldValue }) => needsOldValue);
+      if (unread.length > 0) await this.#findOldValues(unread);
       return changes.length > 0 ? [{ kind: 'changes', requestId, changes }] : [];
     }
     registration.backlog = undefined;

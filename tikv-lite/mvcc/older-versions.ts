@@ -4,7 +4,7 @@
  * the history column family therefore serves many keys.
  */
 
-import { chain, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
+import { chain, type Key, type KeyRange, type KvPair, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { historyRange } from './keys.ts';
 import type { ReadTs } from './read.ts';
@@ -22,6 +22,23 @@ export function readOlderVersions(
 ): ValueOrPromise<void> {
   const ranges = keys.map((key) => historyRange(key, at.ts));
   return readFrom(kv, ranges, 0, found);
+}
+
+/** A change of a key, whose old value is the newest one in the history column family at or below `ts`. */
+export interface OldValueRequest {
+  readonly change: { readonly key: Key; oldValue: Uint8Array | undefined };
+  readonly ts: Ts;
+}
+
+/** Sets the old values of changes, which may be in any order and may repeat a key. */
+export function fillOldValues(kv: KvReader, requests: readonly OldValueRequest[]): ValueOrPromise<void> {
+  const sorted = requests
+    .map(({ change, ts }) => ({ change, range: historyRange(change.key, ts) }))
+    .sort((a, b) => (a.range.start < b.range.start ? -1 : Number(a.range.start > b.range.start)));
+  const ranges = sorted.map(({ range }) => range);
+  return readFrom(kv, ranges, 0, (index, value) => {
+    sorted[index]!.change.oldValue = value;
+  });
 }
 
 function readFrom(

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { type Key, NO_TS, type TableId } from '../../../base/index.ts';
 import { tablePrefix } from '../../../engine/index.ts';
 import { largeLockIn, PrewrittenKeys } from '../../../tikv-lite/feed/prewritten-versions.ts';
-import type { WriteOperation } from '../../../tikv-lite/kv/kv-engine.ts';
+import type { KvReader, WriteOperation } from '../../../tikv-lite/kv/kv-engine.ts';
 import { keyByKey } from '../../../tikv-lite/kv/sorted-batch.ts';
 import { type Mutation, prewrite } from '../../../tikv-lite/mvcc/commands/prewrite.ts';
 import { MANY_LOCKS, pessimisticLockOf } from '../../../tikv-lite/mvcc/lock.ts';
@@ -92,4 +92,23 @@ test('a run from the index of one table to that of the next is not taken for one
   assert.equal(told(written(new KeySpace(), entries(1, '_i'))).areOfIndexes, true);
   const mixed = [...entries(1, '_i'), ...entries(1, '_r'), ...entries(2, '_i')];
   assert.equal(told(written(new KeySpace(), mixed)).areOfIndexes, false);
+});
+
+test('the old values of keys that were committed meanwhile are read in one scan', async () => {
+  const space = lockedSpace();
+  const operations = written(space, mutations.toReversed());
+  const expected = await told(operations).changes(space.engine, () => true);
+  space.locks.clear();
+  for (const { key } of mutations) space.put(key, 300, 301);
+  const { engine } = space;
+  let scans = 0;
+  const counting: KvReader = {
+    get: (key) => engine.get(key),
+    scan(...args) {
+      scans++;
+      return engine.scan(...args);
+    },
+  };
+  assert.deepEqual(await told(operations).changes(counting, () => true), expected);
+  assert.equal(scans, 1);
 });
