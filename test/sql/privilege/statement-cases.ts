@@ -896,10 +896,9 @@ const SERVER: readonly StatementCase[] = [
   },
   {
     kind: 'flashback-to-timestamp',
-    sql: 'FLASHBACK TABLE d.t TO TIMESTAMP NOW(6) - INTERVAL 1 MINUTE',
+    sql: 'FLASHBACK TABLE d.t TO TIMESTAMP NOW(6)',
     needs: ['SELECT ON d.t', 'INSERT ON d.t', 'UPDATE ON d.t', 'DELETE ON d.t'],
     refusal: onTable('SELECT, INSERT, UPDATE, DELETE', 't'),
-    error: 1146,
     onlyHere: true,
   },
   {
