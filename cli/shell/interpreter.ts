@@ -1,7 +1,7 @@
 /** Runs the statements and commands of a script or of typed input, and handles errors, Ctrl-C and lost connections. */
 
 import { assertNever, ExpectedError, partOf, TextFileDecoder } from '../../base/index.ts';
-import { type ScriptItem, ScriptSplitter } from '../../parser/index.ts';
+import { quoteIdentifier, type ScriptItem, ScriptSplitter } from '../../parser/index.ts';
 import { Activity, type ScriptPosition } from './activity.ts';
 import { type ClientCommand, commandAt, helpText, parseCommand, unquoted } from './client-commands.ts';
 import { FORMATS, type Format } from './format-names.ts';
@@ -9,7 +9,7 @@ import { localFileOf, openLocalFile } from './local-files.ts';
 import { defaultPagerCommand, type Output } from './output.ts';
 import { type PrintOptions, printResults } from './result-printer.ts';
 import { hasInvalidText, NOT_UTF8_HINT, withSyntaxHint } from './script-hints.ts';
-import { quotedName, type ServerError, type ServerSession } from './server-session.ts';
+import type { ServerError, ServerSession } from './server-session.ts';
 import { statusText } from './status-text.ts';
 
 export interface InterpreterOptions extends PrintOptions {
@@ -284,7 +284,7 @@ export class Interpreter {
         this.#output.pager = undefined;
         return this.#confirm('The pager is off.');
       case 'charset':
-        return this.#runStatement(Buffer.from(`SET NAMES ${quotedName(unquoted(argument))}`), this.#format);
+        return this.#runStatement(Buffer.from(`SET NAMES ${quoteIdentifier(unquoted(argument))}`), this.#format);
       case 'connect':
         this.#session.disconnect('closed by the command connect');
         await this.#session.reconnect();
@@ -307,7 +307,7 @@ export class Interpreter {
 
   async #use(database: string): Promise<void> {
     await this.#requireConnection();
-    await this.#session.rows(`USE ${quotedName(database)}`);
+    await this.#session.rows(`USE ${quoteIdentifier(database)}`);
     this.#session.database = database;
     await this.#confirm('Database changed');
   }

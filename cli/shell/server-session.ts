@@ -3,6 +3,7 @@
 import type { Readable } from 'node:stream';
 import type { Connection as CoreConnection, ResultSetHeader } from 'mysql2';
 import type { Connection } from 'mysql2/promise';
+import { quoteIdentifier } from '../../parser/index.ts';
 import { logIn } from './log-in.ts';
 import type { LoginFlags } from './login-flags.ts';
 import { pingStatus, type QueryEvent, queryEvents, type RawRow } from './query-events.ts';
@@ -41,10 +42,6 @@ function binaryOf(sql: string | Uint8Array): string {
 /** Returns a string literal that means the same in every sql_mode. */
 export function literalOf(text: string): string {
   return `_utf8mb4 x'${Buffer.from(text).toString('hex')}'`;
-}
-
-export function quotedName(name: string): string {
-  return `\`${name.replaceAll('`', '``')}\``;
 }
 
 export class ServerSession {
@@ -100,7 +97,7 @@ export class ServerSession {
     connection.on('error', (error: Error) => this.#connection === connection && this.disconnect(error.message));
     const charset = this.options.defaultCharacterSet;
     this.clientCharset = charset ?? 'utf8mb4';
-    if (charset !== undefined) await this.rows(`SET NAMES ${quotedName(charset)}`);
+    if (charset !== undefined) await this.rows(`SET NAMES ${quoteIdentifier(charset)}`);
     await this.refreshStatus();
   }
 

@@ -2,10 +2,10 @@
 
 import { readdir } from 'node:fs/promises';
 import { functionNames } from '../../../engine/index.ts';
+import { quoteIdentifier } from '../../../parser/index.ts';
 import { COMMAND_NAMES, unquoted } from '../client-commands.ts';
 import { FORMATS } from '../format-names.ts';
 import { withHome } from '../local-files.ts';
-import { quotedName } from '../server-session.ts';
 import type { Names } from './schema-names.ts';
 import { isTerminator, KEYWORDS, RESERVED, type Token, tokensOf } from './sql-tokens.ts';
 
@@ -145,7 +145,7 @@ function matchesIn({ kind, words }: Group, typed: string): string[] {
     return isQuoted ? [] : found.map((word) => (/[a-z]/.test(typed) ? word.toLowerCase() : word.toUpperCase()));
   const isPlain = (name: string): boolean =>
     /^(?!\d)[\w$\xa1-\ud7ff]+$/.test(name) && !RESERVED.has(name.toUpperCase());
-  return found.map((name) => (isQuoted || !isPlain(name) ? quotedName(name) : name));
+  return found.map((name) => (isQuoted || !isPlain(name) ? quoteIdentifier(name) : name));
 }
 
 async function completePath(path: string, cursor: number): Promise<Completion> {

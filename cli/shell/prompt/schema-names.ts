@@ -1,7 +1,8 @@
 /** Reads the names for completion on demand and caches them. It uses a second connection, so the session is unaffected. */
 
 import { LruCache } from '../../../base/index.ts';
-import { literalOf, quotedName, type ServerSession } from '../server-session.ts';
+import { quoteIdentifier } from '../../../parser/index.ts';
+import { literalOf, type ServerSession } from '../server-session.ts';
 
 /** What completion needs to know about the server. The methods never reject. */
 export interface Names {
@@ -47,7 +48,7 @@ export class SchemaNames implements Names {
   }
 
   tables(database: string): Promise<readonly string[]> {
-    return this.#list(`SHOW TABLES FROM ${quotedName(database)}`);
+    return this.#list(`SHOW TABLES FROM ${quoteIdentifier(database)}`);
   }
 
   procedures(database: string): Promise<readonly string[]> {
@@ -56,7 +57,8 @@ export class SchemaNames implements Names {
   }
 
   columns(database: string, table?: string): Promise<readonly string[]> {
-    if (table !== undefined) return this.#list(`SHOW COLUMNS FROM ${quotedName(database)}.${quotedName(table)}`);
+    if (table !== undefined)
+      return this.#list(`SHOW COLUMNS FROM ${quoteIdentifier(database)}.${quoteIdentifier(table)}`);
     const condition = `TABLE_SCHEMA = ${literalOf(database)}`;
     return this.#list(
       `SELECT DISTINCT COLUMN_NAME FROM information_schema.COLUMNS WHERE ${condition} LIMIT ${MAX_NAMES}`,
