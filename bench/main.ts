@@ -1,5 +1,8 @@
 /** `npm run bench -- NAME [options]`: the entry point of all benchmarks. */
 
+import { events } from './analytics/events.ts';
+import { runAnalytics } from './analytics/main.ts';
+import { tpcds } from './analytics/tpcds.ts';
 import { runApps } from './apps/main.ts';
 import { runBackup } from './backup/main.ts';
 import { runBinlog } from './binlog/main.ts';
@@ -39,6 +42,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   dashboard: runDashboard,
   dml: runDml,
   embedded: runEmbedded,
+  events: (argv) => runAnalytics(events, argv),
   followers: runFollowers,
   growth: runGrowth,
   import: runImport,
@@ -55,6 +59,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   'schema-changes': runSchemaChanges,
   timestamps: runTimestampsBench,
   tpcc: runTpcc,
+  tpcds: (argv) => runAnalytics(tpcds, argv),
   tpch: runTpch,
 };
 

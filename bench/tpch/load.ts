@@ -32,8 +32,11 @@ export async function load(target: Target, scale: number): Promise<void> {
 }
 
 /** Creates a columnar replica of every table and waits until all are available. */
-export async function copyAsColumns(connection: Connection): Promise<void> {
-  for (const name of Object.keys(tables)) await connection.query(`ALTER TABLE ${name} SET TIFLASH REPLICA 1`);
+export async function copyAsColumns(
+  connection: Connection,
+  names: readonly string[] = Object.keys(tables),
+): Promise<void> {
+  for (const name of names) await connection.query(`ALTER TABLE ${name} SET TIFLASH REPLICA 1`);
   const missing = 'SELECT TABLE_NAME FROM information_schema.tiflash_replica WHERE AVAILABLE = 0';
   while (((await connection.query(missing))[0] as unknown[]).length > 0) await pause(realEnv.timers, 100);
   await readFrom(connection, 'columns');

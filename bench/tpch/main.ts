@@ -14,7 +14,7 @@ import type { Connection } from 'mysql2/promise';
 import { startServer } from '../../test/support/server-process.ts';
 import { listenerOn } from '../oltp/cpu-time.ts';
 import { openPeer } from '../oltp/peer.ts';
-import { median } from '../oltp/side-by-side.ts';
+import { geometricMean, median } from '../oltp/side-by-side.ts';
 import type { Target } from '../oltp/sysbench.ts';
 import { comparable, isSame } from './answers.ts';
 import { sizesOf } from './generate.ts';
@@ -30,10 +30,6 @@ interface Line {
   readonly peerMs: number;
   readonly isSame: boolean;
   readonly failure: string | undefined;
-}
-
-function geometricMean(values: readonly number[]): number {
-  return Math.exp(values.reduce((sum, value) => sum + Math.log(value), 0) / values.length);
 }
 
 async function compare(query: number, shoal: Side, peer: Side, rounds: number, scale: number): Promise<Line> {

@@ -1,10 +1,10 @@
 /** The systems under test: a MySQL-protocol server, whose whole CPU time is counted, and DuckDB inside this process. */
 
 import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
-import { createRequire } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Connection } from 'mysql2/promise';
+import { DuckDb } from '../analytics/duckdb.ts';
 import { cpuMicros } from '../oltp/cpu-time.ts';
 import type { Target } from '../oltp/sysbench.ts';
 import { fileOf, type Sizes, tables } from './generate.ts';
@@ -64,58 +64,29 @@ export function serverSide(connection: Connection, { pid }: Target): Side {
   };
 }
 
-/* ------------------------------------------------------------------ DuckDB */
-
-/** DuckDB is not a regular dependency, because it is larger than all the others together. */
-const PACKAGE = '@duckdb/node-api';
-export const DUCKDB_PACKAGE = `${PACKAGE}@1.5.6-r.1`;
-
-interface DuckConnection {
-  run(sql: string): Promise<unknown>;
-  runAndReadAll(sql: string): Promise<{ getRows(): unknown[][] }>;
-  closeSync(): void;
-}
-
-interface DuckModule {
-  readonly DuckDBInstance: {
-    create(path: string, options: Record<string, string>): Promise<{ connect(): Promise<DuckConnection> }>;
+export function duckDbSide(duckDb: DuckDb): Side {
+  const cpu = (): number => {
+    const { user, system } = process.cpuUsage();
+    return user + system;
   };
+  return { ask: (sql) => measured(cpu, () => duckDb.query(sql)), close: async () => duckDb.close() };
 }
 
-function loadModule(place: string): DuckModule {
-  try {
-    return createRequire(join(place, 'package.json'))(PACKAGE) as DuckModule;
-  } catch {
-    throw new Error(`npm install --no-save --ignore-scripts ${DUCKDB_PACKAGE}`);
-  }
-}
-
-/**
- * Loads the same tables into an in-memory DuckDB, without the indexes that it would not use. It runs on one thread, as
- * Shoal does. `place` is its install directory.
- */
-export async function openDuckDb(sizes: Sizes, place = process.cwd()): Promise<Side> {
-  const instance = await loadModule(place).DuckDBInstance.create(':memory:', { threads: '1' });
-  const connection = await instance.connect();
+/** Loads the tables of TPC-H into an in-memory DuckDB, without the indexes that it would not use. */
+export async function openDuckDb(sizes: Sizes, threads = 1): Promise<Side> {
+  const duckDb = await DuckDb.open(':memory:', threads);
   for (const definition of definitions) {
-    await connection.run(definition.replace(/,\s*(PRIMARY )?KEY \([^)]*\)/g, '').replace(' PRIMARY KEY', ''));
+    await duckDb.query(definition.replace(/,\s*(PRIMARY )?KEY \([^)]*\)/g, '').replace(' PRIMARY KEY', ''));
   }
   const directory = mkdtempSync(join(tmpdir(), 'shoal-tpch-'));
   try {
     for (const [name, lines] of Object.entries(tables)) {
       const path = join(directory, name);
       for (const piece of fileOf(lines(sizes))) appendFileSync(path, piece);
-      await connection.run(`COPY ${name} FROM '${path}' (DELIMITER '\t', HEADER false, QUOTE '')`);
+      await duckDb.query(`COPY ${name} FROM '${path}' (DELIMITER '\t', HEADER false, QUOTE '')`);
     }
   } finally {
     rmSync(directory, { recursive: true });
   }
-  const cpu = (): number => {
-    const { user, system } = process.cpuUsage();
-    return user + system;
-  };
-  return {
-    ask: (sql) => measured(cpu, async () => (await connection.runAndReadAll(sql)).getRows()),
-    close: async () => connection.closeSync(),
-  };
+  return duckDbSide(duckDb);
 }

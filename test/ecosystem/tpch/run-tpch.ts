@@ -4,29 +4,17 @@
  * network to download DuckDB.
  */
 
-import { mkdirSync } from 'node:fs';
-import { join } from 'node:path';
 import { comparable, isSame } from '../../../bench/tpch/answers.ts';
 import { sizesOf } from '../../../bench/tpch/generate.ts';
 import { connect, copyAsColumns, DATABASE, load, readFrom } from '../../../bench/tpch/load.ts';
 import { QUERIES, queryAt } from '../../../bench/tpch/queries.ts';
-import { DUCKDB_PACKAGE, openDuckDb, serverSide } from '../../../bench/tpch/sides.ts';
+import { openDuckDb, serverSide } from '../../../bench/tpch/sides.ts';
 import { startServer } from '../../support/server-process.ts';
-import { folders } from '../clients/folders.ts';
-import { prepareAll } from '../tools.ts';
 import { compareSeveralNodes } from './several-nodes.ts';
 
 /** Prints `N passed, N failed` and returns the exit code. */
 export async function runTpch([scaleText = '0.1']: readonly string[]): Promise<number> {
   const scale = Number(scaleText);
-  const place = join(folders.cache, 'duckdb');
-  mkdirSync(place, { recursive: true });
-  const install = `npm install --silent --no-audit --no-fund --ignore-scripts --prefix ${place} ${DUCKDB_PACKAGE}`;
-  const missing = await prepareAll([{ tools: ['npm'], prepare: [install] }], folders.cache)[0];
-  if (missing !== undefined) {
-    console.error(`DuckDB is not to be had: ${missing}`);
-    return 2;
-  }
   const server = await startServer();
   let failed = 0;
   try {
@@ -35,7 +23,7 @@ export async function runTpch([scaleText = '0.1']: readonly string[]): Promise<n
     const connection = await connect(target, DATABASE);
     await copyAsColumns(connection);
     const shoal = serverSide(connection, target);
-    const duckDb = await openDuckDb(sizesOf(scale), place);
+    const duckDb = await openDuckDb(sizesOf(scale));
     for (let query = 1; query <= QUERIES; query++) {
       const sql = queryAt(query, scale);
       const expected = await duckDb.ask(sql);
