@@ -60,6 +60,7 @@ export { ColumnTable, CopyOutdated, type TableView } from './columnar/column-tab
 export { Dictionary } from './columnar/dictionary.ts';
 export { PACK_ROWS } from './columnar/limits.ts';
 export { fromNumber, type NumberForm, numberFormOf, toNumber } from './columnar/number-form.ts';
+export type { NumbersSummary, PartSummary } from './columnar/part-summary.ts';
 export type { SavedBlock, SavedKeys, SavedTable } from './columnar/saved-table.ts';
 export { type CompiledDag, compileDag, type PairSource } from './coprocessor/compile-dag.ts';
 export type {

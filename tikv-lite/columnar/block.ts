@@ -9,6 +9,7 @@ import type { Datum } from '../../engine/index.ts';
 import { ensureCapacity } from './array-growth.ts';
 import type { Column, ColumnPart } from './column.ts';
 import { BLOCK_ROWS } from './limits.ts';
+import { type PartSummary, summaryOf } from './part-summary.ts';
 import type { SavedBlock } from './saved-table.ts';
 
 /** Later than any time. */
@@ -23,7 +24,15 @@ export interface BlockView {
   readonly length: number;
   /** The rows visible at the reader's timestamp, ascending; undefined if all are. */
   readonly rows: Int32Array | undefined;
-  /** Returns undefined for a column added after these rows, which all have its original default value. */
+  /**
+   * Describes a column without any I/O. Returns undefined for a column added after these rows, which all have its
+   * original default value.
+   */
+  summary(column: ColumnId): PartSummary | undefined;
+  /**
+   * Returns the values of a column, or undefined as `summary` does. It may have to read and decode them, and throws if
+   * their file is damaged. The table may be much larger than memory, so the caller must not keep the parts of all blocks.
+   */
   part(column: ColumnId): ColumnPart | undefined;
   /** Returns the integer handle of a row, or null if the handle is not an integer. */
   handles(place: number): Datum;
@@ -135,7 +144,14 @@ export class Block {
   /** Returns the view at `time`. `handles` maps a row index to its handle. */
   view(time: number, handles: (place: number) => Datum): BlockView {
     const parts = new Map([...this.columns].map(([id, { part }]) => [id, part]));
-    return { length: this.length, rows: this.#rowsAt(time), part: (column) => parts.get(column), handles };
+    const summaries = new Map([...this.columns].map(([id, { part, bytes }]) => [id, summaryOf(part, bytes)]));
+    return {
+      length: this.length,
+      rows: this.#rowsAt(time),
+      summary: (column) => summaries.get(column),
+      part: (column) => parts.get(column),
+      handles,
+    };
   }
 
   #rowsAt(time: number): Int32Array | undefined {

@@ -52,10 +52,10 @@ export class RuntimeFilter {
   keepOnly(column: ColumnInfo, numbers: ArrayLike<number>, count: number): void {
     let [first, last] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
     for (const block of this.#blocks) {
-      const part = block.part(column.id);
-      if (part?.kind !== 'numbers' || !(part.values instanceof Int32Array)) continue;
+      const part = block.summary(column.id);
+      if (part?.kind !== 'numbers' || !part.isNarrow) continue;
       // A NULL is stored as 0 in the values.
-      const zero = part.nulls === undefined ? [] : [0];
+      const zero = part.hasNulls ? [0] : [];
       first = Math.min(first, part.least, ...zero);
       last = Math.max(last, part.greatest, ...zero);
     }
@@ -83,7 +83,7 @@ export class RuntimeFilter {
 
   /** All dictionary-encoded blocks of a column share one dictionary. */
   #addTexts({ column, passes }: Extract<ColumnPredicate, { kind: 'text' }>): void {
-    const part = this.#blocks.map((block) => block.part(column.id)).find((one) => one?.kind === 'codes');
+    const part = this.#blocks.map((block) => block.summary(column.id)).find((one) => one?.kind === 'codes');
     if (part === undefined || part.dictionary.texts.length > Math.max(FEW_TEXTS, this.#rows / ROWS_PER_TEXT)) return;
     const flags = Uint8Array.from([null, ...part.dictionary.texts], (text) => (passes(text) ? 1 : 0));
     this.#filters.push({ column, kind: 'flags', first: NO_TEXT, flags, of: 'codes' });

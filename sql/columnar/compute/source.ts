@@ -12,7 +12,14 @@ import {
   type TimeZone,
   timestampFromUtc,
 } from '../../../engine/index.ts';
-import { type BlockView, type ColumnPart, fromNumber, numberFormOf, type TableView } from '../../../tikv-lite/index.ts';
+import {
+  type BlockView,
+  type ColumnPart,
+  fromNumber,
+  type NumbersSummary,
+  numberFormOf,
+  type TableView,
+} from '../../../tikv-lite/index.ts';
 import type { PhysicalScan } from '../../plan/physical-plan.ts';
 import { type Form, formOf, NO_PLACE, type Places, Unfit, unboxTo } from './form.ts';
 import type { KernelColumns, KernelWriter } from './kernel.ts';
@@ -190,7 +197,7 @@ function partsOf(view: TableView, column: ColumnInfo): readonly (ColumnPart | un
 }
 
 function scannedColumn(column: ColumnInfo, view: TableView, zone: TimeZone): ScannedColumn {
-  const parts = partsOf(view, column);
+  const parts = view.blocks.map((block) => block.summary(column.id));
   const present = parts.filter((part) => part !== undefined);
   const isMissing = present.length < parts.length;
   const missing = isMissing ? (column.originDefault ?? null) : undefined;
@@ -217,7 +224,7 @@ function scannedColumn(column: ColumnInfo, view: TableView, zone: TimeZone): Sca
 
 function numbersColumn(
   column: ColumnInfo,
-  parts: readonly Extract<ColumnPart, { kind: 'numbers' }>[],
+  parts: readonly NumbersSummary[],
   missing: Datum | undefined,
   zone: TimeZone,
 ): ScannedColumn {
@@ -232,7 +239,7 @@ function numbersColumn(
   return {
     shape: {
       form,
-      nullable: missing === null || parts.some(({ nulls }) => nulls !== undefined),
+      nullable: missing === null || parts.some(({ hasNulls }) => hasNulls),
       least: isLocal ? Number.NEGATIVE_INFINITY : Math.min(...parts.map(({ least }) => least), ...known),
       greatest: isLocal ? Number.POSITIVE_INFINITY : Math.max(...parts.map(({ greatest }) => greatest), ...known),
     },

@@ -40,9 +40,9 @@ export class ZoneMapFilter {
 }
 
 function mayPassIn(block: BlockView, pack: number, predicate: ColumnPredicate): boolean {
-  const part = block.part(predicate.column.id);
-  if (part?.kind !== 'numbers' || predicate.kind === 'text') return true;
-  const [least, greatest] = [part.packs[2 * pack]!, part.packs[2 * pack + 1]!];
+  const summary = block.summary(predicate.column.id);
+  if (summary?.kind !== 'numbers' || predicate.kind === 'text') return true;
+  const [least, greatest] = [summary.packs[2 * pack]!, summary.packs[2 * pack + 1]!];
   if (predicate.kind === 'members') return predicate.members.some((number) => number >= least && number <= greatest);
   const { low, high } = predicate;
   const reachesLow = low.isIncluded ? greatest >= low.number : greatest > low.number;

@@ -7,6 +7,7 @@ import { type ColumnInfo, type Datum, fieldTypes } from '../../../engine/index.t
 import type { Bound, ColumnPredicate } from '../../../sql/columnar/compute/column-predicates.ts';
 import { RuntimeFilter } from '../../../sql/columnar/compute/runtime-filter.ts';
 import { Column } from '../../../tikv-lite/columnar/column.ts';
+import { summaryOf } from '../../../tikv-lite/columnar/part-summary.ts';
 import { type BlockView, Dictionary } from '../../../tikv-lite/index.ts';
 
 const NUMBERS = { id: 1, type: fieldTypes.bigint() } as ColumnInfo;
@@ -18,7 +19,13 @@ function blockOf(numbers: readonly Datum[], texts: readonly Datum[]): BlockView 
   one!.append(numbers);
   other!.append(texts);
   const part = (id: number) => (id === NUMBERS.id ? one! : other!).part;
-  return { length: numbers.length, rows: undefined, part, handles: () => null };
+  return {
+    length: numbers.length,
+    rows: undefined,
+    summary: (id) => summaryOf(part(id), 0),
+    part,
+    handles: () => null,
+  };
 }
 
 function passes(predicate: ColumnPredicate, number: number | null, text: string | null): boolean {

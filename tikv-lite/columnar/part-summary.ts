@@ -1,0 +1,71 @@
+/** What is known about one column of one block without reading its values. */
+
+import type { ColumnPart } from './column.ts';
+import type { Dictionary } from './dictionary.ts';
+import type { NumberForm } from './number-form.ts';
+
+interface CommonSummary {
+  /** False only if no row is NULL. */
+  readonly hasNulls: boolean;
+  /** The approximate size of the decoded part. */
+  readonly bytes: number;
+}
+
+export interface NumbersSummary extends CommonSummary {
+  readonly kind: 'numbers';
+  readonly form: NumberForm;
+  /** True if the values are in an Int32Array. */
+  readonly isNarrow: boolean;
+  readonly least: number;
+  readonly greatest: number;
+  /** The zone map, as in `NumbersPart`. */
+  readonly packs: Float64Array;
+}
+
+export interface CodesSummary extends CommonSummary {
+  readonly kind: 'codes';
+  readonly dictionary: Dictionary;
+}
+
+export interface OtherSummary extends CommonSummary {
+  readonly kind: Exclude<ColumnPart['kind'], 'numbers' | 'codes'>;
+}
+
+/** Apart from `dictionary`, a summary is plain data, which is stored in the replica's manifest. */
+export type PartSummary = NumbersSummary | CodesSummary | OtherSummary;
+
+/** Summarizes a part in constant time. */
+export function summaryOf(part: ColumnPart, bytes: number): PartSummary {
+  switch (part.kind) {
+    case 'numbers': {
+      const { kind, form, values, nulls, least, greatest, packs } = part;
+      const isNarrow = values instanceof Int32Array;
+      return { kind, form, isNarrow, least, greatest, packs, hasNulls: nulls !== undefined, bytes };
+    }
+    case 'codes':
+      return { kind: 'codes', dictionary: part.dictionary, hasNulls: true, bytes };
+    case 'texts':
+      return { kind: 'texts', hasNulls: part.nulls !== undefined, bytes };
+    case 'values':
+      return { kind: 'values', hasNulls: true, bytes };
+  }
+}
+
+/**
+ * Returns the part with each array cut to what its first `length` rows use. A segment stores every typed array among
+ * the fields of this result by its element type, and the other fields as they are, so a new field needs no codec.
+ */
+export function trimmedPart(part: ColumnPart, length: number): ColumnPart {
+  switch (part.kind) {
+    case 'numbers':
+      return { ...part, values: part.values.subarray(0, length), nulls: part.nulls?.subarray(0, length) };
+    case 'codes':
+      return { ...part, codes: part.codes.subarray(0, length) };
+    case 'texts': {
+      const ends = part.ends.subarray(0, length + 1);
+      return { ...part, ends, bytes: part.bytes.subarray(0, ends[length]), nulls: part.nulls?.subarray(0, length) };
+    }
+    case 'values':
+      return { ...part, values: part.values.slice(0, length) };
+  }
+}
