@@ -3,6 +3,7 @@
  * side is the probe side.
  */
 
+import { defined } from '../../../base/index.ts';
 import {
   compileExpression,
   type EvaluationContext,
@@ -17,8 +18,7 @@ import type { KernelWriter } from './kernel.ts';
 import type { KeyHash } from './key-hash.ts';
 import { type ColumnShape, isNarrow, shapeOf } from './number-rows.ts';
 import { RowsSink } from './row-writer.ts';
-import { keepPartners } from './scanned-columns.ts';
-import { newScope, type Sink, type Step, type Stream, withStep } from './stream.ts';
+import { newScope, type Sink, type Step } from './stream.ts';
 import { type Columns, isNull, type Term, TermWriter } from './term.ts';
 import { hasClasses, ValueClasses } from './value-classes.ts';
 import { atTheirPlaces, keptColumns } from './wanted-columns.ts';
@@ -62,6 +62,24 @@ export class HashedSide {
     this.classes = classesOf(keys);
     this.build = new RowsSink((shapes, tracker) => new JoinTable(shapes, keys.length, tracker), memory);
   }
+
+  /** The hash table, or undefined if the side had no rows. */
+  get table(): JoinTable | undefined {
+    return this.build.rows;
+  }
+
+  /** Returns a step that drops rows whose keys, in these columns, are not in the table. It may let extra rows pass. */
+  filterStep(keyColumns: readonly number[]): Step {
+    const table = defined(this.table, 'a runtime filter has keys');
+    const index = table.finish();
+    return (writer, columns, next) => {
+      const keys = keyColumns.map((column, k) =>
+        inFormOf(keyTerm(writer, columns[column]!(), this.classes[k]), table.shapes[k]!, writer),
+      );
+      writer.line(`if (!(${firstRow(writer, table.hash, keys, index)} >= 0)) continue;`);
+      next(columns);
+    };
+  }
 }
 
 /** A hash join that builds its table from the right side and probes it with the left. */
@@ -91,32 +109,6 @@ export class JoinBuild extends HashedSide {
       return emptyStep(type, mayPass, this.plan.right.columns.length);
     }
     return (writer, columns, next) => this.#search(writer, columns, next, table, index);
-  }
-
-  /** The finished build table, or undefined if the join also outputs unmatched left rows. */
-  get partners(): JoinTable | undefined {
-    const { type } = this.plan;
-    return type === 'inner' || type === 'semi' ? this.build.rows : undefined;
-  }
-
-  /**
-   * Adds a runtime filter to an earlier loop, which drops rows whose `keys` do not occur on the right side. It may have
-   * false positives.
-   */
-  filter(stream: Stream, keys: readonly Expression[]): Stream {
-    const table = this.partners;
-    if (table === undefined || table.count === 0) return stream;
-    keepPartners(stream.scanned, keys, table);
-    const index = table.finish();
-    const scope = newScope();
-    return withStep(stream, (writer, columns, next) => {
-      const terms = new TermWriter(writer, columns, this.evaluation, scope);
-      const found = keys.map((key, k) =>
-        inFormOf(keyTerm(writer, terms.term(key), this.classes[k]), table.shapes[k]!, writer),
-      );
-      writer.line(`if (!(${firstRow(writer, table.hash, found, index)} >= 0)) continue;`);
-      next(columns);
-    });
   }
 
   #search(

@@ -25,5 +25,5 @@ export function watchedStream(stream: Stream, statistics: OperatorStatistics, lo
     writer.line(`${writer.constant(statistics, 'statistics', () => statistics)}.rows++;`);
     next(columns);
   };
-  return { ...withStep(stream, count, stream.scanned), watched: [...(stream.watched ?? []), loop] };
+  return { ...withStep(stream, count), watched: [...(stream.watched ?? []), loop] };
 }

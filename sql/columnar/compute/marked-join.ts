@@ -5,7 +5,6 @@
 
 import type { PhysicalHashJoin, PhysicalPlan } from '../../plan/physical-plan.ts';
 import { firstRow, HashedSide, inFormOf, keyTerm } from './join-step.ts';
-import type { JoinTable } from './join-table.ts';
 import { RowsSource } from './source.ts';
 import type { Sink, Stream } from './stream.ts';
 import { type Columns, isNull, type Term, TermWriter } from './term.ts';
@@ -34,11 +33,6 @@ export class MarkedJoin extends HashedSide {
       const keys = this.plan.leftKeys.map((key, k) => keyTerm(writer, terms.term(key), this.classes[k]));
       this.build.write(writer, [...keys, ...keptColumns(columns, this.wanted).map((column) => column())]);
     };
-  }
-
-  /** The finished table of left rows. Right rows without a match in it can be filtered out early. */
-  get partners(): JoinTable | undefined {
-    return this.build.rows;
   }
 
   /** The sink for the later loop over the right side, or undefined if there are no left rows. */

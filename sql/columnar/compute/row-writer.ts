@@ -6,6 +6,7 @@
 import type { MemoryTracker } from '../../../engine/index.ts';
 import type { KernelWriter } from './kernel.ts';
 import { type ColumnShape, NumberRows, shapeOf } from './number-rows.ts';
+import type { Sink } from './stream.ts';
 import type { Term } from './term.ts';
 
 /**
@@ -30,6 +31,15 @@ export class RowsSink<Rows extends NumberRows = NumberRows> {
   rowsFor(shapes: readonly ColumnShape[]): Rows {
     this.#rows ??= this.#make(shapes, this.#memory);
     return this.#rows;
+  }
+
+  /** The sink that appends all columns. */
+  get sink(): Sink {
+    return (writer, columns) =>
+      this.write(
+        writer,
+        columns.map((column) => column()),
+      );
   }
 
   write(writer: KernelWriter, terms: readonly Term[]): void {

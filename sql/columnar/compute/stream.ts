@@ -7,8 +7,7 @@
 import { BatchSizer } from '../../../base/index.ts';
 import type { EvaluationContext, Expression } from '../../../engine/index.ts';
 import { type Kernel, KernelState, KernelWriter } from './kernel.ts';
-import type { ScannedColumns } from './scanned-columns.ts';
-import type { Source } from './source.ts';
+import { type ComputedRows, RowsSource, type Source } from './source.ts';
 import { type Columns, TermWriter } from './term.ts';
 
 /**
@@ -20,7 +19,6 @@ export type Step = (writer: KernelWriter, columns: Columns, next: (columns: Colu
 export interface Stream {
   readonly source: Source;
   readonly steps: readonly Step[];
-  readonly scanned?: ScannedColumns | undefined;
   /** Observers of the loop's start and end. */
   readonly watched?: readonly WatchedLoop[];
 }
@@ -30,9 +28,15 @@ export interface WatchedLoop {
   ends(): void;
 }
 
-/** Appends a step. `scanned` describes the columns after it. */
-export function withStep(stream: Stream, step: Step, scanned?: ScannedColumns): Stream {
-  return { ...stream, scanned, steps: [...stream.steps, step] };
+export function streamOf(rows: ComputedRows): Stream {
+  return { source: new RowsSource(rows), steps: [] };
+}
+
+/** A stream without rows. No loop is generated for it, so it needs no columns. */
+export const NO_ROWS: Stream = { source: { chunks: () => [], columns: () => [] }, steps: [] };
+
+export function withStep(stream: Stream, step: Step): Stream {
+  return { ...stream, steps: [...stream.steps, step] };
 }
 
 let scopes = 0;

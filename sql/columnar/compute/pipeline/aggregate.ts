@@ -1,0 +1,28 @@
+/** The pipelines of hash aggregation. */
+
+import { Groups } from '../group-step.ts';
+import { type Stream, streamOf } from '../stream.ts';
+import { columnsIn } from '../wanted-columns.ts';
+import type { Demand, PipelineBuilder } from './builder.ts';
+import type { PlanOf } from './fusable.ts';
+import { columnOf, filtersBelow, withProbes } from './key-filter.ts';
+
+/**
+ * A filter on group keys also applies to the aggregation's input (semi-join reduction). That saves most of the work of
+ * `x > (SELECT AVG(x) … WHERE key = outer.key)` if few keys are needed.
+ */
+export async function aggregateStream(
+  builder: PipelineBuilder,
+  plan: PlanOf<'aggregate'>,
+  demand: Demand,
+): Promise<Stream> {
+  const { groupBy, aggregates, child } = plan;
+  const groups = new Groups(plan, builder.evaluation, builder.memory);
+  const wanted = columnsIn([...groupBy, ...aggregates.flatMap(({ descriptor }) => descriptor.args)]);
+  const filters = filtersBelow(demand.filters ?? [], (column) => columnOf(groupBy[column]));
+  await builder.consume(
+    async (inner) => withProbes(await inner.stream(child, { wanted, filters }), filters),
+    groups.sink,
+  );
+  return streamOf(groups.finish());
+}

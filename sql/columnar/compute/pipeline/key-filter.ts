@@ -1,0 +1,49 @@
+/**
+ * Runtime filters from join keys. A join builds its hash table before the pipeline of its other side exists, so the
+ * keys travel down that side's plan while the pipeline is built. A filter may let extra rows pass. It does not pass an
+ * operator that may raise a warning, because that operator must see every row.
+ */
+
+import type { EvaluationContext, Expression } from '../../../../engine/index.ts';
+import { isQuiet } from '../column-predicates.ts';
+import type { HashedSide } from '../join-step.ts';
+import { type Stream, withStep } from '../stream.ts';
+
+/** Says that a plan's row is needed only if its keys occur in a join's hash table. */
+export interface KeyFilter {
+  readonly side: HashedSide;
+  /** For each key of the table, the plan's output column that must equal it, if there is one. */
+  readonly columns: readonly (number | undefined)[];
+}
+
+export function columnOf(expression: Expression | undefined): number | undefined {
+  return expression?.kind === 'column' ? expression.index : undefined;
+}
+
+/** Translates filters to an operator's input. `source` returns the input column that an output column repeats. */
+export function filtersBelow(
+  filters: readonly KeyFilter[],
+  source: (column: number) => number | undefined,
+): readonly KeyFilter[] {
+  return filters
+    .map(({ side, columns }) => ({ side, columns: columns.map((c) => (c === undefined ? c : source(c))) }))
+    .filter(({ columns }) => columns.some((column) => column !== undefined));
+}
+
+/** Returns the filters if they may pass an operator that evaluates `expressions`, and otherwise none. */
+export function filtersPast(
+  filters: readonly KeyFilter[],
+  expressions: readonly Expression[],
+  evaluation: EvaluationContext,
+): readonly KeyFilter[] {
+  return filters.length > 0 && expressions.every((expression) => isQuiet(expression, evaluation)) ? filters : [];
+}
+
+/** Applies the filters whose keys are all known by probing their tables. This pays before an expensive sink. */
+export function withProbes(stream: Stream, filters: readonly KeyFilter[]): Stream {
+  let result = stream;
+  for (const { side, columns } of filters) {
+    if (columns.every((column) => column !== undefined)) result = withStep(result, side.filterStep(columns));
+  }
+  return result;
+}

@@ -1,0 +1,56 @@
+/** Conversions between the batches of ordinary operators and the rows of numbers that generated loops use. */
+
+import type { Batch, Datum, FieldType, MemoryTracker, Operator } from '../../../../engine/index.ts';
+import { boxOf, formOf, unboxTo, ValueList } from '../form.ts';
+import { type ColumnShape, NumberRows } from '../number-rows.ts';
+import type { ComputedRows } from '../source.ts';
+import type { Pacing } from '../stream.ts';
+
+/** Runs the operator and encodes its rows. Throws Unfit for a value without an encoding. */
+export async function encodeRows(source: Operator, memory: MemoryTracker, { pause }: Pacing): Promise<ComputedRows> {
+  const forms = source.output.map((type) => formOf(type, () => new ValueList()));
+  const shapes = forms.map((form): { -readonly [K in keyof ColumnShape]: ColumnShape[K] } => ({
+    form,
+    nullable: true,
+    least: Number.POSITIVE_INFINITY,
+    greatest: Number.NEGATIVE_INFINITY,
+  }));
+  const numbersOf = forms.map(unboxTo);
+  try {
+    const rows = new NumberRows(shapes, memory);
+    await source.open();
+    for (let batch = await source.next(); batch !== null; batch = await source.next()) {
+      while (rows.count + batch.length > rows.capacity) rows.grow();
+      for (const [c, { values }] of batch.columns.entries()) {
+        const column = rows.columns[c]!;
+        const shape = shapes[c]!;
+        for (let i = 0; i < batch.length; i++) {
+          const number = numbersOf[c]!(values[i]!);
+          column[rows.count + i] = number;
+          if (number < shape.least) shape.least = number;
+          if (number > shape.greatest) shape.greatest = number;
+        }
+      }
+      rows.count += batch.length;
+      await pause();
+    }
+    return rows;
+  } finally {
+    await source.close();
+  }
+}
+
+/** Decodes the rows as batches of at most `batchRows` rows. */
+export function* decodeRows(rows: ComputedRows, types: readonly FieldType[], batchRows: number): Generator<Batch> {
+  const boxes = rows.shapes.map(({ form }) => boxOf(form));
+  for (let from = 0; from < rows.count; from += batchRows) {
+    const length = Math.min(batchRows, rows.count - from);
+    const columns = rows.columns.map((numbers, c) => {
+      const toValue = boxes[c]!;
+      const values = new Array<Datum>(length);
+      for (let i = 0; i < length; i++) values[i] = toValue(numbers[from + i]!);
+      return { kind: 'plain', type: types[c]!, values } as const;
+    });
+    yield { length, columns };
+  }
+}
