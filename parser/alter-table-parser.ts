@@ -250,7 +250,7 @@ export class AlterTableParser extends DefinitionParser {
         this.expect('ORDER', 'BY');
         return { kind: 'order-by', items: this.orderItems() };
       case 'SET':
-        return this.#tiflashReplica();
+        return this.tiflashReplica();
       default:
         return this.#simple() ?? this.#partitionAction();
     }
@@ -297,7 +297,7 @@ export class AlterTableParser extends DefinitionParser {
   }
 
   /** Parses SET TIFLASH REPLICA n [LOCATION LABELS 'a', 'b']. */
-  #tiflashReplica(): AlterTableAction {
+  protected tiflashReplica(): Extract<AlterTableAction, { readonly kind: 'set-tiflash-replica' }> {
     this.expect('SET', 'TIFLASH', 'REPLICA');
     const count = this.integer();
     const labels = this.acceptAll('LOCATION', 'LABELS') ? this.commaList(() => this.stringText()) : [];

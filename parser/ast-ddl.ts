@@ -26,6 +26,8 @@ export interface AlterDatabase extends Span {
   /** Undefined means the current database. */
   readonly name: Identifier | undefined;
   readonly options: DatabaseOptions;
+  /** The count of SET TIFLASH REPLICA, which excludes all options. */
+  readonly tiflashReplicas?: number;
 }
 
 export interface DropDatabase extends Span {

@@ -296,7 +296,10 @@ export abstract class DdlParser extends AlterTableParser {
         this.index++;
         const isNamed = this.isIdentifier() && !this.isAny('CHARSET', 'ENCRYPTION', 'PLACEMENT');
         const name = isNamed ? this.identifier() : undefined;
-        return { kind: 'alter-database', name, options: this.databaseOptions(), start, end: this.end };
+        const hasOptions = !this.is('SET');
+        const options = this.databaseOptions();
+        const replicas = hasOptions ? {} : { tiflashReplicas: this.tiflashReplica().count };
+        return { kind: 'alter-database', name, options, ...replicas, start, end: this.end };
       }
       case 'SEQUENCE':
         return this.#sequence(start, 'alter');

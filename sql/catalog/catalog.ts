@@ -57,6 +57,7 @@ import {
   KNOWS_DIFF_PARTS,
   KNOWS_FLASHBACK,
   KNOWS_LANGUAGES,
+  KNOWS_PARTITIONED_REPLICAS,
   KNOWS_PARTITIONS,
   KNOWS_PROGRAMS,
   KNOWS_RANGE_LOCKS,
@@ -544,6 +545,11 @@ export class Catalog {
     if (this.#sync !== undefined && !(await this.#sync.allKnowStates(KNOWS_PARTITIONS))) return false;
     const settings = await this.storage.getLatest(binlogSettingsKey);
     return settings === undefined || (decodeBinlogSettings(settings).eventFormat ?? 1) >= PARTITION_FORMAT;
+  }
+
+  /** Returns whether every gateway supports columnar replicas of partitioned tables. An older one's would be empty. */
+  async allKnowPartitionedReplicas(): Promise<boolean> {
+    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_PARTITIONED_REPLICAS));
   }
 
   /** Whether no gateway of an earlier version, which would fail on a range lock instead of waiting, was seen last. */

@@ -3,7 +3,8 @@
  * members of every version preserve.
  */
 
-import type { TableInfo } from '../../engine/index.ts';
+import { runtime } from '../../base/index.ts';
+import { sqlErrors, type TableInfo } from '../../engine/index.ts';
 
 const OPTION = 'tiflash_replica';
 
@@ -15,4 +16,9 @@ export function columnarReplicasOf({ options }: Pick<TableInfo, 'options'>): num
 export function withColumnarReplicas(options: TableInfo['options'], count: number): TableInfo['options'] {
   const { [OPTION]: _, ...others } = options;
   return count === 0 ? others : { ...others, [OPTION]: String(count) };
+}
+
+/** Throws 1235 where no replica can be kept. */
+export function checkReplicaCount(count: number): void {
+  if (runtime === 'browser' && count > 0) throw sqlErrors.notSupportedYet('columnar replicas in a browser');
 }

@@ -44,7 +44,7 @@ export interface GatewayRecord {
    * online copies, 3 enforcing `locks`, 4 stored programs, 5 FULLTEXT index entries, 6 partitions, 7 language-specific
    * key order, 8 multi-valued indexes, 9 split schema diffs, 10 skipping reserved ids, 11 durable XA, 12 FULLTEXT
    * entries for stopwords, 13 range locks, 14 SPATIAL index entries, 15 scattered row ids, 16 replication
-   * channels, flashback and row expiry. Absent means 0.
+   * channels, flashback and row expiry, 17 columnar replicas of partitioned tables. Absent means 0.
    */
   readonly ways?: number | undefined;
   /** For each table that an open transaction wrote under an outdated schema version, the oldest such version. */
@@ -65,7 +65,7 @@ export interface LockRecord {
 }
 
 /** The feature level of this release. */
-export const FEATURE_LEVEL = 16;
+export const FEATURE_LEVEL = 17;
 /** From this level on, a gateway enforces the locks of other gateways. */
 export const ENFORCES_LOCKS = 3;
 /** From this level on, a gateway runs stored programs. */
@@ -74,6 +74,8 @@ export const KNOWS_PROGRAMS = 4;
 export const KNOWS_WORDS = 5;
 /** From this level on, a gateway supports partitioned tables. */
 export const KNOWS_PARTITIONS = 6;
+/** From this level on, a gateway or columnar node keeps columnar replicas of partitioned tables. */
+export const KNOWS_PARTITIONED_REPLICAS = 17;
 /** From this level on, a gateway encodes index keys in language-specific collation order. */
 export const KNOWS_LANGUAGES = 7;
 /** From this level on, a gateway maintains multi-valued indexes. */

@@ -25,8 +25,8 @@ import type { ColumnarReplicaStatus, ColumnarStatus } from '../session/columnar-
 import { AutomaticTables, type Budget } from './automatic-tables.ts';
 import { FIRST_RETRY_MS, LINGER_MS, MAX_RETRY_MS, POLL_MS, STEADY_MS, STOPPING_MS, TRIM_MS } from './limits.ts';
 import type { NodeTable } from './nodes/node-status.ts';
-import { ReplicaFeeder } from './replica-feeder.ts';
-import { decodeReplicaAck, tableOfFiles } from './replica-frames.ts';
+import { type KeepsFiles, ReplicaFeeder } from './replica-feeder.ts';
+import { decodeReplicaAck, type ReplicaAck, tableOfFiles } from './replica-frames.ts';
 import { type Shard, shardText } from './shard.ts';
 
 export interface ColumnarSettings {
@@ -67,19 +67,15 @@ export interface Patience {
   checkInterrupted(): void;
 }
 
-interface Kept {
-  readonly number: number;
-  readonly copy: ReplicaFeeder;
-}
-
 export class ColumnarReplicas implements ColumnarStatus {
   readonly #env: Env;
   readonly #storage: Storage;
   readonly #catalog: Catalog;
   readonly #settings: ColumnarSettings;
   /** By table id. */
-  readonly #copies = new Map<number, Kept>();
-  readonly #byNumber = new Map<number, ReplicaFeeder>();
+  readonly #copies = new Map<number, ReplicaFeeder>();
+  /** The receivers of acknowledgements, by replica number. */
+  readonly #channels = new Map<number, (ack: ReplicaAck) => void>();
   /** The tables whose replica has failed and is waiting to be rebuilt. */
   readonly #failures = new Map<number, { readonly count: number; readonly timer: TimerHandle }>();
   /** The policy for automatic replicas, or undefined if they are disabled. */
@@ -120,6 +116,18 @@ export class ColumnarReplicas implements ColumnarStatus {
     return wanted;
   }
 
+  /** Returns the table that stores rows under a physical table id. */
+  #ownerOf(id: number): TableInfo | undefined {
+    const table = this.#catalog.snapshot().tableById(id);
+    return table?.id === id && table.partitioning !== undefined ? undefined : table;
+  }
+
+  /** EXCHANGE PARTITION passes a physical table to another table, which may have a replica too. */
+  readonly #keepsFiles = (id: number): boolean => {
+    const table = this.#ownerOf(id);
+    return table !== undefined && !this.#isResting && this.#isWanted(table);
+  };
+
   #isWanted(table: TableInfo): boolean {
     return columnarReplicasOf(table) > 0 || this.isAutomatic(table.id);
   }
@@ -134,9 +142,8 @@ export class ColumnarReplicas implements ColumnarStatus {
     if (directory === undefined || this.#isClosed) return;
     try {
       for (const name of await disk.list(directory)) {
-        const table = tableOfFiles(name);
-        if (table === undefined || this.#wanted().has(table)) continue;
-        if (this.#resumes(table)) continue;
+        const id = tableOfFiles(name);
+        if (id === undefined || this.#keepsFiles(id) || this.#resumes(id)) continue;
         await disk.remove(join(directory, name));
       }
     } catch {
@@ -148,17 +155,17 @@ export class ColumnarReplicas implements ColumnarStatus {
   #follow(): void {
     if (this.#isClosed) return;
     const wanted = this.#wanted();
-    for (const [id, { copy }] of this.#copies) {
+    for (const [id, copy] of this.#copies) {
       const table = wanted.get(id);
-      if (table !== undefined) copy.define(table);
-      else this.#drop(id, true);
+      if (table !== undefined) copy.define(table, this.#keepsFiles);
+      else this.#drop(id, this.#keepsFiles);
     }
     for (const [id, { timer }] of this.#failures) {
       if (wanted.has(id)) continue;
       timer.cancel();
       this.#failures.delete(id);
     }
-    this.#automatic?.keepOnly((id) => this.#catalog.snapshot().tableById(id) !== undefined);
+    this.#automatic?.keepOnly((id) => this.#catalog.snapshot().tableById(id)?.id === id);
     for (const table of wanted.values()) {
       if (!this.#copies.has(table.id) && !this.#failures.has(table.id)) this.#make(table, 0);
     }
@@ -173,7 +180,6 @@ export class ColumnarReplicas implements ColumnarStatus {
   }
 
   #make(table: TableInfo, failures: number): void {
-    const number = ++this.#lastNumber;
     const host = this.#running();
     const copy = new ReplicaFeeder(table, {
       env: this.#env,
@@ -181,14 +187,23 @@ export class ColumnarReplicas implements ColumnarStatus {
       feed: this.#settings.feed,
       temporaryFiles: this.#settings.temporaryFiles,
       mayResume: failures === 0 && this.#settings.directory !== undefined,
-      send: (...parts) => host.sendToReplica(number, ...parts),
+      connect: (onAck) => {
+        const number = ++this.#lastNumber;
+        this.#channels.set(number, (ack) => {
+          onAck(ack);
+          if (this.isAutomatic(table.id)) this.#trim();
+        });
+        return {
+          number,
+          send: (...parts) => host.sendToReplica(number, ...parts),
+          close: () => this.#channels.delete(number),
+        };
+      },
+      changed: () => this.epoch++,
       failed: (reason, readyMs) => this.#failed(copy.table, reason, readyMs > STEADY_MS ? 0 : failures),
     });
-    this.#copies.set(table.id, { number, copy });
-    this.#byNumber.set(number, copy);
-    void copy.start().then(() => {
-      if (copy.isReady) this.epoch++;
-    });
+    this.#copies.set(table.id, copy);
+    void copy.start();
   }
 
   #failed(table: TableInfo, reason: string, failures: number): void {
@@ -207,12 +222,11 @@ export class ColumnarReplicas implements ColumnarStatus {
     this.#failures.set(table.id, { count: failures + 1, timer });
   }
 
-  #drop(tableId: number, isUnwanted = false): void {
-    const kept = this.#copies.get(tableId);
-    if (kept === undefined) return;
+  #drop(tableId: number, keepsFiles?: KeepsFiles): void {
+    const copy = this.#copies.get(tableId);
+    if (copy === undefined) return;
     this.#copies.delete(tableId);
-    kept.copy.end(isUnwanted);
-    this.#byNumber.delete(kept.number);
+    copy.end(keepsFiles);
     this.epoch++;
   }
 
@@ -243,15 +257,15 @@ export class ColumnarReplicas implements ColumnarStatus {
     });
   }
 
-  #resumes(tableId: number): boolean {
-    const table = this.#catalog.snapshot().tableById(tableId);
+  #resumes(physicalId: number): boolean {
+    const table = this.#ownerOf(physicalId);
     if (table === undefined || this.#automatic === undefined) return false;
     this.#change((automatic) => automatic.resume(table.id, this.#env.clock.monotonicMs()));
     return true;
   }
 
   #trim(): void {
-    const sizes = new Map([...this.#copies].flatMap(([id, { copy }]) => (copy.size ? [[id, copy.size] as const] : [])));
+    const sizes = new Map([...this.#copies].map(([id, { size }]) => [id, size]));
     this.#change((automatic) => automatic.trim(sizes, this.#env.clock.monotonicMs()));
   }
 
@@ -302,14 +316,10 @@ export class ColumnarReplicas implements ColumnarStatus {
       // A process that was stopped on purpose may exit after its successor has taken over the replicas.
       if (this.#host !== host) return;
       this.#host = undefined;
-      for (const { copy } of [...this.#copies.values()]) copy.fail(error);
+      for (const copy of [...this.#copies.values()]) copy.fail(error);
     });
     host.stoppingMs = STOPPING_MS;
-    host.onCopied = (number, body) => {
-      const copy = this.#byNumber.get(number);
-      copy?.copied(decodeReplicaAck(body));
-      if (copy !== undefined && this.isAutomatic(copy.table.id)) this.#trim();
-    };
+    host.onCopied = (number, body) => this.#channels.get(number)?.(decodeReplicaAck(body));
     this.#host = host;
     return host;
   }
@@ -334,17 +344,17 @@ export class ColumnarReplicas implements ColumnarStatus {
 
   /** The number of replicas that were restored from their files. */
   get resumed(): number {
-    return [...this.#copies.values()].filter(({ copy }) => copy.hasResumed).length;
+    return [...this.#copies.values()].filter((copy) => copy.hasResumed).length;
   }
 
   get readyCount(): number {
-    return [...this.#copies.values()].filter(({ copy }) => copy.isReady).length;
+    return [...this.#copies.values()].filter((copy) => copy.isReady).length;
   }
 
   /** The timestamp up to which all ready replicas have every commit, or undefined if none is ready. */
   get reachedTs(): Ts | undefined {
     let reached: Ts | undefined;
-    for (const { copy } of this.#copies.values()) {
+    for (const copy of this.#copies.values()) {
       const { reachedTs } = copy;
       if (copy.isReady && reachedTs !== undefined)
         reached = reached === undefined || reachedTs < reached ? reachedTs : reached;
@@ -354,21 +364,21 @@ export class ColumnarReplicas implements ColumnarStatus {
 
   /** Returns the status of each local replica, for a columnar node to report to gateways. */
   tables(): readonly NodeTable[] {
-    return [...this.#copies].map(([id, { copy }]) => ({
+    return [...this.#copies].map(([id, copy]) => ({
       id,
       isAvailable: copy.isReady,
       loadedRows: copy.loadedRows,
-      memoryBytes: copy.size?.memoryBytes ?? 0,
-      diskBytes: copy.size?.diskBytes ?? 0,
+      memoryBytes: copy.size.memoryBytes,
+      diskBytes: copy.size.diskBytes,
     }));
   }
 
   isReady(tableId: number): boolean {
-    return this.#copies.get(tableId)?.copy.isReady === true;
+    return this.#copies.get(tableId)?.isReady === true;
   }
 
   statusOf(table: TableInfo): ColumnarReplicaStatus {
-    const copy = this.#copies.get(table.id)?.copy;
+    const copy = this.#copies.get(table.id);
     const { memoryBytes = 0, diskBytes = 0 } = copy?.size ?? {};
     const reason = columnarReplicasOf(table) > 0 ? undefined : this.#automatic?.reasonOf(table.id);
     return {
@@ -391,7 +401,7 @@ export class ColumnarReplicas implements ColumnarStatus {
    * replica was dropped or does not catch up in time. Also rejects with any error that `checkInterrupted` throws.
    */
   async reach(tables: readonly number[], ts: Ts, { limitMs, checkInterrupted }: Patience): Promise<HelperHost> {
-    const copies = tables.map((id) => this.#copies.get(id)?.copy);
+    const copies = tables.map((id) => this.#copies.get(id));
     const host = this.#host;
     if (host === undefined || copies.some((copy) => copy?.isReady !== true)) {
       throw new ColumnsUnavailable('a table has no available columnar replica');

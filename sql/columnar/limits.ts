@@ -30,6 +30,12 @@ export const STOPPING_MS = 60_000;
  */
 export const LINGER_MS = 5000;
 
+/**
+ * How often the partitions without changes are sent the resolved timestamp if no query needs it, so that they are
+ * compacted and saved.
+ */
+export const IDLE_RESOLVE_MS = 10_000;
+
 /** The number of key-value pairs per page of the initial load. */
 export const LOAD_PAIRS = 1024;
 

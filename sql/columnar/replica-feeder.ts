@@ -1,24 +1,20 @@
 /**
- * Feeds one columnar replica from the SQL server. It sends a snapshot of the table to the child process that holds the
- * replica, and then the committed changes from the CDC feed. After any error the replica is abandoned, and a new one
- * must be created.
+ * Feeds the columnar replica of one table from the SQL server. It sends a snapshot of the table to the child process
+ * that holds the replica, and then the committed changes from the CDC feed. After any error the replica is abandoned,
+ * and a new one must be created.
+ *
+ * Each partition has a physical replica of its own, so that DDL on partitions loads only the new ones. These first get
+ * their own subscription, which is merged into the table's once they have caught up.
  */
 
-import { type Env, type TemporaryFiles, type Ts, yieldNow } from '../../base/index.ts';
-import { recordRange, type TableInfo } from '../../engine/index.ts';
-import {
-  type ChangeFeed,
-  type CommittedChange,
-  encodeChanges,
-  type FeedSubscription,
-  PACKED_PAIRS,
-  type Scanner,
-  type Storage,
-} from '../../tikv-lite/index.ts';
-import { pack } from '../offload/packing.ts';
+import { type Env, type TableId, type TemporaryFiles, type Ts, yieldNow } from '../../base/index.ts';
+import { recordRange, storedIds, type TableInfo } from '../../engine/index.ts';
+import { type ChangeFeed, PACKED_PAIRS, type Scanner, type Storage } from '../../tikv-lite/index.ts';
 import { countOf, encodePairs, encodeRows } from '../offload/pairs.ts';
-import { LOAD_PAIRS, MAX_IN_FLIGHT_BYTES } from './limits.ts';
-import { orderBytes, type ReplicaAck, type ReplicaCommand, type ReplicaSize, tsBytes } from './replica-frames.ts';
+import { LOAD_PAIRS, MANY_ROWS } from './limits.ts';
+import { PhysicalReplica, type ReplicaChannel, ReplicaGroup } from './physical-replica.ts';
+import { encodeResolveAll, type ReplicaAck, type ReplicaSize } from './replica-frames.ts';
+import { oldestOf, ReplicaSubscription } from './replica-subscription.ts';
 
 export interface ReplicaFeederOptions {
   readonly env: Pick<Env, 'clock' | 'timers'>;
@@ -27,171 +23,235 @@ export interface ReplicaFeederOptions {
   readonly temporaryFiles: TemporaryFiles | undefined;
   /** The replica process may restore the replica from disk. */
   readonly mayResume: boolean;
-  /** Sends a command to the replica process. */
-  send(...parts: readonly Uint8Array[]): void;
+  /** Opens a channel to the replica process, with a number above all earlier ones. */
+  connect(onAck: (ack: ReplicaAck) => void): ReplicaChannel;
+  /** Called when `isReady` may have changed, unless the replica has ended. */
+  changed?(): void;
   /** Called on failure. `readyMs` is how long the replica had been ready. */
   failed(reason: string, readyMs: number): void;
+}
+
+/** Returns whether the files of a physical table that leaves the replica are still needed. */
+export type KeepsFiles = (id: TableId) => boolean;
+
+/** Physical replicas that are loading or catching up. */
+interface Load {
+  rows: number;
+  done: Promise<void>;
 }
 
 export class ReplicaFeeder {
   #table: TableInfo;
   readonly #options: ReplicaFeederOptions;
-  #subscription: FeedSubscription | undefined;
-  #underWay = 0;
-  #taken: (() => void)[] = [];
+  readonly #group: ReplicaGroup;
+  readonly #replicas = new Map<TableId, PhysicalReplica>();
+  readonly #subscriptions = new Set<ReplicaSubscription>();
+  readonly #loads = new Set<Load>();
+  /** For commands that address several replicas. */
+  #control: ReplicaChannel | undefined;
   #isEnded = false;
-  #resumed: ((ts: Ts | undefined) => void) | undefined;
-  #readySinceMs = 0;
-  /** The replica was restored from the files of an earlier process. */
+  #readySinceMs: number | undefined;
+  /** The replica, or a partition of it, was restored from the files of an earlier process. */
   hasResumed = false;
-  /** The number of rows read during the initial load. */
+  /** The number of rows read from snapshots. */
   loadedRows = 0;
-  /** The replica has caught up and is following new commits. */
-  isReady = false;
-  /** The size that the replica process last reported. */
-  size: ReplicaSize | undefined;
 
   constructor(table: TableInfo, options: ReplicaFeederOptions) {
     this.#table = table;
     this.#options = options;
+    this.#group = new ReplicaGroup(options.connect, (reason) => this.fail(reason));
   }
 
   get table(): TableInfo {
     return this.#table;
   }
 
-  /** Never rejects. */
-  async start(): Promise<void> {
-    try {
-      await this.#load();
-    } catch (error) {
-      this.fail(error);
-    }
+  /** The size that the replica process last reported. */
+  get size(): ReplicaSize {
+    return this.#group.size;
   }
 
-  async #load(): Promise<void> {
-    const { storage, feed, temporaryFiles } = this.#options;
-    const resumedTs = this.#options.mayResume ? await this.#resume() : undefined;
-    this.hasResumed = resumedTs !== undefined;
-    const baseTs = resumedTs ?? (await storage.currentTs());
-    const snapshot = storage.snapshot(baseTs);
-    const release = snapshot.hold();
-    try {
-      const range = recordRange(this.#table.id);
-      if (resumedTs === undefined) {
-        this.#send('begin', pack({ table: this.#table, baseTs }));
-        const scanner = snapshot.scan(range, {});
-        await this.#loadPages(scanner);
-        scanner.close();
-      }
-      if (this.#isEnded) return;
-      this.#subscription = feed.subscribe({
-        ranges: [range],
-        after: baseTs,
-        withoutIndexes: true,
-        ...(temporaryFiles && { temporaryFiles }),
-        listener: {
-          changes: (changes) => this.#change(changes),
-          resolved: (ts) => this.#send('resolve', tsBytes(ts)),
-        },
-        failed: (error) => this.fail(error),
+  /** The replica has caught up and is following new commits. Queries wait for new partitions that have few rows. */
+  get isReady(): boolean {
+    if (this.#isEnded || this.#readySinceMs === undefined) return false;
+    for (const { rows } of this.#loads) if (rows > MANY_ROWS) return false;
+    return true;
+  }
+
+  /** Never rejects. */
+  async start(): Promise<void> {
+    await this.#add(storedIds(this.#table), this.#options.mayResume);
+    if (this.#isEnded) return;
+    this.#readySinceMs = this.#options.env.clock.monotonicMs();
+    this.#options.changed?.();
+  }
+
+  #add(ids: readonly TableId[], mayResume: boolean): Promise<void> {
+    const replicas = ids.map((id) => new PhysicalReplica(id, this.#group));
+    for (const replica of replicas) this.#replicas.set(replica.id, replica);
+    const load: Load = { rows: 0, done: Promise.resolve() };
+    this.#loads.add(load);
+    load.done = this.#load(replicas, load, mayResume)
+      .catch((error: unknown) => this.fail(error))
+      .then(() => {
+        this.#loads.delete(load);
+        if (load.rows > MANY_ROWS && !this.#isEnded) this.#options.changed?.();
       });
-      await this.#subscription.reach(await storage.currentTs());
-      this.isReady = true;
-      this.#readySinceMs = this.#options.env.clock.monotonicMs();
+    return load.done;
+  }
+
+  async #load(replicas: readonly PhysicalReplica[], load: Load, mayResume: boolean): Promise<void> {
+    const { storage } = this.#options;
+    const resumed = new Set<PhysicalReplica>();
+    for (const replica of mayResume ? replicas : []) if (await replica.resume(this.#table)) resumed.add(replica);
+    this.hasResumed ||= resumed.size > 0;
+    const baseTs = await storage.currentTs();
+    const release = storage.snapshot(oldestOf([...resumed, { resolvedTs: baseTs }])).hold();
+    try {
+      const snapshot = storage.snapshot(baseTs);
+      for (const replica of replicas) {
+        if (resumed.has(replica) || replica.isEnded) continue;
+        replica.begin(this.#table, baseTs);
+        const scanner = snapshot.scan(recordRange(replica.id), {});
+        try {
+          await this.#loadPages(replica, scanner, load);
+        } finally {
+          scanner.close();
+        }
+      }
+      const remaining = replicas.filter(({ isEnded }) => !isEnded);
+      if (remaining.length === 0) return;
+      const subscription = this.#subscribe(remaining);
+      await this.#reachWith(subscription, await storage.currentTs());
+      subscription.hasCaughtUp = true;
     } finally {
       release();
     }
   }
 
-  #resume(): Promise<Ts | undefined> {
-    const answer = new Promise<Ts | undefined>((resolve) => {
-      this.#resumed = resolve;
-    });
-    this.#send('resume', pack(this.#table));
-    return answer;
-  }
-
-  async #loadPages(scanner: Scanner): Promise<void> {
-    const { timers } = this.#options.env;
-    while (!this.#isEnded) {
+  async #loadPages(replica: PhysicalReplica, scanner: Scanner, load: Load): Promise<void> {
+    while (!replica.isEnded) {
       const packed = await scanner.nextPacked?.(PACKED_PAIRS);
       const page = packed === undefined ? encodePairs(await scanner.next(LOAD_PAIRS)) : encodeRows(packed);
       packed?.release?.();
       const count = countOf(page);
       if (count === 0) return;
+      const wasReady = this.isReady;
       this.loadedRows += count;
-      this.#send('load', page);
-      await this.#untilTaken();
-      await yieldNow(timers);
+      load.rows += count;
+      if (wasReady && !this.isReady) this.#options.changed?.();
+      replica.send('load', page);
+      await this.#group.backpressure();
+      await yieldNow(this.#options.env.timers);
     }
   }
 
-  #change(changes: readonly CommittedChange[]): Promise<void> | undefined {
-    this.#send('change', encodeChanges(changes));
-    return this.#underWay > MAX_IN_FLIGHT_BYTES ? this.#untilTaken() : undefined;
+  #subscribe(replicas: readonly PhysicalReplica[]): ReplicaSubscription {
+    const { env, feed, temporaryFiles } = this.#options;
+    const subscription = new ReplicaSubscription(replicas, {
+      clock: env.clock,
+      feed,
+      temporaryFiles,
+      group: this.#group,
+      resolved: () => this.#merge(),
+      failed: (error) => this.fail(error),
+    });
+    this.#subscriptions.add(subscription);
+    return subscription;
   }
 
-  #send(order: ReplicaCommand, ...parts: readonly Uint8Array[]): void {
-    if (this.#isEnded) return;
-    const kind = orderBytes(order);
-    this.#underWay += parts.reduce((sum, part) => sum + part.length, kind.length);
-    this.#options.send(kind, ...parts);
+  #unsubscribe(subscription: ReplicaSubscription): void {
+    this.#subscriptions.delete(subscription);
+    subscription.close();
   }
 
-  async #untilTaken(): Promise<void> {
-    while (this.#underWay > MAX_IN_FLIGHT_BYTES && !this.#isEnded) {
-      await new Promise<void>((resolve) => this.#taken.push(resolve));
+  /** Replaces the subscriptions that have no unresolved changes by one, so that no change is delivered twice. */
+  #merge(): void {
+    if (this.#subscriptions.size < 2) return;
+    const settled = [...this.#subscriptions].filter(({ isSettled }) => isSettled);
+    if (settled.length < 2) return;
+    for (const subscription of settled) {
+      this.#resolveAll(subscription.replicas.values(), subscription.resolvedTs);
+      this.#unsubscribe(subscription);
     }
+    this.#subscribe(settled.flatMap(({ replicas }) => [...replicas.values()])).hasCaughtUp = true;
   }
 
-  copied({ bytes, resumedTs, size, failure }: ReplicaAck): void {
-    this.size = size;
-    this.#resumed?.(resumedTs);
-    this.#resumed = undefined;
-    this.#underWay -= bytes;
-    if (failure !== undefined) this.fail(failure);
-    this.#wake();
-  }
-
-  #wake(): void {
-    const taken = this.#taken;
-    this.#taken = [];
-    for (const resolve of taken) resolve();
+  /** Tells those of the replicas that do not know it yet that they have every commit up to `ts`. */
+  #resolveAll(replicas: Iterable<PhysicalReplica>, ts: Ts): void {
+    const numbers: number[] = [];
+    for (const replica of replicas) {
+      if (replica.resolvedTs >= ts) continue;
+      replica.resolvedTs = ts;
+      numbers.push(replica.number);
+    }
+    if (numbers.length === 0) return;
+    this.#control ??= this.#group.open();
+    this.#control.send(encodeResolveAll(ts, numbers));
   }
 
   /** Applies a new table definition. Rows written under that definition arrive after this call. */
-  define(table: TableInfo): void {
-    if (table === this.#table) return;
+  define(table: TableInfo, keepsFiles: KeepsFiles = () => false): void {
+    if (table === this.#table || this.#isEnded) return;
     this.#table = table;
-    this.#send('define', pack(table));
+    const ids = new Set(storedIds(table));
+    for (const [id, replica] of this.#replicas) {
+      if (ids.delete(id)) replica.define(table);
+      else this.#remove(replica, keepsFiles(id));
+    }
+    if (ids.size > 0) void this.#add([...ids], false);
+  }
+
+  #remove(replica: PhysicalReplica, keepsFiles: boolean): void {
+    replica.end(keepsFiles);
+    this.#replicas.delete(replica.id);
+    for (const subscription of this.#subscriptions) {
+      subscription.replicas.delete(replica.id);
+      if (subscription.replicas.size === 0) this.#unsubscribe(subscription);
+    }
   }
 
   get reachedTs(): Ts | undefined {
-    return this.#subscription?.resolvedTs;
+    return this.#subscriptions.size === 0 ? undefined : oldestOf([...this.#subscriptions]);
   }
 
   /** Resolves when every commit up to `ts` has been sent to the replica. Rejects if the replica has ended. */
   async reach(ts: Ts): Promise<void> {
-    if (this.#subscription === undefined) throw new Error('the columnar replica is still loading');
-    await this.#subscription.reach(ts);
+    for (;;) {
+      if (this.#isEnded) throw new Error('the columnar replica has ended');
+      const waits = [
+        ...[...this.#loads].map(({ done }) => done),
+        ...[...this.#subscriptions].flatMap((each) => (each.resolvedTs < ts ? [this.#reachWith(each, ts)] : [])),
+      ];
+      if (waits.length === 0) break;
+      await Promise.all(waits);
+    }
+    this.#resolveAll(this.#replicas.values(), ts);
+  }
+
+  /** Also resolves if the subscription is closed first, because it was merged or its partitions were dropped. */
+  async #reachWith(subscription: ReplicaSubscription, ts: Ts): Promise<void> {
+    try {
+      await subscription.reach(ts);
+    } catch (error) {
+      if (this.#subscriptions.has(subscription)) throw error;
+    }
   }
 
   fail(error: unknown): void {
     if (this.#isEnded) return;
-    const readyMs = this.isReady ? this.#options.env.clock.monotonicMs() - this.#readySinceMs : 0;
+    const nowMs = this.#options.env.clock.monotonicMs();
+    const readyMs = nowMs - (this.#readySinceMs ?? nowMs);
     this.end();
     this.#options.failed(error instanceof Error ? error.message : String(error), readyMs);
   }
 
-  /** Stops replication. If `isUnwanted` is set, the replica's files are removed too. */
-  end(isUnwanted = false): void {
+  /** Stops replication. */
+  end(keepsFiles: KeepsFiles = () => true): void {
     if (this.#isEnded) return;
-    this.#send(isUnwanted ? 'forget' : 'end');
-    this.#resumed?.(undefined);
     this.#isEnded = true;
-    this.isReady = false;
-    this.#subscription?.close();
-    this.#wake();
+    for (const subscription of this.#subscriptions) this.#unsubscribe(subscription);
+    for (const replica of this.#replicas.values()) replica.end(keepsFiles(replica.id));
+    this.#control?.close();
   }
 }

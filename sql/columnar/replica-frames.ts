@@ -2,7 +2,7 @@
  * The messages about one columnar replica that a SQL server exchanges with the child process that holds its replicas.
  */
 
-import { NO_TS, type Ts } from '../../base/index.ts';
+import { isPromise, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 
 /**
  * The server's commands:
@@ -15,10 +15,11 @@ import { NO_TS, type Ts } from '../../base/index.ts';
  * | load | Key-value pairs of the initial snapshot. |
  * | change | Committed changes. |
  * | resolve | A u64 timestamp. Every commit up to it has been sent. |
+ * | resolve-all | A u64 timestamp and u32 replica numbers. It is `resolve` for each of those replicas. |
  * | end | Stops replication and keeps the files. |
  * | forget | Drops the replica and its files. |
  */
-const ORDERS = ['resume', 'begin', 'define', 'load', 'change', 'resolve', 'end', 'forget'] as const;
+const ORDERS = ['resume', 'begin', 'define', 'load', 'change', 'resolve', 'end', 'forget', 'resolve-all'] as const;
 
 export type ReplicaCommand = (typeof ORDERS)[number];
 
@@ -36,6 +37,28 @@ export function tsBytes(ts: Ts): Buffer {
   const bytes = Buffer.allocUnsafe(8);
   bytes.writeBigUInt64LE(ts);
   return bytes;
+}
+
+export function encodeResolveAll(ts: Ts, numbers: readonly number[]): Buffer {
+  const bytes = Buffer.allocUnsafe(4 * numbers.length);
+  for (const [at, number] of numbers.entries()) bytes.writeUInt32LE(number, 4 * at);
+  return Buffer.concat([orderBytes('resolve-all'), tsBytes(ts), bytes]);
+}
+
+/** Passes a `resolve-all` command to `receive` as single commands. The acknowledgement has the first failure. */
+export function resolveAll(
+  body: Buffer,
+  receive: (replica: number, body: Buffer) => ValueOrPromise<Buffer>,
+): ValueOrPromise<Buffer> {
+  const { rest } = readOrder(body);
+  const resolve = Buffer.concat([orderBytes('resolve'), rest.subarray(0, 8)]);
+  const acks: ValueOrPromise<Buffer>[] = [];
+  for (let at = 8; at < rest.length; at += 4) acks.push(receive(rest.readUInt32LE(at), resolve));
+  const combine = (all: readonly Buffer[]): Buffer => {
+    const failure = all.map((ack) => decodeReplicaAck(ack).failure).find((reason) => reason !== undefined);
+    return encodeReplicaAck({ bytes: body.length, failure });
+  };
+  return acks.some(isPromise) ? Promise.all(acks).then(combine) : combine(acks as Buffer[]);
 }
 
 const HEADER_BYTES = 28;

@@ -5,7 +5,6 @@
  * indexes and constraints.
  */
 
-import { runtime } from '../../base/index.ts';
 import {
   type Collation,
   type ColumnInfo,
@@ -19,7 +18,7 @@ import {
 } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
 import { checkedCollation } from '../binder/column-type.ts';
-import { withColumnarReplicas } from '../catalog/columnar-replicas.ts';
+import { checkReplicaCount, withColumnarReplicas } from '../catalog/columnar-replicas.ts';
 import { type BuiltColumn, buildColumn, checkName, defaultValue, takesNoConstant } from './column-definition.ts';
 import { checkNoDependents, columnsOfText } from './column-dependents.ts';
 import { byName, ConstraintNames } from './constraint-names.ts';
@@ -119,7 +118,7 @@ function applyOption(context: DdlContext, draft: TableDraft, action: ddl.AlterTa
       draft.table = { ...draft.table, partitioning: partitionPlaced(context, draft.table, action) };
       return;
     case 'set-tiflash-replica':
-      if (runtime === 'browser' && action.count > 0) throw sqlErrors.notSupportedYet('columnar replicas in a browser');
+      checkReplicaCount(action.count);
       draft.table = { ...draft.table, options: withColumnarReplicas(draft.table.options, action.count) };
       return;
     case 'discard-tablespace':

@@ -46,5 +46,11 @@ export function checkPartitionedChange(before: TableInfo, after: TableInfo): voi
   }
   checkMayHavePartitions(after);
   checkPartitioning(after, { ...partitioning });
-  if (columnarReplicasOf(after) > 0) throw sqlErrors.notSupportedYet('a columnar replica of a partitioned table');
+}
+
+/** Throws 1235 if the change combines partitions with a columnar replica, and not all gateways support that. */
+export async function checkPartitionedReplica(context: DdlContext, before: TableInfo, after: TableInfo): Promise<void> {
+  const hasBoth = (table: TableInfo): boolean => table.partitioning !== undefined && columnarReplicasOf(table) > 0;
+  if (!hasBoth(after) || hasBoth(before) || (await context.catalog.allKnowPartitionedReplicas())) return;
+  throw sqlErrors.notSupportedYet('a columnar replica of a partitioned table before all gateways are upgraded');
 }

@@ -31,7 +31,7 @@ import { withNewRanges } from '../partition/new-ranges.ts';
 import { type RowValue, tableRules } from '../table/table-rules.ts';
 import { scanRecords } from '../table/table-scan.ts';
 import { applyActions } from './alter-actions.ts';
-import { checkPartitionedChange, withPartitioning } from './alter-partitioning.ts';
+import { checkPartitionedChange, checkPartitionedReplica, withPartitioning } from './alter-partitioning.ts';
 import { restartAutoIncrement } from './auto-increment.ts';
 import { addEntries, backfillIndexes, copyInOrder, copyTable } from './backfill.ts';
 import { withInstantChange, withoutInstantChanges } from './compatibility/instant-columns.ts';
@@ -126,6 +126,7 @@ async function checkAltered(
   checkColumnExpressions(context, after, before);
   checkOwnIndexes(before, after);
   checkPartitionedChange(before, after);
+  await checkPartitionedReplica(context, before, after);
   await checkZeroDates(context, before, after);
 }
 

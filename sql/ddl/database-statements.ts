@@ -1,5 +1,7 @@
 /** CREATE, ALTER and DROP DATABASE. */
 
+import { checkPartitionedReplica } from './alter-partitioning.ts';
+import { checkReplicaCount, columnarReplicasOf, withColumnarReplicas } from '../catalog/columnar-replicas.ts';
 import type { DatabaseId } from '../../base/index.ts';
 import { type Collation, type DatabaseInfo, defaultCollation, findCollation, sqlErrors } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
@@ -52,6 +54,7 @@ export async function alterDatabase(context: DdlContext, node: ddl.AlterDatabase
   const name = node.name?.name ?? context.statement.currentDatabase();
   if (name === null || name === undefined) throw sqlErrors.noDb();
   checkDatabaseName(name);
+  if (node.tiflashReplicas !== undefined) return setColumnarReplicas(context, name, node.tiflashReplicas);
   logDatabaseChange(context);
   const { placementPolicy } = node.options;
   const chosen = placementPolicy && chosenPolicy(context, placementPolicy);
@@ -64,6 +67,25 @@ export async function alterDatabase(context: DdlContext, node: ddl.AlterDatabase
     schema.putDatabase(changed);
   });
   return 1;
+}
+
+/**
+ * Sets the replica count of the tables that the database has now, all in one schema change. It is not written to the
+ * binlog, because MySQL has no such statement.
+ */
+async function setColumnarReplicas(context: DdlContext, name: string, count: number): Promise<number> {
+  checkReplicaCount(count);
+  context.job?.logAs({ statements: [] });
+  await changeSchema(context, async (schema) => {
+    const { info, tables } = databaseFor(schema, context, name);
+    for (const table of [...tables.values()]) {
+      if (table.view !== undefined || columnarReplicasOf(table) === count) continue;
+      const changed = { ...table, options: withColumnarReplicas(table.options, count) };
+      await checkPartitionedReplica(context, table, changed);
+      schema.putTable(info, changed);
+    }
+  });
+  return 0;
 }
 
 /** Returns the number of dropped tables, as MySQL does. */

@@ -60,6 +60,10 @@ function tableIds(statement: SchemaChange, catalog: Catalog, context: StatementC
   if (statement.kind === 'drop-database') {
     return [...(snapshot.database(statement.name.name)?.tables.values() ?? [])].map(({ id }) => id);
   }
+  if (statement.kind === 'alter-database' && statement.tiflashReplicas !== undefined) {
+    const name = statement.name?.name ?? context.currentDatabase() ?? '';
+    return [...(snapshot.database(name)?.tables.values() ?? [])].map(({ id }) => id);
+  }
   const trigger = tableOfTrigger(statement, snapshot, context);
   if (trigger !== undefined) return [trigger.id];
   return namesOf(statement).flatMap(({ schema, name }) => {
@@ -74,7 +78,7 @@ export type WithoutWriters = <T>(change: () => Promise<T>) => Promise<T>;
 
 /** Returns true for statements that decide themselves when to block writers. */
 function choosesItsMoment({ kind }: SchemaChange): boolean {
-  return kind === 'alter-table' || kind === 'create-index' || kind === 'drop-index';
+  return kind === 'alter-table' || kind === 'alter-database' || kind === 'create-index' || kind === 'drop-index';
 }
 
 /**

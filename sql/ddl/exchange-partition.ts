@@ -63,8 +63,10 @@ export async function exchangePartition(
   await changeSchema(context, (schema) => {
     const { info } = databaseFor(schema, context, database);
     const { info: otherInfo } = databaseFor(schema, context, other.place.database);
-    schema.putTable(info, { ...table, partitioning: withLeafId(partitioning, at, partitionId) });
-    const moved: TableInfo = { ...other.table, id: tableId, identity: identityOf(other.table) };
+    // Rows keep the values of dropped columns, so neither table may use those ids again.
+    const nextColumnId = Math.max(table.nextColumnId, other.table.nextColumnId);
+    schema.putTable(info, { ...table, nextColumnId, partitioning: withLeafId(partitioning, at, partitionId) });
+    const moved: TableInfo = { ...other.table, id: tableId, nextColumnId, identity: identityOf(other.table) };
     schema.putTable(otherInfo, moved);
     schema.transaction.delete(tableKey(other.table.databaseId, other.table.id));
     for (const [key, used] of [

@@ -28,6 +28,8 @@ export function jobTypeOf(statement: SchemaChange): string {
     case 'alter-program':
     case 'drop-program':
       return `${statement.kind.replace('-program', '')} ${statement.type}`;
+    case 'alter-database':
+      return statement.tiflashReplicas === undefined ? STATEMENTS[statement.kind] : 'set tiflash replica';
     case 'alter-table':
       break;
     default:

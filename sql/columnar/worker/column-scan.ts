@@ -3,6 +3,7 @@
  * each column is decoded only for the rows that passed the earlier conditions.
  */
 
+import type { ViewOf } from './scanned-tables.ts';
 import type { ValueOrPromise } from '../../../base/index.ts';
 import {
   type Batch,
@@ -31,14 +32,16 @@ interface CompiledScan {
   readonly steps: readonly CompiledPredicate[];
 }
 
-export function compileColumnScan(plan: PhysicalScan, view: TableView, batchRows: number): OperatorFactory {
+export function compileColumnScan(plan: PhysicalScan, viewOf: ViewOf, batchRows: number): OperatorFactory {
+  // The views are taken before the query starts.
+  viewOf(plan);
   const scan: CompiledScan = {
     output: plan.columns.map(({ type }) => type),
     batchRows,
     columns: plan.offsets.map((offset) => readerOf(plan.table.columns[offset])),
     steps: plan.conditions.length === 0 ? [] : compileConjunction(plan.conditions).steps,
   };
-  return (context) => new ColumnScan(scan, view, context);
+  return (context) => new ColumnScan(scan, () => viewOf(plan, context.evaluation), context);
 }
 
 /** An undefined `column` stands for the hidden row id. */
@@ -57,20 +60,22 @@ function readerOf(column: ColumnInfo | undefined): ReadValues {
 class ColumnScan implements Operator {
   readonly output: readonly FieldType[];
   readonly #scan: CompiledScan;
-  readonly #view: TableView;
+  readonly #prunedView: () => TableView;
+  #view: TableView = { blocks: [] };
   readonly #context: ExecutionContext;
   #block = 0;
   /** The position within the current block's rows. */
   #at = 0;
 
-  constructor(scan: CompiledScan, view: TableView, context: ExecutionContext) {
+  constructor(scan: CompiledScan, prunedView: () => TableView, context: ExecutionContext) {
     this.output = scan.output;
     this.#scan = scan;
-    this.#view = view;
+    this.#prunedView = prunedView;
     this.#context = context;
   }
 
   open(): void {
+    this.#view = this.#prunedView();
     this.#block = 0;
     this.#at = 0;
   }

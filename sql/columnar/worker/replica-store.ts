@@ -3,12 +3,12 @@
  * the queries that read them.
  */
 
+import { scannedTables } from './scanned-tables.ts';
 import type { Env, TableId, Ts, ValueOrPromise } from '../../../base/index.ts';
 import type { Batch, TableInfo } from '../../../engine/index.ts';
 import { ColumnTable, decodeChanges, type TableView } from '../../../tikv-lite/index.ts';
 import type { PreparedPlan } from '../../binder/prepare-query.ts';
 import { compilePlan, compileWith, currentWatch, type PlanCompiler } from '../../executor/compile-plan.ts';
-import { ColumnsUnavailable } from '../../offload/failure.ts';
 import type { HostedReplicas, NodeCalls } from '../../offload/helper.ts';
 import { unpack } from '../../offload/packing.ts';
 import { rowsOf } from '../../offload/pairs.ts';
@@ -19,7 +19,7 @@ import { compileFused, isWorthFusing } from '../compute/fused-query.ts';
 import { distribute } from '../nodes/distribute.ts';
 import { compileExchange } from '../nodes/exchange.ts';
 import { PartRows } from '../nodes/part-rows.ts';
-import { encodeReplicaAck, type ReplicaCommand, type ReplicaSize, readOrder } from '../replica-frames.ts';
+import { encodeReplicaAck, type ReplicaCommand, type ReplicaSize, readOrder, resolveAll } from '../replica-frames.ts';
 import { changesIn, rowsIn, type Shard } from '../shard.ts';
 import { compileColumnScan } from './column-scan.ts';
 import { ReplicaFiles } from './replica-files.ts';
@@ -90,6 +90,7 @@ export class ReplicaStore implements HostedReplicas {
     if (resuming !== undefined) return resuming.then(() => this.receive(copy, body));
     try {
       const { order, rest } = readOrder(body);
+      if (order === 'resolve-all') return resolveAll(body, (each, resolve) => this.receive(each, resolve));
       if (order === 'resume') {
         const answer = this.#resume(copy, unpack<TableInfo>(rest), body.length);
         this.#resuming.set(copy, answer);
@@ -169,6 +170,7 @@ export class ReplicaStore implements HostedReplicas {
         void (kept.saving ?? Promise.resolve()).then(() => kept.files?.remove()).catch(() => undefined);
         return;
       case 'resume':
+      case 'resolve-all':
         // The caller has handled it.
         return;
     }
@@ -217,15 +219,7 @@ export class ReplicaStore implements HostedReplicas {
 
   compilerAt(ts: Ts, nodes?: NodeCalls): PlanCompiler {
     const { batchRows = BATCH_ROWS, loopBytes = Number.POSITIVE_INFINITY } = this.#options;
-    const views = new Map<TableId, TableView>();
-    const viewOf = (table: TableInfo): TableView => {
-      const known = views.get(table.id);
-      if (known !== undefined) return known;
-      const view = this.view(table.id, ts);
-      if (view === undefined) throw new ColumnsUnavailable(`no columnar replica of table ${table.name} as of ${ts}`);
-      views.set(table.id, view);
-      return view;
-    };
+    const viewOf = scannedTables((id) => this.view(id, ts), ts);
     const compiler: PlanCompiler = (plan, compileOperators) => {
       if (plan.kind === 'exchange' && nodes !== undefined) {
         return compileExchange(plan, nodes, this.#options.shard?.index);
@@ -233,10 +227,10 @@ export class ReplicaStore implements HostedReplicas {
       const isScan = plan.kind === 'scan' && plan.isColumnar === true;
       const watch = isScan ? currentWatch() : undefined;
       if (watch !== undefined) watch.countFor(plan).isColumnar = true;
-      const whole = isScan ? () => compileColumnScan(plan, viewOf(plan.table), batchRows) : compileOperators;
+      const whole = isScan ? () => compileColumnScan(plan, viewOf, batchRows) : compileOperators;
       if (!isWorthFusing(plan)) return isScan ? whole() : undefined;
       return compileFused(plan, {
-        viewOf: (scan) => viewOf(scan.table),
+        viewOf,
         batchRows,
         loopBytes,
         factoryOf: (part) => compileWith(compiler, () => compilePlan(part)),

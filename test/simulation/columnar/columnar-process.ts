@@ -17,7 +17,6 @@ import type { ClusterWorld } from '../cluster/world.ts';
 
 export const RESUMED = 'copy resumed from its files';
 
-const COPY = 1;
 const LIMIT_BYTES = 1 << 28;
 /** Blocks so small that a run closes, merges and saves many of them. */
 const BLOCK_ROWS = 16;
@@ -33,6 +32,7 @@ export class ColumnarProcess {
   readonly #carry: Carrier;
   #copies: ReplicaStore | undefined;
   #copy: ReplicaFeeder | undefined;
+  #lastNumber = 0;
   /** The pending queries, which get no result if the process dies. */
   readonly #asked = new Set<() => void>();
 
@@ -64,17 +64,28 @@ export class ColumnarProcess {
       feed: feedFor(this.#cluster, host, { pd: links.pd, storage }),
       temporaryFiles: undefined,
       mayResume,
-      send: (...parts) => {
-        // As over a connection: in order, and answered later.
-        const sent = Buffer.concat(parts);
-        machine.events.schedule(0, () => {
-          const order = this.#carry(sent);
-          if (order === undefined) return copy.copied({ bytes: sent.length, failure: undefined });
-          Promise.resolve(copies.receive(COPY, order)).then(
-            (answer) => copy.copied(decodeReplicaAck(answer)),
-            (error: unknown) => this.#cluster.fail(error),
-          );
-        });
+      connect: (onAck) => {
+        const number = ++this.#lastNumber;
+        let isOpen = true;
+        const acknowledge: typeof onAck = (ack) => {
+          if (isOpen) onAck(ack);
+        };
+        const send = (...parts: readonly Uint8Array[]): void => {
+          // As over a connection: in order, and answered later.
+          const sent = Buffer.concat(parts);
+          machine.events.schedule(0, () => {
+            const order = this.#carry(sent);
+            if (order === undefined) return acknowledge({ bytes: sent.length, failure: undefined });
+            Promise.resolve(copies.receive(number, order)).then(
+              (answer) => acknowledge(decodeReplicaAck(answer)),
+              (error: unknown) => this.#cluster.fail(error),
+            );
+          });
+        };
+        const close = (): void => {
+          isOpen = false;
+        };
+        return { number, send, close };
       },
       failed: (reason) => {
         this.#cluster.trace.note(`the columnar copy ends: ${reason}`);

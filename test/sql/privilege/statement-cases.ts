@@ -262,6 +262,13 @@ const SCHEMA: readonly StatementCase[] = [
     needs: ['ALTER ON d.*'],
     refusal: onDatabase('d'),
   },
+  {
+    kind: 'alter-database',
+    sql: 'ALTER DATABASE d SET TIFLASH REPLICA 0',
+    needs: ['ALTER ON d.*'],
+    refusal: onDatabase('d'),
+    onlyHere: true,
+  },
   { kind: 'drop-database', sql: 'DROP DATABASE d', needs: ['DROP ON d.*'], refusal: onDatabase('d') },
   {
     kind: 'drop-database',

@@ -1,0 +1,110 @@
+/**
+ * One CDC subscription for several physical replicas of a table. It routes each change to its partition. A table may
+ * have thousands of partitions, so only those that have changed are sent every resolved timestamp.
+ */
+
+import { type Clock, type KeyRange, MAX_TS, type TableId, type TemporaryFiles, type Ts } from '../../base/index.ts';
+import { isRecordKey, recordRange, tableIdOfKey } from '../../engine/index.ts';
+import { type ChangeFeed, type CommittedChange, encodeChanges, type FeedSubscription } from '../../tikv-lite/index.ts';
+import { IDLE_RESOLVE_MS } from './limits.ts';
+import type { PhysicalReplica, ReplicaGroup } from './physical-replica.ts';
+
+export interface SubscriptionOptions {
+  readonly clock: Clock;
+  readonly feed: ChangeFeed;
+  readonly temporaryFiles: TemporaryFiles | undefined;
+  readonly group: ReplicaGroup;
+  /** Called when the resolved timestamp has advanced. */
+  resolved(): void;
+  failed(error: Error): void;
+}
+
+export class ReplicaSubscription {
+  readonly replicas: Map<TableId, PhysicalReplica>;
+  readonly #options: SubscriptionOptions;
+  readonly #feed: FeedSubscription;
+  /** The replicas that have changes above the resolved timestamp, each with its greatest commit timestamp. */
+  readonly #changed = new Map<PhysicalReplica, Ts>();
+  #resolvedAllMs = Number.NEGATIVE_INFINITY;
+  /** It has reached a current timestamp once. */
+  hasCaughtUp = false;
+
+  /** Each replica must have exactly the changes up to its `resolvedTs`. */
+  constructor(replicas: readonly PhysicalReplica[], options: SubscriptionOptions) {
+    const { feed, temporaryFiles, failed } = options;
+    this.replicas = new Map(replicas.map((replica) => [replica.id, replica]));
+    this.#options = options;
+    this.#feed = feed.subscribe({
+      ranges: rangesOf([...this.replicas.keys()]),
+      after: oldestOf(replicas),
+      withoutIndexes: true,
+      ...(temporaryFiles && { temporaryFiles }),
+      listener: { changes: (changes) => this.#route(changes), resolved: (ts) => this.#resolve(ts) },
+      failed,
+    });
+  }
+
+  #route(changes: readonly CommittedChange[]): Promise<void> | undefined {
+    const routed = new Map<PhysicalReplica, CommittedChange[]>();
+    for (const change of changes) {
+      const replica = isRecordKey(change.key) ? this.replicas.get(tableIdOfKey(change.key) as TableId) : undefined;
+      if (replica === undefined || change.commitTs <= replica.resolvedTs) continue;
+      const own = routed.get(replica);
+      if (own === undefined) routed.set(replica, [change]);
+      else own.push(change);
+    }
+    for (const [replica, own] of routed) {
+      let newest = this.#changed.get(replica) ?? replica.resolvedTs;
+      for (const { commitTs } of own) if (commitTs > newest) newest = commitTs;
+      this.#changed.set(replica, newest);
+      replica.send('change', encodeChanges(own));
+    }
+    return this.#options.group.backpressure();
+  }
+
+  #resolve(ts: Ts): void {
+    const nowMs = this.#options.clock.monotonicMs();
+    if (this.replicas.size === 1 || nowMs - this.#resolvedAllMs >= IDLE_RESOLVE_MS) {
+      this.#resolvedAllMs = nowMs;
+      for (const replica of this.replicas.values()) replica.resolve(ts);
+    }
+    for (const [replica, newest] of this.#changed) {
+      replica.resolve(ts);
+      if (newest <= ts) this.#changed.delete(replica);
+    }
+    this.#options.resolved();
+  }
+
+  get resolvedTs(): Ts {
+    return this.#feed.resolvedTs;
+  }
+
+  /** Whether no change above the resolved timestamp has been sent, so that another subscription can take over. */
+  get isSettled(): boolean {
+    return this.hasCaughtUp && this.#changed.size === 0;
+  }
+
+  /** Rejects if the subscription is closed first. */
+  reach(ts: Ts): Promise<void> {
+    return this.#feed.reach(ts);
+  }
+
+  close(): void {
+    this.#feed.close();
+  }
+}
+
+export function oldestOf(parts: readonly { readonly resolvedTs: Ts }[]): Ts {
+  return parts.reduce((oldest, { resolvedTs }) => (resolvedTs < oldest ? resolvedTs : oldest), MAX_TS);
+}
+
+/** Consecutive ids share a range, which is registered once per region instead of once per partition. */
+function rangesOf(ids: readonly TableId[]): readonly KeyRange[] {
+  const ranges: KeyRange[] = [];
+  const sorted = ids.toSorted((one, other) => one - other);
+  for (const [at, id] of sorted.entries()) {
+    const { start, end } = recordRange(id);
+    ranges.push({ start: sorted[at - 1] === id - 1 ? (ranges.pop() as KeyRange).start : start, end });
+  }
+  return ranges;
+}

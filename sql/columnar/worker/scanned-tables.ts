@@ -1,0 +1,38 @@
+/** The views that one query reads. The view of a partitioned table has the blocks of the partitions left by pruning. */
+
+import type { TableId, Ts } from '../../../base/index.ts';
+import { type EvaluationContext, storedIds } from '../../../engine/index.ts';
+import type { TableView } from '../../../tikv-lite/index.ts';
+import { compilePartitions, type PartitionChoice } from '../../executor/partition-pruning.ts';
+import { ColumnsUnavailable } from '../../offload/failure.ts';
+import type { PhysicalScan } from '../../plan/physical-plan.ts';
+
+/**
+ * Returns the rows of a scan. Without `evaluation`, which has the values of parameters and outer rows, partitions are
+ * selected only by name. Throws ColumnsUnavailable.
+ */
+export type ViewOf = (scan: PhysicalScan, evaluation?: EvaluationContext) => TableView;
+
+/** `viewAt` returns undefined if the physical table has no replica that can serve `ts`. */
+export function scannedTables(viewAt: (id: TableId) => TableView | undefined, ts: Ts): ViewOf {
+  const views = new Map<TableId, TableView>();
+  const choices = new Map<PhysicalScan, PartitionChoice>();
+  return (scan, evaluation) => {
+    const { table, partitions } = scan;
+    const physical = (id: TableId): TableView => {
+      const view = views.get(id) ?? viewAt(id);
+      if (view === undefined) throw new ColumnsUnavailable(`no columnar replica of table ${table.name} as of ${ts}`);
+      views.set(id, view);
+      return view;
+    };
+    if (table.partitioning === undefined) return physical(table.id);
+    const ids = storedIds(table);
+    let chosen = partitions?.named;
+    if (partitions !== undefined && evaluation !== undefined) {
+      const choice = choices.get(scan) ?? compilePartitions(table, partitions);
+      choices.set(scan, choice);
+      chosen = choice(evaluation);
+    }
+    return { blocks: (chosen?.map((at) => ids[at] as TableId) ?? ids).flatMap((id) => physical(id).blocks) };
+  };
+}
