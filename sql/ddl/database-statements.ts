@@ -1,11 +1,11 @@
 /** CREATE, ALTER and DROP DATABASE. */
 
-import { checkPartitionedReplica } from './alter-partitioning.ts';
-import { checkReplicaCount, columnarReplicasOf, withColumnarReplicas } from '../catalog/columnar-replicas.ts';
 import type { DatabaseId } from '../../base/index.ts';
 import { type Collation, type DatabaseInfo, defaultCollation, findCollation, sqlErrors } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
 import { checkedCollation } from '../binder/column-type.ts';
+import { checkReplicaCount, columnarReplicasOf, withColumnarReplicas } from '../catalog/columnar-replicas.ts';
+import { checkPartitionedReplica } from './alter-partitioning.ts';
 import { logDatabaseChange } from './compatibility/logged-table.ts';
 import { changeSchema, charsetCollation, type DdlContext, databaseFor } from './ddl-context.ts';
 import { chosenPolicy } from './placement-options.ts';

@@ -4,7 +4,7 @@
  * value cannot be represented that way, the fused part is restarted with an ordinary operator at its top.
  */
 
-import type { Batch, FieldType, Operator } from '../../../engine/index.ts';
+import type { Batch, EvaluationContext, FieldType, Operator } from '../../../engine/index.ts';
 import type { TableView } from '../../../tikv-lite/index.ts';
 import { compileWatched, currentWatch } from '../../executor/compile-plan.ts';
 import type { ExecutionContext, OperatorFactory } from '../../executor/execution-context.ts';
@@ -23,7 +23,7 @@ export { isWorthFusing } from './pipeline/fusable.ts';
 
 /** Provides the rest of the plan to a fused part. Operators are compiled on demand. */
 export interface FusedParts {
-  viewOf(scan: PhysicalScan): TableView;
+  viewOf(scan: PhysicalScan, evaluation?: EvaluationContext): TableView;
   /** The maximum number of rows in an output batch. */
   readonly batchRows: number;
   /** The memory limit for the loops. The statement's quota also applies. */
@@ -35,7 +35,7 @@ export interface FusedParts {
 }
 
 export function compileFused(plan: PhysicalPlan, parts: FusedParts): OperatorFactory {
-  collectScans(plan).forEach(parts.viewOf);
+  for (const scan of collectScans(plan)) parts.viewOf(scan);
   const others = new Map<PhysicalPlan, OperatorFactory>();
   const factoryOf = (part: PhysicalPlan): OperatorFactory => {
     const known = others.get(part) ?? compileWatched(watch, () => parts.factoryOf(part));

@@ -3,7 +3,6 @@
  * each column is decoded only for the rows that passed the earlier conditions.
  */
 
-import type { ViewOf } from './scanned-tables.ts';
 import type { ValueOrPromise } from '../../../base/index.ts';
 import {
   type Batch,
@@ -22,6 +21,7 @@ import { type BlockView, type TableView, valuesIn } from '../../../tikv-lite/ind
 import type { ExecutionContext, OperatorFactory } from '../../executor/execution-context.ts';
 import { valuesAt } from '../../executor/table-access.ts';
 import type { PhysicalScan } from '../../plan/physical-plan.ts';
+import type { ViewOf } from './scanned-tables.ts';
 
 type ReadValues = (block: BlockView, rows: Int32Array, zone: TimeZone) => Datum[];
 

@@ -3,7 +3,6 @@
  * the queries that read them.
  */
 
-import { scannedTables } from './scanned-tables.ts';
 import type { Env, TableId, Ts, ValueOrPromise } from '../../../base/index.ts';
 import type { Batch, TableInfo } from '../../../engine/index.ts';
 import { ColumnTable, decodeChanges, type TableView } from '../../../tikv-lite/index.ts';
@@ -23,6 +22,7 @@ import { encodeReplicaAck, type ReplicaCommand, type ReplicaSize, readOrder, res
 import { changesIn, rowsIn, type Shard } from '../shard.ts';
 import { compileColumnScan } from './column-scan.ts';
 import { ReplicaFiles } from './replica-files.ts';
+import { scannedTables } from './scanned-tables.ts';
 
 export interface ReplicaStart {
   readonly table: TableInfo;

@@ -6,6 +6,7 @@ import type { TableView } from '../../../tikv-lite/index.ts';
 import { compilePartitions, type PartitionChoice } from '../../executor/partition-pruning.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import type { PhysicalScan } from '../../plan/physical-plan.ts';
+import { joinedView } from './joined-view.ts';
 
 /**
  * Returns the rows of a scan. Without `evaluation`, which has the values of parameters and outer rows, partitions are
@@ -33,6 +34,6 @@ export function scannedTables(viewAt: (id: TableId) => TableView | undefined, ts
       choices.set(scan, choice);
       chosen = choice(evaluation);
     }
-    return { blocks: (chosen?.map((at) => ids[at] as TableId) ?? ids).flatMap((id) => physical(id).blocks) };
+    return joinedView((chosen?.map((at) => ids[at] as TableId) ?? ids).map(physical));
   };
 }

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { readdir } from 'node:fs/promises';
 import { after, before, test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
-import { pause, realEnv } from '../../../base/index.ts';
+import { defined, pause, realEnv } from '../../../base/index.ts';
 import { rowsOf } from '../session/sql-server.ts';
 import { answerOf, type ColumnarServer, startColumnarServer, untilAvailable } from './columnar-server.ts';
 import { startSeveralNodes } from './memory-nodes.ts';
@@ -47,7 +47,7 @@ async function packsOf(sql: string, values: readonly number[] = []): Promise<num
   await client.query("set tidb_isolation_read_engines = 'tiflash'");
   const [rows] = await client.execute(`explain analyze ${sql}`, [...values]);
   await client.query('set tidb_isolation_read_engines = default');
-  return Number(/packs=(\d+)/.exec(JSON.stringify(rows))?.[1]);
+  return Number(/(\d+) packs/.exec(JSON.stringify(rows))?.[1]);
 }
 
 test('a scan reads only the partitions that its conditions and its PARTITION clause leave', async () => {
@@ -67,11 +67,11 @@ test('a scan reads only the partitions that its conditions and its PARTITION cla
   await client.query('set tidb_isolation_read_engines = default');
 });
 
-async function followChanges(on: Connection): Promise<void> {
-  await create(on, 't', RANGES);
-  await create(on, 'plain', '');
-  await on.query('delete from plain where day >= 10 or id < 30');
-  const keepsTableId = [
+test('a replica follows rows that move and every change of partitions', async () => {
+  await create(client, 't', RANGES);
+  await create(client, 'plain', '');
+  await client.query('delete from plain where day >= 10 or id < 30');
+  const changes = [
     'update t set day = (day + 13) % 30 where id % 4 = 0',
     'alter table t add partition (partition p3 values less than (40))',
     "insert into t values (100, 35, 'new'), (101, 5, 'new')",
@@ -85,26 +85,22 @@ async function followChanges(on: Connection): Promise<void> {
     'alter table t drop partition q',
     'alter table t add column extra int default 7',
   ];
-  for (const sql of keepsTableId) {
-    await on.query(sql);
+  for (const sql of changes) {
+    await client.query(sql);
     // A change of partitions does not make the replica unavailable.
-    await compare(on, 't');
+    await compare(client, 't');
   }
   for (const change of ['partition by key (id) partitions 5', 'coalesce partition 2', 'remove partitioning']) {
-    await on.query(`alter table t ${change}`);
-    await untilAvailable(on);
-    await on.query('update t set id = id + 1000 where id % 2 = 0');
-    await compare(on, 't');
+    await client.query(`alter table t ${change}`);
+    await untilAvailable(client);
+    await client.query('update t set id = id + 1000 where id % 2 = 0');
+    await compare(client, 't');
   }
-  await compare(on, 'plain');
-}
-
-test('a replica follows rows that move and every change of partitions', async () => {
-  await followChanges(client);
+  await compare(client, 'plain');
   assert.deepEqual(server.failures, []);
 });
 
-test('columnar nodes follow them too', async (context) => {
+test('columnar nodes keep their shards of each partition', async (context) => {
   const nodes = await startSeveralNodes(2);
   context.after(() => nodes.close());
   const other = await connect(nodes);
@@ -133,8 +129,7 @@ test('an exchanged partition does not show the values of a dropped column', asyn
 test('a partitioned table gets an automatic replica that has its rows', async () => {
   await client.query(`create table auto (id int, day int) ${RANGES}`);
   await client.query('insert into auto values (1, 1), (2, 11), (3, 21)');
-  const [found] = await rowsOf(client, "select tidb_table_id as id from information_schema.tables where table_name = 'auto'");
-  server.sql.columnar?.replicas.note([Number(found?.['id'])], 1e9);
+  server.sql.columnar?.replicas.note([defined(server.sql.catalog.snapshot().table('d', 'auto'), 'it exists').id], 1e9);
   await untilAvailable(client);
   assert.equal((await answerOf(client, 'select * from auto')).length, 3);
 });
@@ -145,7 +140,7 @@ test('partitions resume from their files, and those of dropped partitions are re
   await create(client, 'kept', RANGES, '');
   await client.query('alter table kept drop partition p0');
   const saved = async (): Promise<boolean> => {
-    const names = await readdir(server.directory, { recursive: true }).catch(() => []);
+    const names = await readdir(server.directory, { recursive: true }).catch((): string[] => []);
     const tables = names.filter((name) => /^table-\d+$/.test(name));
     return tables.length === 2 && tables.every((table) => names.includes(`${table}/blocks`));
   };
@@ -162,7 +157,10 @@ test('partitions resume from their files, and those of dropped partitions are re
 test('ALTER DATABASE sets the replicas of its tables, but not of views, temporary tables or later tables', async () => {
   const counts = async () =>
     (
-      await rowsOf(client, "select * from information_schema.tiflash_replica where table_schema = 'e' order by table_name")
+      await rowsOf(
+        client,
+        "select * from information_schema.tiflash_replica where table_schema = 'e' order by table_name",
+      )
     ).map((row) => `${row['TABLE_NAME']} ${row['REPLICA_COUNT']}`);
   await client.query('create database e');
   await client.query('use e');

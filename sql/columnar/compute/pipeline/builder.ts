@@ -37,7 +37,8 @@ export interface FusedRun {
   readonly context: ExecutionContext;
   /** Collects statistics for EXPLAIN ANALYZE. */
   readonly watch: OperatorWatch | undefined;
-  viewOf(scan: PhysicalScan): TableView;
+  /** The view leaves out the partitions that the scan's conditions rule out. */
+  viewOf(scan: PhysicalScan, evaluation: EvaluationContext): TableView;
   /** Compiles a subplan that cannot be fused. */
   factoryOf(plan: PhysicalPlan): OperatorFactory;
 }

@@ -15,7 +15,7 @@ export function scanStream({ run, evaluation }: PipelineBuilder, plan: PlanOf<'s
   const predicates = columnPredicatesOf(plan, [...conditions, ...(demand.conditions ?? [])], evaluation);
   const zoneMaps = new ZoneMapFilter(predicates);
   if (run.watch !== undefined) run.watch.countFor(plan).packs = zoneMaps;
-  const view = run.viewOf(plan);
+  const view = run.viewOf(plan, run.context.evaluation);
   const runtimeFilter = new RuntimeFilter(view.blocks, predicates);
   for (const { side, columns } of filtersPast(demand.filters ?? [], conditions, evaluation)) {
     const { table } = side;

@@ -1,0 +1,85 @@
+/**
+ * One view of several partitions. Operators expect the blocks of a view to share one dictionary per column, so the
+ * codes of each partition are translated to a merged dictionary when a block is read.
+ */
+
+import type { ColumnId } from '../../../base/index.ts';
+import { type BlockView, type ColumnPart, Dictionary, NO_TEXT, type TableView } from '../../../tikv-lite/index.ts';
+
+/** It is bounded by the dictionaries that it merges. */
+class MergedDictionary extends Dictionary {
+  readonly #translations = new WeakMap<Dictionary, number[]>();
+
+  override get isFull(): boolean {
+    return false;
+  }
+
+  /** Returns the merged code for each code that `source` had when it was last merged. */
+  translationOf(source: Dictionary): number[] {
+    return this.#translations.get(source) ?? [];
+  }
+
+  merge(source: Dictionary): void {
+    const codes = this.translationOf(source);
+    this.#translations.set(source, codes);
+    while (codes.length < source.texts.length) codes.push(this.codeOf(source.texts[codes.length]!)!);
+  }
+}
+
+/** Merged dictionaries by their first source. Later queries reuse one until the garbage collector takes it. */
+const recent = new WeakMap<Dictionary, WeakRef<MergedDictionary>>();
+
+/** Returns undefined if the blocks have at most one dictionary. */
+function mergedDictionary(blocks: readonly BlockView[], column: ColumnId): MergedDictionary | undefined {
+  const sources = new Set<Dictionary>();
+  for (const block of blocks) {
+    const summary = block.summary(column);
+    if (summary?.kind === 'codes') sources.add(summary.dictionary);
+  }
+  const [first] = sources;
+  if (first === undefined || sources.size === 1) return undefined;
+  const merged = recent.get(first)?.deref() ?? new MergedDictionary();
+  recent.set(first, new WeakRef(merged));
+  for (const source of sources) merged.merge(source);
+  return merged;
+}
+
+function translated(codes: Int32Array, length: number, translation: readonly number[]): Int32Array {
+  const merged = new Int32Array(length);
+  for (let row = 0; row < length; row++) merged[row] = codes[row] === NO_TEXT ? NO_TEXT : translation[codes[row]!]!;
+  return merged;
+}
+
+export function joinedView(views: readonly TableView[]): TableView {
+  const blocks = views.flatMap((view) => view.blocks);
+  if (views.length < 2) return { blocks };
+  const dictionaries = new Map<ColumnId, MergedDictionary | undefined>();
+  const dictionaryOf = (column: ColumnId): MergedDictionary | undefined => {
+    if (!dictionaries.has(column)) dictionaries.set(column, mergedDictionary(blocks, column));
+    return dictionaries.get(column);
+  };
+  /** A translation is kept only as long as the part that it was made from. */
+  const translations = new WeakMap<ColumnPart, ColumnPart>();
+  const joined = (block: BlockView): BlockView => ({
+    length: block.length,
+    rows: block.rows,
+    handles: (place) => block.handles(place),
+    summary: (column) => {
+      const summary = block.summary(column);
+      if (summary?.kind !== 'codes') return summary;
+      return { ...summary, dictionary: dictionaryOf(column) ?? summary.dictionary };
+    },
+    part: (column) => {
+      const part = block.part(column);
+      const dictionary = part?.kind === 'codes' ? dictionaryOf(column) : undefined;
+      if (part?.kind !== 'codes' || dictionary === undefined) return part;
+      const known = translations.get(part);
+      if (known !== undefined) return known;
+      const codes = translated(part.codes, block.length, dictionary.translationOf(part.dictionary));
+      const merged = { ...part, dictionary, codes };
+      translations.set(part, merged);
+      return merged;
+    },
+  });
+  return { blocks: blocks.map(joined) };
+}
