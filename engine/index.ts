@@ -102,7 +102,7 @@ export { resolveCast, resolveCollate, resolveConvertUsing } from './expression/c
 export { castTo } from './expression/cast/implicit-cast.ts';
 export { textFunction, timeText } from './expression/cast/text-of.ts';
 export { coercibilityOf } from './expression/collation-aggregation.ts';
-export { type Comparator, comparatorOf, nullsFirst } from './expression/compare.ts';
+export { type Comparator, comparatorOf, nullsFirst, sortComparatorOf } from './expression/compare.ts';
 export {
   type CompiledExpression,
   type CompiledPredicate,
@@ -148,7 +148,7 @@ export { type ComparisonOperator, compareRows } from './expression/functions/com
 export { MATCH } from './expression/functions/fulltext.ts';
 export { resolveAssignment, resolveUserVariable } from './expression/functions/information.ts';
 export { type JsonValueOptions, resolveJsonValue } from './expression/functions/json-value.ts';
-export { likeMatcher, nameMatcher, type PiecesPattern, piecesOfPattern } from './expression/functions/like.ts';
+export { type LikePiece, likeMatcher, likePieces, nameMatcher } from './expression/functions/like.ts';
 export { isStrongEnough } from './expression/functions/password-strength.ts';
 export { compositeKey, type GroupKey, groupKeyOf } from './expression/group-key.ts';
 export type { CipherRequest, HostCodecs, KeyDerivation } from './expression/host-codecs.ts';

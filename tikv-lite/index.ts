@@ -57,9 +57,19 @@ export type { BlockView } from './columnar/block.ts';
 export { type ChangeBatch, decodeChanges, encodeChanges } from './columnar/change-batch.ts';
 export { type ColumnPart, NO_TEXT, packsOf, valuesIn } from './columnar/column.ts';
 export { ColumnTable, CopyOutdated, type TableView } from './columnar/column-table.ts';
-export { Dictionary } from './columnar/dictionary.ts';
+export { Dictionary, entryAt, type TextEntries } from './columnar/dictionary.ts';
+export { limbCountOf, readLimbs, writeLimbs } from './columnar/limbs.ts';
 export { PACK_ROWS } from './columnar/limits.ts';
-export { fromNumber, type NumberForm, numberFormOf, toNumber } from './columnar/number-form.ts';
+export {
+  dateOrigin,
+  fromInteger,
+  fromNumber,
+  type NumberForm,
+  numberFormOf,
+  toInteger,
+  toNumber,
+  unitsPerDay,
+} from './columnar/number-form.ts';
 export type { NumbersSummary, PartSummary } from './columnar/part-summary.ts';
 export type { SavedBlock, SavedKeys, SavedTable } from './columnar/saved-table.ts';
 export { type CompiledDag, compileDag, type PairSource } from './coprocessor/compile-dag.ts';

@@ -43,8 +43,10 @@ function utf8Key(text: string): string {
 /** The binary order of Unicode character sets. Sort keys are UTF-8, which preserves code point order. */
 export function codePointOrder(padSpace: boolean): WeightedOrder {
   const head = plainHead(128, padSpace);
-  if (!padSpace) return { compare: compareCodePoints, sortKey: utf8Key, head };
+  const primaryWeights = (codePoint: number): readonly number[] => [codePoint];
+  if (!padSpace) return { compare: compareCodePoints, sortKey: utf8Key, head, primaryWeights };
   return {
+    primaryWeights,
     head,
     compare: (left, right) => comparePadded(left, right, compareCodePoints),
     sortKey: (text) => utf8Key(trimEndSpaces(text)),

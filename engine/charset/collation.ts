@@ -49,6 +49,11 @@ export interface Collation {
    */
   readonly head: TextHead | undefined;
   /**
+   * Returns the weights of a character at the first level of comparison. Strings that differ in them compare as the
+   * weights do. Undefined if weights depend on neighboring characters, or if the collation compares encoded bytes.
+   */
+  readonly primaryWeights: ((codePoint: number) => readonly number[]) | undefined;
+  /**
    * Returns a hash key that is the same exactly for equal strings. It handles only ASCII; on undefined, use `groupKey`.
    */
   asciiGroupKey(text: string): string | undefined;

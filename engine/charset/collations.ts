@@ -169,6 +169,9 @@ function describe(
     get head() {
       return get().head;
     },
+    get primaryWeights() {
+      return get().primaryWeights;
+    },
     asciiGroupKey: (text) => get().groupKeys?.ascii(text),
     groupKey: (text) => {
       const { groupKeys, sortKey } = get();

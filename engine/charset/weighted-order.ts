@@ -26,6 +26,8 @@ export interface WeightedOrder {
   readonly groupKeys?: GroupKeys | undefined;
   /** See `Collation.head`. */
   readonly head?: TextHead | undefined;
+  /** See `Collation.primaryWeights`. */
+  readonly primaryWeights?: ((codePoint: number) => Weights) | undefined;
 }
 
 export interface GroupKeys {
@@ -219,7 +221,7 @@ export function weightedOrder(options: WeightedOrderOptions): WeightedOrder {
   };
 
   const groupKeys = isSingleLevel ? groupKeysOf(primary, padSpace) : undefined;
-  return { compare, sortKey, groupKeys, head: weightedHead(primary, padSpace) };
+  return { compare, sortKey, groupKeys, head: weightedHead(primary, padSpace), primaryWeights: primary };
 }
 
 /**

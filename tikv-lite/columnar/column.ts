@@ -4,13 +4,14 @@
  */
 
 import type { Datum, FieldType } from '../../engine/index.ts';
-import { ensureCapacity, largerBytes } from './array-growth.ts';
-import type { Dictionary } from './dictionary.ts';
+import { ensureCapacity } from './array-growth.ts';
+import { BlockDictionary, type Dictionary, entryAt, type TextEntries } from './dictionary.ts';
+import { limbCountOf, readLimbs, resizedLimbs, writeLimbs } from './limbs.ts';
 import { BLOCK_ROWS, PACK_ROWS } from './limits.ts';
-import { fromNumber, type NumberForm, numberFormOf, toNumber } from './number-form.ts';
+import { fromInteger, fromNumber, type NumberForm, numberFormOf, toInteger, toNumber } from './number-form.ts';
 
 /** The values of a column, indexed by row within the block. */
-export type ColumnPart = NumbersPart | CodesPart | TextsPart | ValuesPart;
+export type ColumnPart = NumbersPart | WidePart | CodesPart | TextsPart | ValuesPart;
 
 export interface NumbersPart {
   readonly kind: 'numbers';
@@ -25,6 +26,22 @@ export interface NumbersPart {
   readonly packs: Float64Array;
 }
 
+/** Numbers of which at least one is not a safe integer. */
+export interface WidePart {
+  readonly kind: 'wide';
+  readonly form: NumberForm;
+  /** The least significant limb of all rows, then the next one, and so on. Each has `limbs.length / limbCount` elements. */
+  readonly limbs: Int32Array;
+  readonly limbCount: number;
+  /** True if the last limb has no sign, as in BIGINT UNSIGNED. */
+  readonly isUnsigned: boolean;
+  readonly nulls: Uint8Array | undefined;
+  /** The bounds and the zone map are rounded to the nearest double, so only inclusive comparisons with them are safe. */
+  readonly least: number;
+  readonly greatest: number;
+  readonly packs: Float64Array;
+}
+
 export interface CodesPart {
   readonly kind: 'codes';
   /** Dictionary codes, with NO_TEXT for NULL. */
@@ -32,15 +49,12 @@ export interface CodesPart {
   readonly dictionary: Dictionary;
 }
 
-export interface TextsPart {
+/** Strings with a dictionary of the block's own. Its entries are distinct, and numbered by their first row. */
+export interface TextsPart extends TextEntries {
   readonly kind: 'texts';
-  /** The concatenated UTF-8 strings. */
-  readonly bytes: Buffer;
-  /** Entry i + 1 is where text i ends, and the next one starts. */
-  readonly ends: Uint32Array;
-  readonly nulls: Uint8Array | undefined;
-  /** True if every character is one byte. */
-  readonly isAscii: boolean;
+  /** The entry of each row, with NO_TEXT for NULL. */
+  readonly codes: Int32Array;
+  readonly hasNulls: boolean;
 }
 
 export interface ValuesPart {
@@ -51,7 +65,6 @@ export interface ValuesPart {
 
 export const NO_TEXT = -1;
 const FIRST_ROWS = 1024;
-const FIRST_BYTES = 16_384;
 /** The assumed size of a value that is an object. */
 const VALUE_BYTES = 80;
 
@@ -60,6 +73,8 @@ export class Column {
   readonly #dictionary: Dictionary;
   #part: ColumnPart;
   #length = 0;
+  /** Finds the entries of a `texts` part. It exists only while rows are appended. */
+  #own: BlockDictionary | undefined;
 
   /** `dictionary`: shared by the blocks of a table. */
   constructor(type: FieldType, dictionary: Dictionary) {
@@ -72,14 +87,20 @@ export class Column {
         ...{ kind: 'numbers', form, values, nulls: undefined, least: Infinity, greatest: -Infinity },
         packs: noPacks(),
       };
-    } else if (type.class !== 'string') this.#part = { kind: 'values', values: [] };
-    else if (dictionary.isFull) this.#part = noTexts();
+    } else if (type.class === 'bytes') this.#part = noTexts('binary');
+    else if (type.class !== 'string') this.#part = { kind: 'values', values: [] };
+    else if (dictionary.isFull) this.#part = noTexts('ascii');
     else this.#part = { kind: 'codes', codes: new Int32Array(FIRST_ROWS), dictionary };
   }
 
   /** Creates a column from the first `length` values of `part`. */
   static of(type: FieldType, dictionary: Dictionary, part: ColumnPart, length: number): Column {
     const column = new Column(type, dictionary);
+    if (part.kind === 'values') {
+      // Earlier versions stored more types as plain values.
+      column.append(part.values.slice(0, length));
+      return column;
+    }
     column.#part = part;
     column.#length = length;
     return column;
@@ -97,6 +118,7 @@ export class Column {
   append(added: readonly Datum[]): void {
     let rest = added;
     while (rest.length > 0) rest = this.#take(rest);
+    if (this.#length === BLOCK_ROWS) this.#own = undefined;
   }
 
   /**
@@ -108,7 +130,7 @@ export class Column {
     const taken = this.#takeInto(part, added);
     this.#length += taken;
     if (taken === added.length) return [];
-    this.#change(this.#part);
+    this.#change(this.#part, added[taken]!);
     return added.slice(taken);
   }
 
@@ -116,6 +138,8 @@ export class Column {
     switch (part.kind) {
       case 'numbers':
         return this.#takeNumbers(part, added);
+      case 'wide':
+        return this.#takeWide(part, added);
       case 'codes':
         return this.#takeCodes(part, added);
       case 'texts':
@@ -128,10 +152,10 @@ export class Column {
   }
 
   /**
-   * Converts to a wider representation: Int32 to Float64, dictionary codes to strings, and anything else to plain
-   * values.
+   * Converts to a representation that holds `value`: Int32 to Float64, numbers to limbs, the shared dictionary to the
+   * block's own, and anything else to plain values.
    */
-  #change(part: ColumnPart): void {
+  #change(part: ColumnPart, value: Datum): void {
     const length = this.#length;
     if (part.kind === 'numbers' && part.values instanceof Int32Array) {
       const values = new Float64Array(part.values.length);
@@ -140,15 +164,12 @@ export class Column {
       return;
     }
     const values = valuesIn(part, undefined, 0, length);
-    if (part.kind !== 'codes') {
-      this.#part = { kind: 'values', values };
-      return;
-    }
-    const texts = noTexts();
-    this.#part = texts;
+    if (part.kind === 'codes') this.#part = noTexts('ascii');
+    else if (part.kind === 'numbers' && toInteger(part.form, value) !== undefined) {
+      this.#part = noLimbs(part.form, part.form.kind === 'int' && (this.type.unsigned || this.type.class === 'set'));
+    } else this.#part = { kind: 'values', values: [] };
     this.#length = 0;
-    this.#takeTexts(texts, values);
-    this.#length = length;
+    this.append(values);
   }
 
   #takeNumbers(part: NumbersPart, added: readonly Datum[]): number {
@@ -177,6 +198,41 @@ export class Column {
     return taken;
   }
 
+  #takeWide(part: WidePart, added: readonly Datum[]): number {
+    const start = this.#length;
+    const { form, isUnsigned, packs } = part;
+    let { limbs, limbCount, nulls, least, greatest } = part;
+    let capacity = limbs.length / limbCount;
+    if (start + added.length > capacity) {
+      capacity = Math.min(BLOCK_ROWS, Math.max(2 * capacity, start + added.length));
+      limbs = resizedLimbs(part, start, limbCount, capacity);
+    }
+    nulls &&= ensureCapacity(nulls, start + added.length);
+    let row = start;
+    for (; row < start + added.length; row++) {
+      const value = added[row - start]!;
+      if (value === null) {
+        nulls ??= new Uint8Array(capacity);
+        nulls[row] = 1;
+        continue;
+      }
+      const integer = toInteger(form, value);
+      if (integer === undefined) break;
+      const needed = form.kind === 'int' ? 2 : limbCountOf(integer);
+      if (needed > limbCount) {
+        limbs = resizedLimbs({ limbs, limbCount }, row, needed, capacity);
+        limbCount = needed;
+      }
+      writeLimbs(integer, limbCount, limbs, row, capacity);
+      const number = Number(integer);
+      if (number < least) least = number;
+      if (number > greatest) greatest = number;
+      widen(packs, row, number);
+    }
+    this.#part = { kind: 'wide', form, limbs, limbCount, isUnsigned, nulls, least, greatest, packs };
+    return row - start;
+  }
+
   #takeCodes(part: CodesPart, added: readonly Datum[]): number {
     const start = this.#length;
     const codes = ensureCapacity(part.codes, start + added.length);
@@ -192,24 +248,15 @@ export class Column {
 
   #takeTexts(part: TextsPart, added: readonly Datum[]): void {
     const start = this.#length;
-    const ends = ensureCapacity(part.ends, start + added.length + 1);
-    let { bytes, nulls, isAscii } = part;
-    nulls &&= ensureCapacity(nulls, start + added.length);
-    let at = ends[start]!;
+    const codes = ensureCapacity(part.codes, start + added.length);
+    this.#own ??= new BlockDictionary(part);
+    let { hasNulls } = part;
     for (let i = 0; i < added.length; i++) {
-      const text = added[i] as string | null;
-      if (text === null) {
-        nulls ??= new Uint8Array(ends.length);
-        nulls[start + i] = 1;
-      } else {
-        if (at + text.length * 3 > bytes.length) bytes = largerBytes(bytes, at, text.length * 3);
-        const length = bytes.write(text, at, 'utf8');
-        isAscii &&= length === text.length;
-        at += length;
-      }
-      ends[start + i + 1] = at;
+      const text = added[i] as string | Uint8Array | null;
+      hasNulls ||= text === null;
+      codes[start + i] = text === null ? NO_TEXT : this.#own.codeOf(text);
     }
-    this.#part = { kind: 'texts', bytes, ends, nulls, isAscii };
+    this.#part = { kind: 'texts', codes, hasNulls, ...this.#own.entries };
   }
 }
 
@@ -238,18 +285,26 @@ function bytesOf(part: ColumnPart): number {
   switch (part.kind) {
     case 'numbers':
       return part.values.byteLength + (part.nulls?.byteLength ?? 0);
+    case 'wide':
+      return part.limbs.byteLength + (part.nulls?.byteLength ?? 0);
     case 'codes':
       return part.codes.byteLength;
     case 'texts':
-      return part.bytes.length + part.ends.byteLength + (part.nulls?.byteLength ?? 0);
+      return part.bytes.length + part.ends.byteLength + part.codes.byteLength;
     case 'values':
       return part.values.length * VALUE_BYTES;
   }
 }
 
-function noTexts(): TextsPart {
-  const ends = new Uint32Array(FIRST_ROWS);
-  return { kind: 'texts', bytes: Buffer.allocUnsafeSlow(FIRST_BYTES), ends, nulls: undefined, isAscii: true };
+function noTexts(encoding: TextEntries['encoding']): TextsPart {
+  const entries = { count: 0, bytes: Buffer.alloc(0), ends: new Uint32Array(1), encoding };
+  return { kind: 'texts', codes: new Int32Array(FIRST_ROWS), hasNulls: false, ...entries };
+}
+
+function noLimbs(form: NumberForm, isUnsigned: boolean): WidePart {
+  const bounds = { least: Infinity, greatest: -Infinity, packs: noPacks() };
+  const limbs = new Int32Array(2 * FIRST_ROWS);
+  return { kind: 'wide', form, limbs, limbCount: 2, isUnsigned, nulls: undefined, ...bounds };
 }
 
 /** Decodes the values at `rows`, or those from `from` to `to`, into the form that batches use. */
@@ -268,12 +323,19 @@ export function valuesIn(part: ColumnPart, rows: Int32Array | undefined, from: n
       }
       return found;
     }
-    case 'texts': {
-      const { bytes, ends, nulls, isAscii } = part;
-      const encoding = isAscii ? 'latin1' : 'utf8';
+    case 'texts':
+      for (let i = 0; i < length; i++) {
+        const code = part.codes[rows === undefined ? from + i : rows[i]!]!;
+        found[i] = code === NO_TEXT ? null : entryAt(part, code);
+      }
+      return found;
+    case 'wide': {
+      const { limbs, nulls } = part;
+      const stride = limbs.length / part.limbCount;
+      const toValue = fromInteger(part.form);
       for (let i = 0; i < length; i++) {
         const row = rows === undefined ? from + i : rows[i]!;
-        found[i] = nulls !== undefined && nulls[row] === 1 ? null : bytes.toString(encoding, ends[row], ends[row + 1]);
+        found[i] = nulls !== undefined && nulls[row] === 1 ? null : toValue(readLimbs(part, limbs, row, stride));
       }
       return found;
     }

@@ -3,7 +3,7 @@
  * encoding is lossless and preserves order.
  */
 
-import { DateTime, type Datum, Decimal, type FieldType } from '../../engine/index.ts';
+import { canonicalInt, DateTime, type Datum, Decimal, type FieldType } from '../../engine/index.ts';
 
 export type NumberForm =
   | { readonly kind: 'int' }
@@ -12,11 +12,13 @@ export type NumberForm =
   | { readonly kind: 'decimal'; readonly scale: number }
   /** As in `DateTime.date`. */
   | { readonly kind: 'date' }
-  /** `DateTime.date` × units of a day + units since midnight; a unit is 10^-digits seconds. */
+  /** (`DateTime.date` − `dateOrigin`) × units of a day + units since midnight; a unit is 10^-digits seconds. */
   | { readonly kind: 'datetime'; readonly digits: number };
 
-/** A day has 86400 × 10^digits units. With more digits, the number would not be a safe integer. */
+/** A day has 86400 × 10^digits units. With more digits than this, the numbers of some dates are not safe integers. */
 const MAX_DIGITS = 4;
+/** The year 2000 as a `DateTime.date`. Times with microseconds are safe integers within 250 years of it. */
+const RECENT_DATE = 2000 * 13 * 32;
 const SECONDS_PER_DAY = 86_400;
 const MICROS_PER_SECOND = 1_000_000;
 
@@ -38,7 +40,7 @@ export function numberFormOf(type: FieldType): NumberForm | undefined {
       return { kind: 'decimal', scale: type.scale };
     case 'datetime':
       if (type.name === 'date') return DATE;
-      return type.scale > MAX_DIGITS ? undefined : { kind: 'datetime', digits: type.scale };
+      return { kind: 'datetime', digits: type.scale };
     default:
       return undefined;
   }
@@ -46,6 +48,11 @@ export function numberFormOf(type: FieldType): NumberForm | undefined {
 
 export function unitsPerDay(digits: number): number {
   return SECONDS_PER_DAY * 10 ** digits;
+}
+
+/** Returns the date whose midnight is encoded as 0. */
+export function dateOrigin(digits: number): number {
+  return digits > MAX_DIGITS ? RECENT_DATE : 0;
 }
 
 /** Returns undefined if the encoding cannot hold the value exactly. The value must not be NULL. */
@@ -65,7 +72,10 @@ export function toNumber(form: NumberForm, value: Datum): number | undefined {
     case 'datetime': {
       const { date, micros } = value as DateTime;
       const units = micros / (MICROS_PER_SECOND / 10 ** form.digits);
-      return Number.isInteger(units) ? date * unitsPerDay(form.digits) + units : undefined;
+      const midnight = (date - dateOrigin(form.digits)) * unitsPerDay(form.digits);
+      const isExact =
+        Number.isInteger(units) && Number.isSafeInteger(midnight) && Number.isSafeInteger(midnight + units);
+      return isExact ? midnight + units : undefined;
     }
   }
 }
@@ -85,10 +95,46 @@ export function fromNumber(form: NumberForm): (number: number) => Datum {
     case 'datetime': {
       const day = unitsPerDay(form.digits);
       const unit = MICROS_PER_SECOND / 10 ** form.digits;
+      const origin = dateOrigin(form.digits);
       return (number) => {
-        const date = Math.floor(number / day);
-        return new DateTime(date, (number - date * day) * unit);
+        const units = ((number % day) + day) % day;
+        return new DateTime(Math.round((number - units) / day) + origin, units * unit);
       };
     }
   }
+}
+
+/** Like `toNumber` without a limit on the size. DOUBLE has no such encoding. */
+export function toInteger(form: NumberForm, value: Datum): number | bigint | undefined {
+  switch (form.kind) {
+    case 'real':
+      return undefined;
+    case 'int':
+      return typeof value === 'number' || typeof value === 'bigint' ? value : undefined;
+    case 'decimal':
+      return (value as Decimal).scale === form.scale ? (value as Decimal).coefficient : undefined;
+    case 'date':
+      return toNumber(form, value);
+    case 'datetime': {
+      const { date, micros } = value as DateTime;
+      const units = micros / (MICROS_PER_SECOND / 10 ** form.digits);
+      if (!Number.isInteger(units)) return undefined;
+      return canonicalInt(BigInt(date - dateOrigin(form.digits)) * BigInt(unitsPerDay(form.digits)) + BigInt(units));
+    }
+  }
+}
+
+/** Reverses `toInteger`. The argument of the returned function is a number if it is a safe integer. */
+export function fromInteger(form: NumberForm): (integer: number | bigint) => Datum {
+  if (form.kind === 'decimal') return (integer) => new Decimal(integer, form.scale);
+  if (form.kind === 'int' || form.kind === 'real') return (integer) => integer;
+  const toValue = fromNumber(form);
+  if (form.kind === 'date') return (integer) => toValue(Number(integer));
+  const day = BigInt(unitsPerDay(form.digits));
+  const origin = BigInt(dateOrigin(form.digits)) * day;
+  const unit = MICROS_PER_SECOND / 10 ** form.digits;
+  return (integer) => {
+    if (typeof integer === 'number') return toValue(integer);
+    return new DateTime(Number((integer + origin) / day), Number((integer + origin) % day) * unit);
+  };
 }

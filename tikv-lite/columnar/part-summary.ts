@@ -2,6 +2,7 @@
 
 import type { ColumnPart } from './column.ts';
 import type { Dictionary } from './dictionary.ts';
+import { resizedLimbs } from './limbs.ts';
 import type { NumberForm } from './number-form.ts';
 
 interface CommonSummary {
@@ -22,17 +23,27 @@ export interface NumbersSummary extends CommonSummary {
   readonly packs: Float64Array;
 }
 
+export interface WideSummary extends CommonSummary {
+  readonly kind: 'wide';
+  readonly form: NumberForm;
+  readonly limbCount: number;
+  /** The bounds and the zone map, which are rounded as in `WidePart`. */
+  readonly least: number;
+  readonly greatest: number;
+  readonly packs: Float64Array;
+}
+
 export interface CodesSummary extends CommonSummary {
   readonly kind: 'codes';
   readonly dictionary: Dictionary;
 }
 
 export interface OtherSummary extends CommonSummary {
-  readonly kind: Exclude<ColumnPart['kind'], 'numbers' | 'codes'>;
+  readonly kind: Exclude<ColumnPart['kind'], 'numbers' | 'wide' | 'codes'>;
 }
 
 /** Apart from `dictionary`, a summary is plain data, which is stored in the replica's manifest. */
-export type PartSummary = NumbersSummary | CodesSummary | OtherSummary;
+export type PartSummary = NumbersSummary | WideSummary | CodesSummary | OtherSummary;
 
 /** Summarizes a part in constant time. */
 export function summaryOf(part: ColumnPart, bytes: number): PartSummary {
@@ -42,10 +53,14 @@ export function summaryOf(part: ColumnPart, bytes: number): PartSummary {
       const isNarrow = values instanceof Int32Array;
       return { kind, form, isNarrow, least, greatest, packs, hasNulls: nulls !== undefined, bytes };
     }
+    case 'wide': {
+      const { kind, form, limbCount, nulls, least, greatest, packs } = part;
+      return { kind, form, limbCount, least, greatest, packs, hasNulls: nulls !== undefined, bytes };
+    }
     case 'codes':
       return { kind: 'codes', dictionary: part.dictionary, hasNulls: true, bytes };
     case 'texts':
-      return { kind: 'texts', hasNulls: part.nulls !== undefined, bytes };
+      return { kind: 'texts', hasNulls: part.hasNulls, bytes };
     case 'values':
       return { kind: 'values', hasNulls: true, bytes };
   }
@@ -59,11 +74,15 @@ export function trimmedPart(part: ColumnPart, length: number): ColumnPart {
   switch (part.kind) {
     case 'numbers':
       return { ...part, values: part.values.subarray(0, length), nulls: part.nulls?.subarray(0, length) };
+    case 'wide': {
+      const limbs = resizedLimbs(part, length, part.limbCount, length);
+      return { ...part, limbs, nulls: part.nulls?.subarray(0, length) };
+    }
     case 'codes':
       return { ...part, codes: part.codes.subarray(0, length) };
     case 'texts': {
-      const ends = part.ends.subarray(0, length + 1);
-      return { ...part, ends, bytes: part.bytes.subarray(0, ends[length]), nulls: part.nulls?.subarray(0, length) };
+      const ends = part.ends.subarray(0, part.count + 1);
+      return { ...part, ends, bytes: part.bytes.subarray(0, ends[part.count]), codes: part.codes.subarray(0, length) };
     }
     case 'values':
       return { ...part, values: part.values.slice(0, length) };

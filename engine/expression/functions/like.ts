@@ -53,33 +53,17 @@ export function nameMatcher(pattern: string): Matcher {
   return (name) => matches(name.toLowerCase());
 }
 
-const PRINTABLE_ASCII = /^[ -~]*$/;
+/** The characters between two `%` wildcards, with null for `_`. */
+export type LikePiece = readonly (string | null)[];
 
-/**
- * A pattern of the form `start%one%other%end`. A string matches if it contains the pieces in order between `start` and
- * `end`.
- */
-export interface PiecesPattern {
-  readonly start: string;
-  readonly pieces: readonly string[];
-  readonly end: string;
-  /**
-   * Whether the parts are lowercased. The string must then be lowercased too, which is valid only for printable ASCII.
-   */
-  readonly isFolded: boolean;
-}
-
-/** Returns undefined for other patterns, and for collations in which equality is not simple case folding. */
-export function piecesOfPattern(pattern: string, collation: Collation): PiecesPattern | undefined {
-  const isFolded = !collation.isBinary;
-  if (!PRINTABLE_ASCII.test(pattern)) return undefined;
-  if (isFolded && (!collation.name.endsWith('_ci') || collation.stored !== undefined)) return undefined;
-  const elements = parsePattern(pattern, '\\');
-  if (elements.includes(ANY_CHARACTER)) return undefined;
-  const [start, ...pieces] = literalsOf(elements).map((literal) => (isFolded ? literal.toLowerCase() : literal));
-  const end = pieces.pop();
-  if (start === undefined || end === undefined) return undefined;
-  return { start, pieces: pieces.filter((piece) => piece !== ''), end, isFolded };
+/** Splits a pattern at its `%` wildcards. Only the first and the last piece can be empty. */
+export function likePieces(pattern: string, mark: string): readonly LikePiece[] {
+  const pieces: (string | null)[][] = [[]];
+  for (const element of parsePattern(pattern, mark)) {
+    if (element === ANY_SEQUENCE) pieces.push([]);
+    else pieces.at(-1)!.push(element === ANY_CHARACTER ? null : element);
+  }
+  return pieces;
 }
 
 /** Splits a pattern into the literals around its `%` wildcards. */

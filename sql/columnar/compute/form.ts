@@ -4,19 +4,21 @@
  * ("place") into a list of values. NULL is NaN, or NO_PLACE for an index.
  */
 
-import type { DateTime, Datum, Decimal, FieldType, PiecesPattern } from '../../../engine/index.ts';
-import { fromNumber, type NumberForm, numberFormOf, toNumber } from '../../../tikv-lite/index.ts';
+import type { DateTime, Datum, Decimal, FieldType } from '../../../engine/index.ts';
+import {
+  dateOrigin,
+  fromNumber,
+  type NumberForm,
+  numberFormOf,
+  toNumber,
+  unitsPerDay,
+} from '../../../tikv-lite/index.ts';
 
 /** A list of values that loops refer to by position. */
 export interface Places {
   at(place: number): Datum;
   /** The exclusive upper bound of positions, or Infinity if there are too many for a lookup table. */
   readonly size: number;
-  /**
-   * Returns a function that gives 1 for a string that matches the pattern, 2 for one that does not, 3 for NULL, and 0
-   * if the caller must test the string itself.
-   */
-  search?(pattern: PiecesPattern): (place: number) => number;
 }
 
 export type Form = NumberForm | { readonly kind: 'place'; readonly values: Places };
@@ -130,10 +132,10 @@ export function comparableNumber(form: NumberForm, value: Datum): number {
     }
     case 'datetime': {
       const { date, micros } = value as DateTime;
-      const units = 86_400 * 10 ** form.digits;
       const unit = 1_000_000 / 10 ** form.digits;
       const whole = Math.floor(micros / unit);
-      return date * units + whole + (whole * unit === micros ? 0 : 0.5);
+      const midnight = BigInt(date - dateOrigin(form.digits)) * BigInt(unitsPerDay(form.digits));
+      return wholeOr(midnight + BigInt(whole), whole * unit === micros ? 0 : 0.5);
     }
   }
 }

@@ -14,7 +14,6 @@ import {
   type Expression,
   type FieldType,
   isPure,
-  piecesOfPattern,
   type Vector,
 } from '../../../engine/index.ts';
 import type { NumberForm } from '../../../tikv-lite/index.ts';
@@ -22,6 +21,9 @@ import { isFixed } from './fixed.ts';
 import { boxOf, comparableNumber, type Form, formOf, NO_PLACE, Unfit, unboxTo, ValueList } from './form.ts';
 import { throughInnerFunction } from './inner-function.ts';
 import type { KernelWriter } from './kernel.ts';
+import { EntryTest } from './text/entry-test.ts';
+import { TextPlaces } from './text/text-places.ts';
+import { likeCondition } from './text/text-search.ts';
 
 export interface Term {
   /** JavaScript for the value. It is cheap enough to repeat, typically a name or a literal. */
@@ -378,12 +380,12 @@ export class TermWriter {
     if (text.kind !== 'column' || !isFixed(pattern) || text.type.class !== 'string') return undefined;
     const { form, code } = this.#columns[text.index]!();
     const wanted = this.#fixedValue(pattern);
-    if (form.kind !== 'place' || form.values.search === undefined || typeof wanted !== 'string') return undefined;
-    const pieces = piecesOfPattern(wanted, text.type.collation);
-    if (pieces === undefined) return undefined;
-    const { values } = form;
-    const search = this.#constant(expression, 'search', () => values.search?.(pieces));
-    return `(${code} < 0 ? 3 : ${search}(${code}) || ${this.#boxedTruth(expression)})`;
+    const values = form.kind === 'place' ? form.values : undefined;
+    if (!(values instanceof TextPlaces) || typeof wanted !== 'string') return undefined;
+    const condition = likeCondition(wanted, text.type.collation);
+    if (condition === undefined) return undefined;
+    const search = this.#constant(expression, 'search', () => new EntryTest(values, condition));
+    return `(${search}.truthAt(${code}) || ${this.#boxedTruth(expression)})`;
   }
 
   /** Returns code that gives 1 for TRUE, 2 for FALSE and 3 for NULL. */

@@ -8,6 +8,7 @@ import type { Datum } from '../../../engine/index.ts';
 import {
   type ColumnPart,
   type Dictionary,
+  valuesIn as decodedValues,
   NO_TEXT,
   packsOf,
   type SavedBlock,
@@ -89,23 +90,12 @@ function columnOf(arrow: Arrow, name: string, part: ColumnPart, length: number):
       const data = arrow.makeData({ type, length, data: codes, dictionary, ...bitmap } as never);
       return [new arrow.Field(name, type, true, meta()), data];
     }
-    case 'texts': {
-      const { bytes, ends, nulls, isAscii } = part;
-      const bitmap = nulls === undefined ? { nullCount: 0 } : bitmapOf(length, (row) => nulls[row] === 1);
-      const valueOffsets = Int32Array.from(ends.subarray(0, length + 1));
-      const data = new Uint8Array(bytes.buffer, bytes.byteOffset, ends[length]);
-      const type = new arrow.Utf8();
-      return [
-        new arrow.Field(name, type, true, meta({ isAscii: String(isAscii) })),
-        arrow.makeData({ type, length, valueOffsets, data, ...bitmap } as never),
-      ];
-    }
-    case 'values':
+    default:
       return bytesColumn(
         arrow,
         name,
-        part.values.slice(0, length).map((value) => (value === null ? null : pack(value))),
-        meta(),
+        decodedValues(part, undefined, 0, length).map((value) => (value === null ? null : pack(value))),
+        meta({ kind: 'values' }),
       );
   }
 }
@@ -173,12 +163,8 @@ function partOf(
       for (let row = 0; row < length; row++) codes[row] = nulls?.[row] === 1 ? NO_TEXT : known[data.values[row]!]!;
       return { kind, codes, dictionary };
     }
-    case 'texts': {
-      const ends = Uint32Array.from(data.valueOffsets.subarray(0, length + 1));
-      const { buffer, byteOffset } = data.values;
-      const bytes = Buffer.from(buffer, byteOffset, ends[length]);
-      return { kind, bytes, ends, nulls, isAscii: metadata.get('isAscii') === 'true' };
-    }
+    case 'texts':
+      return { kind: 'values', values: valuesIn(data, length).map((bytes) => bytes && Buffer.from(bytes).toString()) };
     default:
       return {
         kind: 'values',

@@ -1,38 +1,73 @@
-/** Tests searching all strings of a block at once against searching each string separately. */
+/** Tests LIKE, comparison, hashing and ranks on the bytes of dictionary entries against the engine's own functions. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../../base/index.ts';
-import { searchTexts } from '../../../sql/columnar/compute/text-search.ts';
+import { comparatorOf, type FieldType, findCollation, groupKeyOf, likeMatcher } from '../../../engine/index.ts';
+import { FALSE, TRUE, UNDECIDED } from '../../../sql/columnar/compute/text/entry-test.ts';
+import { ranksOf } from '../../../sql/columnar/compute/text/ranks.ts';
+import { textOrderOf } from '../../../sql/columnar/compute/text/text-order.ts';
+import { TextList, TextRun } from '../../../sql/columnar/compute/text/text-places.ts';
+import { likeCondition } from '../../../sql/columnar/compute/text/text-search.ts';
 
-test('texts are found in their own rows only', () => {
+const COLLATIONS = [
+  ...['0900_ai_ci', '0900_as_cs', '0900_bin', 'bin', 'general_ci', 'unicode_ci', 'czech_ci'].map(
+    (end) => `utf8mb4_${end}`,
+  ),
+  'latin1_swedish_ci',
+  'gbk_chinese_ci',
+];
+const ALPHABETS = ['aAb ', 'aAáÁｂb', 'рРмМеё', 'sßchC \t\0\u00a0', 'a😀😁\ufffd\u0301'].map((letters) => [...letters]);
+const UNLIMITED = { consume: () => {}, release: () => {} };
+
+function* cases(): Generator<{ type: FieldType; texts: string[]; list: TextList; pick(most: number): string }> {
   const random = new SeededRandom(3);
-  for (let round = 0; round < 300; round++) {
-    const letters = round % 2 === 0 ? 'aAb' : 'aab';
-    const texts = Array.from({ length: 1 + random.below(12) }, () =>
-      random.below(6) === 0 ? null : Array.from({ length: random.below(7) }, () => letters[random.below(3)]).join(''),
-    );
-    const ends = new Uint32Array(texts.length + 1);
-    for (const [i, text] of texts.entries()) ends[i + 1] = ends[i]! + (text?.length ?? 0);
-    const nulls = Uint8Array.from(texts, (text) => (text === null ? 1 : 0));
-    // The bytes after the last string must not match.
-    const bytes = Buffer.from(`${texts.join('')}abab`);
-    const pieces = Array.from({ length: 1 + random.below(3) }, () => ['a', 'b', 'ab', 'ba', 'aa'][random.below(5)]!);
-    const [start, end] = [0, 0].map(() => (random.below(2) === 0 ? '' : ['a', 'ab', 'b'][random.below(3)]!));
-    if (random.below(4) === 0) pieces.length = 0;
-    const literals = [start!, ...pieces, end!];
-    const pattern = new RegExp(`^${literals.join('.*')}$`, 'i');
-    const expected = texts.map((text) => (text === null ? 3 : pattern.test(text) ? 1 : 2));
-    const part = { kind: 'texts', bytes, ends, nulls, isAscii: true } as const;
-    const found = searchTexts(part, texts.length, { start: start!, pieces, end: end!, isFolded: true });
-    assert.deepEqual([...found!], expected, `${JSON.stringify(texts)} like ${literals.join('%')}`);
+  for (const name of COLLATIONS) {
+    for (const letters of ALPHABETS) {
+      const pick = (most: number): string =>
+        Array.from({ length: random.below(most + 1) }, () => letters[random.below(letters.length)]).join('');
+      const texts = Array.from({ length: 30 }, () => pick(5));
+      const list = new TextList(false, UNLIMITED);
+      for (const text of texts) list.append(TextRun.of(text), 0);
+      yield { type: { class: 'string', collation: findCollation(name)! } as FieldType, texts, list, pick };
+    }
   }
-  const part = {
-    kind: 'texts',
-    bytes: Buffer.from('a\0b'),
-    ends: Uint32Array.of(0, 3),
-    nulls: undefined,
-    isAscii: true,
-  } as const;
-  assert.equal(searchTexts(part, 1, { start: '', pieces: ['ab'], end: '', isFolded: true }), undefined);
+}
+
+test('LIKE on bytes agrees with the engine, for one entry and for all at once', () => {
+  let decided = 0;
+  for (const { type, texts, list, pick } of cases()) {
+    for (const template of ['%x%', '%x%', '%x%', '%x%x%', 'x%', '%x', 'x', '_x%x', '%x_x%']) {
+      const pattern = template.replaceAll('x', () => pick(3));
+      const condition = likeCondition(pattern, type.collation);
+      if (condition === undefined) continue;
+      const matches = likeMatcher(pattern, '\\', type.collation);
+      const all = new Uint8Array(texts.length);
+      condition.testAll?.(list.runOf(0), all);
+      for (const [entry, text] of texts.entries()) {
+        for (const answer of [condition.test(list.runOf(0), entry), all[entry]]) {
+          if (answer === UNDECIDED) continue;
+          decided++;
+          assert.equal(answer, matches(text) ? TRUE : FALSE, `'${text}' LIKE '${pattern}' in ${type.collation.name}`);
+        }
+      }
+    }
+  }
+  assert.ok(decided > 10_000);
+});
+
+test('comparisons, hashes and ranks on bytes agree with the collation', () => {
+  for (const { type, texts, list } of cases()) {
+    const [order, compare, keyOf, run] = [textOrderOf(type), comparatorOf(type), groupKeyOf(type), list.runOf(0)];
+    const ranks = ranksOf(Int32Array.from(texts.keys()), texts.length, list, type, UNLIMITED);
+    for (const [a, one] of texts.entries()) {
+      for (const [b, other] of texts.entries()) {
+        const about = `'${one}' and '${other}' in ${type.collation.name}`;
+        const expected = Math.sign(compare(one, other));
+        assert.equal(Math.sign(order.compare(run, a, run, b)), expected, about);
+        assert.equal(Math.sign(ranks[a]! - ranks[b]!), expected, about);
+        if (keyOf(one) === keyOf(other)) assert.equal(order.hash(run, a), order.hash(run, b), about);
+      }
+    }
+  }
 });

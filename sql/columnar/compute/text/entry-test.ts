@@ -1,0 +1,76 @@
+/** Evaluates a condition on the bytes of dictionary entries, one at a time or for a whole dictionary at once. */
+
+import type { FieldType } from '../../../../engine/index.ts';
+import { textOrderOf } from './text-order.ts';
+import { type TextPlaces, TextRun } from './text-places.ts';
+
+/** The results of a condition. UNDECIDED means that the engine's function must evaluate it. */
+export const [UNDECIDED, TRUE, FALSE, UNKNOWN] = [0, 1, 2, 3];
+
+export interface EntryCondition {
+  test(run: TextRun, entry: number): number;
+  /** Writes the results of all entries faster than `test` would. Returns false if it cannot. */
+  testAll?(run: TextRun, answers: Uint8Array): boolean;
+}
+
+/** A whole dictionary is evaluated once this share of its entries was asked for in a row. */
+const ASKED_SHARE = 1 / 16;
+const NO_ANSWERS = new Uint8Array(0);
+
+export class EntryTest {
+  readonly #texts: TextPlaces;
+  readonly #condition: EntryCondition;
+  /** The results for the places from `#first` on. */
+  #answers = NO_ANSWERS;
+  #first = 0;
+  #askedOf = -1;
+  #asked = 0;
+
+  constructor(texts: TextPlaces, condition: EntryCondition) {
+    this.#texts = texts;
+    this.#condition = condition;
+  }
+
+  truthAt(place: number): number {
+    const at = place - this.#first;
+    return at >= 0 && at < this.#answers.length ? this.#answers[at]! : this.#evaluate(place);
+  }
+
+  #evaluate(place: number): number {
+    if (place < 0) return UNKNOWN;
+    const run = this.#texts.runOf(place);
+    if (run.first !== this.#askedOf) {
+      this.#askedOf = run.first;
+      this.#asked = 0;
+    }
+    // Only a stored dictionary cannot grow during the query.
+    if (++this.#asked < run.count * ASKED_SHARE || run.stored === undefined) {
+      return this.#condition.test(run, place - run.first);
+    }
+    const answers = new Uint8Array(run.count);
+    if (this.#condition.testAll?.(run, answers) !== true) {
+      for (let entry = 0; entry < run.count; entry++) answers[entry] = this.#condition.test(run, entry);
+    }
+    this.#answers = answers;
+    this.#first = run.first;
+    this.#askedOf = -1;
+    return answers[place - run.first]!;
+  }
+}
+
+/** Returns the condition that an entry is before, equal to or after `value`, as far as `passes` lists each case. */
+export function comparedWith(
+  value: string | Uint8Array,
+  type: FieldType,
+  passes: readonly [less: boolean, equal: boolean, greater: boolean],
+): EntryCondition {
+  const order = textOrderOf(type);
+  const other = TextRun.of(value);
+  const [less, equal, greater] = passes.map((isPassing) => (isPassing ? TRUE : FALSE)) as [number, number, number];
+  return {
+    test: (run, entry) => {
+      const sign = order.compare(run, entry, other, 0);
+      return sign < 0 ? less : sign > 0 ? greater : equal;
+    },
+  };
+}

@@ -1,0 +1,197 @@
+/** Lists of strings whose bytes can be read without decoding them. */
+
+import type { Datum, MemoryTracker } from '../../../../engine/index.ts';
+import { entryAt, type TextEntries } from '../../../../tikv-lite/index.ts';
+import { BLOCK_PLACES, PLACE_BITS } from '../column-reader.ts';
+import type { Places } from '../form.ts';
+
+/** The strings of consecutive places. Place p is entry p − `first`. */
+export class TextRun implements TextEntries {
+  readonly first: number;
+  count: number;
+  bytes: Buffer;
+  /** A view of `bytes`, for reading four of them at once. */
+  words: DataView;
+  ends: Uint32Array;
+  readonly encoding: TextEntries['encoding'];
+  /** The replica's own immutable dictionary, which identifies these strings in caches that outlive the query. */
+  readonly stored: TextEntries | undefined;
+
+  constructor(first: number, entries: TextEntries, isStored: boolean) {
+    this.first = first;
+    this.count = entries.count;
+    this.bytes = entries.bytes;
+    this.words = wordsOf(entries.bytes);
+    this.ends = entries.ends;
+    this.encoding = entries.encoding;
+    this.stored = isStored ? entries : undefined;
+  }
+
+  /** Returns a run that holds one value, which `hold` replaces. */
+  static of(value: string | Uint8Array): TextRun {
+    const encoding = typeof value === 'string' ? 'utf8' : 'binary';
+    return new TextRun(0, { count: 1, bytes: Buffer.alloc(0), ends: new Uint32Array(2), encoding }, false).hold(value);
+  }
+
+  hold(value: string | Uint8Array): this {
+    const most = typeof value === 'string' ? 3 * value.length : value.length;
+    if (most > this.bytes.length) this.resize(2 * most, 0);
+    if (typeof value !== 'string') this.bytes.set(value);
+    this.ends[1] = typeof value === 'string' ? this.bytes.write(value) : value.length;
+    return this;
+  }
+
+  /** Replaces the buffer, and keeps its first `used` bytes. */
+  resize(size: number, used: number): void {
+    const bytes = Buffer.allocUnsafeSlow(size);
+    this.bytes.copy(bytes, 0, 0, used);
+    this.bytes = bytes;
+    this.words = wordsOf(bytes);
+  }
+}
+
+function wordsOf(bytes: Buffer): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+}
+
+/** Returns the number of bytes with which two entries begin alike. */
+export function commonPrefix(one: TextRun, oneEntry: number, other: TextRun, otherEntry: number): number {
+  const a = one.ends[oneEntry]!;
+  const b = other.ends[otherEntry]!;
+  const length = Math.min(one.ends[oneEntry + 1]! - a, other.ends[otherEntry + 1]! - b);
+  let at = 0;
+  while (at + 4 <= length && one.words.getInt32(a + at, true) === other.words.getInt32(b + at, true)) at += 4;
+  while (at < length && one.bytes[a + at] === other.bytes[b + at]) at++;
+  return at;
+}
+
+export function haveSameBytes(one: TextRun, oneEntry: number, other: TextRun, otherEntry: number): boolean {
+  const length = one.ends[oneEntry + 1]! - one.ends[oneEntry]!;
+  if (length !== other.ends[otherEntry + 1]! - other.ends[otherEntry]!) return false;
+  return commonPrefix(one, oneEntry, other, otherEntry) === length;
+}
+
+export abstract class TextPlaces implements Places {
+  abstract readonly size: number;
+
+  /** Returns the run that contains the place. The caller must not keep many runs, because each may retain a block. */
+  abstract runOf(place: number): TextRun;
+
+  at(place: number): Datum {
+    const run = this.runOf(place);
+    return entryAt(run, place - run.first);
+  }
+
+  /** Returns the length in UTF-8, or NaN for NO_PLACE. */
+  byteLength(place: number): number {
+    if (place < 0) return Number.NaN;
+    const { ends, first } = this.runOf(place);
+    return ends[place - first + 1]! - ends[place - first]!;
+  }
+
+  /** Returns the number of characters, or NaN for NO_PLACE. */
+  characterLength(place: number): number {
+    if (place < 0) return Number.NaN;
+    const { bytes, ends, first, encoding } = this.runOf(place);
+    const start = ends[place - first]!;
+    const end = ends[place - first + 1]!;
+    if (encoding !== 'utf8') return end - start;
+    let count = 0;
+    for (let at = start; at < end; at++) count += +((bytes[at]! & 0xc0) !== 0x80);
+    return count;
+  }
+}
+
+const FIRST_BYTES = 1024;
+const FIRST_ENTRIES = 64;
+/** Longer strings are copied by `Buffer.copy`, whose call costs as much as copying this many bytes in a loop. */
+const SHORT_BYTES = 256;
+
+/** A growing list of copied strings, for values that must outlive their block. */
+export class TextList extends TextPlaces {
+  readonly size = Number.POSITIVE_INFINITY;
+  readonly #runs: TextRun[] = [];
+  readonly #encoding: TextEntries['encoding'];
+  protected readonly memory: MemoryTracker;
+  count = 0;
+
+  constructor(isBinary: boolean, memory: MemoryTracker) {
+    super();
+    this.#encoding = isBinary ? 'binary' : 'utf8';
+    this.memory = memory;
+  }
+
+  runOf(place: number): TextRun {
+    return this.#runs[place >>> PLACE_BITS]!;
+  }
+
+  /** Appends a copy of the entry and returns its place. Throws error 1037 if the memory quota is exceeded. */
+  append(from: TextRun, entry: number): number {
+    const start = from.ends[entry]!;
+    const length = from.ends[entry + 1]! - start;
+    const run = this.#runs[this.count >>> PLACE_BITS] ?? this.#addRun();
+    const to = run.ends[run.count]!;
+    if (to + length > run.bytes.length || run.count + 1 === run.ends.length) this.#grow(run, to, length);
+    if (length > SHORT_BYTES) from.bytes.copy(run.bytes, to, start, start + length);
+    else {
+      const [source, target] = [from.words, run.words];
+      let at = 0;
+      for (; at + 4 <= length; at += 4) target.setInt32(to + at, source.getInt32(start + at, true), true);
+      for (; at < length; at++) run.bytes[to + at] = from.bytes[start + at]!;
+    }
+    run.ends[++run.count] = to + length;
+    return this.count++;
+  }
+
+  /** A run starts a little larger than the one before it, so that it seldom has to grow. */
+  #addRun(): TextRun {
+    const last = this.#runs.at(-1);
+    const size = last === undefined ? FIRST_BYTES : Math.ceil(last.ends[last.count]! * 1.1);
+    const entries = last === undefined ? FIRST_ENTRIES : BLOCK_PLACES + 1;
+    this.memory.consume(size + 4 * entries);
+    const arrays = { bytes: Buffer.allocUnsafeSlow(size), ends: new Uint32Array(entries) };
+    const run = new TextRun(this.count, { count: 0, ...arrays, encoding: this.#encoding }, false);
+    this.#runs.push(run);
+    return run;
+  }
+
+  #grow(run: TextRun, used: number, added: number): void {
+    if (used + added > run.bytes.length) {
+      const size = Math.max(2 * run.bytes.length, used + added);
+      this.memory.consume(size - run.bytes.length);
+      run.resize(size, used);
+    }
+    if (run.count + 1 === run.ends.length) {
+      const ends = new Uint32Array(Math.min(4 * run.ends.length, BLOCK_PLACES + 1));
+      this.memory.consume(ends.byteLength - run.ends.byteLength);
+      ends.set(run.ends);
+      run.ends = ends;
+    }
+  }
+}
+
+/** Gives access to the bytes of any list of strings. Those that are not stored as bytes are encoded one at a time. */
+export class TextCursor {
+  readonly #places: Places;
+  readonly #texts: TextPlaces | undefined;
+  #single: TextRun | undefined;
+  /** The entry of the last place that was sought. */
+  entry = 0;
+
+  constructor(places: Places) {
+    this.#places = places;
+    this.#texts = places instanceof TextPlaces ? places : undefined;
+  }
+
+  /** The result is valid until the next call. */
+  seek(place: number): TextRun {
+    if (this.#texts !== undefined) {
+      const run = this.#texts.runOf(place);
+      this.entry = place - run.first;
+      return run;
+    }
+    const value = this.#places.at(place) as string | Uint8Array;
+    this.#single = this.#single?.hold(value) ?? TextRun.of(value);
+    return this.#single;
+  }
+}

@@ -1,0 +1,199 @@
+/** Lists of exact numbers that may exceed 2^53, whose 32-bit limbs can be read without creating a bigint. */
+
+import type { ColumnInfo, Datum, MemoryTracker } from '../../../../engine/index.ts';
+import {
+  type BlockView,
+  type ColumnPart,
+  fromInteger,
+  limbCountOf,
+  type NumberForm,
+  numberFormOf,
+  readLimbs,
+  toInteger,
+  writeLimbs,
+} from '../../../../tikv-lite/index.ts';
+import { BLOCK_PLACES, type ColumnReader, PLACE_BITS, RecentBlocks } from '../column-reader.ts';
+import { NO_PLACE, type Places } from '../form.ts';
+import type { KernelWriter } from '../kernel.ts';
+
+/** The limbs are in two's complement, least significant first. */
+export interface WideShape {
+  readonly form: NumberForm;
+  readonly limbCount: number;
+  /** True if the last limb has no sign. */
+  readonly isUnsigned: boolean;
+}
+
+export abstract class WidePlaces implements Places, WideShape {
+  readonly size = Number.POSITIVE_INFINITY;
+  readonly form: NumberForm;
+  readonly limbCount: number;
+  readonly isUnsigned: boolean;
+  /** The bounds of the last limb. */
+  topLeast: number;
+  topGreatest: number;
+  readonly #toValue: (integer: number | bigint) => Datum;
+  readonly #limbs: Int32Array;
+  readonly #loaded = new WeakMap<KernelWriter, Map<string, readonly string[]>>();
+
+  constructor({ form, limbCount, isUnsigned }: WideShape) {
+    this.form = form;
+    this.limbCount = limbCount;
+    this.isUnsigned = isUnsigned;
+    this.topLeast = isUnsigned ? 0 : -(2 ** 31);
+    this.topGreatest = this.topLeast + 2 ** 32 - 1;
+    this.#toValue = fromInteger(form);
+    this.#limbs = new Int32Array(limbCount);
+  }
+
+  /** Returns limb `k` as a signed 32-bit integer. The result for NO_PLACE is 0. */
+  abstract limb(place: number, k: number): number;
+
+  at(place: number): Datum {
+    for (let k = 0; k < this.limbCount; k++) this.#limbs[k] = this.limb(place, k);
+    return this.#toValue(readLimbs(this, this.#limbs, 0, 1));
+  }
+
+  /** Returns a negative number, zero or a positive number. */
+  compare(one: number, other: number): number {
+    for (let k = this.limbCount - 1; k >= 0; k--) {
+      const a = this.limb(one, k);
+      const b = this.limb(other, k);
+      if (a !== b) return k === this.limbCount - 1 && !this.isUnsigned ? a - b : (a >>> 0) - (b >>> 0);
+    }
+    return 0;
+  }
+
+  /** Records that the loop has the limbs of the place in the variable `place` at hand, and need not look them up. */
+  setLoaded(writer: KernelWriter, place: string, limbs: readonly string[]): void {
+    this.#loaded.set(writer, (this.#loaded.get(writer) ?? new Map()).set(place, limbs));
+  }
+
+  /** Returns code for each limb of a place. The lowest 32 bits of each result count. */
+  limbsOf(writer: KernelWriter, place: string): readonly string[] {
+    const loaded = this.#loaded.get(writer)?.get(place);
+    if (loaded !== undefined) return loaded;
+    const values = writer.constant(this, 'limbs', () => this);
+    return Array.from({ length: this.limbCount }, (_, k) => `${values}.limb(${place}, ${k})`);
+  }
+}
+
+const FIRST_VALUES = 256;
+
+/** A growing list of wide numbers. */
+export class WideList extends WidePlaces {
+  /** The limbs of each value are adjacent. Adding a value may replace the array. */
+  limbs: Int32Array = new Int32Array(0);
+  count = 0;
+  readonly #memory: MemoryTracker;
+
+  constructor(shape: WideShape, memory: MemoryTracker) {
+    super(shape);
+    this.#memory = memory;
+  }
+
+  limb(place: number, k: number): number {
+    return place < 0 ? 0 : this.limbs[place * this.limbCount + k]!;
+  }
+
+  /** Returns the place for one more value, whose limbs the caller writes. Throws error 1037 above the memory quota. */
+  add(): number {
+    if (this.count * this.limbCount === this.limbs.length) {
+      const length = Math.max(FIRST_VALUES * this.limbCount, 2 * this.limbs.length);
+      this.#memory.consume(4 * (length - this.limbs.length));
+      const limbs = new Int32Array(length);
+      limbs.set(this.limbs);
+      this.limbs = limbs;
+    }
+    return this.count++;
+  }
+
+  /** The integer must fit in the list's limbs. */
+  addInteger(integer: number | bigint): number {
+    const place = this.add();
+    writeLimbs(integer, this.limbCount, this.limbs, place * this.limbCount, 1);
+    return place;
+  }
+
+  /** Discards all values. */
+  clear(): void {
+    this.count = 0;
+  }
+}
+
+/** A column in which some block has wide values. A place is the position of a row. */
+class WideColumn extends WidePlaces {
+  readonly #parts: RecentBlocks<ColumnPart | undefined>;
+  /** The limbs of the default value, for blocks that are older than the column. */
+  readonly missing: Int32Array;
+
+  constructor(shape: WideShape, column: ColumnInfo, blocks: readonly BlockView[], missing: number | bigint) {
+    super(shape);
+    this.#parts = new RecentBlocks((block) => blocks[block]!.part(column.id));
+    this.missing = new Int32Array(shape.limbCount);
+    writeLimbs(missing, shape.limbCount, this.missing, 0, 1);
+  }
+
+  limb(place: number, k: number): number {
+    if (place < 0) return 0;
+    const part = this.#parts.get(place >>> PLACE_BITS);
+    const row = place & (BLOCK_PLACES - 1);
+    if (part?.kind === 'numbers') return Math.floor(part.values[row]! / 2 ** (32 * k)) | 0;
+    if (part?.kind !== 'wide') return this.missing[k]!;
+    const stride = part.limbs.length / part.limbCount;
+    return k < part.limbCount ? part.limbs[k * stride + row]! : part.limbs[(part.limbCount - 1) * stride + row]! >> 31;
+  }
+}
+
+/** Returns undefined unless every block that has the column stores it as numbers or as limbs. */
+export function wideReader(column: ColumnInfo, blocks: readonly BlockView[]): ColumnReader | undefined {
+  const form = numberFormOf(column.type);
+  const all = blocks.map((block) => block.summary(column.id));
+  const parts = all.filter((part) => part?.kind === 'numbers' || part?.kind === 'wide');
+  if (form === undefined || parts.length < all.filter((part) => part !== undefined).length) return undefined;
+  const value = parts.length < all.length ? (column.originDefault ?? null) : null;
+  const missing = value === null ? 0 : toInteger(form, value);
+  if (missing === undefined) return undefined;
+  const isUnsigned = form.kind === 'int' && (column.type.unsigned || column.type.class === 'set');
+  const counts = parts.map((part) => (part.kind === 'wide' ? part.limbCount : 2));
+  const limbCount = form.kind === 'int' ? 2 : Math.max(limbCountOf(missing), ...counts);
+  const values = new WideColumn({ form, limbCount, isUnsigned }, column, blocks, missing);
+  // The bounds are rounded, and a NULL is stored as 0.
+  const unit = 2 ** (32 * (limbCount - 1));
+  const least = Math.min(0, Number(missing), ...parts.map((part) => part.least));
+  const greatest = Math.max(0, Number(missing), ...parts.map((part) => part.greatest));
+  values.topLeast = Math.max(values.topLeast, least === 0 ? 0 : Math.floor(least / unit) - 1);
+  values.topGreatest = Math.min(values.topGreatest, Math.floor(greatest / unit) + 1);
+  const nullable = (parts.length < all.length && value === null) || parts.some(({ hasNulls }) => hasNulls);
+  return {
+    shape: { form: { kind: 'place', values }, nullable, least: NO_PLACE, greatest: blocks.length * BLOCK_PLACES },
+    inBlock: (block) => {
+      const part = block.part(column.id);
+      if (part?.kind !== 'numbers' && part?.kind !== 'wide') return { loading: 'missing' };
+      const { nulls } = part;
+      const suffix = nulls === undefined ? '' : ' or null';
+      if (part.kind === 'wide') return { loading: `${part.limbCount} limbs${suffix}`, values: part.limbs, nulls };
+      return { loading: `${part.values.constructor.name}${suffix}`, values: part.values, nulls };
+    },
+    load: (writer, loading, arrays) => {
+      if (loading === 'missing') return value === null ? `${NO_PLACE}` : 'base + i';
+      const row = '(base + i) | 0';
+      const place = writer.bind(loading.endsWith('null') ? `${arrays.nulls()}[i] === 1 ? ${NO_PLACE} : ${row}` : row);
+      values.setLoaded(writer, place, limbsInBlock(writer, arrays.values(), Number.parseInt(loading, 10), limbCount));
+      return place;
+    },
+  };
+}
+
+/** `stored` is the number of limbs in the block, or NaN if it has plain numbers. */
+function limbsInBlock(writer: KernelWriter, array: string, stored: number, count: number): readonly string[] {
+  if (Number.isNaN(stored)) {
+    return Array.from({ length: count }, (_, k) => `Math.floor(${array}[i] / ${2 ** (32 * k)})`);
+  }
+  const limbs = Array.from({ length: stored }, (_, k) => {
+    const name = `${array}_${k}`;
+    writer.headOnce(name, `const ${name} = ${array}.subarray(${k} * ${array}.length / ${stored});`);
+    return `${name}[i]`;
+  });
+  return Array.from({ length: count }, (_, k) => limbs[k] ?? `(${limbs.at(-1)} >> 31)`);
+}
