@@ -249,7 +249,7 @@ function sortItems(items: readonly SortItem[]): { expression: CompiledExpression
 
 type LimitFunction = (context: ExecutionContext) => { readonly count: number; readonly offset: number };
 
-function compileLimit(count: Expression, offset: Expression | undefined): LimitFunction {
+export function compileLimit(count: Expression, offset: Expression | undefined): LimitFunction {
   const countOf = compileExpression(count).evaluateRow;
   const offsetOf = offset === undefined ? undefined : compileExpression(offset).evaluateRow;
   return ({ evaluation }) => ({

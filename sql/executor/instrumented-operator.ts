@@ -15,6 +15,10 @@ export interface OperatorStatistics {
   totalMs: number;
   /** Set if the node ran in a generated columnar loop. */
   isColumnar?: boolean;
+  /** Why the node left the generated loops for an ordinary operator. */
+  fallback?: string;
+  /** The number of partitions or sorted runs, if the node's data did not fit into memory in the loops. */
+  spills?: number;
   /** For a columnar scan, the number of packs and how many the zone maps skipped. */
   packs?: { readonly packs: number; readonly skipped: number };
 }

@@ -8,13 +8,14 @@ import type { OperatorWatch } from '../executor/instrumented-operator.ts';
 import { rangeParts } from '../optimizer/access-path.ts';
 import { shownCost } from '../optimizer/physical-cost.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
-import type {
-  PhysicalHashJoin,
-  PhysicalLoopJoin,
-  PhysicalPlan,
-  PhysicalPointGet,
-  PhysicalReader,
-  PhysicalScan,
+import {
+  type PhysicalHashJoin,
+  type PhysicalLoopJoin,
+  type PhysicalPlan,
+  type PhysicalPointGet,
+  type PhysicalReader,
+  type PhysicalScan,
+  physicalChildren,
 } from '../plan/physical-plan.ts';
 import { rangeText } from '../plan/range-text.ts';
 import { nameParameters, printOver } from './column-names.ts';
@@ -47,12 +48,17 @@ function figuresOf(plan: PhysicalPlan, watch: OperatorWatch | undefined): string
   if (figures === undefined || figures.loops === 0) return `${estimated} (never executed)`;
   const { loops, rows, firstMs, totalMs } = figures;
   const time = `${short(firstMs / loops)}..${short(totalMs / loops)}`;
-  const { isColumnar, packs } = figures;
+  const { isColumnar, packs, fallback, spills } = figures;
   // A columnar scan falls back to the row store if its replica is unavailable.
-  const isFromRows = plan.kind === 'scan' && plan.isColumnar === true;
-  const engine = isColumnar === true ? ' engine=columnar' : isFromRows ? ' engine=rows' : '';
+  const engine = isColumnar === true ? ' engine=columnar' : hasColumnarScan(plan) ? ' engine=rows' : '';
   const skipped = packs === undefined ? '' : ` skipped=${packs.skipped}/${packs.packs} packs`;
-  return `${estimated} (actual time=${time} rows=${short(rows / loops)} loops=${loops}${engine}${skipped})`;
+  const spilled = spills === undefined ? '' : ` spilled=${spills} parts`;
+  const reason = fallback === undefined ? '' : ` fallback="${fallback}"`;
+  return `${estimated} (actual time=${time} rows=${short(rows / loops)} loops=${loops}${engine}${skipped}${spilled}${reason})`;
+}
+
+function hasColumnarScan(plan: PhysicalPlan): boolean {
+  return plan.kind === 'scan' ? plan.isColumnar === true : physicalChildren(plan).some(hasColumnarScan);
 }
 
 /** Formats a number with three significant digits, as MySQL does. */

@@ -4,17 +4,25 @@
  * value cannot be represented that way, the fused part is restarted with an ordinary operator at its top.
  */
 
-import type { Batch, EvaluationContext, FieldType, Operator } from '../../../engine/index.ts';
+import {
+  type Batch,
+  type EvaluationContext,
+  type FieldType,
+  type MemoryTracker,
+  type Operator,
+  SpillableRowBuffer,
+} from '../../../engine/index.ts';
 import type { TableView } from '../../../tikv-lite/index.ts';
 import { compileWatched, currentWatch } from '../../executor/compile-plan.ts';
-import type { ExecutionContext, OperatorFactory } from '../../executor/execution-context.ts';
-import type { OperatorWatch } from '../../executor/instrumented-operator.ts';
+import type { OperatorFactory } from '../../executor/execution-context.ts';
 import { type PhysicalPlan, type PhysicalScan, physicalChildren } from '../../plan/physical-plan.ts';
 import { Unfit } from './form.ts';
 import { KernelState } from './kernel.ts';
-import { PipelineBuilder } from './pipeline/builder.ts';
+import { Attempt, type FusedStatement } from './pipeline/attempt.ts';
+import { builderFor } from './pipeline/builder.ts';
+import { forgetStatistics, isOnRows, noteFallback } from './pipeline/fallback.ts';
 import { HeldMemory, isOutOfMemory } from './pipeline/held-memory.ts';
-import { decodeRows } from './pipeline/operator-rows.ts';
+import { batchesOf, decodeRows } from './pipeline/operator-rows.ts';
 import { numberRows, RowsSink } from './row-writer.ts';
 import { typesOf } from './source.ts';
 import { drive } from './stream.ts';
@@ -44,7 +52,7 @@ export function compileFused(plan: PhysicalPlan, parts: FusedParts): OperatorFac
   };
   const watch = currentWatch();
   const whole = (): OperatorFactory => compileWatched(watch, parts.whole);
-  return (context) => new FusedQuery(plan, { ...parts, factoryOf, whole }, watch, context);
+  return (context) => new FusedQuery(plan, { ...parts, factoryOf, watch, context }, whole);
 }
 
 /**
@@ -57,77 +65,103 @@ function collectScans(plan: PhysicalPlan): readonly PhysicalScan[] {
   return physicalChildren(plan).flatMap(collectScans);
 }
 
+/** The output buffer of one call of a loop is not charged to the statement, and may not grow beyond this. */
+const MAX_OUTPUT_BYTES = 1 << 30;
+const UNTRACKED: MemoryTracker = { consume: () => undefined, release: () => undefined };
+
 class FusedQuery implements Operator {
   readonly output: readonly FieldType[];
   readonly #plan: PhysicalPlan;
-  readonly #parts: FusedParts;
-  readonly #context: ExecutionContext;
-  readonly #memory: HeldMemory;
-  /** Collects statistics for EXPLAIN ANALYZE. */
-  readonly #watch: OperatorWatch | undefined;
-  #batches: AsyncGenerator<Batch, void> | undefined;
+  readonly #statement: FusedStatement;
+  readonly #whole: () => OperatorFactory;
+  #running: { readonly attempt: Attempt; readonly batches: AsyncGenerator<Batch, void> } | undefined;
   #hasAnswered = false;
   /** The ordinary operator that takes over after a fallback. */
   #instead: Operator | undefined;
 
-  constructor(plan: PhysicalPlan, parts: FusedParts, watch: OperatorWatch | undefined, context: ExecutionContext) {
-    this.#watch = watch;
+  constructor(plan: PhysicalPlan, statement: FusedStatement, whole: () => OperatorFactory) {
     this.output = typesOf(plan);
     this.#plan = plan;
-    this.#parts = parts;
-    this.#context = context;
-    this.#memory = new HeldMemory(context.evaluation.memory, parts.loopBytes);
+    this.#statement = statement;
+    this.#whole = whole;
   }
 
   async open(): Promise<void> {
     await this.close();
     this.#hasAnswered = false;
+    if (isOnRows(this.#statement, this.#plan)) await this.#fallBack();
   }
 
   async next(): Promise<Batch | null> {
     if (this.#instead !== undefined) return this.#instead.next();
+    if (this.#running === undefined) {
+      const attempt = new Attempt(this.#statement);
+      this.#running = { attempt, batches: this.#run(attempt) };
+    }
+    const { attempt, batches } = this.#running;
     try {
-      this.#batches ??= this.#run();
-      const { value } = await this.#batches.next();
+      const { value } = await batches.next();
+      attempt.commit();
       this.#hasAnswered = true;
       return value ?? null;
     } catch (error) {
+      attempt.fail(error);
       if (!(error instanceof Unfit || (isOutOfMemory(error) && !this.#hasAnswered))) throw error;
-      await this.close();
-      this.#instead = this.#parts.whole()(this.#context);
-      await this.#instead.open();
-      if (!this.#hasAnswered) return this.#instead.next();
+      noteFallback(this.#statement, this.#plan, error);
+      forgetStatistics(this.#statement, this.#plan);
+      const instead = await this.#fallBack();
+      if (!this.#hasAnswered) return instead.next();
       // After rows were returned, only a real error gets here, such as a DOUBLE out of range. The ordinary operators
       // raise the proper SQL error.
-      while ((await this.#instead.next()) !== null);
+      while ((await instead.next()) !== null);
       throw error;
     }
   }
 
+  async #fallBack(): Promise<Operator> {
+    await this.close();
+    const instead = this.#whole()(this.#statement.context);
+    this.#instead = instead;
+    const statistics = this.#statement.watch?.countFor(this.#plan);
+    if (statistics !== undefined) statistics.isColumnar = this.#plan.kind === 'scan';
+    await instead.open();
+    return instead;
+  }
+
   async close(): Promise<void> {
-    const batches = this.#batches;
-    this.#batches = undefined;
-    await batches?.return();
-    this.#memory.release();
-    const instead = this.#instead;
+    const [running, instead] = [this.#running, this.#instead];
+    this.#running = undefined;
     this.#instead = undefined;
+    await running?.batches.return();
+    running?.attempt.memory.release();
     await instead?.close();
   }
 
-  async *#run(): AsyncGenerator<Batch, void> {
-    const { viewOf, factoryOf, batchRows } = this.#parts;
-    const run = { root: this.#plan, context: this.#context, watch: this.#watch, viewOf, factoryOf };
-    const builder = new PipelineBuilder(run, this.#memory);
+  /** Returns the output of each call of a loop before the next call, unless a later row could force a fallback. */
+  async *#run(attempt: Attempt): AsyncGenerator<Batch, void> {
+    const { batchRows, context } = this.#statement;
+    const builder = builderFor(attempt, this.#plan);
     const stream = await builder.stream(this.#plan, { isAnswer: true });
     const state = new KernelState();
-    const output = new RowsSink(numberRows, this.#memory);
-    // The output of each call of a loop is returned before the next call.
-    for await (const _ of drive(stream, output.sink, builder.pacing, state)) {
-      const { rows } = output;
-      if (rows === undefined || rows.count === 0) continue;
-      yield* decodeRows(rows, this.output, batchRows);
-      rows.count = 0;
-      for (const list of state.passing) list.clear();
+    const output = new RowsSink(numberRows, new HeldMemory(UNTRACKED, MAX_OUTPUT_BYTES));
+    let held: SpillableRowBuffer | undefined;
+    try {
+      for await (const _ of drive(stream, output.sink, builder.pacing, state)) {
+        const { rows } = output;
+        if (rows === undefined || rows.count === 0) continue;
+        if (state.mayBeUnfit) held ??= new SpillableRowBuffer(this.output, context.evaluation);
+        for (const batch of decodeRows(rows, this.output, batchRows)) {
+          if (held === undefined) yield batch;
+          else await held.append(batch);
+        }
+        rows.count = 0;
+        for (const list of state.passing) list.clear();
+      }
+      if (held === undefined) return;
+      attempt.memory.release();
+      yield* batchesOf(held.reader());
+    } finally {
+      await held?.close();
     }
   }
 }

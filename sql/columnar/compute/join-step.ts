@@ -8,18 +8,20 @@ import {
   compileExpression,
   type EvaluationContext,
   type Expression,
+  type FieldType,
   type MemoryTracker,
 } from '../../../engine/index.ts';
 import { sameExpression } from '../../plan/expressions.ts';
 import type { PhysicalHashJoin } from '../../plan/physical-plan.ts';
-import { type Form, NO_PLACE, Unfit } from './form.ts';
+import { type Form, formOf, NO_PLACE, Unfit, ValueList } from './form.ts';
 import { type JoinIndex, JoinTable } from './join-table.ts';
 import type { KernelWriter } from './kernel.ts';
 import type { KeyHash } from './key-hash.ts';
 import { type ColumnShape, isNarrow, shapeOf } from './number-rows.ts';
 import { RowsSink } from './row-writer.ts';
+import { typesOf } from './source.ts';
 import { newScope, type Sink, type Step } from './stream.ts';
-import { type Columns, isNull, type Term, TermWriter } from './term.ts';
+import { type Columns, isNull, NULL_TERM, type Term, TermWriter } from './term.ts';
 import { hasClasses, ValueClasses } from './value-classes.ts';
 import { atTheirPlaces, keptColumns } from './wanted-columns.ts';
 
@@ -88,7 +90,10 @@ export class JoinBuild extends HashedSide {
   get sink(): Sink {
     return (writer, columns) => {
       const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.build);
-      const keys = this.plan.rightKeys.map((key, k) => keyTerm(writer, terms.term(key), this.classes[k]));
+      const keys = this.plan.rightKeys.map((key, k) => {
+        const term = keyTerm(writer, terms.term(key), this.classes[k]);
+        return this.plan.nullSafe[k] === true ? nullAsValue(writer, term, term) : term;
+      });
       const kept = [...keys.map(present), ...keptColumns(columns, this.wanted).map((column) => column())];
       const table = writer.constant(this, 'table', () => this.build.rowsFor(kept.map(shapeOf)));
       for (const key of keys) {
@@ -106,7 +111,7 @@ export class JoinBuild extends HashedSide {
     if (table === undefined || index === undefined || table.count === 0) {
       // NOT IN is never true if the right side contains only NULL.
       const mayPass = type === 'left' || type === 'anti' || (type === 'null-aware-anti' && table?.hasNull !== true);
-      return emptyStep(type, mayPass, this.plan.right.columns.length);
+      return emptyStep(type, mayPass, typesOf(this.plan.right));
     }
     return (writer, columns, next) => this.#search(writer, columns, next, table, index);
   }
@@ -120,9 +125,11 @@ export class JoinBuild extends HashedSide {
   ): void {
     const { type, leftKeys, conditions } = this.plan;
     const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.keys);
-    const keys = leftKeys.map((key, k) =>
-      inFormOf(keyTerm(writer, terms.term(key), this.classes[k]), table.shapes[k]!, writer),
-    );
+    const keys = leftKeys.map((key, k) => {
+      const term = keyTerm(writer, terms.term(key), this.classes[k]);
+      const converted = inFormOf(term, table.shapes[k]!, writer);
+      return this.plan.nullSafe[k] === true ? nullAsValue(writer, converted, term) : converted;
+    });
     const rows = writer.constant(this, 'rows', () => table);
     const column = (c: number): string => {
       const name = `${rows}_${c}`;
@@ -231,19 +238,24 @@ export function firstRow(writer: KernelWriter, hash: KeyHash, keys: readonly Ter
 }
 
 /** Returns the step of a join whose right side is empty. */
-function emptyStep(type: PhysicalHashJoin['type'], mayPass: boolean, rightColumns: number): Step {
+function emptyStep(type: PhysicalHashJoin['type'], mayPass: boolean, right: readonly FieldType[]): Step {
+  const missing = right.map((own) => {
+    const form = formOf(own, () => new ValueList());
+    const term: Term = { ...NULL_TERM, form, code: form.kind === 'place' ? `(${NO_PLACE})` : 'NaN' };
+    return () => term;
+  });
   return (writer, columns, next) => {
     if (!mayPass) writer.line('continue;');
-    const missing: Term = {
-      code: 'NaN',
-      form: { kind: 'int' },
-      nullable: true,
-      least: Number.POSITIVE_INFINITY,
-      greatest: Number.NEGATIVE_INFINITY,
-    };
-    const isWide = type === 'inner' || type === 'left';
-    next(isWide ? [...columns, ...Array.from({ length: rightColumns }, () => () => missing)] : columns);
+    next(type === 'inner' || type === 'left' ? [...columns, ...missing] : columns);
   };
+}
+
+/** For `<=>`, returns a key in which NULL is a number that equals itself. `original` is the key before a conversion. */
+function nullAsValue(writer: KernelWriter, term: Term, original: Term): Term {
+  if (!original.nullable) return term;
+  if (term.form.kind === 'place') return present(term);
+  const code = writer.bind(`(${isNull(original)} ? Infinity : ${term.code})`);
+  return { ...term, code, nullable: false, greatest: Number.POSITIVE_INFINITY };
 }
 
 /** Marks a term as not nullable, for use after the NULL check. */

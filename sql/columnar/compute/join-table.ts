@@ -51,6 +51,15 @@ export class JoinTable extends NumberRows {
     return this.index;
   }
 
+  /** The average number of rows that a probe with a match examines. */
+  get rowsPerBucket(): number {
+    const { next } = this.finish();
+    if (next === undefined) return 1;
+    let buckets = 0;
+    for (let row = 0; row < next.length; row++) if (next[row] === 0) buckets++;
+    return this.count / buckets;
+  }
+
   #byKey(): JoinIndex | undefined {
     const [keys] = this.columns;
     const [shape] = this.shapes;

@@ -9,6 +9,8 @@ export class KernelState {
   readonly slots: unknown[] = [];
   /** Transient lists, which must be cleared whenever the current rows have been output. */
   readonly passing: { clear(): void }[] = [];
+  /** A loop may throw Unfit for some rows, such as for a computed value that has no numeric encoding. */
+  mayBeUnfit = false;
   readonly #known = new Map<unknown, Map<string, number>>();
 
   /** Returns the slot for `owner` and `purpose`. Calls `make` to fill it on the first request. */

@@ -13,8 +13,8 @@ import { atTheirPlaces, keptColumns } from './wanted-columns.ts';
 /** Swapping pays if the right side has this many times more rows. */
 const MUCH_LARGER = 4;
 
-export function isMarkedJoin({ type, left, right }: PhysicalHashJoin): boolean {
-  return (type === 'semi' || type === 'anti') && rowsOf(right) > rowsOf(left) * MUCH_LARGER;
+export function isMarkedJoin({ type, left, right, nullSafe }: PhysicalHashJoin): boolean {
+  return !nullSafe.includes(true) && (type === 'semi' || type === 'anti') && rowsOf(right) > rowsOf(left) * MUCH_LARGER;
 }
 
 /** Returns the estimated number of rows after the plan's conditions. */

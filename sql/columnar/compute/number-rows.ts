@@ -47,6 +47,11 @@ export class NumberRows {
     this.#bytes += bytes;
   }
 
+  /** Called by a loop when the rows are full. Afterwards `count` is below `capacity`. */
+  makeRoom(): void {
+    this.grow();
+  }
+
   /** Doubles the capacity, which reallocates the arrays. */
   grow(): void {
     this.#chargeColumns();

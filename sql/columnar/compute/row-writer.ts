@@ -49,7 +49,8 @@ export class RowsSink<Rows extends NumberRows = NumberRows> {
     const columns = terms.map(() => writer.name());
     for (const [c, column] of columns.entries()) writer.head(`let ${column} = ${rows}.columns[${c}];`);
     const reload = columns.map((column, c) => `${column} = ${rows}.columns[${c}];`).join(' ');
-    writer.line(`if (${count} === ${capacity}) { ${rows}.grow(); ${capacity} = ${rows}.capacity; ${reload} }`);
+    writer.line(`if (${count} === ${capacity}) { ${rows}.count = ${count}; ${rows}.makeRoom();`);
+    writer.line(`${count} = ${rows}.count; ${capacity} = ${rows}.capacity; ${reload} }`);
     for (const [c, column] of columns.entries()) writer.line(`${column}[${count}] = ${terms[c]!.code};`);
     writer.line(`${count}++;`);
     writer.tail(`${rows}.count = ${count};`);

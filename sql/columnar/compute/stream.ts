@@ -5,20 +5,24 @@
  */
 
 import { BatchSizer } from '../../../base/index.ts';
-import type { EvaluationContext, Expression } from '../../../engine/index.ts';
+import { compileExpression, type EvaluationContext, type Expression } from '../../../engine/index.ts';
 import { type Kernel, KernelState, KernelWriter } from './kernel.ts';
+import type { SortKey } from './sort/sort-words.ts';
 import { type ComputedRows, RowsSource, type Source } from './source.ts';
-import { type Columns, TermWriter } from './term.ts';
+import { type Columns, type Term, TermWriter } from './term.ts';
 
 /**
- * Generates the code of one step. It calls `next` at most once, with its output columns, to generate the following
- * steps.
+ * Generates the code of one step. It ends by calling `next` with its output columns.
  */
 export type Step = (writer: KernelWriter, columns: Columns, next: (columns: Columns) => void) => void;
 
 export interface Stream {
   readonly source: Source;
   readonly steps: readonly Step[];
+  /** Set if the rows have yet to be sorted. `terms` returns the keys in the loop that is being generated. */
+  readonly pendingOrder?: { readonly keys: readonly SortKey[]; terms(): readonly Term[] };
+  /** Limits the source rows per call of a loop, because joins multiply them. */
+  readonly maxBatchRows?: number;
   /** Observers of the loop's start and end. */
   readonly watched?: readonly WatchedLoop[];
 }
@@ -62,6 +66,11 @@ export function conjuncts(condition: Expression): readonly Expression[] {
   return condition.kind === 'call' && condition.name === 'and' ? condition.args.flatMap(conjuncts) : [condition];
 }
 
+/** Returns whether an expression is evaluated only where it is used. Others must raise their warnings for every row. */
+export function isLazy(expression: Expression): boolean {
+  return compileExpression(expression).quiet;
+}
+
 /** `isAnswer` means that the values are final output, which no later step computes with. */
 export function projectStep(expressions: readonly Expression[], evaluation: EvaluationContext, isAnswer = false): Step {
   const scope = newScope();
@@ -70,9 +79,13 @@ export function projectStep(expressions: readonly Expression[], evaluation: Eval
     next(
       expressions.map((expression) => {
         if (expression.kind === 'column') return columns[expression.index]!;
-        // The expression is evaluated eagerly, because it must raise its warnings for every row.
-        const term = isAnswer ? terms.answer(expression) : terms.value(expression);
-        return () => term;
+        let term: Term | undefined;
+        const load = (): Term => {
+          term ??= isAnswer ? terms.answer(expression) : terms.value(expression);
+          return term;
+        };
+        if (!isLazy(expression)) load();
+        return load;
       }),
     );
   };
@@ -90,40 +103,51 @@ export interface Pacing {
   pause(): Promise<unknown> | undefined;
 }
 
+/** Generates the stream's source and steps for one layout, and returns the columns after them. */
+export function columnsAfter(writer: KernelWriter, { source, steps }: Stream, layout: string): Columns {
+  let columns = source.columns(writer, layout);
+  for (const step of steps) {
+    step(writer, columns, (next) => {
+      columns = next;
+    });
+  }
+  return columns;
+}
+
 /** Runs the stream over all its rows. The generator yields after each call of a loop. */
 export async function* drive(
-  { source, steps, watched = [] }: Stream,
+  stream: Stream,
   sink: Sink,
   { nowMicros, pause }: Pacing,
   state = new KernelState(),
 ): AsyncGenerator<void, void> {
+  const { source, watched = [], maxBatchRows = Number.POSITIVE_INFINITY } = stream;
   const batches = new BatchSizer(ROW_BATCHES);
   const kernels = new Map<string, Kernel>();
   for (const loop of watched) loop.begins();
-  for (const { from, to, rows, columns, base, layout } of source.chunks()) {
-    const key = rows === undefined ? layout : `${layout} selected`;
-    let kernel = kernels.get(key);
-    if (kernel === undefined) {
-      const writer = new KernelWriter(state);
-      const write = (at: number, current: Columns): void => {
-        const step = steps[at];
-        if (step === undefined) sink(writer, current);
-        else step(writer, current, (next) => write(at + 1, next));
-      };
-      write(0, source.columns(writer, layout));
-      kernel = writer.finish(rows !== undefined);
-      kernels.set(key, kernel);
+  try {
+    for (const { from, to, rows, columns, base, layout } of source.chunks()) {
+      if (from === to) continue;
+      const key = rows === undefined ? layout : `${layout} selected`;
+      let kernel = kernels.get(key);
+      if (kernel === undefined) {
+        const writer = new KernelWriter(state);
+        sink(writer, columnsAfter(writer, stream, layout));
+        kernel = writer.finish(rows !== undefined);
+        kernels.set(key, kernel);
+      }
+      for (let at = from; at < to; ) {
+        const end = Math.min(at + Math.min(batches.size, maxBatchRows), to);
+        const startMicros = nowMicros();
+        kernel(state.slots, at, end, rows, columns, base);
+        batches.record((nowMicros() - startMicros) / 1000);
+        at = end;
+        const wait = pause();
+        if (wait !== undefined) await wait;
+        yield;
+      }
     }
-    for (let at = from; at < to; ) {
-      const end = Math.min(at + batches.size, to);
-      const startMicros = nowMicros();
-      kernel(state.slots, at, end, rows, columns, base);
-      batches.record((nowMicros() - startMicros) / 1000);
-      at = end;
-      const wait = pause();
-      if (wait !== undefined) await wait;
-      yield;
-    }
+  } finally {
+    for (const loop of watched) loop.ends();
   }
-  for (const loop of watched) loop.ends();
 }

@@ -399,6 +399,8 @@ export class TermWriter {
   }
 
   #boxedTerm(expression: Expression, form: Form): Term {
+    const isPassing = form.kind === 'place' && form.values instanceof ValueList && form.values.isPassing;
+    if (!isPassing && !(form.kind === 'place' && this.#domainOf(expression))) this.#writer.state.mayBeUnfit = true;
     const code = this.#boxed(expression, 'number', {
       areLasting: form.kind !== 'place' || !(form.values instanceof ValueList && form.values.isPassing),
       convert: () => unboxTo(form),
@@ -454,7 +456,7 @@ interface Answers {
 
 const UNBOUND = { least: Number.NEGATIVE_INFINITY, greatest: Number.POSITIVE_INFINITY };
 
-const NULL_TERM: Term = {
+export const NULL_TERM: Term = {
   code: 'NaN',
   form: { kind: 'int' },
   nullable: true,

@@ -47,3 +47,7 @@ export function atTheirPlaces(kept: Columns, wanted: ReadonlySet<number>, width:
         },
   );
 }
+
+export function allOf(columns: readonly unknown[]): ReadonlySet<number> {
+  return new Set(columns.keys());
+}

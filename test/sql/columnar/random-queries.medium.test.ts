@@ -1,5 +1,6 @@
 /** Tests that random queries over all column types give the same results on columnar replicas and the row store. */
 
+import { OperatorQueryMaker } from './operator-queries.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pause, realEnv, SeededRandom } from '../../../base/index.ts';
@@ -28,6 +29,11 @@ async function outcome(sql: SqlHarness, text: string): Promise<unknown> {
     if (error instanceof SqlError && error.errno !== 1815) return { errno: error.errno };
     throw error;
   }
+}
+
+async function orderedOutcome(sql: SqlHarness, text: string): Promise<unknown> {
+  const { columns, rows } = await sql.query(text);
+  return { columns, rows: rows.map((row) => JSON.stringify(row.map(comparable))) };
 }
 
 test(`random queries over columns, seed ${SEED}`, async (context) => {
@@ -62,6 +68,14 @@ async function compareAnswers(server: Pick<ColumnarServer, 'sql' | 'failures'>, 
     const columns = await outcome(sql, text);
     await sql.query("set tidb_isolation_read_engines = 'tikv'");
     assert.deepEqual(columns, await outcome(sql, text), `seed ${SEED}, query ${at}: ${text}`);
+  }
+  const operators = new OperatorQueryMaker(new SeededRandom(SEED));
+  for (let at = 0; at < queries; at++) {
+    const text = operators.query();
+    await sql.query("set tidb_isolation_read_engines = 'tiflash'");
+    const columns = await orderedOutcome(sql, text);
+    await sql.query("set tidb_isolation_read_engines = 'tikv'");
+    assert.deepEqual(columns, await orderedOutcome(sql, text), `seed ${SEED}, operator query ${at}: ${text}`);
   }
   assert.deepEqual(server.failures, []);
 }

@@ -4,21 +4,27 @@
  */
 
 import type { EvaluationContext, Expression, MemoryTracker } from '../../../../engine/index.ts';
-import type { TableView } from '../../../../tikv-lite/index.ts';
-import type { ExecutionContext, OperatorFactory } from '../../../executor/execution-context.ts';
-import type { OperatorWatch } from '../../../executor/instrumented-operator.ts';
-import type { PhysicalPlan, PhysicalScan } from '../../../plan/physical-plan.ts';
+import type { PhysicalPlan } from '../../../plan/physical-plan.ts';
 import { watchedLoop, watchedStream } from '../loop-statistics.ts';
+import { numberRows, RowsSink } from '../row-writer.ts';
 import type { ComputedRows } from '../source.ts';
 import { drive, type Pacing, type Sink, type Stream, streamOf } from '../stream.ts';
 import type { WantedColumns } from '../wanted-columns.ts';
 import { aggregateStream } from './aggregate.ts';
+import type { Attempt, FusedStatement } from './attempt.ts';
+import { columnsOfRows, rowsOfColumns, withActualBounds } from './buffers.ts';
+import { isOnRows, noteFallback } from './fallback.ts';
 import { type FusedPlan, isFused } from './fusable.ts';
+import { expandStream, groupingSetsStream, mergeableExpand } from './grouping-sets.ts';
 import { HeldMemory } from './held-memory.ts';
-import { hashJoinStream } from './join.ts';
+import { hashJoinStream, loopJoinStream } from './join.ts';
 import type { KeyFilter } from './key-filter.ts';
 import { encodeRows } from './operator-rows.ts';
 import { filterStream, projectStream, scanStream } from './scan.ts';
+import { distinctStream, setOperationStream } from './set-operation.ts';
+import { sharedStream } from './shared-rows.ts';
+import { limitStream, sortStream, topStream } from './sort.ts';
+import { windowStream } from './window.ts';
 
 /** What the operators above a plan need from it. */
 export interface Demand {
@@ -28,19 +34,19 @@ export interface Demand {
   readonly conditions?: readonly Expression[];
   readonly filters?: readonly KeyFilter[];
   /** The values are final output, which no later step computes with. */
-  readonly isAnswer?: boolean;
+  readonly isAnswer?: boolean | undefined;
+  /** The consumer sorts the rows, so the stream may leave a sort of its own to it (`Stream.pendingOrder`). */
+  readonly isSortedAgain?: boolean | undefined;
 }
 
 /** What all pipelines of one execution of a fused plan share. */
-export interface FusedRun {
+export interface FusedRun extends FusedStatement {
   readonly root: PhysicalPlan;
-  readonly context: ExecutionContext;
-  /** Collects statistics for EXPLAIN ANALYZE. */
-  readonly watch: OperatorWatch | undefined;
-  /** The view leaves out the partitions that the scan's conditions rule out. */
-  viewOf(scan: PhysicalScan, evaluation: EvaluationContext): TableView;
-  /** Compiles a subplan that cannot be fused. */
-  factoryOf(plan: PhysicalPlan): OperatorFactory;
+  readonly attempt: Attempt;
+}
+
+export function builderFor(attempt: Attempt, root: PhysicalPlan): PipelineBuilder {
+  return new PipelineBuilder({ ...attempt.statement, context: attempt.context, root, attempt }, attempt.memory);
 }
 
 export class PipelineBuilder {
@@ -64,16 +70,30 @@ export class PipelineBuilder {
     };
   }
 
+  forAttempt(attempt: Attempt): PipelineBuilder {
+    return builderFor(attempt, this.run.root);
+  }
+
   async stream(plan: PhysicalPlan, demand: Demand = {}): Promise<Stream> {
-    if (!isFused(plan)) return streamOf(await this.#fromOperator(plan));
+    if (!isFused(plan) || isOnRows(this.run, plan)) return this.#fromOperator(plan);
+    try {
+      return await this.watched(plan, () => this.#fused(plan, demand));
+    } catch (error) {
+      noteFallback(this.run, plan, error);
+      throw error;
+    }
+  }
+
+  /** Adds the statistics for EXPLAIN ANALYZE to the stream of a plan. */
+  async watched(plan: PhysicalPlan, make: () => Promise<Stream> | Stream): Promise<Stream> {
     const { watch, root } = this.run;
-    if (watch === undefined) return this.#fused(plan, demand);
+    if (watch === undefined) return make();
     const statistics = watch.countFor(plan);
     statistics.isColumnar = true;
     // The top operator is counted by the wrapper around the whole fused part.
-    if (plan === root) return this.#fused(plan, demand);
+    if (plan === root) return make();
     const loop = watchedLoop(statistics, watch);
-    return watchedStream(await this.#fused(plan, demand), statistics, loop);
+    return watchedStream(await make(), statistics, loop);
   }
 
   #fused(plan: FusedPlan, demand: Demand): Promise<Stream> | Stream {
@@ -86,23 +106,75 @@ export class PipelineBuilder {
         return projectStream(this, plan, demand);
       case 'hash-join':
         return hashJoinStream(this, plan, demand);
-      case 'aggregate':
-        return aggregateStream(this, plan, demand);
+      case 'loop-join':
+        return loopJoinStream(this, plan, demand);
+      case 'aggregate': {
+        const expand = mergeableExpand(plan);
+        return expand === undefined
+          ? aggregateStream(this, plan, demand)
+          : groupingSetsStream(this, plan, expand, demand);
+      }
+      case 'expand':
+        return expandStream(this, plan, demand);
+      case 'window':
+        return windowStream(this, plan, demand);
+      case 'sort':
+        return sortStream(this, plan, demand);
+      case 'top-n':
+        return topStream(this, plan, demand);
+      case 'limit':
+        return limitStream(this, plan, demand);
+      case 'distinct':
+        return distinctStream(this, plan, demand);
+      case 'set-operation':
+        return setOperationStream(this, plan, demand);
+      case 'cte-scan':
+        return sharedStream(this, plan);
     }
   }
 
   /** Runs a subplan that is not fused with ordinary operators, and encodes its rows as numbers. */
-  #fromOperator(plan: PhysicalPlan): Promise<ComputedRows> {
-    return encodeRows(this.run.factoryOf(plan)(this.run.context), this.memory, this.pacing);
+  async #fromOperator(plan: PhysicalPlan): Promise<Stream> {
+    return streamOf(await encodeRows(this.run.factoryOf(plan)(this.run.context), this.memory, this.pacing));
+  }
+
+  /** Computes all rows of a plan. */
+  async materialize(plan: PhysicalPlan): Promise<ComputedRows> {
+    const buffer = new RowsSink(numberRows, this.memory);
+    await this.consume((inner) => inner.stream(plan), buffer.sink);
+    const { rows } = buffer;
+    if (rows === undefined) return rowsOfColumns([], 0);
+    return rowsOfColumns(
+      columnsOfRows(rows).map((column) => withActualBounds(column, rows.count)),
+      rows.count,
+    );
   }
 
   /** Runs a pipeline into the sink. The tables and buffers that only this pipeline reads are released afterwards. */
-  async consume(input: (builder: PipelineBuilder) => Promise<Stream>, sink: Sink): Promise<void> {
+  consume(input: (builder: PipelineBuilder) => Promise<Stream>, sink: Sink): Promise<void> {
+    return this.within(async (inner) => inner.drain(await input(inner), sink));
+  }
+
+  /** Calls `work` with a builder whose memory is released afterwards. */
+  async within<T>(work: (builder: PipelineBuilder) => Promise<T>): Promise<T> {
     const memory = new HeldMemory(this.memory);
     try {
-      for await (const _ of drive(await input(new PipelineBuilder(this.run, memory)), sink, this.pacing));
+      return await work(new PipelineBuilder(this.run, memory));
     } finally {
       memory.release();
+    }
+  }
+
+  async drain(stream: Stream, sink: Sink, isDone?: () => boolean): Promise<void> {
+    for await (const _ of drive(stream, sink, this.pacing)) if (isDone?.() === true) return;
+  }
+
+  /** Runs a computation, and pauses between its steps if that is due. */
+  async paced<T>(steps: Generator<void, T>): Promise<T> {
+    for (;;) {
+      const step = steps.next();
+      if (step.done === true) return step.value;
+      await this.pacing.pause();
     }
   }
 }

@@ -3,10 +3,26 @@
 import { compileExpression, type Expression } from '../../../../engine/index.ts';
 import { type PhysicalPlan, physicalChildren } from '../../../plan/physical-plan.ts';
 import { isKnownAggregate } from '../aggregate-states.ts';
+import { isKnownWindowFunction } from '../window/functions.ts';
 
 export type PlanOf<Kind extends PhysicalPlan['kind']> = Extract<PhysicalPlan, { readonly kind: Kind }>;
 
-export type FusedPlan = PlanOf<'scan' | 'filter' | 'project' | 'hash-join' | 'aggregate'>;
+export type FusedPlan = PlanOf<
+  | 'scan'
+  | 'filter'
+  | 'project'
+  | 'hash-join'
+  | 'loop-join'
+  | 'aggregate'
+  | 'expand'
+  | 'window'
+  | 'sort'
+  | 'top-n'
+  | 'limit'
+  | 'distinct'
+  | 'set-operation'
+  | 'cte-scan'
+>;
 
 /** Returns whether generated loops can compute the plan's top operator. */
 export function isFused(plan: PhysicalPlan): plan is FusedPlan {
@@ -18,16 +34,44 @@ export function isFused(plan: PhysicalPlan): plan is FusedPlan {
     case 'project':
       return plan.expressions.every(isPlain);
     case 'hash-join':
-      return !plan.nullSafe.includes(true) && [...plan.leftKeys, ...plan.rightKeys, ...plan.conditions].every(isPlain);
+      return [...plan.leftKeys, ...plan.rightKeys, ...plan.conditions].every(isPlain);
     case 'aggregate':
       return (
         plan.isOrdered !== true &&
         plan.groupBy.every(isPlain) &&
         plan.aggregates.every(({ descriptor }) => isKnownAggregate(descriptor) && descriptor.args.every(isPlain))
       );
+    case 'loop-join':
+      return plan.type !== 'null-aware-anti' && plan.conditions.every(isPlain);
+    case 'expand':
+      return plan.groups.every(isPlain);
+    case 'window':
+      return isFusedWindow(plan);
+    case 'sort':
+      return plan.items.every(({ expression }) => isPlain(expression));
+    case 'top-n':
+      return plan.found !== 'all' && plan.items.every(({ expression }) => isPlain(expression));
+    case 'limit':
+      return plan.found !== 'all';
+    case 'distinct':
+      return true;
+    case 'set-operation':
+      return plan.operator === 'union' || !plan.all;
+    case 'cte-scan':
+      return plan.plan !== undefined;
     default:
       return false;
   }
+}
+
+function isFusedWindow({ partitionBy, orderBy, frame, calls }: PlanOf<'window'>): boolean {
+  const keys = [...partitionBy, ...orderBy.map(({ expression }) => expression)];
+  return (
+    frame?.start.kind !== 'range' &&
+    frame?.end.kind !== 'range' &&
+    keys.every((key) => key.type.class !== 'json' && isPlain(key)) &&
+    calls.every(({ descriptor }) => isKnownWindowFunction(descriptor) && descriptor.args.every(isPlain))
+  );
 }
 
 /** Returns whether the expression does not require row-by-row evaluation. */

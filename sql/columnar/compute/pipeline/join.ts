@@ -1,7 +1,7 @@
 /** The pipelines of hash joins, and the runtime filters that pass through them. */
 
-import type { Expression } from '../../../../engine/index.ts';
-import type { PhysicalHashJoin } from '../../../plan/physical-plan.ts';
+import { bigintType, type Expression, withNullable } from '../../../../engine/index.ts';
+import type { PhysicalHashJoin, PhysicalLoopJoin } from '../../../plan/physical-plan.ts';
 import { type HashedSide, JoinBuild, withoutDuplicateKeys } from '../join-step.ts';
 import { isMarkedJoin, MarkedJoin } from '../marked-join.ts';
 import { NO_ROWS, type Stream, withStep } from '../stream.ts';
@@ -20,7 +20,7 @@ export async function hashJoinStream(
   const kept = wantedOfJoin(join, demand.wanted);
   const above = filtersPast(demand.filters ?? [], [...leftKeys, ...rightKeys, ...join.conditions], evaluation);
   const filterOf = (side: HashedSide, keys: readonly Expression[]): readonly KeyFilter[] =>
-    filtersPast([{ side, columns: keys.map(columnOf) }], keys, evaluation);
+    join.nullSafe.includes(true) ? [] : filtersPast([{ side, columns: keys.map(columnOf) }], keys, evaluation);
   const left = (inner: PipelineBuilder, own: readonly KeyFilter[] = []): Promise<Stream> =>
     inner.stream(join.left, {
       wanted: withColumnsIn(kept.left, leftKeys),
@@ -41,7 +41,23 @@ export async function hashJoinStream(
   await builder.consume((inner) => right(inner, filters), build.sink);
   const needsMatch = type === 'inner' || type === 'semi';
   if (needsMatch && (build.table?.count ?? 0) === 0) return NO_ROWS;
-  return withStep(await left(builder, needsMatch ? filterOf(build, leftKeys) : []), build.step);
+  const probe = await left(builder, needsMatch ? filterOf(build, leftKeys) : []);
+  return { ...withStep(probe, build.step), maxBatchRows: batchRowsFor(probe, build) };
+}
+
+/** A call of a loop cannot be interrupted, so it examines about this many pairs of rows at most. */
+const MAX_PAIRS = 1 << 20;
+
+function batchRowsFor({ maxBatchRows = MAX_PAIRS }: Stream, { table }: HashedSide): number {
+  return Math.max(1, Math.floor(maxBatchRows / (table?.rowsPerBucket ?? 1)));
+}
+
+const SAME_KEY: Expression = { kind: 'constant', value: 0, type: withNullable(bigintType(), false) };
+
+/** A join without keys is a hash join in which all rows have the same key. */
+export function loopJoinStream(builder: PipelineBuilder, plan: PhysicalLoopJoin, demand: Demand): Promise<Stream> {
+  const keys = { leftKeys: [SAME_KEY], rightKeys: [{ ...SAME_KEY }], nullSafe: [false] };
+  return hashJoinStream(builder, { ...plan, kind: 'hash-join', ...keys }, demand);
 }
 
 /** Returns the left column that equals an output column in every output row. */

@@ -54,3 +54,12 @@ export function* decodeRows(rows: ComputedRows, types: readonly FieldType[], bat
     yield { length, columns };
   }
 }
+
+export async function* batchesOf(source: Operator): AsyncGenerator<Batch, void> {
+  try {
+    await source.open();
+    for (let batch = await source.next(); batch !== null; batch = await source.next()) yield batch;
+  } finally {
+    await source.close();
+  }
+}

@@ -3,7 +3,7 @@
 import { columnAt, columnPredicatesOf } from '../column-predicates.ts';
 import { RuntimeFilter } from '../runtime-filter.ts';
 import { ColumnSource } from '../source.ts';
-import { filterStep, projectStep, type Stream, withStep } from '../stream.ts';
+import { filterStep, isLazy, projectStep, type Stream, withStep } from '../stream.ts';
 import { columnsIn, withColumnsIn } from '../wanted-columns.ts';
 import { ZoneMapFilter } from '../zone-map-filter.ts';
 import type { Demand, PipelineBuilder } from './builder.ts';
@@ -34,7 +34,7 @@ export async function filterStream(builder: PipelineBuilder, plan: PlanOf<'filte
   const { evaluation } = builder;
   const wanted = withColumnsIn(demand.wanted, conditions);
   const filters = filtersPast(demand.filters ?? [], conditions, evaluation);
-  const input = await builder.stream(plan.child, { wanted, conditions, filters });
+  const input = await builder.stream(plan.child, { wanted, conditions, filters, isSortedAgain: demand.isSortedAgain });
   return withStep(input, filterStep(conditions, evaluation));
 }
 
@@ -47,6 +47,9 @@ export async function projectStream(
   const { evaluation } = builder;
   const below = filtersBelow(demand.filters ?? [], (column) => columnOf(expressions[column]));
   const filters = filtersPast(below, expressions, evaluation);
-  const input = await builder.stream(plan.child, { wanted: columnsIn(expressions), filters });
+  const wanted = columnsIn(
+    expressions.filter((expression, c) => demand.wanted?.has(c) !== false || !isLazy(expression)),
+  );
+  const input = await builder.stream(plan.child, { wanted, filters, isSortedAgain: demand.isSortedAgain });
   return withStep(input, projectStep(expressions, evaluation, demand.isAnswer));
 }

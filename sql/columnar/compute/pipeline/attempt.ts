@@ -1,0 +1,71 @@
+/**
+ * One attempt to compute a plan in loops. It may fail and be repeated by ordinary operators, so its warnings are held
+ * back until it commits.
+ */
+
+import { deriveEvaluation, type EvaluationContext } from '../../../../engine/index.ts';
+import type { TableView } from '../../../../tikv-lite/index.ts';
+import { type ExecutionContext, type OperatorFactory, withEvaluation } from '../../../executor/execution-context.ts';
+import type { OperatorWatch } from '../../../executor/instrumented-operator.ts';
+import type { PhysicalPlan, PhysicalScan } from '../../../plan/physical-plan.ts';
+import { Unfit } from '../form.ts';
+import { HeldMemory, isOutOfMemory } from './held-memory.ts';
+
+/** What a fused part needs from the statement that it runs in. */
+export interface FusedStatement {
+  readonly context: ExecutionContext;
+  /** Collects statistics for EXPLAIN ANALYZE. */
+  readonly watch: OperatorWatch | undefined;
+  readonly batchRows: number;
+  readonly loopBytes: number;
+  /** The view leaves out the partitions that the scan's conditions rule out. */
+  viewOf(scan: PhysicalScan, evaluation: EvaluationContext): TableView;
+  /** Compiles a subplan that cannot be fused. */
+  factoryOf(plan: PhysicalPlan): OperatorFactory;
+}
+
+/** The largest value of max_error_count. Later warnings are only counted. */
+const MAX_HELD_WARNINGS = 65_535;
+
+/** Returns why ordinary operators should take over after this error, or undefined if it ends the statement. */
+export function fallbackReasonOf(error: unknown): string | undefined {
+  if (error instanceof Unfit) return error.message;
+  return isOutOfMemory(error) ? 'the memory quota was reached' : undefined;
+}
+
+export class Attempt {
+  readonly statement: FusedStatement;
+  /** The context for everything that the attempt evaluates. */
+  readonly context: ExecutionContext;
+  readonly memory: HeldMemory;
+  /** The number of warnings so far. */
+  warnings = 0;
+  #held: (() => void)[] | undefined = [];
+
+  constructor(statement: FusedStatement) {
+    const { context } = statement;
+    const defer = (report: () => void): void => {
+      this.warnings++;
+      if (this.#held === undefined) report();
+      else if (this.#held.length < MAX_HELD_WARNINGS) this.#held.push(report);
+    };
+    this.statement = statement;
+    this.context = withEvaluation(context, deriveEvaluation(context.evaluation, { defer }));
+    this.memory = new HeldMemory(context.evaluation.memory, statement.loopBytes);
+  }
+
+  /** Reports the warnings so far, and later ones at once. */
+  commit(): void {
+    const held = this.#held;
+    this.#held = undefined;
+    if (held === undefined) return;
+    for (let n = 0; n < this.warnings; n++) (held[n] ?? held.at(-1))?.();
+  }
+
+  /** Releases the memory, and drops the warnings if the work will be repeated. */
+  fail(error: unknown): void {
+    if (fallbackReasonOf(error) === undefined) this.commit();
+    this.#held = undefined;
+    this.memory.release();
+  }
+}

@@ -1,0 +1,53 @@
+/** Streams over rows that an earlier pipeline stored. */
+
+import type { ColumnShape, NumberColumn } from '../number-rows.ts';
+import { boundsIn } from '../sort/sort-words.ts';
+import { type ComputedRows, RowsSource, type Source } from '../source.ts';
+import type { Stream } from '../stream.ts';
+import { atTheirPlaces } from '../wanted-columns.ts';
+
+export interface ComputedColumn {
+  readonly shape: ColumnShape;
+  readonly values: NumberColumn;
+}
+
+export function columnsOfRows({ shapes, columns }: ComputedRows): readonly ComputedColumn[] {
+  return shapes.map((shape, c) => ({ shape, values: columns[c]! }));
+}
+
+export function rowsOfColumns(columns: readonly ComputedColumn[], count: number): ComputedRows {
+  return { count, shapes: columns.map(({ shape }) => shape), columns: columns.map(({ values }) => values) };
+}
+
+/** Narrows a column's shape to its actual values, which lets later loops compute more on numbers. */
+export function withActualBounds({ shape, values }: ComputedColumn, count: number): ComputedColumn {
+  if (shape.form.kind === 'place') return { shape, values };
+  const { least, greatest, hasNull } = boundsIn(values, count);
+  if (least > greatest) return { shape: { ...shape, nullable: true, least: 0, greatest: 0 }, values };
+  return { shape: { ...shape, nullable: hasNull, least, greatest }, values };
+}
+
+/** How a plan's output is stored in rows of numbers. */
+export interface Storage {
+  /** The number of leading columns that are not output. */
+  readonly skipped: number;
+  /** The output columns that follow them, of `width` in all. */
+  readonly wanted: ReadonlySet<number>;
+  readonly width: number;
+  /** The rows to read. The default is all, in their order. */
+  readonly order?: Int32Array;
+}
+
+export function storedStream(rows: ComputedRows, { skipped, wanted, width, order }: Storage): Stream {
+  const all = new RowsSource(rows);
+  const source: Source = {
+    chunks: () =>
+      order === undefined
+        ? all.chunks()
+        : order.length === 0
+          ? []
+          : [{ from: 0, to: order.length, rows: order, columns: rows.columns, base: 0, layout: '' }],
+    columns: (writer) => atTheirPlaces(all.columns(writer).slice(skipped), wanted, width),
+  };
+  return { source, steps: [] };
+}

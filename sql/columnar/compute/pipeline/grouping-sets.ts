@@ -1,0 +1,207 @@
+/**
+ * The pipelines of ROLLUP, CUBE and GROUPING SETS. In general, Expand repeats each row for every grouping set. If the
+ * aggregates can be merged, the rows are grouped only once, by all keys, and each set is computed from the smallest
+ * finer set.
+ */
+
+import {
+  type AggregateDescriptor,
+  bigintType,
+  decimalType,
+  type Expression,
+  type FieldType,
+  withNullable,
+} from '../../../../engine/index.ts';
+import { NO_PLACE } from '../form.ts';
+import type { ColumnShape } from '../number-rows.ts';
+import { ranksOf } from '../sort/place-order.ts';
+import type { ComputedRows } from '../source.ts';
+import { NO_ROWS, newScope, type Stream, streamOf, withStep } from '../stream.ts';
+import { NULL_TERM, type Term, TermWriter } from '../term.ts';
+import { allOf, columnsIn } from '../wanted-columns.ts';
+import { averagesOf } from './averages.ts';
+import { type ComputedColumn, columnsOfRows, rowsOfColumns, withActualBounds } from './buffers.ts';
+import type { Demand, PipelineBuilder } from './builder.ts';
+import { isFused, type PlanOf } from './fusable.ts';
+import { columnExpression, groupRows } from './grouping.ts';
+import { columnOf, filtersBelow, filtersPast } from './key-filter.ts';
+import { unionOf } from './union-source.ts';
+
+/** The output is the input's columns, the keys, and the number of the set. */
+export async function expandStream(builder: PipelineBuilder, plan: PlanOf<'expand'>, demand: Demand): Promise<Stream> {
+  const { evaluation } = builder;
+  const { groups, sets, child } = plan;
+  const width = child.columns.length;
+  const below = filtersBelow(demand.filters ?? [], (c) => (c < width ? c : columnOf(groups[c - width])));
+  const wanted = new Set(
+    [...(demand.wanted ?? allOf(plan.columns))].filter((c) => c < width).concat(...columnsIn(groups)),
+  );
+  const input = await builder.stream(child, { wanted, filters: filtersPast(below, groups, evaluation) });
+  const scope = newScope();
+  return withStep(input, (writer, columns, next) => {
+    const terms = new TermWriter(writer, columns, evaluation, scope);
+    const keys = groups.map((group) => terms.value(group));
+    const level = writer.name();
+    writer.block(`for (let ${level} = 0; ${level} < ${sets.length}; ${level}++)`);
+    const masked = keys.map((key, k): Term => {
+      const isIn = writer.constant(scope, `sets ${k}`, () => Uint8Array.from(sets, (set) => (set.includes(k) ? 1 : 0)));
+      const missing = key.form.kind === 'place' ? NO_PLACE : 'NaN';
+      return { ...key, nullable: true, code: writer.bind(`(${isIn}[${level}] === 1 ? ${key.code} : ${missing})`) };
+    });
+    const all = [...masked, { ...levelShape(plan), code: level }];
+    next([...columns, ...all.map((term) => () => term)]);
+  });
+}
+
+function levelShape({ sets }: PlanOf<'expand'>): ColumnShape {
+  return { form: { kind: 'int' }, nullable: false, least: 0, greatest: sets.length - 1 };
+}
+
+const MERGEABLE: ReadonlySet<string> = new Set(['count', 'sum', 'avg', 'min', 'max', 'any_value']);
+
+/** Returns the Expand below the aggregation, if coarser sets can be computed from finer ones. */
+export function mergeableExpand({ child, groupBy, aggregates }: PlanOf<'aggregate'>): PlanOf<'expand'> | undefined {
+  if (child.kind !== 'expand' || !isFused(child) || child.groups.length === 0) return undefined;
+  const width = child.child.columns.length;
+  const columns = groupBy.map(columnOf);
+  const hasKeys =
+    columns.includes(width + child.groups.length) &&
+    columns.every((column) => column !== undefined && column >= width) &&
+    child.groups.every(({ type }, k) => type.class !== 'json' && columns.includes(width + k));
+  const areMergeable = aggregates.every(
+    ({ descriptor: { name, distinct, args } }) =>
+      MERGEABLE.has(name) && !distinct && [...columnsIn(args)].every((column) => column < width),
+  );
+  return hasKeys && areMergeable ? child : undefined;
+}
+
+const NUMBER = withNullable(bigintType(), false);
+const MAX_PRECISION = 65;
+
+/** Returns the aggregates from which an aggregate can be computed for any union of groups. */
+function partialsOf(whole: AggregateDescriptor): readonly AggregateDescriptor[] {
+  if (whole.name !== 'avg') return [whole];
+  const { type } = whole.args[0]!;
+  const exact = decimalType(MAX_PRECISION, type.class === 'decimal' ? (type.computedScale ?? type.scale) : 0);
+  return [
+    { ...whole, name: 'sum', type: whole.type.class === 'real' ? whole.type : withNullable(exact, true) },
+    { ...whole, name: 'count', type: NUMBER },
+  ];
+}
+
+/** The groups of one set. */
+interface Level {
+  /** The set's keys, by their position among all keys. */
+  readonly keys: ReadonlyMap<number, ComputedColumn>;
+  readonly partials: readonly ComputedColumn[];
+  readonly count: number;
+}
+
+export async function groupingSetsStream(
+  builder: PipelineBuilder,
+  plan: PlanOf<'aggregate'>,
+  expand: PlanOf<'expand'>,
+  demand: Demand,
+): Promise<Stream> {
+  const { groups, sets, child } = expand;
+  const width = child.columns.length;
+  const partials = plan.aggregates.flatMap(({ descriptor }) => partialsOf(descriptor));
+  const wanted = columnsIn([...groups, ...partials.flatMap(({ args }) => args)]);
+  const keyOf = (key: Expression): number => columnOf(key)! - width;
+  const filters = filtersBelow(
+    demand.filters ?? [],
+    (c) => plan.groupBy[c] && columnOf(groups[keyOf(plan.groupBy[c])]),
+  );
+  const finest = await groupRows(builder, { groupBy: groups, aggregates: partials, input: child }, async (inner) =>
+    inner.watched(expand, () => inner.stream(child, { wanted, filters })),
+  );
+  const { count } = finest;
+  if (count === 0) return NO_ROWS;
+  const columns = columnsOfRows(finest);
+  builder.memory.consume(count * groups.length * Int32Array.BYTES_PER_ELEMENT);
+  const keys = new Map(groups.map(({ type }, k) => [k, canonical(columns[k]!, count, type)]));
+  const known: Level[] = [{ keys, partials: columns.slice(groups.length), count }];
+  const levels = new Map<readonly number[], Level>();
+  for (const set of sets.toSorted((one, other) => other.length - one.length)) {
+    const finer = known
+      .filter((level) => set.every((k) => level.keys.has(k)))
+      .reduce((a, b) => (b.count <= a.count ? b : a));
+    const distinct = [...new Set(set)];
+    const level =
+      finer.keys.size === distinct.length ? finer : await merged(builder, finer, distinct, partials, expand);
+    known.push(level);
+    levels.set(set, level);
+  }
+  const branches = sets.map((set, number) => {
+    const level = levels.get(set)!;
+    const stored = [...level.keys.values(), ...resultsOf(level, plan)];
+    const order = [...level.keys.keys()];
+    return withStep(streamOf(rowsOfColumns(stored, level.count)), (writer, own, next) => {
+      const keyColumns = plan.groupBy.map(keyOf).map((k) => {
+        if (k < groups.length) return own[order.indexOf(k)] ?? (() => NULL_TERM);
+        return () => ({ ...levelShape(expand), code: writer.constant(set, `level ${number}`, () => number) });
+      });
+      next([...keyColumns, ...own.slice(order.length)]);
+    });
+  });
+  return unionOf(branches, demand.wanted ?? allOf(plan.columns));
+}
+
+/** Returns a column in which equal values have the same number. */
+function canonical(column: ComputedColumn, count: number, type: FieldType): ComputedColumn {
+  const { shape, values } = column;
+  if (shape.form.kind !== 'place') return withActualBounds(column, count);
+  const all = shape.form.values;
+  const ranks = ranksOf(all, values.subarray(0, count), type);
+  let size = 0;
+  for (let row = 0; row < count; row++) size = Math.max(size, ranks[row]! + 1);
+  const firsts = new Int32Array(size);
+  for (let row = count - 1; row >= 0; row--) if (ranks[row]! >= 0) firsts[ranks[row]!] = values[row]!;
+  const form = { kind: 'place', values: { size, at: (rank: number) => all.at(firsts[rank]!) } } as const;
+  return { shape: { form, nullable: true, least: NO_PLACE, greatest: size }, values: ranks };
+}
+
+/** Merges the groups of a finer set. Canonical places are grouped as plain integers. */
+async function merged(
+  builder: PipelineBuilder,
+  finer: Level,
+  set: readonly number[],
+  partials: readonly AggregateDescriptor[],
+  expand: PlanOf<'expand'>,
+): Promise<Level> {
+  const keys = set.map((k) => finer.keys.get(k)!);
+  const numbers = keys.map(
+    ({ shape, values }): ComputedColumn =>
+      shape.form.kind === 'place'
+        ? { shape: { ...shape, form: { kind: 'int' }, nullable: false }, values }
+        : { shape, values },
+  );
+  const groupBy = keys.map(({ shape }, k) =>
+    columnExpression(shape.form.kind === 'place' ? NUMBER : expand.groups[set[k]!]!.type, k),
+  );
+  const aggregates = partials.map((partial, p) => ({
+    ...partial,
+    ...(partial.name === 'count' && { name: 'sum', type: decimalType(MAX_PRECISION, 0) }),
+    args: [columnExpression(withNullable(partial.type, finer.partials[p]!.shape.nullable), keys.length + p)],
+  }));
+  const rows: ComputedRows = rowsOfColumns([...numbers, ...finer.partials], finer.count);
+  const input = { ...expand, estimatedRows: finer.count };
+  const groups = await groupRows(builder, { groupBy, aggregates, input }, async () => streamOf(rows));
+  const columns = columnsOfRows(groups);
+  return {
+    count: groups.count,
+    keys: new Map(set.map((k, at) => [k, { shape: keys[at]!.shape, values: columns[at]!.values }])),
+    partials: columns.slice(keys.length).map(({ shape, values }, p) => ({
+      shape: partials[p]!.name === 'count' ? { ...shape, form: { kind: 'int' } } : shape,
+      values,
+    })),
+  };
+}
+
+function resultsOf({ partials, count }: Level, { aggregates }: PlanOf<'aggregate'>): readonly ComputedColumn[] {
+  let next = 0;
+  return aggregates.map(({ descriptor: { name, args, type } }) => {
+    const first = partials[next++]!;
+    return name === 'avg' ? averagesOf(first, partials[next++]!.values, count, { summed: args[0]!.type, type }) : first;
+  });
+}

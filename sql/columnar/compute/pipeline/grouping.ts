@@ -1,0 +1,38 @@
+/** Hash aggregation as a part of other operators, such as DISTINCT and ROLLUP. */
+
+import type { AggregateDescriptor, Expression, FieldType } from '../../../../engine/index.ts';
+import type { PhysicalAggregate, PhysicalPlan } from '../../../plan/physical-plan.ts';
+import { Groups } from '../group-step.ts';
+import type { ComputedRows } from '../source.ts';
+import type { Stream } from '../stream.ts';
+import type { PipelineBuilder } from './builder.ts';
+
+export interface Grouping {
+  readonly groupBy: readonly Expression[];
+  readonly aggregates: readonly AggregateDescriptor[];
+  /** The plan whose row estimate stands for the input. */
+  readonly input: PhysicalPlan;
+}
+
+export function columnExpression(type: FieldType, index: number): Expression {
+  return { kind: 'column', index, type, name: '' };
+}
+
+/** Returns the groups of a stream, with the keys followed by the aggregates. */
+export async function groupRows(
+  builder: PipelineBuilder,
+  { groupBy, aggregates, input }: Grouping,
+  stream: (inner: PipelineBuilder) => Promise<Stream>,
+): Promise<ComputedRows> {
+  const plan: PhysicalAggregate = {
+    kind: 'aggregate',
+    child: input,
+    columns: [...groupBy, ...aggregates].map(({ type }) => ({ uid: -1, type, name: '' })),
+    estimatedRows: input.estimatedRows,
+    groupBy,
+    aggregates: aggregates.map((descriptor) => ({ uid: -1, descriptor })),
+  };
+  const groups = new Groups(plan, builder.evaluation, builder.memory);
+  await builder.consume(stream, groups.sink);
+  return groups.finish();
+}

@@ -1,0 +1,73 @@
+/** The pipelines of UNION, INTERSECT, EXCEPT and DISTINCT. Duplicates are removed by grouping on all columns. */
+
+import { bigintType, withNullable } from '../../../../engine/index.ts';
+import { typesOf } from '../source.ts';
+import { type Stream, streamOf, withStep } from '../stream.ts';
+import type { Term } from '../term.ts';
+import { allOf } from '../wanted-columns.ts';
+import type { Demand, PipelineBuilder } from './builder.ts';
+import type { PlanOf } from './fusable.ts';
+import { columnExpression, groupRows } from './grouping.ts';
+import { withProbes } from './key-filter.ts';
+import { unionOf } from './union-source.ts';
+
+const BRANCH = withNullable(bigintType(), false);
+
+export async function distinctStream(
+  builder: PipelineBuilder,
+  plan: PlanOf<'distinct'>,
+  { filters = [] }: Demand,
+): Promise<Stream> {
+  const input = async (inner: PipelineBuilder): Promise<Stream> =>
+    withProbes(await inner.stream(plan.child, { filters }), filters);
+  const groupBy = typesOf(plan).map(columnExpression);
+  return streamOf(await groupRows(builder, { groupBy, aggregates: [], input: plan.child }, input));
+}
+
+export async function setOperationStream(
+  builder: PipelineBuilder,
+  plan: PlanOf<'set-operation'>,
+  demand: Demand,
+): Promise<Stream> {
+  const { filters = [] } = demand;
+  const { children, operator } = plan;
+  const union = async (inner: PipelineBuilder, wanted: ReadonlySet<number>): Promise<Stream> => {
+    const branches: Stream[] = [];
+    for (const child of children) branches.push(await inner.stream(child, { wanted, filters }));
+    return unionOf(branches, wanted);
+  };
+  const all = allOf(plan.columns);
+  if (plan.all) return union(builder, demand.wanted ?? all);
+  const groupBy = typesOf(plan).map(columnExpression);
+  if (operator === 'union') {
+    return streamOf(await groupRows(builder, { groupBy, aggregates: [], input: plan }, (inner) => union(inner, all)));
+  }
+  // Each row gets one flag for each branch, and each group the maximum of every flag.
+  const width = groupBy.length;
+  const aggregates = children.map((_, b) => ({
+    ...{ name: 'max', distinct: false, separator: '', orderBy: [], type: BRANCH },
+    args: [columnExpression(BRANCH, width + b)],
+  }));
+  const flagged = async (inner: PipelineBuilder): Promise<Stream> => {
+    const branches: Stream[] = [];
+    for (const [b, child] of children.entries()) {
+      const flags = children.map((_, other) => () => flagTerm(other === b));
+      branches.push(
+        withStep(await inner.stream(child, { filters }), (_, columns, next) => next([...columns, ...flags])),
+      );
+    }
+    return unionOf(branches, allOf([...groupBy, ...aggregates]));
+  };
+  const groups = await groupRows(builder, { groupBy, aggregates, input: plan }, flagged);
+  return withStep(streamOf(groups), (writer, columns, next) => {
+    const flags = columns
+      .slice(width)
+      .map((flag, b) => `${flag().code} === ${b === 0 || operator === 'intersect' ? 1 : 0}`);
+    writer.line(`if (!(${flags.join(' && ')})) continue;`);
+    next(columns.slice(0, width));
+  });
+}
+
+function flagTerm(isSet: boolean): Term {
+  return { code: isSet ? '1' : '0', form: { kind: 'int' }, nullable: false, least: 0, greatest: 1 };
+}

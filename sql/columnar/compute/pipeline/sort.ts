@@ -1,0 +1,119 @@
+/** The pipelines of ORDER BY and LIMIT. */
+
+import { compileLimit } from '../../../executor/compile-plan.ts';
+import type { NumberRows } from '../number-rows.ts';
+import { numberRows, RowsSink } from '../row-writer.ts';
+import { orderOf } from '../sort/row-order.ts';
+import type { SortKey } from '../sort/sort-words.ts';
+import { sortColumnsOf, Threshold, TopRows } from '../sort/top-rows.ts';
+import { NO_ROWS, newScope, type Sink, type Stream, withStep } from '../stream.ts';
+import { type Term, TermWriter } from '../term.ts';
+import { allOf, keptColumns, withColumnsIn } from '../wanted-columns.ts';
+import { storedStream } from './buffers.ts';
+import type { Demand, PipelineBuilder } from './builder.ts';
+import type { PlanOf } from './fusable.ts';
+import { filtersPast } from './key-filter.ts';
+
+/** The memory that the sort needs for each row, beside the row itself. */
+const ORDER_BYTES = 20;
+
+/** Returns the input of a sort, unsorted, with the keys that put it in order. */
+async function keyedStream(
+  builder: PipelineBuilder,
+  plan: PlanOf<'sort' | 'top-n'>,
+  demand: Demand,
+): Promise<Stream & Required<Pick<Stream, 'pendingOrder'>>> {
+  const { evaluation } = builder;
+  const expressions = plan.items.map(({ expression }) => expression);
+  const input = await builder.stream(plan.child, {
+    wanted: withColumnsIn(demand.wanted, expressions),
+    filters: plan.kind === 'sort' ? filtersPast(demand.filters ?? [], expressions, evaluation) : [],
+    isSortedAgain: true,
+  });
+  const scope = newScope();
+  let terms: readonly Term[] = [];
+  const keyed = withStep(input, (writer, columns, next) => {
+    const writing = new TermWriter(writer, columns, evaluation, scope);
+    terms = [...expressions.map((expression) => writing.term(expression)), ...(input.pendingOrder?.terms() ?? [])];
+    next(columns);
+  });
+  const own = plan.items.map(({ expression, descending }): SortKey => ({ type: expression.type, descending }));
+  return { ...keyed, pendingOrder: { keys: [...own, ...(input.pendingOrder?.keys ?? [])], terms: () => terms } };
+}
+
+export async function sortStream(builder: PipelineBuilder, plan: PlanOf<'sort'>, demand: Demand): Promise<Stream> {
+  // The sort above is stable, so these keys only break its ties.
+  if (demand.isSortedAgain === true) return keyedStream(builder, plan, demand);
+  const wanted = demand.wanted ?? allOf(plan.columns);
+  const buffer = new RowsSink(numberRows, builder.memory);
+  const keys = await builder.within(async (inner) => {
+    const input = await keyedStream(inner, plan, demand);
+    await inner.drain(input, (writer, columns) => {
+      buffer.write(writer, [...input.pendingOrder.terms(), ...keptColumns(columns, wanted).map((column) => column())]);
+    });
+    return input.pendingOrder.keys;
+  });
+  const { rows } = buffer;
+  if (rows === undefined) return NO_ROWS;
+  const order = await sorted(builder, rows, keys, rows.count);
+  return storedStream(rows, { skipped: keys.length, wanted, width: plan.columns.length, order });
+}
+
+export async function topStream(builder: PipelineBuilder, plan: PlanOf<'top-n'>, demand: Demand): Promise<Stream> {
+  const { context } = builder.run;
+  const { count, offset } = compileLimit(plan.count, plan.offset)(context);
+  const wanted = demand.wanted ?? allOf(plan.columns);
+  const keep = count + offset;
+  const { rows, keys } =
+    count === 0
+      ? NOTHING
+      : await builder.within(async (inner) => {
+          const input = await keyedStream(inner, plan, demand);
+          const threshold = new Threshold(input.pendingOrder.keys);
+          const buffer = new RowsSink((shapes, memory) => new TopRows(shapes, memory, threshold, keep), builder.memory);
+          await inner.drain(input, (writer, columns) => {
+            const terms = input.pendingOrder.terms();
+            threshold.write(writer, terms);
+            buffer.write(writer, [...terms, ...keptColumns(columns, wanted).map((column) => column())]);
+          });
+          return { rows: buffer.rows, keys: threshold.keys };
+        });
+  if (plan.found !== undefined) context.statement.noteFoundRows(Math.min(rows?.count ?? 0, keep));
+  if (rows === undefined) return NO_ROWS;
+  const order = (await sorted(builder, rows, keys, keep)).subarray(offset);
+  return storedStream(rows, { skipped: keys.length, wanted, width: plan.columns.length, order });
+}
+
+const NOTHING = { rows: undefined, keys: [] };
+
+async function sorted(
+  builder: PipelineBuilder,
+  rows: NumberRows,
+  keys: readonly SortKey[],
+  keep: number,
+): Promise<Int32Array> {
+  builder.memory.consume(rows.count * ORDER_BYTES);
+  const order = await builder.paced(orderOf(sortColumnsOf(rows, keys), rows.count, Math.min(keep, rows.count)));
+  builder.memory.release(rows.count * (ORDER_BYTES - Int32Array.BYTES_PER_ELEMENT));
+  return order;
+}
+
+/** The input of a LIMIT stops after the call of a loop that delivers the last row. */
+export async function limitStream(builder: PipelineBuilder, plan: PlanOf<'limit'>, demand: Demand): Promise<Stream> {
+  const { context } = builder.run;
+  const { count, offset } = compileLimit(plan.count, plan.offset)(context);
+  const wanted = demand.wanted ?? allOf(plan.columns);
+  const buffer = new RowsSink(numberRows, builder.memory);
+  const sink: Sink = (writer, columns) => buffer.sink(writer, keptColumns(columns, wanted));
+  const isDone = (): boolean => (buffer.rows?.count ?? 0) >= count + offset;
+  if (count > 0)
+    await builder.within(async (inner) =>
+      inner.drain(await inner.stream(plan.child, { wanted, isAnswer: demand.isAnswer }), sink, isDone),
+    );
+  const { rows } = buffer;
+  if (plan.found !== undefined) context.statement.noteFoundRows(Math.min(rows?.count ?? 0, count + offset));
+  if (rows === undefined) return NO_ROWS;
+  const length = Math.max(0, Math.min(count, rows.count - offset));
+  const order = new Int32Array(length).map((_, i) => offset + i);
+  return storedStream(rows, { skipped: 0, wanted, width: plan.columns.length, order });
+}

@@ -1,0 +1,156 @@
+/**
+ * UNION ALL as the source of a pipeline. Each branch keeps its own source and steps, and gets loops of its own that end
+ * in the common sink. The sink needs the same shapes from every loop, so the branches convert their columns to them.
+ */
+
+import { boxOf, type Form, NO_PLACE, type Places, Unfit, ValueList } from '../form.ts';
+import { KernelWriter } from '../kernel.ts';
+import type { ColumnShape } from '../number-rows.ts';
+import type { Chunk, Source } from '../source.ts';
+import { columnsAfter, type Stream } from '../stream.ts';
+import { type Columns, isNull, type Term } from '../term.ts';
+
+/** A column's common shape, and the conversion of one branch's term to it. */
+interface CommonColumn {
+  readonly shape: ColumnShape;
+  convert(writer: KernelWriter, term: Term, branch: number): string;
+}
+
+const MAX_PLACE = 2 ** 31 - 1;
+
+export function unionOf(branches: readonly Stream[], wanted: ReadonlySet<number>): Stream {
+  return {
+    source: new UnionSource(branches, wanted),
+    steps: [],
+    watched: branches.flatMap(({ watched = [] }) => watched),
+    maxBatchRows: Math.min(...branches.map(({ maxBatchRows = Number.POSITIVE_INFINITY }) => maxBatchRows)),
+  };
+}
+
+class UnionSource implements Source {
+  readonly #streams: readonly Stream[];
+  readonly #wanted: ReadonlySet<number>;
+  /** The branches that have rows, each with the layout of its first chunk. */
+  #branches: readonly { readonly stream: Stream; readonly layout: string }[] = [];
+
+  constructor(streams: readonly Stream[], wanted: ReadonlySet<number>) {
+    this.#streams = streams;
+    this.#wanted = wanted;
+  }
+
+  *chunks(): Generator<Chunk> {
+    const started = this.#streams.flatMap((stream) => {
+      const rest = stream.source.chunks()[Symbol.iterator]();
+      const first = rest.next();
+      return first.done === true ? [] : [{ stream, layout: first.value.layout, first, rest }];
+    });
+    this.#branches = started.map(({ stream, layout }) => ({ stream, layout }));
+    for (const [branch, { first, rest }] of started.entries()) {
+      for (let step: IteratorResult<Chunk> = first; step.done !== true; step = rest.next()) {
+        yield { ...step.value, layout: `${branch}:${step.value.layout}` };
+      }
+    }
+  }
+
+  columns(writer: KernelWriter, layout: string): Columns {
+    const branch = Number.parseInt(layout, 10);
+    const { state } = writer;
+    const common = state.slots[state.slot(this, 'columns', () => this.#commonColumns(writer))] as Map<
+      number,
+      CommonColumn
+    >;
+    const own = columnsAfter(writer, this.#branches[branch]!.stream, layout.slice(layout.indexOf(':') + 1));
+    return own.map((column, c) => {
+      let term: Term | undefined;
+      return () => {
+        const target = common.get(c);
+        if (target === undefined) throw new Unfit('the column was pruned from the union');
+        term ??= { ...target.shape, code: writer.bind(target.convert(writer, column(), branch)) };
+        return term;
+      };
+    });
+  }
+
+  /** Generates each branch's code once, and discards it, to learn the shapes of its columns. */
+  #commonColumns({ state }: KernelWriter): Map<number, CommonColumn> {
+    const wanted = [...this.#wanted];
+    const shapes = this.#branches.map(({ stream, layout }) => {
+      const columns = columnsAfter(new KernelWriter(state), stream, layout);
+      return wanted.map((c) => columns[c]!());
+    });
+    return new Map(wanted.map((c, w) => [c, commonColumn(shapes.map((own) => own[w]!))]));
+  }
+}
+
+function isOnlyNull({ form, least, greatest }: ColumnShape): boolean {
+  return form.kind !== 'place' && least > greatest;
+}
+
+function isSameForm(one: Form, other: Form): boolean {
+  if (one.kind === 'place' || other.kind === 'place') {
+    return one.kind === 'place' && other.kind === 'place' && one.values === other.values;
+  }
+  return JSON.stringify(one) === JSON.stringify(other);
+}
+
+function commonColumn(shapes: readonly ColumnShape[]): CommonColumn {
+  const present = shapes.filter((shape) => !isOnlyNull(shape));
+  const { form } = present[0] ?? shapes[0]!;
+  const nullable = present.length < shapes.length || shapes.some((shape) => shape.nullable);
+  if (present.every((shape) => isSameForm(shape.form, form))) {
+    const least = Math.min(...present.map(({ least }) => (Number.isNaN(least) ? Number.NEGATIVE_INFINITY : least)));
+    const greatest = Math.max(
+      ...present.map(({ greatest }) => (Number.isNaN(greatest) ? Number.POSITIVE_INFINITY : greatest)),
+    );
+    const missing = form.kind === 'place' ? `${NO_PLACE}` : 'NaN';
+    return {
+      shape: { form, nullable, least, greatest },
+      convert: (_, { code }, branch) => (isOnlyNull(shapes[branch]!) ? missing : code),
+    };
+  }
+  return concatenated(shapes, nullable);
+}
+
+/** Gives each branch a range of the common places. Numbers are first added to a list. */
+function concatenated(shapes: readonly ColumnShape[], nullable: boolean): CommonColumn {
+  const lists = shapes.map((shape): Places => {
+    if (shape.form.kind === 'place') return shape.form.values;
+    return isOnlyNull(shape) ? { size: 0, at: () => null } : new ValueList();
+  });
+  const sizes = lists.map(({ size }) => size);
+  const bounded = sizes.filter(Number.isFinite);
+  const share = Math.floor((MAX_PLACE - sum(bounded)) / (sizes.length - bounded.length));
+  const extents = sizes.map((size) => (Number.isFinite(size) ? size : share));
+  const starts = extents.map((_, branch) => sum(extents.slice(0, branch)));
+  const values: Places = {
+    size: sum(sizes),
+    at: (place) => {
+      let branch = starts.length - 1;
+      while (starts[branch]! > place) branch--;
+      return lists[branch]!.at(place - starts[branch]!);
+    },
+  };
+  return {
+    shape: { form: { kind: 'place', values }, nullable, least: NO_PLACE, greatest: sum(extents) },
+    convert: (writer, term, branch) => {
+      if (isOnlyNull(shapes[branch]!)) return `${NO_PLACE}`;
+      let { code } = term;
+      if (term.form.kind !== 'place') {
+        const [list, box] = [lists[branch] as ValueList, boxOf(term.form)];
+        writer.state.mayBeUnfit = true;
+        code = `${writer.constant(list, 'add', () => (number: number) => list.add(box(number)))}(${code})`;
+      } else if (!Number.isFinite(sizes[branch]) && !(term.greatest < share)) {
+        code = `(${code} < ${share} ? ${code} : ${writer.constant(tooMany, 'too many', () => tooMany)}())`;
+      }
+      return `(${isNull(term)} ? ${NO_PLACE} : ${code} + ${writer.constant(values, `start ${branch}`, () => starts[branch])})`;
+    },
+  };
+}
+
+function tooMany(): never {
+  throw new Unfit('a branch of the union has too many values');
+}
+
+function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, number) => total + number, 0);
+}

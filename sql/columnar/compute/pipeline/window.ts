@@ -1,0 +1,73 @@
+/** The pipelines of window functions. The input arrives sorted by partition, and then by the window's order. */
+
+import type { Expression } from '../../../../engine/index.ts';
+import { numberRows, RowsSink } from '../row-writer.ts';
+import { NO_ROWS, newScope, type Sink, type Stream } from '../stream.ts';
+import { TermWriter } from '../term.ts';
+import { allOf, columnsIn, keptColumns } from '../wanted-columns.ts';
+import { framesOf, markChanges, rangesBetween } from '../window/frames.ts';
+import { rowArgumentsOf, windowColumn } from '../window/functions.ts';
+import { type ComputedColumn, columnsOfRows, rowsOfColumns, storedStream } from './buffers.ts';
+import type { Demand, PipelineBuilder } from './builder.ts';
+import type { PlanOf } from './fusable.ts';
+import { columnOf, filtersBelow, filtersPast } from './key-filter.ts';
+
+/** The memory for each row's partition, peers and frame, and for the scratch arrays of one function. */
+const RANGE_BYTES = 40;
+
+export async function windowStream(builder: PipelineBuilder, plan: PlanOf<'window'>, demand: Demand): Promise<Stream> {
+  const { evaluation, memory } = builder;
+  const { child, partitionBy, calls } = plan;
+  const width = child.columns.length;
+  const orderBy = plan.orderBy.map(({ expression }) => expression);
+  const expressions = [...partitionBy, ...orderBy, ...calls.flatMap(({ descriptor }) => rowArgumentsOf(descriptor))];
+  const kept = new Set([...(demand.wanted ?? allOf(plan.columns))].filter((c) => c < width));
+  // A filter on a partition key removes whole partitions.
+  const below = filtersBelow(demand.filters ?? [], (c) =>
+    partitionBy.some((key) => columnOf(key) === c) ? c : undefined,
+  );
+  const input = {
+    wanted: new Set([...kept, ...columnsIn(expressions)]),
+    filters: filtersPast(below, expressions, evaluation),
+  };
+  // The buffer holds the kept columns, followed by the expressions that are not among them.
+  const stored = [...kept].sort((one, other) => one - other);
+  const computed = expressions.filter((expression) => !kept.has(columnOf(expression) ?? -1));
+  const buffer = new RowsSink(numberRows, memory);
+  const scope = newScope();
+  const sink: Sink = (writer, columns) => {
+    const terms = new TermWriter(writer, columns, evaluation, scope);
+    const values = computed.map((expression) => terms.value(expression));
+    buffer.write(writer, [...keptColumns(columns, kept).map((column) => column()), ...values]);
+  };
+  await builder.consume((inner) => inner.stream(child, input), sink);
+  const { rows } = buffer;
+  if (rows === undefined || rows.count === 0) return NO_ROWS;
+
+  const { count } = rows;
+  const columns = columnsOfRows(rows);
+  const columnFor = (expression: Expression): ComputedColumn => {
+    const at = computed.indexOf(expression);
+    return columns[at < 0 ? stored.indexOf(columnOf(expression)!) : kept.size + at]!;
+  };
+  memory.consume(count * (RANGE_BYTES + calls.length * Float64Array.BYTES_PER_ELEMENT));
+  const changes = new Uint8Array(count);
+  const rangesAfter = (keys: readonly Expression[]) => {
+    markChanges(
+      keys.map((key) => ({ ...columnFor(key), type: key.type })),
+      changes,
+    );
+    return rangesBetween(changes);
+  };
+  const partitions = rangesAfter(partitionBy);
+  const peers = orderBy.length === 0 ? partitions : rangesAfter(orderBy);
+  const window = { count, partitions, peers, frames: framesOf(plan.frame, partitions, peers, evaluation), evaluation };
+  const output = columns.slice(0, kept.size);
+  for (const { descriptor } of calls) {
+    await builder.pacing.pause();
+    output.push(windowColumn(descriptor, rowArgumentsOf(descriptor).map(columnFor), window));
+  }
+  memory.release(count * RANGE_BYTES);
+  const wanted = new Set([...kept, ...calls.map((_, n) => width + n)]);
+  return storedStream(rowsOfColumns(output, count), { skipped: 0, wanted, width: plan.columns.length });
+}

@@ -1,0 +1,94 @@
+/** Normalized sort keys. A key becomes one or two unsigned 32-bit words that sort as its values do, with NULL first. */
+
+import type { FieldType } from '../../../../engine/index.ts';
+import type { Form } from '../form.ts';
+import type { NumberColumn } from '../number-rows.ts';
+import { ranksOf } from './place-order.ts';
+
+export interface SortKey {
+  readonly type: FieldType;
+  readonly descending: boolean;
+}
+
+export interface SortColumn extends SortKey {
+  readonly form: Form;
+  readonly values: NumberColumn;
+}
+
+/** Returns one word of a key for each of the given rows. Words of different calls are not comparable. */
+export type WordReader = (rows: Int32Array) => Uint32Array;
+
+const WORD = 2 ** 32;
+
+/** Returns the readers of a key's words, the most significant first. A key with only one value has none. */
+export function wordsOf(column: SortColumn, count: number): readonly WordReader[] {
+  const readers = ascendingWords(column, count);
+  return column.descending ? readers.map((read) => (rows) => inverted(read(rows))) : readers;
+}
+
+function inverted(words: Uint32Array): Uint32Array {
+  for (let i = 0; i < words.length; i++) words[i] = ~words[i]!;
+  return words;
+}
+
+function ascendingWords({ form, values, type }: SortColumn, count: number): readonly WordReader[] {
+  if (form.kind === 'place') {
+    return [
+      (rows) => {
+        const places = new Int32Array(rows.length);
+        for (let i = 0; i < rows.length; i++) places[i] = values[rows[i]!]!;
+        const ranks = ranksOf(form.values, places, type);
+        const words = new Uint32Array(rows.length);
+        for (let i = 0; i < words.length; i++) words[i] = ranks[i]! + 1;
+        return words;
+      },
+    ];
+  }
+  const { least, greatest, hasNull } = boundsIn(values, count);
+  if (!(greatest > least) && !(hasNull && greatest === least)) return [];
+  const range = greatest - least + 2;
+  if (form.kind === 'real' || !Number.isSafeInteger(range)) {
+    return [(rows) => doubleWords(values, rows, true), (rows) => doubleWords(values, rows, false)];
+  }
+  if (range <= WORD) return [(rows) => offsetWords(values, rows, least, 1)];
+  const unit = 2 ** Math.ceil(Math.log2(range / WORD) + 1e-9);
+  // The second word overlaps the first, which does not matter among rows whose first words are equal.
+  return [(rows) => offsetWords(values, rows, least, 1 / unit), (rows) => offsetWords(values, rows, least, 1)];
+}
+
+/** Returns the actual bounds of the first `count` numbers. */
+export function boundsIn(values: NumberColumn, count: number): { least: number; greatest: number; hasNull: boolean } {
+  let least = Number.POSITIVE_INFINITY;
+  let greatest = Number.NEGATIVE_INFINITY;
+  let hasNull = false;
+  for (let i = 0; i < count; i++) {
+    const value = values[i]!;
+    if (value < least) least = value;
+    if (value > greatest) greatest = value;
+    if (Number.isNaN(value)) hasNull = true;
+  }
+  return { least, greatest, hasNull };
+}
+
+/** The store truncates each number to its low 32 bits, and turns NaN into 0. */
+function offsetWords(values: NumberColumn, rows: Int32Array, least: number, factor: number): Uint32Array {
+  const words = new Uint32Array(rows.length);
+  for (let i = 0; i < rows.length; i++) words[i] = (values[rows[i]!]! - least + 1) * factor;
+  return words;
+}
+
+const bits = new DataView(new ArrayBuffer(8));
+
+/** Doubles sort as their bits do, once the sign bit of positive ones and all bits of negative ones are flipped. */
+function doubleWords(values: NumberColumn, rows: Int32Array, isHigh: boolean): Uint32Array {
+  const words = new Uint32Array(rows.length);
+  const [offset, sign] = isHigh ? [0, 1 << 31] : [4, 0];
+  for (let i = 0; i < rows.length; i++) {
+    // Adding 0 turns −0 into +0.
+    const value = values[rows[i]!]! + 0;
+    if (Number.isNaN(value)) continue;
+    bits.setFloat64(0, value);
+    words[i] = bits.getInt32(offset) ^ (value < 0 ? -1 : sign);
+  }
+  return words;
+}

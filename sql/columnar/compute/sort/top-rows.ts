@@ -1,0 +1,84 @@
+/**
+ * The buffer of ORDER BY … LIMIT. Whenever it is full, it is sorted and cut to the rows that are needed. The last of
+ * them is the threshold: the loop skips a row that does not sort before it, without loading its other columns.
+ */
+
+import type { MemoryTracker } from '../../../../engine/index.ts';
+import type { KernelWriter } from '../kernel.ts';
+import { type ColumnShape, NumberRows } from '../number-rows.ts';
+import type { Term } from '../term.ts';
+import { placeComparator } from './place-order.ts';
+import { orderNow } from './row-order.ts';
+import type { SortColumn, SortKey } from './sort-words.ts';
+
+/** Returns the sort keys of rows whose first columns are the keys. */
+export function sortColumnsOf(
+  { shapes, columns }: Pick<NumberRows, 'shapes'> & { readonly columns: Readonly<NumberRows['columns']> },
+  keys: readonly SortKey[],
+): readonly SortColumn[] {
+  return keys.map(({ type, descending }, k) => ({ type, descending, form: shapes[k]!.form, values: columns[k]! }));
+}
+
+export class Threshold {
+  readonly keys: readonly SortKey[];
+  /** The keys of the last row that is needed, with −Infinity for NaN. They are followed by 1 once there is such a row. */
+  readonly numbers: Float64Array;
+
+  constructor(keys: readonly SortKey[]) {
+    this.keys = keys;
+    this.numbers = new Float64Array(keys.length + 1);
+  }
+
+  moveTo(rows: NumberRows, row: number): void {
+    for (let k = 0; k < this.keys.length; k++) {
+      const number = rows.columns[k]![row]!;
+      this.numbers[k] = Number.isNaN(number) ? Number.NEGATIVE_INFINITY : number;
+    }
+    this.numbers[this.keys.length] = 1;
+  }
+
+  /** Generates the code that skips a row. On a tie, the earlier row wins. */
+  write(writer: KernelWriter, terms: readonly Term[]): void {
+    const numbers = writer.constant(this, 'numbers', () => this.numbers);
+    writer.line(`if (${numbers}[${terms.length}] === 1) {`);
+    for (const [k, { form, code, nullable }] of terms.entries()) {
+      const { type, descending } = this.keys[k]!;
+      let [own, last] = [nullable ? `(${code} === ${code} ? ${code} : -Infinity)` : code, `${numbers}[${k}]`];
+      if (form.kind === 'place') {
+        const compare = writer.constant(this, `order ${k}`, () => placeComparator(form.values, type));
+        [own, last] = [`${compare}(${code}, ${last} | 0)`, '0'];
+      }
+      const name = writer.bind(own);
+      writer.line(`if (${name} ${descending ? '<' : '>'} ${last}) continue;`);
+      writer.line(`if (${name} === ${last}) {`);
+    }
+    writer.line(`continue; ${'}'.repeat(terms.length + 1)}`);
+  }
+}
+
+export class TopRows extends NumberRows {
+  readonly #threshold: Threshold;
+  readonly #keep: number;
+
+  /** The first columns are the threshold's keys. `keep` is at least 1. */
+  constructor(shapes: readonly ColumnShape[], memory: MemoryTracker, threshold: Threshold, keep: number) {
+    super(shapes, memory);
+    this.#threshold = threshold;
+    this.#keep = keep;
+  }
+
+  override makeRoom(): void {
+    if (this.count < 2 * this.#keep) {
+      this.grow();
+      return;
+    }
+    const order = orderNow(sortColumnsOf(this, this.#threshold.keys), this.count, this.#keep);
+    const kept = new Float64Array(order.length);
+    for (const column of this.columns) {
+      for (let i = 0; i < order.length; i++) kept[i] = column[order[i]!]!;
+      column.set(kept);
+    }
+    this.count = order.length;
+    this.#threshold.moveTo(this, this.count - 1);
+  }
+}

@@ -1,0 +1,94 @@
+/** COUNT, SUM, MIN and MAX over the frames of a window. */
+
+import { Unfit } from '../form.ts';
+import type { NumberColumn } from '../number-rows.ts';
+import type { ComputedColumn } from '../pipeline/buffers.ts';
+import type { Ranges } from './frames.ts';
+
+/** A sum of doubles cannot slide, because that changes its rounding. Up to this many values are added again. */
+const MAX_REPEATED_ROWS = 64;
+
+/** Counts the values of each frame that are not NULL, or its rows if there is no column. */
+export function countsOver(column: ComputedColumn | undefined, { starts, ends }: Ranges): Int32Array {
+  const counts = new Int32Array(starts.length);
+  if (column === undefined || !column.shape.nullable) {
+    for (let row = 0; row < counts.length; row++) counts[row] = Math.max(0, ends[row]! - starts[row]!);
+    return counts;
+  }
+  const { values } = column;
+  const least = leastPresent(column);
+  const before = new Int32Array(counts.length + 1);
+  for (let row = 0; row < counts.length; row++) before[row + 1] = before[row]! + (values[row]! >= least ? 1 : 0);
+  for (let row = 0; row < counts.length; row++) counts[row] = Math.max(0, before[ends[row]!]! - before[starts[row]!]!);
+  return counts;
+}
+
+/** Returns a bound that every number reaches except NULL. */
+function leastPresent({ shape }: ComputedColumn): number {
+  return shape.form.kind === 'place' ? 0 : Number.NEGATIVE_INFINITY;
+}
+
+/** Sums integers by adding the rows that enter the frame and subtracting those that leave it. */
+export function exactSums(values: NumberColumn, { starts, ends }: Ranges, counts: Int32Array): Float64Array {
+  const sums = new Float64Array(counts.length);
+  let [from, to, sum, largest] = [0, 0, 0, 0];
+  for (let row = 0; row < sums.length; row++) {
+    const start = starts[row]!;
+    if (start >= to) {
+      from = start;
+      to = start;
+      sum = 0;
+    }
+    for (; from < start; from++) {
+      sum -= values[from] || 0;
+      largest = Math.max(largest, Math.abs(sum));
+    }
+    for (; to < ends[row]!; to++) {
+      sum += values[to] || 0;
+      largest = Math.max(largest, Math.abs(sum));
+    }
+    sums[row] = counts[row] === 0 ? Number.NaN : sum;
+  }
+  if (largest > Number.MAX_SAFE_INTEGER) throw new Unfit('a SUM over a window is too large');
+  return sums;
+}
+
+export function realSums(values: NumberColumn, { starts, ends }: Ranges, counts: Int32Array): Float64Array {
+  const sums = new Float64Array(counts.length);
+  let [from, to, sum] = [0, 0, 0];
+  for (let row = 0; row < sums.length; row++) {
+    const start = starts[row]!;
+    if (start !== from) {
+      if (to - start > MAX_REPEATED_ROWS) throw new Unfit('a SUM of DOUBLE values over a wide sliding frame');
+      from = start;
+      to = start;
+      sum = 0;
+    }
+    for (; to < ends[row]!; to++) sum += values[to] || 0;
+    if (!Number.isFinite(sum)) throw new Unfit('a DOUBLE out of range');
+    sums[row] = counts[row] === 0 ? Number.NaN : sum;
+  }
+  return sums;
+}
+
+/**
+ * Returns the first row of each frame with the greatest value of `sign` × number, or −1. A monotonic queue holds the
+ * rows that may still become that row.
+ */
+export function extremeRows(column: ComputedColumn, { starts, ends }: Ranges, sign: 1 | -1): Int32Array {
+  const { values } = column;
+  const least = leastPresent(column);
+  const [found, queue] = [new Int32Array(starts.length), new Int32Array(starts.length)];
+  let [head, tail, to] = [0, 0, 0];
+  for (let row = 0; row < found.length; row++) {
+    for (; to < ends[row]!; to++) {
+      const value = values[to]!;
+      if (!(value >= least)) continue;
+      while (tail > head && values[queue[tail - 1]!]! * sign < value * sign) tail--;
+      queue[tail++] = to;
+    }
+    while (head < tail && queue[head]! < starts[row]!) head++;
+    found[row] = head < tail ? queue[head]! : -1;
+  }
+  return found;
+}

@@ -1,0 +1,182 @@
+/** Window functions over columns of numbers. Each takes one pass over the rows, whatever the size of the frames. */
+
+import {
+  compileExpression,
+  type EvaluationContext,
+  type Expression,
+  type FieldType,
+  type WindowDescriptor,
+} from '../../../../engine/index.ts';
+import { boxOf, type Form, NO_PLACE, Unfit, unboxTo } from '../form.ts';
+import { averagesOf } from '../pipeline/averages.ts';
+import { type ComputedColumn, withActualBounds } from '../pipeline/buffers.ts';
+import { ranksOf } from '../sort/place-order.ts';
+import { countsOver, exactSums, extremeRows, realSums } from './aggregates.ts';
+import type { Ranges } from './frames.ts';
+
+export interface WindowRows {
+  readonly count: number;
+  readonly partitions: Ranges;
+  readonly peers: Ranges;
+  readonly frames: Ranges;
+  readonly evaluation: EvaluationContext;
+}
+
+const RANKING: ReadonlySet<string> = new Set([
+  'row_number',
+  'rank',
+  'dense_rank',
+  'percent_rank',
+  'cume_dist',
+  'ntile',
+]);
+const PICKING: ReadonlySet<string> = new Set(['lag', 'lead', 'first_value', 'last_value', 'nth_value']);
+const INT: Form = { kind: 'int' };
+const REAL: Form = { kind: 'real' };
+
+export function isKnownWindowFunction({ name, args, aggregate }: WindowDescriptor): boolean {
+  if (aggregate === undefined) return RANKING.has(name) || PICKING.has(name);
+  if (aggregate.distinct || args.length > 1) return false;
+  const type = args[0]?.type;
+  if (name === 'count') return true;
+  if (name === 'min' || name === 'max') return type?.class !== 'json';
+  return (name === 'sum' || name === 'avg') && ['int', 'decimal', 'real'].includes(type?.class ?? '');
+}
+
+/** Returns the arguments that are evaluated for each row. The others are constants. */
+export function rowArgumentsOf({ name, args }: WindowDescriptor): readonly Expression[] {
+  return RANKING.has(name) ? [] : args.filter((_, a) => a !== 1);
+}
+
+/** `columns` holds the values of `rowArgumentsOf`. Throws Unfit for an invalid argument, which rows then report. */
+export function windowColumn(
+  call: WindowDescriptor,
+  columns: readonly ComputedColumn[],
+  rows: WindowRows,
+): ComputedColumn {
+  const { name, args } = call;
+  const { count, frames } = rows;
+  if (RANKING.has(name)) return ranking(call, rows);
+  const [column, otherwise] = columns;
+  if (name === 'count') return numbers(INT, countsOver(column, frames));
+  if (column === undefined) throw new Unfit(`${name} without an argument`);
+  if (PICKING.has(name)) return picked(column, pickedRows(call, rows), otherwise);
+  const { form } = column.shape;
+  if (name === 'min' || name === 'max') {
+    const ranks =
+      form.kind === 'place' ? ranksOf(form.values, column.values.subarray(0, count), args[0]!.type) : column.values;
+    return picked(column, extremeRows({ shape: column.shape, values: ranks }, frames, name === 'min' ? -1 : 1));
+  }
+  return summed(call, asNumbers(column, args[0]!.type, count), rows);
+}
+
+function summed(
+  { name, args, type }: WindowDescriptor,
+  column: ComputedColumn,
+  { count, frames }: WindowRows,
+): ComputedColumn {
+  const { form } = column.shape;
+  const counts = countsOver(column, frames);
+  let sums: ComputedColumn;
+  if (type.class === 'real' && form.kind === 'real') sums = numbers(REAL, realSums(column.values, frames, counts));
+  else if (type.class === 'decimal' && (form.kind === 'int' || form.kind === 'decimal')) {
+    const scale = form.kind === 'int' ? 0 : form.scale;
+    sums = numbers({ kind: 'decimal', scale }, exactSums(column.values, frames, counts));
+  } else throw new Unfit(`the ${name.toUpperCase()} argument has an unsupported encoding`);
+  return name === 'avg' ? averagesOf(sums, counts, count, { summed: args[0]!.type, type }) : sums;
+}
+
+/** Encodes decimals, which may differ in their number of digits, at the scale of their type. */
+function asNumbers(column: ComputedColumn, type: FieldType, count: number): ComputedColumn {
+  const { form } = column.shape;
+  const scale = type.computedScale ?? type.scale;
+  if (type.class !== 'decimal' || (form.kind === 'decimal' && form.scale === scale)) return column;
+  const [box, unbox] = [boxOf(form), unboxTo({ kind: 'decimal', scale })];
+  return numbers(
+    { kind: 'decimal', scale },
+    Float64Array.from(column.values.subarray(0, count), (number) => unbox(box(number))),
+  );
+}
+
+function numbers(form: Form, values: Int32Array | Float64Array): ComputedColumn {
+  return withActualBounds({ shape: { form, nullable: true, least: 0, greatest: 0 }, values }, values.length);
+}
+
+function constantOf(arg: Expression | undefined, least: number, { evaluation }: WindowRows): number {
+  const number = arg === undefined ? 1 : Number(compileExpression(arg).evaluateRow([], evaluation) ?? -1);
+  if (!Number.isInteger(number) || number < least) throw new Unfit('the window function has an invalid argument');
+  return number;
+}
+
+function ranking({ name, args }: WindowDescriptor, rows: WindowRows): ComputedColumn {
+  const { count, partitions, peers } = rows;
+  const { starts, ends } = partitions;
+  if (name === 'percent_rank' || name === 'cume_dist') {
+    const shares = new Float64Array(count);
+    for (let row = 0; row < count; row++) {
+      const [start, size] = [starts[row]!, ends[row]! - starts[row]!];
+      shares[row] =
+        name === 'cume_dist' ? (peers.ends[row]! - start) / size : (peers.starts[row]! - start) / Math.max(1, size - 1);
+    }
+    return numbers(REAL, shares);
+  }
+  const ranks = new Int32Array(count);
+  if (name === 'row_number') for (let row = 0; row < count; row++) ranks[row] = row - starts[row]! + 1;
+  else if (name === 'rank') for (let row = 0; row < count; row++) ranks[row] = peers.starts[row]! - starts[row]! + 1;
+  else if (name === 'dense_rank') {
+    for (let row = 0; row < count; row++) {
+      ranks[row] = starts[row] === row ? 1 : ranks[row - 1]! + (peers.starts[row] === row ? 1 : 0);
+    }
+  } else {
+    const buckets = constantOf(args[0], 1, rows);
+    for (let row = 0; row < count; row++) ranks[row] = bucketOf(row - starts[row]!, ends[row]! - starts[row]!, buckets);
+  }
+  return numbers(INT, ranks);
+}
+
+/** The first buckets have one row more than the others. */
+function bucketOf(row: number, rows: number, buckets: number): number {
+  const size = Math.floor(rows / buckets);
+  const larger = rows % buckets;
+  const inLarger = larger * (size + 1);
+  return row < inLarger ? Math.floor(row / (size + 1)) + 1 : larger + Math.floor((row - inLarger) / size) + 1;
+}
+
+/** Returns the row whose value each row takes, or −1. */
+function pickedRows({ name, args }: WindowDescriptor, rows: WindowRows): Int32Array {
+  const sources = new Int32Array(rows.count);
+  const isShift = name === 'lag' || name === 'lead';
+  const isLast = name === 'last_value';
+  const { starts, ends } = isShift ? rows.partitions : rows.frames;
+  const distance = constantOf(args[1], isShift ? 0 : 1, rows) * (name === 'lag' ? -1 : 1);
+  for (let row = 0; row < sources.length; row++) {
+    const source = isShift ? row + distance : isLast ? ends[row]! - 1 : starts[row]! + distance - 1;
+    sources[row] = source >= starts[row]! && source < ends[row]! ? source : -1;
+  }
+  return sources;
+}
+
+/** A row without a source takes its value in `otherwise`, or NULL. */
+function picked({ shape, values }: ComputedColumn, sources: Int32Array, otherwise?: ComputedColumn): ComputedColumn {
+  const { form } = shape;
+  const count = sources.length;
+  if (otherwise !== undefined && (form.kind === 'place' || JSON.stringify(form) !== formText(otherwise.shape.form))) {
+    const [own, other] = [boxOf(form), boxOf(otherwise.shape.form)];
+    const at = (row: number) => (sources[row]! < 0 ? other(otherwise.values[row]!) : own(values[sources[row]!]!));
+    return {
+      shape: { form: { kind: 'place', values: { size: count, at } }, nullable: true, least: NO_PLACE, greatest: count },
+      values: sources.map((_, row) => (at(row) === null ? NO_PLACE : row)),
+    };
+  }
+  const [result, missing] =
+    form.kind === 'place' ? [new Int32Array(count), NO_PLACE] : [new Float64Array(count), Number.NaN];
+  for (let row = 0; row < count; row++) {
+    const source = sources[row]!;
+    result[row] = source >= 0 ? values[source]! : otherwise === undefined ? missing : otherwise.values[row]!;
+  }
+  return withActualBounds({ shape: { ...shape, nullable: true }, values: result }, count);
+}
+
+function formText(form: Form): string {
+  return form.kind === 'place' ? '' : JSON.stringify(form);
+}
