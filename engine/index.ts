@@ -211,7 +211,7 @@ export { type HoldingContext, SpillableRowBuffer } from './operator/row-buffer.t
 export { RowByRow } from './operator/row-by-row.ts';
 export { SetOperation, type SetOperationOptions } from './operator/set-operation.ts';
 export { Sort } from './operator/sort.ts';
-export { keyComparator, type SortItem } from './operator/sort-key.ts';
+export type { SortItem } from './operator/sort-key.ts';
 export { Spool } from './operator/spool.ts';
 export { StreamingAggregation } from './operator/streaming-aggregation.ts';
 export { TopN } from './operator/top-n.ts';

@@ -27,7 +27,7 @@ export function isNarrow({ form, nullable, least, greatest }: ColumnShape): bool
 export class NumberRows {
   readonly shapes: readonly ColumnShape[];
   readonly columns: NumberColumn[];
-  readonly #memory: MemoryTracker;
+  protected readonly memory: MemoryTracker;
   #bytes = 0;
   count = 0;
   capacity = FIRST_ROWS;
@@ -35,7 +35,7 @@ export class NumberRows {
   /** Throws error 1037 if the memory quota is exceeded, here and in `grow`. */
   constructor(shapes: readonly ColumnShape[], memory: MemoryTracker) {
     this.shapes = shapes;
-    this.#memory = memory;
+    this.memory = memory;
     this.columns = shapes.map((shape) => (isNarrow(shape) ? new Int32Array(FIRST_ROWS) : new Float64Array(FIRST_ROWS)));
     this.#chargeColumns();
   }
@@ -43,7 +43,7 @@ export class NumberRows {
   /** Charges the current size of the arrays to the memory tracker. */
   #chargeColumns(): void {
     const bytes = this.columns.reduce((sum, column) => sum + column.byteLength, 0);
-    this.#memory.consume(bytes);
+    this.memory.consume(bytes);
     this.#bytes += bytes;
   }
 
@@ -64,7 +64,7 @@ export class NumberRows {
   }
 
   release(): void {
-    this.#memory.release(this.#bytes);
+    this.memory.release(this.#bytes);
     this.#bytes = 0;
   }
 }

@@ -87,10 +87,16 @@ export class OperatorQueryMaker {
 
   #window(input: string): string {
     const partition = this.#pick(['', 'partition by c', 'partition by a % 3', 'partition by a']);
-    const [ordered, whole] = [`over (${partition} order by ${this.#order()} ${this.#pick(FRAMES)})`, `over (${partition})`];
+    const [ordered, whole] = [
+      `over (${partition} order by ${this.#order()} ${this.#pick(FRAMES)})`,
+      `over (${partition})`,
+    ];
     const peers = `over (${partition} order by ${this.#pick(['a', 'b desc', 'c'])})`;
     const rank = this.#pick(RANKS);
-    const a = this.#pick([`${this.#pick(ROW_FUNCTIONS)} ${ordered}`, rank.includes('OVER') ? rank.replace('OVER', peers) : `${rank} ${peers}`]);
+    const a = this.#pick([
+      `${this.#pick(ROW_FUNCTIONS)} ${ordered}`,
+      rank.includes('OVER') ? rank.replace('OVER', peers) : `${rank} ${peers}`,
+    ]);
     const amount = this.#pick(AMOUNT_FUNCTIONS);
     // Functions that tell equal rows apart share one window, so that their results stay together.
     const b = `${amount} ${amount.startsWith('lag') ? ordered : this.#pick([ordered, whole, peers])}`;
@@ -107,7 +113,8 @@ export class OperatorQueryMaker {
       'x.a > y.a + 25 and x.a < y.a + 28',
     ]);
     const join = this.#pick(['join', 'left join', 'exists', 'not exists']);
-    if (join.endsWith('join')) return `select x.a, y.b, ${this.#pick(['x', 'y'])}.c from ${left} x ${join} ${right} y on ${condition}`;
+    if (join.endsWith('join'))
+      return `select x.a, y.b, ${this.#pick(['x', 'y'])}.c from ${left} x ${join} ${right} y on ${condition}`;
     return `select * from ${left} x where ${join} (select 1 from ${right} y where ${condition})`;
   }
 }

@@ -1,6 +1,5 @@
 /** Tests that random queries over all column types give the same results on columnar replicas and the row store. */
 
-import { OperatorQueryMaker } from './operator-queries.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { pause, realEnv, SeededRandom } from '../../../base/index.ts';
@@ -9,6 +8,7 @@ import { QueryMaker, TABLES } from '../pushdown/random-queries.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { type ColumnarServer, startColumnarServer } from './columnar-server.ts';
 import { startSeveralNodes } from './memory-nodes.ts';
+import { OperatorQueryMaker } from './operator-queries.ts';
 
 const QUERIES = Number(process.env['COLUMNAR_QUERIES'] ?? 150);
 const SEED = Number(process.env['COLUMNAR_SEED'] ?? 1);

@@ -10,14 +10,16 @@ import {
   decimalType,
   type Expression,
   type FieldType,
+  type MemoryTracker,
   withNullable,
 } from '../../../../engine/index.ts';
 import { NO_PLACE } from '../form.ts';
 import type { ColumnShape } from '../number-rows.ts';
-import { ranksOf } from '../sort/place-order.ts';
+import { RankedPlaces } from '../sort/place-order.ts';
 import type { ComputedRows } from '../source.ts';
 import { NO_ROWS, newScope, type Stream, streamOf, withStep } from '../stream.ts';
 import { NULL_TERM, type Term, TermWriter } from '../term.ts';
+import { ranksOf } from '../text/ranks.ts';
 import { allOf, columnsIn } from '../wanted-columns.ts';
 import { averagesOf } from './averages.ts';
 import { type ComputedColumn, columnsOfRows, rowsOfColumns, withActualBounds } from './buffers.ts';
@@ -119,7 +121,7 @@ export async function groupingSetsStream(
   if (count === 0) return NO_ROWS;
   const columns = columnsOfRows(finest);
   builder.memory.consume(count * groups.length * Int32Array.BYTES_PER_ELEMENT);
-  const keys = new Map(groups.map(({ type }, k) => [k, canonical(columns[k]!, count, type)]));
+  const keys = new Map(groups.map(({ type }, k) => [k, canonical(columns[k]!, count, type, builder.memory)]));
   const known: Level[] = [{ keys, partials: columns.slice(groups.length), count }];
   const levels = new Map<readonly number[], Level>();
   for (const set of sets.toSorted((one, other) => other.length - one.length)) {
@@ -148,17 +150,13 @@ export async function groupingSetsStream(
 }
 
 /** Returns a column in which equal values have the same number. */
-function canonical(column: ComputedColumn, count: number, type: FieldType): ComputedColumn {
+function canonical(column: ComputedColumn, count: number, type: FieldType, memory: MemoryTracker): ComputedColumn {
   const { shape, values } = column;
   if (shape.form.kind !== 'place') return withActualBounds(column, count);
-  const all = shape.form.values;
-  const ranks = ranksOf(all, values.subarray(0, count), type);
-  let size = 0;
-  for (let row = 0; row < count; row++) size = Math.max(size, ranks[row]! + 1);
-  const firsts = new Int32Array(size);
-  for (let row = count - 1; row >= 0; row--) if (ranks[row]! >= 0) firsts[ranks[row]!] = values[row]!;
-  const form = { kind: 'place', values: { size, at: (rank: number) => all.at(firsts[rank]!) } } as const;
-  return { shape: { form, nullable: true, least: NO_PLACE, greatest: size }, values: ranks };
+  const ranks = ranksOf(values, count, shape.form.values, type, memory);
+  const ranked = new RankedPlaces(shape.form.values, values, ranks, type);
+  const form = { kind: 'place', values: ranked } as const;
+  return { shape: { form, nullable: true, least: NO_PLACE, greatest: ranked.size }, values: ranks };
 }
 
 /** Merges the groups of a finer set. Canonical places are grouped as plain integers. */

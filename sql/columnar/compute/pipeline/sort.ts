@@ -93,7 +93,9 @@ async function sorted(
   keep: number,
 ): Promise<Int32Array> {
   builder.memory.consume(rows.count * ORDER_BYTES);
-  const order = await builder.paced(orderOf(sortColumnsOf(rows, keys), rows.count, Math.min(keep, rows.count)));
+  const order = await builder.paced(
+    orderOf(sortColumnsOf(rows, keys), rows.count, Math.min(keep, rows.count), builder.memory),
+  );
   builder.memory.release(rows.count * (ORDER_BYTES - Int32Array.BYTES_PER_ELEMENT));
   return order;
 }

@@ -61,7 +61,14 @@ export async function windowStream(builder: PipelineBuilder, plan: PlanOf<'windo
   };
   const partitions = rangesAfter(partitionBy);
   const peers = orderBy.length === 0 ? partitions : rangesAfter(orderBy);
-  const window = { count, partitions, peers, frames: framesOf(plan.frame, partitions, peers, evaluation), evaluation };
+  const window = {
+    count,
+    partitions,
+    peers,
+    frames: framesOf(plan.frame, partitions, peers, evaluation),
+    evaluation,
+    memory,
+  };
   const output = columns.slice(0, kept.size);
   for (const { descriptor } of calls) {
     await builder.pacing.pause();

@@ -1,46 +1,48 @@
-/** The sort order of values that loops refer to by position. */
+/** The sort order of places, including NULL and lists that are already in order. */
 
-import { type Datum, type FieldType, keyComparator } from '../../../../engine/index.ts';
-import { NO_PLACE, type Places } from '../form.ts';
+import type { Datum, FieldType, MemoryTracker } from '../../../../engine/index.ts';
+import type { Places } from '../form.ts';
 import type { NumberColumn } from '../number-rows.ts';
+import { type PlaceComparator, placeComparator, ranksOf } from '../text/ranks.ts';
 
-function sortKeyOf(values: Places, type: FieldType): (place: number) => Datum {
-  if (type.class !== 'string') return (place) => values.at(place);
-  return (place) => type.collation.sortKey(values.at(place) as string);
+/** Distinct values in ascending order under one type, so that each place is a rank. */
+export class RankedPlaces implements Places {
+  readonly size: number;
+  readonly #type: FieldType;
+  readonly #values: Places;
+  /** For each rank, the first place of `#values` that has it. */
+  readonly #firsts: Int32Array;
+
+  constructor(values: Places, places: NumberColumn, ranks: Int32Array, type: FieldType) {
+    let size = 0;
+    for (let row = 0; row < ranks.length; row++) size = Math.max(size, ranks[row]! + 1);
+    const firsts = new Int32Array(size).fill(places[ranks.indexOf(size - 1)] ?? 0);
+    for (let row = ranks.length - 1; row >= 0; row--) if (ranks[row]! >= 0) firsts[ranks[row]!] = places[row]!;
+    this.size = size;
+    this.#type = type;
+    this.#values = values;
+    this.#firsts = firsts;
+  }
+
+  at(rank: number): Datum {
+    return this.#values.at(this.#firsts[rank]!);
+  }
+
+  isInOrderOf(type: FieldType): boolean {
+    return type.class === this.#type.class && type.collation === this.#type.collation;
+  }
 }
 
-/** Returns the dense rank of each place's value, from 0. NULL gets NO_PLACE. */
-export function ranksOf(values: Places, places: NumberColumn, type: FieldType): Int32Array {
-  const numbers = new Map<number, number>();
-  const keyOf = sortKeyOf(values, type);
-  const keys: Datum[] = [];
-  const ranks = new Int32Array(places.length);
-  for (let i = 0; i < places.length; i++) {
-    const place = places[i]!;
-    let number = place < 0 ? NO_PLACE : numbers.get(place);
-    if (number === undefined) {
-      number = keys.push(keyOf(place)) - 1;
-      numbers.set(place, number);
-    }
-    ranks[i] = number;
-  }
-  const compare = keyComparator(type);
-  const sorted = keys.map((_, n) => n).sort((one, other) => compare(keys[one]!, keys[other]!));
-  const rankOf = new Int32Array(keys.length);
-  for (let at = 1; at < sorted.length; at++) {
-    const [before, own] = [sorted[at - 1]!, sorted[at]!];
-    rankOf[own] = rankOf[before]! + (compare(keys[before]!, keys[own]!) === 0 ? 0 : 1);
-  }
-  for (let i = 0; i < ranks.length; i++) if (ranks[i]! >= 0) ranks[i] = rankOf[ranks[i]!]!;
-  return ranks;
+/** Like `ranksOf`, for all of the places. The result may be `places` itself. */
+export function ranksIn(values: Places, places: NumberColumn, type: FieldType, memory: MemoryTracker): NumberColumn {
+  return values instanceof RankedPlaces && values.isInOrderOf(type)
+    ? places
+    : ranksOf(places, places.length, values, type, memory);
 }
 
 /** Returns a comparator of places, with NULL first. */
-export function placeComparator(values: Places, type: FieldType): (one: number, other: number) => number {
-  const [keyOf, compare] = [sortKeyOf(values, type), keyComparator(type)];
-  return (one, other) => {
-    if (one === other) return 0;
-    if (one < 0 || other < 0) return one - other;
-    return compare(keyOf(one), keyOf(other));
-  };
+export function nullsFirstOrder(values: Places, type: FieldType): PlaceComparator {
+  if (values instanceof RankedPlaces && values.isInOrderOf(type)) return (one, other) => one - other;
+  const compare = placeComparator(values, type);
+  return (one, other) => (one < 0 || other < 0 ? one - other : compare(one, other));
 }

@@ -3,6 +3,7 @@
  * that tie are sorted by the next word. A later key, such as a string, therefore costs nothing unless it decides.
  */
 
+import type { MemoryTracker } from '../../../../engine/index.ts';
 import { type SortColumn, wordsOf } from './sort-words.ts';
 
 /** Up to this many rows are sorted by insertion. */
@@ -19,7 +20,12 @@ interface Items {
 }
 
 /** Returns the numbers of the first `keep` rows in sort order. The generator yields whenever the caller may pause. */
-export function* orderOf(keys: readonly SortColumn[], count: number, keep = count): Generator<void, Int32Array> {
+export function* orderOf(
+  keys: readonly SortColumn[],
+  count: number,
+  keep: number,
+  memory: MemoryTracker,
+): Generator<void, Int32Array> {
   const order = new Int32Array(count);
   for (let row = 0; row < count; row++) order[row] = row;
   const scratch = { otherRows: new Int32Array(count), otherWords: new Uint32Array(count) };
@@ -27,7 +33,8 @@ export function* orderOf(keys: readonly SortColumn[], count: number, keep = coun
   let ties = count > 1 ? [0, count] : [];
   for (const key of keys) {
     if (ties.length === 0) break;
-    for (const read of wordsOf(key, count)) {
+    for (const read of wordsOf(key, count, memory)) {
+      if (ties.length === 0) break;
       const rows = rowsIn(order, ties);
       ties = yield* sortTies(order, ties, { rows, words: read(rows), ...scratch }, keep);
     }
@@ -36,8 +43,8 @@ export function* orderOf(keys: readonly SortColumn[], count: number, keep = coun
 }
 
 /** Runs a sort without pauses. */
-export function orderNow(keys: readonly SortColumn[], count: number, keep = count): Int32Array {
-  const steps = orderOf(keys, count, keep);
+export function orderNow(keys: readonly SortColumn[], count: number, keep: number, memory: MemoryTracker): Int32Array {
+  const steps = orderOf(keys, count, keep, memory);
   for (;;) {
     const step = steps.next();
     if (step.done === true) return step.value;

@@ -1,9 +1,10 @@
-/** Normalized sort keys. A key becomes one or two unsigned 32-bit words that sort as its values do, with NULL first. */
+/** Normalized sort keys. A key becomes a few unsigned 32-bit words that sort as its values do, with NULL first. */
 
-import type { FieldType } from '../../../../engine/index.ts';
+import type { FieldType, MemoryTracker } from '../../../../engine/index.ts';
 import type { Form } from '../form.ts';
 import type { NumberColumn } from '../number-rows.ts';
-import { ranksOf } from './place-order.ts';
+import { WidePlaces } from '../wide/wide-places.ts';
+import { ranksIn } from './place-order.ts';
 
 export interface SortKey {
   readonly type: FieldType;
@@ -21,8 +22,8 @@ export type WordReader = (rows: Int32Array) => Uint32Array;
 const WORD = 2 ** 32;
 
 /** Returns the readers of a key's words, the most significant first. A key with only one value has none. */
-export function wordsOf(column: SortColumn, count: number): readonly WordReader[] {
-  const readers = ascendingWords(column, count);
+export function wordsOf(column: SortColumn, count: number, memory: MemoryTracker): readonly WordReader[] {
+  const readers = ascendingWords(column, count, memory);
   return column.descending ? readers.map((read) => (rows) => inverted(read(rows))) : readers;
 }
 
@@ -31,13 +32,18 @@ function inverted(words: Uint32Array): Uint32Array {
   return words;
 }
 
-function ascendingWords({ form, values, type }: SortColumn, count: number): readonly WordReader[] {
+function ascendingWords(
+  { form, values, type }: SortColumn,
+  count: number,
+  memory: MemoryTracker,
+): readonly WordReader[] {
   if (form.kind === 'place') {
+    if (form.values instanceof WidePlaces) return limbWords(form.values, values);
     return [
       (rows) => {
         const places = new Int32Array(rows.length);
         for (let i = 0; i < rows.length; i++) places[i] = values[rows[i]!]!;
-        const ranks = ranksOf(form.values, places, type);
+        const ranks = ranksIn(form.values, places, type, memory);
         const words = new Uint32Array(rows.length);
         for (let i = 0; i < words.length; i++) words[i] = ranks[i]! + 1;
         return words;
@@ -54,6 +60,21 @@ function ascendingWords({ form, values, type }: SortColumn, count: number): read
   const unit = 2 ** Math.ceil(Math.log2(range / WORD) + 1e-9);
   // The second word overlaps the first, which does not matter among rows whose first words are equal.
   return [(rows) => offsetWords(values, rows, least, 1 / unit), (rows) => offsetWords(values, rows, least, 1)];
+}
+
+function limbWords(wide: WidePlaces, places: NumberColumn): readonly WordReader[] {
+  const reader =
+    (wordOf: (place: number) => number): WordReader =>
+    (rows) => {
+      const words = new Uint32Array(rows.length);
+      for (let i = 0; i < rows.length; i++) words[i] = wordOf(places[rows[i]!]!);
+      return words;
+    };
+  const limbs = Array.from({ length: wide.limbCount }, (_, n) => {
+    const sign = n === 0 && !wide.isUnsigned ? 1 << 31 : 0;
+    return reader((place) => wide.limb(place, wide.limbCount - 1 - n) ^ sign);
+  });
+  return [reader((place) => (place < 0 ? 0 : 1)), ...limbs];
 }
 
 /** Returns the actual bounds of the first `count` numbers. */

@@ -7,7 +7,7 @@ import type { MemoryTracker } from '../../../../engine/index.ts';
 import type { KernelWriter } from '../kernel.ts';
 import { type ColumnShape, NumberRows } from '../number-rows.ts';
 import type { Term } from '../term.ts';
-import { placeComparator } from './place-order.ts';
+import { nullsFirstOrder } from './place-order.ts';
 import { orderNow } from './row-order.ts';
 import type { SortColumn, SortKey } from './sort-words.ts';
 
@@ -45,7 +45,7 @@ export class Threshold {
       const { type, descending } = this.keys[k]!;
       let [own, last] = [nullable ? `(${code} === ${code} ? ${code} : -Infinity)` : code, `${numbers}[${k}]`];
       if (form.kind === 'place') {
-        const compare = writer.constant(this, `order ${k}`, () => placeComparator(form.values, type));
+        const compare = writer.constant(this, `order ${k}`, () => nullsFirstOrder(form.values, type));
         [own, last] = [`${compare}(${code}, ${last} | 0)`, '0'];
       }
       const name = writer.bind(own);
@@ -72,7 +72,7 @@ export class TopRows extends NumberRows {
       this.grow();
       return;
     }
-    const order = orderNow(sortColumnsOf(this, this.#threshold.keys), this.count, this.#keep);
+    const order = orderNow(sortColumnsOf(this, this.#threshold.keys), this.count, this.#keep, this.memory);
     const kept = new Float64Array(order.length);
     for (const column of this.columns) {
       for (let i = 0; i < order.length; i++) kept[i] = column[order[i]!]!;

@@ -4,7 +4,7 @@ import { compileExpression, type EvaluationContext, type FieldType } from '../..
 import type { FrameBound, WindowFrame } from '../../../plan/logical-plan.ts';
 import { Unfit } from '../form.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
-import { placeComparator } from '../sort/place-order.ts';
+import { nullsFirstOrder } from '../sort/place-order.ts';
 
 export interface WindowKey extends ComputedColumn {
   readonly type: FieldType;
@@ -19,7 +19,7 @@ export interface Ranges {
 /** Sets `changes[row]` to 1 where a key differs from that of the row before. */
 export function markChanges(keys: readonly WindowKey[], changes: Uint8Array): void {
   for (const { shape, values, type } of keys) {
-    const compare = shape.form.kind === 'place' ? placeComparator(shape.form.values, type) : undefined;
+    const compare = shape.form.kind === 'place' ? nullsFirstOrder(shape.form.values, type) : undefined;
     for (let row = 1; row < changes.length; row++) {
       const before = values[row - 1]!;
       const own = values[row]!;

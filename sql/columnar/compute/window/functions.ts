@@ -5,12 +5,13 @@ import {
   type EvaluationContext,
   type Expression,
   type FieldType,
+  type MemoryTracker,
   type WindowDescriptor,
 } from '../../../../engine/index.ts';
 import { boxOf, type Form, NO_PLACE, Unfit, unboxTo } from '../form.ts';
 import { averagesOf } from '../pipeline/averages.ts';
 import { type ComputedColumn, withActualBounds } from '../pipeline/buffers.ts';
-import { ranksOf } from '../sort/place-order.ts';
+import { ranksIn } from '../sort/place-order.ts';
 import { countsOver, exactSums, extremeRows, realSums } from './aggregates.ts';
 import type { Ranges } from './frames.ts';
 
@@ -20,6 +21,7 @@ export interface WindowRows {
   readonly peers: Ranges;
   readonly frames: Ranges;
   readonly evaluation: EvaluationContext;
+  readonly memory: MemoryTracker;
 }
 
 const RANKING: ReadonlySet<string> = new Set([
@@ -64,7 +66,9 @@ export function windowColumn(
   const { form } = column.shape;
   if (name === 'min' || name === 'max') {
     const ranks =
-      form.kind === 'place' ? ranksOf(form.values, column.values.subarray(0, count), args[0]!.type) : column.values;
+      form.kind === 'place'
+        ? ranksIn(form.values, column.values.subarray(0, count), args[0]!.type, rows.memory)
+        : column.values;
     return picked(column, extremeRows({ shape: column.shape, values: ranks }, frames, name === 'min' ? -1 : 1));
   }
   return summed(call, asNumbers(column, args[0]!.type, count), rows);
