@@ -208,6 +208,7 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
               copiesMegabytes: COPIES_HEAP_MEGABYTES,
               temporaryDirectory: aside,
               directory: isStored ? join(place, 'columnar') : undefined,
+              isInMemory: !isStored,
             },
     }),
     (it) => it.close(),

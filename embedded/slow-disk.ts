@@ -26,6 +26,7 @@ export function slowed(disk: Disk, faults: Faults): Disk {
   return {
     open: async (path, options) => slowedFile(await disk.open(path, options)),
     readFile: (path) => disk.readFile(path),
+    readRangeNow: (path, offset, into) => disk.readRangeNow(path, offset, into),
     replaceFile: (path, contents) => disk.replaceFile(path, contents),
     list: (directory) => disk.list(directory),
     makeDirectory: (path, options) => disk.makeDirectory(path, options),

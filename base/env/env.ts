@@ -125,6 +125,11 @@ export interface Disk {
   ): Promise<DiskFile>;
   readFile(path: string): Promise<Uint8Array | undefined>;
   /**
+   * Fills `into` from `offset` on, synchronously, and returns the number of bytes, which is smaller only at the end of
+   * the file. Throws DiskError.
+   */
+  readRangeNow(path: string, offset: number, into: Uint8Array): number;
+  /**
    * Replaces a small file atomically and durably: writes a temporary file, syncs it, renames it and syncs the
    * directory.
    */

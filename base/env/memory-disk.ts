@@ -157,6 +157,14 @@ export class MemoryDisk implements Disk {
     return file?.read(0, file.size);
   }
 
+  readRangeNow(path: string, offset: number, into: Uint8Array): number {
+    const file = this.#files.get(path);
+    if (file === undefined) throw new DiskError('ENOENT', `${path}: no such file`);
+    const bytes = file.read(Math.min(offset, file.size), into.length);
+    into.set(bytes);
+    return bytes.length;
+  }
+
   async replaceFile(path: string, contents: Uint8Array): Promise<void> {
     const file = new MemoryFile();
     file.write(0, [contents]);

@@ -26,7 +26,7 @@ import { AutomaticTables, type Budget } from './automatic-tables.ts';
 import { FIRST_RETRY_MS, LINGER_MS, MAX_RETRY_MS, POLL_MS, STEADY_MS, STOPPING_MS, TRIM_MS } from './limits.ts';
 import type { NodeTable } from './nodes/node-status.ts';
 import { type KeepsFiles, ReplicaFeeder } from './replica-feeder.ts';
-import { decodeReplicaAck, type ReplicaAck, tableOfFiles } from './replica-frames.ts';
+import { decodeReplicaAck, IN_MEMORY, type ReplicaAck, tableOfFiles } from './replica-frames.ts';
 import { type Shard, shardText } from './shard.ts';
 
 export interface ColumnarSettings {
@@ -35,16 +35,15 @@ export interface ColumnarSettings {
   /** The script that the process runs. It creates a `Helper` with `ReplicaStore`. */
   readonly script: string;
   readonly heapMegabytes: number;
-  /**
-   * The memory limit for all replicas together, in addition to the heap. A replica that would exceed it fails, and its
-   * table is read from the row store.
-   */
+  /** The memory quota of all replicas together, in addition to the heap. What exceeds it is read from files. */
   readonly copiesMegabytes: number;
   readonly temporaryDirectory: string;
   /**
    * A directory, used for nothing else, in which replicas are persisted. Without it, they are rebuilt after a restart.
    */
   readonly directory?: string | undefined;
+  /** Without `directory`, segments are kept in memory instead of the temporary directory. */
+  readonly isInMemory?: boolean | undefined;
   /** The shard of each table that is stored here. If absent, all rows are. */
   readonly shard?: Shard | undefined;
   /**
@@ -304,7 +303,7 @@ export class ColumnarReplicas implements ColumnarStatus {
       heapMegabytes,
       directory,
       String(copiesMegabytes),
-      kept ?? '',
+      kept ?? (this.#settings.isInMemory === true ? IN_MEMORY : ''),
       shard === undefined ? '' : shardText(shard),
     );
     void process.ending.then(() => {

@@ -110,3 +110,6 @@ export const filesOf = (tableId: number): string => `${FILES}${tableId}`;
 /** Returns the table id for a subdirectory name, or undefined for any other name. */
 export const tableOfFiles = (name: string): number | undefined =>
   name.startsWith(FILES) ? Number(name.slice(FILES.length)) : undefined;
+
+/** Passed to the replica process instead of a directory, if it must keep its segments in memory. */
+export const IN_MEMORY = ':memory:';

@@ -5,7 +5,7 @@
 
 import { ExpectedError } from '../../base/index.ts';
 import { SqlError } from '../../engine/index.ts';
-import { TransactionError, type TransactionErrorKind } from '../../tikv-lite/index.ts';
+import { SegmentDamaged, TransactionError, type TransactionErrorKind } from '../../tikv-lite/index.ts';
 import { pack, unpack } from './packing.ts';
 
 /**
@@ -33,7 +33,9 @@ function describe(error: unknown): PackedFailure {
   if (error instanceof TransactionError) {
     return { kind: 'transaction', of: error.kind, message: error.message, key: error.key };
   }
-  if (error instanceof ColumnsUnavailable) return { kind: 'columns', message: error.message };
+  if (error instanceof ColumnsUnavailable || error instanceof SegmentDamaged) {
+    return { kind: 'columns', message: error.message };
+  }
   return error instanceof Error
     ? { kind: 'other', message: error.message, stack: error.stack }
     : { kind: 'other', message: String(error), stack: undefined };

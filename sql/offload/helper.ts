@@ -42,6 +42,8 @@ export interface HostedReplicas {
    * replicas are sharded.
    */
   compilerAt(ts: Ts, nodes?: NodeCalls): PlanCompiler;
+  /** Keeps the files that a query may read until the returned function is called. */
+  hold(): () => void;
   /** Returns the distributed form of a plan. */
   distribute(plan: PreparedPlan, nodes: number): PreparedPlan;
   /** Returns the sink for a plan fragment's rows. */
@@ -227,7 +229,11 @@ export class Helper {
     }
     const statement = new HelperStatement(number, this.#link);
     this.#statements.set(number, statement);
-    void statement.run(frame.body, this.#options, this.#memory).finally(() => this.#statements.delete(number));
+    const release = this.#options.copies?.hold();
+    void statement.run(frame.body, this.#options, this.#memory).finally(() => {
+      this.#statements.delete(number);
+      release?.();
+    });
   }
 }
 

@@ -17,7 +17,7 @@ import { FORMAT as PD_MEMBERS } from '../../pd/replica/open-member.ts';
 import { MEMBER_FORMAT as PD_DIRECTORY, FORMAT as PD_STATE } from '../../pd/state/durable-state.ts';
 import { EVENT_FORMAT as BINLOG_EVENTS } from '../../sql/catalog/binlog-records.ts';
 import { FORMAT as XA_RECORDS } from '../../sql/catalog/xa-records.ts';
-import { FORMAT as COLUMNAR_REPLICA_FILES } from '../../sql/columnar/worker/replica-files.ts';
+import { FORMAT as COLUMNAR_REPLICA_FILES } from '../../sql/columnar/worker/manifest.ts';
 import { FORMAT as PLAN_BINDINGS } from '../../sql/plan-bindings/binding-store.ts';
 import { FORMAT as REPLICATION_CHANNELS } from '../../sql/replication/channels/channel-records.ts';
 import { FORMAT as TABLE_STATISTICS } from '../../sql/statistics/collected-table.ts';

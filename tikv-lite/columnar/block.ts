@@ -1,171 +1,95 @@
 /**
- * A block of a columnar replica: up to 65,536 rows, stored by column. For MVCC, each row records when it was added and
- * when it was removed, as offsets from the table's base timestamp. Rows are only appended and their values never
- * change. A deletion only sets the row's removal time.
+ * The open block of a columnar replica, which takes new rows until it is sealed into a segment. Rows are only appended
+ * and their values never change. For MVCC, each row records when it was added, as an offset from the table's base
+ * timestamp.
  */
 
 import type { ColumnId } from '../../base/index.ts';
-import type { Datum } from '../../engine/index.ts';
+import type { Datum, PackedRows } from '../../engine/index.ts';
 import { ensureCapacity } from './array-growth.ts';
-import type { Column, ColumnPart } from './column.ts';
-import { BLOCK_ROWS } from './limits.ts';
-import { type PartSummary, summaryOf } from './part-summary.ts';
-import type { SavedBlock } from './saved-table.ts';
+import type { Column } from './column.ts';
+import { summaryOf } from './part-summary.ts';
+import { Removals } from './removals.ts';
+import { KeyList, NO_ROW } from './row-keys.ts';
+import type { BlockContents } from './table-view.ts';
 
-/** Later than any time. */
-const NEVER = Number.POSITIVE_INFINITY;
-const FIRST_ROWS = 1024;
-/** The approximate memory for a row's key and its hash table slot. */
-const KEY_BYTES = 20;
+/** The approximate memory for an entry of the key index, in addition to its characters. */
+const INDEX_ENTRY_BYTES = 64;
 
-/** An immutable view of a block for one reader. */
-export interface BlockView {
-  /** Rows 0 to length − 1. */
-  readonly length: number;
-  /** The rows visible at the reader's timestamp, ascending; undefined if all are. */
-  readonly rows: Int32Array | undefined;
-  /**
-   * Describes a column without any I/O. Returns undefined for a column added after these rows, which all have its
-   * original default value.
-   */
-  summary(column: ColumnId): PartSummary | undefined;
-  /**
-   * Returns the values of a column, or undefined as `summary` does. It may have to read and decode them, and throws if
-   * their file is damaged. The table may be much larger than memory, so the caller must not keep the parts of all blocks.
-   */
-  part(column: ColumnId): ColumnPart | undefined;
-  /** Returns the integer handle of a row, or null if the handle is not an integer. */
-  handles(place: number): Datum;
-}
-
-export class Block {
+export class OpenBlock {
   readonly columns: ReadonlyMap<ColumnId, Column>;
-  length = 0;
+  readonly keys = new KeyList();
+  readonly removals = new Removals();
   /** The insertion times. Undefined if all rows existed at the base timestamp. */
   #added: Float64Array | undefined;
   #lastAdded = 0;
-  /** The removal times. Undefined if no row has been removed. */
-  #removed: Float64Array | undefined;
-  #removedCount = 0;
+  /** The newest row of each key. It is built by the first lookup, so the initial load does not pay for it. */
+  readonly #index = new Map<string, number>();
+  #indexedRows = 0;
+  #contents: BlockContents | undefined;
 
-  /** The identity of the block for the code that persists it. */
-  readonly owner: object;
-  readonly #capacity: number;
-
-  /** `capacity`: at most BLOCK_ROWS. */
-  constructor(columns: ReadonlyMap<ColumnId, Column>, capacity: number, owner?: object) {
+  constructor(columns: ReadonlyMap<ColumnId, Column>) {
     this.columns = columns;
-    this.#capacity = capacity;
-    this.owner = owner ?? this;
   }
 
-  /** Restores a saved block. */
-  static of(columns: ReadonlyMap<ColumnId, Column>, { owner, length, added, removed }: SavedBlock): Block {
-    const block = new Block(columns, BLOCK_ROWS, owner);
-    block.length = length;
-    if (added !== undefined) {
-      block.#added = added;
-      for (let place = 0; place < length; place++) block.#lastAdded = Math.max(block.#lastAdded, added[place]!);
-    }
-    for (const [i, place] of removed.places.entries()) block.setRemoved(place, removed.times[i]!);
-    return block;
-  }
-
-  save(): Omit<SavedBlock, 'keys'> {
-    const places: number[] = [];
-    const removed = this.#removed;
-    if (removed !== undefined) {
-      for (let place = 0; place < this.length; place++) if (removed[place] !== NEVER) places.push(place);
-    }
-    return {
-      owner: this.owner,
-      length: this.length,
-      columns: [...this.columns].map(([id, { part }]) => ({ id, part })),
-      added: this.#added,
-      removed: {
-        places: Int32Array.from(places),
-        times: Float64Array.from(places, (place) => removed![place]!),
-      },
-    };
-  }
-
-  get room(): number {
-    return this.#capacity - this.length;
+  get length(): number {
+    return this.keys.length;
   }
 
   /** The approximate memory size. */
   get bytes(): number {
-    let bytes = this.length * KEY_BYTES + (this.#added?.byteLength ?? 0) + (this.#removed?.byteLength ?? 0);
+    let bytes = this.keys.size + this.removals.bytes + (this.#added?.byteLength ?? 0);
+    if (this.#index.size > 0) bytes += this.#index.size * INDEX_ENTRY_BYTES + this.keys.bytes.length;
     for (const column of this.columns.values()) bytes += column.bytes;
     return bytes;
   }
 
-  get removedCount(): number {
-    return this.#removedCount;
+  get largestColumnBytes(): number {
+    let bytes = 0;
+    for (const column of this.columns.values()) bytes = Math.max(bytes, column.bytes);
+    return bytes;
   }
 
-  /** `values`: by column, in the order of the block's columns. */
-  append(values: readonly (readonly Datum[])[], count: number): void {
+  /** `values` has an array for each column, in the block's order. Rows of the initial snapshot have no `times`. */
+  append(rows: PackedRows, values: readonly (readonly Datum[])[], times?: Float64Array): void {
+    const first = this.length;
     let at = 0;
     for (const column of this.columns.values()) column.append(values[at++]!);
-    this.length += count;
-    if (this.#added !== undefined) this.#added = ensureCapacity(this.#added, this.length);
-    if (this.#removed !== undefined) this.#removed = ensureCapacity(this.#removed, this.length, NEVER);
+    this.keys.addRows(rows);
+    this.#contents = undefined;
+    if (times === undefined) return;
+    this.#added = ensureCapacity(this.#added ?? new Float64Array(0), this.length);
+    this.#added.set(times, first);
+    this.#lastAdded = times.reduce((last, time) => Math.max(last, time), this.#lastAdded);
   }
 
-  addedAt(place: number): number {
-    return this.#added === undefined ? 0 : this.#added[place]!;
+  /** Returns the live row with this key, or NO_ROW. */
+  find(key: string): number {
+    for (; this.#indexedRows < this.length; this.#indexedRows++) {
+      this.#index.set(this.keys.keyAt(this.#indexedRows), this.#indexedRows);
+    }
+    const place = this.#index.get(key);
+    return place === undefined || this.removals.has(place) ? NO_ROW : place;
   }
 
-  removedAt(place: number): number {
-    return this.#removed === undefined ? NEVER : this.#removed[place]!;
-  }
-
-  setAdded(place: number, time: number): void {
-    this.#added ??= ensureCapacity(new Float64Array(FIRST_ROWS), this.length);
-    this.#added[place] = time;
-    this.#lastAdded = Math.max(this.#lastAdded, time);
-  }
-
-  setRemoved(place: number, time: number): void {
-    this.#removed ??= ensureCapacity(new Float64Array(FIRST_ROWS).fill(NEVER), this.length, NEVER);
-    if (this.#removed[place] === NEVER) this.#removedCount++;
-    this.#removed[place] = time;
-  }
-
-  /** Returns the number of rows removed at or before `time`. */
-  removedBy(time: number): number {
-    if (this.#removed === undefined) return 0;
-    let count = 0;
-    for (let place = 0; place < this.length; place++) if (this.#removed[place]! <= time) count++;
-    return count;
-  }
-
-  /** Returns the view at `time`. `handles` maps a row index to its handle. */
-  view(time: number, handles: (place: number) => Datum): BlockView {
+  /** The current rows. It is the same object until more are appended. */
+  get contents(): BlockContents {
+    if (this.#contents !== undefined) return this.#contents;
+    const { length } = this;
+    const added = this.#added;
+    const keys = new KeyList(length, this.keys.ends, this.keys.bytes);
     const parts = new Map([...this.columns].map(([id, { part }]) => [id, part]));
     const summaries = new Map([...this.columns].map(([id, { part, bytes }]) => [id, summaryOf(part, bytes)]));
-    return {
-      length: this.length,
-      rows: this.#rowsAt(time),
+    this.#contents = {
+      length,
+      columnIds: [...parts.keys()],
+      lastAdded: this.#lastAdded,
       summary: (column) => summaries.get(column),
       part: (column) => parts.get(column),
-      handles,
+      added: () => added,
+      keys: () => keys,
+      hasWideHandles: () => keys.hasWideHandles(),
     };
-  }
-
-  #rowsAt(time: number): Int32Array | undefined {
-    const { length } = this;
-    const [added, removed] = [this.#added, this.#removed];
-    const areAllAdded = added === undefined || this.#lastAdded <= time;
-    if (areAllAdded && removed === undefined) return undefined;
-    const rows = new Int32Array(length);
-    let count = 0;
-    for (let place = 0; place < length; place++) {
-      rows[count] = place;
-      const isThere = (areAllAdded || added[place]! <= time) && (removed === undefined || removed[place]! > time);
-      count += isThere ? 1 : 0;
-    }
-    return count === length ? undefined : rows.subarray(0, count);
+    return this.#contents;
   }
 }

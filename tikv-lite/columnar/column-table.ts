@@ -3,10 +3,11 @@
  * row is marked as removed and appended again. Each row records when it was added and removed, so a reader at any
  * retained timestamp sees the same data as in the row store.
  *
- * Changes are buffered until the resolved timestamp (`resolvedTs`) has passed them.
+ * New rows go to one open block, and all other blocks are sealed into segments. Changes are buffered until the resolved
+ * timestamp (`resolvedTs`) has passed them. After any error, the table must be discarded.
  */
 
-import { type ColumnId, earlierTs, type Ts } from '../../base/index.ts';
+import { earlierTs, type Ts } from '../../base/index.ts';
 import {
   type ColumnInfo,
   type Datum,
@@ -19,133 +20,114 @@ import {
   type TableInfo,
   type TimeZone,
 } from '../../engine/index.ts';
-import { Block, type BlockView } from './block.ts';
-import { ByteKeys } from './byte-keys.ts';
+import { OpenBlock } from './block.ts';
 import type { ChangeBatch } from './change-batch.ts';
-import { Column, valuesIn } from './column.ts';
-import { Dictionary } from './dictionary.ts';
-import { IntegerKeys } from './integer-keys.ts';
-import { BLOCK_BITS, BLOCK_ROWS, KEPT_MS, MAX_DEAD_SHARE, SMALL_SHARE } from './limits.ts';
-import { NO_ROW, type RowKeys } from './row-keys.ts';
-import type { SavedKeys, SavedTable } from './saved-table.ts';
+import { Column } from './column.ts';
+import { chooseMerge, mergeBlocks, type SealedBlock } from './compaction.ts';
+import { APPENDED_ROWS, FOLDED_BYTES, KEPT_MS, SEALED_AFTER_LOAD_ROWS } from './limits.ts';
+import { type Change, isDeletion, PendingChanges, packedRows } from './pending-changes.ts';
+import { NEVER, Removals } from './removals.ts';
+import { hashOfKey, KeyList, keyOfRow, NO_ROW } from './row-keys.ts';
+import type { SavedBlock, SavedTable, TableStorage } from './saved-table.ts';
+import { CacheSlot } from './segments/part-cache.ts';
+import { type EncodedSegment, encodeContents, Segment } from './segments/segment.ts';
+import { TableDictionaries } from './table-dictionaries.ts';
+import { type BlockContents, type BlockState, ReplicaView, type VisibleRows } from './table-view.ts';
 
 /** Both rows and columns store TIMESTAMP values in UTC. */
 const UTC: TimeZone = { name: 'UTC', offsetSecondsAt: () => 0, toUtcMicros: (micros) => micros };
-
-const PLACE = BLOCK_ROWS - 1;
-const LIVE = Number.POSITIVE_INFINITY;
-/** The approximate memory for one buffered change. */
-const WAITING_BYTES = 300;
 
 /** The replica cannot apply further changes and has to be rebuilt. */
 export class CopyOutdated extends Error {
   override readonly name = 'CopyOutdated';
 }
 
-/** The table as of one timestamp. */
-export interface TableView {
-  readonly blocks: readonly BlockView[];
+/** The bytes that a replica holds outside the cache, by what frees them. */
+export interface ResidentMemory {
+  /** The open block and the pending changes, which `flush` moves to files. */
+  readonly buffers: number;
+  /** The times of recent removals, which `forgetHistory` frees. */
+  readonly history: number;
+  readonly dictionaries: number;
+  /** The footers of segments, and the bitmaps of their removed rows. */
+  readonly footers: number;
 }
 
-interface Waiting {
-  readonly batch: ChangeBatch;
-  readonly at: number;
-  readonly time: number;
+interface Identity {
+  readonly id: number;
+  readonly visible: CacheSlot<VisibleRows>;
 }
+
+type Sealed = SealedBlock & Identity;
 
 export class ColumnTable {
   /** The timestamp of the initial snapshot. */
   readonly baseTs: Ts;
-  readonly #blockRows: number;
+  readonly #storage: TableStorage;
   #resolvedTs: Ts;
   /** Reads at earlier times may miss rows. */
   #oldest = 0;
   #table: TableInfo;
   #columns: readonly ColumnInfo[] = [];
   #decode: PackedAppender = () => undefined;
-  readonly #dictionaries = new Map<ColumnId, Dictionary>();
-  readonly #keys: RowKeys;
-  /** An undefined entry is a free number, whose block was compacted away. */
-  readonly #blocks: (Block | undefined)[] = [];
-  /** The block that takes new rows. If it is undefined, the next rows start a new one. */
-  #last: Block | undefined;
-  #lastNumber = 0;
-  #waiting: Waiting[] = [];
-  /** The size of all blocks except the last. */
-  #fullBytes = 0;
+  readonly #dictionaries: TableDictionaries;
+  readonly #pending: PendingChanges;
+  #sealed: Sealed[] = [];
+  #open: ({ readonly block: OpenBlock } & Identity) | undefined;
+  /** A copy of the open block's rows as a segment, for the manifest. */
+  #savedOpen: EncodedSegment | undefined;
+  #lastBlockId = 0;
+  /** The last key of the initial snapshot so far. Undefined when no load is in progress. */
+  #lastLoaded: string | undefined;
   /** The number of live rows. */
   rows = 0;
 
-  /** `blockRows` is the block capacity, at most BLOCK_ROWS. */
-  constructor(table: TableInfo, baseTs: Ts, blockRows = BLOCK_ROWS) {
+  constructor(table: TableInfo, baseTs: Ts, storage: TableStorage) {
     this.#table = table;
-    this.#blockRows = blockRows;
+    this.#storage = storage;
     this.baseTs = baseTs;
     this.#resolvedTs = baseTs;
-    this.#keys = table.isCommonHandle ? new ByteKeys() : new IntegerKeys();
+    this.#dictionaries = new TableDictionaries(storage);
+    this.#pending = new PendingChanges(storage);
     this.define(table);
   }
 
-  /**
-   * Restores a saved replica. `dictionaries` are those that the saved blocks use, by column id. Throws CopyOutdated.
-   */
-  static restore(saved: SavedTable, dictionaries: ReadonlyMap<number, Dictionary>): ColumnTable {
-    const copy = new ColumnTable(saved.table, saved.baseTs);
-    for (const [column, dictionary] of dictionaries) copy.#dictionaries.set(column as ColumnId, dictionary);
-    const types = new Map(saved.table.columns.map(({ id, type }) => [id, type]));
+  /** Restores a saved replica. It reads the dictionaries, but no segment. Throws SegmentDamaged. */
+  static restore(saved: SavedTable, storage: TableStorage): ColumnTable {
+    const copy = new ColumnTable(saved.table, saved.baseTs, storage);
+    for (const dictionary of saved.dictionaries) copy.#dictionaries.restore(dictionary);
     for (const block of saved.blocks) {
-      const columns = new Map<ColumnId, Column>();
-      for (const { id, part } of block.columns) {
-        const column = id as ColumnId;
-        const type = types.get(column);
-        if (type !== undefined) columns.set(column, Column.of(type, copy.#dictionary(column), part, block.length));
-      }
-      copy.#restoreBlock(Block.of(columns, block), block.keys);
+      copy.#sealed.push(copy.#sealedBlock(block, Removals.of(block.removed)));
+      copy.rows += block.footer.length - block.removed.count;
     }
-    if (copy.#keys.count !== copy.rows) throw new CopyOutdated('the saved replica has a duplicate key');
     copy.#resolvedTs = saved.resolvedTs;
     copy.#oldest = saved.oldest;
-    copy.#reopen();
     return copy;
   }
 
-  #restoreBlock(block: Block, keys: SavedKeys): void {
-    const number = this.#blocks.push(block) - 1;
-    this.#keys.restore(number, keys);
-    for (let place = 0; place < block.length; place++) {
-      if (block.removedAt(place) !== LIVE) continue;
-      this.#keys.put(number * BLOCK_ROWS + place);
-      this.rows++;
-    }
-    this.#fullBytes += block.bytes;
-  }
-
-  /** Reopens the fullest block that has space left for new rows. */
-  #reopen(): void {
-    const ids = this.#columns.map(({ id }) => id).join();
-    for (const [number, block] of this.#blocks.entries()) {
-      if (block === undefined || block.room === 0 || [...block.columns.keys()].join() !== ids) continue;
-      if (this.#last !== undefined && this.#last.length >= block.length) continue;
-      this.#last = block;
-      this.#lastNumber = number;
-    }
-    this.#fullBytes -= this.#last?.bytes ?? 0;
-  }
-
-  /** Returns the state as of `resolvedTs`. */
+  /** Returns the state as of `resolvedTs`. The storage has been given all of its files. */
   save(): SavedTable {
-    const blocks = this.#blocks.flatMap((block, number) =>
-      block === undefined || block.length === 0 ? [] : [{ ...block.save(), keys: this.#keys.save(number) }],
+    const blocks = this.#sealed.map(
+      ({ segment: { footer, file }, removals }): SavedBlock => ({ footer, file, removed: removals.snapshot }),
     );
+    const open = this.#open?.block;
+    if (open !== undefined) {
+      this.#savedOpen = this.#encode(open);
+      blocks.push({ ...this.#savedOpen, removed: open.removals.snapshot });
+    }
     const { baseTs, resolvedTs } = this;
-    return { table: this.#table, baseTs, resolvedTs, oldest: this.#oldest, blocks };
+    const dictionaries = this.#dictionaries.save();
+    return { table: this.#table, baseTs, resolvedTs, oldest: this.#oldest, blocks, dictionaries };
   }
 
-  /** The approximate memory size. */
-  get bytes(): number {
-    let bytes = this.#fullBytes + (this.#last?.bytes ?? 0) + this.#waiting.length * WAITING_BYTES;
-    for (const dictionary of this.#dictionaries.values()) bytes += dictionary.bytes;
-    return bytes;
+  get memory(): ResidentMemory {
+    let [footers, history] = [0, 0];
+    for (const { segment, removals } of this.#sealed) {
+      footers += segment.residentBytes + removals.bytes - removals.listBytes;
+      history += removals.listBytes;
+    }
+    const buffers = (this.#open?.block.bytes ?? 0) + this.#pending.bytes;
+    return { buffers, history, dictionaries: this.#dictionaries.bytes, footers };
   }
 
   get resolvedTs(): Ts {
@@ -162,61 +144,57 @@ export class ColumnTable {
     }
     const isSame =
       table.columns.length === before.size && table.columns.every(({ id }, i) => this.#columns[i]?.id === id);
+    if (!isSame) this.#seal();
     this.#table = table;
     this.#columns = table.columns;
-    if (!isSame) this.#last = undefined;
     const offsets = table.columns.map(({ offset }) => offset);
     this.#decode = packedAppender(table, undefined, offsets);
   }
 
-  // ---- rows -----------------------------------------------------------------------------------------------------------
+  /** Frees the cached data of a replica that is dropped. Running queries can still read their views. */
+  close(): void {
+    for (const block of this.#sealed) this.#evict(block);
+    if (this.#open !== undefined) this.#storage.cache.drop(this.#open.visible);
+  }
 
-  /** Loads rows of the initial snapshot, each once, before any change is applied. */
+  // ---- rows ----
+
+  /** Loads rows of the initial snapshot, in key order, before any change is applied. */
   load(rows: PackedRows): void {
+    if (rows.count === 0) return;
+    const keys = new KeyList();
+    keys.addRows(rows);
+    if (!keys.isAscending() || keys.compare(0, this.#lastLoaded ?? '') <= 0) {
+      throw new CopyOutdated('the snapshot has a key twice or out of order');
+    }
+    this.#lastLoaded = keys.keyAt(rows.count - 1);
     for (let from = 0; from < rows.count; ) {
-      const { first, count } = this.#append(rows, from);
-      for (let i = 0; i < count; i++) this.#keys.put(first + i);
+      const count = Math.min(this.#room(), rows.count - from);
+      this.#append({ bytes: rows.bytes, places: rows.places.subarray(4 * from, 4 * (from + count)), count });
+      this.#sealIfFull();
       from += count;
     }
     this.rows += rows.count;
   }
 
-  /** Appends as many rows as fit into the open block. */
-  #append(rows: PackedRows, from: number): { readonly first: number; readonly count: number } {
-    const block = this.#openBlock();
-    const first = this.#nextRow(block);
-    const count = Math.min(block.room, rows.count - from);
-    const part: PackedRows = { bytes: rows.bytes, places: rows.places.subarray(4 * from, 4 * (from + count)), count };
-    this.#checkKnown(part);
+  /** Returns the number of rows to append next. */
+  #room(): number {
+    return Math.min(APPENDED_ROWS, this.#storage.blockRows - (this.#open?.block.length ?? 0));
+  }
+
+  #append(rows: PackedRows, times?: Float64Array): OpenBlock {
+    this.#checkKnown(rows);
+    this.#dictionaries.updateLimits();
+    this.#open ??= {
+      ...this.#identity(),
+      block: new OpenBlock(
+        new Map(this.#columns.map(({ id, type }) => [id, new Column(type, this.#dictionaries.of(id))])),
+      ),
+    };
     const values = this.#columns.map((): Datum[] => []);
-    this.#decode(values, part, UTC);
-    block.append(values, count);
-    this.#keys.append(first, part);
-    return { first, count };
-  }
-
-  #openBlock(): Block {
-    if (this.#last !== undefined && this.#last.room > 0) return this.#last;
-    this.#fullBytes = this.#blocks.reduce((sum, block) => sum + (block?.bytes ?? 0), 0);
-    const columns = new Map(this.#columns.map(({ id, type }) => [id, new Column(type, this.#dictionary(id))]));
-    this.#last = new Block(columns, this.#blockRows);
-    const free = this.#blocks.indexOf(undefined);
-    this.#lastNumber = free < 0 ? this.#blocks.length : free;
-    this.#blocks[this.#lastNumber] = this.#last;
-    return this.#last;
-  }
-
-  #nextRow(open: Block): number {
-    return this.#lastNumber * BLOCK_ROWS + open.length;
-  }
-
-  #dictionary(column: ColumnId): Dictionary {
-    let dictionary = this.#dictionaries.get(column);
-    if (dictionary === undefined) {
-      dictionary = new Dictionary();
-      this.#dictionaries.set(column, dictionary);
-    }
-    return dictionary;
+    this.#decode(values, rows, UTC);
+    this.#open.block.append(rows, values, times);
+    return this.#open.block;
   }
 
   /** Rejects rows with a column that the table definition lacks, because its values would be lost. */
@@ -228,13 +206,55 @@ export class ColumnTable {
     }
   }
 
-  // ---- changes --------------------------------------------------------------------------------------------------------
+  // ---- sealing ----
+
+  #identity(): Identity {
+    return { id: ++this.#lastBlockId, visible: new CacheSlot() };
+  }
+
+  #sealedBlock(encoded: EncodedSegment, removals: Removals): Sealed {
+    return { ...this.#identity(), segment: new Segment(encoded, this.#storage, this.#dictionaries.of), removals };
+  }
+
+  #sealIfFull(): void {
+    const { length, largestColumnBytes } = this.#open!.block;
+    if (length === this.#storage.blockRows || largestColumnBytes > this.#storage.partBytes) this.#seal();
+  }
+
+  #seal(): void {
+    if (this.#open === undefined) return;
+    const { block, visible } = this.#open;
+    const sealed = this.#sealedBlock(this.#encode(block), block.removals);
+    for (const [id, { part, bytes }] of block.columns) sealed.segment.preload(id, part, bytes);
+    this.#sealed.push(sealed);
+    this.#storage.cache.drop(visible);
+    this.#open = undefined;
+    this.#savedOpen = undefined;
+  }
+
+  /** Returns the open block as a segment whose file the storage has. It replaces an earlier one with fewer rows. */
+  #encode({ contents, removals }: OpenBlock): EncodedSegment {
+    if (this.#savedOpen?.footer.length === contents.length) return this.#savedOpen;
+    const isLive = (place: number): boolean => !removals.has(place);
+    const encoded = encodeContents(contents, contents.columnIds, this.#storage.values, isLive);
+    this.#storage.keep(encoded.file);
+    if (this.#savedOpen !== undefined) this.#storage.retire(this.#savedOpen.file);
+    return encoded;
+  }
+
+  /** Frees memory by moving the open block or the pending changes to a file, whichever is larger. */
+  flush(): void {
+    if (this.#pending.bytes > (this.#open?.block.bytes ?? 0)) this.#pending.spill();
+    else this.#seal();
+  }
+
+  // ---- changes ----
 
   /** Buffers changes. They become visible once `resolve` has passed them. */
   change(batch: ChangeBatch): void {
-    for (let at = 0; at < batch.rows.count; at++) {
-      this.#waiting.push({ batch, at, time: this.#timeOf(batch.commitTs(at)) });
-    }
+    const times = new Float64Array(batch.rows.count);
+    for (let at = 0; at < times.length; at++) times[at] = this.#timeOf(batch.commitTs(at));
+    this.#pending.add(batch.rows, times);
   }
 
   #timeOf(ts: Ts): number {
@@ -246,131 +266,138 @@ export class ColumnTable {
     if (ts <= this.#resolvedTs) return;
     const time = this.#timeOf(ts);
     if (!Number.isSafeInteger(time)) throw new CopyOutdated('the base timestamp of the replica is too old');
-    const ready = this.#waiting.filter((change) => change.time <= time);
-    if (ready.length > 0) {
-      this.#waiting = ready.length === this.#waiting.length ? [] : this.#waiting.filter((next) => next.time > time);
-      ready.sort((one, other) => one.time - other.time);
-      for (let from = 0; from < ready.length; ) from = this.#apply(ready, from);
-    }
+    // The last rows of the snapshot stay apart from changed ones, so their keys remain in order.
+    if (this.#lastLoaded !== undefined && (this.#open?.block.length ?? 0) >= SEALED_AFTER_LOAD_ROWS) this.#seal();
+    this.#lastLoaded = undefined;
+    for (const changes of this.#pending.take(time)) this.#apply(changes);
     this.#resolvedTs = ts;
   }
 
-  /** Applies changes until the open block is full, and returns the index of the next one. */
-  #apply(ready: readonly Waiting[], from: number): number {
-    const { room } = this.#openBlock();
-    const added: Waiting[] = [];
-    let to = from;
-    for (; to < ready.length; to++) {
-      const change = ready[to]!;
-      if (isDeletion(change)) continue;
-      if (added.length === room) break;
-      added.push(change);
+  /** The first change of each key ends its existing row, and each later one ends the version before it. */
+  #apply(changes: readonly Change[]): void {
+    const firstTimes = new Map<string, number>();
+    const versions: (Change & { readonly removed: number })[] = [];
+    for (let i = changes.length - 1; i >= 0; i--) {
+      const change = changes[i]!;
+      const { rows, at, time } = change;
+      const key = keyOfRow(rows, at);
+      if (!isDeletion(change)) versions.push({ rows, at, time, removed: firstTimes.get(key) ?? NEVER });
+      firstTimes.set(key, time);
     }
-    const appended = added.length === 0 ? undefined : this.#append(packed(added), 0);
-    let row = appended?.first ?? 0;
-    for (let i = from; i < to; i++) {
-      const change = ready[i]!;
-      const old = this.#keys.find(change.batch.rows, change.at);
-      if (old !== NO_ROW) this.#remove(old, change.time);
-      if (isDeletion(change)) continue;
-      this.#blocks[row >>> BLOCK_BITS]!.setAdded(row & PLACE, change.time);
-      this.#keys.put(row++);
-      this.rows++;
+    versions.reverse();
+    this.#removeExisting(firstTimes);
+    for (let from = 0; from < versions.length; ) {
+      const some = versions.slice(from, from + this.#room());
+      const block = this.#append(packedRows(some), new Float64Array(some.map(({ time }) => time)));
+      for (const [i, { removed }] of some.entries()) {
+        if (removed === NEVER) this.rows++;
+        else block.removals.add(block.length - some.length + i, removed);
+      }
+      this.#sealIfFull();
+      from += some.length;
     }
-    return to;
   }
 
-  #remove(row: number, time: number): void {
-    const block = this.#blocks[row >>> BLOCK_BITS]!;
-    if (block.removedAt(row & PLACE) !== LIVE) return;
-    block.setRemoved(row & PLACE, time);
+  /** Removes the live row of each key at the given time. Each segment is searched once, for all keys in its range. */
+  #removeExisting(times: ReadonlyMap<string, number>): void {
+    const open = this.#open?.block;
+    const keys: string[] = [];
+    for (const [key, time] of times) {
+      const place = open?.find(key) ?? NO_ROW;
+      if (place === NO_ROW) keys.push(key);
+      else this.#remove(open!.removals, place, time);
+    }
+    keys.sort();
+    const hashes = keys.map(hashOfKey);
+    const isFound = new Uint8Array(keys.length);
+    // Recently written rows are the most likely to change again.
+    for (let number = this.#sealed.length - 1; number >= 0; number--) {
+      const { segment, removals } = this.#sealed[number]!;
+      if (removals.count === segment.length) continue;
+      const { least, greatest } = segment.footer.keys!;
+      let find: ReturnType<Segment['index']['finder']> | undefined;
+      for (let at = lowerBound(keys, least); at < keys.length && keys[at]! <= greatest; at++) {
+        if (isFound[at] === 1) continue;
+        find ??= segment.index.finder();
+        const place = find(keys[at]!, hashes[at]!);
+        if (place === NO_ROW || removals.has(place)) continue;
+        this.#remove(removals, place, times.get(keys[at]!)!);
+        isFound[at] = 1;
+      }
+    }
+  }
+
+  #remove(removals: Removals, place: number, time: number): void {
+    removals.add(place, time);
     this.rows--;
   }
 
-  // ---- readers --------------------------------------------------------------------------------------------------------
+  // ---- readers ----
 
   /** Returns undefined if `ts` is older than the retained history or newer than `resolvedTs`. */
-  view(ts: Ts): TableView | undefined {
+  view(ts: Ts): ReplicaView | undefined {
     const time = this.#timeOf(ts);
     if (time < this.#oldest || ts > this.#resolvedTs) return undefined;
-    const blocks = this.#blocks.flatMap((block, number) =>
-      block === undefined ? [] : [block.view(time, this.#keys.handlesOf(number))],
-    );
-    return { blocks: blocks.filter(({ length, rows }) => (rows?.length ?? length) > 0) };
+    const states = this.#sealed.map((block) => stateOf(block, block.segment, block.removals));
+    const open = this.#open;
+    if (open !== undefined) states.push(stateOf(open, open.block.contents, open.block.removals));
+    return new ReplicaView(this.#storage, time, states, this.#storage.cache);
   }
 
   // ---- compaction ----
 
-  /**
-   * Compacts one block that has many dead rows or was closed while small, by moving its remaining rows to the open
-   * block. Returns whether there was one.
-   */
+  #timeBefore(ms: number): number {
+    return Math.max(this.#oldest, this.#timeOf(earlierTs(this.#resolvedTs, ms)));
+  }
+
+  /** Drops the removal times that are older than `keptMs`, from the blocks in which they take more than `leastBytes`. */
+  forgetHistory(keptMs: number, leastBytes = 0): void {
+    const oldest = this.#timeBefore(keptMs);
+    for (const { removals } of this.#sealed) {
+      if (removals.listBytes > leastBytes && removals.fold(oldest)) this.#oldest = oldest;
+    }
+  }
+
+  /** Does one step of compaction, which writes at most one segment. Returns whether there was anything to do. */
   tidy(): boolean {
-    const oldest = Math.max(0, this.#timeOf(earlierTs(this.#resolvedTs, KEPT_MS)));
-    for (const [number, block] of this.#blocks.entries()) {
-      if (block === undefined || block === this.#last) continue;
-      const { length } = block;
-      const isDead = block.removedCount > length * MAX_DEAD_SHARE && block.removedBy(oldest) > length * MAX_DEAD_SHARE;
-      if (!isDead && length >= this.#blockRows * SMALL_SHARE) continue;
-      this.#oldest = Math.max(this.#oldest, oldest);
-      this.#empty(number, block, oldest);
-      return true;
+    this.forgetHistory(KEPT_MS, FOLDED_BYTES);
+    const oldest = this.#timeBefore(KEPT_MS);
+    const blocks = chooseMerge(this.#sealed, oldest, this.#storage);
+    if (blocks.length === 0) return false;
+    this.#oldest = oldest;
+    const options = { columns: this.#columns, oldest, storage: this.#storage, dictionaryOf: this.#dictionaries.of };
+    const merged = mergeBlocks(blocks, options);
+    const replacement = merged === undefined ? [] : [this.#sealedBlock(merged.encoded, merged.removals)];
+    if (merged !== undefined) this.#storage.keep(merged.encoded.file);
+    const replaced = new Set(blocks);
+    this.#sealed = this.#sealed.flatMap((block) =>
+      block === blocks[0] ? replacement : replaced.has(block) ? [] : block,
+    );
+    for (const block of blocks) {
+      this.#evict(block);
+      this.#storage.retire(block.segment.file);
     }
-    return false;
+    return true;
   }
 
-  #empty(number: number, block: Block, oldest: number): void {
-    const kept: number[] = [];
-    for (let place = 0; place < block.length; place++) {
-      if (block.removedAt(place) > oldest) kept.push(place);
-      else this.#keys.forget(number * BLOCK_ROWS + place);
-    }
-    const columns = block.columns;
-    for (let from = 0; from < kept.length; ) {
-      const target = this.#openBlock();
-      const places = Int32Array.from(kept.slice(from, from + target.room));
-      const first = this.#nextRow(target);
-      const values = this.#columns.map((column) => {
-        const part = columns.get(column.id)?.part;
-        const missing = column.originDefault ?? null;
-        return part === undefined ? Array.from(places, () => missing) : valuesIn(part, places, 0, 0);
-      });
-      target.append(values, places.length);
-      for (const [i, place] of places.entries()) {
-        this.#keys.move(number * BLOCK_ROWS + place, first + i);
-        const [added, removed] = [block.addedAt(place), block.removedAt(place)];
-        if (added > 0) target.setAdded((first + i) & PLACE, added);
-        if (removed !== LIVE) target.setRemoved((first + i) & PLACE, removed);
-      }
-      from += places.length;
-    }
-    this.#blocks[number] = undefined;
-    this.#keys.drop(number);
+  #evict({ segment, visible }: Sealed): void {
+    segment.retire();
+    this.#storage.cache.drop(visible);
   }
 }
 
-function isDeletion({ batch, at }: Waiting): boolean {
-  const { places } = batch.rows;
-  return places[4 * at + 2] === places[4 * at + 3];
+function stateOf({ id, visible }: Identity, contents: BlockContents, removals: Removals): BlockState {
+  return { id, contents, removed: removals.snapshot, visible };
 }
 
-/** Packs the rows of several batches into one buffer. */
-function packed(changes: readonly Waiting[]): PackedRows {
-  const [first] = changes;
-  const { rows } = first!.batch;
-  if (changes.length === rows.count && changes.every(({ batch, at }, i) => batch === first!.batch && at === i))
-    return rows;
-  let length = 0;
-  for (const { batch, at } of changes) length += batch.rows.places[4 * at + 3]! - batch.rows.places[4 * at]!;
-  const bytes = Buffer.allocUnsafe(length);
-  const places = new Int32Array(4 * changes.length);
-  let to = 0;
-  for (const [i, { batch, at }] of changes.entries()) {
-    const from = batch.rows.places.subarray(4 * at, 4 * at + 4);
-    for (let part = 0; part < 4; part++) places[4 * i + part] = from[part]! - from[0]! + to;
-    to += batch.rows.bytes.copy(bytes, to, from[0], from[3]);
+function lowerBound(keys: readonly string[], key: string): number {
+  let low = 0;
+  for (let high = keys.length; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if (keys[middle]! < key) low = middle + 1;
+    else high = middle;
   }
-  return { bytes, places, count: changes.length };
+  return low;
 }
 
 /** Returns the greatest column id in the row. */

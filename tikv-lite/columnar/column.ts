@@ -93,19 +93,6 @@ export class Column {
     else this.#part = { kind: 'codes', codes: new Int32Array(FIRST_ROWS), dictionary };
   }
 
-  /** Creates a column from the first `length` values of `part`. */
-  static of(type: FieldType, dictionary: Dictionary, part: ColumnPart, length: number): Column {
-    const column = new Column(type, dictionary);
-    if (part.kind === 'values') {
-      // Earlier versions stored more types as plain values.
-      column.append(part.values.slice(0, length));
-      return column;
-    }
-    column.#part = part;
-    column.#length = length;
-    return column;
-  }
-
   get part(): ColumnPart {
     return this.#part;
   }
@@ -270,15 +257,6 @@ function widen(packs: Float64Array, place: number, number: number): void {
   const at = 2 * Math.floor(place / PACK_ROWS);
   if (number < packs[at]!) packs[at] = number;
   if (number > packs[at + 1]!) packs[at + 1] = number;
-}
-
-/** Builds the zone map of existing values. */
-export function packsOf({ values, nulls }: Pick<NumbersPart, 'values' | 'nulls'>, length: number): Float64Array {
-  const packs = noPacks();
-  for (let place = 0; place < length; place++) {
-    if (nulls === undefined || nulls[place] === 0) widen(packs, place, values[place]!);
-  }
-  return packs;
 }
 
 function bytesOf(part: ColumnPart): number {

@@ -1,8 +1,16 @@
 /** The limits of columnar replicas, and what happens when they are reached. */
 
-/** The rows per block. A row number is block number × BLOCK_ROWS + index, so this is a power of two. */
+/** The maximum number of rows in a block. */
 export const BLOCK_ROWS = 65_536;
-export const BLOCK_BITS = 16;
+
+/** The rows that are decoded and appended at a time. A block's size is checked after each such step. */
+export const APPENDED_ROWS = 4096;
+
+/** The last block of the initial load is sealed at once if it has this many rows. */
+export const SEALED_AFTER_LOAD_ROWS = 4096;
+
+/** The keys per page of a segment's key index. A lookup decodes one page. */
+export const KEY_PAGE_ROWS = 2048;
 
 /** The rows per zone map entry. A scan skips them if their minimum and maximum rule out a match. */
 export const PACK_ROWS = 8192;
@@ -16,5 +24,11 @@ export const KEPT_MS = 60_000;
 /** A block is compacted once more than this share of its rows is visible to no reader. */
 export const MAX_DEAD_SHARE = 0.3;
 
-/** A closed block (as after ADD COLUMN) that is less full than this is merged into the open block. */
+/** A block's removal times are dropped after KEPT_MS once they take more memory than this. */
+export const FOLDED_BYTES = 16_384;
+
+/** A sealed block that is less full than this is merged with others. */
 export const SMALL_SHARE = 0.5;
+
+/** Small blocks that would still be small together are merged only if there are this many. */
+export const MERGED_BLOCKS = 4;

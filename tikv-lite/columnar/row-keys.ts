@@ -1,109 +1,119 @@
 /**
- * The primary key index of a columnar replica: an open-addressing hash table from each key to the row with its newest
- * version. Keys are stored in typed arrays per block, so millions of them add no work for the garbage collector.
+ * The primary keys of a block's rows. A key is the encoded handle, whose bytes sort as the row store's keys do. A single
+ * key is passed around as a string with one character for each byte.
  */
 
-import type { Datum, PackedRows } from '../../engine/index.ts';
-import type { SavedKeys } from './saved-table.ts';
+import { canonicalInt, HANDLE_START, type PackedRows } from '../../engine/index.ts';
+import { ensureCapacity, largerBytes } from './array-growth.ts';
 
 export const NO_ROW = -1;
-const FIRST_SLOTS = 1024;
-const EMPTY = 0;
+/** The key encoding sets this bit for non-negative integers. */
+const SIGN_BIT = 1n << 63n;
 
-export abstract class RowKeys {
-  /** Each slot holds a row number + 1. */
-  #slots = new Uint32Array(FIRST_SLOTS);
-  #count = 0;
+/** An append-only list of keys. A full array is replaced by a larger one, so the existing keys stay readable. */
+export class KeyList {
+  length: number;
+  /** Entry i + 1 is where key i ends, and the next one starts. */
+  ends: Int32Array;
+  bytes: Buffer;
 
-  /** Stores the handles of new rows, starting at row `first`. All belong to one block. */
-  abstract append(first: number, rows: PackedRows): void;
-  /** Frees the keys of a block that has been removed. */
-  abstract drop(block: number): void;
-  /**
-   * Returns a function from a row index to its handle, or to null for non-integer handles. It is valid for the current
-   * rows.
-   */
-  abstract handlesOf(block: number): (place: number) => Datum;
-  /** Returns the keys of a block's current rows. */
-  abstract save(block: number): SavedKeys;
-  /** The inverse of `save`. The rows are not indexed until `put` is called. */
-  abstract restore(block: number, keys: SavedKeys): void;
-
-  protected abstract hashOfRow(row: number): number;
-  /** Hashes the key at index `at` of `rows`. */
-  protected abstract hashAt(rows: PackedRows, at: number): number;
-  protected abstract hasKeyAt(row: number, rows: PackedRows, at: number): boolean;
-  protected abstract haveOneKey(row: number, other: number): boolean;
-  /** Copies the key of `row` to `to`, which must be the next row of its block. */
-  protected abstract copy(row: number, to: number): void;
-
-  /** The number of distinct keys. */
-  get count(): number {
-    return this.#count;
+  constructor(length = 0, ends: Int32Array = new Int32Array(1), bytes: Buffer = Buffer.alloc(0)) {
+    this.length = length;
+    this.ends = ends;
+    this.bytes = bytes;
   }
 
-  /** Returns the row that has the key at index `at` of `rows`, or NO_ROW. */
-  find(rows: PackedRows, at: number): number {
-    const slots = this.#slots;
-    const mask = slots.length - 1;
-    let slot = this.hashAt(rows, at) & mask;
-    while (slots[slot] !== EMPTY && !this.hasKeyAt(slots[slot]! - 1, rows, at)) slot = (slot + 1) & mask;
-    return slots[slot]! - 1;
+  /** The memory size in bytes. */
+  get size(): number {
+    return this.bytes.length + this.ends.byteLength;
   }
 
-  /** Makes `row` the newest version of its key. */
-  put(row: number): void {
-    const slot = this.#slotOf(row);
-    if (this.#slots[slot] === EMPTY) this.#count++;
-    this.#slots[slot] = row + 1;
-    if (this.#count * 2 > this.#slots.length) this.#grow();
+  addRows({ bytes, places, count }: PackedRows): void {
+    for (let i = 0; i < count; i++) this.#add(bytes, places[4 * i]! + HANDLE_START, places[4 * i + 1]!);
   }
 
-  /** Moves `row` to `to`, which must be the next row of its block. */
-  move(row: number, to: number): void {
-    this.copy(row, to);
-    const slot = this.#slotOf(row);
-    if (this.#slots[slot] === row + 1) this.#slots[slot] = to + 1;
+  addFrom({ bytes, ends }: KeyList, at: number): void {
+    this.#add(bytes, ends[at]!, ends[at + 1]!);
   }
 
-  /** Removes a row from the index, with backward-shift deletion. */
-  forget(row: number): void {
-    const slots = this.#slots;
-    const mask = slots.length - 1;
-    let hole = this.#slotOf(row);
-    if (slots[hole] !== row + 1) return;
-    this.#count--;
-    for (let next = (hole + 1) & mask; slots[next] !== EMPTY; next = (next + 1) & mask) {
-      const home = this.hashOfRow(slots[next]! - 1) & mask;
-      if (((next - home) & mask) < ((next - hole) & mask)) continue;
-      slots[hole] = slots[next]!;
-      hole = next;
+  #add(source: Buffer, start: number, end: number): void {
+    this.ends = ensureCapacity(this.ends, this.length + 2);
+    let to = this.ends[this.length]!;
+    if (to + end - start > this.bytes.length) this.bytes = largerBytes(this.bytes, to, end - start);
+    const { bytes } = this;
+    for (let at = start; at < end; at++) bytes[to++] = source[at]!;
+    this.ends[++this.length] = to;
+  }
+
+  keyAt(at: number): string {
+    return this.bytes.toString('latin1', this.ends[at], this.ends[at + 1]);
+  }
+
+  /** Decodes the key of a table that has integer handles. */
+  handleAt(at: number): number | bigint {
+    return integerHandle(this.bytes, this.ends[at]!);
+  }
+
+  hasWideHandles(): boolean {
+    for (let at = 0; at < this.length; at++) if (typeof this.handleAt(at) !== 'number') return true;
+    return false;
+  }
+
+  /** Returns a negative number, 0 or a positive number as key `at` is below, equal to or above `key`. */
+  compare(at: number, key: string): number {
+    const start = this.ends[at]!;
+    const length = this.ends[at + 1]! - start;
+    for (let i = 0, common = Math.min(length, key.length); i < common; i++) {
+      const difference = this.bytes[start + i]! - key.charCodeAt(i);
+      if (difference !== 0) return difference;
     }
-    slots[hole] = EMPTY;
+    return length - key.length;
   }
 
-  /** Returns the slot of the row's key, or the free slot where it belongs. */
-  #slotOf(row: number): number {
-    const slots = this.#slots;
-    const mask = slots.length - 1;
-    let slot = this.hashOfRow(row) & mask;
-    while (slots[slot] !== EMPTY && !this.haveOneKey(slots[slot]! - 1, row)) slot = (slot + 1) & mask;
-    return slot;
-  }
-
-  #grow(): void {
-    const old = this.#slots;
-    const slots = new Uint32Array(old.length * 2);
-    const mask = slots.length - 1;
-    for (let i = 0; i < old.length; i++) {
-      const entry = old[i]!;
-      if (entry === EMPTY) continue;
-      let slot = this.hashOfRow(entry - 1) & mask;
-      while (slots[slot] !== EMPTY) slot = (slot + 1) & mask;
-      slots[slot] = entry;
+  /** Returns the position of the first key that is not below `key`. The list must be sorted. */
+  lowerBound(key: string): number {
+    let low = 0;
+    for (let high = this.length; low < high; ) {
+      const middle = (low + high) >>> 1;
+      if (this.compare(middle, key) < 0) low = middle + 1;
+      else high = middle;
     }
-    this.#slots = slots;
+    return low;
   }
+
+  /** Returns whether each key is above the one before it. */
+  isAscending(): boolean {
+    const { bytes, ends } = this;
+    for (let at = 1; at < this.length; at++) {
+      const start = ends[at]!;
+      const end = ends[at + 1]!;
+      let before = ends[at - 1]!;
+      let own = start;
+      for (; before < start && own < end && bytes[before] === bytes[own]; before++) own++;
+      if (own === end || (before < start && bytes[before]! > bytes[own]!)) return false;
+    }
+    return true;
+  }
+}
+
+export function keyOfRow({ bytes, places }: PackedRows, at: number): string {
+  return bytes.toString('latin1', places[4 * at]! + HANDLE_START, places[4 * at + 1]);
+}
+
+function integerHandle(bytes: Buffer, start: number): number | bigint {
+  return canonicalInt(bytes.readBigUInt64BE(start) - SIGN_BIT);
+}
+
+/** Returns whether the key of a table with integer handles is not a safe integer. */
+export function isWideHandle(key: string): boolean {
+  return typeof integerHandle(Buffer.from(key, 'latin1'), 0) !== 'number';
+}
+
+/** Stored Bloom filters depend on this function. */
+export function hashOfKey(key: string): number {
+  let hash = 0x811c9dc5;
+  for (let at = 0; at < key.length; at++) hash = Math.imul(hash ^ key.charCodeAt(at), 0x01000193);
+  return mixed(hash);
 }
 
 /** Spreads all bits of a number over the low ones. */

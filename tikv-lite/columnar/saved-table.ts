@@ -1,26 +1,38 @@
-/** An immutable image of a columnar replica at one timestamp, for persisting and restoring it. */
+/** What a columnar replica needs from the place that holds its files, and the image of it that a manifest stores. */
 
-import type { Ts } from '../../base/index.ts';
+import type { ColumnId, Ts } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
-import type { ColumnPart } from './column.ts';
+import type { RemovedRows } from './removals.ts';
+import type { EncodedSegment } from './segments/segment.ts';
+import type { Extent, SegmentAccess, SegmentFile } from './segments/segment-file.ts';
+import type { ViewedReplica } from './table-view.ts';
 
-export interface SavedBlock {
-  /** The identity of the block within its process. The block may gain rows later, but existing rows do not change. */
-  readonly owner: object;
-  readonly length: number;
-  readonly columns: readonly { readonly id: number; readonly part: ColumnPart }[];
-  readonly keys: SavedKeys;
-  /** The insertion time of each row. Undefined if all existed at the base timestamp. */
-  readonly added: Float64Array | undefined;
-  /** The removed rows and their removal times. */
-  readonly removed: { readonly places: Int32Array; readonly times: Float64Array };
+export interface TableStorage extends SegmentAccess, ViewedReplica {
+  /** The rows of a full block, at most BLOCK_ROWS. */
+  readonly blockRows: number;
+  /** A block is also full once one of its columns has this decoded size. */
+  readonly partBytes: number;
+  /** Returns the size up to which one shared dictionary may grow now. */
+  dictionaryLimit(): number;
+  /** Takes a new file, and writes it in the background. */
+  keep(file: SegmentFile): void;
+  /** Deletes a file once no running query and no manifest needs it. */
+  retire(file: SegmentFile): void;
 }
 
-/** Halves of integer handles, or the bytes of others: entry i + 1 of `ends` is where handle i ends. */
-export type SavedKeys =
-  | { readonly highs: Int32Array; readonly lows: Int32Array }
-  | { readonly bytes: Buffer; readonly ends: Int32Array };
+export interface SavedBlock extends EncodedSegment {
+  readonly removed: RemovedRows;
+}
 
+export interface SavedDictionary {
+  readonly column: ColumnId;
+  /** The number of strings. */
+  readonly count: number;
+  readonly file: SegmentFile;
+  readonly extent: Extent;
+}
+
+/** An immutable image of a replica at one timestamp. */
 export interface SavedTable {
   readonly table: TableInfo;
   readonly baseTs: Ts;
@@ -28,4 +40,5 @@ export interface SavedTable {
   /** Reads at earlier times may miss rows. */
   readonly oldest: number;
   readonly blocks: readonly SavedBlock[];
+  readonly dictionaries: readonly SavedDictionary[];
 }

@@ -1,6 +1,6 @@
 /** The `Disk` implementation on node:fs. Errors are converted to DiskError, with the codes that callers handle. */
 
-import { constants, promises as fs, readSync, writev } from 'node:fs';
+import { closeSync, constants, promises as fs, openSync, readSync, writev } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Disk, DiskError, type DiskErrorCode, type DiskFile } from '../env.ts';
 import { DirectWriter } from './direct-writer.ts';
@@ -69,6 +69,28 @@ const SYNCED_WRITES = process.platform === 'linux' ? constants.O_RDWR | constant
 /** Preallocation syncs after this many bytes, which limits how long it can delay the syncs of other files. */
 const ALLOCATED_PER_SYNC = 4 << 20;
 
+function fillNow(fd: number, offset: number, into: Uint8Array): number {
+  let filled = 0;
+  while (filled < into.length) {
+    const bytesRead = readSync(fd, into, filled, into.length - filled, offset + filled);
+    if (bytesRead === 0) break;
+    filled += bytesRead;
+  }
+  return filled;
+}
+
+function readRangeNow(path: string, offset: number, into: Uint8Array): number {
+  let fd: number | undefined;
+  try {
+    fd = openSync(path, 'r');
+    return fillNow(fd, offset, into);
+  } catch (error) {
+    throw toDiskError(error, path);
+  } finally {
+    if (fd !== undefined) closeSync(fd);
+  }
+}
+
 class RealFile implements DiskFile {
   readonly path: string;
   readonly #handle: fs.FileHandle;
@@ -99,17 +121,11 @@ class RealFile implements DiskFile {
 
   readNow(offset: number, length: number): Uint8Array {
     const buffer = Buffer.allocUnsafe(length);
-    let filled = 0;
     try {
-      while (filled < length) {
-        const bytesRead = readSync(this.#handle.fd, buffer, filled, length - filled, offset + filled);
-        if (bytesRead === 0) break;
-        filled += bytesRead;
-      }
+      return buffer.subarray(0, fillNow(this.#handle.fd, offset, buffer));
     } catch (error) {
       throw toDiskError(error, this.path);
     }
-    return buffer.subarray(0, filled);
   }
 
   write(offset: number, buffers: readonly Uint8Array[]): Promise<void> {
@@ -271,6 +287,8 @@ export const realDisk: Disk = {
         throw error;
       }
     }),
+
+  readRangeNow,
 
   replaceFile: (path, contents) =>
     translate(path, async () => {

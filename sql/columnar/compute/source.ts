@@ -212,22 +212,18 @@ function zoneShift(form: Form, zone: TimeZone): (number: number) => number {
 
 /** Returns the column of hidden row ids. */
 function handleColumn({ blocks }: TableView): ColumnReader {
-  const handles = new Map(blocks.map((block) => [block, handlesIn(block)]));
+  if (blocks.some((block) => block.hasWideHandles?.())) throw new Unfit('the row id is not a safe integer');
   const bounds = { least: -Number.MAX_SAFE_INTEGER, greatest: Number.MAX_SAFE_INTEGER };
   return {
     shape: { form: { kind: 'int' }, nullable: false, ...bounds },
-    inBlock: (block) => ({ loading: 'handles', values: handles.get(block) }),
+    inBlock: (block) => ({ loading: 'handles', values: handlesIn(block) }),
     load: (_writer, _loading, { values }) => `${values()}[i]`,
   };
 }
 
 function handlesIn(block: BlockView): Float64Array {
   const handles = new Float64Array(block.length);
-  for (let place = 0; place < handles.length; place++) {
-    const handle = block.handles(place);
-    if (typeof handle !== 'number') throw new Unfit('the row id is not a safe integer');
-    handles[place] = handle;
-  }
+  for (let place = 0; place < handles.length; place++) handles[place] = block.handles(place) as number;
   return handles;
 }
 

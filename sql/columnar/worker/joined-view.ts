@@ -62,7 +62,10 @@ export function joinedView(views: readonly TableView[]): TableView {
   const translations = new WeakMap<ColumnPart, ColumnPart>();
   const joined = (block: BlockView): BlockView => ({
     length: block.length,
-    rows: block.rows,
+    get rows() {
+      return block.rows;
+    },
+    hasWideHandles: () => block.hasWideHandles?.() === true,
     handles: (place) => block.handles(place),
     summary: (column) => {
       const summary = block.summary(column);

@@ -1,136 +1,193 @@
 /**
- * Persistence of columnar replicas. Each table has a directory with one immutable Arrow file per block, and a manifest
- * that lists the blocks of the replica at one timestamp, with their checksums. The manifest is replaced atomically.
+ * The directory of one table's replica: immutable segment files, and a manifest that lists those of one timestamp and
+ * is replaced atomically. All operations run one after another in the background. A file is deleted only when the last
+ * manifest does not list it, so a crash at any moment leaves a complete state, and files that the next start removes.
+ *
+ * The directory outlives a replica. When that is rebuilt, queries may still be reading the files of the old one.
  */
 
-import { join } from 'node:path';
-import type { Disk, TableId } from '../../../base/index.ts';
-import { ColumnTable, crc32c, Dictionary, type SavedBlock, type SavedTable } from '../../../tikv-lite/index.ts';
-import { pack, unpack } from '../../offload/packing.ts';
-import { filesOf } from '../replica-frames.ts';
-import { decodeBlock, encodeBlock } from './arrow-block.ts';
+import { basename, join } from 'node:path';
+import type { Disk } from '../../../base/index.ts';
+import type { SavedTable, SegmentFile } from '../../../tikv-lite/index.ts';
+import { decodeManifest, encodeManifest, filesIn } from './manifest.ts';
 
-/** The format version of the manifest and its files. Other versions are ignored. */
-export const FORMAT = 1;
-const LIST = 'blocks';
+const MANIFEST = 'manifest';
+const SUFFIX = '.segment';
 
-interface FileEntry {
-  readonly name: string;
-  /** The number of rows. */
-  readonly length: number;
-  /** Absent in manifests of earlier versions. */
-  readonly bytes?: number;
-  readonly checksum: number;
-}
-
-/** A block file and its deleted rows, whose positions and deletion times are stored as bytes. */
-interface ListEntry extends FileEntry {
-  readonly places: Uint8Array;
-  readonly times: Uint8Array;
-}
-
-interface List extends Omit<SavedTable, 'blocks'> {
-  readonly format: number;
-  readonly blocks: readonly ListEntry[];
-}
-
-function bytesOf(array: Int32Array | Float64Array): Uint8Array {
-  return new Uint8Array(array.buffer, array.byteOffset, array.byteLength);
+export interface ReplicaFilesOptions {
+  readonly disk: Disk;
+  readonly directory: string;
+  /** False for a temporary directory, which needs neither syncs nor a manifest. */
+  readonly isDurable: boolean;
 }
 
 export class ReplicaFiles {
   readonly #disk: Disk;
   readonly #directory: string;
-  /** The file entry of each block that has been written. */
-  readonly #written = new WeakMap<object, FileEntry>();
-  #files = 0;
-  /** The total size of the files in the manifest. */
-  bytes = 0;
+  readonly isDurable: boolean;
+  #queue: Promise<unknown> = Promise.resolve();
+  /** False until the files of earlier processes have been removed. */
+  #isClean = false;
+  #lastNumber = 0;
+  /** The files that wait to be written, in order. */
+  readonly #unwritten = new Set<SegmentFile>();
+  /** The paths that a manifest on the disk may list. */
+  #listed = new Set<string>();
+  /** The paths to delete once no manifest lists them. */
+  readonly #garbage = new Set<string>();
+  #isFlushQueued = false;
+  /** The total size of the files that are only in memory. */
+  unwrittenBytes = 0;
+  /** The reason why the last write failed, if it did. The files stay in memory, and later writes try again. */
+  failure: string | undefined;
 
-  constructor(disk: Disk, directory: string, tableId: TableId) {
+  constructor({ disk, directory, isDurable }: ReplicaFilesOptions) {
     this.#disk = disk;
-    this.#directory = join(directory, filesOf(tableId));
+    this.#directory = directory;
+    this.isDurable = isDurable;
   }
 
-  /** Returns the last saved replica, or undefined if there is no intact one. */
-  async read(): Promise<ColumnTable | undefined> {
-    try {
-      const bytes = await this.#disk.readFile(join(this.#directory, LIST));
-      if (bytes === undefined) return undefined;
-      const { format, blocks, ...table } = unpack<List>(bytes.subarray(4));
-      if (format !== FORMAT || crc32c(bytes, 4, bytes.length) !== Buffer.from(bytes.subarray(0, 4)).readUInt32LE(0)) {
-        return undefined;
-      }
-      const arrow = await import('apache-arrow');
-      const dictionaries = new Map<number, Dictionary>();
-      const dictionaryOf = (column: number): Dictionary => {
-        const known = dictionaries.get(column) ?? new Dictionary();
-        dictionaries.set(column, known);
-        return known;
-      };
-      const restored: SavedBlock[] = [];
-      for (const { places, times, ...entry } of blocks) {
-        const file = await this.#disk.readFile(join(this.#directory, entry.name));
-        if (file === undefined || crc32c(file, 0, file.length) !== entry.checksum) return undefined;
-        this.bytes += file.length;
-        this.#files = Math.max(this.#files, Number.parseInt(entry.name.replace(/\D/g, ''), 10));
-        // Arrow reads numbers in place, which requires 8-byte alignment.
-        const block = decodeBlock(arrow, file.byteOffset % 8 === 0 ? file : new Uint8Array(file), dictionaryOf);
-        const removed = {
-          places: new Int32Array(new Uint8Array(places).buffer),
-          times: new Float64Array(new Uint8Array(times).buffer),
-        };
-        this.#written.set(entry, { ...entry, bytes: file.length });
-        restored.push({ ...block, owner: entry, removed });
-      }
-      return ColumnTable.restore({ ...table, blocks: restored }, dictionaries);
-    } catch {
-      // If the files are unreadable for any reason, the replica is rebuilt from the row store.
+  #enqueue<T>(operation: () => Promise<T>): Promise<T | undefined> {
+    const result = this.#queue.then(operation).catch((error: unknown) => {
+      this.failure = error instanceof Error ? error.message : String(error);
       return undefined;
-    }
+    });
+    this.#queue = result;
+    return result;
   }
 
-  async write(saved: SavedTable): Promise<void> {
-    const arrow = await import('apache-arrow');
+  /** Resolves when all operations so far have ended. Never rejects. */
+  async idle(): Promise<void> {
+    await this.#queue;
+  }
+
+  /**
+   * Returns the saved replica, or undefined if there is no complete one. It must be the first operation. The segments
+   * are not read, so damage to them is found later.
+   */
+  read(): Promise<SavedTable | undefined> {
+    return this.#enqueue(async () => {
+      const saved = await this.#readManifest().catch(() => undefined);
+      this.#listed = new Set(saved && filesIn(saved).map(({ path }) => path!));
+      for (const path of this.#listed)
+        this.#lastNumber = Math.max(this.#lastNumber, Number.parseInt(basename(path), 10));
+      if (saved !== undefined) await this.#clean();
+      return saved;
+    });
+  }
+
+  async #readManifest(): Promise<SavedTable | undefined> {
+    const bytes = await this.#disk.readFile(join(this.#directory, MANIFEST));
+    if (bytes === undefined) return undefined;
+    const saved = decodeManifest(bytes, (name) => join(this.#directory, name));
+    const names = new Set(await this.#disk.list(this.#directory));
+    return filesIn(saved).every(({ path }) => names.has(basename(path!))) ? saved : undefined;
+  }
+
+  /** Removes what earlier processes left: unfinished segments, and the files of other formats. */
+  async #clean(): Promise<void> {
+    if (this.#isClean) return;
     await this.#disk.makeDirectory(this.#directory);
-    const blocks: ListEntry[] = [];
-    for (const block of saved.blocks) {
-      const known = this.#written.get(block.owner);
-      const entry = known?.length === block.length ? known : await this.#writeBlock(encodeBlock(arrow, block), block);
-      blocks.push({ ...entry, places: bytesOf(block.removed.places), times: bytesOf(block.removed.times) });
+    for (const name of await this.#disk.list(this.#directory)) {
+      const path = join(this.#directory, name);
+      const isNeeded = name === MANIFEST ? this.#listed.size > 0 : this.#listed.has(path);
+      if (!isNeeded) await this.#disk.remove(path);
     }
-    await this.#disk.syncDirectory(this.#directory);
-    const list: List = { ...saved, format: FORMAT, blocks };
-    const bytes = pack(list);
-    const checksum = Buffer.alloc(4);
-    checksum.writeUInt32LE(crc32c(bytes, 0, bytes.length));
-    await this.#disk.replaceFile(join(this.#directory, LIST), Buffer.concat([checksum, bytes]));
-    this.bytes = blocks.reduce((sum, block) => sum + (block.bytes ?? 0), bytes.length);
-    await this.#removeOthers(new Set(blocks.map(({ name }) => name)));
+    this.#isClean = true;
   }
 
-  async #writeBlock(bytes: Uint8Array, { owner, length }: SavedBlock): Promise<FileEntry> {
-    const checksum = crc32c(bytes, 0, bytes.length);
-    const entry = { name: `${++this.#files}.arrow`, length, bytes: bytes.length, checksum };
-    const file = await this.#disk.open(join(this.#directory, entry.name), { create: true });
+  keep(file: SegmentFile): void {
+    this.#unwritten.add(file);
+    this.unwrittenBytes += file.size;
+    this.flush();
+  }
+
+  /** Deletes a file that no query reads any more. */
+  discard(file: SegmentFile): void {
+    void this.#enqueue(async () => {
+      if (this.#unwritten.delete(file)) this.unwrittenBytes -= file.size;
+      if (file.path === undefined) return;
+      if (this.#listed.has(file.path)) this.#garbage.add(file.path);
+      else await this.#disk.remove(file.path);
+    });
+  }
+
+  /** Starts writing the files that are only in memory. */
+  flush(): void {
+    if (this.#isFlushQueued || this.#unwritten.size === 0) return;
+    this.#isFlushQueued = true;
+    void this.#enqueue(() => {
+      this.#isFlushQueued = false;
+      return this.#writeFiles([...this.#unwritten]);
+    });
+  }
+
+  async #writeFiles(files: readonly SegmentFile[]): Promise<void> {
+    await this.#clean();
+    for (const file of files) {
+      if (!this.#unwritten.has(file)) continue;
+      const path = join(this.#directory, `${++this.#lastNumber}${SUFFIX}`);
+      try {
+        await this.#write(path, file.bytes!);
+      } catch (error) {
+        await this.#disk.remove(path);
+        throw error;
+      }
+      file.path = path;
+      file.bytes = undefined;
+      this.#unwritten.delete(file);
+      this.unwrittenBytes -= file.size;
+    }
+    this.failure = undefined;
+  }
+
+  async #write(path: string, bytes: Uint8Array): Promise<void> {
+    const file = await this.#disk.open(path, { create: true });
     try {
-      await file.truncate(0);
-      await file.writeDurably(0, [bytes]);
+      await (this.isDurable ? file.writeDurably(0, [bytes]) : file.write(0, [bytes]));
     } finally {
       await file.close();
     }
-    this.#written.set(owner, entry);
-    return entry;
   }
 
-  async #removeOthers(named: ReadonlySet<string>): Promise<void> {
-    for (const name of await this.#disk.list(this.#directory)) {
-      if (name.endsWith('.arrow') && !named.has(name)) await this.#disk.remove(join(this.#directory, name));
+  /** Writes the manifest after its files. Resolves to whether that succeeded. */
+  async save(saved: SavedTable): Promise<boolean> {
+    const isSaved = await this.#enqueue(async () => {
+      const files = filesIn(saved);
+      await this.#writeFiles(files);
+      await this.#disk.syncDirectory(this.#directory);
+      // If the replacement fails, either manifest may be on the disk.
+      for (const { path } of files) this.#listed.add(path!);
+      await this.#disk.replaceFile(join(this.#directory, MANIFEST), encodeManifest(saved, basename));
+      await this.#list(files);
+      return true;
+    });
+    return isSaved === true;
+  }
+
+  async #list(files: readonly SegmentFile[]): Promise<void> {
+    this.#listed = new Set(files.map(({ path }) => path!));
+    for (const path of this.#garbage) {
+      if (this.#listed.has(path)) continue;
+      await this.#disk.remove(path);
+      this.#garbage.delete(path);
     }
   }
 
-  /** Deletes the replica's files. */
-  remove(): Promise<void> {
-    return this.#disk.remove(this.#directory);
+  /** Removes the manifest, so that no later process resumes from it. */
+  invalidate(): void {
+    void this.#enqueue(async () => {
+      await this.#disk.remove(join(this.#directory, MANIFEST));
+      await this.#list([]);
+    });
+  }
+
+  /** Removes the directory, unless `isUnused` has become false when it is this operation's turn. */
+  async remove(isUnused: () => boolean): Promise<void> {
+    await this.#enqueue(async () => {
+      if (!isUnused()) return;
+      this.#isClean = false;
+      await this.#disk.remove(this.#directory);
+    });
   }
 }

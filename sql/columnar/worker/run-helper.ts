@@ -4,8 +4,10 @@
  */
 
 import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { connectToParent, memoryShares, realEnv } from '../../../base/index.ts';
 import { Helper } from '../../offload/helper.ts';
+import { IN_MEMORY } from '../replica-frames.ts';
 import { parseShard } from '../shard.ts';
 import { type BatchSizes, ReplicaStore } from './replica-store.ts';
 
@@ -29,7 +31,8 @@ export function runHelper(sizes: BatchSizes = {}): void {
     copies: new ReplicaStore({
       env: realEnv,
       limitBytes: copiesMegabytes === undefined ? Number.POSITIVE_INFINITY : Number(copiesMegabytes) * MEGABYTE,
-      directory: copiesDirectory === '' ? undefined : copiesDirectory,
+      directory: copiesDirectory === IN_MEMORY ? undefined : copiesDirectory || join(temporaryDirectory, 'segments'),
+      isTemporary: copiesDirectory === '',
       shard: parseShard(shard),
       ...sizes,
     }),

@@ -74,6 +74,7 @@ export class ColumnarProcess {
           // As over a connection: in order, and answered later.
           const sent = Buffer.concat(parts);
           machine.events.schedule(0, () => {
+            if (this.#copies !== copies) return;
             const order = this.#carry(sent);
             if (order === undefined) return acknowledge({ bytes: sent.length, failure: undefined });
             Promise.resolve(copies.receive(number, order)).then(

@@ -8,9 +8,9 @@ import { isDeepStrictEqual } from 'node:util';
 import type { KvPair, Ts } from '../../../base/index.ts';
 import { type Datum, fieldTypes, recordRange } from '../../../engine/index.ts';
 import { encodePairs, rowsOf as packedRowsOf } from '../../../sql/offload/pairs.ts';
-import { ColumnTable, type Storage } from '../../../tikv-lite/index.ts';
+import type { Storage } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
-import { encodedRow, keyOfRow, rowsOf, tableOf } from '../../tikv-lite/columnar/small-tables.ts';
+import { encodedRow, keyOfRow, replicaOf, rowsOf, tableOf } from '../../tikv-lite/columnar/small-tables.ts';
 import { Churn, shapeOf } from '../cluster/churn.ts';
 import { ClientProcess } from '../cluster/client-process.ts';
 import { clusterOf } from '../cluster/cluster-of.ts';
@@ -168,7 +168,7 @@ class ColumnarRun {
     } finally {
       scanner.close();
     }
-    const table = new ColumnTable(TABLE, ts);
+    const table = replicaOf(TABLE, ts);
     table.load(packedRowsOf(encodePairs(pairs)));
     table.resolve(ts);
     return rowsOf(table.view(ts), TABLE);

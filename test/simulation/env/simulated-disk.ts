@@ -148,6 +148,18 @@ export class SimulatedDisk implements Disk {
     return this.#later('read', () => this.#files.get(path)?.current.slice());
   }
 
+  readRangeNow(path: string, offset: number, into: Uint8Array): number {
+    if (this.#failure?.operation === 'read') {
+      const { code } = this.#failure;
+      this.#failure = undefined;
+      throw new DiskError(code, `injected ${code}`);
+    }
+    const bytes = this.#files.get(path)?.current.slice(offset, offset + into.length);
+    if (bytes === undefined) throw new DiskError('ENOENT', `${path}: no such file`);
+    into.set(bytes);
+    return bytes.length;
+  }
+
   replaceFile(path: string, contents: Uint8Array): Promise<void> {
     return this.#later('sync', () => {
       const file = new FileContents(contents);

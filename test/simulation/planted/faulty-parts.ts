@@ -25,6 +25,7 @@ function diskOver(disk: Disk, faulty: (file: DiskFile) => DiskFile): Disk {
   return {
     open: async (path, options) => faulty(await disk.open(path, options)),
     readFile: (path) => disk.readFile(path),
+    readRangeNow: (path, offset, into) => disk.readRangeNow(path, offset, into),
     replaceFile: (path, contents) => disk.replaceFile(path, contents),
     list: (directory) => disk.list(directory),
     makeDirectory: (path) => disk.makeDirectory(path),

@@ -121,13 +121,16 @@ describe('columnar copies that follow', () => {
   });
 
   it('give up what has no room, and leave it to the rows', async () => {
-    const small = await startColumnarServer(undefined, { copiesMegabytes: 2 });
+    const small = await startColumnarServer(undefined, { copiesMegabytes: 2, directory: undefined, isInMemory: true });
     try {
       const other = await small.connect();
       await other.query('create database d');
       await other.query('use d');
       await other.query('create table t (id int primary key, s varchar(2000))');
-      const rows = Array.from({ length: 2000 }, (_, i) => `(${i}, repeat('${i} ', 300))`);
+      const rows = Array.from(
+        { length: 2000 },
+        (_, i) => `(${i}, concat(hex(random_bytes(500)), hex(random_bytes(500))))`,
+      );
       await other.query(`insert into t values ${rows.join(',')}`);
       await other.query('alter table t set tiflash replica 1');
       while (small.failures.length === 0) await rowsOf(other, 'select 1');
@@ -155,7 +158,7 @@ describe('columnar copies that follow', () => {
       const names = await readdir(server.directory, { recursive: true }).catch(() => []);
       return names.filter((name) => name.endsWith(ending)).map((name) => join(server.directory, name));
     };
-    while ((await files('blocks')).length < 3) await rowsOf(client, 'select 1');
+    while ((await files('manifest')).length < 3) await rowsOf(client, 'select 1');
     const queries = [
       'select * from other',
       'select count(*) as n, sum(balance) as s, max(owner) as o from account',
@@ -166,7 +169,7 @@ describe('columnar copies that follow', () => {
       await client.query('delete from other where b < 20');
       await client.query('insert into log values (1, 2), (3, 4)');
       if (damage) {
-        for (const path of await files('.arrow')) {
+        for (const path of await files('manifest')) {
           const bytes = await readFile(path);
           bytes[bytes.length >> 1]! ^= 1;
           await writeFile(path, bytes);

@@ -5,4 +5,4 @@
 
 import { runHelper } from '../../../sql/columnar/worker/index.ts';
 
-runHelper({ blockRows: 2, batchRows: 2 });
+runHelper({ blockRows: 2, batchRows: 2, cacheBytes: 4096 });

@@ -7,8 +7,8 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { SeededRandom, type Ts } from '../../../base/index.ts';
 import { DateTime, type Datum, Decimal, fieldTypes } from '../../../engine/index.ts';
-import { ColumnTable, type CommittedChange, CopyOutdated } from '../../../tikv-lite/index.ts';
-import { changeOf, follow, rowsOf, tableOf, ts } from './small-tables.ts';
+import { type CommittedChange, CopyOutdated } from '../../../tikv-lite/index.ts';
+import { changeOf, follow, replicaOf, rowsOf, tableOf, ts } from './small-tables.ts';
 
 const TYPES = [
   fieldTypes.int(),
@@ -44,7 +44,7 @@ describe('columnar copies', () => {
     for (let seed = 1; seed <= 2; seed++) {
       const random = new SeededRandom(seed);
       const table = tableOf(TYPES);
-      const copy = new ColumnTable(table, ts(0));
+      const copy = replicaOf(table, ts(0), seed === 1 ? {} : { blockRows: 16, cacheBytes: 20_000 });
       const model = new Map<number, Datum[]>();
       const history: { readonly at: Ts; readonly rows: Datum[][] }[] = [];
       const told: CommittedChange[] = [];
@@ -61,7 +61,9 @@ describe('columnar copies', () => {
         // In any order, and some of them late.
         const ready = told.splice(0).sort(() => random.float() - 0.5);
         follow(copy, ready);
+        if (seed > 1 && random.below(2) === 0) copy.flush();
         copy.resolve(ts(at));
+        copy.tidy();
       }
       follow(copy, told);
       copy.resolve(ts(120));
@@ -75,7 +77,7 @@ describe('columnar copies', () => {
 
   it('answer nobody before they have followed', () => {
     const table = tableOf([fieldTypes.int()]);
-    const copy = new ColumnTable(table, ts(10));
+    const copy = replicaOf(table, ts(10));
     follow(copy, [changeOf(table, 1, [1], ts(12))]);
     assert.equal(copy.view(ts(9)), undefined);
     assert.equal(copy.view(ts(12)), undefined);
@@ -86,7 +88,7 @@ describe('columnar copies', () => {
 
   it('give the room of old versions back, and keep what is still seen', () => {
     const table = tableOf([fieldTypes.int(), fieldTypes.varchar(20)]);
-    const copy = new ColumnTable(table, ts(0));
+    const copy = replicaOf(table, ts(0));
     const rows = 3000;
     for (let round = 0; round < 50; round++) {
       const at = ts((round + 1) * 5000);
@@ -118,7 +120,7 @@ describe('columnar copies', () => {
 
   it('merge what was closed while it was small, with what is seen of the past', () => {
     const first = tableOf([fieldTypes.int()]);
-    const copy = new ColumnTable(first, ts(0));
+    const copy = replicaOf(first, ts(0));
     const types = [fieldTypes.int()];
     for (let round = 1; round <= 6; round++) {
       types.push(fieldTypes.varchar(9));
@@ -137,7 +139,7 @@ describe('columnar copies', () => {
     const seen = [3, 6].map((at) => rowsOf(copy.view(ts(at)), table));
     assert.equal(copy.view(ts(6))!.blocks.length, 6);
     while (copy.tidy());
-    assert.equal(copy.view(ts(6))!.blocks.length, 1);
+    assert.equal(copy.view(ts(6))!.blocks.length, 2, 'one sealed block, and the open one');
     assert.deepEqual(
       [3, 6].map((at) => rowsOf(copy.view(ts(at)), table)),
       seen,
@@ -153,7 +155,7 @@ describe('columnar copies', () => {
   it('follow new columns, and refuse what they would lose', () => {
     const before = tableOf([fieldTypes.int()]);
     const after = tableOf([fieldTypes.int(), fieldTypes.varchar(9)], [undefined, 'origin']);
-    const copy = new ColumnTable(before, ts(0));
+    const copy = replicaOf(before, ts(0));
     follow(copy, [changeOf(before, 1, [1], ts(1))]);
     copy.resolve(ts(1));
     copy.define(after);
@@ -163,7 +165,7 @@ describe('columnar copies', () => {
       [1, 1, 'origin'],
       [2, 2, 'two'],
     ]);
-    const late = new ColumnTable(before, ts(0));
+    const late = replicaOf(before, ts(0));
     follow(late, [changeOf(after, 2, [2, 'two'], ts(2))]);
     assert.throws(() => late.resolve(ts(2)), CopyOutdated);
     assert.throws(() => late.define(tableOf([fieldTypes.double()])), CopyOutdated);

@@ -1,7 +1,7 @@
 /** Helpers for columnar tests: small tables, row changes, and reading the rows of a columnar replica. */
 
 import assert from 'node:assert/strict';
-import { composeTs, type Key, type Ts } from '../../../base/index.ts';
+import { composeTs, type Key, MemoryDisk, type Ts } from '../../../base/index.ts';
 import {
   type ColumnInfo,
   type Datum,
@@ -11,11 +11,16 @@ import {
   recordKey,
   type TableInfo,
 } from '../../../engine/index.ts';
+import { VALUE_CODEC } from '../../../sql/columnar/worker/replica.ts';
 import {
-  type ColumnTable,
+  BLOCK_ROWS,
+  ColumnTable,
   type CommittedChange,
+  cacheBudget,
   decodeChanges,
   encodeChanges,
+  PartCache,
+  type TableStorage,
   type TableView,
   valuesIn,
 } from '../../../tikv-lite/index.ts';
@@ -102,4 +107,25 @@ export function rowsOf(view: TableView | undefined, table: TableInfo): Datum[][]
     }
   }
   return rows.sort((one, other) => Number(one[0]) - Number(other[0]));
+}
+
+interface Sizes {
+  readonly blockRows?: number;
+  readonly cacheBytes?: number;
+}
+
+/** Returns a storage that leaves segments in memory. By default it caches nothing, so every read decodes. */
+export function memoryStorage({ blockRows = BLOCK_ROWS, cacheBytes = 0 }: Sizes = {}): TableStorage {
+  return {
+    ...{ id: 1, isClosed: false, blockRows, partBytes: Number.POSITIVE_INFINITY },
+    ...{ disk: new MemoryDisk(), cache: new PartCache(cacheBudget(cacheBytes)), values: VALUE_CODEC },
+    dictionaryLimit: () => Number.POSITIVE_INFINITY,
+    keep: () => undefined,
+    retire: () => undefined,
+    damaged: assert.fail,
+  };
+}
+
+export function replicaOf(table: TableInfo, baseTs: Ts, sizes?: Sizes): ColumnTable {
+  return new ColumnTable(table, baseTs, memoryStorage(sizes));
 }

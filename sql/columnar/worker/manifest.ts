@@ -1,0 +1,53 @@
+/**
+ * The manifest of a replica: its segments with their footers and removed rows, and its dictionaries, as of one
+ * timestamp. The file is a CRC-32 followed by the manifest in V8's serialization format.
+ */
+
+import { deserialize, serialize } from 'node:v8';
+import { crc32 } from 'node:zlib';
+import type { TableInfo } from '../../../engine/index.ts';
+import type { SavedTable, SegmentFile } from '../../../tikv-lite/index.ts';
+import { pack, unpack } from '../../offload/packing.ts';
+
+/** The format version of the manifest and its files. A replica of another version is rebuilt. */
+export const FORMAT = 2;
+
+const CHECKSUM_BYTES = 4;
+
+interface Manifest extends Omit<SavedTable, 'table'> {
+  readonly format: number;
+  /** The packed definition. */
+  readonly table: Uint8Array;
+}
+
+export function filesIn({ blocks, dictionaries }: SavedTable): readonly SegmentFile[] {
+  return [...blocks, ...dictionaries].map(({ file }) => file);
+}
+
+/** Paths are stored relative to the manifest, so that a data directory can be moved. */
+function withPaths(saved: SavedTable, pathOf: (path: string) => string): SavedTable {
+  const moved = <T extends { readonly file: SegmentFile }>(item: T): T => ({
+    ...item,
+    file: { size: item.file.size, bytes: undefined, path: pathOf(item.file.path!) },
+  });
+  return { ...saved, blocks: saved.blocks.map(moved), dictionaries: saved.dictionaries.map(moved) };
+}
+
+/** All files of `saved` must have been written. */
+export function encodeManifest(saved: SavedTable, nameOf: (path: string) => string): Buffer {
+  const manifest: Manifest = { ...withPaths(saved, nameOf), format: FORMAT, table: pack(saved.table) };
+  const bytes = Buffer.concat([Buffer.alloc(CHECKSUM_BYTES), serialize(manifest)]);
+  bytes.writeUInt32LE(crc32(bytes.subarray(CHECKSUM_BYTES)));
+  return bytes;
+}
+
+/** Throws if the manifest is damaged or has another format. */
+export function decodeManifest(file: Uint8Array, pathOf: (name: string) => string): SavedTable {
+  const body = file.subarray(CHECKSUM_BYTES);
+  if (Buffer.from(file.subarray(0, CHECKSUM_BYTES)).readUInt32LE() !== crc32(body)) {
+    throw new Error('the manifest has a wrong checksum');
+  }
+  const { format, table, ...rest } = deserialize(body) as Manifest;
+  if (format !== FORMAT) throw new Error(`the manifest has format ${format}`);
+  return withPaths({ ...rest, table: unpack<TableInfo>(table) }, pathOf);
+}

@@ -1,0 +1,131 @@
+/**
+ * Divides the memory quota of all replicas. Open blocks, dictionaries and the times of removals each get a share, and
+ * the cache gets whatever is not in use. A replica fails only if the memory that nothing can free exceeds the quota.
+ */
+
+import { cacheBudget, PartCache, type ResidentMemory } from '../../../tikv-lite/index.ts';
+import type { Replica } from './replica.ts';
+
+const MEGABYTE = 2 ** 20;
+/** Above this share of the quota, the largest open blocks are sealed early and pending changes are spilled. */
+const BUFFERS_SHARE = 1 / 3;
+/** Dictionaries stop growing as they approach this share, and new blocks then have dictionaries of their own. */
+const DICTIONARIES_SHARE = 1 / 4;
+/** One dictionary may take this part of what is left of that share, and a small one is always allowed. */
+const ONE_DICTIONARY_SHARE = 1 / 8;
+const SMALL_DICTIONARY_BYTES = 2048;
+/** Saved replicas are rebuilt if their dictionaries exceed this share, as they may after the quota was lowered. */
+const RESTORED_DICTIONARIES_SHARE = 1 / 2;
+/** Above this share, removed rows stay readable only for SHORT_HISTORY_MS. */
+const HISTORY_SHARE = 1 / 8;
+const SHORT_HISTORY_MS = 5000;
+/** Above this share of unwritten segments, acknowledgements wait for the disk. */
+const UNWRITTEN_SHARE = 1 / 8;
+const MAX_UNWRITTEN_BYTES = 64 * MEGABYTE;
+/** The share and the bounds for the decoded size of one column of a block. */
+const PART_SHARE = 1 / 8;
+const MIN_PART_BYTES = MEGABYTE;
+const MAX_PART_BYTES = 32 * MEGABYTE;
+
+interface Usage extends ResidentMemory {
+  /** Segments that wait for the disk. */
+  readonly unwritten: number;
+  /** Segments that have no disk, or whose disk is failing. */
+  readonly stranded: number;
+}
+
+const NO_USAGE: Usage = { buffers: 0, history: 0, dictionaries: 0, footers: 0, unwritten: 0, stranded: 0 };
+const KINDS = Object.keys(NO_USAGE) as readonly (keyof Usage)[];
+
+function sumOf(usage: Usage): number {
+  return KINDS.reduce((sum, kind) => sum + usage[kind], 0);
+}
+
+function usageOf({ table, files, fileBytes }: Replica): Usage {
+  const inMemory = files?.unwrittenBytes ?? fileBytes;
+  const isWriting = files !== undefined && files.failure === undefined;
+  return { ...table.memory, unwritten: isWriting ? inMemory : 0, stranded: isWriting ? 0 : inMemory };
+}
+
+export class ReplicaMemory {
+  readonly cache: PartCache;
+  readonly partBytes: number;
+  readonly #limitBytes: number;
+  readonly #usages = new Map<Replica, Usage>();
+  readonly #total = { ...NO_USAGE };
+
+  constructor(limitBytes: number, cacheBytes = limitBytes) {
+    this.#limitBytes = limitBytes;
+    this.cache = new PartCache(cacheBudget(limitBytes, cacheBytes));
+    this.partBytes = Math.min(MAX_PART_BYTES, Math.max(MIN_PART_BYTES, limitBytes * PART_SHARE));
+  }
+
+  /** The memory that all replicas hold outside the caches. */
+  get residentBytes(): number {
+    return sumOf(this.#total);
+  }
+
+  residentBytesOf(replica: Replica): number {
+    return sumOf(this.#usages.get(replica) ?? NO_USAGE);
+  }
+
+  dictionaryLimit(): number {
+    const free = this.#limitBytes * DICTIONARIES_SHARE - this.#total.dictionaries;
+    return Math.max(SMALL_DICTIONARY_BYTES, free * ONE_DICTIONARY_SHARE);
+  }
+
+  hasRoomForRestored({ table }: Replica): boolean {
+    return this.#total.dictionaries + table.memory.dictionaries <= this.#limitBytes * RESTORED_DICTIONARIES_SHARE;
+  }
+
+  /** Whether the replica should take no more rows until its files are written. */
+  isBehind(replica: Replica): boolean {
+    const limitBytes = Math.min(MAX_UNWRITTEN_BYTES, this.#limitBytes * UNWRITTEN_SHARE);
+    return this.#total.unwritten > limitBytes && (this.#usages.get(replica)?.unwritten ?? 0) > 0;
+  }
+
+  /** Records what a replica holds now. */
+  measure(replica: Replica): void {
+    const before = this.#usages.get(replica) ?? NO_USAGE;
+    const isGone = replica.isClosed || replica.failure !== undefined;
+    const now = isGone ? NO_USAGE : usageOf(replica);
+    for (const kind of KINDS) this.#total[kind] += now[kind] - before[kind];
+    if (isGone) this.#usages.delete(replica);
+    else this.#usages.set(replica, now);
+    this.cache.setResident(this.residentBytes);
+  }
+
+  /** Brings the memory within its shares after a replica has changed. Replicas that cannot continue are marked as failed. */
+  balance(changed: Replica): void {
+    this.measure(changed);
+    if (this.#total.history > this.#limitBytes * HISTORY_SHARE) {
+      changed.table.forgetHistory(SHORT_HISTORY_MS);
+      this.measure(changed);
+    }
+    while (this.#total.buffers > this.#limitBytes * BUFFERS_SHARE) this.#flush(this.#largest(({ buffers }) => buffers));
+    while (fixedBytes(this.#total) > this.#limitBytes) {
+      const replica = this.#largest(fixedBytes);
+      const cause = replica.files?.failure === undefined ? '' : `, and cannot be written (${replica.files.failure})`;
+      replica.damaged(`the columnar replicas take more than ${this.#limitBytes / MEGABYTE} MB${cause}`);
+      this.measure(replica);
+    }
+  }
+
+  #flush(replica: Replica): void {
+    try {
+      replica.table.flush();
+      replica.table.tidy();
+    } catch (error) {
+      replica.damaged(String(error));
+    }
+    this.measure(replica);
+  }
+
+  #largest(bytesOf: (usage: Usage) => number): Replica {
+    return [...this.#usages].reduce((one, other) => (bytesOf(other[1]) > bytesOf(one[1]) ? other : one))[0];
+  }
+}
+
+function fixedBytes({ dictionaries, footers, stranded }: Usage): number {
+  return dictionaries + footers + stranded;
+}

@@ -1,0 +1,230 @@
+/** The replicas of the replica process, and the commands with which the server creates, feeds and drops them. */
+
+import { join } from 'node:path';
+import type { Env, TableId, Ts, ValueOrPromise } from '../../../base/index.ts';
+import type { TableInfo } from '../../../engine/index.ts';
+import { BLOCK_ROWS, decodeChanges, type ReplicaView, type SavedTable } from '../../../tikv-lite/index.ts';
+import { unpack } from '../../offload/packing.ts';
+import { rowsOf } from '../../offload/pairs.ts';
+import { encodeReplicaAck, filesOf, type ReplicaCommand, readOrder, resolveAll } from '../replica-frames.ts';
+import { changesIn, rowsIn, type Shard } from '../shard.ts';
+import { filesIn } from './manifest.ts';
+import { QueryHolds } from './query-holds.ts';
+import { Replica, type ReplicaContext } from './replica.ts';
+import { ReplicaFiles } from './replica-files.ts';
+import { ReplicaMemory } from './replica-memory.ts';
+
+/** How often a changing replica is saved. After a restart, later changes are replayed from the feed. */
+const SAVE_MS = 30_000;
+
+export interface ReplicaStart {
+  readonly table: TableInfo;
+  /** The timestamp of the initial snapshot. */
+  readonly baseTs: Ts;
+}
+
+/** Smaller sizes give the same results, more slowly. */
+export interface StorageSizes {
+  /** The number of rows in a block. */
+  readonly blockRows?: number;
+  /** A limit for each thread's cache, below the quota. */
+  readonly cacheBytes?: number;
+  readonly saveMs?: number;
+}
+
+export interface ReplicaSetOptions extends StorageSizes {
+  readonly env: Pick<Env, 'clock' | 'disk'>;
+  /** The memory quota of all replicas together. */
+  readonly limitBytes: number;
+  /** The directory for the replicas' files. Without one, their segments are kept in memory. */
+  readonly directory?: string | undefined;
+  /** The directory does not outlive the process. */
+  readonly isTemporary?: boolean | undefined;
+  /** The shard of each table that is stored here. If absent, all rows are. */
+  readonly shard?: Shard | undefined;
+}
+
+/** The files of a physical table, and the one replica that may use them. */
+interface Home {
+  readonly files: ReplicaFiles | undefined;
+  /** The number of the last replica that was started. */
+  number: number;
+  /** It stays here after it is closed, until its files are discarded. */
+  replica: Replica | undefined;
+}
+
+export class ReplicaSet {
+  readonly memory: ReplicaMemory;
+  readonly holds = new QueryHolds();
+  /** By the number that the server assigned. */
+  readonly #replicas = new Map<number, { readonly tableId: TableId; readonly replica: Replica }>();
+  readonly #homes = new Map<TableId, Home>();
+  /**
+   * The replicas that are being restored from disk. Their other commands wait, because the server takes the first
+   * response as the response to `resume`.
+   */
+  readonly #resuming = new Map<number, Promise<Buffer>>();
+  readonly #options: ReplicaSetOptions;
+  readonly #context: ReplicaContext;
+
+  constructor(options: ReplicaSetOptions) {
+    const { env, limitBytes, cacheBytes, blockRows = BLOCK_ROWS, saveMs = SAVE_MS } = options;
+    this.#options = options;
+    this.memory = new ReplicaMemory(limitBytes, cacheBytes);
+    this.#context = { clock: env.clock, disk: env.disk, memory: this.memory, holds: this.holds, blockRows, saveMs };
+  }
+
+  /** Returns undefined if no replica of the table can serve this timestamp. */
+  view(tableId: TableId, ts: Ts): ReplicaView | undefined {
+    const replica = this.#homes.get(tableId)?.replica;
+    return replica === undefined || replica.isClosed || replica.failure !== undefined
+      ? undefined
+      : replica.table.view(ts);
+  }
+
+  /** Marks a replica for rebuilding, because another thread could not read one of its files. */
+  reportDamage(number: number, reason: string): void {
+    this.#replicas.get(number)?.replica.damaged(reason);
+  }
+
+  /** Resolves when the writes and deletions that have been started so far have ended. */
+  async idle(): Promise<void> {
+    await Promise.all([...this.#homes.values()].map(async ({ files }) => files?.idle()));
+  }
+
+  /** Applies a command, and returns its acknowledgement. That is late if the disk has to catch up (backpressure). */
+  receive(number: number, body: Buffer): ValueOrPromise<Buffer> {
+    const resuming = this.#resuming.get(number);
+    if (resuming !== undefined) return resuming.then(() => this.receive(number, body));
+    const bytes = body.length;
+    try {
+      const { order, rest } = readOrder(body);
+      if (order === 'resolve-all') return resolveAll(body, (each, resolve) => this.receive(each, resolve));
+      if (order === 'resume') {
+        const answer = this.#resume(number, unpack<TableInfo>(rest), bytes);
+        this.#resuming.set(number, answer);
+        return answer;
+      }
+      if (order === 'begin') this.#begin(number, unpack<ReplicaStart>(rest));
+      else if (order === 'end' || order === 'forget') this.#drop(number, order === 'end');
+      else this.#follow(number, order, rest);
+      const replica = this.#replicas.get(number)?.replica;
+      if (replica?.failure !== undefined) throw replica.failure;
+      if (replica === undefined || !this.memory.isBehind(replica)) return this.#ack(replica, bytes);
+      return replica.files!.idle().then(() => {
+        this.memory.measure(replica);
+        return this.#ack(replica, bytes);
+      });
+    } catch (error) {
+      this.#drop(number, false);
+      return encodeReplicaAck({ bytes, failure: String(error) });
+    }
+  }
+
+  #ack(replica: Replica | undefined, bytes: number, resumedTs?: Ts): Buffer {
+    const size = replica && {
+      memoryBytes: this.memory.residentBytesOf(replica),
+      diskBytes: replica.files === undefined ? 0 : replica.fileBytes,
+    };
+    return encodeReplicaAck({ bytes, resumedTs, size, failure: undefined });
+  }
+
+  /** Returns the home of a table for a new replica. An earlier replica is closed, and its files are discarded. */
+  #claim(tableId: TableId, number: number): Home {
+    const { env, directory, isTemporary } = this.#options;
+    const files = (): ReplicaFiles | undefined =>
+      directory === undefined
+        ? undefined
+        : new ReplicaFiles({ disk: env.disk, directory: join(directory, filesOf(tableId)), isDurable: !isTemporary });
+    const home = this.#homes.get(tableId) ?? { files: files(), number, replica: undefined };
+    this.#homes.set(tableId, home);
+    home.number = number;
+    this.#vacate(home);
+    return home;
+  }
+
+  #vacate(home: Home): void {
+    const { replica } = home;
+    if (replica === undefined) return;
+    home.replica = undefined;
+    this.#close(replica);
+    replica.discardFiles();
+  }
+
+  #close(replica: Replica): void {
+    replica.close();
+    this.memory.measure(replica);
+  }
+
+  #settle(tableId: TableId, home: Home, replica: Replica): void {
+    home.replica = replica;
+    this.#replicas.set(replica.id, { tableId, replica });
+    this.memory.measure(replica);
+  }
+
+  #begin(number: number, { table, baseTs }: ReplicaStart): void {
+    const home = this.#claim(table.id, number);
+    this.#settle(table.id, home, new Replica(number, table, baseTs, home.files, this.#context));
+  }
+
+  /** Only the files of an earlier process are resumed. Those of this one may be in use, or about to be deleted. */
+  async #resume(number: number, table: TableInfo, bytes: number): Promise<Buffer> {
+    const home = this.#homes.has(table.id) ? undefined : this.#claim(table.id, number);
+    const saved = await home?.files?.read();
+    this.#resuming.delete(number);
+    if (home === undefined || saved === undefined) return this.#ack(undefined, bytes);
+    const replica = home.number === number ? this.#restore(number, table, saved, home) : undefined;
+    if (replica === undefined) {
+      home.files?.invalidate();
+      for (const file of filesIn(saved)) home.files?.discard(file);
+    } else this.#settle(table.id, home, replica);
+    return this.#ack(replica, bytes, replica?.table.resolvedTs);
+  }
+
+  #restore(number: number, table: TableInfo, saved: SavedTable, { files }: Home): Replica | undefined {
+    try {
+      const replica = new Replica(number, table, saved, files, this.#context);
+      return this.memory.hasRoomForRestored(replica) ? replica : undefined;
+    } catch {
+      // A dictionary is damaged, or a column has changed its type. The replica is rebuilt from the row store.
+      return undefined;
+    }
+  }
+
+  #follow(number: number, order: ReplicaCommand, rest: Buffer): void {
+    const replica = this.#replicas.get(number)?.replica;
+    // The replica has failed, and the server has already been notified.
+    if (replica === undefined || replica.failure !== undefined) return;
+    if (replica.isClosed) throw new Error('another replica has taken over the rows of the table');
+    const { table, hasIntegerKeys } = replica;
+    const { shard } = this.#options;
+    if (order === 'define') table.define(unpack<TableInfo>(rest));
+    else if (order === 'load') {
+      table.load(shard === undefined ? rowsOf(rest) : rowsIn(shard, rowsOf(rest), hasIntegerKeys));
+    } else if (order === 'change') {
+      table.change(shard === undefined ? decodeChanges(rest) : changesIn(shard, decodeChanges(rest), hasIntegerKeys));
+    } else {
+      table.resolve(rest.readBigUInt64LE(0) as Ts);
+      table.tidy();
+      replica.saveIfDue();
+    }
+    this.memory.balance(replica);
+  }
+
+  #drop(number: number, keepsFiles: boolean): void {
+    const entry = this.#replicas.get(number);
+    if (entry === undefined) return;
+    const { tableId, replica } = entry;
+    this.#replicas.delete(number);
+    const home = this.#homes.get(tableId);
+    if (home?.replica !== replica) return;
+    if (keepsFiles) return this.#close(replica);
+    this.#vacate(home);
+    const isUnused = (): boolean => home.number === number;
+    const remove = async (): Promise<void> => {
+      await home.files?.remove(isUnused);
+      if (isUnused()) this.#homes.delete(tableId);
+    };
+    this.holds.afterRunning(() => void remove());
+  }
+}

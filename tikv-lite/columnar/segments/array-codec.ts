@@ -1,0 +1,152 @@
+/** Lossless compression of typed arrays by their element type. A Buffer holds text, and a Uint8Array holds flags. */
+
+import { decodeGaps, decodeIntegers, encodeIntegers, encodePositions } from './integer-codec.ts';
+import { compress, decompress } from './lz4.ts';
+import { uninitialized, type WordReader, type WordWriter } from './words.ts';
+
+export type StoredArray = Int32Array | Uint32Array | Uint8Array | Float64Array;
+
+const INT32 = 0;
+const UINT32 = 1;
+const UINT8 = 2;
+/** A Uint8Array of zeros with a few ones, stored as their positions. */
+const FEW_FLAGS = 3;
+/** Doubles that are integers after a multiplication by a power of ten, stored as the halves of those integers. */
+const DECIMALS = 4;
+/** Other doubles, stored as the halves of their bits. */
+const DOUBLES = 5;
+const RAW_TEXT = 6;
+const LZ4_TEXT = 7;
+
+const FEW_FLAGS_SHARE = 1 / 8;
+/** Text is stored uncompressed unless LZ4 reduces it to this share. */
+const COMPRESSED_SHARE = 0.8;
+const DECIMAL_FACTORS = [1, 10, 100, 1000, 10_000];
+const WORD = 2 ** 32;
+
+export function isStoredArray(value: unknown): value is StoredArray {
+  if (!ArrayBuffer.isView(value)) return false;
+  if ([Int32Array, Uint32Array, Uint8Array, Float64Array].some((type) => value instanceof type)) return true;
+  throw new Error(`a segment cannot store a ${value.constructor.name}`);
+}
+
+export function encodeArray(writer: WordWriter, array: StoredArray): void {
+  writer.put(array.length);
+  if (Buffer.isBuffer(array)) encodeText(writer, array);
+  else if (array instanceof Uint8Array) encodeFlags(writer, new Int32Array(array));
+  else if (array instanceof Float64Array) encodeDoubles(writer, array);
+  else {
+    writer.put(array instanceof Int32Array ? INT32 : UINT32);
+    encodeIntegers(writer, new Int32Array(array.buffer, array.byteOffset, array.length));
+  }
+}
+
+function encodeText(writer: WordWriter, text: Buffer): void {
+  // The compressor's loops see one kind of array, which keeps them fast.
+  const compressed = compress(new Uint8Array(text.buffer, text.byteOffset, text.length));
+  const isSmaller = compressed.length <= text.length * COMPRESSED_SHARE;
+  writer.put(isSmaller ? LZ4_TEXT : RAW_TEXT);
+  writer.putBytes(isSmaller ? compressed : text);
+}
+
+function encodeFlags(writer: WordWriter, flags: Int32Array): void {
+  let sum = 0;
+  let bits = 0;
+  for (let i = 0; i < flags.length; i++) {
+    sum += flags[i]!;
+    bits |= flags[i]!;
+  }
+  const areFew = bits <= 1 && sum <= flags.length * FEW_FLAGS_SHARE;
+  writer.put(areFew ? FEW_FLAGS : UINT8);
+  if (areFew) encodePositions(writer, flags, 1);
+  else encodeIntegers(writer, flags);
+}
+
+function areDecimals(values: Float64Array, factor: number): boolean {
+  for (let i = 0; i < values.length; i++) {
+    // Adding 0 turns -0 into 0, as the decoder would.
+    const integer = Math.round(values[i]! * factor) + 0;
+    if (!Number.isSafeInteger(integer) || !Object.is(integer / factor, values[i])) return false;
+  }
+  return true;
+}
+
+function encodeDoubles(writer: WordWriter, values: Float64Array): void {
+  const { length } = values;
+  const [highs, lows] = [new Int32Array(length), new Int32Array(length)];
+  const factor = DECIMAL_FACTORS.find((candidate) => areDecimals(values, candidate));
+  if (factor === undefined) {
+    const halves = new Int32Array(values.buffer, values.byteOffset, 2 * length);
+    for (let i = 0; i < length; i++) {
+      lows[i] = halves[2 * i]!;
+      highs[i] = halves[2 * i + 1]!;
+    }
+    writer.put(DOUBLES);
+  } else {
+    for (let i = 0; i < length; i++) {
+      // The low half is signed, so the high half of a small number is 0 whatever its sign.
+      const integer = Math.round(values[i]! * factor);
+      lows[i] = integer;
+      highs[i] = (integer - lows[i]!) / WORD;
+    }
+    writer.put(DECIMALS, factor);
+  }
+  encodeIntegers(writer, highs);
+  encodeIntegers(writer, lows);
+}
+
+export function decodeArray(reader: WordReader): StoredArray {
+  const length = reader.next();
+  const encoding = reader.next();
+  const integers = (): Int32Array => decodeIntegers(reader, new Int32Array(uninitialized(4 * length)));
+  switch (encoding) {
+    case INT32:
+      return integers();
+    case UINT32:
+      return new Uint32Array(integers().buffer);
+    case UINT8:
+      return new Uint8Array(integers());
+    case FEW_FLAGS:
+      return flagsAt(decodeGaps(reader), length);
+    case DECIMALS: {
+      const factor = reader.next();
+      return joinDecimals(integers(), integers(), factor);
+    }
+    case DOUBLES:
+      return joinDoubles(integers(), integers());
+    case RAW_TEXT:
+    case LZ4_TEXT: {
+      const text = new Uint8Array(uninitialized(length));
+      if (encoding === RAW_TEXT) text.set(reader.takeBytes());
+      else decompress(reader.takeBytes(), text);
+      return Buffer.from(text.buffer);
+    }
+    default:
+      throw new Error(`unknown array encoding ${encoding}`);
+  }
+}
+
+function flagsAt(gaps: Int32Array, length: number): Uint8Array {
+  const flags = new Uint8Array(length);
+  for (let i = 0, at = 0; i < gaps.length; i++) {
+    at += gaps[i]!;
+    flags[at] = 1;
+  }
+  return flags;
+}
+
+function joinDecimals(highs: Int32Array, lows: Int32Array, factor: number): Float64Array {
+  const values = new Float64Array(uninitialized(8 * lows.length));
+  for (let i = 0; i < values.length; i++) values[i] = highs[i]! * WORD + lows[i]!;
+  if (factor !== 1) for (let i = 0; i < values.length; i++) values[i]! /= factor;
+  return values;
+}
+
+function joinDoubles(highs: Int32Array, lows: Int32Array): Float64Array {
+  const halves = new Int32Array(uninitialized(8 * lows.length));
+  for (let i = 0; i < lows.length; i++) {
+    halves[2 * i] = lows[i]!;
+    halves[2 * i + 1] = highs[i]!;
+  }
+  return new Float64Array(halves.buffer);
+}

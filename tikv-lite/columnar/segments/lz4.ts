@@ -1,0 +1,122 @@
+/**
+ * The LZ4 block format (github.com/lz4/lz4, doc/lz4_Block_format.md), for the text in segments. It decodes several times
+ * as fast as zlib. A block is a series of sequences: a token with two lengths, literal bytes, and the distance back to
+ * a match. The decoder trusts its input, whose checksum the segment has verified.
+ */
+
+const MIN_MATCH = 4;
+/** Shorter matches save little, and each sequence costs the decoder about as much as 16 bytes do. */
+const WANTED_MATCH = 6;
+const MAX_DISTANCE = 0xffff;
+/** The format ends with at least 5 literals, and no match starts in the last 12 bytes. */
+const LAST_LITERALS = 5;
+const LAST_UNMATCHED = 12;
+/** A length in the token with this value continues in further bytes. */
+const MORE = 15;
+const MAX_HASH_BITS = 16;
+/** After 2^SKIP_BITS positions without a match, the compressor takes larger steps. */
+const SKIP_BITS = 6;
+/** The decoder copies this many bytes at a time, so it may read and write that far beyond a sequence. */
+const STRIDE = 16;
+
+function viewOf({ buffer, byteOffset, byteLength }: Uint8Array): DataView {
+  return new DataView(buffer, byteOffset, byteLength);
+}
+
+export function compress(input: Uint8Array): Uint8Array {
+  const { length } = input;
+  const words = viewOf(input);
+  const output = new Uint8Array(length + Math.ceil(length / 255) + STRIDE);
+  const hashShift = Math.max(32 - MAX_HASH_BITS, Math.clz32(length | 1));
+  const recent = new Int32Array(2 ** (32 - hashShift));
+  let written = 0;
+  let anchor = 0;
+  for (let at = 1; at < length - LAST_UNMATCHED; ) {
+    const word = words.getInt32(at, true);
+    const next = words.getUint16(at + MIN_MATCH, true);
+    const slot = (Math.imul(word, 0x9e3779b1) + Math.imul(next, 0x85ebca6b)) >>> hashShift;
+    let match = recent[slot]!;
+    recent[slot] = at;
+    const isMatch = words.getInt32(match, true) === word && words.getUint16(match + MIN_MATCH, true) === next;
+    if (!isMatch || at - match > MAX_DISTANCE) {
+      at += 1 + ((at - anchor) >>> SKIP_BITS);
+      continue;
+    }
+    const distance = at - match;
+    let end = at + WANTED_MATCH;
+    while (end < length - LAST_LITERALS && input[end] === input[end - distance]) end++;
+    for (; at > anchor && match > 0 && input[at - 1] === input[match - 1]; match--) at--;
+    written = writeLiterals(input, anchor, at, end - at - MIN_MATCH, output, written);
+    output[written++] = distance;
+    output[written++] = distance >>> 8;
+    written = writeLength(end - at - MIN_MATCH, output, written);
+    at = end;
+    anchor = end;
+  }
+  return output.subarray(0, writeLiterals(input, anchor, length, 0, output, written));
+}
+
+/** Writes a sequence's token and literals, and returns where they end. */
+function writeLiterals(
+  input: Uint8Array,
+  from: number,
+  to: number,
+  matchLength: number,
+  output: Uint8Array,
+  start: number,
+): number {
+  output[start] = (Math.min(to - from, MORE) << 4) | Math.min(matchLength, MORE);
+  let at = writeLength(to - from, output, start + 1);
+  for (let i = from; i < to; i++) output[at++] = input[i]!;
+  return at;
+}
+
+function writeLength(length: number, output: Uint8Array, start: number): number {
+  let at = start;
+  for (let rest = length - MORE; rest >= 0; rest -= 255) output[at++] = Math.min(rest, 255);
+  return at;
+}
+
+/** `output` must have the length of the original. */
+export function decompress(input: Uint8Array, output: Uint8Array): void {
+  const source = viewOf(input);
+  const target = viewOf(output);
+  const sourceEnd = input.length - STRIDE;
+  const targetEnd = output.length - STRIDE;
+  let from = 0;
+  let to = 0;
+  for (;;) {
+    const token = input[from++]!;
+    let length = token >>> 4;
+    if (length === MORE) {
+      do length += input[from]!;
+      while (input[from++] === 255);
+    }
+    if (from + length <= sourceEnd && to + length <= targetEnd) copyStrides(source, from, target, to, length);
+    else for (let i = 0; i < length; i++) output[to + i] = input[from + i]!;
+    from += length;
+    to += length;
+    if (from >= input.length) return;
+    const match = to - source.getUint16(from, true);
+    from += 2;
+    length = (token & MORE) + MIN_MATCH;
+    if (length === MORE + MIN_MATCH) {
+      do length += input[from]!;
+      while (input[from++] === 255);
+    }
+    if (to - match >= MIN_MATCH && to + length <= targetEnd) copyStrides(target, match, target, to, length);
+    else for (let i = 0; i < length; i++) output[to + i] = output[match + i]!;
+    to += length;
+  }
+}
+
+function copyStrides(source: DataView, from: number, target: DataView, to: number, length: number): void {
+  let i = 0;
+  do {
+    target.setInt32(to + i, source.getInt32(from + i, true), true);
+    target.setInt32(to + i + 4, source.getInt32(from + i + 4, true), true);
+    target.setInt32(to + i + 8, source.getInt32(from + i + 8, true), true);
+    target.setInt32(to + i + 12, source.getInt32(from + i + 12, true), true);
+    i += STRIDE;
+  } while (i < length);
+}

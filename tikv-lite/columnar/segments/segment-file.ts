@@ -1,0 +1,75 @@
+/**
+ * The file of a segment: chunks without any framing. The position and the CRC-32 of each chunk are kept elsewhere, in
+ * the manifest or in another chunk, so a file that was swapped or truncated is detected too.
+ */
+
+import { crc32 } from 'node:zlib';
+import { type Disk, ExpectedError } from '../../../base/index.ts';
+import type { PartCache } from './part-cache.ts';
+import type { ValueCodec } from './part-codec.ts';
+import { WordReader, WordWriter } from './words.ts';
+
+/** A file of a replica cannot be read. The query has to use the row store, and the replica has to be rebuilt. */
+export class SegmentDamaged extends ExpectedError {
+  override readonly name = 'SegmentDamaged';
+}
+
+export interface Extent {
+  readonly offset: number;
+  readonly length: number;
+  readonly checksum: number;
+}
+
+/** A file is in memory until it has been written. Without a disk, it stays there. */
+export interface SegmentFile {
+  readonly size: number;
+  bytes: Uint8Array | undefined;
+  path: string | undefined;
+}
+
+/** What a thread needs to read the segments of one replica. */
+export interface SegmentAccess {
+  readonly disk: Pick<Disk, 'readRangeNow'>;
+  readonly cache: PartCache;
+  readonly values: ValueCodec;
+  /** Called before SegmentDamaged is thrown. */
+  damaged(reason: string): void;
+}
+
+export class ChunkWriter {
+  readonly #words = new WordWriter();
+
+  add(encode: (writer: WordWriter) => void): Extent {
+    const from = this.#words.length;
+    encode(this.#words);
+    const bytes = this.#words.bytesFrom(from);
+    return { offset: 4 * from, length: bytes.length, checksum: crc32(bytes) | 0 };
+  }
+
+  finish(): SegmentFile {
+    const bytes = this.#words.bytesFrom(0).slice();
+    return { size: bytes.length, bytes, path: undefined };
+  }
+}
+
+/** Chunks up to this size are read into one buffer, which stays in the processor's cache. */
+const SCRATCH_BYTES = 1 << 20;
+let scratch: Uint8Array | undefined;
+
+/** Returns a reader that is valid until the next call. Throws SegmentDamaged. */
+export function readChunk(file: SegmentFile, { offset, length, checksum }: Extent, access: SegmentAccess): WordReader {
+  if (file.bytes !== undefined) return new WordReader(file.bytes.subarray(offset, offset + length));
+  scratch ??= new Uint8Array(SCRATCH_BYTES);
+  const bytes = length <= SCRATCH_BYTES ? scratch.subarray(0, length) : new Uint8Array(length);
+  let problem: string;
+  try {
+    const count = access.disk.readRangeNow(file.path!, offset, bytes);
+    if (count === length && (crc32(bytes) | 0) === checksum) return new WordReader(bytes);
+    problem = `${file.path}: ${count === length ? 'checksum mismatch' : 'unexpected end of file'} at offset ${offset}`;
+  } catch (error) {
+    problem = error instanceof Error ? error.message : String(error);
+  }
+  const reason = `a file of a columnar replica is damaged (${problem})`;
+  access.damaged(reason);
+  throw new SegmentDamaged(reason);
+}
