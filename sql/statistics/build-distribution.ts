@@ -10,6 +10,8 @@ const BUCKETS = 100;
 const FREQUENT = 1.25;
 /** A value with fewer rows in a partial sample does not count as frequent. */
 const MIN_SAMPLED_ROWS = 4;
+/** Nor does one in fewer pages. It may be as common as its neighbors, whose pages were not sampled. */
+const MIN_SAMPLED_PAGES = 3;
 
 export interface ColumnSample {
   /** The non-NULL values. */
@@ -42,12 +44,12 @@ export async function buildDistribution(sample: ColumnSample, yieldPoint: YieldP
 
 function mostFrequent(
   values: readonly (readonly [string, number])[],
-  { rows, nulls, fraction }: ColumnSample,
+  { values: counter, rows, nulls, fraction }: ColumnSample,
   distinct: number,
 ): ReadonlySet<string> {
   const average = (rows - nulls) / Math.max(1, distinct);
   const least = Math.max(average * FREQUENT, fraction >= 1 ? 2 : MIN_SAMPLED_ROWS);
-  const candidates = values.filter(([, count]) => count >= least).sort(([, left], [, right]) => right - left);
+  const candidates = values.filter(([key, count]) => count >= least && (fraction >= 1 || counter.pagesOf(key) >= MIN_SAMPLED_PAGES)).sort(([, left], [, right]) => right - left);
   return new Set(candidates.slice(0, MAX_FREQUENT).map(([key]) => key));
 }
 

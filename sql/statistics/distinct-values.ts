@@ -13,14 +13,17 @@ export interface ValueCounts {
   readonly appearances: number;
   /** The number of values that occur in only one page. */
   readonly inOnePage: number;
+  /** The number of runs of adjacent equal values that start within the sampled rows, if it is known. */
+  readonly runs?: number | undefined;
 }
 
 /** `fraction` is the fraction of the table's rows that the sample contains. */
-export function estimateDistinct({ distinct, appearances, inOnePage }: ValueCounts, fraction: number): number {
+export function estimateDistinct({ distinct, appearances, inOnePage, runs }: ValueCounts, fraction: number): number {
   if (fraction >= 1 || distinct === 0) return distinct;
   const share = Math.max(fraction, 1e-12);
   const estimate = (appearances * distinct) / (appearances - inOnePage + inOnePage * share);
-  return Math.min(Math.max(estimate, distinct), distinct / share);
+  // A table has no more values than runs. That bounds a column that follows the key, such as the month of a log entry.
+  return Math.max(distinct, Math.min(estimate, distinct / share, (runs ?? Number.POSITIVE_INFINITY) / share));
 }
 
 /** Counts values, which must be added page by page. */
@@ -29,7 +32,19 @@ export class ValueCounter {
   readonly #seen = new Map<string, { page: number; pages: number; rows: number }>();
   #appearances = 0;
 
+  #last: { readonly key: string; readonly page: number } | undefined;
+  #rows = 0;
+  /** The pairs of adjacent rows within a page, and those of them that have different values. */
+  #pairs = 0;
+  #changes = 0;
+
   add(key: string, page: number): void {
+    this.#rows++;
+    if (this.#last?.page === page) {
+      this.#pairs++;
+      if (this.#last.key !== key) this.#changes++;
+    }
+    this.#last = { key, page };
     const known = this.#seen.get(key);
     if (known === undefined) {
       this.#seen.set(key, { page, pages: 1, rows: 1 });
@@ -46,11 +61,16 @@ export class ValueCounter {
   get counts(): ValueCounts {
     let inOnePage = 0;
     for (const { pages } of this.#seen.values()) if (pages === 1) inOnePage++;
-    return { distinct: this.#seen.size, appearances: this.#appearances, inOnePage };
+    const runs = this.#pairs === 0 ? undefined : ((this.#changes + 1) * this.#rows) / this.#pairs;
+    return { distinct: this.#seen.size, appearances: this.#appearances, inOnePage, runs };
   }
 
   keys(): Iterable<string> {
     return this.#seen.keys();
+  }
+
+  pagesOf(key: string): number {
+    return this.#seen.get(key)?.pages ?? 0;
   }
 
   /** Returns the number of sampled rows with the value. */
