@@ -8,7 +8,6 @@ import type { PreparedPlan } from '../binder/prepare-query.ts';
 import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { findsRecords, type PhysicalPlan, physicalChildren } from '../plan/physical-plan.ts';
-import type { ReadEngines } from '../plan/read-engines.ts';
 import { MANY_ROWS } from './limits.ts';
 
 export interface AvailableReplicas {
@@ -18,32 +17,31 @@ export interface AvailableReplicas {
 export interface Choice<Plan extends PreparedPlan> {
   /** The plan for the row store. */
   readonly plan: Plan;
-  readonly engines: ReadEngines;
   readonly copies: AvailableReplicas;
   tableRows(tableId: number): number;
   /** Plans the same query on columnar replicas. */
   overColumns(): Plan;
 }
 
-/** Throws error 1815 if only columnar reads are allowed and a table has no replica. */
+/** Chooses for a session that allows both engines. */
 export function chooseEngine<Plan extends PreparedPlan>(choice: Choice<Plan>): Plan {
-  const { plan, engines, copies } = choice;
+  const { plan, copies } = choice;
   const plans = plansOf(plan);
   const tables = plans.flatMap(tablesOf).filter((table) => !isTemporaryTable(table));
-  if (!engines.columns || tables.length === 0) return plan;
-  const missing = tables.find(({ id }) => !copies.isReady(id));
-  if (!engines.rows) {
-    if (missing !== undefined)
-      throw sqlErrors.noColumnarAccess(`table '${missing.name}' has no available columnar replica`);
-    const over = choice.overColumns();
-    const locked = plansOf(over)
-      .flatMap(tablesOfRows)
-      .find((table) => !isTemporaryTable(table));
-    if (locked !== undefined) throw sqlErrors.noColumnarAccess(`the query locks rows of table '${locked.name}'`);
-    return over;
-  }
-  if (missing !== undefined || plans.some(isColumnar)) return plan;
+  if (tables.length === 0 || tables.some(({ id }) => !copies.isReady(id)) || plans.some(isColumnar)) return plan;
   return rowsOf(plan, choice.tableRows) < MANY_ROWS ? plan : choice.overColumns();
+}
+
+/** Throws error 1815 if the plan reads the row store. */
+export function requireColumns(plan: PreparedPlan, copies: AvailableReplicas): void {
+  const tables = plansOf(plan)
+    .flatMap(tablesOfRows)
+    .filter((table) => !isTemporaryTable(table));
+  const missing = tables.find(({ id }) => !copies.isReady(id));
+  if (missing !== undefined)
+    throw sqlErrors.noColumnarAccess(`table '${missing.name}' has no available columnar replica`);
+  const [locked] = tables;
+  if (locked !== undefined) throw sqlErrors.noColumnarAccess(`the query locks rows of table '${locked.name}'`);
 }
 
 /**

@@ -117,7 +117,8 @@ export class PlannedStatements {
       return runParsed(text, answer.writer);
     }
     const { hash } = normalizer;
-    const key = plans.isWorthKeeping(hash) ? { hash, skeleton: normalizer.skeleton() } : undefined;
+    const key = { hash, skeleton: normalizer.skeleton() };
+    const isRepeated = plans.isWorthKeeping(hash);
     const { version } = planner.schema();
     this.#session.server.status.queries++;
     state.startDiagnostics();
@@ -125,7 +126,8 @@ export class PlannedStatements {
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
       const kind = statementKindOf(statement);
       const ignore = isIgnore(statement);
-      if (key !== undefined && ready.cacheable && request.fitsKey()) {
+      const isWorthKeeping = isRepeated || (ready.columnarTables?.length ?? 0) > 0;
+      if (isWorthKeeping && ready.cacheable && request.fitsKey()) {
         plans.keep(key, literals, state.planSettings, version, { plan: ready, kind, ignore, memoryBytes });
       }
       const done = this.#runner.run(ready, literals.values, kind, ignore, answer);

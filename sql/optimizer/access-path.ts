@@ -27,6 +27,7 @@ import {
   type KeySkipping,
   type WindowSearch,
 } from '../plan/physical-plan.ts';
+import { nodesOf } from '../plan/plan-walk.ts';
 import type { KeyFact } from './column-conditions.ts';
 import { COLUMNAR_ROW, SEEK_COST, scannedRowCost } from './cost-units.ts';
 import { MAX_RANGES, rangeCount, rangesAfterPoints } from './index-conditions.ts';
@@ -206,6 +207,17 @@ export function readsColumns({ isColumnar, lock }: DataSource): boolean {
 
 export function readsAnyColumns(plan: LogicalPlan): boolean {
   return plan.kind === 'data-source' ? readsColumns(plan) : childrenOf(plan).some(readsAnyColumns);
+}
+
+/** Returns whether the plan reads stored tables, and all of them from columnar replicas. */
+export function readsOnlyColumns(plan: LogicalPlan): boolean {
+  let readsAny = false;
+  for (const node of nodesOf(plan)) {
+    if (node.kind !== 'data-source') continue;
+    if (!readsColumns(node)) return false;
+    readsAny = true;
+  }
+  return readsAny;
 }
 
 export function columnarPath({ conditions, estimatedRows }: DataSource): AccessPath {

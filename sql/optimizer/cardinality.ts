@@ -4,7 +4,7 @@
 
 import type { Expression } from '../../engine/index.ts';
 import { type ColumnOrigin, type ColumnOrigins, columnOrigins } from '../plan/column-origins.ts';
-import { columnUids, coveredBy } from '../plan/expressions.ts';
+import { columnUids, coveredBy, uidsOf } from '../plan/expressions.ts';
 import { uniqueKeys } from '../plan/functional-dependency.ts';
 import {
   type CteDefinition,
@@ -14,6 +14,7 @@ import {
   type LogicalPlan,
   type Selection,
 } from '../plan/logical-plan.ts';
+import { impliedBy } from './rules/implied-conditions.ts';
 import { originOf, selectivityOfAll, shareOf } from './selectivity.ts';
 
 const GROUPS = 0.3;
@@ -80,7 +81,8 @@ function estimate(plan: LogicalPlan): number {
   }
 }
 
-function estimateDefinition({ plan }: CteDefinition): number {
+function estimateDefinition(definition: CteDefinition): number {
+  const plan = definition.estimated ?? definition.plan;
   return plan === undefined ? UNKNOWN_ROWS : estimateRows(plan);
 }
 
@@ -155,7 +157,16 @@ function estimateJoin(plan: Join): number {
 
 /** Estimates the row count of an inner join. */
 export function joinRows(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
-  const origins = joinedOrigins(left.plan, right.plan);
+  return Math.max(1, passingPairs(left, right, conditions));
+}
+
+/** Returns the fraction of all pairs of rows that satisfy the conditions of an inner join. */
+export function joinSelectivity(plan: Join): number {
+  const [left, right] = sidesOf(plan);
+  return passingPairs(left, right, plan.conditions) / Math.max(1, left.rows * right.rows);
+}
+
+function passingPairs(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
   const others: Expression[] = [];
   const pairs = new Map<DataSource, Map<DataSource, ColumnPair[]>>();
   for (const condition of conditions) {
@@ -168,13 +179,20 @@ export function joinRows(left: JoinSide, right: JoinSide, conditions: readonly E
     for (const [other, equal] of byOther) {
       const ofLeft = equal.map((pair) => pair.left.offset);
       const ofRight = equal.map((pair) => pair.right.offset);
-      const stored = Math.max(combinations(one, ofLeft, left.rows), combinations(other, ofRight, right.rows));
+      const [only, second] = equal;
+      const [inLeft, inRight] = only === undefined || second !== undefined ? [1, 1] : relevantShares(only, left, right);
+      const stored = Math.max(
+        combinations(one, ofLeft, left.rows) * inLeft,
+        combinations(other, ofRight, right.rows) * inRight,
+      );
       const allowed = equal.reduce((product, pair) => product * valuesAllowedOnBothSides(pair), 1);
       rows /= Math.max(1, Math.min(stored, allowed));
     }
   }
+  if (others.length === 0) return rows;
+  const origins = joinedOrigins(left.plan, right.plan);
   for (const condition of others) rows *= otherShare(condition, origins, left, right);
-  return Math.max(1, rows);
+  return rows;
 }
 
 /**
@@ -182,6 +200,13 @@ export function joinRows(left: JoinSide, right: JoinSide, conditions: readonly E
  * to match a few rows of the smaller side for each row of the larger.
  */
 function otherShare(condition: Expression, origins: ColumnOrigins, left: JoinSide, right: JoinSide): number {
+  if (condition.kind === 'call' && condition.name === 'or') {
+    // What the condition implies for each side has been pushed down, and is already part of that side's estimate.
+    const [inLeft, inRight] = [uidsOf(left.plan.columns), uidsOf(right.plan.columns)];
+    const implied = [impliedBy(condition, inLeft, inRight), impliedBy(condition, inRight, inLeft)];
+    const passed = implied.reduce((share, part) => (part === undefined ? share : share * shareOf(part, origins)), 1);
+    return passed > 0 ? Math.min(1, shareOf(condition, origins) / passed) : 0;
+  }
   const isEquality = condition.kind === 'call' && (condition.name === '=' || condition.name === '<=>');
   if (!isEquality || columnUids(condition).size < 2) return shareOf(condition, origins);
   return 1 / Math.max(2, Math.min(left.rows, right.rows) / 2);
@@ -199,6 +224,31 @@ interface ColumnPair {
 function valuesAllowedOnBothSides({ left, right }: ColumnPair): number {
   if (!left.source.figures.isCollected || !right.source.figures.isCollected) return Number.POSITIVE_INFINITY;
   return Math.max(allowedValues(left.source, left.offset), allowedValues(right.source, right.offset));
+}
+
+/** A key's range is narrow if it covers less than this share of the other table. */
+const NARROW_RANGE = 0.25;
+
+/** Returns, for each side, the share of its key values that the other side's values are compared with. */
+function relevantShares(pair: ColumnPair, left: JoinSide, right: JoinSide): readonly [number, number] {
+  return [relevantShare(pair.left, left.rows, pair.right), relevantShare(pair.right, right.rows, pair.left)];
+}
+
+/**
+ * A calendar table may span centuries while the table that refers to it spans a few years. A filter that could fit into
+ * those years is assumed to do so, because the query would otherwise be pointless. `rows` are left after all filters.
+ */
+function relevantShare({ source, offset }: ColumnOrigin, rows: number, other: ColumnOrigin): number {
+  const used = source.figures.column(offset).shareWithin?.(other.source.figures.column(other.offset)) ?? 1;
+  if (used >= NARROW_RANGE || used <= 0) return 1;
+  const byColumns = new Map<string, Expression[]>();
+  for (const condition of source.conditions) {
+    const columns = [...columnUids(condition)].join();
+    byColumns.set(columns, [...(byColumns.get(columns) ?? []), condition]);
+  }
+  let narrowest = byColumns.size === 0 ? rows / Math.max(1, source.figures.rows) : 1;
+  for (const own of byColumns.values()) narrowest = Math.min(narrowest, selectivityOfAll(own, columnOrigins(source)));
+  return narrowest <= 2 * used ? Math.max(used, narrowest) : 1;
 }
 
 function pairsOf(pairs: Map<DataSource, Map<DataSource, ColumnPair[]>>, { left, right }: ColumnPair): ColumnPair[] {
@@ -244,7 +294,8 @@ function matchingShare(left: JoinSide, right: JoinSide, conditions: readonly Exp
   const stored = figures.column(pair.right.offset).distinct;
   const passing = conditions.length === 1 ? 1 : joinRows(left, right, conditions) / joinRows(left, right, [key]);
   const there = seen(stored, right.rows * Math.min(1, passing), figures.rows);
-  return Math.min(there, allowedValues(pair.right.source, pair.right.offset)) / Math.max(1, wanted, stored);
+  const compared = Math.max(1, wanted, stored * relevantShare(pair.right, right.rows, pair.left));
+  return Math.min(1, Math.min(there, allowedValues(pair.right.source, pair.right.offset)) / compared);
 }
 
 /** Returns the fraction of left rows without a match, which includes those whose key is NULL. */

@@ -2,7 +2,7 @@
 
 import type { CallExpression, Expression } from '../../engine/index.ts';
 import type { ColumnOrigin, ColumnOrigins } from '../plan/column-origins.ts';
-import { conjuncts, isExecutionConstant } from '../plan/expressions.ts';
+import { columnUids, conjuncts, isExecutionConstant } from '../plan/expressions.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
 import type { ColumnEstimates, TableEstimates, ValueBound } from '../statistics/table-estimates.ts';
 import { SPATIAL_SHARE, spatialRelation } from './spatial-conditions.ts';
@@ -15,14 +15,31 @@ const LIKE = 0.1;
 /** Returns the selectivity of a conjunction. */
 export function selectivityOfAll(conditions: readonly Expression[], origins: ColumnOrigins): number {
   const facts = new Facts();
+  // A constant condition, such as `1 = 1`, passes all rows or none, and the plan only matters if it passes all.
+  const parts = conditions.flatMap((condition) => conjuncts(condition)).filter((part) => !isExecutionConstant(part));
   let share = 1;
-  for (const condition of conditions) {
-    for (const part of conjuncts(condition)) {
-      // A constant condition, such as `1 = 1`, passes all rows or none, and the plan only matters if it passes all.
-      if (!isExecutionConstant(part) && !facts.take(part, origins)) share *= shareOf(part, origins);
-    }
-  }
+  for (const part of withoutWiderLists(parts, origins)) if (!facts.take(part, origins)) share *= shareOf(part, origins);
   return share * facts.share();
+}
+
+/**
+ * Keeps only the most selective of several OR and IN conditions on one column. They usually repeat each other, because
+ * one was derived from another.
+ */
+function withoutWiderLists(parts: readonly Expression[], origins: ColumnOrigins): readonly Expression[] {
+  const lists = parts.filter((part) => part.kind === 'call' && (part.name === 'or' || part.name === 'in'));
+  if (lists.length < 2) return parts;
+  const narrowest = new Map<number, Expression>();
+  const wider = new Set<Expression>();
+  for (const list of lists) {
+    const [uid, other] = columnUids(list);
+    if (uid === undefined || other !== undefined) continue;
+    const known = narrowest.get(uid);
+    const isNarrower = known === undefined || shareOf(list, origins) < shareOf(known, origins);
+    if (known !== undefined && known !== list) wider.add(isNarrower ? known : list);
+    if (isNarrower) narrowest.set(uid, list);
+  }
+  return parts.filter((part) => !wider.has(part));
 }
 
 /**

@@ -3,7 +3,8 @@
  * The key consists of the text without its literals, the session's `PlanSettings`, the schema version and the literals'
  * types. It also includes the values of any literals that the plan depends on (`fixedSlots`).
  *
- * A plan is cached the second time its text is seen, so one-off texts cost no memory. Eviction approximates LRU with a
+ * A plan is cached the second time its text is seen, so one-off texts cost no memory. A columnar plan is cached at
+ * once, because such queries are few and take long to plan. Eviction approximates LRU with a
  * young and an old generation, each bounded in entries and bytes. A plan is dropped if it goes unused for as long as
  * the young generation takes to fill up.
  */

@@ -30,7 +30,7 @@ function findOrigins(plan: LogicalPlan): ColumnOrigins {
     );
   }
   if (plan.kind === 'cte-reference') {
-    const { plan: query } = plan.definition;
+    const query = plan.definition.estimated ?? plan.definition.plan;
     return query === undefined ? new Map() : byPosition(plan.columns, [query]);
   }
   if (plan.kind === 'set-operation') return byPosition(plan.columns, plan.children);

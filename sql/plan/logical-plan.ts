@@ -331,6 +331,8 @@ export interface CteDefinition {
   readonly isKept?: boolean | undefined;
   /** A condition on the columns of `plan` that holds for every row that some reference keeps. */
   neededRows?: Expression | undefined;
+  /** `plan` with its conditions pushed down, which is the form that row estimates need. */
+  estimated?: LogicalPlan | undefined;
 }
 
 export interface CteReference {

@@ -34,7 +34,7 @@ import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { TransactionSchema } from '../catalog/transaction-schema.ts';
 import { missingTable, virtualSchemaInfo } from '../catalog/virtual-schema.ts';
 import type { ColumnarRouter } from '../columnar/columnar-router.ts';
-import { chooseEngine, rowsOf, wantsColumns } from '../columnar/engine-choice.ts';
+import { chooseEngine, requireColumns, rowsOf, wantsColumns } from '../columnar/engine-choice.ts';
 import { MANY_ROWS } from '../columnar/limits.ts';
 import { showCreateView, showPlacedDatabase, showPlacedTable } from '../ddl/show-create.ts';
 import { isViewValid } from '../ddl/view-references.ts';
@@ -348,22 +348,21 @@ export class SqlPlanner implements StatementPlanner {
     const engines = readEngines(request.variable('session', 'tidb_isolation_read_engines').value);
     const copies = this.#columnar;
     const hasColumns = (table: TableInfo): boolean => engines.columns && copies?.isReady(table.id) === true;
+    const available = { isReady: (tableId: number) => copies?.isReady(tableId) === true };
+    const overColumns = { ...environment, pushDown: false, hasColumns, isColumnar: hasColumns };
+    if (engines.columns && !engines.rows) {
+      const plan = yield* prepareInSteps(query, { ...overColumns, readsOnlyColumns: true });
+      requireColumns(plan, available);
+      return plan;
+    }
     const needs = [...environment.needs];
     const plan = yield* prepareInSteps(query, { ...environment, hasColumns });
+    if (!engines.columns) return plan;
     return chooseEngine({
       plan,
-      engines,
-      copies: { isReady: (tableId) => copies?.isReady(tableId) === true },
+      copies: available,
       tableRows: (tableId) => this.catalog.statistics.rows(tableId) ?? 0,
-      overColumns: () =>
-        prepareQuery(query, {
-          ...environment,
-          needs,
-          pushDown: false,
-          hasColumns,
-          isColumnar: hasColumns,
-          readsOnlyColumns: !engines.rows,
-        }),
+      overColumns: () => prepareQuery(query, { ...overColumns, needs }),
     });
   }
 

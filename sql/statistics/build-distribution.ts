@@ -49,7 +49,9 @@ function mostFrequent(
 ): ReadonlySet<string> {
   const average = (rows - nulls) / Math.max(1, distinct);
   const least = Math.max(average * FREQUENT, fraction >= 1 ? 2 : MIN_SAMPLED_ROWS);
-  const candidates = values.filter(([key, count]) => count >= least && (fraction >= 1 || counter.pagesOf(key) >= MIN_SAMPLED_PAGES)).sort(([, left], [, right]) => right - left);
+  const candidates = values
+    .filter(([key, count]) => count >= least && (fraction >= 1 || counter.pagesOf(key) >= MIN_SAMPLED_PAGES))
+    .sort(([, left], [, right]) => right - left);
   return new Set(candidates.slice(0, MAX_FREQUENT).map(([key]) => key));
 }
 

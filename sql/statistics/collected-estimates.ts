@@ -243,6 +243,18 @@ class CollectedColumn implements ColumnEstimates {
     return rows;
   }
 
+  shareWithin(other: ColumnEstimates): number {
+    if (!(other instanceof CollectedColumn)) return 1;
+    const [own, its] = [this.#type, other.#type];
+    if (own.class !== its.class || own.unsigned !== its.unsigned || (own.class !== 'int' && own.class !== 'datetime'))
+      return 1;
+    const { frequent, bounds } = other.#distribution;
+    const ends = [frequent[0]?.key, frequent.at(-1)?.key, bounds[0], bounds.at(-1)].filter((key) => key !== undefined);
+    const [low, high] = [ends.sort()[0], ends.at(-1)];
+    if (low === undefined || high === undefined) return 1;
+    return shareBetween(this.#distribution, { key: low, behind: false }, { key: high, behind: true });
+  }
+
   rowsLike(pattern: Expression): number {
     const rows = this.#rowsLike(pattern);
     this.#known.remember([pattern], rows, () => this.#rowsLike(pattern));

@@ -50,6 +50,8 @@ export interface ColumnEstimates {
   rowsBetween(low: ValueBound | undefined, high: ValueBound | undefined): number;
   /** Rows whose text is LIKE the pattern. */
   rowsLike(pattern: Expression): number;
+  /** Returns the fraction of rows between the least and the greatest value of `other`, or 1 if that is unknown. */
+  shareWithin?(other: ColumnEstimates): number;
 }
 
 /** Inclusive unless `open`. */

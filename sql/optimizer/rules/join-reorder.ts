@@ -11,12 +11,14 @@ import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
 import type { Join, LogicalPlan } from '../../plan/logical-plan.ts';
 import { join, keep, select } from '../../plan/plan-builders.ts';
 import { mapChildren } from '../../plan/plan-walk.ts';
+import { readsOnlyColumns } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
 import { lookupCost, readCost } from '../cost.ts';
 import { HASHED_ROW } from '../cost-units.ts';
 import { equiKeys } from '../equi-keys.ts';
 import { type JoinStep, stepCost } from '../join-cost.ts';
 import { findLookup } from '../physical-index-join.ts';
+import { type JoinCondition, type JoinInput, orderColumnarJoins } from './columnar-join-order.ts';
 import { isReorderable, withOpenedInputs } from './open-join-inputs.ts';
 
 /** More inputs than this are ordered greedily. */
@@ -31,24 +33,8 @@ export function reorderJoins(plan: LogicalPlan): LogicalPlan {
   if (opened !== undefined) return reorderJoins(opened);
   const group = new Group();
   group.take(plan);
-  const ordered = group.inputs.length > MAX_COMPARED ? group.greedy() : group.best();
-  const joined = select(ordered, group.left);
+  const joined = select(readsOnlyColumns(plan) ? group.columnar() : group.ordered(), group.left);
   return group.hasMoreColumns ? keep(joined, plan.columns) : joined;
-}
-
-/** A joined table, or the subquery of a semi or anti join. */
-interface Input {
-  readonly plan: LogicalPlan;
-  readonly type: Join['type'];
-  /** For a subquery, its join conditions. `needs` is the set of inputs that must be joined before it. */
-  readonly conditions: readonly Expression[];
-  readonly needs: bigint;
-}
-
-interface Condition {
-  readonly expression: Expression;
-  /** Inputs that it refers to, one bit each. */
-  readonly needs: bigint;
 }
 
 /** The best plan found for one set of inputs. */
@@ -65,13 +51,13 @@ interface Step {
 }
 
 class Group {
-  readonly inputs: Input[] = [];
+  readonly inputs: JoinInput[] = [];
   hasMoreColumns = false;
   /** The conditions that reference fewer than two inputs, and so belong to no join. */
   left: readonly Expression[] = [];
   readonly #expressions: Expression[] = [];
   readonly #filters: Join[] = [];
-  #conditions: readonly Condition[] = [];
+  #conditions: readonly JoinCondition[] = [];
   /** The row estimate for each set of inputs, which is independent of their order. */
   readonly #rows = new Map<bigint, number>();
   /** The per-row index lookup cost, by input and set of conditions. */
@@ -104,7 +90,7 @@ class Group {
       }
     }
     const conditions = this.#expressions.map((expression) => ({ expression, needs: needsOf([expression]) }));
-    const isJoining = ({ needs }: Condition): boolean => (needs & (needs - 1n)) !== 0n;
+    const isJoining = ({ needs }: JoinCondition): boolean => (needs & (needs - 1n)) !== 0n;
     this.#conditions = conditions.filter(isJoining);
     this.left = conditions.filter((condition) => !isJoining(condition)).map(({ expression }) => expression);
   }
@@ -149,8 +135,16 @@ class Group {
     }
   }
 
+  columnar(): LogicalPlan {
+    return orderColumnarJoins(this.inputs, this.#conditions);
+  }
+
+  ordered(): LogicalPlan {
+    return this.inputs.length > MAX_COMPARED ? this.#greedy() : this.#best();
+  }
+
   /** Finds the cheapest order by dynamic programming over the sets of inputs. */
-  best(): LogicalPlan {
+  #best(): LogicalPlan {
     const states = this.#starts();
     const whole = (1n << BigInt(this.inputs.length)) - 1n;
     for (let joined = 1n; joined < whole; joined++) {
@@ -166,7 +160,7 @@ class Group {
     return (states.get(whole) as State).make();
   }
 
-  greedy(): LogicalPlan {
+  #greedy(): LogicalPlan {
     const starts = [...this.#starts()].sort(([, one], [, other]) => one.cost - other.cost);
     let [joined, { make }] = starts[0] as [bigint, State];
     let plan = make();
@@ -191,7 +185,7 @@ class Group {
     const steps: Step[] = [];
     for (let next = 0; next < this.inputs.length; next++) {
       const bit = 1n << BigInt(next);
-      const { plan: right, type, conditions: own, needs } = this.inputs[next] as Input;
+      const { plan: right, type, conditions: own, needs } = this.inputs[next] as JoinInput;
       if ((joined & bit) !== 0n || (needs & joined) !== needs) continue;
       const all = joined | bit;
       const between = this.#conditions.filter(

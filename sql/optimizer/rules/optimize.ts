@@ -47,13 +47,16 @@ function sameColumns(before: LogicalPlan, after: LogicalPlan): boolean {
   );
 }
 
-/** A common table expression that is read once is just a derived table. */
+/** A common table expression that is read once is just a derived table. The others are prepared for estimates. */
 function inlineCtes(plan: LogicalPlan): LogicalPlan {
   const isRead = plan.kind === 'cte-reference' && plan.definition.references === 1 && plan.definition.isKept !== true;
   if (isRead && plan.definition.plan !== undefined) {
     const source = inlineCtes(plan.definition.plan);
     const expressions = source.columns.slice(0, plan.columns.length).map(columnOf);
     return { kind: 'projection', child: source, columns: plan.columns, expressions };
+  }
+  if (plan.kind === 'cte-reference' && plan.definition.plan !== undefined) {
+    plan.definition.estimated ??= pushDownPredicates(decorrelate(inlineCtes(plan.definition.plan)));
   }
   return mapChildren(plan, inlineCtes);
 }

@@ -27,9 +27,10 @@ import type {
   WindowPlan,
 } from '../../plan/logical-plan.ts';
 import { fixedSelect, join, select } from '../../plan/plan-builders.ts';
-import { mapChildren } from '../../plan/plan-walk.ts';
+import { hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
+import { readsOnlyColumns } from '../access-path.ts';
 import { mayRejectAll } from './constant-conditions.ts';
-import { contradictionOf } from './equal-values.ts';
+import { comparisonsOfEqual, contradictionOf } from './equal-values.ts';
 import { impliedBy, withoutDuplicateOrs } from './implied-conditions.ts';
 import { rejectsNull } from './null-rejection.ts';
 import { withoutRejectedNulls } from './outer-join-simplification.ts';
@@ -83,7 +84,7 @@ function pushInto(plan: LogicalPlan, conditions: readonly Expression[]): Logical
 }
 
 /** Factors out common conjuncts: (a AND b) OR (a AND c) becomes a, and b OR c. */
-function factorise(condition: Expression): readonly Expression[] {
+export function factorise(condition: Expression): readonly Expression[] {
   if (condition.kind !== 'call' || condition.name !== 'or') return conjuncts(condition);
   const branches = disjuncts(condition).map((branch) => conjuncts(branch));
   const [first = [], ...others] = branches;
@@ -187,7 +188,9 @@ function pushIntoInner(plan: Join, conditions: readonly Expression[]): LogicalPl
       withoutRejectedNulls(input, between),
       own.flatMap((condition) => withoutNullKeys(condition, between)),
     );
-  const joined = join('inner', side(plan.left, toLeft), side(plan.right, toRight), between, plan.straight);
+  const ofLeft = [...toLeft, ...carriedOver(toRight, between, plan.left, toLeft)];
+  const ofRight = [...toRight, ...carriedOver(toLeft, between, plan.right, toRight)];
+  const joined = join('inner', side(plan.left, ofLeft), side(plan.right, ofRight), between, plan.straight);
   return select(joined, above);
 }
 
@@ -226,7 +229,29 @@ function pushIntoLeft(plan: Join, conditions: readonly Expression[]): LogicalPla
     plan.conditions.flatMap((condition) => conjuncts(condition)),
     (condition) => !isVolatile(condition) && !touches(condition, left),
   );
-  return select(join('left', push(plan.left, toLeft), push(plan.right, toRight), on), above);
+  const ofRight = [...toRight, ...carriedOver(toLeft, on, plan.right, toRight)];
+  return select(join('left', push(plan.left, toLeft), push(plan.right, ofRight), on), above);
+}
+
+/**
+ * Returns what the `filters` of one side of a join imply for the equal columns of the other side, `target`, beyond its
+ * `known` filters. The row store needs none of this, because it can look up the matches in `target` by their keys.
+ */
+function carriedOver(
+  filters: readonly Expression[],
+  between: readonly Expression[],
+  target: LogicalPlan,
+  known: readonly Expression[],
+): readonly Expression[] {
+  if (filters.length === 0) return [];
+  const own = uidsOf(target.columns);
+  const carried = between.flatMap((condition) => {
+    const [one, other] = condition.kind === 'call' && condition.name === '=' ? condition.args : [];
+    if (one?.kind !== 'column' || other?.kind !== 'column' || own.has(one.index) === own.has(other.index)) return [];
+    return own.has(one.index) ? comparisonsOfEqual(filters, other, one) : comparisonsOfEqual(filters, one, other);
+  });
+  if (carried.length === 0 || !readsOnlyColumns(target) || hasSideEffects(target)) return [];
+  return carried.filter((condition) => !known.some((other) => sameExpression(other, condition)));
 }
 
 function pushIntoSemi(plan: Join, conditions: readonly Expression[]): LogicalPlan {

@@ -13,14 +13,14 @@ import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
 import type { Aggregation, Apply, LogicalPlan, PlanColumn, Projection } from '../../plan/logical-plan.ts';
 import { join, project, select } from '../../plan/plan-builders.ts';
 import { freeUids, hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
-import { readsAnyColumns } from '../access-path.ts';
+import { readsAnyColumns, readsOnlyColumns } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
 import { readCost } from '../cost.ts';
 import { RUN_COST } from '../cost-units.ts';
 import type { OptimizerContext } from '../optimizer-context.ts';
 import { findLookup } from '../physical-index-join.ts';
 import { decorrelate, findUse, stripForExists } from './decorrelate.ts';
-import { pushDownPredicates } from './predicate-pushdown.ts';
+import { factorise, pushDownPredicates } from './predicate-pushdown.ts';
 
 /** `conditions` are the filters directly above `plan`. */
 export function unnestScalars(
@@ -48,7 +48,7 @@ const GROUPING = 2;
 /** Returns whether running the subquery per row is cheaper, because there are few outer rows and an index serves it. */
 function isBetterRun(apply: Apply, conditions: readonly Expression[]): boolean {
   // A columnar replica has no indexes for fetching a few rows.
-  if (readsAnyColumns(apply.right)) return false;
+  if (readsAnyColumns(apply.right) || readsOnlyColumns(apply.right)) return false;
   const left = uidsOf(apply.left.columns);
   const before = conditions.filter((condition) => coveredBy(condition, left));
   const asking = estimateRows(decorrelate(pushDownPredicates(select(apply.left, before))));
@@ -75,11 +75,12 @@ interface Correlation {
 function correlationOf({ left }: Apply, source: LogicalPlan): Correlation | undefined {
   const outer = uidsOf(left.columns);
   if (source.kind !== 'selection' || refersTo(source.child, outer)) return undefined;
-  const correlated = source.conditions.filter((condition) => touches(condition, outer));
+  const conditions = source.conditions.flatMap(factorise);
+  const correlated = conditions.filter((condition) => touches(condition, outer));
   const own = uidsOf(source.columns);
   const keys = correlated.map((condition) => equality(condition, outer, own));
   if (keys.length === 0 || keys.includes(undefined)) return undefined;
-  const kept = source.conditions.filter((condition) => !correlated.includes(condition));
+  const kept = conditions.filter((condition) => !correlated.includes(condition));
   return { pairs: keys as readonly KeyPair[], child: select(source.child, kept) };
 }
 

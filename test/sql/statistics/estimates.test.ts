@@ -192,3 +192,11 @@ test('a value that fills many histogram buckets is estimated by their number', a
     assertWithin(1.5, figures.column(1).rowsEqual(constant(state, text)), actual, state);
   }
 });
+
+test('a column that follows the key gets a fair estimate for the values in pages that were not sampled', async () => {
+  const row = (i: number): readonly Datum[] => [i, Math.floor(i / 365)];
+  const { table, collected } = await collectRows([int, int], 73_000, row, [], { wantedRows: 10_000 });
+  const years = new CollectedEstimates(table, collected, collected.rows, constantsOnly).column(1);
+  assertWithin(1.5, years.distinct, 200, 'distinct years');
+  for (let year = 0; year < 200; year++) assertWithin(4, years.rowsEqual(constant(year)), 365, `year ${year}`);
+});
