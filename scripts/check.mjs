@@ -1,4 +1,4 @@
-/** `npm run check`: format and lint (Biome), promise rules (oxlint), structure (tidy) and the generated docs. */
+/** `npm run check`: format and lint (Biome), promise rules (oxlint), structure (tidy) and the generated files. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 
@@ -8,6 +8,7 @@ const steps = [
   ['biome', bin('biome'), ['check', '--max-diagnostics=50', '.']],
   ['oxlint', bin('oxlint'), ['--type-aware', '--quiet']],
   ['tidy', process.execPath, [join(root, 'scripts', 'tidy.mjs')]],
+  ['kernels', process.execPath, [join(root, 'scripts', 'kernels.mjs'), '--check']],
   ['docs', process.execPath, [join(root, 'scripts', 'docs.mjs'), '--check']],
 ];
 let failed = 0;

@@ -1,6 +1,6 @@
 /**
  * The manifest of a replica: its segments with their footers and removed rows, and its dictionaries, as of one
- * timestamp. The file is a CRC-32 followed by the manifest in V8's serialization format.
+ * timestamp. The file is the manifest in V8's serialization format, followed by its CRC-32.
  */
 
 import { deserialize, serialize } from 'node:v8';
@@ -36,15 +36,15 @@ function withPaths(saved: SavedTable, pathOf: (path: string) => string): SavedTa
 /** All files of `saved` must have been written. */
 export function encodeManifest(saved: SavedTable, nameOf: (path: string) => string): Buffer {
   const manifest: Manifest = { ...withPaths(saved, nameOf), format: FORMAT, table: pack(saved.table) };
-  const bytes = Buffer.concat([Buffer.alloc(CHECKSUM_BYTES), serialize(manifest)]);
-  bytes.writeUInt32LE(crc32(bytes.subarray(CHECKSUM_BYTES)));
+  const bytes = Buffer.concat([serialize(manifest), Buffer.alloc(CHECKSUM_BYTES)]);
+  bytes.writeUInt32LE(crc32(bytes.subarray(0, -CHECKSUM_BYTES)), bytes.length - CHECKSUM_BYTES);
   return bytes;
 }
 
 /** Throws if the manifest is damaged or has another format. */
 export function decodeManifest(file: Uint8Array, pathOf: (name: string) => string): SavedTable {
-  const body = file.subarray(CHECKSUM_BYTES);
-  if (Buffer.from(file.subarray(0, CHECKSUM_BYTES)).readUInt32LE() !== crc32(body)) {
+  const body = file.subarray(0, -CHECKSUM_BYTES);
+  if (Buffer.from(file.subarray(-CHECKSUM_BYTES)).readUInt32LE() !== crc32(body)) {
     throw new Error('the manifest has a wrong checksum');
   }
   const { format, table, ...rest } = deserialize(body) as Manifest;

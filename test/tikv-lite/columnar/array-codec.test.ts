@@ -4,15 +4,15 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../../base/index.ts';
 import { decodeArray, encodeArray, type StoredArray } from '../../../tikv-lite/columnar/segments/array-codec.ts';
-import { decompress } from '../../../tikv-lite/columnar/segments/lz4.ts';
-import { WordReader, WordWriter } from '../../../tikv-lite/columnar/segments/words.ts';
+import { ChunkReader } from '../../../tikv-lite/columnar/segments/chunk-reader.ts';
+import { WordWriter } from '../../../tikv-lite/columnar/segments/word-writer.ts';
 
 /** Returns the stored bits per element. */
 function roundTrip(array: StoredArray): number {
   const writer = new WordWriter();
   encodeArray(writer, array);
   writer.put(12_345);
-  const reader = new WordReader(writer.bytesFrom(0));
+  const reader = ChunkReader.of(writer.bytesFrom(0));
   assert.deepEqual(decodeArray(reader), array);
   assert.equal(reader.next(), 12_345, 'the decoder consumes what the encoder wrote');
   return (32 * writer.length) / array.length;
@@ -43,9 +43,9 @@ test('each pattern of integers gets an encoding that suits it', () => {
     ['NULLs beside a narrow range', 10.8, () => (random.below(20) === 0 ? 0 : 2_450_000 + random.below(1000))],
     ['a sequence', 0.2, (i) => 1_000_000 + 3 * i],
     ['a sequence with gaps', 0.5, (i) => i + 100_000 * Math.floor(i / 500)],
-    ['long runs', 0.5, (i) => Math.imul(Math.floor(i / 100), 0x9e3779b1)],
+    ['long runs', 0.7, (i) => Math.imul(Math.floor(i / 100), 0x9e3779b1)],
     ['short runs', 7, (i) => Math.imul(Math.floor(i / 5), 0x9e3779b1) ^ (Math.floor(i / 5) ** 2)],
-    ['multiples', 8.2, () => 100_000 * (1 + random.below(50))],
+    ['multiples', 6.2, () => 100_000 * (1 + random.below(50))],
   ];
   for (const [name, bits, at] of patterns) assert.ok(roundTrip(integers(4000, at)) <= bits, name);
 });
@@ -76,9 +76,21 @@ test('text', () => {
   roundTrip(Buffer.concat([noise, Buffer.alloc(90_000), noise]));
 });
 
+test('an array that is larger than the workspace', () => {
+  roundTrip(Buffer.alloc(17 << 20, 'a line of text. '));
+});
+
 test('LZ4 blocks follow the published format', () => {
-  const output = new Uint8Array(28);
   // Three literals, a match of 4 + 15 + 1 bytes at distance 3, and five literals.
-  decompress(Uint8Array.of(0x3f, 97, 98, 99, 3, 0, 1, 0x50, 49, 50, 51, 52, 53), output);
-  assert.equal(Buffer.from(output).toString(), 'abcabcabcabcabcabcabcab12345');
+  const reader = ChunkReader.of(Uint8Array.of(0x3f, 97, 98, 99, 3, 0, 1, 0x50, 49, 50, 51, 52, 53, 0, 0, 0));
+  const to = reader.allocate(28);
+  reader.kernels.decompress(0, 13, to);
+  assert.equal(Buffer.from(reader.copyOf(to, 28)).toString(), 'abcabcabcabcabcabcabcab12345');
+});
+
+test('the checksum is XXH32', () => {
+  const checksums = ['', 'abcd', 'The quick brown fox jumps over the lazy dog.'].map(
+    (text) => ChunkReader.of(Buffer.from(text)).checksum() >>> 0,
+  );
+  assert.deepEqual(checksums, [0x02cc5d05, 0xa3643705, 0x68d039c8]);
 });

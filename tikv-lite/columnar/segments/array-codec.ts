@@ -1,8 +1,9 @@
 /** Lossless compression of typed arrays by their element type. A Buffer holds text, and a Uint8Array holds flags. */
 
+import type { ChunkReader } from './chunk-reader.ts';
 import { decodeGaps, decodeIntegers, encodeIntegers, encodePositions } from './integer-codec.ts';
-import { compress, decompress } from './lz4.ts';
-import { uninitialized, type WordReader, type WordWriter } from './words.ts';
+import { compress } from './lz4.ts';
+import type { WordWriter } from './word-writer.ts';
 
 export type StoredArray = Int32Array | Uint32Array | Uint8Array | Float64Array;
 
@@ -95,58 +96,48 @@ function encodeDoubles(writer: WordWriter, values: Float64Array): void {
   encodeIntegers(writer, lows);
 }
 
-export function decodeArray(reader: WordReader): StoredArray {
-  const length = reader.next();
+export function decodeArray(reader: ChunkReader): StoredArray {
+  const start = reader.allocate(0);
+  const array = decodeElements(reader, reader.next());
+  reader.release(start);
+  return array;
+}
+
+function decodeElements(reader: ChunkReader, length: number): StoredArray {
   const encoding = reader.next();
-  const integers = (): Int32Array => decodeIntegers(reader, new Int32Array(uninitialized(4 * length)));
   switch (encoding) {
     case INT32:
-      return integers();
+      return new Int32Array(reader.copyOf(decodeIntegers(reader, length), 4 * length));
     case UINT32:
-      return new Uint32Array(integers().buffer);
+      return new Uint32Array(reader.copyOf(decodeIntegers(reader, length), 4 * length));
     case UINT8:
-      return new Uint8Array(integers());
-    case FEW_FLAGS:
-      return flagsAt(decodeGaps(reader), length);
-    case DECIMALS: {
-      const factor = reader.next();
-      return joinDecimals(integers(), integers(), factor);
+      return new Uint8Array(reader.integersAt(decodeIntegers(reader, length), length));
+    case FEW_FLAGS: {
+      const [gaps, count] = decodeGaps(reader);
+      const to = reader.allocate(length);
+      reader.bytesAt(to, length).fill(0);
+      reader.kernels.flagAt(gaps, count, to);
+      return new Uint8Array(reader.copyOf(to, length));
     }
-    case DOUBLES:
-      return joinDoubles(integers(), integers());
+    case DECIMALS:
+    case DOUBLES: {
+      const factor = encoding === DECIMALS ? reader.next() : undefined;
+      const [highs, lows] = [decodeIntegers(reader, length), decodeIntegers(reader, length)];
+      const to = reader.allocate(8 * length);
+      if (factor === undefined) reader.kernels.joinDoubles(highs, lows, length, to);
+      else reader.kernels.joinDecimals(highs, lows, length, factor, to);
+      return new Float64Array(reader.copyOf(to, 8 * length));
+    }
     case RAW_TEXT:
     case LZ4_TEXT: {
-      const text = new Uint8Array(uninitialized(length));
-      if (encoding === RAW_TEXT) text.set(reader.takeBytes());
-      else decompress(reader.takeBytes(), text);
-      return Buffer.from(text.buffer);
+      const size = reader.next();
+      const from = reader.take(Math.ceil(size / 4));
+      if (encoding === RAW_TEXT) return Buffer.from(reader.copyOf(from, length));
+      const to = reader.allocate(length);
+      reader.kernels.decompress(from, size, to);
+      return Buffer.from(reader.copyOf(to, length));
     }
     default:
       throw new Error(`unknown array encoding ${encoding}`);
   }
-}
-
-function flagsAt(gaps: Int32Array, length: number): Uint8Array {
-  const flags = new Uint8Array(length);
-  for (let i = 0, at = 0; i < gaps.length; i++) {
-    at += gaps[i]!;
-    flags[at] = 1;
-  }
-  return flags;
-}
-
-function joinDecimals(highs: Int32Array, lows: Int32Array, factor: number): Float64Array {
-  const values = new Float64Array(uninitialized(8 * lows.length));
-  for (let i = 0; i < values.length; i++) values[i] = highs[i]! * WORD + lows[i]!;
-  if (factor !== 1) for (let i = 0; i < values.length; i++) values[i]! /= factor;
-  return values;
-}
-
-function joinDoubles(highs: Int32Array, lows: Int32Array): Float64Array {
-  const halves = new Int32Array(uninitialized(8 * lows.length));
-  for (let i = 0; i < lows.length; i++) {
-    halves[2 * i] = lows[i]!;
-    halves[2 * i + 1] = highs[i]!;
-  }
-  return new Float64Array(halves.buffer);
 }

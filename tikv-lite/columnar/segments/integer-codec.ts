@@ -5,35 +5,28 @@
  * Decoding speed comes before size, so an encoding that needs a second pass is chosen only if it saves much.
  */
 
-import { packBits, packedWords, unpackBits, widthOf } from './bit-packing.ts';
-import { bytesOfWords, type WordReader, type WordWriter } from './words.ts';
+import { lanesOf, packBits, widthOf } from './bit-packing.ts';
+import type { ChunkReader } from './chunk-reader.ts';
+import type { WordWriter } from './word-writer.ts';
 
 /** Every value is the same. */
 const CONSTANT = 0;
 /** Frame of reference and bit packing. */
 const PACKED = 1;
-/** Unsigned 8-bit, unsigned 16-bit and 32-bit integers, which a native copy decodes. */
-const BYTES = 2;
-const SHORTS = 3;
-const WORDS = 4;
 /** The first value, and the differences between neighbors. */
-const DELTA = 5;
+const DELTA = 2;
 /** Run-length encoding: the values and the lengths of the runs. */
-const RUNS = 6;
+const RUNS = 3;
 /** The positions of the zeros, and the values without them. A NULL is stored as 0, which may be far from the rest. */
-const ZEROS = 7;
+const ZEROS = 4;
 /** The least value, a common factor of the distances from it, and the quotients. */
-const SCALED = 8;
+const SCALED = 5;
 
 const MAX_DEPTH = 3;
 /** Shorter arrays are only packed. */
 const FEW_VALUES = 64;
 /** A cascade is used if its estimated size is at most this share of the packed size. */
 const WORTH_SHARE = 0.6;
-/** The least widths that are rounded up to 8, 16 and 32 bits. */
-const NEAR_BYTE = 6;
-const NEAR_SHORT = 13;
-const NEAR_WORD = 28;
 const MAX_INT32 = 2 ** 31 - 1;
 
 interface Statistics {
@@ -102,31 +95,9 @@ export function encodeIntegers(writer: WordWriter, values: Int32Array, depth = 0
       return encodeIntegers(writer, quotients, depth + 1);
     }
   }
-  encodePlain(writer, values, least, greatest);
-}
-
-function encodePlain(writer: WordWriter, values: Int32Array, least: number, greatest: number): void {
-  const { length } = values;
-  const width = widthOf(greatest - least);
-  if (width === 0) {
-    writer.put(CONSTANT, least);
-  } else if (width >= NEAR_WORD) {
-    writer.put(WORDS);
-    writer.reserve(length).set(values);
-  } else if (least >= 0 && greatest <= 0xff && width >= NEAR_BYTE) {
-    writer.put(BYTES);
-    bytesOfWords(writer.reserve(Math.ceil(length / 4))).set(values);
-  } else if (least >= 0 && greatest <= 0xffff && width >= NEAR_SHORT) {
-    writer.put(SHORTS);
-    shortsOf(writer.reserve(Math.ceil(length / 2)), length).set(values);
-  } else {
-    writer.put(PACKED, least, width);
-    packBits(values, least, width, writer.reserve(packedWords(length, width)));
-  }
-}
-
-function shortsOf({ buffer, byteOffset }: Int32Array, length: number): Uint16Array {
-  return new Uint16Array(buffer, byteOffset, length);
+  if (width === 0) return writer.put(CONSTANT, least);
+  writer.put(PACKED, least, width);
+  packBits(values, least, width, writer.reserve(lanesOf(length) * width));
 }
 
 /** Returns the greatest common divisor of the distances from `least`, of which one must be positive. */
@@ -184,91 +155,49 @@ export function encodePositions(writer: WordWriter, values: Int32Array, wanted: 
   encodeIntegers(writer, gaps.subarray(0, count), MAX_DEPTH - 1);
 }
 
-/** Returns the distance of each position from the one before it, or from 0. */
-export function decodeGaps(reader: WordReader): Int32Array {
-  return decodeIntegers(reader, new Int32Array(reader.next()));
+/** Returns the address and the number of the gaps that `encodePositions` wrote. */
+export function decodeGaps(reader: ChunkReader): readonly [address: number, count: number] {
+  const count = reader.next();
+  return [decodeIntegers(reader, count), count];
 }
 
-/** Sets every element of `values`, and returns it. */
-export function decodeIntegers(reader: WordReader, values: Int32Array): Int32Array {
-  const { length } = values;
+/** Decodes into newly allocated memory of the workspace, and returns its address. */
+export function decodeIntegers(reader: ChunkReader, length: number): number {
+  const address = reader.allocate(4 * length);
+  decodeInto(reader, length, address);
+  return address;
+}
+
+function decodeInto(reader: ChunkReader, length: number, to: number): void {
   const encoding = reader.next();
   switch (encoding) {
     case CONSTANT:
-      return values.fill(reader.next());
+      reader.integersAt(to, length).fill(reader.next());
+      return;
     case PACKED: {
-      const base = reader.next();
-      const width = reader.next();
-      unpackBits(reader.take(packedWords(length, width)), base, width, values);
-      return values;
+      const [base, width, lanes] = [reader.next(), reader.next(), lanesOf(length)];
+      return reader.kernels.unpack(reader.take(lanes * width), lanes, width, base, to);
     }
-    case BYTES:
-      values.set(bytesOfWords(reader.take(Math.ceil(length / 4))).subarray(0, length));
-      return values;
-    case SHORTS:
-      values.set(shortsOf(reader.take(Math.ceil(length / 2)), length));
-      return values;
-    case WORDS:
-      values.set(reader.take(length));
-      return values;
     case DELTA:
-      values[0] = reader.next();
-      decodeIntegers(reader, values.subarray(1));
-      return accumulate(values);
+      reader.integersAt(to, 1)[0] = reader.next();
+      decodeInto(reader, length - 1, to + 4);
+      return reader.kernels.accumulate(to, length);
     case RUNS: {
       const count = reader.next();
-      const firsts = decodeIntegers(reader, new Int32Array(count));
-      return expandRuns(firsts, decodeIntegers(reader, new Int32Array(count)), values);
+      const [values, lengths] = [decodeIntegers(reader, count), decodeIntegers(reader, count)];
+      return reader.kernels.expandRuns(values, lengths, count, to);
     }
-    case ZEROS:
-      decodeIntegers(reader, values);
-      return restoreZeros(decodeGaps(reader), values);
+    case ZEROS: {
+      decodeInto(reader, length, to);
+      const [gaps, count] = decodeGaps(reader);
+      return reader.kernels.clearAt(gaps, count, to);
+    }
     case SCALED: {
-      const least = reader.next();
-      const factor = reader.next();
-      return scale(decodeIntegers(reader, values), least, factor);
+      const [least, factor] = [reader.next(), reader.next()];
+      decodeInto(reader, length, to);
+      return reader.kernels.scale(to, length, factor, least);
     }
     default:
       throw new Error(`unknown integer encoding ${encoding}`);
   }
-}
-
-function accumulate(values: Int32Array): Int32Array {
-  let sum = 0;
-  for (let i = 0; i < values.length; i++) {
-    sum = (sum + values[i]!) | 0;
-    values[i] = sum;
-  }
-  return values;
-}
-
-/** From this length on, the native `fill` is faster than a loop. */
-const LONG_RUN = 48;
-
-function expandRuns(firsts: Int32Array, lengths: Int32Array, values: Int32Array): Int32Array {
-  let at = 0;
-  if (values.length >= firsts.length * LONG_RUN) {
-    for (let run = 0; run < firsts.length; at += lengths[run++]!) values.fill(firsts[run]!, at, at + lengths[run]!);
-    return values;
-  }
-  // A loop for each short run would be mispredicted, so the runs become deltas.
-  values.fill(0);
-  for (let run = 0, previous = 0; run < firsts.length; at += lengths[run++]!) {
-    values[at] = firsts[run]! - previous;
-    previous = firsts[run]!;
-  }
-  return accumulate(values);
-}
-
-function restoreZeros(gaps: Int32Array, values: Int32Array): Int32Array {
-  for (let i = 0, at = 0; i < gaps.length; i++) {
-    at += gaps[i]!;
-    values[at] = 0;
-  }
-  return values;
-}
-
-function scale(values: Int32Array, least: number, factor: number): Int32Array {
-  for (let i = 0; i < values.length; i++) values[i] = Math.imul(values[i]!, factor) + least;
-  return values;
 }

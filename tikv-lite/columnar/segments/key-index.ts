@@ -7,10 +7,11 @@
 import { KEY_PAGE_ROWS } from '../limits.ts';
 import { hashOfKey, KeyList, NO_ROW } from '../row-keys.ts';
 import { decodeArray, encodeArray } from './array-codec.ts';
+import type { ChunkReader } from './chunk-reader.ts';
 import { decodeIntegers, encodeIntegers } from './integer-codec.ts';
 import { CacheSlot } from './part-cache.ts';
 import { type ChunkWriter, type Extent, readChunk, type SegmentAccess, type SegmentFile } from './segment-file.ts';
-import type { WordReader, WordWriter } from './words.ts';
+import type { WordWriter } from './word-writer.ts';
 
 const BLOOM_BITS_PER_KEY = 12;
 const BLOOM_PROBES = 6;
@@ -92,15 +93,16 @@ function encodeKeys(writer: WordWriter, { bytes, ends }: KeyList, from: number, 
   }
 }
 
-function decodeKeys(reader: WordReader): KeyList {
+function decodeKeys(reader: ChunkReader): KeyList {
   const length = reader.next();
   const size = reader.next();
   if (size === UNEVEN) return new KeyList(length, decodeArray(reader) as Int32Array, decodeArray(reader) as Buffer);
   const bytes = Buffer.allocUnsafeSlow(length * size);
-  const words = new Int32Array(length);
   for (let first = 0; first < size; first += 4) {
     const count = Math.min(4, size - first);
-    decodeIntegers(reader, words);
+    const address = decodeIntegers(reader, length);
+    const words = reader.integersAt(address, length);
+    reader.release(address);
     for (let k = 0; k < count; k++) {
       const shift = 8 * (count - 1 - k);
       for (let i = 0, at = first + k; i < length; i++, at += size) bytes[at] = words[i]! >>> shift;

@@ -1,7 +1,7 @@
 /**
  * The LZ4 block format (github.com/lz4/lz4, doc/lz4_Block_format.md), for the text in segments. It decodes several times
  * as fast as zlib. A block is a series of sequences: a token with two lengths, literal bytes, and the distance back to
- * a match. The decoder trusts its input, whose checksum the segment has verified.
+ * a match. The decoder is in kernels.wat.
  */
 
 const MIN_MATCH = 4;
@@ -16,17 +16,13 @@ const MORE = 15;
 const MAX_HASH_BITS = 16;
 /** After 2^SKIP_BITS positions without a match, the compressor takes larger steps. */
 const SKIP_BITS = 6;
-/** The decoder copies this many bytes at a time, so it may read and write that far beyond a sequence. */
-const STRIDE = 16;
-
-function viewOf({ buffer, byteOffset, byteLength }: Uint8Array): DataView {
-  return new DataView(buffer, byteOffset, byteLength);
-}
+/** The most that incompressible input grows by, apart from its length bytes. */
+const OVERHEAD_BYTES = 16;
 
 export function compress(input: Uint8Array): Uint8Array {
   const { length } = input;
-  const words = viewOf(input);
-  const output = new Uint8Array(length + Math.ceil(length / 255) + STRIDE);
+  const words = new DataView(input.buffer, input.byteOffset, length);
+  const output = new Uint8Array(length + Math.ceil(length / 255) + OVERHEAD_BYTES);
   const hashShift = Math.max(32 - MAX_HASH_BITS, Math.clz32(length | 1));
   const recent = new Int32Array(2 ** (32 - hashShift));
   let written = 0;
@@ -75,48 +71,4 @@ function writeLength(length: number, output: Uint8Array, start: number): number 
   let at = start;
   for (let rest = length - MORE; rest >= 0; rest -= 255) output[at++] = Math.min(rest, 255);
   return at;
-}
-
-/** `output` must have the length of the original. */
-export function decompress(input: Uint8Array, output: Uint8Array): void {
-  const source = viewOf(input);
-  const target = viewOf(output);
-  const sourceEnd = input.length - STRIDE;
-  const targetEnd = output.length - STRIDE;
-  let from = 0;
-  let to = 0;
-  for (;;) {
-    const token = input[from++]!;
-    let length = token >>> 4;
-    if (length === MORE) {
-      do length += input[from]!;
-      while (input[from++] === 255);
-    }
-    if (from + length <= sourceEnd && to + length <= targetEnd) copyStrides(source, from, target, to, length);
-    else for (let i = 0; i < length; i++) output[to + i] = input[from + i]!;
-    from += length;
-    to += length;
-    if (from >= input.length) return;
-    const match = to - source.getUint16(from, true);
-    from += 2;
-    length = (token & MORE) + MIN_MATCH;
-    if (length === MORE + MIN_MATCH) {
-      do length += input[from]!;
-      while (input[from++] === 255);
-    }
-    if (to - match >= MIN_MATCH && to + length <= targetEnd) copyStrides(target, match, target, to, length);
-    else for (let i = 0; i < length; i++) output[to + i] = output[match + i]!;
-    to += length;
-  }
-}
-
-function copyStrides(source: DataView, from: number, target: DataView, to: number, length: number): void {
-  let i = 0;
-  do {
-    target.setInt32(to + i, source.getInt32(from + i, true), true);
-    target.setInt32(to + i + 4, source.getInt32(from + i + 4, true), true);
-    target.setInt32(to + i + 8, source.getInt32(from + i + 8, true), true);
-    target.setInt32(to + i + 12, source.getInt32(from + i + 12, true), true);
-    i += STRIDE;
-  } while (i < length);
 }

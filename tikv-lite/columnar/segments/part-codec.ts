@@ -7,7 +7,8 @@ import type { Datum } from '../../../engine/index.ts';
 import type { ColumnPart } from '../column.ts';
 import type { Dictionary } from '../dictionary.ts';
 import { decodeArray, encodeArray, isStoredArray } from './array-codec.ts';
-import type { WordReader, WordWriter } from './words.ts';
+import type { ChunkReader } from './chunk-reader.ts';
+import type { WordWriter } from './word-writer.ts';
 
 /** Serializes the values that have no typed array, such as JSON documents. */
 export interface ValueCodec {
@@ -38,7 +39,7 @@ export function encodePart(writer: WordWriter, part: ColumnPart, codec: ValueCod
 }
 
 export function decodePart(
-  reader: WordReader,
+  reader: ChunkReader,
   layout: PartLayout,
   dictionary: Dictionary | undefined,
   codec: ValueCodec,

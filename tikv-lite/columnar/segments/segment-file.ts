@@ -1,13 +1,13 @@
 /**
- * The file of a segment: chunks without any framing. The position and the CRC-32 of each chunk are kept elsewhere, in
+ * The file of a segment: chunks without any framing. The position and the checksum of each chunk are kept elsewhere, in
  * the manifest or in another chunk, so a file that was swapped or truncated is detected too.
  */
 
-import { crc32 } from 'node:zlib';
 import { type Disk, ExpectedError } from '../../../base/index.ts';
+import { ChunkReader } from './chunk-reader.ts';
 import type { PartCache } from './part-cache.ts';
 import type { ValueCodec } from './part-codec.ts';
-import { WordReader, WordWriter } from './words.ts';
+import { WordWriter } from './word-writer.ts';
 
 /** A file of a replica cannot be read. The query has to use the row store, and the replica has to be rebuilt. */
 export class SegmentDamaged extends ExpectedError {
@@ -43,7 +43,7 @@ export class ChunkWriter {
     const from = this.#words.length;
     encode(this.#words);
     const bytes = this.#words.bytesFrom(from);
-    return { offset: 4 * from, length: bytes.length, checksum: crc32(bytes) | 0 };
+    return { offset: 4 * from, length: bytes.length, checksum: ChunkReader.of(bytes).checksum() };
   }
 
   finish(): SegmentFile {
@@ -52,19 +52,14 @@ export class ChunkWriter {
   }
 }
 
-/** Chunks up to this size are read into one buffer, which stays in the processor's cache. */
-const SCRATCH_BYTES = 1 << 20;
-let scratch: Uint8Array | undefined;
-
-/** Returns a reader that is valid until the next call. Throws SegmentDamaged. */
-export function readChunk(file: SegmentFile, { offset, length, checksum }: Extent, access: SegmentAccess): WordReader {
-  if (file.bytes !== undefined) return new WordReader(file.bytes.subarray(offset, offset + length));
-  scratch ??= new Uint8Array(SCRATCH_BYTES);
-  const bytes = length <= SCRATCH_BYTES ? scratch.subarray(0, length) : new Uint8Array(length);
+/** Returns a reader that is valid until the next chunk is read or written. Throws SegmentDamaged. */
+export function readChunk(file: SegmentFile, { offset, length, checksum }: Extent, access: SegmentAccess): ChunkReader {
+  if (file.bytes !== undefined) return ChunkReader.of(file.bytes.subarray(offset, offset + length));
+  const reader = new ChunkReader(length);
   let problem: string;
   try {
-    const count = access.disk.readRangeNow(file.path!, offset, bytes);
-    if (count === length && (crc32(bytes) | 0) === checksum) return new WordReader(bytes);
+    const count = access.disk.readRangeNow(file.path!, offset, reader.input);
+    if (count === length && reader.checksum() === checksum) return reader;
     problem = `${file.path}: ${count === length ? 'checksum mismatch' : 'unexpected end of file'} at offset ${offset}`;
   } catch (error) {
     problem = error instanceof Error ? error.message : String(error);

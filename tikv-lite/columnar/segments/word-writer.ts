@@ -1,4 +1,4 @@
-/** Sequential writing and reading of 32-bit words, which is the unit of every encoding in a segment. */
+/** Sequential writing of 32-bit words, which is the unit of every encoding in a segment. */
 
 const FIRST_WORDS = 256;
 
@@ -34,36 +34,6 @@ export class WordWriter {
   }
 }
 
-/** Returns views of its input, so a decoder must copy what it keeps. */
-export class WordReader {
-  readonly #words: Int32Array;
-  #at = 0;
-
-  /** `bytes` must start at a multiple of 4 in its buffer. */
-  constructor(bytes: Uint8Array) {
-    this.#words = new Int32Array(bytes.buffer, bytes.byteOffset, bytes.length / 4);
-  }
-
-  next(): number {
-    return this.#words[this.#at++]!;
-  }
-
-  take(count: number): Int32Array {
-    this.#at += count;
-    return this.#words.subarray(this.#at - count, this.#at);
-  }
-
-  takeBytes(): Uint8Array {
-    const length = this.next();
-    return bytesOfWords(this.take(Math.ceil(length / 4))).subarray(0, length);
-  }
-}
-
-export function bytesOfWords({ buffer, byteOffset, byteLength }: Int32Array): Uint8Array {
+function bytesOfWords({ buffer, byteOffset, byteLength }: Int32Array): Uint8Array {
   return new Uint8Array(buffer, byteOffset, byteLength);
-}
-
-/** Allocates memory that is not cleared, for a decoder that sets every element. */
-export function uninitialized(bytes: number): ArrayBufferLike {
-  return Buffer.allocUnsafeSlow(bytes).buffer;
 }
