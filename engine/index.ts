@@ -212,6 +212,7 @@ export { RowByRow } from './operator/row-by-row.ts';
 export { SetOperation, type SetOperationOptions } from './operator/set-operation.ts';
 export { Sort } from './operator/sort.ts';
 export type { SortItem } from './operator/sort-key.ts';
+export { BatchSpillFile } from './operator/spill-file.ts';
 export { Spool } from './operator/spool.ts';
 export { StreamingAggregation } from './operator/streaming-aggregation.ts';
 export { TopN } from './operator/top-n.ts';

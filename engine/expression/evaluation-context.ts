@@ -66,8 +66,8 @@ export interface EvaluationContext {
   readonly spill?: SpillSpace | undefined;
 }
 
-/** The purpose for which an operator buffers rows. MySQL has a separate limit for each. */
-export type SpillUse = 'sort' | 'join' | 'table';
+/** The purpose for which an operator buffers rows. MySQL has a separate limit for each but columnar loops. */
+export type SpillUse = 'sort' | 'join' | 'table' | 'loops';
 
 /** Temporary disk space for the operators of a statement. */
 export interface SpillSpace {

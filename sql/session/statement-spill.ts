@@ -22,6 +22,7 @@ const LIMITS: Readonly<Record<SpillUse, readonly string[]>> = {
   sort: ['sort_buffer_size'],
   join: ['join_buffer_size'],
   table: ['tmp_table_size', 'max_heap_table_size'],
+  loops: [],
 };
 
 export class StatementSpill implements SpillSpace {

@@ -31,7 +31,7 @@ export interface ColumnReader {
   load(writer: KernelWriter, loading: string, arrays: ArrayNames): string;
 }
 
-const RECENT_BLOCKS = 4;
+export const RECENT_BLOCKS = 4;
 
 /** Keeps what was read from the last few blocks. Keeping more would defeat the limit of the segment cache. */
 export class RecentBlocks<T> {
@@ -61,6 +61,7 @@ export function valuesReader(column: ColumnInfo, blocks: readonly BlockView[], z
   const parts = new RecentBlocks((block) => blocks[block]!.part(column.id));
   const values: Places = {
     size: Number.POSITIVE_INFINITY,
+    hasManyBlocks: blocks.length > RECENT_BLOCKS,
     at: (place) => {
       const part = parts.get(place >>> PLACE_BITS);
       const row = place % BLOCK_PLACES;

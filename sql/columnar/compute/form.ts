@@ -19,6 +19,8 @@ export interface Places {
   at(place: number): Datum;
   /** The exclusive upper bound of positions, or Infinity if there are too many for a lookup table. */
   readonly size: number;
+  /** Set if the values are read from so many blocks of a replica that they should be read in the order of their places. */
+  readonly hasManyBlocks?: boolean;
 }
 
 export type Form = NumberForm | { readonly kind: 'place'; readonly values: Places };

@@ -20,11 +20,12 @@ import { Unfit } from './form.ts';
 import { KernelState } from './kernel.ts';
 import { Attempt, type FusedStatement } from './pipeline/attempt.ts';
 import { builderFor } from './pipeline/builder.ts';
-import { forgetStatistics, isOnRows, noteFallback } from './pipeline/fallback.ts';
+import { fallbackOf, forgetStatistics, noteFallback } from './pipeline/fallback.ts';
 import { HeldMemory, isOutOfMemory } from './pipeline/held-memory.ts';
 import { batchesOf, decodeRows } from './pipeline/operator-rows.ts';
 import { numberRows, RowsSink } from './row-writer.ts';
 import { typesOf } from './source.ts';
+import { spilledGroups } from './spill/spilled-groups.ts';
 import { drive } from './stream.ts';
 
 export { isWorthFusing } from './pipeline/fusable.ts';
@@ -89,7 +90,7 @@ class FusedQuery implements Operator {
   async open(): Promise<void> {
     await this.close();
     this.#hasAnswered = false;
-    if (isOnRows(this.#statement, this.#plan)) await this.#fallBack();
+    if (fallbackOf(this.#statement, this.#plan) === 'rows') await this.#fallBack();
   }
 
   async next(): Promise<Batch | null> {
@@ -105,12 +106,15 @@ class FusedQuery implements Operator {
       this.#hasAnswered = true;
       return value ?? null;
     } catch (error) {
-      attempt.fail(error);
+      await attempt.fail(error);
       if (!(error instanceof Unfit || (isOutOfMemory(error) && !this.#hasAnswered))) throw error;
       noteFallback(this.#statement, this.#plan, error);
       forgetStatistics(this.#statement, this.#plan);
+      if (!this.#hasAnswered) {
+        await this.open();
+        return this.next();
+      }
       const instead = await this.#fallBack();
-      if (!this.#hasAnswered) return instead.next();
       // After rows were returned, only a real error gets here, such as a DOUBLE out of range. The ordinary operators
       // raise the proper SQL error.
       while ((await instead.next()) !== null);
@@ -133,7 +137,7 @@ class FusedQuery implements Operator {
     this.#running = undefined;
     this.#instead = undefined;
     await running?.batches.return();
-    running?.attempt.memory.release();
+    await running?.attempt.close();
     await instead?.close();
   }
 
@@ -141,7 +145,13 @@ class FusedQuery implements Operator {
   async *#run(attempt: Attempt): AsyncGenerator<Batch, void> {
     const { batchRows, context } = this.#statement;
     const builder = builderFor(attempt, this.#plan);
-    const stream = await builder.stream(this.#plan, { isAnswer: true });
+    const plan = this.#plan;
+    if ((plan.kind === 'aggregate' || plan.kind === 'distinct') && fallbackOf(this.#statement, plan) === 'partitions') {
+      if (this.#statement.watch !== undefined) this.#statement.watch.countFor(plan).isColumnar = true;
+      yield* spilledGroups(builder, plan);
+      return;
+    }
+    const stream = await builder.stream(plan, { isAnswer: true });
     const state = new KernelState();
     const output = new RowsSink(numberRows, new HeldMemory(UNTRACKED, MAX_OUTPUT_BYTES));
     let held: SpillableRowBuffer | undefined;

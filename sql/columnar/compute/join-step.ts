@@ -20,6 +20,7 @@ import type { KeyHash } from './key-hash.ts';
 import { type ColumnShape, isNarrow, shapeOf } from './number-rows.ts';
 import { RowsSink } from './row-writer.ts';
 import { typesOf } from './source.ts';
+import type { SpillTarget } from './spill/spilled-rows.ts';
 import { newScope, type Sink, type Step } from './stream.ts';
 import { type Columns, isNull, NULL_TERM, type Term, TermWriter } from './term.ts';
 import { hasClasses, ValueClasses } from './value-classes.ts';
@@ -56,13 +57,14 @@ export class HashedSide {
     wanted: ReadonlySet<number>,
     evaluation: EvaluationContext,
     memory: MemoryTracker,
+    spill?: SpillTarget,
   ) {
     const keys = side === 'left' ? plan.leftKeys : plan.rightKeys;
     this.plan = plan;
     this.wanted = wanted;
     this.evaluation = evaluation;
     this.classes = classesOf(keys);
-    this.build = new RowsSink((shapes, tracker) => new JoinTable(shapes, keys.length, tracker), memory);
+    this.build = new RowsSink((shapes, tracker) => new JoinTable(shapes, keys.length, tracker, spill), memory);
   }
 
   /** The hash table, or undefined if the side had no rows. */
@@ -106,14 +108,33 @@ export class JoinBuild extends HashedSide {
   /** The step for the loop over the left (probe) side. The build must have finished. */
   get step(): Step {
     const table = this.build.rows;
-    const index = table?.finish();
     const { type } = this.plan;
-    if (table === undefined || index === undefined || table.count === 0) {
+    if (table === undefined || table.count === 0) {
       // NOT IN is never true if the right side contains only NULL.
       const mayPass = type === 'left' || type === 'anti' || (type === 'null-aware-anti' && table?.hasNull !== true);
       return emptyStep(type, mayPass, typesOf(this.plan.right));
     }
-    return (writer, columns, next) => this.#search(writer, columns, next, table, index);
+    return (writer, columns, next) => this.#search(writer, columns, next, table, type);
+  }
+
+  /** Like `step`, but returns all matching pairs among the table's current rows, whatever the type of the join. */
+  get innerStep(): Step {
+    const table = defined(this.table, 'the build side has rows');
+    return (writer, columns, next) => this.#search(writer, columns, next, table, 'inner');
+  }
+
+  get rightWidth(): number {
+    return this.plan.right.columns.length;
+  }
+
+  /** Returns the right side's columns, with the terms that `termOf` makes for their shapes. */
+  rightColumns(termOf: (shape: ColumnShape) => Term): Columns {
+    const shapes = this.table?.shapes.slice(this.plan.rightKeys.length) ?? [];
+    return atTheirPlaces(
+      shapes.map((shape) => () => termOf(shape)),
+      this.wanted,
+      this.rightWidth,
+    );
   }
 
   #search(
@@ -121,9 +142,10 @@ export class JoinBuild extends HashedSide {
     columns: Columns,
     next: (columns: Columns) => void,
     table: JoinTable,
-    index: JoinIndex,
+    type: PhysicalHashJoin['type'],
   ): void {
-    const { type, leftKeys, conditions } = this.plan;
+    const { leftKeys, conditions } = this.plan;
+    const index = table.finish();
     const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.keys);
     const keys = leftKeys.map((key, k) => {
       const term = keyTerm(writer, terms.term(key), this.classes[k]);
@@ -139,7 +161,7 @@ export class JoinBuild extends HashedSide {
     const found = firstRow(writer, table.hash, keys, index);
     const isKey = (row: string): readonly string[] =>
       index.isExact ? [] : keys.map(({ code }, k) => `${column(k)}[${row}] === ${code}`);
-    const following = index.next === undefined ? undefined : writer.constant(this, 'next', () => index.next);
+    const following = index.next === undefined ? undefined : writer.constant(index, 'next', () => index.next);
     const after = (row: string): string => (following === undefined ? '-1' : `${following}[${row}] - 1`);
     const row = writer.name();
     const keptAt = (mayMiss: boolean): Columns =>

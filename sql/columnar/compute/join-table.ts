@@ -1,8 +1,12 @@
 /** The build side of a hash join: its rows, and an index from keys to rows. */
 
+import { defined } from '../../../base/index.ts';
 import type { MemoryTracker } from '../../../engine/index.ts';
+import { Unfit } from './form.ts';
 import { KeyHash, widthOf } from './key-hash.ts';
 import { type ColumnShape, type NumberColumn, NumberRows } from './number-rows.ts';
+import type { ComputedRows } from './source.ts';
+import { SpilledRows, type SpillTarget } from './spill/spilled-rows.ts';
 
 /** Keys are indexed directly, without hashing, if their range is at most this many times the number of rows. */
 const MAX_SPREAD = 8;
@@ -15,6 +19,11 @@ const LONGEST_RANGE = 2 ** 31 - 1;
 const MAX_COLLISION_SHARE = 0.5;
 /** Small tables get extra buckets, so that most probes without a match hit an empty bucket. */
 const FEWEST_PLACES = 16_384;
+
+/** The typical size of the index for each row. */
+const INDEX_BYTES = 12;
+/** The probe side is read once for each part. With more parts, the ordinary operator's partitioning is faster. */
+const MAX_PARTS = 64;
 
 export interface JoinIndex {
   /** For each bucket, the index of its first row plus 1, or 0 if it is empty. */
@@ -38,11 +47,47 @@ export class JoinTable extends NumberRows {
   hasNull = false;
   index: JoinIndex | undefined;
 
-  /** The first `keys` columns form the key. */
-  constructor(shapes: readonly ColumnShape[], keys: number, memory: MemoryTracker) {
+  /** The rows that were written to the spill file, in parts that each fit into the table. */
+  readonly parts: SpilledRows[] = [];
+  readonly #spill: SpillTarget | undefined;
+
+  /** The first `keys` columns form the key. Without `spill`, exceeding the memory quota throws error 1037. */
+  constructor(shapes: readonly ColumnShape[], keys: number, memory: MemoryTracker, spill?: SpillTarget) {
     super(shapes, memory);
+    this.#spill = spill;
+    memory.consume(this.capacity * INDEX_BYTES);
     this.#keys = keys;
     this.hash = new KeyHash(shapes.slice(0, keys).map(widthOf));
+  }
+
+  override makeRoom(): void {
+    const indexBytes = this.capacity * INDEX_BYTES;
+    if (this.parts.length > 0 || this.#spill?.isSpillDue(this.bytes + indexBytes) === true) {
+      this.spillRows();
+      return;
+    }
+    this.memory.consume(indexBytes);
+    this.grow();
+  }
+
+  /** Moves the rows to a new part. */
+  spillRows(): void {
+    if (this.count === 0) return;
+    if (this.parts.length === MAX_PARTS) throw new Unfit('the memory quota was exceeded many times by a join');
+    const part = new SpilledRows(this.shapes, defined(this.#spill, 'the table may spill').spillFile);
+    part.append(this);
+    this.parts.push(part);
+    this.count = 0;
+  }
+
+  /** Replaces the rows by those of a part. */
+  refill(blocks: Iterable<ComputedRows>): void {
+    this.count = 0;
+    this.index = undefined;
+    for (const { columns, count } of blocks) {
+      for (const [c, column] of columns.entries()) this.columns[c]!.set(column, this.count);
+      this.count += count;
+    }
   }
 
   /** Builds the index. Call it after all rows have been added. */

@@ -13,6 +13,12 @@ export class KernelState {
   mayBeUnfit = false;
   readonly #known = new Map<unknown, Map<string, number>>();
 
+  /** Empties the slots of an owner that no loop will use again, so that their values can be collected. */
+  forget(owner: unknown): void {
+    for (const slot of this.#known.get(owner)?.values() ?? []) this.slots[slot] = undefined;
+    this.#known.delete(owner);
+  }
+
   /** Returns the slot for `owner` and `purpose`. Calls `make` to fill it on the first request. */
   slot(owner: unknown, purpose: string, make: () => unknown): number {
     let owned = this.#known.get(owner);

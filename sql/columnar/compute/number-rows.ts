@@ -25,7 +25,7 @@ export function isNarrow({ form, nullable, least, greatest }: ColumnShape): bool
 }
 
 export class NumberRows {
-  readonly shapes: readonly ColumnShape[];
+  readonly shapes: ColumnShape[];
   readonly columns: NumberColumn[];
   protected readonly memory: MemoryTracker;
   #bytes = 0;
@@ -34,10 +34,14 @@ export class NumberRows {
 
   /** Throws error 1037 if the memory quota is exceeded, here and in `grow`. */
   constructor(shapes: readonly ColumnShape[], memory: MemoryTracker) {
-    this.shapes = shapes;
+    this.shapes = [...shapes];
     this.memory = memory;
     this.columns = shapes.map((shape) => (isNarrow(shape) ? new Int32Array(FIRST_ROWS) : new Float64Array(FIRST_ROWS)));
     this.#chargeColumns();
+  }
+
+  get bytes(): number {
+    return this.#bytes;
   }
 
   /** Charges the current size of the arrays to the memory tracker. */

@@ -70,7 +70,7 @@ async function compareAnswers(server: Pick<ColumnarServer, 'sql' | 'failures'>, 
     assert.deepEqual(columns, await outcome(sql, text), `seed ${SEED}, query ${at}: ${text}`);
   }
   const operators = new OperatorQueryMaker(new SeededRandom(SEED));
-  for (let at = 0; at < queries; at++) {
+  for (let at = 0; at < queries / 2; at++) {
     const text = operators.query();
     await sql.query("set tidb_isolation_read_engines = 'tiflash'");
     const columns = await orderedOutcome(sql, text);

@@ -3,12 +3,14 @@
  * back until it commits.
  */
 
-import { deriveEvaluation, type EvaluationContext } from '../../../../engine/index.ts';
+import { defined, type SpillFile } from '../../../../base/index.ts';
+import { BatchSpillFile, deriveEvaluation, type EvaluationContext } from '../../../../engine/index.ts';
 import type { TableView } from '../../../../tikv-lite/index.ts';
 import { type ExecutionContext, type OperatorFactory, withEvaluation } from '../../../executor/execution-context.ts';
 import type { OperatorWatch } from '../../../executor/instrumented-operator.ts';
 import type { PhysicalPlan, PhysicalScan } from '../../../plan/physical-plan.ts';
 import { Unfit } from '../form.ts';
+import type { SpillTarget } from '../spill/spilled-rows.ts';
 import { HeldMemory, isOutOfMemory } from './held-memory.ts';
 
 /** What a fused part needs from the statement that it runs in. */
@@ -33,19 +35,19 @@ export function fallbackReasonOf(error: unknown): string | undefined {
   return isOutOfMemory(error) ? 'the memory quota was reached' : undefined;
 }
 
-export class Attempt {
+export class Attempt implements SpillTarget {
   readonly statement: FusedStatement;
   /** The context for everything that the attempt evaluates. */
   readonly context: ExecutionContext;
   readonly memory: HeldMemory;
-  /** The number of warnings so far. */
-  warnings = 0;
+  #file: SpillFile | undefined;
+  #warnings = 0;
   #held: (() => void)[] | undefined = [];
 
   constructor(statement: FusedStatement) {
     const { context } = statement;
     const defer = (report: () => void): void => {
-      this.warnings++;
+      this.#warnings++;
       if (this.#held === undefined) report();
       else if (this.#held.length < MAX_HELD_WARNINGS) this.#held.push(report);
     };
@@ -54,18 +56,46 @@ export class Attempt {
     this.memory = new HeldMemory(context.evaluation.memory, statement.loopBytes);
   }
 
+  /** Half of the memory is left for the aggregations above, as it is of the statement's quota. */
+  isSpillDue(heldBytes: number): boolean {
+    const { spill } = this.context.evaluation;
+    if (spill === undefined) return false;
+    return this.memory.bytes + heldBytes > this.statement.loopBytes / 2 || spill.isDue('loops', heldBytes, heldBytes);
+  }
+
+  get spillFile(): SpillFile {
+    this.#file ??= new BatchSpillFile(defined(this.context.evaluation.spill, 'the statement may spill'));
+    return this.#file;
+  }
+
+  /** Backpressure: returns a promise while too much spilled data waits for the disk. */
+  whenWritten(): Promise<void> | undefined {
+    return this.#file?.whenWritten();
+  }
+
+  async closeSpillFile(): Promise<void> {
+    const file = this.#file;
+    this.#file = undefined;
+    await file?.close();
+  }
+
+  close(): Promise<void> {
+    this.memory.release();
+    return this.closeSpillFile();
+  }
+
   /** Reports the warnings so far, and later ones at once. */
   commit(): void {
     const held = this.#held;
     this.#held = undefined;
     if (held === undefined) return;
-    for (let n = 0; n < this.warnings; n++) (held[n] ?? held.at(-1))?.();
+    for (let n = 0; n < this.#warnings; n++) (held[n] ?? held.at(-1))?.();
   }
 
-  /** Releases the memory, and drops the warnings if the work will be repeated. */
-  fail(error: unknown): void {
+  /** Closes the attempt, and drops its warnings if the work will be repeated. */
+  fail(error: unknown): Promise<void> {
     if (fallbackReasonOf(error) === undefined) this.commit();
     this.#held = undefined;
-    this.memory.release();
+    return this.close();
   }
 }

@@ -38,16 +38,18 @@ export interface Storage {
   readonly order?: Int32Array;
 }
 
-export function storedStream(rows: ComputedRows, { skipped, wanted, width, order }: Storage): Stream {
+export function storedStream(rows: ComputedRows, storage: Storage): Stream {
   const all = new RowsSource(rows);
-  const source: Source = {
-    chunks: () =>
-      order === undefined
-        ? all.chunks()
-        : order.length === 0
-          ? []
-          : [{ from: 0, to: order.length, rows: order, columns: rows.columns, base: 0, layout: '' }],
-    columns: (writer) => atTheirPlaces(all.columns(writer).slice(skipped), wanted, width),
-  };
-  return { source, steps: [] };
+  const { order } = storage;
+  if (order === undefined) return outputOf(all, storage);
+  const chunk = { from: 0, to: order.length, rows: order, columns: rows.columns, base: 0, layout: '' };
+  return outputOf(
+    { chunks: () => (order.length === 0 ? [] : [chunk]), columns: (writer) => all.columns(writer) },
+    storage,
+  );
+}
+
+/** Returns the stream of the output columns among those of the source. */
+export function outputOf(source: Source, { skipped, wanted, width }: Storage): Stream {
+  return { source, steps: [(_, columns, next) => next(atTheirPlaces(columns.slice(skipped), wanted, width))] };
 }

@@ -13,7 +13,7 @@ import type { WantedColumns } from '../wanted-columns.ts';
 import { aggregateStream } from './aggregate.ts';
 import type { Attempt, FusedStatement } from './attempt.ts';
 import { columnsOfRows, rowsOfColumns, withActualBounds } from './buffers.ts';
-import { isOnRows, noteFallback } from './fallback.ts';
+import { fallbackOf, noteFallback } from './fallback.ts';
 import { type FusedPlan, isFused } from './fusable.ts';
 import { expandStream, groupingSetsStream, mergeableExpand } from './grouping-sets.ts';
 import { HeldMemory } from './held-memory.ts';
@@ -65,7 +65,7 @@ export class PipelineBuilder {
       nowMicros: () => evaluation.currentMicros(),
       pause: () => {
         evaluation.checkInterrupted();
-        return evaluation.yieldIfDue?.();
+        return run.attempt.whenWritten() ?? evaluation.yieldIfDue?.();
       },
     };
   }
@@ -75,7 +75,7 @@ export class PipelineBuilder {
   }
 
   async stream(plan: PhysicalPlan, demand: Demand = {}): Promise<Stream> {
-    if (!isFused(plan) || isOnRows(this.run, plan)) return this.#fromOperator(plan);
+    if (!isFused(plan) || fallbackOf(this.run, plan) !== undefined) return this.#fromOperator(plan);
     try {
       return await this.watched(plan, () => this.#fused(plan, demand));
     } catch (error) {
@@ -94,6 +94,10 @@ export class PipelineBuilder {
     if (plan === root) return make();
     const loop = watchedLoop(statistics, watch);
     return watchedStream(await make(), statistics, loop);
+  }
+
+  noteSpills(plan: PhysicalPlan, parts: number): void {
+    if (this.run.watch !== undefined) this.run.watch.countFor(plan).spills = parts;
   }
 
   #fused(plan: FusedPlan, demand: Demand): Promise<Stream> | Stream {

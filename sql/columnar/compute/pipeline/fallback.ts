@@ -5,21 +5,35 @@
 
 import { type PhysicalPlan, physicalChildren } from '../../../plan/physical-plan.ts';
 import { type FusedStatement, fallbackReasonOf } from './attempt.ts';
+import { isOutOfMemory } from './held-memory.ts';
 
 type Execution = Pick<FusedStatement, 'context' | 'watch'>;
 
-const onRows = new WeakMap<Execution['context']['statement'], Set<PhysicalPlan>>();
+/** How an operator runs after a failure: as a partitioned aggregation in loops, or as an ordinary operator. */
+export type Fallback = 'partitions' | 'rows';
 
-export function isOnRows({ context }: Execution, plan: PhysicalPlan): boolean {
-  return onRows.get(context.statement)?.has(plan) === true;
+const fallbacks = new WeakMap<Execution['context']['statement'], Map<PhysicalPlan, Fallback>>();
+/** The operator whose own pipeline raised each error. */
+const origins = new WeakMap<object, PhysicalPlan>();
+
+export function fallbackOf({ context }: Execution, plan: PhysicalPlan): Fallback | undefined {
+  return fallbacks.get(context.statement)?.get(plan);
 }
 
-/** Does nothing if the error ends the statement. */
+/** Called for the failed operator first, then for each one above it. Does nothing if the error ends the statement. */
 export function noteFallback({ context, watch }: Execution, plan: PhysicalPlan, error: unknown): void {
   const reason = fallbackReasonOf(error);
   if (reason === undefined) return;
-  onRows.set(context.statement, (onRows.get(context.statement) ?? new Set<PhysicalPlan>()).add(plan));
-  if (watch !== undefined) Object.assign(watch.countFor(plan), { isColumnar: false, fallback: reason });
+  const origin = origins.get(error as object);
+  if (origin === plan) return;
+  origins.set(error as object, origin ?? plan);
+  const known = fallbacks.get(context.statement) ?? new Map<PhysicalPlan, Fallback>();
+  const hasGroups = plan.kind === 'distinct' || (plan.kind === 'aggregate' && plan.groupBy.length > 0);
+  const maySpill = origin === undefined && isOutOfMemory(error) && context.evaluation.spill !== undefined;
+  const fallback = hasGroups && maySpill && !known.has(plan) ? 'partitions' : 'rows';
+  fallbacks.set(context.statement, known.set(plan, fallback));
+  if (fallback === 'rows' && watch !== undefined)
+    Object.assign(watch.countFor(plan), { isColumnar: false, fallback: reason });
 }
 
 /** Discards what EXPLAIN ANALYZE has counted below a plan that starts again. */

@@ -18,13 +18,8 @@ export function columnExpression(type: FieldType, index: number): Expression {
   return { kind: 'column', index, type, name: '' };
 }
 
-/** Returns the groups of a stream, with the keys followed by the aggregates. */
-export async function groupRows(
-  builder: PipelineBuilder,
-  { groupBy, aggregates, input }: Grouping,
-  stream: (inner: PipelineBuilder) => Promise<Stream>,
-): Promise<ComputedRows> {
-  const plan: PhysicalAggregate = {
+export function aggregationOf({ groupBy, aggregates, input }: Grouping): PhysicalAggregate {
+  return {
     kind: 'aggregate',
     child: input,
     columns: [...groupBy, ...aggregates].map(({ type }) => ({ uid: -1, type, name: '' })),
@@ -32,7 +27,15 @@ export async function groupRows(
     groupBy,
     aggregates: aggregates.map((descriptor) => ({ uid: -1, descriptor })),
   };
-  const groups = new Groups(plan, builder.evaluation, builder.memory);
+}
+
+/** Returns the groups of a stream, with the keys followed by the aggregates. */
+export async function groupRows(
+  builder: PipelineBuilder,
+  grouping: Grouping,
+  stream: (inner: PipelineBuilder) => Promise<Stream>,
+): Promise<ComputedRows> {
+  const groups = new Groups(aggregationOf(grouping), builder.evaluation, builder.memory);
   await builder.consume(stream, groups.sink);
   return groups.finish();
 }

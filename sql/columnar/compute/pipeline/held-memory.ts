@@ -20,6 +20,10 @@ export class HeldMemory implements MemoryTracker {
     this.#limitBytes = limitBytes;
   }
 
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   consume(bytes: number): void {
     if (this.#bytes + bytes > this.#limitBytes) throw sqlErrors.outOfMemory(bytes);
     this.#tracker.consume(bytes);

@@ -63,3 +63,26 @@ export async function* batchesOf(source: Operator): AsyncGenerator<Batch, void> 
     await source.close();
   }
 }
+
+/** An operator that returns the batches once. */
+export class BatchReader implements Operator {
+  readonly output: readonly FieldType[];
+  readonly #batches: Iterator<Batch>;
+  readonly #onClose: (() => void) | undefined;
+
+  constructor(types: readonly FieldType[], batches: Iterator<Batch>, onClose?: () => void) {
+    this.output = types;
+    this.#batches = batches;
+    this.#onClose = onClose;
+  }
+
+  open(): void {}
+
+  next(): Batch | null {
+    return this.#batches.next().value ?? null;
+  }
+
+  close(): void {
+    this.#onClose?.();
+  }
+}

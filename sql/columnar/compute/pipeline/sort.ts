@@ -2,20 +2,25 @@
 
 import { compileLimit } from '../../../executor/compile-plan.ts';
 import type { NumberRows } from '../number-rows.ts';
+import { copyValues } from '../own-values.ts';
 import { numberRows, RowsSink } from '../row-writer.ts';
 import { orderOf } from '../sort/row-order.ts';
 import type { SortKey } from '../sort/sort-words.ts';
 import { sortColumnsOf, Threshold, TopRows } from '../sort/top-rows.ts';
+import { SortedRuns } from '../spill/sorted-runs.ts';
+import { FlushingRows } from '../spill/spilled-rows.ts';
 import { NO_ROWS, newScope, type Sink, type Stream, withStep } from '../stream.ts';
 import { type Term, TermWriter } from '../term.ts';
 import { allOf, keptColumns, withColumnsIn } from '../wanted-columns.ts';
-import { storedStream } from './buffers.ts';
+import { outputOf, storedStream } from './buffers.ts';
 import type { Demand, PipelineBuilder } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
 import { filtersPast } from './key-filter.ts';
 
 /** The memory that the sort needs for each row, beside the row itself. */
 const ORDER_BYTES = 20;
+/** Up to this many sorted rows read their values from the replica's blocks. */
+const MAX_KEPT_IN_BLOCKS = 256;
 
 /** Returns the input of a sort, unsorted, with the keys that put it in order. */
 async function keyedStream(
@@ -45,18 +50,30 @@ export async function sortStream(builder: PipelineBuilder, plan: PlanOf<'sort'>,
   // The sort above is stable, so these keys only break its ties.
   if (demand.isSortedAgain === true) return keyedStream(builder, plan, demand);
   const wanted = demand.wanted ?? allOf(plan.columns);
-  const buffer = new RowsSink(numberRows, builder.memory);
-  const keys = await builder.within(async (inner) => {
+  const { memory } = builder;
+  const { attempt } = builder.run;
+  const { rows, keys, runs } = await builder.within(async (inner) => {
     const input = await keyedStream(inner, plan, demand);
+    const { keys, terms } = input.pendingOrder;
+    const runs = new SortedRuns(keys, attempt, memory);
+    const mayGrow = ({ bytes, capacity }: NumberRows): boolean =>
+      runs.count === 0 && !attempt.isSpillDue(bytes + capacity * ORDER_BYTES);
+    const buffer = new RowsSink(
+      (shapes) => new FlushingRows(shapes, memory, { mayGrow, flush: (full) => runs.add(full) }),
+      memory,
+    );
     await inner.drain(input, (writer, columns) => {
-      buffer.write(writer, [...input.pendingOrder.terms(), ...keptColumns(columns, wanted).map((column) => column())]);
+      buffer.write(writer, [...terms(), ...keptColumns(columns, wanted).map((column) => column())]);
     });
-    return input.pendingOrder.keys;
+    return { rows: buffer.rows, keys, runs };
   });
-  const { rows } = buffer;
   if (rows === undefined) return NO_ROWS;
-  const order = await sorted(builder, rows, keys, rows.count);
-  return storedStream(rows, { skipped: keys.length, wanted, width: plan.columns.length, order });
+  const storage = { skipped: keys.length, wanted, width: plan.columns.length };
+  if (runs.count === 0) return storedStream(rows, { ...storage, order: await sorted(builder, rows, keys, rows.count) });
+  rows.flush();
+  rows.release();
+  builder.noteSpills(plan, runs.count);
+  return outputOf(runs.merged(), storage);
 }
 
 export async function topStream(builder: PipelineBuilder, plan: PlanOf<'top-n'>, demand: Demand): Promise<Stream> {
@@ -97,6 +114,7 @@ async function sorted(
     orderOf(sortColumnsOf(rows, keys), rows.count, Math.min(keep, rows.count), builder.memory),
   );
   builder.memory.release(rows.count * (ORDER_BYTES - Int32Array.BYTES_PER_ELEMENT));
+  if (keep > MAX_KEPT_IN_BLOCKS) await builder.paced(copyValues(rows, keys.length, builder.memory));
   return order;
 }
 

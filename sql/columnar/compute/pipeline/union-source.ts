@@ -124,6 +124,7 @@ function concatenated(shapes: readonly ColumnShape[], nullable: boolean): Common
   const starts = extents.map((_, branch) => sum(extents.slice(0, branch)));
   const values: Places = {
     size: sum(sizes),
+    hasManyBlocks: lists.some(({ hasManyBlocks }) => hasManyBlocks === true),
     at: (place) => {
       let branch = starts.length - 1;
       while (starts[branch]! > place) branch--;

@@ -5,7 +5,7 @@
 
 import type { ColumnInfo, Datum } from '../../../../engine/index.ts';
 import type { BlockView, Dictionary, TextEntries } from '../../../../tikv-lite/index.ts';
-import { BLOCK_PLACES, type ColumnReader, PLACE_BITS, RecentBlocks } from '../column-reader.ts';
+import { BLOCK_PLACES, type ColumnReader, PLACE_BITS, RECENT_BLOCKS, RecentBlocks } from '../column-reader.ts';
 import { NO_PLACE } from '../form.ts';
 import { TextPlaces, TextRun } from './text-places.ts';
 
@@ -16,6 +16,7 @@ const NO_RUN = TextRun.of('');
 
 export class TextColumn extends TextPlaces {
   readonly size: number;
+  readonly hasManyBlocks: boolean;
   readonly #dictionary: Dictionary | undefined;
   readonly #missing: TextRun;
   readonly #runs: RecentBlocks<TextRun>;
@@ -27,6 +28,7 @@ export class TextColumn extends TextPlaces {
   constructor(column: ColumnInfo, blocks: readonly BlockView[], dictionary: Dictionary | undefined, isShared: boolean) {
     super();
     this.size = isShared ? (dictionary?.texts.length ?? 0) : Number.POSITIVE_INFINITY;
+    this.hasManyBlocks = !isShared && blocks.length > RECENT_BLOCKS;
     this.#dictionary = dictionary;
     this.#missing = new TextRun(MISSING_PLACE, TextRun.of((column.originDefault ?? '') as string | Uint8Array), false);
     this.#runs = new RecentBlocks(

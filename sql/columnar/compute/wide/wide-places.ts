@@ -12,7 +12,7 @@ import {
   toInteger,
   writeLimbs,
 } from '../../../../tikv-lite/index.ts';
-import { BLOCK_PLACES, type ColumnReader, PLACE_BITS, RecentBlocks } from '../column-reader.ts';
+import { BLOCK_PLACES, type ColumnReader, PLACE_BITS, RECENT_BLOCKS, RecentBlocks } from '../column-reader.ts';
 import { NO_PLACE, type Places } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
 
@@ -123,12 +123,14 @@ export class WideList extends WidePlaces {
 
 /** A column in which some block has wide values. A place is the position of a row. */
 class WideColumn extends WidePlaces {
+  readonly hasManyBlocks: boolean;
   readonly #parts: RecentBlocks<ColumnPart | undefined>;
   /** The limbs of the default value, for blocks that are older than the column. */
   readonly missing: Int32Array;
 
   constructor(shape: WideShape, column: ColumnInfo, blocks: readonly BlockView[], missing: number | bigint) {
     super(shape);
+    this.hasManyBlocks = blocks.length > RECENT_BLOCKS;
     this.#parts = new RecentBlocks((block) => blocks[block]!.part(column.id));
     this.missing = new Int32Array(shape.limbCount);
     writeLimbs(missing, shape.limbCount, this.missing, 0, 1);

@@ -1,0 +1,81 @@
+/**
+ * Copies the values that buffered rows refer to out of their blocks. Sorted rows and the rows of a join table are read
+ * in random order, which would decode the same blocks again and again if the table does not fit into the cache.
+ */
+
+import type { MemoryTracker } from '../../../engine/index.ts';
+import { bigintType } from '../../../engine/index.ts';
+import { NO_PLACE, type Places, ValueList } from './form.ts';
+import type { ColumnShape, NumberRows } from './number-rows.ts';
+import { orderOf } from './sort/row-order.ts';
+import { TextList, TextPlaces } from './text/text-places.ts';
+import { WideList, WidePlaces } from './wide/wide-places.ts';
+
+/** Fewer rows than this read their values from the blocks. */
+const FEW_ROWS = 256;
+/** The estimated size of a value that is neither a string nor a number. */
+const VALUE_BYTES = 128;
+const SLICE_ROWS = 65_536;
+
+export function readsManyBlocks({ form }: ColumnShape): boolean {
+  return form.kind === 'place' && form.values.hasManyBlocks === true;
+}
+
+/** Replaces the places of the columns from `first` on. The generator yields whenever the caller may pause. */
+export function* copyValues(rows: NumberRows, first: number, memory: MemoryTracker): Generator<void, void> {
+  const { count, shapes } = rows;
+  if (count < FEW_ROWS) return;
+  for (const [c, shape] of shapes.entries()) {
+    if (c < first || shape.form.kind !== 'place' || !readsManyBlocks(shape)) continue;
+    const places = rows.columns[c]!;
+    const key = { form: { kind: 'int' }, values: places, type: bigintType(), descending: false } as const;
+    const order = yield* orderOf([key], count, count, memory);
+    const last = places[order[count - 1]!]!;
+    if (last < 0) continue;
+    const { list, add } = copierOf(shape.form.values, last, memory);
+    for (let i = 0, [place, copy] = [NO_PLACE, NO_PLACE]; i < count; i++) {
+      const row = order[i]!;
+      if (places[row] !== place) {
+        place = places[row]!;
+        copy = add(place);
+      }
+      places[row] = copy;
+      if (i % SLICE_ROWS === 0) yield;
+    }
+    shapes[c] = { ...shape, form: { kind: 'place', values: list }, greatest: count };
+  }
+}
+
+/** `sample` is any place that has a value. */
+function copierOf(
+  values: Places,
+  sample: number,
+  memory: MemoryTracker,
+): { list: Places; add: (place: number) => number } {
+  if (values instanceof TextPlaces) {
+    const list = new TextList(values.runOf(sample).encoding === 'binary', memory);
+    const add = (place: number): number => {
+      const run = values.runOf(place);
+      return list.append(run, place - run.first);
+    };
+    return { list, add };
+  }
+  if (values instanceof WidePlaces) {
+    const list = Object.assign(new WideList(values, memory), {
+      topLeast: values.topLeast,
+      topGreatest: values.topGreatest,
+    });
+    const add = (place: number): number => {
+      const copy = list.add();
+      for (let k = 0; k < list.limbCount; k++) list.limbs[copy * list.limbCount + k] = values.limb(place, k);
+      return copy;
+    };
+    return { list, add };
+  }
+  const list = new ValueList();
+  const add = (place: number): number => {
+    memory.consume(VALUE_BYTES);
+    return list.add(values.at(place));
+  };
+  return { list, add };
+}

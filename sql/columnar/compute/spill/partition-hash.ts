@@ -1,0 +1,62 @@
+/** Assigns rows to partitions by a hash of their keys. Keys that compare as equal get the same hash. */
+
+import { type FieldType, groupKeyOf } from '../../../../engine/index.ts';
+import type { Form } from '../form.ts';
+import type { NumberColumn } from '../number-rows.ts';
+import { TextHasher, textOrderOf } from '../text/text-order.ts';
+import { TextCursor } from '../text/text-places.ts';
+import { WidePlaces } from '../wide/wide-places.ts';
+
+const double = new Float64Array(1);
+const halves = new Int32Array(double.buffer);
+
+function mix(hash: number, word: number): number {
+  const product = Math.imul(hash ^ word, 0xcc9e2d51);
+  return product ^ (product >>> 15);
+}
+
+/** Returns the hash function for the numbers of one key column. */
+export function hasherOf(form: Form, type: FieldType): (number: number) => number {
+  if (form.kind !== 'place') {
+    return (number) => {
+      // Adding 0 turns −0 into +0. NaN has several bit patterns.
+      double[0] = Number.isNaN(number) ? 0 : number + 0;
+      return mix(mix(0, halves[0]!), halves[1]!);
+    };
+  }
+  const { values } = form;
+  if (values instanceof WidePlaces) return (place) => mix(mix(0, values.limb(place, 0)), values.limb(place, 1));
+  if (type.class === 'string' || type.class === 'bytes') {
+    const [cursor, hasher] = [new TextCursor(values), new TextHasher(textOrderOf(type))];
+    return (place) => (place < 0 ? 0 : hasher.hash(cursor.seek(place), cursor.entry));
+  }
+  const keyOf = groupKeyOf(type);
+  return (place) => {
+    const key = place < 0 ? '' : String(keyOf(values.at(place)));
+    let hash = 0;
+    for (let at = 0; at < key.length; at++) hash = mix(hash, key.charCodeAt(at));
+    return hash;
+  };
+}
+
+/** Returns the rows of each of 2^`bits` partitions, in ascending order. The first columns are the keys. */
+export function partitionsOf(
+  columns: readonly NumberColumn[],
+  count: number,
+  hashers: readonly ((number: number) => number)[],
+  bits: number,
+): readonly Int32Array[] {
+  const numbers = new Int32Array(count);
+  for (const [k, hashOf] of hashers.entries()) {
+    const keys = columns[k]!;
+    for (let row = 0; row < count; row++) numbers[row] = mix(Math.imul(numbers[row]!, 31), hashOf(keys[row]!));
+  }
+  const sizes = new Int32Array(1 << bits);
+  for (let row = 0; row < count; row++) {
+    numbers[row] = Math.imul(numbers[row]!, 0x1b873593) >>> (32 - bits);
+    sizes[numbers[row]!]!++;
+  }
+  const partitions = Array.from(sizes, (size) => new Int32Array(size));
+  for (let row = count - 1; row >= 0; row--) partitions[numbers[row]!]![--sizes[numbers[row]!]!] = row;
+  return partitions;
+}

@@ -1,0 +1,76 @@
+/** Tests that sorts, joins and aggregations above the memory quota spill in the loops, and how loops fall back to rows. */
+
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { copyAllTables } from '../support/columns.ts';
+import { SqlHarness } from '../support/sql-harness.ts';
+import { type ColumnarServer, startColumnarServer } from './columnar-server.ts';
+
+const ROWS = 12_000;
+const SCRIPT = join(import.meta.dirname, '..', 'support', 'loops-with-little-memory.js');
+
+describe('columnar queries that leave the usual path', () => {
+  let server: ColumnarServer;
+  let sql: SqlHarness;
+
+  before(async () => {
+    server = await startColumnarServer(undefined, { script: SCRIPT });
+    sql = SqlHarness.over(server.sql, 1001);
+    await sql.query('create database d');
+    await sql.query('use d');
+    await sql.query('create table t (id int primary key, k int, n decimal(12,2), s varchar(8), b bigint)');
+    await sql.query(`set cte_max_recursion_depth = ${ROWS}`);
+    await sql.query(`insert into t with recursive r (i) as (select 1 union all select i + 1 from r where i < ${ROWS})
+      select i, nullif(i * 7919 % 8009, 5), i % 977 / 4, concat('s', i % 13), if(i = ${ROWS}, 94906267, i) from r`);
+    await sql.query('analyze table t');
+    await copyAllTables(async (text) => (await sql.query(text)).rows);
+  });
+
+  after(() => server.close());
+
+  /** Returns EXPLAIN ANALYZE, after checking that the rows and the number of warnings equal the row store's. */
+  async function explained(text: string): Promise<string> {
+    const outcome = async (): Promise<unknown> => {
+      const rows = (await sql.query(text)).rows.map((row) => row.join());
+      const warnings = (await sql.query('select @@warning_count')).rows;
+      return { rows: text.includes('order by') ? rows : rows.sort(), warnings };
+    };
+    await sql.query("set tidb_isolation_read_engines = 'tikv'");
+    const expected = await outcome();
+    await sql.query("set tidb_isolation_read_engines = 'tiflash'");
+    assert.deepEqual(await outcome(), expected);
+    return (await sql.query(`explain analyze ${text}`)).rows[0]![0]!;
+  }
+
+  const spilling: readonly (readonly [operator: string, text: string])[] = [
+    ['Sort', 'select id, n, s from t order by s desc, k, n, id'],
+    ['Group aggregate', 'select k, s, sum(n), avg(n), count(*), max(id) from t group by k, s, b'],
+    ['deduplication', 'select distinct k, n, s, b from t'],
+    ['Inner hash join', 'select sum(x.n * y.id), count(y.s), max(y.n) from t x join t y on x.k = y.k'],
+    ['Left hash join', 'select count(*), count(y.s), sum(y.n) from t x left join t y on x.k = y.k and x.id < y.id'],
+    [
+      'semijoin',
+      'select sum(id) from t x where exists (select 1 from t y where x.k = y.k and x.n + x.id < y.n + y.id)',
+    ],
+    [
+      'antijoin',
+      'select sum(id) from t x where not exists (select 1 from t y where x.k = y.k and x.n + x.id < y.n + y.id)',
+    ],
+  ];
+  for (const [operator, text] of spilling) {
+    it(`spills in the loops: ${operator}`, async () => {
+      assert.match(await explained(text), new RegExp(`${operator}.* engine=columnar spilled=\\d+ parts`));
+    });
+  }
+
+  it('leaves a window above the quota to the ordinary operator, and says so', async () => {
+    const plan = await explained('select id, sum(n) over (partition by k order by id) from t order by id');
+    assert.match(plan, /Window.* engine=rows fallback="the memory quota was reached"/);
+    assert.match(plan, /Columnar scan.* rows=12000 loops=1 engine=columnar/);
+  });
+
+  it('returns each row and warning once if the last row has no numeric encoding', async () => {
+    await explained('select id, s + 0 from t where cast(pow(b, 2) as signed) + k > 0 or id > 11990');
+  });
+});
