@@ -312,6 +312,11 @@ const columnar = z.strictObject({
     COLUMNAR,
     "The memory limit of all columnar replicas together. 0 means a quarter of the machine's memory. A table that does not fit is read from the row store.",
   ),
+  threads: key(
+    z.number().int().min(0).max(256).default(0),
+    COLUMNAR,
+    "The number of threads that queries on columnar replicas may use together. 0 means half of the machine's cores, and at most 8.",
+  ),
   auto: key(
     z.boolean().default(false),
     SQL,

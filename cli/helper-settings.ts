@@ -42,6 +42,7 @@ export function columnarSettings(
     script: SCRIPT,
     heapMegabytes: heapMegabytes(helper),
     copiesMegabytes,
+    threads: columnar.threads,
     automatic: columnar.auto
       ? {
           memoryBytes: automaticMegabytes * MEGABYTE,

@@ -70,7 +70,13 @@ export {
   unitsPerDay,
 } from './columnar/number-form.ts';
 export type { NumbersSummary, PartSummary } from './columnar/part-summary.ts';
-export { type PortableView, portableView, SentItems, ViewReceiver } from './columnar/portable-view.ts';
+export {
+  type PortableView,
+  portableView,
+  type ReadColumns,
+  SentItems,
+  ViewReceiver,
+} from './columnar/portable-view.ts';
 export type { SavedTable, TableStorage } from './columnar/saved-table.ts';
 export {
   type CacheBudget,

@@ -84,7 +84,7 @@ export async function runAnalytics(workload: Workload, argv: readonly string[]):
   ) as [string, string, string];
   mkdirSync(dataDirectory, { recursive: true });
   const duckDb = await DuckDb.open(duckDbFile, Number(flags.threads));
-  const environment = { SHOAL_COLUMNAR_MEMORY_MB: flags['memory-mb'] };
+  const environment = { SHOAL_COLUMNAR_MEMORY_MB: flags['memory-mb'], SHOAL_COLUMNAR_THREADS: flags.threads };
   const server = flags.server === undefined ? await startServer({ dataDirectory, environment }) : undefined;
   const lines: Line[] = [];
   const sizes = { shoalMb: 0, peerMb: 0 };

@@ -37,6 +37,8 @@ export interface ColumnarSettings {
   readonly heapMegabytes: number;
   /** The memory quota of all replicas together, in addition to the heap. What exceeds it is read from files. */
   readonly copiesMegabytes: number;
+  /** The number of threads that queries may use together. If it is 0 or absent, the number of cores decides. */
+  readonly threads?: number | undefined;
   readonly temporaryDirectory: string;
   /**
    * A directory, used for nothing else, in which replicas are persisted. Without it, they are rebuilt after a restart.
@@ -305,6 +307,7 @@ export class ColumnarReplicas implements ColumnarStatus {
       String(copiesMegabytes),
       kept ?? (this.#settings.isInMemory === true ? IN_MEMORY : ''),
       shard === undefined ? '' : shardText(shard),
+      String(this.#settings.threads ?? 0),
     );
     void process.ending.then(() => {
       this.#env.disk.remove(directory).catch(() => undefined);

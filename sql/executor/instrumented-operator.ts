@@ -19,6 +19,8 @@ export interface OperatorStatistics {
   fallback?: string;
   /** The number of partitions or sorted runs, if the node's data did not fit into memory in the loops. */
   spills?: number;
+  /** The number of threads that ran the node, if there were several. */
+  threads?: number;
   /** For a columnar scan, the number of packs and how many the zone maps skipped. */
   packs?: { readonly packs: number; readonly skipped: number };
 }

@@ -51,10 +51,11 @@ function figuresOf(plan: PhysicalPlan, watch: OperatorWatch | undefined): string
   const { isColumnar, packs, fallback, spills } = figures;
   // A columnar scan falls back to the row store if its replica is unavailable.
   const engine = isColumnar === true ? ' engine=columnar' : hasColumnarScan(plan) ? ' engine=rows' : '';
+  const threads = figures.threads === undefined ? '' : ` threads=${figures.threads}`;
   const skipped = packs === undefined ? '' : ` skipped=${packs.skipped}/${packs.packs} packs`;
   const spilled = spills === undefined ? '' : ` spilled=${spills} parts`;
   const reason = fallback === undefined ? '' : ` fallback="${fallback}"`;
-  return `${estimated} (actual time=${time} rows=${short(rows / loops)} loops=${loops}${engine}${skipped}${spilled}${reason})`;
+  return `${estimated} (actual time=${time} rows=${short(rows / loops)} loops=${loops}${engine}${threads}${skipped}${spilled}${reason})`;
 }
 
 function hasColumnarScan(plan: PhysicalPlan): boolean {

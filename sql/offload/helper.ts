@@ -13,25 +13,23 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import { type Batch, type Operator, sqlErrors } from '../../engine/index.ts';
+import type { Batch, Operator } from '../../engine/index.ts';
 import type { PreparedPlan } from '../binder/prepare-query.ts';
 import { compileWith, type PlanCompiler } from '../executor/compile-plan.ts';
 import { CompiledQuery } from '../executor/compiled-query.ts';
 import { analyzeQuery, treeBatch } from '../explain/analyzed-query.ts';
-import { fullAccess } from '../privilege/account-access.ts';
 import { resultCharsetOf } from '../server/protocol/result-charset.ts';
-import { type RunningSession, StatementRun } from '../session/statement-run.ts';
+import type { StatementRun } from '../session/statement-run.ts';
 import { MemoryAccount } from '../statement/memory-account.ts';
-import type { StatementTransaction } from '../statement/statement-context.ts';
 import { packFailure, unpackFailure } from './failure.ts';
 import { type Frame, Link } from './link.ts';
 import { pack, unpack } from './packing.ts';
 import type { PartCall } from './parts.ts';
-import { RelayedReader } from './relayed-reader.ts';
 import { RowsOut } from './rows-out.ts';
 import { type RowsSink, RowsWindow } from './rows-window.ts';
-import { globalsFrom, ImageFunctions, keepWarnings, stateFrom } from './session-image.ts';
+import { keepWarnings } from './session-image.ts';
 import type { PortableQuery, QueryPart, ReadCall, Task, TaskResult } from './task.ts';
+import { TaskRun, type TaskRunOptions } from './task-run.ts';
 
 /** The columnar replicas in this process. */
 export interface HostedReplicas {
@@ -41,13 +39,18 @@ export interface HostedReplicas {
    * Returns a compiler for reads at `ts`. It and its operators may throw ColumnsUnavailable. `nodes` is given if the
    * replicas are sharded.
    */
-  compilerAt(ts: Ts, nodes?: NodeCalls): PlanCompiler;
+  compilerAt(ts: Ts, statement: HostedStatement, nodes?: NodeCalls): PlanCompiler;
   /** Keeps the files that a query may read until the returned function is called. */
   hold(): () => void;
   /** Returns the distributed form of a plan. */
   distribute(plan: PreparedPlan, nodes: number): PreparedPlan;
   /** Returns the sink for a plan fragment's rows. */
   partRows(part: QueryPart, nodes: number, window: RowsWindow, run: StatementRun): Promise<RowsSink<Batch>>;
+}
+
+/** What it takes to run parts of a statement on other threads. */
+export interface HostedStatement extends Pick<TaskRunOptions, 'env' | 'memory' | 'isInterrupted'> {
+  readonly task: Task;
 }
 
 /** A query's access to the columnar nodes. */
@@ -76,20 +79,6 @@ interface Waiting {
   readonly reject: (error: Error) => void;
 }
 
-/** A statement run whose NOW() is the time at which the statement started in the server. */
-class TimedRun extends StatementRun {
-  readonly #micros: number;
-
-  constructor(session: RunningSession, { parameters, statementMicros, isStrict }: Task) {
-    super(session, parameters, isStrict === true ? 'update' : 'select', false, 0);
-    this.#micros = statementMicros;
-  }
-
-  override get statementMicros(): number {
-    return this.#micros;
-  }
-}
-
 class HelperStatement {
   readonly #number: number;
   readonly #link: Link;
@@ -115,24 +104,14 @@ class HelperStatement {
   }
 
   async #run(query: PortableQuery, task: Task, options: HelperOptions, memory: MemoryAccount): Promise<TaskResult> {
-    const { session: image } = task;
-    const globals = globalsFrom(image);
-    const state = stateFrom(image, globals);
-    const functions = new ImageFunctions(image, state, globals);
-    const session: RunningSession = {
-      env: options.env,
-      state,
-      functions,
-      access: fullAccess,
-      described: undefined,
-      transaction: readingTransaction(new RelayedReader((call) => this.#call(call))),
-      checkKilled: () => {
-        if (options.isInterrupted(this.#number)) throw sqlErrors.queryInterrupted();
-      },
-      outliveKill: () => undefined,
-      server: { memory, statementMemoryBytes: options.memoryBytes, globals },
-    };
-    const run = new TimedRun(session, task);
+    const isInterrupted = (): boolean => options.isInterrupted(this.#number);
+    const statement: HostedStatement = { env: options.env, memory, task, isInterrupted };
+    const taskRun = new TaskRun(task, {
+      ...statement,
+      memoryBytes: options.memoryBytes,
+      call: (call) => this.#call(call),
+    });
+    const { run, state } = taskRun;
     const results = resultCharsetOf(state.variables.getByName('character_set_results'), state.resultCollationId);
     const window = new RowsWindow((kind, count, bytes) => this.#sendRows(kind, count, bytes));
     this.#window = window;
@@ -146,7 +125,7 @@ class HelperStatement {
       keep: (result) => keepWarnings(state, result),
     };
     const compile = (prepared: PreparedPlan): CompiledQuery =>
-      compiled({ ...query, plan: prepared }, task, copies, nodes > 0 ? calls : undefined);
+      compiled({ ...query, plan: prepared }, statement, copies, nodes > 0 ? calls : undefined);
     try {
       const rows =
         part !== undefined && copies !== undefined
@@ -156,7 +135,7 @@ class HelperStatement {
         await rows.take(treeBatch(await analyzeQuery(plan, run, compile)));
         rows.flush();
       } else await drain(await compile(plan).open(run), rows, run);
-      return resultOf(run, state, functions);
+      return taskRun.result();
     } finally {
       run.releaseMemory();
     }
@@ -189,14 +168,15 @@ class HelperStatement {
 
 function compiled(
   { plan, readsTables }: PortableQuery,
-  { columnsAt }: Task,
+  statement: HostedStatement,
   copies: HostedReplicas | undefined,
   nodes: NodeCalls | undefined,
 ): CompiledQuery {
+  const { columnsAt } = statement.task;
   const compile = (): CompiledQuery => new CompiledQuery(plan, 'read', readsTables);
   return columnsAt === undefined || copies === undefined
     ? compile()
-    : compileWith(copies.compilerAt(columnsAt, nodes), compile);
+    : compileWith(copies.compilerAt(columnsAt, statement, nodes), compile);
 }
 
 export class Helper {
@@ -254,35 +234,4 @@ async function drain(source: Operator, rows: RowsSink<Batch>, run: StatementRun)
   } finally {
     await source.close();
   }
-}
-
-function resultOf(run: StatementRun, state: RunningSession['state'], functions: ImageFunctions): TaskResult {
-  return {
-    warnings: state.warnings,
-    warningCount: state.warningCount,
-    errorCount: state.errorCount,
-    foundRows: run.foundRows,
-    lastInsertId: functions.lastInsertIdChanges > 0 ? functions.lastInsertId() : undefined,
-    userVariables: functions.changedVariables,
-  };
-}
-
-/** Returns a read-only transaction. Writes and locks are never offloaded. */
-function readingTransaction(reader: RelayedReader): StatementTransaction {
-  const refuse = (): never => {
-    throw new Error('a helper process cannot write or lock');
-  };
-  return {
-    consistentReader: () => reader,
-    lockable: refuse,
-    writable: refuse,
-    refuseWhenReadOnly: refuse,
-    acceptSchema: refuse,
-    forUpdateTs: refuse,
-    getLatest: refuse,
-    isAutocommit: false,
-    readsNewest: false,
-    lockWaitTimeoutMs: 0,
-    locksGaps: false,
-  };
 }

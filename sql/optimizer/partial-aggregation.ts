@@ -28,25 +28,28 @@ export interface PartialAggregationTarget {
   /** Rewrites expressions for that node. Returns undefined if it cannot evaluate one of them. */
   all(expressions: readonly Expression[]): Expression[] | undefined;
   computes(aggregate: AggregateDescriptor): boolean;
+  /** No two nodes see the same argument of a DISTINCT aggregate, so their results can be merged like any others. */
+  readonly hasOwnValues?: boolean;
 }
 
 /** Returns undefined if an aggregate cannot be split. */
 export function splitAggregation(plan: PhysicalAggregate, far: PartialAggregationTarget): SplitAggregation | undefined {
   const groupBy = far.all(plan.groupBy);
   if (groupBy === undefined) return undefined;
-  if (plan.aggregates.some(({ descriptor }) => descriptor.distinct)) return distinctValues(plan, groupBy, far);
+  const hasDistinct = plan.aggregates.some(({ descriptor }) => descriptor.distinct);
+  if (hasDistinct && far.hasOwnValues !== true) return distinctValues(plan, groupBy, far);
   const partials: AggregateDescriptor[] = [];
   const finals: ((columns: readonly Expression[]) => AggregateDescriptor)[] = [];
   const starts: number[] = [];
   for (const { descriptor } of plan.aggregates) {
-    const split = splitAggregate(descriptor, far.resolve);
+    const split = splitAggregate({ ...descriptor, distinct: false }, far.resolve);
     if (split === undefined) return undefined;
     starts.push(groupBy.length + partials.length);
     finals.push(split.final);
     for (const partial of split.partial) {
       const args = far.all(partial.args);
       if (args === undefined || !far.computes({ ...partial, args })) return undefined;
-      partials.push({ ...partial, args });
+      partials.push({ ...partial, args, distinct: descriptor.distinct });
     }
   }
   const columns = columnsOf([...groupBy, ...partials]);

@@ -643,6 +643,7 @@ thread_stack|g|int!|1048576|131072|18446744073709550592
 tidb_gc_life_time|g|str|10m0s
 tidb_gc_max_wait_time|g|int|86400|600|31536000
 tidb_isolation_read_engines|b|str|tikv,tiflash,tidb
+tidb_max_tiflash_threads|b|int|-1|-1|256
 tidb_placement_mode|b|enum|STRICT|STRICT,IGNORE
 tidb_read_staleness|s|int|0|-2147483647|0
 tidb_replica_read|b|enum|leader|leader,prefer-leader,follower,leader-and-follower,closest-replicas,closest-adaptive,learner

@@ -18,6 +18,7 @@ import type { OperatorFactory } from '../../executor/execution-context.ts';
 import { type PhysicalPlan, type PhysicalScan, physicalChildren } from '../../plan/physical-plan.ts';
 import { Unfit } from './form.ts';
 import { KernelState } from './kernel.ts';
+import type { Parallelism } from './pipeline/attempt.ts';
 import { Attempt, type FusedStatement } from './pipeline/attempt.ts';
 import { builderFor } from './pipeline/builder.ts';
 import { fallbackOf, forgetStatistics, noteFallback } from './pipeline/fallback.ts';
@@ -37,6 +38,7 @@ export interface FusedParts {
   readonly batchRows: number;
   /** The memory limit for the loops. The statement's quota also applies. */
   readonly loopBytes: number;
+  readonly parallelism?: Parallelism | undefined;
   /** Compiles a subplan that cannot be fused. */
   factoryOf(plan: PhysicalPlan): OperatorFactory;
   /** Compiles the same plan with an ordinary operator at the top. */
@@ -45,7 +47,7 @@ export interface FusedParts {
 
 export function compileFused(plan: PhysicalPlan, parts: FusedParts): OperatorFactory {
   for (const scan of collectScans(plan)) parts.viewOf(scan);
-  const others = new Map<PhysicalPlan, OperatorFactory>();
+  const others = new WeakMap<PhysicalPlan, OperatorFactory>();
   const factoryOf = (part: PhysicalPlan): OperatorFactory => {
     const known = others.get(part) ?? compileWatched(watch, () => parts.factoryOf(part));
     others.set(part, known);

@@ -119,7 +119,7 @@ export class ColumnSource implements Source {
   *chunks(): Generator<Chunk> {
     for (const [number, block] of this.#blocks.entries()) {
       const ranges = this.#filter.rangesIn(block);
-      if (ranges.length === 0) continue;
+      if (ranges.length === 0 || block.rows?.length === 0) continue;
       const found = this.#columns.map((column) => column.inBlock(block));
       const layout = found.map(({ loading }) => loading);
       const columns = found.flatMap(({ values, nulls }) => [values, nulls]);

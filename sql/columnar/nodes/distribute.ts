@@ -308,7 +308,7 @@ const RESOLVE: ResolveOptions = {
   database: null,
 };
 
-const FAR_SIDE: PartialAggregationTarget = {
+export const FAR_SIDE: PartialAggregationTarget = {
   resolve: RESOLVE,
   all: (expressions) => [...expressions],
   computes: () => true,

@@ -7,42 +7,49 @@ import type { TableId, Ts, ValueOrPromise } from '../../../base/index.ts';
 import type { Batch } from '../../../engine/index.ts';
 import type { ReplicaView } from '../../../tikv-lite/index.ts';
 import type { PreparedPlan } from '../../binder/prepare-query.ts';
-import { compilePlan, compileWith, currentWatch, type PlanCompiler } from '../../executor/compile-plan.ts';
-import type { HostedReplicas, NodeCalls } from '../../offload/helper.ts';
+import type { PlanCompiler } from '../../executor/compile-plan.ts';
+import type { HostedReplicas, HostedStatement, NodeCalls } from '../../offload/helper.ts';
 import type { RowsSink, RowsWindow } from '../../offload/rows-window.ts';
 import type { QueryPart } from '../../offload/task.ts';
 import type { StatementRun } from '../../session/statement-run.ts';
-import { compileFused, isWorthFusing } from '../compute/fused-query.ts';
 import { distribute } from '../nodes/distribute.ts';
 import { compileExchange } from '../nodes/exchange.ts';
 import { PartRows } from '../nodes/part-rows.ts';
-import { compileColumnScan } from './column-scan.ts';
+import { ParallelQuery } from '../threads/parallel-query.ts';
+import { ThreadPool, type ThreadPoolOptions } from '../threads/thread-pool.ts';
+import { columnarCompiler, type LoopSizes } from './plan-compiler.ts';
 import { ReplicaSet, type ReplicaSetOptions, type StorageSizes } from './replica-set.ts';
 import { scannedTables } from './scanned-tables.ts';
 
-/** Smaller sizes give the same results, more slowly. */
-export interface BatchSizes extends StorageSizes {
-  /** The number of rows in an output batch. */
-  readonly batchRows?: number;
-  /**
-   * A memory limit for a query's generated loops, below its quota. Above it, ordinary operators take over, which can
-   * spill.
-   */
-  readonly loopBytes?: number;
+export interface BatchSizes extends StorageSizes, LoopSizes {}
+
+export interface Threading extends Pick<ThreadPoolOptions, 'env' | 'threads' | 'limit' | 'temporaryDirectory'> {
+  /** For tests: uses threads wherever that is possible, and waits for them to start. */
+  readonly isEager?: boolean | undefined;
 }
 
-export interface ReplicaStoreOptions extends BatchSizes, ReplicaSetOptions {}
-
-/** The default number of rows in an output batch. */
-const BATCH_ROWS = 4096;
+export interface ReplicaStoreOptions extends BatchSizes, ReplicaSetOptions {
+  /** If absent, every query uses one thread. */
+  readonly threading?: Threading | undefined;
+}
 
 export class ReplicaStore implements HostedReplicas {
   readonly replicas: ReplicaSet;
   readonly #options: ReplicaStoreOptions;
+  readonly #sizes: LoopSizes;
+  readonly #pool: ThreadPool | undefined;
 
   constructor(options: ReplicaStoreOptions) {
     this.#options = options;
     this.replicas = new ReplicaSet(options);
+    const { batchRows, loopBytes, threading } = options;
+    this.#sizes = { batchRows, loopBytes };
+    this.#pool =
+      threading &&
+      new ThreadPool({
+        ...{ ...threading, sizes: this.#sizes, budget: this.replicas.memory.cache.budget },
+        damaged: (replica, reason) => this.replicas.reportDamage(replica, reason),
+      });
   }
 
   receive(copy: number, body: Buffer): ValueOrPromise<Buffer> {
@@ -71,26 +78,20 @@ export class ReplicaStore implements HostedReplicas {
     return this.replicas.view(table, ts);
   }
 
-  compilerAt(ts: Ts, nodes?: NodeCalls): PlanCompiler {
-    const { batchRows = BATCH_ROWS, loopBytes = Number.POSITIVE_INFINITY } = this.#options;
-    const viewOf = scannedTables((id) => this.view(id, ts), ts);
-    const compiler: PlanCompiler = (plan, compileOperators) => {
-      if (plan.kind === 'exchange' && nodes !== undefined) {
-        return compileExchange(plan, nodes, this.#options.shard?.index);
-      }
-      const isScan = plan.kind === 'scan' && plan.isColumnar === true;
-      const watch = isScan ? currentWatch() : undefined;
-      if (watch !== undefined) watch.countFor(plan).isColumnar = true;
-      const whole = isScan ? () => compileColumnScan(plan, viewOf, batchRows) : compileOperators;
-      if (!isWorthFusing(plan)) return isScan ? whole() : undefined;
-      return compileFused(plan, {
-        viewOf,
-        batchRows,
-        loopBytes,
-        factoryOf: (part) => compileWith(compiler, () => compilePlan(part)),
-        whole: () => compileWith(compiler, whole),
-      });
+  compilerAt(ts: Ts, statement: HostedStatement, nodes?: NodeCalls): PlanCompiler {
+    const { shard, threading } = this.#options;
+    const [sizes, pool] = [this.#sizes, this.#pool];
+    const views = new Map<TableId, ReplicaView | undefined>();
+    const viewAt = (id: TableId): ReplicaView | undefined => {
+      if (!views.has(id)) views.set(id, this.view(id, ts));
+      return views.get(id);
     };
-    return compiler;
+    const viewOf = scannedTables(viewAt, ts);
+    const isEager = threading?.isEager === true;
+    const parallelism = pool && new ParallelQuery({ pool, statement, sizes, isEager, viewAt, viewOf });
+    return columnarCompiler({
+      ...{ ...sizes, viewOf, parallelism },
+      exchange: (plan) => parallelism?.compileGathered(plan) ?? (nodes && compileExchange(plan, nodes, shard?.index)),
+    });
   }
 }

@@ -5,23 +5,40 @@
 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connectToParent, memoryShares, realEnv } from '../../../base/index.ts';
+import { connectToParent, memoryShares, realEnv, threadStart, threadsOf } from '../../../base/index.ts';
 import { Helper } from '../../offload/helper.ts';
 import { IN_MEMORY } from '../replica-frames.ts';
 import { parseShard } from '../shard.ts';
+import { runQueryThread } from '../threads/query-thread.ts';
+import { defaultThreads } from '../threads/thread-pool.ts';
 import { type BatchSizes, ReplicaStore } from './replica-store.ts';
 
 const MEGABYTE = 1 << 20;
 
-/** Called once, by a process or thread that a server started. */
-export function runHelper(sizes: BatchSizes = {}): void {
+/** The settings of tests. */
+export interface HelperTuning extends BatchSizes {
+  /** The number of threads that every query uses wherever it can, however small its tables are. */
+  readonly eagerThreads?: number;
+}
+
+/** Called once, by a process or thread that a server started, and by the query threads that those start. */
+export function runHelper({ eagerThreads, ...sizes }: HelperTuning = {}): void {
+  const start = threadStart();
+  if (start !== undefined) {
+    runQueryThread(realEnv, start);
+    return;
+  }
   // These signals go to every process of a terminal or service. The server receives them too, and stops its helpers
   // itself.
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) process.on(signal, () => undefined);
   const { connection, isInterrupted } = connectToParent();
   /** A helper has no caches, so queries get that memory too. */
   const { statementsBytes, cacheBytes } = memoryShares(realEnv.host);
-  const [, , temporaryDirectory = tmpdir(), copiesMegabytes, copiesDirectory = '', shard = ''] = process.argv;
+  const [, script = '', temporaryDirectory = tmpdir(), copiesMegabytes, copiesDirectory = '', shard = '', wanted] =
+    process.argv;
+  const { processors, heapLimitBytes } = realEnv.host;
+  const limit = eagerThreads ?? (Number(wanted) || defaultThreads(processors));
+  const threads = threadsOf(script, Math.floor(heapLimitBytes / MEGABYTE));
   new Helper({
     env: realEnv,
     connection,
@@ -34,6 +51,10 @@ export function runHelper(sizes: BatchSizes = {}): void {
       directory: copiesDirectory === IN_MEMORY ? undefined : copiesDirectory || join(temporaryDirectory, 'segments'),
       isTemporary: copiesDirectory === '',
       shard: parseShard(shard),
+      threading:
+        limit > 1
+          ? { env: realEnv, threads, limit, temporaryDirectory, isEager: eagerThreads !== undefined }
+          : undefined,
       ...sizes,
     }),
   });

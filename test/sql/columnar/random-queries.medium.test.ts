@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { pause, realEnv, SeededRandom } from '../../../base/index.ts';
 import { SqlError } from '../../../engine/index.ts';
 import { QueryMaker, TABLES } from '../pushdown/random-queries.ts';
+import { columnarProgram } from '../support/columns.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { type ColumnarServer, startColumnarServer } from './columnar-server.ts';
 import { startSeveralNodes } from './memory-nodes.ts';
@@ -38,6 +39,12 @@ async function orderedOutcome(sql: SqlHarness, text: string): Promise<unknown> {
 
 test(`random queries over columns, seed ${SEED}`, async (context) => {
   const server = await startColumnarServer();
+  context.after(() => server.close());
+  await compareAnswers(server, QUERIES);
+});
+
+test(`random queries on three threads, seed ${SEED}`, async (context) => {
+  const server = await startColumnarServer(undefined, columnarProgram('threads'));
   context.after(() => server.close());
   await compareAnswers(server, QUERIES);
 });

@@ -40,6 +40,7 @@ export function isLeftOut(file: string, sql: string): boolean {
 const PROGRAMS = {
   usual: join('..', '..', '..', 'cli', 'helper.js'),
   'small-batches': 'small-batches.js',
+  threads: 'eager-threads.js',
   spilling: 'loops-without-memory.js',
 } as const;
 

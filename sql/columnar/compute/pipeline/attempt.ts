@@ -4,7 +4,12 @@
  */
 
 import { defined, type SpillFile } from '../../../../base/index.ts';
-import { BatchSpillFile, deriveEvaluation, type EvaluationContext } from '../../../../engine/index.ts';
+import {
+  BatchSpillFile,
+  deriveEvaluation,
+  type EvaluationContext,
+  type MemoryTracker,
+} from '../../../../engine/index.ts';
 import type { TableView } from '../../../../tikv-lite/index.ts';
 import { type ExecutionContext, type OperatorFactory, withEvaluation } from '../../../executor/execution-context.ts';
 import type { OperatorWatch } from '../../../executor/instrumented-operator.ts';
@@ -13,6 +18,19 @@ import { Unfit } from '../form.ts';
 import type { SpillTarget } from '../spill/spilled-rows.ts';
 import { HeldMemory, isOutOfMemory } from './held-memory.ts';
 
+export interface ParallelRun extends Pick<FusedStatement, 'context' | 'watch' | 'factoryOf'> {
+  /** Holds the rows that the threads return. */
+  readonly memory: MemoryTracker;
+}
+
+export interface Parallelism {
+  /**
+   * Runs most of the plan's work on several threads, and returns the plan that completes it from their rows. Returns
+   * undefined if the top operator should run in this thread alone.
+   */
+  run(plan: PhysicalPlan, run: ParallelRun): Promise<PhysicalPlan | undefined>;
+}
+
 /** What a fused part needs from the statement that it runs in. */
 export interface FusedStatement {
   readonly context: ExecutionContext;
@@ -20,6 +38,7 @@ export interface FusedStatement {
   readonly watch: OperatorWatch | undefined;
   readonly batchRows: number;
   readonly loopBytes: number;
+  readonly parallelism?: Parallelism | undefined;
   /** The view leaves out the partitions that the scan's conditions rule out. */
   viewOf(scan: PhysicalScan, evaluation: EvaluationContext): TableView;
   /** Compiles a subplan that cannot be fused. */

@@ -45,6 +45,9 @@ export interface FusedRun extends FusedStatement {
   readonly attempt: Attempt;
 }
 
+/** A runtime filter counts as selective if it has fewer keys than this share of the rows that it filters. */
+const SELECTIVE_SHARE = 0.25;
+
 export function builderFor(attempt: Attempt, root: PhysicalPlan): PipelineBuilder {
   return new PipelineBuilder({ ...attempt.statement, context: attempt.context, root, attempt }, attempt.memory);
 }
@@ -77,7 +80,7 @@ export class PipelineBuilder {
   async stream(plan: PhysicalPlan, demand: Demand = {}): Promise<Stream> {
     if (!isFused(plan) || fallbackOf(this.run, plan) !== undefined) return this.#fromOperator(plan);
     try {
-      return await this.watched(plan, () => this.#fused(plan, demand));
+      return await this.watched(plan, async () => (await this.#onThreads(plan, demand)) ?? this.#fused(plan, demand));
     } catch (error) {
       noteFallback(this.run, plan, error);
       throw error;
@@ -98,6 +101,16 @@ export class PipelineBuilder {
 
   noteSpills(plan: PhysicalPlan, parts: number): void {
     if (this.run.watch !== undefined) this.run.watch.countFor(plan).spills = parts;
+  }
+
+  /** Other threads cannot use this one's join tables, so a plan with a selective runtime filter stays here. */
+  async #onThreads(plan: PhysicalPlan, demand: Demand): Promise<Stream | undefined> {
+    const { parallelism } = this.run;
+    const isSelective = ({ side }: KeyFilter): boolean =>
+      (side.table?.count ?? 0) < plan.estimatedRows * SELECTIVE_SHARE;
+    if (parallelism === undefined || demand.filters?.some(isSelective) === true) return undefined;
+    const rest = await parallelism.run(plan, { ...this.run, memory: this.memory });
+    return rest && this.stream(rest, demand);
   }
 
   #fused(plan: FusedPlan, demand: Demand): Promise<Stream> | Stream {

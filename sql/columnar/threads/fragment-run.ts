@@ -1,0 +1,105 @@
+/** Runs one thread's share of a fragment. The thread that owns the query runs its own share in the same way. */
+
+import type { TableId } from '../../../base/index.ts';
+import type { TableView } from '../../../tikv-lite/index.ts';
+import { compileWatched, compileWith } from '../../executor/compile-plan.ts';
+import { CompiledQuery } from '../../executor/compiled-query.ts';
+import { type OperatorStatistics, OperatorWatch } from '../../executor/instrumented-operator.ts';
+import type { Task, TaskResult } from '../../offload/task.ts';
+import { TaskRun, type TaskRunOptions } from '../../offload/task-run.ts';
+import type { PhysicalPlan, PhysicalScan } from '../../plan/physical-plan.ts';
+import { typesOf } from '../compute/source.ts';
+import { columnarCompiler, type LoopSizes } from '../worker/plan-compiler.ts';
+import { scannedTables, type ViewOf } from '../worker/scanned-tables.ts';
+import type { Split } from './division.ts';
+import { collectRows, type SentBatch, SentRows } from './sent-rows.ts';
+import { hashedView, morselView, type Share } from './split-view.ts';
+
+/** What all threads of a fragment run. It is packed for the other threads. */
+export interface FragmentWork {
+  /** The nodes of the plan, which is the last one. Everything else refers to a node by its position here. */
+  readonly nodes: readonly PhysicalPlan[];
+  readonly task: Task;
+  readonly isWatched: boolean;
+  /** The memory limit of one share. */
+  readonly memoryBytes: number;
+}
+
+/** What the threads of a fragment have in common beside the plan. */
+export interface FragmentData {
+  readonly splits: ReadonlyMap<number, Split>;
+  /** For each scan that is split into morsels, the shared array of their owners. */
+  readonly owners: ReadonlyMap<number, Int32Array>;
+  readonly inputs: ReadonlyMap<number, readonly SentBatch[]>;
+  /** Shared memory whose only element is set to 1 to stop all threads. */
+  readonly stop: Int32Array;
+}
+
+export interface ShareResult {
+  readonly rows: readonly SentBatch[];
+  readonly effects: Pick<TaskResult, 'warnings' | 'warningCount'>;
+  /** The statistics of each node, for EXPLAIN ANALYZE. */
+  readonly statistics: readonly (OperatorStatistics | undefined)[];
+}
+
+export interface ShareOptions extends Pick<TaskRunOptions, 'env' | 'memory' | 'isInterrupted'> {
+  readonly sizes: LoopSizes;
+  viewAt(id: TableId): TableView | undefined;
+}
+
+function splitViews({ nodes }: FragmentWork, { splits, owners }: FragmentData, share: Share, whole: ViewOf): ViewOf {
+  const views = new Map<PhysicalScan, TableView>();
+  return (scan, evaluation) => {
+    const at = nodes.indexOf(scan);
+    if (at < 0) throw new Error(`the scan of ${scan.alias} is not a node of the fragment`);
+    const split = splits.get(at);
+    if (split === undefined) return whole(scan, evaluation);
+    // Without an evaluation, the caller only checks that the replicas are available.
+    if (evaluation === undefined) return { ...whole(scan), blocks: [] };
+    let view = views.get(scan);
+    if (view === undefined) {
+      const all = whole(scan, evaluation);
+      view =
+        split.kind === 'hash' ? hashedView(all, scan, split.column, share) : morselView(all, owners.get(at)!, share);
+      views.set(scan, view);
+    }
+    return view;
+  };
+}
+
+export async function runShare(
+  work: FragmentWork,
+  data: FragmentData,
+  share: Share,
+  { env, memory, sizes, viewAt, isInterrupted }: ShareOptions,
+): Promise<ShareResult> {
+  const { nodes, task, isWatched, memoryBytes } = work;
+  const { run, state } = new TaskRun(task, {
+    ...{ env, memory, memoryBytes },
+    call: () => Promise.reject(new Error('a fragment reads only columnar replicas')),
+    isInterrupted: () => Atomics.load(data.stop, 0) === 1 || isInterrupted(),
+  });
+  const compiler = columnarCompiler({
+    ...sizes,
+    viewOf: splitViews(work, data, share, scannedTables(viewAt, task.columnsAt!)),
+    exchange: (plan) => () => new SentRows(typesOf(plan), data.inputs.get(nodes.indexOf(plan))!),
+  });
+  const watch = isWatched ? new OperatorWatch(() => env.clock.monotonicMs()) : undefined;
+  const prepared = { plan: nodes.at(-1)!, initial: [], slotCount: task.parameters.length };
+  try {
+    const query = compileWatched(watch, () => compileWith(compiler, () => new CompiledQuery(prepared, 'read', true)));
+    const rows = await collectRows(await query.open(run), run.memory);
+    const statistics = watch === undefined ? [] : nodes.map((node) => plainCopy(watch.figuresOf(node)));
+    return { rows, effects: { warnings: state.warnings, warningCount: state.warningCount }, statistics };
+  } catch (error) {
+    Atomics.store(data.stop, 0, 1);
+    throw error;
+  } finally {
+    run.releaseMemory();
+  }
+}
+
+function plainCopy(statistics: OperatorStatistics | undefined): OperatorStatistics | undefined {
+  const packs = statistics?.packs;
+  return statistics && { ...statistics, ...(packs && { packs: { packs: packs.packs, skipped: packs.skipped } }) };
+}

@@ -1,0 +1,210 @@
+/** Runs the operators of one statement on several threads, where that pays, and gathers their rows. */
+
+import { PeriodicTask, type TableId } from '../../../base/index.ts';
+import { type EvaluationContext, SqlError, type SqlWarning } from '../../../engine/index.ts';
+import { type ReplicaView, sharedMemory } from '../../../tikv-lite/index.ts';
+import { compileLimit } from '../../executor/compile-plan.ts';
+import type { ExecutionContext, OperatorFactory } from '../../executor/execution-context.ts';
+import type { OperatorWatch } from '../../executor/instrumented-operator.ts';
+import type { HostedStatement } from '../../offload/helper.ts';
+import { pack } from '../../offload/packing.ts';
+import type { PhysicalPlan, PhysicalScan } from '../../plan/physical-plan.ts';
+import { isQuiet } from '../compute/column-predicates.ts';
+import { Unfit } from '../compute/form.ts';
+import type { Parallelism, ParallelRun } from '../compute/pipeline/attempt.ts';
+import { isOutOfMemory } from '../compute/pipeline/held-memory.ts';
+import { typesOf } from '../compute/source.ts';
+import { POLL_MS } from '../limits.ts';
+import type { LoopSizes } from '../worker/plan-compiler.ts';
+import { scannedTables, type ViewOf } from '../worker/scanned-tables.ts';
+import { type FragmentNode, nodesOf, placeholder } from './division.ts';
+import { type FragmentData, type FragmentWork, runShare, type ShareResult } from './fragment-run.ts';
+import { type ParallelPlan, ParallelPlanner } from './parallel-plan.ts';
+import { bytesOf, collectRows, type SentBatch, SentRows } from './sent-rows.ts';
+import { valuesIn } from './split-view.ts';
+import { type TableRead, ThreadEnded, type ThreadPool } from './thread-pool.ts';
+
+const QUERY_INTERRUPTED = 1317;
+/** Stands for a warning that a thread has only counted, because max_error_count is 0. */
+const UNLISTED: SqlWarning = { level: 'Warning', errno: 1105, message: 'Unknown error' };
+
+export interface ParallelQueryOptions {
+  readonly pool: ThreadPool;
+  readonly statement: HostedStatement;
+  readonly sizes: LoopSizes;
+  /** Uses threads wherever that is possible, and waits for them to start. */
+  readonly isEager: boolean;
+  /** Returns the same view throughout the statement. */
+  viewAt(id: TableId): ReplicaView | undefined;
+  readonly viewOf: ViewOf;
+}
+
+export class ParallelQuery implements Parallelism {
+  readonly #options: ParallelQueryOptions;
+  readonly #gathered = new WeakMap<PhysicalPlan, readonly SentBatch[]>();
+  #planner: ParallelPlanner | undefined;
+  /** Set once threads have failed, for example because their shares of the memory were too small. */
+  #hasFailed = false;
+
+  constructor(options: ParallelQueryOptions) {
+    this.#options = options;
+  }
+
+  /** Compiles the placeholder for gathered rows. Returns undefined for any other plan. */
+  compileGathered(plan: PhysicalPlan): OperatorFactory | undefined {
+    const batches = this.#gathered.get(plan);
+    return batches && (() => new SentRows(typesOf(plan), batches));
+  }
+
+  async run(plan: PhysicalPlan, run: ParallelRun): Promise<PhysicalPlan | undefined> {
+    const { pool, isEager } = this.#options;
+    const { context } = run;
+    const threads = this.#threadsOf(context);
+    // An error in a subquery is raised only where its value is used, which a thread cannot do.
+    if (threads < 2 || this.#hasFailed || (context.evaluation.parameterErrors?.size ?? 0) > 0) return undefined;
+    this.#planner ??= this.#plannerFor(context, threads);
+    const parallel = this.#planner.planFor(plan);
+    if (parallel === undefined) return undefined;
+    // If the system refuses another thread, the query uses those that exist.
+    const starting = pool.start(threads).catch(() => undefined);
+    if (isEager) await starting;
+    return pool.idle(1).length === 0 ? undefined : this.#runFragment(parallel, threads, run);
+  }
+
+  #threadsOf({ statement }: ExecutionContext): number {
+    const wanted = Number(statement.variable('tidb_max_tiflash_threads').value);
+    return wanted > 0 ? Math.min(wanted, this.#options.pool.limit) : this.#options.pool.limit;
+  }
+
+  #plannerFor(context: ExecutionContext, threads: number): ParallelPlanner {
+    const { viewOf, isEager } = this.#options;
+    // The choices hold for the whole statement, so they do not depend on the values of outer rows.
+    return new ParallelPlanner({
+      ...{ threads, isEager },
+      tableRows: (scan) => viewOf(scan).blocks.reduce((sum, { length }) => sum + length, 0),
+      valuesIn: (scan, column) => valuesIn(scan, column, viewOf(scan)),
+      isQuiet: (expression) => isQuiet(expression, context.evaluation),
+      limitOf: (top) => compileLimit(top.count, top.offset)(context),
+    });
+  }
+
+  async #runFragment(
+    { fragment, combine }: ParallelPlan,
+    threads: number,
+    run: ParallelRun,
+  ): Promise<PhysicalPlan | undefined> {
+    const { context, watch, memory } = run;
+    const nodes = nodesOf(fragment);
+    const inputs = new Map<number, readonly SentBatch[]>();
+    for (const [at, { role, original }] of nodes.entries()) {
+      if (role === 'input') inputs.set(at, await collectRows(run.factoryOf(original)(context), memory));
+    }
+    let results: readonly ShareResult[];
+    try {
+      results = await this.#runShares(nodes, inputs, threads, run);
+    } catch (error) {
+      if (!(isOutOfMemory(error) || error instanceof ThreadEnded)) throw error;
+      this.#hasFailed = true;
+      if (inputs.size === 0) return undefined;
+      // The inputs may have raised warnings, which only a fallback discards.
+      throw new Unfit('the query threads ran out of memory');
+    }
+    for (const { effects } of results) reportWarnings(effects, context.evaluation);
+    if (watch !== undefined) addStatistics(watch, nodes, results);
+    const batches = results.flatMap(({ rows }) => rows);
+    memory.consume(batches.reduce((sum, batch) => sum + bytesOf(batch), 0));
+    const count = batches.reduce((sum, { length }) => sum + length, 0);
+    const rows = placeholder({ ...fragment.plan, estimatedRows: count });
+    this.#gathered.set(rows, batches);
+    return combine(rows);
+  }
+
+  async #runShares(
+    nodes: readonly FragmentNode[],
+    inputs: FragmentData['inputs'],
+    threads: number,
+    { context, watch }: ParallelRun,
+  ): Promise<readonly ShareResult[]> {
+    const { pool, statement, sizes, viewAt } = this.#options;
+    const { env, memory } = statement;
+    const others = pool.idle(threads - 1);
+    const count = others.length + 1;
+    const work: FragmentWork = {
+      nodes: nodes.map(({ plan }) => plan),
+      task: { ...statement.task, parameters: context.parameters, spread: undefined },
+      isWatched: watch !== undefined,
+      memoryBytes: Math.floor((memory.limitBytes - memory.usedBytes) / count),
+    };
+    const { tables, ...splitting } = this.#readsOf(nodes, context.evaluation);
+    const data: FragmentData = { ...splitting, inputs, stop: new Int32Array(sharedMemory(4)) };
+    const stop = (): void => void Atomics.store(data.stop, 0, 1);
+    const packed = pack(work);
+    const shares = others.map((thread, at) =>
+      thread.run({ work: packed, data, share: { index: at + 1, count } }, tables),
+    );
+    for (const share of shares) share.catch(stop);
+    const watcher = new PeriodicTask({
+      ...{ timers: env.timers, intervalMs: POLL_MS },
+      round: () => (statement.isInterrupted() ? stop() : undefined),
+    });
+    watcher.start();
+    // The files that the threads read are kept only as long as the statement runs, so it waits for all of them.
+    const own = runShare(work, data, { index: 0, count }, { ...statement, sizes, viewAt });
+    const outcomes = await Promise.allSettled([own, ...shares]);
+    await watcher.close();
+    const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason as unknown] : []));
+    if (errors.length === 0)
+      return outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));
+    throw errors.find((error) => !(error instanceof SqlError && error.errno === QUERY_INTERRUPTED)) ?? errors[0];
+  }
+
+  /** Returns the tables and columns that the fragment's scans read, and how the scans are split. */
+  #readsOf(
+    nodes: readonly FragmentNode[],
+    evaluation: EvaluationContext,
+  ): Pick<FragmentData, 'splits' | 'owners'> & { readonly tables: ReadonlyMap<TableId, TableRead> } {
+    const { viewAt, viewOf, statement } = this.#options;
+    const tables = new Map<TableId, TableRead>();
+    const noteReads = (scan: PhysicalScan): void => {
+      const read = scan.offsets.map((offset) => scan.table.columns[offset]?.id);
+      const noting = (id: TableId): ReplicaView | undefined => {
+        const view = viewAt(id);
+        if (view !== undefined)
+          tables.set(id, { view, columns: [...new Set([...read, ...(tables.get(id)?.columns ?? [])])] });
+        return view;
+      };
+      scannedTables(noting, statement.task.columnsAt!)(scan, evaluation);
+    };
+    const splits = new Map(nodes.flatMap(({ split }, at) => (split === undefined ? [] : [[at, split] as const])));
+    const owners = new Map<number, Int32Array>();
+    for (const [at, { plan, split }] of nodes.entries()) {
+      if (plan.kind !== 'scan') continue;
+      noteReads(plan);
+      if (split?.kind === 'morsels')
+        owners.set(at, new Int32Array(sharedMemory(4 * viewOf(plan, evaluation).blocks.length)));
+    }
+    return { tables, splits, owners };
+  }
+}
+
+/** A thread lists at most max_error_count warnings, and only counts the others. */
+function reportWarnings({ warnings, warningCount }: ShareResult['effects'], evaluation: EvaluationContext): void {
+  for (let n = 0; n < warningCount; n++) evaluation.warn(warnings[n] ?? warnings.at(-1) ?? UNLISTED);
+}
+
+/** Adds the threads' statistics to those of the original plan. The caller counts the rows of the top operator. */
+function addStatistics(watch: OperatorWatch, nodes: readonly FragmentNode[], results: readonly ShareResult[]): void {
+  for (const [at, { original, role }] of nodes.entries()) {
+    const shares = results.flatMap(({ statistics }) => statistics[at] ?? []);
+    if (role === 'input' || shares.length === 0) continue;
+    const total = watch.countFor(original);
+    const { loops, rows, firstMs, totalMs } = total;
+    const worst = shares.find(({ fallback, spills }) => fallback !== undefined || spills !== undefined) ?? shares[0]!;
+    Object.assign(total, worst, { loops, rows, firstMs, totalMs, threads: results.length });
+    if (at === nodes.length - 1) continue;
+    total.loops += worst.loops;
+    total.rows += role === 'whole' ? worst.rows : shares.reduce((sum, share) => sum + share.rows, 0);
+    total.firstMs += Math.min(...shares.map((share) => share.firstMs));
+    total.totalMs += Math.max(...shares.map((share) => share.totalMs));
+  }
+}

@@ -1,0 +1,168 @@
+/**
+ * The query threads of the process that holds the replicas. They start when a query could first use them, and stop when
+ * they have been idle for a while. A query takes those that are idle, and never waits for one.
+ */
+
+import { join } from 'node:path';
+import {
+  type Env,
+  ExpectedError,
+  type TableId,
+  type Thread,
+  type Threads,
+  type TimerHandle,
+} from '../../../base/index.ts';
+import {
+  type CacheBudget,
+  portableView,
+  type ReadColumns,
+  type ReplicaView,
+  releaseCache,
+  SentItems,
+} from '../../../tikv-lite/index.ts';
+import { unpackFailure } from '../../offload/failure.ts';
+import type { LoopSizes } from '../worker/plan-compiler.ts';
+import type { ShareResult } from './fragment-run.ts';
+import type { ShareRequest, ThreadMessage, ThreadSettings } from './query-thread.ts';
+
+/** The threads stop after this time without a query, which frees their heaps and caches. */
+const IDLE_MS = 300_000;
+/** After a thread has died, its successor starts no sooner than this. */
+const RESTART_MS = 10_000;
+const MOST_DEFAULT_THREADS = 8;
+
+/** The default leaves half of the cores to transactions. */
+export function defaultThreads(processors: number): number {
+  return Math.max(1, Math.min(MOST_DEFAULT_THREADS, Math.floor(processors / 2)));
+}
+
+/** A query thread has died, for example because its heap was full. */
+export class ThreadEnded extends ExpectedError {
+  override readonly name = 'ThreadEnded';
+}
+
+export interface ThreadPoolOptions {
+  readonly env: Pick<Env, 'clock' | 'timers'>;
+  readonly threads: Threads;
+  /** The number of threads that may run queries, including the one that holds the replicas. */
+  readonly limit: number;
+  readonly budget: CacheBudget;
+  readonly sizes: LoopSizes;
+  readonly temporaryDirectory: string;
+  damaged(replica: number, reason: string): void;
+}
+
+/** The columns that a fragment reads from one physical table. */
+export interface TableRead {
+  readonly view: ReplicaView;
+  readonly columns: ReadColumns;
+}
+
+export class QueryThread {
+  readonly #thread: Thread;
+  readonly #sent = new SentItems();
+  #pending: { resolve(result: ShareResult): void; reject(error: Error): void } | undefined;
+  /** Resolves when the thread has loaded its code, or has ended. */
+  readonly started: Promise<void>;
+  readonly ended: Promise<void>;
+  isIdle = false;
+
+  constructor(number: number, { threads, budget, sizes, temporaryDirectory, damaged }: ThreadPoolOptions) {
+    const directory = join(temporaryDirectory, `thread-${number}`);
+    this.#thread = threads.start({ number, budget, sizes, temporaryDirectory: directory } satisfies ThreadSettings);
+    this.ended = this.#thread.ending.then((failure) => {
+      releaseCache(budget, number);
+      this.#finish()?.reject(new ThreadEnded(`a query thread has ended: ${failure ?? 'it was stopped'}`));
+      this.isIdle = false;
+    });
+    const ready = new Promise<void>((resolve) => {
+      this.#thread.onMessage((received) => {
+        const message = received as ThreadMessage;
+        if (message.kind === 'damaged') return damaged(message.replica, message.reason);
+        const pending = this.#finish();
+        if (message.kind === 'ready') resolve();
+        else if (message.kind === 'done') pending?.resolve(message.result);
+        else pending?.reject(unpackFailure(message.failure));
+      });
+    });
+    this.started = Promise.race([ready, this.ended]);
+  }
+
+  #finish(): { resolve(result: ShareResult): void; reject(error: Error): void } | undefined {
+    const pending = this.#pending;
+    this.#pending = undefined;
+    this.isIdle = true;
+    return pending;
+  }
+
+  /** Runs a share of a fragment. The thread must be idle. */
+  run(request: Omit<ShareRequest, 'views'>, tables: ReadonlyMap<TableId, TableRead>): Promise<ShareResult> {
+    this.isIdle = false;
+    return new Promise((resolve, reject) => {
+      this.#pending = { resolve, reject };
+      try {
+        const views = [...tables].map(
+          ([id, { view, columns }]) => [id, portableView(view, columns, this.#sent)] as const,
+        );
+        this.#thread.send({ ...request, views: new Map(views) } satisfies ShareRequest);
+      } catch (error) {
+        // The record of what the thread has received is no longer right.
+        this.stop();
+        reject(error);
+      }
+    });
+  }
+
+  stop(): void {
+    this.isIdle = false;
+    this.#thread.kill();
+  }
+}
+
+export class ThreadPool {
+  readonly #options: ThreadPoolOptions;
+  /** By their numbers. A thread keeps its number until it has ended. */
+  readonly #threads = new Map<number, QueryThread>();
+  #idleTimer: TimerHandle | undefined;
+  #startsFromMs = Number.NEGATIVE_INFINITY;
+
+  constructor(options: ThreadPoolOptions) {
+    this.#options = options;
+  }
+
+  get limit(): number {
+    return this.#options.limit;
+  }
+
+  /**
+   * Starts threads until a query can use `count` of them, including its own. Resolves when they are ready, which a
+   * query need not wait for.
+   */
+  async start(count: number): Promise<void> {
+    const { clock, timers } = this.#options.env;
+    this.#idleTimer?.cancel();
+    this.#idleTimer = timers.after(IDLE_MS, () => this.#stopIdle());
+    for (let number = 1; number < count && clock.monotonicMs() >= this.#startsFromMs; number++) {
+      if (this.#threads.has(number)) continue;
+      const thread = new QueryThread(number, this.#options);
+      this.#threads.set(number, thread);
+      void thread.ended.then(() => {
+        this.#threads.delete(number);
+        this.#startsFromMs = clock.monotonicMs() + RESTART_MS;
+      });
+    }
+    await Promise.all([...this.#threads.values()].map(({ started }) => started));
+  }
+
+  /** Returns at most `count` idle threads, always in the same order, so that each reads the blocks that it has cached. */
+  idle(count: number): readonly QueryThread[] {
+    const byNumber = [...this.#threads].sort(([one], [other]) => one - other).map(([, thread]) => thread);
+    return byNumber.filter(({ isIdle }) => isIdle).slice(0, count);
+  }
+
+  #stopIdle(): void {
+    const threads = [...this.#threads.values()];
+    if (threads.every(({ isIdle }) => isIdle)) for (const thread of threads) thread.stop();
+    else this.#idleTimer = this.#options.env.timers.after(IDLE_MS, () => this.#stopIdle());
+  }
+}

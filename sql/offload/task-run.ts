@@ -1,0 +1,96 @@
+/** Rebuilds a statement's session from its task, for a query that runs outside the server's main thread. */
+
+import type { Env } from '../../base/index.ts';
+import { sqlErrors } from '../../engine/index.ts';
+import { fullAccess } from '../privilege/account-access.ts';
+import { type RunningSession, StatementRun } from '../session/statement-run.ts';
+import type { MemoryAccount } from '../statement/memory-account.ts';
+import type { StatementTransaction } from '../statement/statement-context.ts';
+import { RelayedReader } from './relayed-reader.ts';
+import { globalsFrom, ImageFunctions, stateFrom } from './session-image.ts';
+import type { ReadCall, Task, TaskResult } from './task.ts';
+
+export interface TaskRunOptions {
+  readonly env: Env;
+  readonly memory: MemoryAccount;
+  /** The memory limit of this statement's operators. */
+  readonly memoryBytes: number;
+  /** Sends a read request to the server. */
+  call(call: ReadCall): Promise<Buffer>;
+  isInterrupted(): boolean;
+}
+
+/** A statement run whose NOW() is the time at which the statement started in the server. */
+class TimedRun extends StatementRun {
+  readonly #micros: number;
+
+  constructor(session: RunningSession, { parameters, statementMicros, isStrict }: Task) {
+    super(session, parameters, isStrict === true ? 'update' : 'select', false, 0);
+    this.#micros = statementMicros;
+  }
+
+  override get statementMicros(): number {
+    return this.#micros;
+  }
+}
+
+export class TaskRun {
+  readonly run: StatementRun;
+  readonly state: RunningSession['state'];
+  readonly #functions: ImageFunctions;
+
+  constructor(task: Task, { env, memory, memoryBytes, call, isInterrupted }: TaskRunOptions) {
+    const { session: image } = task;
+    const globals = globalsFrom(image);
+    this.state = stateFrom(image, globals);
+    this.#functions = new ImageFunctions(image, this.state, globals);
+    const session: RunningSession = {
+      env,
+      state: this.state,
+      functions: this.#functions,
+      access: fullAccess,
+      described: undefined,
+      transaction: readingTransaction(new RelayedReader(call)),
+      checkKilled: () => {
+        if (isInterrupted()) throw sqlErrors.queryInterrupted();
+      },
+      outliveKill: () => undefined,
+      server: { memory, statementMemoryBytes: memoryBytes, globals },
+    };
+    this.run = new TimedRun(session, task);
+  }
+
+  /** Returns the query's side effects on its session. */
+  result(): TaskResult {
+    const { state, run } = this;
+    const functions = this.#functions;
+    return {
+      warnings: state.warnings,
+      warningCount: state.warningCount,
+      errorCount: state.errorCount,
+      foundRows: run.foundRows,
+      lastInsertId: functions.lastInsertIdChanges > 0 ? functions.lastInsertId() : undefined,
+      userVariables: functions.changedVariables,
+    };
+  }
+}
+
+/** Returns a read-only transaction. Writes and locks are never offloaded. */
+function readingTransaction(reader: RelayedReader): StatementTransaction {
+  const refuse = (): never => {
+    throw new Error('a helper process cannot write or lock');
+  };
+  return {
+    consistentReader: () => reader,
+    lockable: refuse,
+    writable: refuse,
+    refuseWhenReadOnly: refuse,
+    acceptSchema: refuse,
+    forUpdateTs: refuse,
+    getLatest: refuse,
+    isAutocommit: false,
+    readsNewest: false,
+    lockWaitTimeoutMs: 0,
+    locksGaps: false,
+  };
+}
