@@ -1,6 +1,6 @@
 /**
  * `npm run bench -- tpch [--json] [--scale 0.1] [--rounds 3] [--only 3,17] [--limit 60] [--peer mysql://root@host:port | duckdb]
- *                        [--columns] [--rows-too] [--server mysql://root@host:port] [--keep]`
+ *                        [--columns] [--rows-too] [--threads 1] [--server mysql://root@host:port] [--keep]`
  *
  * Runs the 22 TPC-H queries on Shoal and on MySQL or DuckDB, interleaved, and checks that the results match. The main
  * result is the geometric mean of the ratios. `--columns` (implied with DuckDB) makes Shoal read only columnar
@@ -25,6 +25,8 @@ import { type Measured, openDuckDb, type Side, serverSide } from './sides.ts';
 interface Line {
   readonly query: number;
   readonly ratio: number;
+  /** The ratio of the first round alone. */
+  readonly firstRatio: number;
   readonly cpuRatio: number | undefined;
   readonly shoalMs: number;
   readonly peerMs: number;
@@ -48,6 +50,7 @@ async function compare(query: number, shoal: Side, peer: Side, rounds: number, s
   return {
     query,
     ratio: median(pairs.map(([own, other]) => own.ms / other.ms)),
+    firstRatio: first[0].ms / first[1].ms,
     cpuRatio: cpu.some(Number.isNaN) ? undefined : median(cpu),
     shoalMs: median(pairs.map(([own]) => own.ms)),
     peerMs: median(pairs.map(([, other]) => other.ms)),
@@ -74,6 +77,7 @@ export async function runTpch(argv: readonly string[]): Promise<number> {
       limit: { type: 'string', default: '60' },
       peer: { type: 'string' },
       server: { type: 'string' },
+      threads: { type: 'string', default: '1' },
       keep: { type: 'boolean', default: false },
       columns: { type: 'boolean', default: false },
       'rows-too': { type: 'boolean', default: false },
@@ -85,7 +89,10 @@ export async function runTpch(argv: readonly string[]): Promise<number> {
   const isDuckDb = flags.peer === 'duckdb';
   const peer = isDuckDb ? undefined : await openPeer(flags.peer);
   const peerName = isDuckDb ? 'DuckDB' : 'MySQL';
-  const server = flags.server === undefined ? await startServer() : undefined;
+  const server =
+    flags.server === undefined
+      ? await startServer({ environment: { SHOAL_COLUMNAR_THREADS: flags.threads } })
+      : undefined;
   const url = new URL(flags.server ?? `mysql://root@${server?.host}:${server?.sqlPort}`);
   const port = Number(url.port);
   const shoal: Target = { name: 'Shoal', host: url.hostname, port, pid: server?.child.pid ?? listenerOn(port) };
@@ -102,7 +109,10 @@ export async function runTpch(argv: readonly string[]): Promise<number> {
     const connection = await open(shoal);
     if (flags.columns || isDuckDb) await copyAsColumns(connection);
     const own = serverSide(connection, shoal);
-    const other = rival === undefined ? await openDuckDb(sizesOf(scale)) : serverSide(await open(rival), rival);
+    const other =
+      rival === undefined
+        ? await openDuckDb(sizesOf(scale), Number(flags.threads))
+        : serverSide(await open(rival), rival);
     const compareAll = async (rounds: number, into: Line[]): Promise<void> => {
       for (const query of wanted) {
         const line = await compare(query, own, other, rounds, scale);
@@ -123,8 +133,11 @@ export async function runTpch(argv: readonly string[]): Promise<number> {
   }
   const ratio = geometricMean(lines.map((line) => line.ratio));
   const cpuRatio = geometricMean(lines.flatMap((line) => line.cpuRatio ?? []));
-  if (flags.json) console.log(JSON.stringify({ scale, ratio, cpuRatio, lines, linesOfRows }));
+  const firstRatio = geometricMean(lines.map((line) => line.firstRatio));
+  if (flags.json) console.log(JSON.stringify({ scale, ratio, firstRatio, cpuRatio, lines, linesOfRows }));
   else
-    console.log(`scale ${scale}: ${ratio.toFixed(2)} times ${peerName}'s time, ${cpuRatio.toFixed(2)} times its CPU`);
+    console.log(
+      `scale ${scale}: ${ratio.toFixed(2)} times ${peerName}'s time (${firstRatio.toFixed(2)} in the first round), ${cpuRatio.toFixed(2)} times its CPU`,
+    );
   return [...lines, ...linesOfRows].every((line) => line.isSame) ? 0 : 1;
 }

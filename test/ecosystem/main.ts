@@ -11,7 +11,7 @@
  * - `migrate`: moving in from a running MySQL, and back
  * - `flight`: Arrow Flight SQL clients
  * - `s3`: backups to an object store
- * - `tpch`: TPC-H results compared with DuckDB
+ * - `tpch`, `tpcds`: the results of analytical queries compared with DuckDB
  * - `alerts`: the alert rules in Prometheus
  * - `kubernetes`: the manifests
  *
@@ -37,6 +37,7 @@ import { runS3 } from './s3/run-s3.ts';
 import { runSources } from './sources/run-sources.ts';
 import { runTikvGateway } from './tikv-gateway/run-gateway.ts';
 import { runDrivers } from './tikv-pd/run-drivers.ts';
+import { runTpcds } from './tpcds/run-tpcds.ts';
 import { runTpch } from './tpch/run-tpch.ts';
 
 const sources = join(import.meta.dirname, '..', '..', '..', 'test', 'ecosystem');
@@ -101,6 +102,7 @@ const others: Readonly<Record<string, (args: readonly string[]) => Promise<numbe
   migrate: runMigrate,
   flight: runFlight,
   s3: runS3,
+  tpcds: runTpcds,
   tpch: runTpch,
   alerts: runAlerts,
   kubernetes: runKubernetes,

@@ -2,6 +2,7 @@
  * Runs random statements on Shoal and on MySQL 8.0, which is started unless its address is given.
  *
  *   npm run fuzz -- diff [--minutes 10 | --statements N] [--seed 1] [--round N] [--first] [--oddness 400] [--excused] [--mysql URL]
+ *                        [--columns]      reads columnar replicas
  *   npm run fuzz -- plans [--statements 1500] [--seed 1] [--mysql URL] [--shoal URL [--loaded]]      compares rows examined
  *   npm run fuzz -- planted [--mysql URL]      checks that the fuzzer finds the faults in `planted.ts`
  */
@@ -13,6 +14,7 @@ import { Shoal } from '../../embedded/index.ts';
 import { startMySql } from '../support/mysql-server.ts';
 import { openServer, type Servers } from './answers.ts';
 import { Differ, type Finding } from './diff.ts';
+import { openOverColumns } from './over-columns.ts';
 import { comparePlans } from './plans/compare.ts';
 import { PLANTED } from './planted.ts';
 
@@ -29,6 +31,7 @@ const { values, positionals } = parseArgs({
     mysql: { type: 'string' },
     loaded: { type: 'boolean', default: false },
     excused: { type: 'boolean', default: false },
+    columns: { type: 'boolean', default: false },
   },
 });
 /** Statements in which a planted fault has to show. */
@@ -48,7 +51,8 @@ function print({ sql, difference: { aspect, ours, theirs }, definitions, round, 
 async function withServers<T>(mysql: string, run: (servers: Servers) => Promise<T>): Promise<T> {
   await using shoal = await Shoal.create();
   const url = values.shoal ?? (await shoal.listen()).url;
-  return await run({ ours: await openServer('Shoal', url), theirs: await openServer('MySQL', mysql) });
+  const ours = await (values.columns ? openOverColumns : openServer)('Shoal', url);
+  return await run({ ours, theirs: await openServer('MySQL', mysql) });
 }
 
 async function compare(servers: Servers): Promise<number> {
