@@ -41,7 +41,9 @@ class UnionSource implements Source {
   *chunks(): Generator<Chunk> {
     const started = this.#streams.flatMap((stream) => {
       const rest = stream.source.chunks()[Symbol.iterator]();
-      const first = rest.next();
+      let first = rest.next();
+      // An empty chunk has no layout.
+      while (first.done !== true && first.value.from === first.value.to) first = rest.next();
       return first.done === true ? [] : [{ stream, layout: first.value.layout, first, rest }];
     });
     this.#branches = started.map(({ stream, layout }) => ({ stream, layout }));
