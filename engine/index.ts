@@ -121,7 +121,7 @@ export {
   ignoring,
   strictly,
 } from './expression/derived-evaluation.ts';
-export { reportDataError, tooLongForPacket } from './expression/diagnostics.ts';
+export { divisionByZero, reportDataError, tooLongForPacket } from './expression/diagnostics.ts';
 export type {
   EvaluationContext,
   FileContents,
@@ -270,6 +270,7 @@ export {
 } from './types/date-time-parse.ts';
 export { canonicalInt, type Datum } from './types/datum.ts';
 export { Decimal, MAX_DECIMAL_PRECISION, MAX_DECIMAL_SCALE, parseDecimalPrefix } from './types/decimal.ts';
+export { quotientScale } from './types/decimal-division.ts';
 export {
   computedScaleOf,
   declaredType,

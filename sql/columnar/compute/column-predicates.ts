@@ -10,13 +10,11 @@ import {
   type Datum,
   type EvaluationContext,
   type Expression,
-  foldConstants,
   isPure,
 } from '../../../engine/index.ts';
 import { type NumberForm, numberFormOf } from '../../../tikv-lite/index.ts';
-import { rewrite } from '../../plan/expressions.ts';
 import type { PhysicalScan } from '../../plan/physical-plan.ts';
-import { isFixed } from './fixed.ts';
+import { isFixed, isQuiet } from './fixed.ts';
 import { comparableNumber } from './form.ts';
 import { conjuncts } from './stream.ts';
 
@@ -39,16 +37,6 @@ const TURNED: Readonly<Record<string, string>> = { '=': '=', '<': '>', '<=': '>=
 const NO_LOW: Bound = { number: Number.NEGATIVE_INFINITY, isIncluded: true };
 const NO_HIGH: Bound = { number: Number.POSITIVE_INFINITY, isIncluded: true };
 const NO_ROW: readonly Datum[] = [];
-
-/** Returns whether the expression can neither warn nor fail for any row. Constant parts are evaluated to find out. */
-export function isQuiet(expression: Expression, evaluation: EvaluationContext): boolean {
-  if (compileExpression(expression).quiet) return true;
-  const known = rewrite(expression, (node): Expression | undefined => {
-    if (node.kind !== 'parameter' || evaluation.parameterErrors?.has(node.index) === true) return undefined;
-    return { kind: 'constant', value: compileExpression(node).evaluateRow(NO_ROW, evaluation), type: node.type };
-  });
-  return compileExpression(foldConstants(known, evaluation)).quiet;
-}
 
 /** Returns the predicates in `conditions`, which refer to the scan's columns and must be given in evaluation order. */
 export function columnPredicatesOf(
@@ -99,18 +87,22 @@ function numericPredicateOf(
 ): ColumnPredicate | undefined {
   const [first, second] = args;
   if (first === undefined || second === undefined) return undefined;
-  const numberOf = (fixed: Expression): number =>
+  const numberOf = (fixed: Expression): number | undefined =>
     comparableNumber(form, compileExpression(fixed).evaluateRow(NO_ROW, evaluation));
   if (name === 'in') {
     const items = args.slice(1);
     const isPlain = first.kind === 'column' && items.every(isFixed);
-    return isPlain ? { column, kind: 'members', members: items.map(numberOf) } : undefined;
+    return isPlain
+      ? { column, kind: 'members', members: items.map((item) => numberOf(item) ?? Number.NaN) }
+      : undefined;
   }
   const [value, operator, fixed] = isFixed(first)
     ? [second, TURNED[name], first]
     : [first, TURNED[name] && name, second];
   if (operator === undefined || value.kind !== 'column' || !isFixed(fixed)) return undefined;
-  const bound = { number: numberOf(fixed), isIncluded: operator.endsWith('=') };
+  const number = numberOf(fixed);
+  if (number === undefined) return undefined;
+  const bound = { number, isIncluded: operator.endsWith('=') };
   const [low, high] = [operator.startsWith('<') ? NO_LOW : bound, operator.startsWith('>') ? NO_HIGH : bound];
   return { column, kind: 'range', low, high };
 }

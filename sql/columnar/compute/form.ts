@@ -4,7 +4,14 @@
  * ("place") into a list of values. NULL is NaN, or NO_PLACE for an index.
  */
 
-import type { DateTime, Datum, Decimal, FieldType } from '../../../engine/index.ts';
+import {
+  type DateTime,
+  type Datum,
+  Decimal,
+  datumBytes,
+  type FieldType,
+  type MemoryTracker,
+} from '../../../engine/index.ts';
 import {
   dateOrigin,
   fromNumber,
@@ -70,6 +77,12 @@ export function unboxTo(form: Form): (value: Datum) => number {
   };
 }
 
+/** Returns whether `unboxTo` accepts the value. */
+export function hasEncoding(form: Form, value: Datum): boolean {
+  if (value === null || form.kind === 'place') return true;
+  return toNumber(form, form.kind === 'decimal' ? atScale(value as Decimal, form.scale) : value) !== undefined;
+}
+
 function atScale(value: Decimal, scale: number): Decimal {
   return value.scale < scale ? value.round(scale) : value;
 }
@@ -84,8 +97,10 @@ export class ValueList implements Places {
   readonly isPassing: boolean;
   #values: Datum[] = [];
   readonly #texts = new Map<string, number>();
+  readonly #memory: MemoryTracker | undefined;
 
-  constructor(isPassing = false) {
+  constructor(isPassing = false, memory?: MemoryTracker) {
+    this.#memory = memory;
     this.isPassing = isPassing;
   }
 
@@ -99,6 +114,7 @@ export class ValueList implements Places {
     if (known !== undefined) return known;
     const place = this.#values.length;
     if (place >= MAX_VALUES) throw new Unfit('too many values');
+    this.#memory?.consume(datumBytes(value));
     this.#values.push(value);
     if (isShared) this.#texts.set(value, place);
     return place;
@@ -110,45 +126,32 @@ export class ValueList implements Places {
   }
 }
 
-/**
- * Encodes a constant for comparison with numbers of `form`. If it has no exact encoding, returns a number between its
- * two neighbours.
- */
-export function comparableNumber(form: NumberForm, value: Datum): number {
-  if (value === null) return Number.NaN;
-  switch (form.kind) {
-    case 'int':
-    case 'real':
-      return Number(value);
-    case 'decimal': {
-      const { coefficient, scale } = value as Decimal;
-      if (scale <= form.scale) return wholeOr(BigInt(coefficient) * 10n ** BigInt(form.scale - scale), 0);
-      const divisor = 10n ** BigInt(scale - form.scale);
-      const dividend = BigInt(coefficient);
-      const rest = dividend % divisor;
-      return wholeOr(dividend / divisor, rest === 0n ? 0 : rest < 0n ? -0.5 : 0.5);
-    }
-    case 'date': {
-      const { date, micros } = value as DateTime;
-      return micros === 0 ? date : date + 0.5;
-    }
-    case 'datetime': {
-      const { date, micros } = value as DateTime;
-      const unit = 1_000_000 / 10 ** form.digits;
-      const whole = Math.floor(micros / unit);
-      const midnight = BigInt(date - dateOrigin(form.digits)) * BigInt(unitsPerDay(form.digits));
-      return wholeOr(midnight + BigInt(whole), whole * unit === micros ? 0 : 0.5);
-    }
+/** Returns the greatest integer of an exact form that is not above the value, which must not be NULL. */
+export function flooredInteger(form: NumberForm, value: Datum): { readonly floor: bigint; readonly isExact: boolean } {
+  if (form.kind === 'date' || form.kind === 'datetime') {
+    const { date, micros } = value as DateTime;
+    if (form.kind === 'date') return { floor: BigInt(date), isExact: micros === 0 };
+    const unit = 1_000_000 / 10 ** form.digits;
+    const midnight = BigInt(date - dateOrigin(form.digits)) * BigInt(unitsPerDay(form.digits));
+    return { floor: midnight + BigInt(Math.floor(micros / unit)), isExact: micros % unit === 0 };
   }
+  const { coefficient, scale } = value instanceof Decimal ? value : Decimal.fromInt(value as number | bigint);
+  const shift = (form.kind === 'decimal' ? form.scale : 0) - scale;
+  if (shift >= 0) return { floor: BigInt(coefficient) * 10n ** BigInt(shift), isExact: true };
+  const divisor = 10n ** BigInt(-shift);
+  const rest = BigInt(coefficient) % divisor;
+  return { floor: BigInt(coefficient) / divisor - (rest < 0n ? 1n : 0n), isExact: rest === 0n };
 }
 
 /**
- * A double cannot represent halves above 2^52. Infinity is used there, because no column has such numbers to compare
- * with.
+ * Encodes a constant for comparison with numbers of `form`. If it has no exact encoding, returns a number between its
+ * two neighbours, or undefined if a double has none. Beyond the safe integers, the result is rounded.
  */
-function wholeOr(whole: bigint, rest: number): number {
-  const number = Number(whole);
-  if (Math.abs(number) < 2 ** 52) return number + rest;
-  if (Number.isSafeInteger(number) && rest === 0) return number;
-  return number > 0 ? Number.POSITIVE_INFINITY : Number.NEGATIVE_INFINITY;
+export function comparableNumber(form: NumberForm, value: Datum): number | undefined {
+  if (value === null) return Number.NaN;
+  if (form.kind === 'real' || typeof value === 'number') return Number(value);
+  const { floor, isExact } = flooredInteger(form, value);
+  const number = Number(floor);
+  if (isExact || Math.abs(number) > 2 ** 53) return number;
+  return Math.abs(number) < 2 ** 52 ? number + 0.5 : undefined;
 }

@@ -154,7 +154,7 @@ class FusedQuery implements Operator {
       return;
     }
     const stream = await builder.stream(plan, { isAnswer: true });
-    const state = new KernelState();
+    const state = new KernelState(attempt.memory);
     const output = new RowsSink(numberRows, new HeldMemory(UNTRACKED, MAX_OUTPUT_BYTES));
     let held: SpillableRowBuffer | undefined;
     try {

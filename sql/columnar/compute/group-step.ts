@@ -1,190 +1,189 @@
 /**
  * Generates the JavaScript code for the hash aggregation of a columnar query. Each row looks up its group and updates
- * that group's accumulators.
+ * that group's accumulators. The parts are in `groups/`.
  */
 
-import type { EvaluationContext, MemoryTracker } from '../../../engine/index.ts';
+import {
+  type AggregateDescriptor,
+  type EvaluationContext,
+  type Expression,
+  type FieldType,
+  type MemoryTracker,
+} from '../../../engine/index.ts';
 import type { PhysicalAggregate } from '../../plan/physical-plan.ts';
-import { AggregateStates, type GroupResult } from './aggregate-states.ts';
-import { Unfit } from './form.ts';
-import { GroupTable } from './group-table.ts';
-import type { KernelWriter } from './kernel.ts';
-import { KeyHash, widthOf } from './key-hash.ts';
-import { type ColumnShape, shapeOf } from './number-rows.ts';
+import { formOf, NO_PLACE, ValueList } from './form.ts';
+import { Accumulators, ByExpressions, type GroupedRow, type GroupResult, unlessNull } from './groups/accumulators.ts';
+import { bitsOf, extremeOf, percentileOf } from './groups/extremes.ts';
+import { KeyIndex } from './groups/key-index.ts';
+import { KeyTable, NOT_FOUND } from './groups/key-table.ts';
+import { countOf, mergedCountOf, sumOf, varianceOf } from './groups/sums.ts';
+import { type ComputedColumn, rowsOfColumns } from './pipeline/buffers.ts';
+import { HeldMemory } from './pipeline/held-memory.ts';
 import type { ComputedRows } from './source.ts';
 import { newScope, type Sink } from './stream.ts';
-import { domainOf, type Term, TermWriter } from './term.ts';
-import { hasClasses, ValueClasses } from './value-classes.ts';
+import { NULL_TERM, type Term, TermWriter } from './term.ts';
+import { hasAllDigits, INT } from './terms/term-code.ts';
+import { sizeOf, type Wide } from './wide/limb-code.ts';
 
-/** Represents NULL in group keys. Unlike NaN, it is equal to itself. */
-const NULL_KEY = Number.POSITIVE_INFINITY;
-/**
- * Groups are indexed directly, without hashing, if there are at most this many key combinations in total or per
- * expected row.
- */
-const FEW_COMBINATIONS = 65_536;
-const COMBINATIONS_PER_ROW = 2;
-const MAX_COMBINATIONS = 1 << 24;
-const NO_KEY: ColumnShape = { form: { kind: 'int' }, nullable: true, least: 0, greatest: 0 };
+type Aggregate = (states: Accumulators, descriptor: AggregateDescriptor) => GroupResult;
+
+const extreme: Aggregate = (states, { name, args }) => extremeOf(states, name, args[0]!);
+
+const AGGREGATES: Readonly<Record<string, Aggregate>> = {
+  // The rows that reach a DISTINCT aggregate have no NULL.
+  count: (states, { args, distinct }) => countOf(states, distinct ? [] : args),
+  'count merge': (states, { args }) => mergedCountOf(states, args[0]!),
+  sum: sumOf,
+  avg: sumOf,
+  'avg merge': sumOf,
+  min: extreme,
+  max: extreme,
+  any_value: extreme,
+  bit_and: bitsOf,
+  bit_or: bitsOf,
+  bit_xor: bitsOf,
+  stddev_pop: varianceOf,
+  stddev_samp: varianceOf,
+  var_pop: varianceOf,
+  var_samp: varianceOf,
+  approx_percentile: percentileOf,
+};
+
+/** Returns whether generated loops support the aggregate. */
+export function isKnownAggregate({ name, type, distinct }: AggregateDescriptor): boolean {
+  if (name.startsWith('bit_') && type.class === 'bytes') return false;
+  return name in AGGREGATES && (!distinct || ['count', 'sum', 'avg'].includes(name));
+}
 
 export class Groups {
   readonly #plan: PhysicalAggregate;
   readonly #evaluation: EvaluationContext;
   readonly #memory: MemoryTracker;
-  readonly #states: AggregateStates;
-  /** The positions of the keys that distinguish groups. */
-  readonly #keys: readonly number[];
-  /** The results of the functionally dependent keys, followed by those of the aggregates. */
-  readonly #results: readonly GroupResult[];
-  readonly #classes: readonly (ValueClasses | undefined)[];
+  /** The memory of the DISTINCT aggregates' sets, which the result does not need. */
+  readonly #distinctMemory: HeldMemory;
+  /** The keys that distinguish groups. The others are functionally dependent on them. */
+  readonly #keys: readonly Expression[];
+  readonly #index: KeyIndex;
+  /** The table of an aggregation without keys. */
+  #single: KeyTable | undefined;
+  /** The accumulators and the set of each list of DISTINCT arguments. The empty list stands for all rows. */
+  readonly #states = new ByExpressions();
+  /** The dependent keys, followed by the aggregates. Undefined until a loop has been generated. */
+  #results: readonly GroupResult[] | undefined;
   readonly #scope = newScope();
-  #table: GroupTable | undefined;
 
   constructor(plan: PhysicalAggregate, evaluation: EvaluationContext, memory: MemoryTracker) {
+    const { groupBy, determined = [], child } = plan;
     this.#plan = plan;
     this.#evaluation = evaluation;
     this.#memory = memory;
-    const { groupBy, aggregates, determined = [] } = plan;
-    this.#states = new AggregateStates(groupBy.length === 0, memory);
-    this.#keys = groupBy.flatMap((_, k) => (determined.includes(k) ? [] : [k]));
-    this.#results = [
-      ...determined.map((k) => this.#states.extreme(groupBy[k]!, 'any_value')),
-      ...aggregates.map(({ descriptor }) => this.#states.aggregate(descriptor)),
-    ];
-    this.#classes = this.#keys.map((k) =>
-      hasClasses(groupBy[k]!.type) ? new ValueClasses(groupBy[k]!.type) : undefined,
+    this.#distinctMemory = new HeldMemory(memory);
+    this.#keys = groupBy.filter((_, k) => !determined.includes(k));
+    this.#index = new KeyIndex(
+      this.#keys.map(({ type }) => type),
+      child.estimatedRows,
+      memory,
     );
-  }
-
-  #tableFor(keys: readonly ColumnShape[]): GroupTable {
-    if (this.#table === undefined) {
-      this.#table = new GroupTable(keys, this.#states.initial, this.#memory);
-      if (this.#keys.length === 0) this.#table.addOnly();
-    }
-    return this.#table;
   }
 
   get sink(): Sink {
     return (writer, columns) => {
+      const { groupBy, aggregates, determined = [] } = this.#plan;
       const terms = new TermWriter(writer, columns, this.#evaluation, this.#scope);
-      const values = this.#keys.map((k) => terms.value(this.#plan.groupBy[k]!));
-      const table = writer.constant(this, 'table', () =>
-        this.#tableFor(values.map((term, k) => this.#keyShape(term, k))),
-      );
-      const states = this.#states.initial.map((_, n) => {
-        const name = writer.name();
-        writer.head(`let ${name} = ${table}.states[${n}];`);
-        return name;
-      });
-      const reload = states.map((name, n) => `${name} = ${table}.states[${n}];`).join(' ');
-      const group = values.length === 0 ? '0' : this.#find(writer, values, table, reload);
-      this.#states.write({ writer, terms, table, group, states });
+      const values = this.#keys.map((key) => (hasAllDigits(key) ? terms.termOrWide(key) : terms.value(key)));
+      const keys = values.length === 0 ? undefined : this.#index.encode(writer, values, true);
+      const group = keys && writer.name();
+      const table = this.#index.table ?? this.#singleTable();
+      const row: GroupedRow = { writer, terms, table, memory: this.#memory, group, operands: new ByExpressions() };
+      const sets: { readonly args: readonly Expression[]; readonly states: Accumulators }[] = [];
+      const known = new ByExpressions();
+      const statesFor = (args: readonly Expression[]): Accumulators =>
+        known.get('states', args, () => {
+          const states = new Accumulators(
+            row,
+            this.#states.get('states', args, () => new ByExpressions()),
+          );
+          sets.push({ args, states });
+          return states;
+        });
+      const results = [
+        ...determined.map((k) => extremeOf(statesFor([]), 'any_value', groupBy[k]!)),
+        ...aggregates.map(({ descriptor }) =>
+          AGGREGATES[descriptor.name]!(statesFor(descriptor.distinct ? descriptor.args : []), descriptor),
+        ),
+      ];
+      this.#results ??= results;
+      // The lookup comes after the accumulators have been declared, because a new group may replace their arrays.
+      if (keys !== undefined) writer.line(this.#index.lookup(writer, keys, group!));
+      for (const { args, states } of sets)
+        writer.line(args.length === 0 ? states.updates.join('\n') : this.#whenDistinct(states, args));
     };
   }
 
-  #keyShape(term: Term, k: number): ColumnShape {
-    const classes = this.#classes[k];
-    if (term.form.kind !== 'place') {
-      if (classes !== undefined) throw new Unfit('the group key has mixed encodings');
-      return shapeOf(term);
+  #singleTable(): KeyTable {
+    if (this.#single === undefined) {
+      this.#single = new KeyTable(0, this.#memory);
+      this.#single.add();
     }
-    if (classes === undefined) throw new Unfit('the group key has no numeric encoding');
-    return { ...shapeOf(term), form: { kind: 'place', values: classes } };
+    return this.#single;
   }
 
-  /** Returns code for a number that is the same for equal keys, including NULL. */
-  #keyCode(writer: KernelWriter, { form, code, nullable }: Term, k: number): string {
-    const classes = this.#classes[k];
-    if (form.kind === 'place' && classes !== undefined) {
-      const { values } = form;
-      return `${writer.constant(classes, `over ${k} ${code}`, () => classes.over(values))}(${code})`;
-    }
-    return nullable ? `(${code} === ${code} ? ${code} : Infinity)` : code;
-  }
-
-  /** Generates the lookup of the row's group, which creates the group if it is new. Returns the variable's name. */
-  #find(writer: KernelWriter, values: readonly Term[], table: string, reload: string): string {
-    const domains = values.map((term) => domainOf(term, MAX_COMBINATIONS));
-    const size = domains.reduce((product, domain) => product * (domain?.size ?? Number.POSITIVE_INFINITY), 1);
-    const group = writer.name();
-    const expected = Math.min(MAX_COMBINATIONS, this.#plan.child.estimatedRows * COMBINATIONS_PER_ROW);
-    // Other keys may be NULL, which has no array slot, or may be equal although their positions differ.
-    const isPlace = values.every(({ form, nullable }) => form.kind !== 'place' && !nullable);
-    if (size > Math.max(FEW_COMBINATIONS, isPlace ? expected : 0)) {
-      writer.line(`let ${group};`);
-      this.#search(writer, values, { table, reload, group });
-      return group;
-    }
-    const combinations = writer.constant(this, `combinations of ${size}`, () => {
-      this.#memory.consume(size * 4);
-      return new Int32Array(size);
-    });
-    const place = writer.bind(
-      values.reduce((code, term, k) => {
-        const { first, size: own } = domains[k]!;
-        return `${code === '' ? '' : `(${code}) * ${own} + `}(${term.code} - ${writer.constant(this, `first ${k} ${own}`, () => first)})`;
-      }, ''),
+  /** Returns statements that update the accumulators if the group has not had these values of `args` yet. */
+  #whenDistinct(states: Accumulators, args: readonly Expression[]): string {
+    const { writer, group } = states.row;
+    const operands = args.map((arg) => states.operand(arg));
+    const groups: Term[] =
+      group === undefined ? [] : [{ code: group, form: INT, nullable: false, least: 0, greatest: NOT_FOUND }];
+    // A number needs no type.
+    const types = [...args, ...groups.map(() => args[0]!)].map(({ type }) => type);
+    const index = this.#states.get(
+      'set',
+      args,
+      () => new KeyIndex(types, this.#plan.child.estimatedRows, this.#distinctMemory),
     );
-    writer.line(`let ${group} = ${combinations}[${place}] - 1;`);
-    // A numeric NULL has no array slot.
-    writer.line(`if (!(${group} >= 0)) {`);
-    if (isPlace) writer.line(`${group} = ${table}.append(${values.map(({ code }) => code).join(', ')}); ${reload}`);
-    else this.#search(writer, values, { table, reload, group });
-    writer.line(`${combinations}[${place}] = ${group} + 1; }`);
-    return group;
-  }
-
-  #search(
-    writer: KernelWriter,
-    values: readonly Term[],
-    { table, reload, group }: { readonly table: string; readonly reload: string; readonly group: string },
-  ): void {
-    const codes = values.map((term, k) => writer.bind(this.#keyCode(writer, term, k)));
-    // Rows of the same group are often consecutive.
-    const last = codes.map(() => writer.name());
-    const lastGroup = writer.name();
-    writer.head(`let ${last.map((name) => `${name} = NaN`).join(', ')}, ${lastGroup} = 0;`);
-    writer.line(
-      `if (${last.map((name, k) => `${name} === ${codes[k]}`).join(' && ')}) ${group} = ${lastGroup}; else {`,
-    );
-    const widths = values.map((term, k) => widthOf(this.#keyShape(term, k)));
-    const hash = new KeyHash(widths).write(writer, codes);
-    const [slots, mask, slot] = [writer.name(), writer.name(), writer.name()];
-    const columns = values.map(() => writer.name());
-    writer.head(`let ${slots} = ${table}.slots, ${mask} = ${table}.mask;`);
-    for (const [k, column] of columns.entries()) writer.head(`let ${column} = ${table}.columns[${k}];`);
-    const again = columns.map((column, k) => `${column} = ${table}.columns[${k}];`).join(' ');
-    const isSame = columns.map((column, k) => `${column}[${group}] === ${codes[k]}`).join(' && ');
-    writer.line(`let ${slot} = ${hash} & ${mask};`);
-    writer.line(`for (;;) { ${group} = ${slots}[${slot}] - 1;`);
-    writer.line(`if (${group} < 0) { ${group} = ${table}.add(${[slot, hash, ...codes].join(', ')});`);
-    writer.line(`${slots} = ${table}.slots; ${mask} = ${table}.mask; ${again} ${reload} break; }`);
-    writer.line(`if (${isSame}) break; ${slot} = (${slot} + 1) & ${mask}; }`);
-    writer.line(`${last.map((name, k) => `${name} = ${codes[k]};`).join(' ')} ${lastGroup} = ${group}; }`);
+    const keys = index.encode(writer, [...operands.map(presentValue), ...groups], false);
+    return unlessNull(operands, `{ ${index.lookup(writer, keys, writer.name(), states.updates.join('\n'))} }`);
   }
 
   /** Returns the groups as rows, with the keys followed by the aggregates. */
   finish(): ComputedRows {
-    const table = this.#table ?? this.#tableFor(this.#keys.map(() => NO_KEY));
-    const { groupBy, determined = [] } = this.#plan;
-    const results = this.#results.map((result) => result(table));
-    const keys = groupBy.map((_, k) => {
-      const other = determined.indexOf(k);
-      return other >= 0 ? results[other]! : this.#keyColumn(table, this.#keys.indexOf(k));
-    });
-    const all = [...keys, ...results.slice(determined.length)];
-    return {
-      count: table.count,
-      shapes: all.map(({ shape }) => shape),
-      columns: all.map(({ values }) => values),
-    };
-  }
-
-  #keyColumn(table: GroupTable, k: number): ReturnType<GroupResult> {
-    const [shape, values] = [table.shapes[k]!, table.columns[k]!];
-    if (shape.nullable && shape.form.kind !== 'place') {
-      for (let group = 0; group < table.count; group++) if (values[group] === NULL_KEY) values[group] = Number.NaN;
+    const { groupBy, aggregates, determined = [] } = this.#plan;
+    this.#distinctMemory.release();
+    if (this.#results === undefined) {
+      const empty = [
+        ...groupBy.map(({ type }) => emptyResult('key', type)),
+        ...aggregates.map(({ descriptor }) => emptyResult(descriptor.name, descriptor.type)),
+      ];
+      return rowsOfColumns(empty, groupBy.length === 0 ? 1 : 0);
     }
-    return { shape, values };
+    const keys = this.#keys.length === 0 ? [] : [...this.#index.decode()];
+    const results = this.#results.map((result) => result());
+    const all = groupBy.map((_, k) => (determined.includes(k) ? results[determined.indexOf(k)]! : keys.shift()!));
+    return rowsOfColumns(
+      [...all, ...results.slice(determined.length)],
+      (this.#index.table ?? this.#singleTable()).count,
+    );
   }
+}
+
+/** Describes an operand after its check for NULL. A single limb is an ordinary number. */
+function presentValue(operand: Term | Wide): Term | Wide {
+  if (!('limbs' in operand)) return { ...operand, nullable: false };
+  const [limb, ...more] = operand.limbs;
+  const isNumber = more.length === 0 && sizeOf(limb!) <= Number.MAX_SAFE_INTEGER;
+  return isNumber ? { ...limb!, form: operand.form, nullable: false } : { ...operand, isNull: 'false' };
+}
+
+/** Returns the value of an aggregate over no rows, as a column with one row. */
+function emptyResult(name: string, type: FieldType): ComputedColumn {
+  if (name === 'bit_and') {
+    const form = { kind: 'place', values: { size: 1, at: () => 2n ** 64n - 1n } } as const;
+    return { shape: { form, nullable: false, least: 0, greatest: 0 }, values: Int32Array.of(0) };
+  }
+  if (name.startsWith('count') || name.startsWith('bit_')) {
+    return { shape: { form: INT, nullable: false, least: 0, greatest: 0 }, values: Int32Array.of(0) };
+  }
+  const form = formOf(type, () => new ValueList());
+  const { code: _, ...shape } = { ...NULL_TERM, form };
+  return { shape, values: form.kind === 'place' ? Int32Array.of(NO_PLACE) : Float64Array.of(Number.NaN) };
 }

@@ -7,13 +7,13 @@ import { defined } from '../../../base/index.ts';
 import {
   compileExpression,
   type EvaluationContext,
-  type Expression,
   type FieldType,
   type MemoryTracker,
 } from '../../../engine/index.ts';
 import { sameExpression } from '../../plan/expressions.ts';
 import type { PhysicalHashJoin } from '../../plan/physical-plan.ts';
-import { type Form, formOf, NO_PLACE, Unfit, ValueList } from './form.ts';
+import { formOf, NO_PLACE, Unfit, ValueList } from './form.ts';
+import { JoinKey } from './groups/join-keys.ts';
 import { type JoinIndex, JoinTable } from './join-table.ts';
 import type { KernelWriter } from './kernel.ts';
 import type { KeyHash } from './key-hash.ts';
@@ -23,7 +23,6 @@ import { typesOf } from './source.ts';
 import type { SpillTarget } from './spill/spilled-rows.ts';
 import { newScope, type Sink, type Step } from './stream.ts';
 import { type Columns, isNull, NULL_TERM, type Term, TermWriter } from './term.ts';
-import { hasClasses, ValueClasses } from './value-classes.ts';
 import { atTheirPlaces, keptColumns } from './wanted-columns.ts';
 
 /**
@@ -45,8 +44,7 @@ export class HashedSide {
   protected readonly plan: PhysicalHashJoin;
   protected readonly evaluation: EvaluationContext;
   protected readonly build: RowsSink<JoinTable>;
-  /** For each key that is not a number, the equivalence classes of its values. */
-  protected readonly classes: readonly (ValueClasses | undefined)[];
+  protected readonly keys: readonly JoinKey[];
   protected readonly scopes = { build: newScope(), keys: newScope(), pairs: newScope() };
   /** The columns of the hashed side that are kept. */
   protected readonly wanted: ReadonlySet<number>;
@@ -63,7 +61,7 @@ export class HashedSide {
     this.plan = plan;
     this.wanted = wanted;
     this.evaluation = evaluation;
-    this.classes = classesOf(keys);
+    this.keys = keys.map(({ type }) => new JoinKey(type, memory));
     this.build = new RowsSink((shapes, tracker) => new JoinTable(shapes, keys.length, tracker, spill), memory);
   }
 
@@ -77,9 +75,7 @@ export class HashedSide {
     const table = defined(this.table, 'a runtime filter has keys');
     const index = table.finish();
     return (writer, columns, next) => {
-      const keys = keyColumns.map((column, k) =>
-        inFormOf(keyTerm(writer, columns[column]!(), this.classes[k]), table.shapes[k]!, writer),
-      );
+      const keys = keyColumns.map((column, k) => this.keys[k]!.sought(writer, columns[column]!()));
       writer.line(`if (!(${firstRow(writer, table.hash, keys, index)} >= 0)) continue;`);
       next(columns);
     };
@@ -93,8 +89,8 @@ export class JoinBuild extends HashedSide {
     return (writer, columns) => {
       const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.build);
       const keys = this.plan.rightKeys.map((key, k) => {
-        const term = keyTerm(writer, terms.term(key), this.classes[k]);
-        return this.plan.nullSafe[k] === true ? nullAsValue(writer, term, term) : term;
+        const term = this.keys[k]!.stored(writer, terms.term(key));
+        return this.plan.nullSafe[k] === true ? nullAsValue(writer, term) : term;
       });
       const kept = [...keys.map(present), ...keptColumns(columns, this.wanted).map((column) => column())];
       const table = writer.constant(this, 'table', () => this.build.rowsFor(kept.map(shapeOf)));
@@ -148,9 +144,8 @@ export class JoinBuild extends HashedSide {
     const index = table.finish();
     const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.keys);
     const keys = leftKeys.map((key, k) => {
-      const term = keyTerm(writer, terms.term(key), this.classes[k]);
-      const converted = inFormOf(term, table.shapes[k]!, writer);
-      return this.plan.nullSafe[k] === true ? nullAsValue(writer, converted, term) : converted;
+      const term = this.keys[k]!.sought(writer, terms.term(key));
+      return this.plan.nullSafe[k] === true ? nullAsValue(writer, term) : term;
     });
     const rows = writer.constant(this, 'rows', () => table);
     const column = (c: number): string => {
@@ -222,22 +217,6 @@ export class JoinBuild extends HashedSide {
   }
 }
 
-/** Returns the equivalence classes for each non-numeric key. Both sides of a join share them. */
-export function classesOf(keys: readonly Expression[]): readonly (ValueClasses | undefined)[] {
-  return keys.map(({ type }) => (hasClasses(type) ? new ValueClasses(type) : undefined));
-}
-
-export function keyTerm(writer: KernelWriter, term: Term, classes: ValueClasses | undefined): Term {
-  if (classes === undefined) {
-    if (term.form.kind === 'place') throw new Unfit('the join key has no numeric encoding');
-    return term;
-  }
-  if (term.form.kind !== 'place') throw new Unfit('the join key has mixed encodings');
-  const { values } = term.form;
-  const classOf = writer.constant(classes, `over ${term.code}`, () => classes.over(values));
-  return { ...term, code: writer.bind(`${classOf}(${term.code})`), form: { kind: 'place', values: classes } };
-}
-
 /** Returns code for the first row that may match the keys, or −1 if there is none. */
 export function firstRow(writer: KernelWriter, hash: KeyHash, keys: readonly Term[], index: JoinIndex): string {
   const { heads, first, shift, isExact } = index;
@@ -272,35 +251,15 @@ function emptyStep(type: PhysicalHashJoin['type'], mayPass: boolean, right: read
   };
 }
 
-/** For `<=>`, returns a key in which NULL is a number that equals itself. `original` is the key before a conversion. */
-function nullAsValue(writer: KernelWriter, term: Term, original: Term): Term {
-  if (!original.nullable) return term;
+/** For `<=>`, returns a key in which NULL is a number that equals itself. */
+function nullAsValue(writer: KernelWriter, term: Term): Term {
+  if (!term.nullable) return term;
   if (term.form.kind === 'place') return present(term);
-  const code = writer.bind(`(${isNull(original)} ? Infinity : ${term.code})`);
+  const code = writer.bind(`(${isNull(term)} ? Infinity : ${term.code})`);
   return { ...term, code, nullable: false, greatest: Number.POSITIVE_INFINITY };
 }
 
 /** Marks a term as not nullable, for use after the NULL check. */
 function present(term: Term): Term {
   return { ...term, nullable: false };
-}
-
-/** Converts a probe key to the form of the table's key. */
-export function inFormOf(term: Term, { form }: ColumnShape, writer: KernelWriter): Term {
-  const own = term.form;
-  if (own.kind === 'decimal' && form.kind === 'decimal' && own.scale !== form.scale) {
-    const factor = 10 ** Math.abs(own.scale - form.scale);
-    const code =
-      own.scale < form.scale
-        ? `${term.code} * ${factor}`
-        : `(${term.code} % ${factor} === 0 ? ${term.code} / ${factor} : NaN)`;
-    return { ...term, form, nullable: true, code: writer.bind(code) };
-  }
-  if (isSame(own, form)) return term;
-  throw new Unfit(`the join keys have different encodings: ${own.kind} and ${form.kind}`);
-}
-
-function isSame(one: Form, other: Form): boolean {
-  if (one.kind === 'datetime' && other.kind === 'datetime') return one.digits === other.digits;
-  return one.kind === other.kind;
 }

@@ -4,6 +4,8 @@
  * slots.
  */
 
+import type { MemoryTracker } from '../../../engine/index.ts';
+
 /** The slots of all loops of one pipeline. Repeated requests for the same value get the same slot. */
 export class KernelState {
   readonly slots: unknown[] = [];
@@ -12,6 +14,13 @@ export class KernelState {
   /** A loop may throw Unfit for some rows, such as for a computed value that has no numeric encoding. */
   mayBeUnfit = false;
   readonly #known = new Map<unknown, Map<string, number>>();
+
+  /** Is charged for lists of computed values, which later pipelines may still read. */
+  readonly memory: MemoryTracker;
+
+  constructor(memory: MemoryTracker) {
+    this.memory = memory;
+  }
 
   /** Empties the slots of an owner that no loop will use again, so that their values can be collected. */
   forget(owner: unknown): void {

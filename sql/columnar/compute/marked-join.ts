@@ -4,7 +4,7 @@
  */
 
 import type { PhysicalHashJoin, PhysicalPlan } from '../../plan/physical-plan.ts';
-import { firstRow, HashedSide, inFormOf, keyTerm } from './join-step.ts';
+import { firstRow, HashedSide } from './join-step.ts';
 import { RowsSource } from './source.ts';
 import type { Sink, Stream } from './stream.ts';
 import { type Columns, isNull, type Term, TermWriter } from './term.ts';
@@ -30,7 +30,7 @@ export class MarkedJoin extends HashedSide {
   get sink(): Sink {
     return (writer, columns) => {
       const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.build);
-      const keys = this.plan.leftKeys.map((key, k) => keyTerm(writer, terms.term(key), this.classes[k]));
+      const keys = this.plan.leftKeys.map((key, k) => this.keys[k]!.stored(writer, terms.term(key)));
       this.build.write(writer, [...keys, ...keptColumns(columns, this.wanted).map((column) => column())]);
     };
   }
@@ -44,9 +44,7 @@ export class MarkedJoin extends HashedSide {
     return (writer, columns) => {
       const { rightKeys, conditions } = this.plan;
       const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.keys);
-      const keys = rightKeys.map((key, k) =>
-        inFormOf(keyTerm(writer, terms.term(key), this.classes[k]), table.shapes[k]!, writer),
-      );
+      const keys = rightKeys.map((key, k) => this.keys[k]!.sought(writer, terms.term(key)));
       for (const key of keys) if (key.nullable) writer.line(`if (${isNull(key)}) continue;`);
       const marks = writer.constant(this, 'marks', () => this.#marks);
       const next = writer.constant(this, 'next', () => index.next);

@@ -5,7 +5,12 @@
  */
 
 import { BatchSizer } from '../../../base/index.ts';
-import { compileExpression, type EvaluationContext, type Expression } from '../../../engine/index.ts';
+import {
+  compileExpression,
+  type EvaluationContext,
+  type Expression,
+  type MemoryTracker,
+} from '../../../engine/index.ts';
 import { type Kernel, KernelState, KernelWriter } from './kernel.ts';
 import type { SortKey } from './sort/sort-words.ts';
 import { type ComputedRows, RowsSource, type Source } from './source.ts';
@@ -98,6 +103,8 @@ export type Sink = (writer: KernelWriter, columns: Columns) => void;
 const ROW_BATCHES = { firstSize: 1024, maxSize: 65_536, slices: 2 };
 
 export interface Pacing {
+  /** Is charged for the values that the loops compute and keep. */
+  readonly memory: MemoryTracker;
   nowMicros(): number;
   /** Called after each call of a loop. Returns a promise if the query should yield. */
   pause(): Promise<unknown> | undefined;
@@ -118,8 +125,8 @@ export function columnsAfter(writer: KernelWriter, { source, steps }: Stream, la
 export async function* drive(
   stream: Stream,
   sink: Sink,
-  { nowMicros, pause }: Pacing,
-  state = new KernelState(),
+  { nowMicros, pause, memory }: Pacing,
+  state = new KernelState(memory),
 ): AsyncGenerator<void, void> {
   const { source, watched = [], maxBatchRows = Number.POSITIVE_INFINITY } = stream;
   const batches = new BatchSizer(ROW_BATCHES);

@@ -4,56 +4,162 @@
  * equivalence class).
  */
 
-import { type Datum, type FieldType, type GroupKey, groupKeyOf } from '../../../engine/index.ts';
+import {
+  type Datum,
+  datumBytes,
+  type FieldType,
+  type GroupKey,
+  groupKeyOf,
+  type MemoryTracker,
+} from '../../../engine/index.ts';
 import { NO_PLACE, type Places, Unfit } from './form.ts';
+import { HashSlots, NOT_FOUND } from './groups/key-table.ts';
+import { TextHasher, type TextOrder, textOrderOf } from './text/text-order.ts';
+import { haveSameBytes, TextCursor, TextList, type TextRun } from './text/text-places.ts';
 
-/** Returns whether the type needs classes. Values of the other types are compared as numbers. */
+/** Returns whether the type needs classes. Values of the other types are compared as numbers if they fit in one. */
 export function hasClasses({ class: typeClass }: FieldType): boolean {
   return !['int', 'real', 'decimal', 'datetime', 'time', 'enum', 'set'].includes(typeClass);
 }
 
-const MAX_CLASSES = 16_000_000;
-const UNKNOWN = -2;
+/**
+ * What a lookup returns. `class` adds a class if necessary, and `known class` returns NOT_FOUND instead. `copy` returns
+ * the place of the value's own copy among the classes, which only strings have.
+ */
+export type Lookup = 'class' | 'known class' | 'copy';
 
-export class ValueClasses implements Places {
-  readonly size = Number.POSITIVE_INFINITY;
-  readonly #keyOf: (value: Datum) => GroupKey;
-  readonly #classes = new Map<GroupKey, number>();
-  /** The first value of each class. */
-  readonly #values: Datum[] = [];
+export interface ValueClasses {
+  over(places: Places, lookup: Lookup): ClassCache;
+  /** Returns the lookup for values that are encoded as numbers. */
+  ofNumbers(box: (number: number) => Datum, lookup: Lookup): (number: number) => number;
+}
 
-  constructor(type: FieldType) {
-    this.#keyOf = groupKeyOf(type);
+export function classesOf(type: FieldType, memory: MemoryTracker): ValueClasses {
+  return type.class === 'string' || type.class === 'bytes'
+    ? new TextClasses(type, memory)
+    : new OtherClasses(type, memory);
+}
+
+/** A block's dictionary has at most this many entries. */
+const CACHED_PLACES = 1 << 16;
+const MAX_CACHED_PLACES = 1 << 18;
+
+/** A direct-mapped cache from places to classes, so that each dictionary entry is looked up once. */
+export class ClassCache {
+  /** Pairs of a place plus 2 and its class. */
+  readonly #pairs: Int32Array;
+  readonly #mask: number;
+  readonly #find: (place: number) => number;
+
+  constructor({ size }: Places, find: (place: number) => number) {
+    const cached = size < MAX_CACHED_PLACES ? 2 ** Math.ceil(Math.log2(size + 1)) : CACHED_PLACES;
+    this.#pairs = new Int32Array(2 * cached);
+    this.#mask = cached - 1;
+    this.#find = find;
   }
 
-  at(place: number): Datum {
-    return this.#values[place]!;
-  }
-
-  #classOf(value: Datum): number {
-    const key = this.#keyOf(value);
-    const known = this.#classes.get(key);
-    if (known !== undefined) return known;
-    const added = this.#values.length;
-    if (added >= MAX_CLASSES) throw new Unfit('too many different keys');
-    this.#values.push(value);
-    this.#classes.set(key, added);
-    return added;
-  }
-
-  /** Returns a function from a position in `places` to its class. NO_PLACE maps to NO_PLACE. */
-  over(places: Places): (place: number) => number {
-    if (places.size === Number.POSITIVE_INFINITY) {
-      return (place) => (place < 0 ? NO_PLACE : this.#classOf(places.at(place)));
+  /** NO_PLACE maps to NO_PLACE. */
+  of(place: number): number {
+    const at = (place & this.#mask) << 1;
+    if (this.#pairs[at] !== place + 2) {
+      this.#pairs[at + 1] = place < 0 ? NO_PLACE : this.#find(place);
+      this.#pairs[at] = place + 2;
     }
-    const classes = new Int32Array(places.size).fill(UNKNOWN);
-    return (place) => {
-      if (place < 0) return NO_PLACE;
-      const known = classes[place]!;
-      if (known !== UNKNOWN) return known;
-      const found = this.#classOf(places.at(place));
-      classes[place] = found;
-      return found;
+    return this.#pairs[at + 1]!;
+  }
+}
+
+const MAP_ENTRY_BYTES = 48;
+/** A Map cannot have more entries. */
+const MAX_CLASSES = 16_000_000;
+
+/** A hash table of copied strings. The class of a string is the place of the first equal one. */
+export class TextClasses extends TextList implements ValueClasses {
+  readonly #order: TextOrder;
+  readonly #index: HashSlots;
+  /** The classes of the strings that equal an earlier one, but have other bytes. */
+  readonly #variants = new Map<number, number>();
+
+  constructor(type: FieldType, memory: MemoryTracker) {
+    super(type.class === 'bytes', memory);
+    this.#order = textOrderOf(type);
+    this.#index = new HashSlots(memory);
+  }
+
+  classOf(copy: number): number {
+    return this.#variants.size === 0 ? copy : (this.#variants.get(copy) ?? copy);
+  }
+
+  over(places: Places, lookup: Lookup): ClassCache {
+    const [cursor, hasher] = [new TextCursor(places), new TextHasher(this.#order)];
+    return new ClassCache(places, (place) => {
+      const run = cursor.seek(place);
+      return this.#find(run, cursor.entry, hasher.hash(run, cursor.entry), lookup);
+    });
+  }
+
+  /** A string is a number only in a column that has nothing but NULL. */
+  ofNumbers(): (number: number) => number {
+    return () => NO_PLACE;
+  }
+
+  #find(run: TextRun, entry: number, hash: number, lookup: Lookup): number {
+    const { slots, shift, mask } = this.#index;
+    let equal = NO_PLACE;
+    let slot = (hash >>> shift) << 1;
+    for (; slots[slot + 1] !== 0; slot = (slot + 2) & mask) {
+      if (slots[slot] !== hash) continue;
+      const copy = slots[slot + 1]! - 1;
+      const own = this.runOf(copy);
+      if (haveSameBytes(run, entry, own, copy - own.first)) return lookup === 'copy' ? copy : this.classOf(copy);
+      if (equal === NO_PLACE && this.#order.areEqual(run, entry, own, copy - own.first)) equal = this.classOf(copy);
+      if (equal !== NO_PLACE && lookup !== 'copy') return equal;
+    }
+    if (lookup === 'known class') return NOT_FOUND;
+    const copy = this.append(run, entry);
+    this.#index.insert(slot, hash, copy);
+    if (equal !== NO_PLACE) {
+      if (this.#variants.size === MAX_CLASSES) throw new Unfit('too many different keys');
+      this.memory.consume(MAP_ENTRY_BYTES);
+      this.#variants.set(copy, equal);
+    }
+    return copy;
+  }
+
+  /** Frees the hash table. The copies remain. */
+  releaseIndex(): void {
+    this.#index.release();
+  }
+}
+
+/** The classes of JSON documents, and of numbers that have no common encoding. */
+class OtherClasses implements ValueClasses {
+  readonly #keyOf: ReturnType<typeof groupKeyOf>;
+  readonly #classes = new Map<GroupKey, number>();
+  readonly #memory: MemoryTracker;
+
+  constructor(type: FieldType, memory: MemoryTracker) {
+    this.#keyOf = groupKeyOf(type);
+    this.#memory = memory;
+  }
+
+  over(places: Places, lookup: Lookup): ClassCache {
+    return new ClassCache(
+      places,
+      this.ofNumbers((place) => places.at(place), lookup),
+    );
+  }
+
+  ofNumbers(box: (number: number) => Datum, lookup: Lookup): (number: number) => number {
+    return (number) => {
+      const key = this.#keyOf(box(number));
+      const known = this.#classes.get(key);
+      if (known !== undefined || lookup === 'known class') return known ?? NOT_FOUND;
+      const added = this.#classes.size;
+      if (added >= MAX_CLASSES) throw new Unfit('too many different keys');
+      this.#memory.consume(MAP_ENTRY_BYTES + datumBytes(key));
+      this.#classes.set(key, added);
+      return added;
     };
   }
 }

@@ -41,10 +41,12 @@ export class ZoneMapFilter {
 
 function mayPassIn(block: BlockView, pack: number, predicate: ColumnPredicate): boolean {
   const summary = block.summary(predicate.column.id);
-  if (summary?.kind !== 'numbers' || predicate.kind === 'text') return true;
+  if ((summary?.kind !== 'numbers' && summary?.kind !== 'wide') || predicate.kind === 'text') return true;
   const [least, greatest] = [summary.packs[2 * pack]!, summary.packs[2 * pack + 1]!];
   if (predicate.kind === 'members') return predicate.members.some((number) => number >= least && number <= greatest);
   const { low, high } = predicate;
+  // The bounds of wide numbers are rounded, so a value may be beyond a constant although its bound equals it.
+  if (summary.kind === 'wide') return greatest >= low.number && least <= high.number;
   const reachesLow = low.isIncluded ? greatest >= low.number : greatest > low.number;
   return reachesLow && (high.isIncluded ? least <= high.number : least < high.number);
 }

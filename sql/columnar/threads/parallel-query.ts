@@ -9,7 +9,7 @@ import type { OperatorWatch } from '../../executor/instrumented-operator.ts';
 import type { HostedStatement } from '../../offload/helper.ts';
 import { pack } from '../../offload/packing.ts';
 import type { PhysicalPlan, PhysicalScan } from '../../plan/physical-plan.ts';
-import { isQuiet } from '../compute/column-predicates.ts';
+import { isQuiet } from '../compute/fixed.ts';
 import { Unfit } from '../compute/form.ts';
 import type { Parallelism, ParallelRun } from '../compute/pipeline/attempt.ts';
 import { isOutOfMemory } from '../compute/pipeline/held-memory.ts';

@@ -23,6 +23,7 @@ test('calls that are fast for long and then slow pass all rows once', async () =
       if (calls === 35) micros += 100_000;
       return micros;
     },
+    memory: { consume: () => {}, release: () => {} },
     pause: () => {
       assert.ok(++calls < 10 * CHUNKS, 'the loop is called without end');
       return undefined;

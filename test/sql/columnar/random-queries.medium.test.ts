@@ -10,6 +10,7 @@ import { SqlHarness } from '../support/sql-harness.ts';
 import { type ColumnarServer, startColumnarServer } from './columnar-server.ts';
 import { startSeveralNodes } from './memory-nodes.ts';
 import { OperatorQueryMaker } from './operator-queries.ts';
+import { TYPED_TABLE, TypedQueryMaker } from './typed-queries.ts';
 
 const QUERIES = Number(process.env['COLUMNAR_QUERIES'] ?? 150);
 const SEED = Number(process.env['COLUMNAR_SEED'] ?? 1);
@@ -54,6 +55,45 @@ test(`random queries over two columnar nodes, seed ${SEED}`, async (context) => 
   context.after(() => server.close());
   await compareAnswers(server, QUERIES);
 });
+
+test(`random queries over wide numbers and collations, seed ${SEED}`, async (context) => {
+  const server = await startColumnarServer(undefined, { ...columnarProgram('small-batches'), copiesMegabytes: 8 });
+  context.after(() => server.close());
+  const sql = SqlHarness.over(server.sql, 1001);
+  const maker = new TypedQueryMaker(new SeededRandom(SEED));
+  await sql.query('create database d');
+  await sql.query('use d');
+  await sql.query(TYPED_TABLE);
+  await sql.query(maker.rows(40));
+  // This row fills the shared dictionaries, so that later blocks get their own.
+  await sql.query("update typed set plain = repeat('z', 600000), padded = repeat('z', 600000) where id = 10");
+  await sql.query('alter table typed set tiflash replica 1');
+  while ((await sql.query('select * from information_schema.tiflash_replica where AVAILABLE = 0')).rows.length > 0) {
+    await pause(realEnv.timers, 20);
+  }
+  await sql.query('delete from typed where id = 10');
+  for (let at = 0; at < QUERIES; at++) {
+    const text = maker.query();
+    await sql.query("set tidb_isolation_read_engines = 'tiflash'");
+    const columns = await exactOutcome(sql, text);
+    await sql.query("set tidb_isolation_read_engines = 'tikv'");
+    assert.deepEqual(columns, await exactOutcome(sql, text), `seed ${SEED}, query ${at}: ${text}`);
+  }
+  assert.deepEqual(server.failures, []);
+});
+
+async function exactOutcome(sql: SqlHarness, text: string): Promise<unknown> {
+  try {
+    const rows = (await sql.query(text)).rows.map((row) => JSON.stringify(row));
+    // A join need not evaluate one side if the other is empty.
+    const isJoin = text.includes(' as b ');
+    const warnings = isJoin ? [] : (await sql.query('show warnings')).rows.map((row) => row.join(' '));
+    return { rows: text.endsWith('order by v, id') ? rows : rows.sort(), warnings: [...new Set(warnings)].sort() };
+  } catch (error) {
+    if (error instanceof SqlError && error.errno !== 1815) return { errno: error.errno };
+    throw error;
+  }
+}
 
 async function compareAnswers(server: Pick<ColumnarServer, 'sql' | 'failures'>, queries: number): Promise<void> {
   const sql = SqlHarness.over(server.sql, 1001);

@@ -65,6 +65,7 @@ export class PipelineBuilder {
     this.evaluation = evaluation;
     this.memory = memory;
     this.pacing = {
+      memory,
       nowMicros: () => evaluation.currentMicros(),
       pause: () => {
         evaluation.checkInterrupted();

@@ -2,7 +2,7 @@
 
 import { compileExpression, type Expression } from '../../../../engine/index.ts';
 import { type PhysicalPlan, physicalChildren } from '../../../plan/physical-plan.ts';
-import { isKnownAggregate } from '../aggregate-states.ts';
+import { isKnownAggregate } from '../group-step.ts';
 import { isKnownWindowFunction } from '../window/functions.ts';
 
 export type PlanOf<Kind extends PhysicalPlan['kind']> = Extract<PhysicalPlan, { readonly kind: Kind }>;

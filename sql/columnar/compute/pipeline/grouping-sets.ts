@@ -14,6 +14,7 @@ import {
   withNullable,
 } from '../../../../engine/index.ts';
 import { NO_PLACE } from '../form.ts';
+import { averagesOf } from '../groups/exact-results.ts';
 import type { ColumnShape } from '../number-rows.ts';
 import { RankedPlaces } from '../sort/place-order.ts';
 import type { ComputedRows } from '../source.ts';
@@ -21,7 +22,6 @@ import { NO_ROWS, newScope, type Stream, streamOf, withStep } from '../stream.ts
 import { NULL_TERM, type Term, TermWriter } from '../term.ts';
 import { ranksOf } from '../text/ranks.ts';
 import { allOf, columnsIn } from '../wanted-columns.ts';
-import { averagesOf } from './averages.ts';
 import { type ComputedColumn, columnsOfRows, rowsOfColumns, withActualBounds } from './buffers.ts';
 import type { Demand, PipelineBuilder } from './builder.ts';
 import { isFused, type PlanOf } from './fusable.ts';
@@ -136,7 +136,7 @@ export async function groupingSetsStream(
   }
   const branches = sets.map((set, number) => {
     const level = levels.get(set)!;
-    const stored = [...level.keys.values(), ...resultsOf(level, plan)];
+    const stored = [...level.keys.values(), ...resultsOf(level, plan, builder)];
     const order = [...level.keys.keys()];
     return withStep(streamOf(rowsOfColumns(stored, level.count)), (writer, own, next) => {
       const keyColumns = plan.groupBy.map(keyOf).map((k) => {
@@ -196,10 +196,16 @@ async function merged(
   };
 }
 
-function resultsOf({ partials, count }: Level, { aggregates }: PlanOf<'aggregate'>): readonly ComputedColumn[] {
+function resultsOf(
+  { partials, count }: Level,
+  { aggregates }: PlanOf<'aggregate'>,
+  { memory }: PipelineBuilder,
+): readonly ComputedColumn[] {
   let next = 0;
   return aggregates.map(({ descriptor: { name, args, type } }) => {
     const first = partials[next++]!;
-    return name === 'avg' ? averagesOf(first, partials[next++]!.values, count, { summed: args[0]!.type, type }) : first;
+    return name === 'avg'
+      ? averagesOf(first, partials[next++]!.values, count, { summed: args[0]!.type, type }, memory)
+      : first;
   });
 }

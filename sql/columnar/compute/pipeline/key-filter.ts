@@ -5,7 +5,7 @@
  */
 
 import type { EvaluationContext, Expression } from '../../../../engine/index.ts';
-import { isQuiet } from '../column-predicates.ts';
+import { isQuiet } from '../fixed.ts';
 import type { HashedSide } from '../join-step.ts';
 import { type Stream, withStep } from '../stream.ts';
 

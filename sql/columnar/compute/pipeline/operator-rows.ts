@@ -1,14 +1,14 @@
 /** Conversions between the batches of ordinary operators and the rows of numbers that generated loops use. */
 
 import type { Batch, Datum, FieldType, MemoryTracker, Operator } from '../../../../engine/index.ts';
-import { boxOf, formOf, unboxTo, ValueList } from '../form.ts';
-import { type ColumnShape, NumberRows } from '../number-rows.ts';
+import { boxOf, type Form, formOf, hasEncoding, NO_PLACE, unboxTo, ValueList } from '../form.ts';
+import { type ColumnShape, type NumberColumn, NumberRows } from '../number-rows.ts';
 import type { ComputedRows } from '../source.ts';
 import type { Pacing } from '../stream.ts';
 
-/** Runs the operator and encodes its rows. Throws Unfit for a value without an encoding. */
+/** Runs the operator and encodes its rows. A column with a value that has no numeric encoding becomes a list. */
 export async function encodeRows(source: Operator, memory: MemoryTracker, { pause }: Pacing): Promise<ComputedRows> {
-  const forms = source.output.map((type) => formOf(type, () => new ValueList()));
+  const forms = source.output.map((type) => formOf(type, () => new ValueList(false, memory)));
   const shapes = forms.map((form): { -readonly [K in keyof ColumnShape]: ColumnShape[K] } => ({
     form,
     nullable: true,
@@ -25,6 +25,7 @@ export async function encodeRows(source: Operator, memory: MemoryTracker, { paus
         const column = rows.columns[c]!;
         const shape = shapes[c]!;
         for (let i = 0; i < batch.length; i++) {
+          if (!hasEncoding(shape.form, values[i]!)) numbersOf[c] = toList(shape, column, rows.count + i, memory);
           const number = numbersOf[c]!(values[i]!);
           column[rows.count + i] = number;
           if (number < shape.least) shape.least = number;
@@ -34,10 +35,29 @@ export async function encodeRows(source: Operator, memory: MemoryTracker, { paus
       rows.count += batch.length;
       await pause();
     }
-    return rows;
+    const columns = rows.columns.map((column, c) => (shapes[c]!.form === forms[c] ? column : new Int32Array(column)));
+    return { count: rows.count, shapes, columns };
   } finally {
     await source.close();
   }
+}
+
+/** Converts the first `count` numbers of a column to places in a new list, and returns the encoder for that list. */
+function toList(
+  shape: { form: Form; least: number; greatest: number },
+  column: NumberColumn,
+  count: number,
+  memory: MemoryTracker,
+): (value: Datum) => number {
+  const box = boxOf(shape.form);
+  Object.assign(shape, {
+    form: { kind: 'place', values: new ValueList(false, memory) },
+    least: NO_PLACE,
+    greatest: count,
+  });
+  const placeOf = unboxTo(shape.form);
+  for (let row = 0; row < count; row++) column[row] = placeOf(box(column[row]!));
+  return placeOf;
 }
 
 /** Decodes the rows as batches of at most `batchRows` rows. */

@@ -4,6 +4,7 @@ import { type FieldType, type MemoryTracker, sortComparatorOf } from '../../../.
 import type { TextEntries } from '../../../../tikv-lite/index.ts';
 import { NO_PLACE, type Places } from '../form.ts';
 import { WidePlaces } from '../wide/wide-places.ts';
+import { TextColumn } from './text-column.ts';
 import { type TextOrder, textOrderOf } from './text-order.ts';
 import { TextList, TextPlaces } from './text-places.ts';
 
@@ -73,14 +74,16 @@ export function ranksOf(
 }
 
 function ranksOfDictionary(values: Places, type: FieldType, count: number): Int32Array | undefined {
-  if (!(values instanceof TextPlaces) || values.size === 0 || values.size === Number.POSITIVE_INFINITY)
+  if (!(values instanceof TextColumn) || values.size === 0 || values.size === Number.POSITIVE_INFINITY)
     return undefined;
-  const { stored } = values.runOf(0);
+  const run = values.runOf(0);
+  const { stored } = run;
   if (stored === undefined) return undefined;
   const order = textOrderOf(type);
   const known = dictionaryRanks.get(stored) ?? new Map<TextOrder, Int32Array>();
   if (!known.has(order) && stored.count <= count * ENTRIES_PER_PLACE) {
-    dictionaryRanks.set(stored, known.set(order, denseRanks(stored.count, placeComparator(values, type))));
+    const ranks = denseRanks(stored.count, (one, other) => order.compare(run, one, run, other));
+    dictionaryRanks.set(stored, known.set(order, ranks));
   }
   return known.get(order);
 }

@@ -9,14 +9,18 @@ import { BLOCK_PLACES, type ColumnReader, PLACE_BITS, RECENT_BLOCKS, RecentBlock
 import { NO_PLACE } from '../form.ts';
 import { TextPlaces, TextRun } from './text-places.ts';
 
-/** The place of the default value, for blocks that are older than the column. No shared dictionary is this large. */
-const MISSING_PLACE = 2 * BLOCK_PLACES;
-const FIRST_BLOCK_PLACE = 3 * BLOCK_PLACES;
 const NO_RUN = TextRun.of('');
+
+/** Returns the first place after the shared dictionary's ranges. It holds the default value, and the blocks follow. */
+function missingPlaceAfter(dictionary: Dictionary | undefined): number {
+  return Math.ceil((dictionary?.texts.length ?? 0) / BLOCK_PLACES) * BLOCK_PLACES;
+}
 
 export class TextColumn extends TextPlaces {
   readonly size: number;
   readonly hasManyBlocks: boolean;
+  /** The place of the first block's first entry. */
+  readonly firstOwn: number;
   readonly #dictionary: Dictionary | undefined;
   readonly #missing: TextRun;
   readonly #runs: RecentBlocks<TextRun>;
@@ -30,10 +34,14 @@ export class TextColumn extends TextPlaces {
     this.size = isShared ? (dictionary?.texts.length ?? 0) : Number.POSITIVE_INFINITY;
     this.hasManyBlocks = !isShared && blocks.length > RECENT_BLOCKS;
     this.#dictionary = dictionary;
-    this.#missing = new TextRun(MISSING_PLACE, TextRun.of((column.originDefault ?? '') as string | Uint8Array), false);
+    this.firstOwn = missingPlaceAfter(dictionary) + BLOCK_PLACES;
+    this.#missing = new TextRun(
+      missingPlaceAfter(dictionary),
+      TextRun.of((column.originDefault ?? '') as string | Uint8Array),
+      false,
+    );
     this.#runs = new RecentBlocks(
-      (block) =>
-        new TextRun(FIRST_BLOCK_PLACE + block * BLOCK_PLACES, blocks[block]!.part(column.id) as TextEntries, true),
+      (block) => new TextRun(this.firstOwn + block * BLOCK_PLACES, blocks[block]!.part(column.id) as TextEntries, true),
     );
   }
 
@@ -46,14 +54,16 @@ export class TextColumn extends TextPlaces {
   }
 
   #find(place: number): TextRun {
-    if (place >= FIRST_BLOCK_PLACE) return this.#runs.get((place - FIRST_BLOCK_PLACE) >>> PLACE_BITS);
-    if (place === MISSING_PLACE) return this.#missing;
+    if (place >= this.firstOwn) return this.#runs.get((place - this.firstOwn) >>> PLACE_BITS);
+    if (place === this.#missing.first) return this.#missing;
     this.#shared ??= new TextRun(0, this.#dictionary!.entries, true);
+    // The dictionary may have grown since the query began.
+    this.#shared.count = Math.min(this.#shared.count, this.#missing.first);
     return this.#shared;
   }
 
   override at(place: number): Datum {
-    return place < MISSING_PLACE ? this.#dictionary!.texts[place]! : super.at(place);
+    return place < this.#missing.first ? this.#dictionary!.texts[place]! : super.at(place);
   }
 }
 
@@ -65,10 +75,10 @@ export function textReader(column: ColumnInfo, blocks: readonly BlockView[]): Co
   const [dictionary, ...others] = new Set(parts.flatMap((part) => (part?.kind === 'codes' ? [part.dictionary] : [])));
   if (others.length > 0) return undefined;
   const value = parts.includes(undefined) ? (column.originDefault ?? null) : null;
-  const missing = value === null ? NO_PLACE : (dictionary?.codeOf(value as string) ?? MISSING_PLACE);
-  const isShared = missing !== MISSING_PLACE && !parts.some((part) => part?.kind === 'texts');
+  const missing = value === null ? NO_PLACE : (dictionary?.codeOf(value as string) ?? missingPlaceAfter(dictionary));
+  const isShared = missing !== missingPlaceAfter(dictionary) && !parts.some((part) => part?.kind === 'texts');
   const values = new TextColumn(column, blocks, dictionary, isShared);
-  const greatest = isShared ? values.size : FIRST_BLOCK_PLACE + blocks.length * BLOCK_PLACES;
+  const greatest = isShared ? values.size : values.firstOwn + blocks.length * BLOCK_PLACES;
   return {
     shape: { form: { kind: 'place', values }, nullable: true, least: NO_PLACE, greatest },
     inBlock: (block) => {
@@ -81,7 +91,7 @@ export function textReader(column: ColumnInfo, blocks: readonly BlockView[]): Co
       if (loading === 'missing') return writer.constant(values, 'missing', () => missing);
       const code = `${arrays.values()}[i]`;
       if (loading === 'shared') return code;
-      const place = `(${code} + base + ${FIRST_BLOCK_PLACE}) | 0`;
+      const place = `(${code} + base + ${values.firstOwn}) | 0`;
       return loading === 'own' ? place : `${code} < 0 ? ${NO_PLACE} : ${place}`;
     },
   };

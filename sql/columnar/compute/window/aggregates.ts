@@ -49,7 +49,7 @@ export function exactSums(values: NumberColumn, { starts, ends }: Ranges, counts
     }
     sums[row] = counts[row] === 0 ? Number.NaN : sum;
   }
-  if (largest > Number.MAX_SAFE_INTEGER) throw new Unfit('a SUM over a window is too large');
+  if (largest > 2 ** 52) throw new Unfit('a SUM over a window is too large');
   return sums;
 }
 

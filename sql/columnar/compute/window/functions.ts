@@ -4,12 +4,11 @@ import {
   compileExpression,
   type EvaluationContext,
   type Expression,
-  type FieldType,
   type MemoryTracker,
   type WindowDescriptor,
 } from '../../../../engine/index.ts';
-import { boxOf, type Form, NO_PLACE, Unfit, unboxTo } from '../form.ts';
-import { averagesOf } from '../pipeline/averages.ts';
+import { boxOf, type Form, NO_PLACE, Unfit } from '../form.ts';
+import { averagesOf, exactColumn, integersOf } from '../groups/exact-results.ts';
 import { type ComputedColumn, withActualBounds } from '../pipeline/buffers.ts';
 import { ranksIn } from '../sort/place-order.ts';
 import { countsOver, exactSums, extremeRows, realSums } from './aggregates.ts';
@@ -71,35 +70,23 @@ export function windowColumn(
         : column.values;
     return picked(column, extremeRows({ shape: column.shape, values: ranks }, frames, name === 'min' ? -1 : 1));
   }
-  return summed(call, asNumbers(column, args[0]!.type, count), rows);
+  return summed(call, column, rows);
 }
 
 function summed(
   { name, args, type }: WindowDescriptor,
   column: ComputedColumn,
-  { count, frames }: WindowRows,
+  { count, frames, memory }: WindowRows,
 ): ComputedColumn {
   const { form } = column.shape;
   const counts = countsOver(column, frames);
   let sums: ComputedColumn;
   if (type.class === 'real' && form.kind === 'real') sums = numbers(REAL, realSums(column.values, frames, counts));
-  else if (type.class === 'decimal' && (form.kind === 'int' || form.kind === 'decimal')) {
-    const scale = form.kind === 'int' ? 0 : form.scale;
-    sums = numbers({ kind: 'decimal', scale }, exactSums(column.values, frames, counts));
+  else if (type.class === 'decimal') {
+    const integers = integersOf(column, args[0]!.type, count, memory);
+    sums = exactColumn({ ...integers, limbs: integers.limbs.map((limb) => exactSums(limb, frames, counts)) }, memory);
   } else throw new Unfit(`the ${name.toUpperCase()} argument has an unsupported encoding`);
-  return name === 'avg' ? averagesOf(sums, counts, count, { summed: args[0]!.type, type }) : sums;
-}
-
-/** Encodes decimals, which may differ in their number of digits, at the scale of their type. */
-function asNumbers(column: ComputedColumn, type: FieldType, count: number): ComputedColumn {
-  const { form } = column.shape;
-  const scale = type.computedScale ?? type.scale;
-  if (type.class !== 'decimal' || (form.kind === 'decimal' && form.scale === scale)) return column;
-  const [box, unbox] = [boxOf(form), unboxTo({ kind: 'decimal', scale })];
-  return numbers(
-    { kind: 'decimal', scale },
-    Float64Array.from(column.values.subarray(0, count), (number) => unbox(box(number))),
-  );
+  return name === 'avg' ? averagesOf(sums, counts, count, { summed: args[0]!.type, type }, memory) : sums;
 }
 
 function numbers(form: Form, values: Int32Array | Float64Array): ComputedColumn {

@@ -10,9 +10,9 @@ import {
   type Datum,
   type EvaluationContext,
   type Expression,
-} from '../../../engine/index.ts';
-import { rewrite } from '../../plan/expressions.ts';
-import { isFixed } from './fixed.ts';
+} from '../../../../engine/index.ts';
+import { rewrite } from '../../../plan/expressions.ts';
+import { isFixed } from '../fixed.ts';
 
 /** With more distinct values than this, caching does not pay. */
 const MAX_VALUES = 4096;

@@ -1,0 +1,181 @@
+/** The aggregates that pick or combine values without adding them: MIN, MAX, ANY_VALUE, BIT_* and APPROX_PERCENTILE. */
+
+import {
+  type AggregateDescriptor,
+  comparatorOf,
+  type Expression,
+  type MemoryTracker,
+} from '../../../../engine/index.ts';
+import { NO_PLACE, Unfit } from '../form.ts';
+import { type ColumnShape, NumberRows, shapeOf } from '../number-rows.ts';
+import type { ComputedColumn } from '../pipeline/buffers.ts';
+import { hasAllDigits, INT, type Term } from '../terms/term-code.ts';
+import { placeComparator, ranksOf } from '../text/ranks.ts';
+import { type TextOrder, textOrderOf } from '../text/text-order.ts';
+import { TextList, TextPlaces } from '../text/text-places.ts';
+import { approximation, evaluated, LIMB, normalized, type Wide, wideOfTerm } from '../wide/limb-code.ts';
+import { WidePlaces } from '../wide/wide-places.ts';
+import { type Accumulators, type GroupResult, unlessNull } from './accumulators.ts';
+import { exactColumn } from './exact-results.ts';
+import type { KeyColumn } from './key-table.ts';
+
+/** Computes MIN, MAX, or ANY_VALUE (the first value that is not NULL). */
+export function extremeOf(states: Accumulators, name: string, arg: Expression): GroupResult {
+  const { writer, terms, operands } = states.row;
+  // MIN and MAX pad their result to the declared scale.
+  const isPadded = name !== 'any_value' && (hasAllDigits(arg) || arg.type.computedScale === undefined);
+  const value = operands.get(`extreme ${isPadded}`, [arg], () => (isPadded ? terms.termOrWide(arg) : terms.value(arg)));
+  const sign = name === 'min' ? '<' : '>';
+  if ('limbs' in value) return wideExtreme(states, name, arg, value);
+  const { form, code } = value;
+  if (form.kind !== 'place') {
+    const update = (column: KeyColumn): string => {
+      const best = states.cell(column);
+      const isBetter = name === 'any_value' ? `${best} !== ${best}` : `!(${best} ${sign}= ${code})`;
+      return unlessNull([value], `if (${isBetter}) ${best} = ${code};`);
+    };
+    const column = states.state(name, [arg], () => states.column(Number.NaN), update);
+    const isAlways = !value.nullable && states.row.group !== undefined;
+    return () => ({ shape: { ...shapeOf(value), nullable: !isAlways }, values: column.values });
+  }
+  const { values } = form;
+  if (name !== 'any_value' && values instanceof WidePlaces)
+    return wideExtreme(states, name, arg, wideOfTerm(writer, value)!);
+  const isCopied = name !== 'any_value' && values instanceof TextPlaces && values.size === Number.POSITIVE_INFINITY;
+  const make = (): { readonly column: KeyColumn<Int32Array>; readonly copies: TextExtreme | undefined } => ({
+    column: states.row.table.addColumn(Int32Array, 1, NO_PLACE),
+    copies: isCopied
+      ? new TextExtreme(values, textOrderOf(arg.type), name === 'min' ? -1 : 1, states.row.memory)
+      : undefined,
+  });
+  const { column, copies } = states.state(name, [arg], make, (state) => {
+    const best = states.cell(state.column);
+    if (name === 'any_value') return `if (${best} < 0) ${best} = ${code};`;
+    if (isCopied)
+      return `if (${code} >= 0) ${best} = ${writer.constant(state, 'copies', () => state.copies)}.better(${best}, ${code});`;
+    const compare = writer.constant(state, 'order', () => {
+      const own = comparatorOf(arg.type);
+      return arg.type.class === 'json'
+        ? (a: number, b: number) => own(values.at(a), values.at(b))
+        : placeComparator(values, arg.type);
+    });
+    return `if (${code} >= 0 && (${best} < 0 || (${code} !== ${best} && ${compare}(${code}, ${best}) ${sign} 0))) ${best} = ${code};`;
+  });
+  return () => {
+    const copied =
+      copies && ({ form: { kind: 'place', values: copies }, least: NO_PLACE, greatest: copies.count } as const);
+    return { shape: { ...shapeOf(value), ...copied, nullable: true }, values: column.values };
+  };
+}
+
+/** Keeps a copy of each string that was the best of its group so far, so that its block need not be read again. */
+class TextExtreme extends TextList {
+  readonly #source: TextPlaces;
+  readonly #order: TextOrder;
+  readonly #sign: number;
+
+  constructor(source: TextPlaces, order: TextOrder, sign: number, memory: MemoryTracker) {
+    super(order.isBinary, memory);
+    this.#source = source;
+    this.#order = order;
+    this.#sign = sign;
+  }
+
+  /** Returns the copy `best`, or a new copy of the source's string if that is better. */
+  better(best: number, place: number): number {
+    const run = this.#source.runOf(place);
+    if (best >= 0) {
+      const own = this.runOf(best);
+      if (this.#order.compare(run, place - run.first, own, best - own.first) * this.#sign <= 0) return best;
+    }
+    return this.append(run, place - run.first);
+  }
+}
+
+function wideExtreme(states: Accumulators, name: string, arg: Expression, value: Wide): GroupResult {
+  const { writer, table, memory } = states.row;
+  const wide = evaluated(writer, normalized(writer, value));
+  const update = (columns: readonly KeyColumn[]): string => {
+    const best = columns.map((column) => states.cell(column));
+    const difference = approximation({
+      limbs: wide.limbs.map((limb, k) => ({ ...limb, code: `(${limb.code} - ${best[k]})` })),
+    });
+    // The difference is NaN while the group has no value.
+    const stores = wide.limbs.map(({ code }, k) => `${best[k]} = ${code};`);
+    return unlessNull([wide], `if (!(${difference} ${name === 'min' ? '>=' : '<='} 0)) { ${stores.join(' ')} }`);
+  };
+  const columns = states.state(name, [arg], () => wide.limbs.map(() => states.column(Number.NaN)), update);
+  return () => exactColumn({ count: table.count, form: wide.form, limbs: columns.map(({ values }) => values) }, memory);
+}
+
+/** Computes BIT_AND, BIT_OR or BIT_XOR on the two halves of 64 bits. */
+export function bitsOf(states: Accumulators, { name, args }: AggregateDescriptor): GroupResult {
+  const { writer, table, memory } = states.row;
+  const operand = states.operand(args[0]!);
+  if (!('limbs' in operand)) throw new Unfit('the argument of a bit aggregate has an unsupported encoding');
+  const wide = evaluated(writer, normalized(writer, operand, 2));
+  const operator = { bit_and: '&', bit_or: '|' }[name] ?? '^';
+  const update = (columns: readonly KeyColumn[]): string =>
+    unlessNull(
+      [wide],
+      columns
+        .map((column) => states.cell(column))
+        .map((cell, k) => `${cell} = (${cell} ${operator} ${wide.limbs[k]!.code}) >>> 0;`)
+        .join(' '),
+    );
+  const columns = states.state(
+    name,
+    args,
+    () => [0, 1].map(() => states.column(name === 'bit_and' ? LIMB - 1 : 0)),
+    update,
+  );
+  return () =>
+    exactColumn({ count: table.count, form: { kind: 'int' }, limbs: columns.map(({ values }) => values) }, memory);
+}
+
+/** The values of all groups, in the order of the rows. */
+class GroupValues extends NumberRows {
+  add(group: number, value: number): void {
+    if (this.count === this.capacity) this.grow();
+    this.columns[0]![this.count] = group;
+    this.columns[1]![this.count++] = value;
+  }
+}
+
+const GROUP: ColumnShape = { form: INT, nullable: false, least: 0, greatest: 2 ** 30 };
+
+/** Computes APPROX_PERCENTILE exactly, as the engine does: the least value that is not below that share of the values. */
+export function percentileOf(states: Accumulators, { args }: AggregateDescriptor): GroupResult {
+  const { writer, terms, table, memory, operands, group = '0' } = states.row;
+  const arg = args[0]!;
+  const percent = terms.tryTerm(args[1]!)?.least ?? Number.NaN;
+  if (!(percent >= 1 && percent <= 100)) throw new Unfit('the percentage is out of range');
+  const term: Term = operands.get('percentile', [arg], () => terms.value(arg));
+  const rows = states.state(
+    'percentile',
+    [arg],
+    () => new GroupValues([GROUP, shapeOf(term)], memory),
+    (own) => unlessNull([term], `${writer.constant(own, 'values', () => own)}.add(${group}, ${term.code});`),
+  );
+  return (): ComputedColumn => {
+    const [groups, values] = rows.columns as [Int32Array, Int32Array | Float64Array];
+    const { form } = term;
+    const keys = form.kind === 'place' ? ranksOf(values, rows.count, form.values, arg.type, memory) : values;
+    memory.consume(12 * (rows.count + table.count));
+    // A counting sort brings the values of each group together.
+    const ends = new Int32Array(table.count + 1);
+    for (let row = 0; row < rows.count; row++) ends[groups[row]! + 1]!++;
+    for (let at = 1; at <= table.count; at++) ends[at]! += ends[at - 1]!;
+    const sorted = new Float64Array(rows.count);
+    for (let row = 0; row < rows.count; row++) sorted[ends[groups[row]!]!++] = keys[row]!;
+    const found = new Float64Array(table.count).map((_, at) => {
+      const own = sorted.subarray(ends[at - 1] ?? 0, ends[at]).sort();
+      return own[Math.ceil((own.length * percent) / 100) - 1] ?? Number.NaN;
+    });
+    const shape = { ...shapeOf(term), nullable: true };
+    if (form.kind !== 'place') return { shape, values: found };
+    const places = new Int32Array(rows.count);
+    for (let row = 0; row < rows.count; row++) places[keys[row]!] = values[row]!;
+    return { shape, values: Int32Array.from(found, (rank) => places[rank] ?? NO_PLACE) };
+  };
+}

@@ -1,0 +1,98 @@
+/** Numbers the distinct values of several columns, for GROUP BY and for the DISTINCT of an aggregate. */
+
+import type { FieldType, MemoryTracker } from '../../../../engine/index.ts';
+import type { KernelWriter } from '../kernel.ts';
+import type { ComputedColumn } from '../pipeline/buffers.ts';
+import type { Term } from '../terms/term-code.ts';
+import type { Wide } from '../wide/limb-code.ts';
+import { type KeyColumn, KeyTable } from './key-table.ts';
+import { KeyEncoder, type KeyWords } from './key-words.ts';
+
+/** Keys are indexed directly, without hashing, if there are at most this many combinations in total or per expected row. */
+const FEW_COMBINATIONS = 65_536;
+const COMBINATIONS_PER_ROW = 2;
+const MAX_COMBINATIONS = 1 << 24;
+/** For strings, the direct index is only a cache in front of the hash table. A large one would not pay. */
+const MAX_CACHED_COMBINATIONS = 1 << 20;
+
+export class KeyIndex {
+  readonly #encoders: readonly KeyEncoder[];
+  readonly #memory: MemoryTracker;
+  readonly #expectedRows: number;
+  /** The keys and their table. They are created by the first loop, because their width depends on the encodings. */
+  #found:
+    | {
+        readonly table: KeyTable;
+        readonly keys: readonly KeyWords[];
+        readonly places: readonly (KeyColumn<Int32Array> | undefined)[];
+      }
+    | undefined;
+
+  constructor(types: readonly FieldType[], expectedRows: number, memory: MemoryTracker) {
+    this.#encoders = types.map((type) => new KeyEncoder(type, memory));
+    this.#expectedRows = expectedRows;
+    this.#memory = memory;
+  }
+
+  /** Undefined if no loop was generated. */
+  get table(): KeyTable | undefined {
+    return this.#found?.table;
+  }
+
+  /** Encodes the keys of a row. `isDecoded` must be true if `decode` will be called. */
+  encode(writer: KernelWriter, values: readonly (Term | Wide)[], isDecoded: boolean): readonly KeyWords[] {
+    const keys = values.map((value, k) => this.#encoders[k]!.encode(writer, value));
+    if (this.#found === undefined) {
+      const table = new KeyTable(keys.flatMap(({ words }) => words).length, this.#memory);
+      const places = keys.map(({ place }) =>
+        isDecoded && place !== undefined ? table.addColumn(Int32Array) : undefined,
+      );
+      this.#found = { table, keys, places };
+    }
+    return keys;
+  }
+
+  /** Returns statements that declare the variable `number` with the number of the keys, and run `whenNew` if they are new. */
+  lookup(writer: KernelWriter, keys: readonly KeyWords[], number: string, whenNew = ''): string {
+    const { table, places } = this.#found!;
+    const stores = places.flatMap((column, k) =>
+      column === undefined ? [] : [`${table.arrayIn(writer, column)}[${number}] = ${keys[k]!.place};`],
+    );
+    const added = `${stores.join(' ')} ${whenNew}`;
+    const codes = keys.flatMap(({ words }) => words);
+    const words = codes.map(() => writer.name());
+    const setup = `${keys.map((key) => key.setup ?? '').join(' ')} const ${words.map((word, k) => `${word} = ${codes[k]}`).join(', ')};`;
+    const hasClasses = keys.some(({ place }) => place !== undefined);
+    const size = keys.reduce((product, { domain }) => product * (domain?.size ?? Number.POSITIVE_INFINITY), 1);
+    const most = Math.min(
+      hasClasses ? MAX_CACHED_COMBINATIONS : MAX_COMBINATIONS,
+      this.#expectedRows * COMBINATIONS_PER_ROW,
+    );
+    const isDirect = size <= Math.max(FEW_COMBINATIONS, most);
+    let search: string;
+    if (isDirect && !hasClasses) search = `${table.addition(writer, number, words)} ${added}`;
+    else if (hasClasses && keys.length === 1) {
+      const find = `${number} = ${writer.constant(table, 'table', () => table)}.denseNumber(${words[0]});`;
+      search = `${find} if (${number} < 0) { ${table.addition(writer, number, words, `addDense(${words[0]})`)} ${added} }`;
+    } else search = table.lookup(writer, number, words, added);
+    if (!isDirect) return `let ${number}; ${setup}\n${search}`;
+    const [direct, at] = [writer.constant(table, 'direct', () => table.directIndex(size)), writer.name()];
+    const index = keys
+      .map(({ domain }) => domain!)
+      .reduce((high, low, k) => (k === 0 ? low.index : `(${high}) * ${low.size} + ${low.index}`), '');
+    return `const ${at} = ${index}; let ${number} = ${direct}[${at}] - 1;\nif (${number} < 0) { ${setup}\n${search}\n${direct}[${at}] = ${number} + 1; }`;
+  }
+
+  /** Returns the values of each key column, by number. No lookup may follow. */
+  decode(): readonly ComputedColumn[] {
+    const { table, keys, places } = this.#found!;
+    table.releaseIndex();
+    let next = 0;
+    return keys.map((key, k) => {
+      const offset = next;
+      next += key.words.length;
+      const { values: words, width: stride } = table.words;
+      return key.decode({ words, stride, offset, count: table.count, places: places[k]?.values });
+    });
+  }
+}

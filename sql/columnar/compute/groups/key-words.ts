@@ -1,0 +1,197 @@
+/** Encodes the values of a group key as 32-bit words that are equal exactly if the values are, and decodes them again. */
+
+import type { FieldType, MemoryTracker } from '../../../../engine/index.ts';
+import { NO_PLACE } from '../form.ts';
+import type { KernelWriter } from '../kernel.ts';
+import { isNarrow, shapeOf } from '../number-rows.ts';
+import type { ComputedColumn } from '../pipeline/buffers.ts';
+import { domainOf, isNull, magnitudeOf, rangeOf, type Term } from '../terms/term-code.ts';
+import { classesOf, TextClasses, type ValueClasses } from '../value-classes.ts';
+import { evaluated, LIMB, normalized, shapeOfWide, type Wide, wideOfTerm } from '../wide/limb-code.ts';
+import { MAX_DIVIDEND } from '../wide/long-division.ts';
+import { WidePlaces, type WideShape } from '../wide/wide-places.ts';
+
+/** The words of one key column, for all groups. Word k of group g is `words[g * stride + offset + k]`. */
+export interface StoredWords {
+  readonly words: Int32Array;
+  readonly stride: number;
+  readonly offset: number;
+  readonly count: number;
+  /** For a key that has `place`, that of each group's first row. */
+  readonly places: Int32Array | undefined;
+}
+
+export interface KeyWords {
+  /** Statements that precede the words. They are skipped if `domain` finds the group. */
+  readonly setup?: string;
+  readonly words: readonly string[];
+  /** Code for a small index, if the key has few possible values. */
+  readonly domain?: { readonly index: string; readonly size: number } | undefined;
+  /** For a key whose word is a class, code for the place of the row's own value. Classes are numbered densely. */
+  readonly place?: string;
+  decode(stored: StoredWords): ComputedColumn;
+}
+
+const MAX_DOMAIN = 1 << 24;
+/** The second word of a NULL. No safe integer and no finite double has it. */
+const NULL_HIGH = 0x7ff00000;
+const double = new Float64Array(1);
+const halves = new Int32Array(double.buffer);
+
+/** One column of a key, in all loops of a pipeline. */
+export class KeyEncoder {
+  readonly #type: FieldType;
+  readonly #memory: MemoryTracker;
+  #classes: ValueClasses | undefined;
+
+  constructor(type: FieldType, memory: MemoryTracker) {
+    this.#type = type;
+    this.#memory = memory;
+  }
+
+  encode(writer: KernelWriter, key: Term | Wide): KeyWords {
+    if ('limbs' in key) return this.#wide(writer, key);
+    const { form } = key;
+    if (form.kind !== 'place') return this.#number(writer, key);
+    if (form.values instanceof WidePlaces) return this.#wide(writer, wideOfTerm(writer, key)!);
+    this.#classes ??= classesOf(this.#type, this.#memory);
+    const classes = this.#classes;
+    // The strings of a block are copied, so that the result need not read the block again.
+    const isCopied = classes instanceof TextClasses && form.values.size === Number.POSITIVE_INFINITY;
+    const found = `${writer.constant(this, 'classes', () => classes.over(form.values, isCopied ? 'copy' : 'class'))}.of(${key.code})`;
+    if (!isCopied) {
+      const size = domainOf(key, MAX_DOMAIN)?.size;
+      const domain = size === undefined ? undefined : { index: `(${key.code} + 1)`, size };
+      return {
+        words: [found],
+        domain,
+        place: key.code,
+        decode: ({ places }) => ({ shape: shapeOf(key), values: places! }),
+      };
+    }
+    const copy = writer.name();
+    return {
+      setup: `const ${copy} = ${found};`,
+      words: [`${writer.constant(this, 'copies', () => classes)}.classOf(${copy})`],
+      place: copy,
+      decode: ({ places }) => {
+        classes.releaseIndex();
+        const shape = {
+          form: { kind: 'place', values: classes },
+          nullable: key.nullable,
+          least: NO_PLACE,
+          greatest: classes.count,
+        } as const;
+        return { shape, values: places! };
+      },
+    };
+  }
+
+  #number(writer: KernelWriter, key: Term): KeyWords {
+    const { code, form, nullable } = key;
+    const [least, greatest] = rangeOf(key);
+    const orNull = (value: string, missing: string): string =>
+      nullable ? `(${isNull(key)} ? ${missing} : ${value})` : value;
+    if (form.kind === 'real') {
+      const [bits, words] = [
+        writer.constant(double, 'double', () => double),
+        writer.constant(halves, 'halves', () => halves),
+      ];
+      // Adding 0 turns −0 into 0.
+      const setup = `${bits}[0] = ${orNull(`${code} + 0`, 'Infinity')};`;
+      const [low, high] = [writer.name(), writer.name()];
+      return {
+        setup: `${setup} const ${low} = ${words}[0], ${high} = ${words}[1];`,
+        words: [low, high],
+        decode: (stored) => this.#decoded(key, stored, realAt),
+      };
+    }
+    if (greatest - least >= LIMB - 1 || magnitudeOf(key) > MAX_DIVIDEND) {
+      const words = [`${code} | 0`, orNull(`Math.floor(${code} / ${LIMB}) | 0`, `${NULL_HIGH}`)];
+      return { words, decode: (stored) => this.#decoded(key, stored, integerAt) };
+    }
+    // NULL is the number after the greatest one.
+    const value = nullable
+      ? writer.bind(
+          orNull(
+            code,
+            writer.constant(this, 'null', () => greatest + 1),
+          ),
+        )
+      : code;
+    const size = greatest - least + (nullable ? 2 : 1);
+    const valueAt = (words: Int32Array, at: number): number => {
+      const number = least + ((words[at]! - least) >>> 0);
+      return number > greatest ? Number.NaN : number;
+    };
+    return {
+      words: [`${value} | 0`],
+      domain:
+        size < MAX_DOMAIN
+          ? { index: `((${value} - ${writer.constant(this, 'least', () => least)}) | 0)`, size }
+          : undefined,
+      decode: (stored) =>
+        stored.stride === 1 && isNarrow(key)
+          ? { shape: shapeOf(key), values: stored.words }
+          : this.#decoded(key, stored, valueAt),
+    };
+  }
+
+  #decoded(
+    key: Term,
+    { words, stride, offset, count }: StoredWords,
+    valueAt: (words: Int32Array, at: number) => number,
+  ): ComputedColumn {
+    this.#memory.consume(count * (isNarrow(key) ? 4 : 8));
+    const values = isNarrow(key) ? new Int32Array(count) : new Float64Array(count);
+    for (let group = 0; group < count; group++) values[group] = valueAt(words, group * stride + offset);
+    return { shape: shapeOf(key), values };
+  }
+
+  #wide(writer: KernelWriter, key: Wide): KeyWords {
+    const wide = evaluated(writer, normalized(writer, key, 2));
+    const nullable = wide.isNull !== 'false';
+    const words = wide.limbs.map(({ code }) => (nullable ? `(${wide.isNull} ? 0 : ${code} | 0)` : `${code} | 0`));
+    return {
+      words: nullable ? [...words, `(${wide.isNull} ? 1 : 0)`] : words,
+      decode: (stored) => {
+        const { count, stride, offset } = stored;
+        this.#memory.consume(4 * count);
+        const places = new Int32Array(count);
+        for (let group = 0; group < count; group++) {
+          places[group] = nullable && stored.words[group * stride + offset + words.length] === 1 ? NO_PLACE : group;
+        }
+        const values = new WideKeys(shapeOfWide(wide), stored);
+        return {
+          shape: { form: { kind: 'place', values }, nullable, least: NO_PLACE, greatest: count },
+          values: places,
+        };
+      },
+    };
+  }
+}
+
+function realAt(words: Int32Array, at: number): number {
+  halves[0] = words[at]!;
+  halves[1] = words[at + 1]!;
+  return double[0] === Number.POSITIVE_INFINITY ? Number.NaN : double[0]!;
+}
+
+function integerAt(words: Int32Array, at: number): number {
+  return words[at + 1] === NULL_HIGH ? Number.NaN : words[at + 1]! * LIMB + (words[at]! >>> 0);
+}
+
+/** The wide keys of a hash table, which are read where they are. A place is the number of a group. */
+class WideKeys extends WidePlaces {
+  readonly #stored: StoredWords;
+
+  constructor(shape: WideShape, stored: StoredWords) {
+    super(shape);
+    this.#stored = stored;
+  }
+
+  limb(place: number, k: number): number {
+    const { words, stride, offset } = this.#stored;
+    return place < 0 ? 0 : words[place * stride + offset + k]!;
+  }
+}

@@ -1,0 +1,196 @@
+/** COUNT, SUM and AVG, the merging of their partial results, and variance. */
+
+import type { AggregateDescriptor, Expression } from '../../../../engine/index.ts';
+import { isFixed } from '../fixed.ts';
+import { Unfit } from '../form.ts';
+import type { ComputedColumn } from '../pipeline/buffers.ts';
+import { INT, isSameForm, REAL, type Term, UNBOUND } from '../terms/term-code.ts';
+import { evaluated, sizeOf, withSmallLimbs } from '../wide/limb-code.ts';
+import { type Accumulators, type GroupResult, isNullCode, unlessNull } from './accumulators.ts';
+import { averagesOf, CARRY_BYTES, exactColumn } from './exact-results.ts';
+import type { KeyColumn } from './key-table.ts';
+
+/** An accumulator is moved to a bigint above this, so that it stays exact when a limb is added. */
+const MAX_SUM = 2 ** 52;
+/** Larger values are split into limbs, so that an accumulator takes thousands of them before it overflows. */
+const MAX_ADDED = 2 ** 40;
+/** No query has enough rows for a sum of such small values to overflow. */
+const SMALL = 2 ** 11;
+/** The engine raises an error for a sum with more than 65 digits. */
+const MAX_MAGNITUDE = 1e64;
+
+export function countOf(states: Accumulators, args: readonly Expression[]): GroupResult {
+  const { table, memory } = states.row;
+  const counts = states.count(args);
+  return () => exactColumn({ count: table.count, form: INT as { kind: 'int' }, limbs: [counts.values] }, memory);
+}
+
+/** Adds up partial counts. */
+export function mergedCountOf(states: Accumulators, arg: Expression): GroupResult {
+  const sum = exactSumOf(states, arg, undefined);
+  return () => {
+    const { shape, values } = sum();
+    return { shape: { ...shape, form: INT }, values };
+  };
+}
+
+export function sumOf(states: Accumulators, { name, args, type }: AggregateDescriptor): GroupResult {
+  const { table, memory, group } = states.row;
+  const arg = args[0]!;
+  const base = offsetOf(states, arg)?.base ?? arg;
+  // A group always has rows, so its sum is NULL only if all values are NULL.
+  const isAlways = name === 'sum' && group !== undefined && base === arg && isNullCode(states.operand(arg)) === 'false';
+  const counts = isAlways ? undefined : states.count([base]);
+  const sum = type.class === 'real' ? realSumOf(states, arg, counts) : exactSumOf(states, arg, counts);
+  if (name === 'sum') return sum;
+  const merged = name === 'avg merge' ? mergedCountOf(states, args[1]!) : undefined;
+  return () => averagesOf(sum(), merged?.().values ?? counts!.values, table.count, { summed: arg.type, type }, memory);
+}
+
+/** Splits `x + constant`, so that the sums of one value with different constants share the accumulator of the value. */
+function offsetOf(
+  { row: { terms } }: Accumulators,
+  arg: Expression,
+): { readonly base: Expression; readonly offset: number } | undefined {
+  if (arg.kind !== 'call' || (arg.name !== '+' && arg.name !== '-') || arg.type.unsigned) return undefined;
+  const [base, constant] = arg.args as [Expression, Expression];
+  if (arg.type.class === 'real' || base.kind !== 'column' || !isFixed(constant)) return undefined;
+  const [whole, value, added] = [arg, base, constant].map((expression) => terms.tryTerm(expression));
+  if (
+    whole === undefined ||
+    value === undefined ||
+    added === undefined ||
+    added.nullable ||
+    added.least !== added.greatest
+  )
+    return undefined;
+  if (!isSameForm(whole.form, value.form) || !isSameForm(whole.form, added.form)) return undefined;
+  return { base, offset: arg.name === '+' ? added.least : -added.least };
+}
+
+/** The sums of each limb, and the parts of them that were moved to a bigint. */
+class Totals {
+  readonly limbs: readonly KeyColumn<Float64Array>[];
+  readonly carries = new Map<number, bigint>();
+  readonly #states: Accumulators;
+
+  constructor(states: Accumulators, limbCount: number) {
+    this.limbs = Array.from({ length: limbCount }, () => states.column());
+    this.#states = states;
+  }
+
+  /** Moves the sum of limb `k` into the group's carry. Returns 0, the accumulator's new value. */
+  carry(k: number, group: number, sum: number): number {
+    if (!this.carries.has(group)) this.#states.row.memory.consume(CARRY_BYTES);
+    this.carries.set(group, (this.carries.get(group) ?? 0n) + (BigInt(sum) << BigInt(32 * k)));
+    return 0;
+  }
+}
+
+/** Without `counts`, a group that has only NULLs gets the sum 0. */
+function exactSumOf(states: Accumulators, arg: Expression, counts: KeyColumn | undefined): GroupResult {
+  const { writer, table, memory, group = '0' } = states.row;
+  const { base, offset } = (counts && offsetOf(states, arg)) ?? { base: arg, offset: 0 };
+  const operand = states.operand(base);
+  if (!('limbs' in operand)) throw new Unfit('the SUM argument has an unsupported encoding');
+  const wide = states.row.operands.get('summed', [base], () =>
+    evaluated(writer, withSmallLimbs(writer, operand, MAX_ADDED)),
+  );
+  const update = (totals: Totals): string => {
+    const additions = wide.limbs.map((limb, k) => {
+      const cell = states.cell(totals.limbs[k]!);
+      if (sizeOf(limb) <= SMALL) return `${cell} += ${limb.code};`;
+      const sum = writer.name();
+      const isLarge = limb.least >= 0 ? `${sum} > ${MAX_SUM}` : `Math.abs(${sum}) > ${MAX_SUM}`;
+      const carry = `${writer.constant(totals, 'totals', () => totals)}.carry(${k}, ${group}, ${sum})`;
+      return `const ${sum} = ${cell} + ${limb.code}; ${cell} = ${isLarge} ? +${carry} : ${sum};`;
+    });
+    return unlessNull([wide], additions.join(' '));
+  };
+  const totals = states.state('sum', [base], () => new Totals(states, wide.limbs.length), update);
+  const form = { kind: 'decimal', scale: wide.form.kind === 'decimal' ? wide.form.scale : 0 } as const;
+  return () => {
+    const { count } = table;
+    const limbs = totals.limbs.map(({ values }) => values);
+    const carries = new Map(totals.carries);
+    if (offset !== 0) {
+      memory.consume(8 * count);
+      limbs[0] = limbs[0]!.slice(0, count);
+      for (let row = 0; row < count; row++) {
+        const added = offset * counts!.values[row]!;
+        if (Math.abs(added) + Math.abs(limbs[0][row]!) > MAX_SUM) {
+          carries.set(row, (carries.get(row) ?? 0n) + BigInt(offset) * BigInt(counts!.values[row]!));
+        } else limbs[0][row]! += added;
+      }
+    }
+    markEmpty(limbs[0]!, counts, count);
+    const column = exactColumn({ count, form, limbs, carries }, memory);
+    if (column.magnitude > MAX_MAGNITUDE) throw new Unfit('a DECIMAL may be out of range');
+    return column;
+  };
+}
+
+function markEmpty(sums: Float64Array, counts: KeyColumn | undefined, count: number): void {
+  if (counts === undefined) return;
+  const { values } = counts;
+  for (let group = 0; group < count; group++) if (values[group] === 0) sums[group] = Number.NaN;
+}
+
+function realOperand(states: Accumulators, arg: Expression): Term {
+  const term = states.operand(arg);
+  if ('limbs' in term || term.form.kind === 'place') throw new Unfit('the DOUBLE argument has an unsupported encoding');
+  return term;
+}
+
+function realColumn(values: Float64Array): ComputedColumn {
+  return { shape: { form: REAL, nullable: true, ...UNBOUND }, values };
+}
+
+function realSumOf(states: Accumulators, arg: Expression, counts: KeyColumn | undefined): GroupResult {
+  const term = realOperand(states, arg);
+  const sums = states.state(
+    'real sum',
+    [arg],
+    () => states.column(),
+    (column) => unlessNull([term], `${states.cell(column)} += ${term.code};`),
+  );
+  return () => {
+    const { count } = states.row.table;
+    for (let group = 0; group < count; group++) {
+      if (!Number.isFinite(sums.values[group]) && counts?.values[group] !== 0) throw new Unfit('a DOUBLE out of range');
+    }
+    markEmpty(sums.values, counts, count);
+    return realColumn(sums.values);
+  };
+}
+
+/** Computes variance and standard deviation with Welford's algorithm, in the same steps as the engine. */
+export function varianceOf(states: Accumulators, { name, args }: AggregateDescriptor): GroupResult {
+  const { writer, table, memory } = states.row;
+  const term = realOperand(states, args[0]!);
+  const update = (columns: readonly KeyColumn[]): string => {
+    const [count, mean, squares] = columns.map((column) => states.cell(column));
+    const [x, distance] = [term.code, writer.name()];
+    return unlessNull(
+      [term],
+      `const ${distance} = ${x} - ${mean}; ${mean} += ${distance} / ++${count}; ${squares} += ${distance} * (${x} - ${mean});`,
+    );
+  };
+  const [counts, , squares] = states.state(
+    'variance',
+    args,
+    () => [states.column(), states.column(), states.column()] as const,
+    update,
+  );
+  return () => {
+    memory.consume(8 * table.count);
+    const values = new Float64Array(table.count);
+    for (let group = 0; group < table.count; group++) {
+      const degrees = counts.values[group]! - (name.endsWith('_samp') ? 1 : 0);
+      if (!Number.isFinite(squares.values[group])) throw new Unfit('a DOUBLE out of range');
+      const variance = degrees <= 0 ? Number.NaN : squares.values[group]! / degrees;
+      values[group] = name.startsWith('stddev') ? Math.sqrt(variance) : variance;
+    }
+    return realColumn(values);
+  };
+}

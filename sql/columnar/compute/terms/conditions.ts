@@ -1,0 +1,177 @@
+/** Compiles conditions to JavaScript booleans. Three-valued logic needs two of them: one for TRUE, and one for FALSE. */
+
+import type { CallExpression, Expression } from '../../../../engine/index.ts';
+import type { NumberForm } from '../../../../tikv-lite/index.ts';
+import { isFixed } from '../fixed.ts';
+import { comparableNumber, flooredInteger } from '../form.ts';
+import { FALSE, TRUE } from '../text/entry-test.ts';
+import { after, approximation, negated, normalized, sumOf, type Wide, wideOfInteger } from '../wide/limb-code.ts';
+import { alike } from '../wide/wide-calls.ts';
+import { boxedTruth } from './boxed.ts';
+import { atMidnight } from './dates.ts';
+import { padded } from './numbers.ts';
+import { domainOf, isNull, isSameForm, type Term, type TermContext, UNBOUND, withValues } from './term-code.ts';
+import { textTruth } from './texts.ts';
+
+/** For each comparison, the operators that test whether it is TRUE and whether it is FALSE. */
+const OPERATORS: Readonly<Record<string, readonly [string, string]>> = {
+  '=': ['===', '!=='],
+  '<>': ['!==', '==='],
+  '<': ['<', '>='],
+  '<=': ['<=', '>'],
+  '>': ['>', '<='],
+  '>=': ['>=', '<'],
+};
+/** A longer IN list is searched in a set. */
+const FEW_ITEMS = 16;
+
+export function isCondition({ name }: CallExpression): boolean {
+  return name in OPERATORS || ['and', 'or', 'not', 'is null', 'in', 'like', '<=>'].includes(name);
+}
+
+export function condition(context: TermContext, expression: Expression, wanted: boolean): string {
+  const native = expression.kind === 'call' ? nativeCondition(context, expression, wanted) : undefined;
+  if (native !== undefined) return native;
+  const term = expression.kind === 'call' && isCondition(expression) ? undefined : context.tryTerm(expression);
+  if (term?.form.kind === 'int' && expression.type.class === 'int') {
+    return wanted ? `(Math.abs(${term.code}) > 0)` : `(${term.code} === 0)`;
+  }
+  return `(${boxedTruth(context, expression)} === ${wanted ? TRUE : FALSE})`;
+}
+
+function nativeCondition(context: TermContext, call: CallExpression, wanted: boolean): string | undefined {
+  const { name, args } = call;
+  const [first, second] = args as [Expression, Expression];
+  if (name === 'and' || name === 'or') {
+    const isAll = (name === 'and') === wanted;
+    return `(${args.map((arg) => condition(context, arg, wanted)).join(isAll ? ' && ' : ' || ')})`;
+  }
+  if (name === 'not') return condition(context, first, !wanted);
+  if (name === 'is null') {
+    const term = context.tryTerm(first);
+    return (
+      term && `${wanted ? '' : '!'}${withValues(context.writer, [term.code], (code) => isNull({ ...term, code }))}`
+    );
+  }
+  if (name === 'in') return membership(context, call, wanted);
+  const { effects } = context;
+  const text = textTruth(context, call);
+  if (text !== undefined && effects === context.effects) {
+    const truth = name === 'like' ? `(${text} || ${boxedTruth(context, call)})` : text;
+    context.effects = effects;
+    return `(${truth} === ${wanted ? TRUE : FALSE})`;
+  }
+  const operator = OPERATORS[name]?.[wanted ? 0 : 1];
+  if ((operator === undefined && name !== '<=>') || (isFixed(first) && isFixed(second))) return undefined;
+  const terms = compared(context, first, second);
+  if (terms === undefined) return operator && wideComparison(context, first, second, operator);
+  return withValues(context.writer, [terms[0].code, terms[1].code], (x, y) => {
+    if (operator === undefined) return `${wanted ? '' : '!'}(${x} === ${y} || (${x} !== ${x} && ${y} !== ${y}))`;
+    // NaN (NULL) is unequal to everything, so it must be excluded explicitly.
+    const present = operator === '!==' ? [x, y].filter((_, at) => terms[at]!.nullable) : [];
+    return [`${x} ${operator} ${y}`, ...present.map((code) => `${code} === ${code}`)].join(' && ');
+  });
+}
+
+/** Returns both operands in a common numeric form, or undefined if there is none. */
+function compared(context: TermContext, left: Expression, right: Expression): readonly [Term, Term] | undefined {
+  if (isFixed(left)) return compared(context, right, left)?.toReversed() as [Term, Term] | undefined;
+  // A memoized function beside a constant is better memoized together with the comparison.
+  const one = isFixed(right) ? context.tryTerm(left) : context.operand(left);
+  if (one === undefined || one.form.kind === 'place') return undefined;
+  const other = isFixed(right) ? beside(context, right, one.form) : context.operand(right);
+  if (other === undefined) return undefined;
+  const [a, b] = [inFormOf(one, other), inFormOf(other, one)];
+  return a && b && isSameForm(a.form, b.form) ? [a, b] : undefined;
+}
+
+/** Converts the term to the form of `other` if that is finer. */
+function inFormOf(term: Term, { form }: Term): Term | undefined {
+  if (term.form.kind === 'decimal' && form.kind === 'decimal')
+    return padded(term, Math.max(term.form.scale, form.scale));
+  return term.form.kind === 'date' && form.kind === 'datetime' ? atMidnight(term, form.digits) : term;
+}
+
+/** Encodes a constant expression for comparison with numbers of `form`. */
+function beside(context: TermContext, expression: Expression, form: NumberForm): Term | undefined {
+  const purpose = `beside ${JSON.stringify(form)}`;
+  const number = context.shared(expression, purpose, () => comparableNumber(form, context.fixedValue(expression)));
+  if (number === undefined) return undefined;
+  return { code: context.constant(expression, purpose, () => number), form, nullable: true, ...UNBOUND };
+}
+
+function wideComparison(
+  context: TermContext,
+  left: Expression,
+  right: Expression,
+  operator: string,
+): string | undefined {
+  const { writer } = context;
+  const isTurned = isFixed(left);
+  const [value, other] = isTurned ? [right, left] : [left, right];
+  const one = context.tryWide(value);
+  if (one === undefined) return undefined;
+  let both: readonly [Wide, Wide] | undefined;
+  // A constant between two integers is the lower one plus a half.
+  let rest = '0';
+  if (isFixed(other)) {
+    const constant = context.fixedValue(other);
+    if (constant === null) return after(one, 'false');
+    const { floor, isExact } = flooredInteger(one.form, constant);
+    both = [
+      one,
+      wideOfInteger(floor, one.form, (limb, k) =>
+        context.constant(other, `limb ${k} ${JSON.stringify(one.form)}`, () => limb),
+      ),
+    ];
+    if (!isExact) rest = '0.5';
+  } else {
+    const second = context.tryWide(other);
+    both = second && alike(writer, one, second);
+  }
+  if (both === undefined) return undefined;
+  const difference = sumOf(writer, both[0], negated(both[1]));
+  const sides = [approximation(difference), rest];
+  return after(difference, `!${difference.isNull} && ${(isTurned ? sides.toReversed() : sides).join(` ${operator} `)}`);
+}
+
+/** Compiles IN over a list of numeric constants. */
+function membership(context: TermContext, call: CallExpression, wanted: boolean): string | undefined {
+  const [value, ...items] = call.args as [Expression, ...Expression[]];
+  if (isFixed(value) || !items.every(isFixed)) return undefined;
+  const { effects, writer } = context;
+  const term = context.tryTerm(value);
+  if (term === undefined || term.form.kind === 'place') {
+    const wide = context.tryWide(value);
+    return wide && effects === context.effects ? wideMembership(context, call, wide, wanted) : undefined;
+  }
+  const { form } = term;
+  // A table with one flag for each possible value is faster than a set.
+  if (items.length > FEW_ITEMS && value.kind === 'column' && domainOf(term) !== undefined) return undefined;
+  const numbers = context.shared(call, 'members', () =>
+    items.map((item) => comparableNumber(form, context.fixedValue(item)) ?? 0.5),
+  );
+  return withValues(writer, [term.code], (x) => {
+    const isMember =
+      items.length > FEW_ITEMS
+        ? `${context.constant(call, 'set', () => new Set(numbers.filter((number) => !Number.isNaN(number))))}.has(${x})`
+        : `(${numbers.map((number, at) => `${x} === ${context.constant(call, `member ${at}`, () => number)}`).join(' || ')})`;
+    if (wanted) return isMember;
+    return numbers.some(Number.isNaN) ? 'false' : `${x} === ${x} && !${isMember}`;
+  });
+}
+
+/** The lowest limb rules out nearly all values that are not in the list. The engine tests the others. */
+function wideMembership(context: TermContext, call: CallExpression, value: Wide, wanted: boolean): string {
+  const wide = normalized(context.writer, value);
+  const items = context.shared(call, 'values', () => call.args.slice(1).map((item) => context.fixedValue(item)));
+  const lowest = context.constant(call, 'lowest', () => {
+    const floors = items.flatMap((item) => (item === null ? [] : [flooredInteger(wide.form, item).floor]));
+    return new Set(floors.map((floor) => Number(BigInt.asIntN(32, floor))));
+  });
+  const exact = `${boxedTruth(context, call)} === ${wanted ? TRUE : FALSE}`;
+  return after(
+    wide,
+    `!${wide.isNull} && (${lowest}.has(${wide.limbs[0]!.code} | 0) ? ${exact} : ${!wanted && !items.includes(null)})`,
+  );
+}

@@ -1,0 +1,305 @@
+/**
+ * Compiles arithmetic, rounding and numeric casts whose results are safe integers or doubles. Each function returns
+ * undefined if the bounds of its operands do not prove that.
+ */
+
+import {
+  type CallExpression,
+  computedScaleOf,
+  divisionByZero,
+  type FieldType,
+  quotientScale,
+} from '../../../../engine/index.ts';
+import { isFixed } from '../fixed.ts';
+import type { Form } from '../form.ts';
+import { after, approximation, LIMB, normalized } from '../wide/limb-code.ts';
+import { MAX_DIVIDEND } from '../wide/long-division.ts';
+import {
+  exactTerm,
+  hasAllDigits,
+  INT,
+  magnitudeOf,
+  outOfRange,
+  REAL,
+  rangeOf,
+  type Term,
+  type TermContext,
+  UNBOUND,
+  withValues,
+} from './term-code.ts';
+
+/** Powers of ten up to this are exact doubles. */
+const MAX_EXACT_POWER = 22;
+/** The remainder of a wide number is computed limb by limb, so the divisor times 2^32 must be a safe integer. */
+const MAX_WIDE_DIVISOR = 2 ** 20;
+
+export function numericCall(context: TermContext, call: CallExpression): Term | undefined {
+  switch (call.name) {
+    case '+':
+    case '-':
+    case '*':
+      return arithmetic(context, call);
+    case '/':
+      return quotient(context, call);
+    case 'div':
+    case '%':
+      return integerDivision(context, call) ?? wideRemainder(context, call);
+    case 'abs':
+    case 'unary -':
+      return signed(context, call);
+    case 'round':
+    case 'truncate':
+    case 'floor':
+    case 'ceil':
+    case 'ceiling':
+      return rounding(context, call);
+    case 'cast':
+    case 'cast as':
+    case 'to decimal':
+      return converted(context, call);
+    default:
+      return undefined;
+  }
+}
+
+function decimal(scale: number): Form {
+  return { kind: 'decimal', scale };
+}
+
+/** Pads a decimal to a scale that is not below its own. */
+export function padded(term: Term, scale: number): Term | undefined {
+  const { form } = term;
+  if (form.kind !== 'decimal' || form.scale > scale) return undefined;
+  if (form.scale === scale) return term;
+  const factor = 10 ** (scale - form.scale);
+  if (scale - form.scale > MAX_EXACT_POWER) return undefined;
+  return exactTerm(
+    `${term.code} * ${factor}`,
+    decimal(scale),
+    term.nullable,
+    rangeOf(term).map((bound) => bound * factor),
+  );
+}
+
+/** Brings a decimal to any scale. `method` is `round` for half away from zero, or the name of a function of Math. */
+function rescaled({ writer }: TermContext, term: Term, scale: number, method = 'round'): Term | undefined {
+  const { form } = term;
+  if (form.kind !== 'decimal') return undefined;
+  if (form.scale <= scale) return padded(term, scale);
+  const factor = 10 ** (form.scale - scale);
+  if (magnitudeOf(term) + factor > MAX_DIVIDEND) return undefined;
+  const code = withValues(writer, [term.code], (x) =>
+    method === 'round'
+      ? `Math.trunc((${x} < 0 ? ${x} - ${factor / 2} : ${x} + ${factor / 2}) / ${factor})`
+      : `Math.${method}(${x} / ${factor})`,
+  );
+  const [least, greatest] = rangeOf(term);
+  // Adding 0 turns −0 into 0.
+  return exactTerm(`${code} + 0`, decimal(scale), term.nullable, [
+    Math.floor(least / factor),
+    Math.ceil(greatest / factor),
+  ]);
+}
+
+function operandsOf(context: TermContext, { args }: CallExpression): readonly [Term, Term] | undefined {
+  const [left, right] = args.map((arg) => context.operand(arg));
+  if (left === undefined || right === undefined || left.form.kind !== right.form.kind) return undefined;
+  return left.form.kind === 'place' ? undefined : [left, right];
+}
+
+function finiteTerm({ writer }: TermContext, code: string, nullable: boolean): Term {
+  const checked = withValues(writer, [code], (x) => `Math.abs(${x}) === Infinity ? ${outOfRange(writer)} : ${x}`);
+  return { code: checked, form: REAL, nullable, ...UNBOUND };
+}
+
+/** Adds the check that the result of an unsigned operation is not negative. */
+function inType({ writer }: TermContext, term: Term | undefined, type: FieldType): Term | undefined {
+  if (term === undefined || type.class !== 'int' || !type.unsigned || term.least >= 0) return term;
+  const code = withValues(writer, [term.code], (x) => `${x} < 0 ? ${outOfRange(writer)} : ${x}`);
+  return { ...term, code, least: 0, greatest: Math.max(0, term.greatest) };
+}
+
+function arithmetic(context: TermContext, call: CallExpression): Term | undefined {
+  const { name, type } = call;
+  const operands = operandsOf(context, call);
+  if (operands?.[0].form.kind !== type.class) return undefined;
+  const nullable = operands.some((term) => term.nullable);
+  if (type.class === 'real') return finiteTerm(context, `${operands[0].code} ${name} ${operands[1].code}`, nullable);
+  const scales = operands.map(({ form }) => (form.kind === 'decimal' ? form.scale : 0));
+  const scale = name === '*' ? scales[0]! + scales[1]! : Math.max(...scales);
+  const [left, right] = type.class === 'int' || name === '*' ? operands : operands.map((term) => padded(term, scale));
+  if (left === undefined || right === undefined) return undefined;
+  const [[a, b], [c, d]] = [rangeOf(left), rangeOf(right)];
+  const bounds = name === '+' ? [a + c, b + d] : name === '-' ? [a - d, b - c] : [a * c, a * d, b * c, b * d];
+  const form = type.class === 'int' ? INT : decimal(scale);
+  const result = exactTerm(`${left.code} ${name} ${right.code}`, form, nullable, bounds);
+  if (result === undefined || type.class === 'int') return inType(context, result, type);
+  return scale <= MAX_EXACT_POWER ? rescaled(context, result, computedScaleOf(type)) : undefined;
+}
+
+/** Returns code for `use`, or for NULL and a warning if the divisor is zero. */
+export function unlessZero(
+  context: TermContext,
+  [left, right]: readonly [Term, Term],
+  use: (x: string, y: string) => string,
+): string {
+  const { evaluation, writer } = context;
+  if (right.least > 0 || right.greatest < 0) return withValues(writer, [left.code, right.code], use);
+  context.effects++;
+  const warn = context.constant(divisionByZero, 'call', () => () => divisionByZero(evaluation) ?? Number.NaN);
+  return withValues(
+    writer,
+    [left.code, right.code],
+    (x, y) => `${y} === 0 ? (${x} === ${x} ? ${warn}() : NaN) : ${use(x, y)}`,
+  );
+}
+
+/**
+ * Describes a decimal division as the engine does it. The dividend times 10^shift is divided and truncated to `digits`
+ * fraction digits, which are one more than the result has if it is rounded.
+ */
+export function divisionOf(
+  scales: readonly [dividend: number, divisor: number],
+  declared: number,
+  type: FieldType,
+): { readonly digits: number; readonly shift: number } {
+  const all = Math.max(quotientScale(scales[0], scales[1], Math.max(type.scale - declared, 0)), type.scale);
+  const digits = type.computedScale === undefined ? Math.min(all, type.scale + 1) : all;
+  return { digits, shift: digits - scales[0] + scales[1] };
+}
+
+/** Returns the operands and the method of a decimal division, if the scales of all its values are known. */
+export function decimalDivision(
+  context: TermContext,
+  call: CallExpression,
+): ({ readonly operands: readonly [Term, Term] } & ReturnType<typeof divisionOf>) | undefined {
+  const operands = call.args.every(hasAllDigits) ? operandsOf(context, call) : undefined;
+  const [a, b] = operands?.map(({ form }) => form) ?? [];
+  if (operands === undefined || a?.kind !== 'decimal' || b?.kind !== 'decimal') return undefined;
+  return { operands, ...divisionOf([a.scale, b.scale], call.args[0]!.type.scale, call.type) };
+}
+
+function quotient(context: TermContext, call: CallExpression): Term | undefined {
+  if (call.type.class === 'real') {
+    const operands = operandsOf(context, call);
+    return (
+      operands &&
+      finiteTerm(
+        context,
+        unlessZero(context, operands, (x, y) => `${x} / ${y}`),
+        true,
+      )
+    );
+  }
+  const division = decimalDivision(context, call);
+  if (division === undefined || division.shift < 0 || division.shift > MAX_EXACT_POWER) return undefined;
+  const { operands, digits, shift } = division;
+  const most = magnitudeOf(operands[0]) * 10 ** shift;
+  if (most > MAX_DIVIDEND) return undefined;
+  const code = unlessZero(context, operands, (x, y) => `Math.trunc(${x} * ${10 ** shift} / ${y}) + 0`);
+  const term = exactTerm(code, decimal(digits), true, quotientBounds(operands, most));
+  return term && rescaled(context, term, computedScaleOf(call.type));
+}
+
+/** `most` is the greatest magnitude of the dividend. */
+function quotientBounds([left, right]: readonly [Term, Term], most: number): readonly number[] {
+  const size = Math.ceil(most / Math.max(1, right.least, -right.greatest) || 0);
+  return [left.least >= 0 && right.least >= 0 ? 0 : -size, size];
+}
+
+function integerDivision(context: TermContext, call: CallExpression): Term | undefined {
+  const operands = operandsOf(context, call);
+  if (operands?.[0].form.kind !== 'int' || magnitudeOf(operands[0]) > MAX_DIVIDEND) return undefined;
+  const [left, right] = operands;
+  const nullable = left.nullable || right.nullable || !(right.least > 0);
+  if (call.name === 'div') {
+    const code = unlessZero(context, operands, (x, y) => `Math.trunc(${x} / ${y}) + 0`);
+    return inType(context, exactTerm(code, INT, nullable, quotientBounds(operands, magnitudeOf(left))), call.type);
+  }
+  const most = Math.min(magnitudeOf(left), magnitudeOf(right));
+  const code = unlessZero(context, operands, (x, y) => `${x} - Math.trunc(${x} / ${y}) * ${y}`);
+  return exactTerm(code, INT, nullable, [left.least >= 0 ? 0 : -most, most]);
+}
+
+/** Compiles the remainder of a wide integer and a small constant, such as `id % 16`. */
+function wideRemainder(context: TermContext, { name, args, type }: CallExpression): Term | undefined {
+  if (name !== '%' || type.class !== 'int' || !isFixed(args[1]!)) return undefined;
+  const [dividend, divisor] = [context.tryWide(args[0]!), context.tryTerm(args[1]!)];
+  if (dividend === undefined || divisor?.form.kind !== 'int') return undefined;
+  if (!(divisor.least >= 1 && divisor.greatest <= MAX_WIDE_DIVISOR)) return undefined;
+  const { writer } = context;
+  const wide = normalized(writer, dividend);
+  const m = divisor.code;
+  const floored = wide.limbs.reduceRight(
+    (high, { code }) =>
+      withValues(writer, [`${high} * ${LIMB} + ${code}`], (x) => `${x} - Math.floor(${x} / ${m}) * ${m}`),
+    '0',
+  );
+  const rest = withValues(writer, [floored], (r) => `${r} > 0 && ${wide.limbs.at(-1)!.code} < 0 ? ${r} - ${m} : ${r}`);
+  const most = divisor.greatest - 1;
+  const code = after(wide, `${wide.isNull} ? NaN : ${rest}`);
+  return exactTerm(code, INT, wide.isNull !== 'false', [wide.limbs.at(-1)!.least < 0 ? -most : 0, most]);
+}
+
+function signed(context: TermContext, { name, args, type }: CallExpression): Term | undefined {
+  const term = context.operand(args[0]!);
+  if (term?.form.kind !== type.class) return undefined;
+  if (type.class === 'real')
+    return { ...term, code: name === 'abs' ? `Math.abs(${term.code})` : `(-${term.code})`, ...UNBOUND };
+  if (name === 'abs') return exactTerm(`Math.abs(${term.code})`, term.form, term.nullable, [0, magnitudeOf(term)]);
+  return exactTerm(
+    `0 - ${term.code}`,
+    term.form,
+    term.nullable,
+    rangeOf(term).map((bound) => 0 - bound),
+  );
+}
+
+function rounding(context: TermContext, { name, args, type }: CallExpression): Term | undefined {
+  const term = context.operand(args[0]!);
+  const given = args[1] && (isFixed(args[1]) ? context.tryTerm(args[1]) : undefined);
+  const digits =
+    args[1] === undefined ? 0 : given?.form.kind === 'int' && given.least === given.greatest ? given.least : Number.NaN;
+  if (term === undefined || !(digits >= 0) || given?.nullable === true) return undefined;
+  const method = { truncate: 'trunc', ceiling: 'ceil' }[name] ?? name;
+  if (term.form.kind === 'int') return term;
+  if (term.form.kind === 'real') {
+    return method === 'floor' || method === 'ceil'
+      ? { ...term, code: `Math.${method}(${term.code})`, ...UNBOUND }
+      : undefined;
+  }
+  const rounded = digits >= type.scale ? rescaled(context, term, type.scale, method) : undefined;
+  return rounded && type.class === 'int' ? { ...rounded, form: INT } : rounded;
+}
+
+/** Compiles casts between numeric types. An explicit cast must be known to neither warn nor clip. */
+function converted(context: TermContext, { name, args: [value], type }: CallExpression): Term | undefined {
+  const from = value!.type;
+  if (!['int', 'decimal', 'real'].includes(from.class) || from.name === 'bit' || type.name === 'year') return undefined;
+  const term = context.operand(value!);
+  if (term === undefined || term.form.kind === 'place') {
+    const wide = type.name === 'double' && from.class === 'int' ? context.tryWide(value!) : undefined;
+    const both = wide && normalized(context.writer, wide);
+    // With two limbs, there is only one rounding.
+    if (both === undefined || both.limbs.length > 2) return undefined;
+    return {
+      code: after(both, `${both.isNull} ? NaN : ${approximation(both)} + 0`),
+      form: REAL,
+      nullable: true,
+      ...UNBOUND,
+    };
+  }
+  const { form } = term;
+  const scale = form.kind === 'decimal' ? form.scale : 0;
+  if (type.name === 'double' && scale <= MAX_EXACT_POWER) {
+    const code = form.kind === 'real' ? term.code : `(${term.code} / ${10 ** scale} + 0)`;
+    return { code, form: REAL, nullable: term.nullable, ...UNBOUND };
+  }
+  if (form.kind === 'real' || (type.unsigned && !(term.least >= 0))) return undefined;
+  if (type.class === 'int') return form.kind === 'int' ? term : undefined;
+  if (type.class !== 'decimal') return undefined;
+  const exact = { ...term, form: decimal(scale) };
+  if (name !== 'cast as') return exact;
+  const rounded = rescaled(context, exact, type.scale);
+  return rounded !== undefined && magnitudeOf(rounded) < 10 ** type.length ? rounded : undefined;
+}

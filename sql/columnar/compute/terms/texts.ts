@@ -1,0 +1,107 @@
+/** Compiles the functions and conditions on strings that work on the bytes of dictionary entries. */
+
+import type { CallExpression, Expression, FieldType } from '../../../../engine/index.ts';
+import { isFixed } from '../fixed.ts';
+import { comparedWith, type EntryCondition, EntryTest, FALSE, TRUE, UNKNOWN } from '../text/entry-test.ts';
+import { textOrderOf } from '../text/text-order.ts';
+import { TextPlaces } from '../text/text-places.ts';
+import { likeCondition } from '../text/text-search.ts';
+import { INT, type Term, type TermContext } from './term-code.ts';
+
+/** With fewer entries than this, the engine's function is called for each, and a row costs only a table lookup. */
+const FEW_ENTRIES = 1024;
+const MAX_LENGTH = 2 ** 32;
+/** The character sets whose bytes are those that a replica stores. */
+const UTF8: ReadonlySet<string> = new Set(['utf8mb4', 'utf8mb3']);
+
+/** For each comparison, whether it holds if the left side is less, equal and greater. */
+const OUTCOMES: Readonly<Record<string, readonly [boolean, boolean, boolean]>> = {
+  '=': [false, true, false],
+  '<>': [true, false, true],
+  '<': [true, false, false],
+  '<=': [true, true, false],
+  '>': [false, false, true],
+  '>=': [false, true, true],
+};
+
+function isText({ class: typeClass }: FieldType): boolean {
+  return typeClass === 'string' || typeClass === 'bytes';
+}
+
+/** Returns the term of a string whose bytes can be read. */
+function textOf(
+  context: TermContext,
+  value: Expression,
+): { readonly code: string; readonly texts: TextPlaces; readonly nullable: boolean } | undefined {
+  const term = isText(value.type) ? context.tryTerm(value) : undefined;
+  if (term?.form.kind !== 'place' || !(term.form.values instanceof TextPlaces)) return undefined;
+  return { code: term.code, texts: term.form.values, nullable: term.nullable };
+}
+
+export function textCall(context: TermContext, call: CallExpression): Term | undefined {
+  const { name, args, type } = call;
+  const [value] = args;
+  if (value === undefined || !isText(value.type)) return undefined;
+  if (name === 'cast') {
+    // Only the collation changes, which matters to comparisons but not to the value.
+    const isSame = value.type.class === 'string' && type.class === 'string' && value.type.charset === type.charset;
+    return isSame ? context.tryTerm(value) : undefined;
+  }
+  const isBytes = name === 'length' || name === 'octet_length';
+  if (!isBytes && name !== 'char_length' && name !== 'character_length') return undefined;
+  const inner = isBytes && value.kind === 'call' && value.name === 'cast' ? value.args[0]! : value;
+  if (inner !== value && !(inner.type.class === 'string' && UTF8.has(inner.type.charset.name))) return undefined;
+  const text = textOf(context, inner);
+  if (text === undefined) return undefined;
+  const texts = context.writer.constant(text.texts, 'texts', () => text.texts);
+  const code = `${texts}.${isBytes ? 'byteLength' : 'characterLength'}(${text.code})`;
+  return { code, form: INT, nullable: text.nullable, least: 0, greatest: MAX_LENGTH };
+}
+
+/** Returns code for the truth value of LIKE or a comparison. It gives UNDECIDED where the engine must evaluate it. */
+export function textTruth(context: TermContext, call: CallExpression): string | undefined {
+  const { name, args } = call;
+  const [left, right] = args;
+  const outcomes = OUTCOMES[name];
+  if (args.length !== 2 || !isText(left!.type) || (outcomes === undefined && name !== 'like')) return undefined;
+  if (left!.type.class !== right!.type.class || (isFixed(left!) && isFixed(right!))) return undefined;
+  const { type } = left!;
+  if (outcomes === undefined) {
+    return entryTruth(context, call, [left!, right!], (pattern) =>
+      typeof pattern === 'string' ? likeCondition(pattern, type.collation) : undefined,
+    );
+  }
+  const [less, equal, greater] = outcomes;
+  if (isFixed(right!))
+    return entryTruth(context, call, [left!, right!], (value) => comparedWith(value, type, outcomes));
+  if (isFixed(left!))
+    return entryTruth(context, call, [right!, left!], (value) => comparedWith(value, type, [greater, equal, less]));
+  const [one, other] = [textOf(context, left!), textOf(context, right!)];
+  if (one === undefined || other === undefined) return undefined;
+  const order = textOrderOf(type);
+  const compare = context.constant(call, 'compare', () => (a: number, b: number) => {
+    if (a < 0 || b < 0) return UNKNOWN;
+    const x = one.texts.runOf(a);
+    const y = other.texts.runOf(b);
+    const sign = order.compare(x, a - x.first, y, b - y.first);
+    return (sign < 0 ? less : sign > 0 ? greater : equal) ? TRUE : FALSE;
+  });
+  return `${compare}(${one.code}, ${other.code})`;
+}
+
+function entryTruth(
+  context: TermContext,
+  call: CallExpression,
+  [value, fixed]: readonly [Expression, Expression],
+  conditionOf: (value: string | Uint8Array) => EntryCondition | undefined,
+): string | undefined {
+  const text = textOf(context, value);
+  if (text === undefined || !isFixed(fixed) || (text.texts.size < FEW_ENTRIES && value.kind === 'column'))
+    return undefined;
+  const test = context.shared(call, 'test', () => {
+    const wanted = context.tryTerm(fixed) && (context.fixedValue(fixed) as string | Uint8Array | null);
+    const condition = wanted === null || wanted === undefined ? undefined : conditionOf(wanted);
+    return condition && new EntryTest(text.texts, condition);
+  });
+  return test && `${context.writer.constant(test, 'test', () => test)}.truthAt(${text.code})`;
+}

@@ -1,0 +1,81 @@
+/** Lists of strings that are made of constants and of other lists, such as the results of a CASE. */
+
+import type { Datum } from '../../../../engine/index.ts';
+import type { Places } from '../form.ts';
+import { TextPlaces, TextRun } from './text-places.ts';
+
+/** One string at place 0. */
+export class TextConstant extends TextPlaces {
+  readonly size = 1;
+  readonly #value: string | Uint8Array;
+  #run: TextRun | undefined;
+
+  constructor(value: string | Uint8Array) {
+    super();
+    this.#value = value;
+  }
+
+  runOf(): TextRun {
+    this.#run ??= TextRun.of(this.#value);
+    return this.#run;
+  }
+
+  override at(): Datum {
+    return this.#value;
+  }
+}
+
+/** A complete list, and the exclusive upper bound of its places. */
+export interface TextRange {
+  readonly texts: TextPlaces;
+  readonly extent: number;
+}
+
+/** Gives each of several lists a range of its places. */
+export class JoinedTexts extends TextPlaces {
+  readonly size: number;
+  readonly hasManyBlocks: boolean;
+  /** The first place of each list, and the end of the last one. */
+  readonly starts: readonly number[];
+  readonly #lists: readonly TextPlaces[];
+  /** For each list, the last run that it returned, and the same run at its joined places. */
+  readonly #own: (TextRun | undefined)[];
+  readonly #moved: (TextRun | undefined)[];
+
+  constructor(ranges: readonly TextRange[]) {
+    super();
+    const starts = [0];
+    for (const { extent } of ranges) starts.push(starts.at(-1)! + extent);
+    this.starts = starts;
+    this.#lists = ranges.map(({ texts }) => texts);
+    this.size = this.#lists.every(({ size }) => Number.isFinite(size)) ? starts.at(-1)! : Number.POSITIVE_INFINITY;
+    this.hasManyBlocks = this.#lists.some((list: Places) => list.hasManyBlocks === true);
+    this.#own = ranges.map(() => undefined);
+    this.#moved = ranges.map(() => undefined);
+  }
+
+  #listOf(place: number): number {
+    let list = 0;
+    while (this.starts[list + 1]! <= place) list++;
+    return list;
+  }
+
+  runOf(place: number): TextRun {
+    const list = this.#listOf(place);
+    const start = this.starts[list]!;
+    const run = this.#lists[list]!.runOf(place - start);
+    if (run !== this.#own[list]) {
+      const moved = new TextRun(start + run.first, run.stored ?? run, run.stored !== undefined);
+      // A shared dictionary may have grown since the query began.
+      moved.count = Math.min(moved.count, this.starts[list + 1]! - moved.first);
+      this.#own[list] = run;
+      this.#moved[list] = moved;
+    }
+    return this.#moved[list]!;
+  }
+
+  override at(place: number): Datum {
+    const list = this.#listOf(place);
+    return this.#lists[list]!.at(place - this.starts[list]!);
+  }
+}

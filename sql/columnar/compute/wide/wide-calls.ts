@@ -1,0 +1,201 @@
+/** Compiles the integer and decimal operations whose operands or results may exceed 2^53. */
+
+import {
+  type CallExpression,
+  computedScaleOf,
+  type Expression,
+  type FieldType,
+  MAX_DECIMAL_SCALE,
+} from '../../../../engine/index.ts';
+import type { NumberForm } from '../../../../tikv-lite/index.ts';
+import type { KernelWriter } from '../kernel.ts';
+import { decimalDivision, unlessZero } from '../terms/numbers.ts';
+import { branchesOf, isSameForm, magnitudeOf, outOfRange, type TermContext, temporary } from '../terms/term-code.ts';
+import {
+  after,
+  approximation,
+  atScale,
+  boundsOfWide,
+  LIMB,
+  type Limb,
+  limbsOfWords,
+  negated,
+  normalized,
+  productOf,
+  sumOf,
+  type Wide,
+} from './limb-code.ts';
+import { LongDivision } from './long-division.ts';
+
+/** A result with more digits is left to the engine, which checks the limits of DECIMAL. */
+const MAX_MAGNITUDE = 1e64;
+const NO_LIMB: Limb = { code: '0', least: 0, greatest: 0 };
+
+export function wideCall(context: TermContext, call: CallExpression): Wide | undefined {
+  const wide = compute(context, call);
+  return wide !== undefined && boundsOfWide(wide).every((bound) => Math.abs(bound) < MAX_MAGNITUDE) ? wide : undefined;
+}
+
+function compute(context: TermContext, call: CallExpression): Wide | undefined {
+  const { name, args, type } = call;
+  if (type.class !== 'int' && type.class !== 'decimal') return undefined;
+  switch (name) {
+    case '+':
+    case '-':
+    case '*':
+    case 'unary -':
+      return inType(context.writer, arithmetic(context, call), type);
+    case '/':
+      return quotient(context, call);
+    case 'abs':
+      return inType(context.writer, absolute(context, args[0]!), type);
+    case 'cast':
+    case 'cast as':
+    case 'to decimal':
+      return converted(context, call);
+    case 'if':
+    case 'case':
+    case 'coalesce':
+    case 'ifnull':
+    case 'nullif':
+      return choice(context, call);
+    default:
+      return undefined;
+  }
+}
+
+function scaleOf({ form }: Wide): number {
+  return form.kind === 'decimal' ? form.scale : 0;
+}
+
+/** Brings two numbers to one form, or returns undefined. */
+export function alike(writer: KernelWriter, one: Wide, other: Wide): readonly [Wide, Wide] | undefined {
+  if (isSameForm(one.form, other.form)) return [one, other];
+  const scale = Math.max(scaleOf(one), scaleOf(other));
+  const [a, b] = [atScale(writer, one, scale), atScale(writer, other, scale)];
+  return a && b && [a, b];
+}
+
+function arithmetic(context: TermContext, { name, args, type }: CallExpression): Wide | undefined {
+  const { writer } = context;
+  const [left, right] = args.map((arg) => (arg.type.class === type.class ? context.tryWide(arg) : undefined));
+  if (name === 'unary -') return left && negated(left);
+  if (left === undefined || right === undefined) return undefined;
+  if (name === '*') {
+    const form: NumberForm =
+      type.class === 'int' ? left.form : { kind: 'decimal', scale: scaleOf(left) + scaleOf(right) };
+    return productOf(writer, left, right, form);
+  }
+  const both = alike(writer, left, right);
+  return both && sumOf(writer, both[0], name === '+' ? both[1] : negated(both[1]));
+}
+
+/** Gives a decimal the scale of its type, and checks that an integer fits its 64 bits. */
+function inType(writer: KernelWriter, wide: Wide | undefined, type: FieldType): Wide | undefined {
+  if (wide === undefined) return undefined;
+  if (type.class === 'decimal') return atScale(writer, wide, computedScaleOf(type));
+  const [least, end] = type.unsigned ? [0, LIMB] : [-LIMB / 2, LIMB / 2];
+  const [low, high] = boundsOfWide(wide);
+  // The bounds are rounded, so they must be well inside the range.
+  if (low >= 0.99 * least * LIMB && high < 0.99 * end * LIMB) return wide;
+  const { setup, limbs, isNull } = normalized(writer, wide, 2);
+  const top = temporary(writer);
+  const check = `${isNull} || (${top} >= ${least} && ${top} < ${end}) || ${outOfRange(writer)}`;
+  return {
+    ...wide,
+    setup: [...setup, `${top} = ${approximation({ limbs: limbs.slice(1) })}`, check],
+    limbs: [limbs[0]!, { code: top, least, greatest: end - 1 }],
+  };
+}
+
+function absolute(context: TermContext, arg: Expression): Wide | undefined {
+  const { writer } = context;
+  const wide = context.tryWide(arg);
+  if (wide === undefined) return undefined;
+  const sign = temporary(writer);
+  const limbs = [{ code: sign, least: -1, greatest: 1 }];
+  const factor = { setup: [`${sign} = ${approximation(wide)} < 0 ? -1 : 1`], limbs, isNull: 'false', form: wide.form };
+  return productOf(writer, wide, factor, wide.form);
+}
+
+/** Compiles the division of two safe integers whose quotient keeps all the digits that were computed. */
+function quotient(context: TermContext, call: CallExpression): Wide | undefined {
+  const found = decimalDivision(context, call);
+  if (found === undefined || found.shift < 0) return undefined;
+  const { operands, digits, shift } = found;
+  if (digits !== call.type.computedScale || digits > MAX_DECIMAL_SCALE) return undefined;
+  const { writer } = context;
+  const division = context.shared(call, 'division', () => new LongDivision(shift, magnitudeOf(operands[0])));
+  const name = writer.constant(division, 'division', () => division);
+  const outcome = temporary(writer);
+  const code = unlessZero(
+    context,
+    operands,
+    (x, y) => `${x} === ${x} && ${y} === ${y} ? (${name}.divide(${x}, ${y}), 0) : NaN`,
+  );
+  const words = Array.from(division.limbs, (_, k) => `${name}.limbs[${k}]`);
+  const top = Math.ceil((magnitudeOf(operands[0]) * 10 ** shift) / LIMB ** (words.length - 1)) + 1;
+  return {
+    setup: [`${outcome} = ${code}`],
+    limbs: limbsOfWords(words, { topLeast: -top, topGreatest: top }),
+    isNull: `(${outcome} !== 0)`,
+    form: { kind: 'decimal', scale: digits },
+  };
+}
+
+function converted(context: TermContext, { name, args: [value], type }: CallExpression): Wide | undefined {
+  const { class: from, name: fromName } = value!.type;
+  const wide = (from === 'int' || from === 'decimal') && fromName !== 'bit' ? context.tryWide(value!) : undefined;
+  if (wide === undefined) return undefined;
+  if (type.class === 'int') {
+    return from === 'int' && type.name !== 'year' && type.unsigned === value!.type.unsigned ? wide : undefined;
+  }
+  const exact: Wide = { ...wide, form: { kind: 'decimal', scale: scaleOf(wide) } };
+  if (name !== 'cast as') return exact;
+  const scaled = type.unsigned ? undefined : atScale(context.writer, exact, type.scale);
+  return scaled && boundsOfWide(scaled).every((bound) => Math.abs(bound) < 0.99 * 10 ** type.length)
+    ? scaled
+    : undefined;
+}
+
+/** Compiles IF, CASE and the like. Each branch is evaluated only if it is chosen, and assigns the same variables. */
+function choice(context: TermContext, call: CallExpression): Wide | undefined {
+  const { writer } = context;
+  const { name, type } = call;
+  const { conditions, results } = branchesOf(call);
+  const form: NumberForm = type.class === 'int' ? { kind: 'int' } : { kind: 'decimal', scale: computedScaleOf(type) };
+  const none: Wide = { setup: [], limbs: [NO_LIMB], isNull: 'true', form };
+  const branches = results.map((result) => {
+    if (result.type.class !== type.class) return result.type.class === 'null' ? none : undefined;
+    const wide = context.tryWide(result);
+    return wide && form.kind === 'decimal' ? atScale(writer, wide, form.scale) : wide;
+  });
+  if (!branches.every((branch) => branch !== undefined)) return undefined;
+  if (name === 'nullif') branches.unshift(none);
+  const limbs = Array.from({ length: Math.max(...branches.map((branch) => branch.limbs.length)) }, (_, k) => {
+    const all = branches.map((branch) => branch.limbs[k] ?? NO_LIMB);
+    return {
+      code: temporary(writer),
+      least: Math.min(...all.map(({ least }) => least)),
+      greatest: Math.max(...all.map(({ greatest }) => greatest)),
+    };
+  });
+  // The code of a branch is true if its value is NULL.
+  const codes = branches.map((branch) =>
+    after(
+      branch,
+      [...limbs.map(({ code }, k) => `${code} = ${(branch.limbs[k] ?? NO_LIMB).code}`), branch.isNull].join(', '),
+    ),
+  );
+  const otherwise =
+    codes[conditions.length] ?? after(none, [...limbs.map(({ code }) => `${code} = 0`), 'true'].join(', '));
+  const code =
+    conditions.length === 0
+      ? codes.join(' && ')
+      : conditions.reduceRight(
+          (rest, condition, at) => `(${context.condition(condition, true)} ? ${codes[at]} : ${rest})`,
+          otherwise,
+        );
+  const isNull = temporary(writer);
+  return { setup: [`${isNull} = ${code}`], limbs, isNull, form };
+}
