@@ -23,6 +23,8 @@ export interface OperatorStatistics {
   threads?: number;
   /** For a columnar scan, the number of packs and how many the zone maps skipped. */
   packs?: { readonly packs: number; readonly skipped: number };
+  /** For a columnar scan, the query's reads of the table's sealed columns. */
+  reads?: { readonly hits: number; readonly misses: number; readonly bytes: number } | undefined;
 }
 
 export class OperatorWatch {

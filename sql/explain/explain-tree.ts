@@ -48,14 +48,17 @@ function figuresOf(plan: PhysicalPlan, watch: OperatorWatch | undefined): string
   if (figures === undefined || figures.loops === 0) return `${estimated} (never executed)`;
   const { loops, rows, firstMs, totalMs } = figures;
   const time = `${short(firstMs / loops)}..${short(totalMs / loops)}`;
-  const { isColumnar, packs, fallback, spills } = figures;
+  const { isColumnar, packs, reads, fallback, spills } = figures;
   // A columnar scan falls back to the row store if its replica is unavailable.
   const engine = isColumnar === true ? ' engine=columnar' : hasColumnarScan(plan) ? ' engine=rows' : '';
   const threads = figures.threads === undefined ? '' : ` threads=${figures.threads}`;
   const skipped = packs === undefined ? '' : ` skipped=${packs.skipped}/${packs.packs} packs`;
+  const read = reads?.misses
+    ? ` cached=${reads.hits}/${reads.hits + reads.misses} parts read=${reads.bytes} bytes`
+    : '';
   const spilled = spills === undefined ? '' : ` spilled=${spills} parts`;
   const reason = fallback === undefined ? '' : ` fallback="${fallback}"`;
-  return `${estimated} (actual time=${time} rows=${short(rows / loops)} loops=${loops}${engine}${threads}${skipped}${spilled}${reason})`;
+  return `${estimated} (actual time=${time} rows=${short(rows / loops)} loops=${loops}${engine}${threads}${skipped}${read}${spilled}${reason})`;
 }
 
 function hasColumnarScan(plan: PhysicalPlan): boolean {

@@ -1,8 +1,8 @@
 /**
  * Runtime filters for columnar scans. They drop rows that cannot satisfy the scan's conditions or have no match in a
  * later join, one column at a time, before the query's compiled loop runs. That loop checks every condition again, so a
- * filter may let extra rows pass. Filters are tried on a sample of rows, and only the selective ones are used, the most
- * selective first.
+ * filter may let extra rows pass. Filters are tried on a sample of each block, and only the selective ones are used, the
+ * most selective first.
  */
 
 import type { ColumnInfo } from '../../../engine/index.ts';
@@ -19,7 +19,7 @@ type ColumnFilter = { readonly column: ColumnInfo } & (
 const [MIN_INT32, MAX_INT32] = [-(2 ** 31), 2 ** 31 - 1];
 /** A filter that passes a larger share of rows costs more than it saves. */
 const MAX_PASSING_SHARE = 0.6;
-const SAMPLED_ROWS = 1024;
+const SAMPLED_ROWS = 128;
 /** The maximum size of a flag array, in total and per scanned row. */
 const MAX_FLAGS = 1 << 24;
 const FLAGS_PER_ROW = 8;
@@ -31,8 +31,6 @@ export class RuntimeFilter {
   readonly #blocks: readonly BlockView[];
   readonly #rows: number;
   readonly #filters: ColumnFilter[] = [];
-  /** The filters in use. They are chosen when the first block is read. */
-  #active: readonly ColumnFilter[] | undefined;
   #chosen = new Int32Array(0);
 
   constructor(blocks: readonly BlockView[], predicates: readonly ColumnPredicate[]) {
@@ -95,9 +93,9 @@ export class RuntimeFilter {
    * call.
    */
   select(block: BlockView, from: number, to: number, places: Int32Array | undefined): Int32Array | undefined {
-    this.#active ??= this.#selectiveFilters();
     let left = places;
-    for (const filter of this.#active) {
+    for (const filter of this.#selectiveFilters(block, from, to)) {
+      if (left?.length === 0) break;
       const values = valuesOf(filter, block);
       if (values === undefined) continue;
       if (this.#chosen.length < block.length) this.#chosen = new Int32Array(block.length);
@@ -108,25 +106,24 @@ export class RuntimeFilter {
     return left;
   }
 
-  #selectiveFilters(): readonly ColumnFilter[] {
+  /** Only the block that is being scanned is sampled, because any other one might have to be read from disk. */
+  #selectiveFilters(block: BlockView, from: number, to: number): readonly ColumnFilter[] {
+    if (this.#filters.length === 0) return this.#filters;
+    const count = Math.min(SAMPLED_ROWS, to - from);
+    const sample = new Int32Array(count);
+    // An odd step is unlikely to coincide with a period of the values.
+    const step = Math.max(1, (Math.floor((to - from) / count) - 1) | 1);
+    for (let i = 0; i < count; i++) sample[i] = from + i * step;
+    const passing = new Int32Array(count);
+    const shareOf = (filter: ColumnFilter): number => {
+      const values = valuesOf(filter, block);
+      return values === undefined ? 1 : keep(filter, values, sample, passing) / count;
+    };
     return this.#filters
-      .map((filter) => ({ filter, share: this.#shareOf(filter) }))
+      .map((filter) => ({ filter, share: shareOf(filter) }))
       .filter(({ share }) => share <= MAX_PASSING_SHARE)
       .sort((one, other) => one.share - other.share)
       .map(({ filter }) => filter);
-  }
-
-  /** Estimates the share of rows that pass, from an evenly spaced sample. */
-  #shareOf(filter: ColumnFilter): number {
-    const step = Math.ceil(this.#rows / SAMPLED_ROWS);
-    let [all, passing] = [0, 0];
-    for (const block of this.#blocks) {
-      const places = new Int32Array(Math.ceil(block.length / step)).map((_, i) => i * step);
-      const values = valuesOf(filter, block);
-      all += places.length;
-      passing += values === undefined ? places.length : keep(filter, values, places, places);
-    }
-    return passing / all;
   }
 }
 

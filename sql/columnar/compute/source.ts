@@ -94,6 +94,11 @@ export class RowsSource implements Source {
 
 /* ------------------------------------------------------------------ columnar replicas */
 
+type BlockArrays = Pick<Chunk, 'columns' | 'base' | 'layout'>;
+
+/** An empty chunk gives the query a chance to pause. */
+const NO_ROWS: Chunk = { from: 0, to: 0, rows: undefined, columns: [], base: 0, layout: '' };
+
 export class ColumnSource implements Source {
   readonly #blocks: readonly BlockView[];
   readonly #columns: readonly ColumnReader[];
@@ -120,16 +125,25 @@ export class ColumnSource implements Source {
     for (const [number, block] of this.#blocks.entries()) {
       const ranges = this.#filter.rangesIn(block);
       if (ranges.length === 0 || block.rows?.length === 0) continue;
-      const found = this.#columns.map((column) => column.inBlock(block));
-      const layout = found.map(({ loading }) => loading);
-      const columns = found.flatMap(({ values, nulls }) => [values, nulls]);
-      const shared = { columns, base: number * BLOCK_PLACES, layout: layout.join(',') };
+      let shared: BlockArrays | undefined;
       for (const { from, to } of ranges) {
         const present = block.rows?.subarray(lowerBound(block.rows, from), lowerBound(block.rows, to));
         const rows = this.#runtimeFilter.select(block, from, to, present);
+        // The other columns of a block are read only if one of its rows passes the filter.
+        if (rows?.length === 0) {
+          yield NO_ROWS;
+          continue;
+        }
+        shared ??= this.#arraysOf(block, number);
         yield rows === undefined ? { from, to, rows, ...shared } : { from: 0, to: rows.length, rows, ...shared };
       }
     }
+  }
+
+  #arraysOf(block: BlockView, number: number): BlockArrays {
+    const found = this.#columns.map((column) => column.inBlock(block));
+    const columns = found.flatMap(({ values, nulls }) => [values, nulls]);
+    return { columns, base: number * BLOCK_PLACES, layout: found.map(({ loading }) => loading).join(',') };
   }
 
   columns(writer: KernelWriter, layout: string): Columns {

@@ -134,7 +134,10 @@ export async function* drive(
   for (const loop of watched) loop.begins();
   try {
     for (const { from, to, rows, columns, base, layout } of source.chunks()) {
-      if (from === to) continue;
+      if (from === to) {
+        await pause();
+        continue;
+      }
       const key = rows === undefined ? layout : `${layout} selected`;
       let kernel = kernels.get(key);
       if (kernel === undefined) {

@@ -1,5 +1,6 @@
 /** Zone maps. A scan skips a pack of rows if a column's min/max bounds show that no row can satisfy a predicate. */
 
+import type { ColumnInfo } from '../../../engine/index.ts';
 import { type BlockView, PACK_ROWS } from '../../../tikv-lite/index.ts';
 import type { ColumnPredicate } from './column-predicates.ts';
 
@@ -9,7 +10,21 @@ export interface PlaceRange {
   readonly to: number;
 }
 
+/** The keys of a join are sorted if there are at most this many. Otherwise only their bounds are used. */
+const MAX_SORTED_KEYS = 16_384;
+
+/** The keys on the other side of a join. `sorted` is computed when a pack lies within their bounds and is narrow. */
+interface JoinKeys {
+  readonly column: ColumnInfo;
+  readonly numbers: ArrayLike<number>;
+  readonly count: number;
+  readonly least: number;
+  readonly greatest: number;
+  sorted?: Float64Array;
+}
+
 export class ZoneMapFilter {
+  readonly #keys: JoinKeys[] = [];
   readonly #predicates: readonly ColumnPredicate[];
   /** The number of packs in all blocks examined so far. */
   packs = 0;
@@ -19,13 +34,26 @@ export class ZoneMapFilter {
     this.#predicates = predicates;
   }
 
+  /** Also skips the packs in which the column has none of the first `count` of `numbers`. */
+  keepOnly(column: ColumnInfo, numbers: ArrayLike<number>, count: number): void {
+    let [least, greatest] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
+    for (let i = 0; i < count; i++) {
+      if (numbers[i]! < least) least = numbers[i]!;
+      if (numbers[i]! > greatest) greatest = numbers[i]!;
+    }
+    this.#keys.push({ column, numbers, count, least, greatest });
+  }
+
   /** Returns the ranges of the block that may contain matching rows, in ascending order. */
   rangesIn(block: BlockView): readonly PlaceRange[] {
     const count = Math.ceil(block.length / PACK_ROWS);
     this.packs += count;
     const found: { from: number; to: number }[] = [];
     for (let pack = 0; pack < count; pack++) {
-      if (this.#predicates.some((predicate) => !mayPassIn(block, pack, predicate))) {
+      const mayPass =
+        this.#predicates.every((predicate) => mayPassIn(block, pack, predicate)) &&
+        this.#keys.every((keys) => mayHaveKey(block, pack, keys));
+      if (!mayPass) {
         this.skipped++;
         continue;
       }
@@ -37,6 +65,25 @@ export class ZoneMapFilter {
     }
     return found;
   }
+}
+
+function mayHaveKey(block: BlockView, pack: number, keys: JoinKeys): boolean {
+  const summary = block.summary(keys.column.id);
+  if (summary?.kind !== 'numbers') return true;
+  const [least, greatest] = [summary.packs[2 * pack]!, summary.packs[2 * pack + 1]!];
+  if (greatest < keys.least || least > keys.greatest) return false;
+  // Evenly spread keys would put several into a pack this wide, so a search is unlikely to rule it out.
+  const isWide = (greatest - least) * keys.count > 4 * (keys.greatest - keys.least);
+  if (isWide || keys.count > MAX_SORTED_KEYS) return true;
+  // NaN, which stands for NULL, sorts last.
+  keys.sorted ??= Float64Array.from({ length: keys.count }, (_, i) => keys.numbers[i]!).sort();
+  let low = 0;
+  for (let high = keys.count; low < high; ) {
+    const middle = (low + high) >>> 1;
+    if (keys.sorted[middle]! < least) low = middle + 1;
+    else high = middle;
+  }
+  return keys.sorted[low]! <= greatest;
 }
 
 function mayPassIn(block: BlockView, pack: number, predicate: ColumnPredicate): boolean {

@@ -52,7 +52,7 @@ function translated(codes: Int32Array, length: number, translation: readonly num
 
 export function joinedView(views: readonly TableView[]): TableView {
   const blocks = views.flatMap((view) => view.blocks);
-  if (views.length < 2) return { blocks };
+  if (views.length < 2) return views[0] ?? { blocks };
   const dictionaries = new Map<ColumnId, MergedDictionary | undefined>();
   const dictionaryOf = (column: ColumnId): MergedDictionary | undefined => {
     if (!dictionaries.has(column)) dictionaries.set(column, mergedDictionary(blocks, column));
@@ -84,5 +84,18 @@ export function joinedView(views: readonly TableView[]): TableView {
       return merged;
     },
   });
-  return { blocks: blocks.map(joined) };
+  const total = (count: 'hits' | 'misses' | 'bytes'): number =>
+    views.reduce((sum, { reads }) => sum + (reads?.[count] ?? 0), 0);
+  const reads = {
+    get hits() {
+      return total('hits');
+    },
+    get misses() {
+      return total('misses');
+    },
+    get bytes() {
+      return total('bytes');
+    },
+  };
+  return { blocks: blocks.map(joined), reads };
 }

@@ -1,25 +1,34 @@
 /**
  * A simulated machine with the columnar replica of one table. It subscribes to the cluster's changes, crashes, and
- * resumes from its files.
+ * resumes from its files. Its disk fills up, fails reads and damages segments.
  */
 
-import 'apache-arrow';
-import type { Ts } from '../../../base/index.ts';
-import type { TableInfo } from '../../../engine/index.ts';
+import { DiskError, pause, type Ts } from '../../../base/index.ts';
+import type { Datum, TableInfo } from '../../../engine/index.ts';
 import { ReplicaFeeder } from '../../../sql/columnar/replica-feeder.ts';
-import { decodeReplicaAck } from '../../../sql/columnar/replica-frames.ts';
+import { decodeReplicaAck, filesOf } from '../../../sql/columnar/replica-frames.ts';
 import { ReplicaStore } from '../../../sql/columnar/worker/replica-store.ts';
-import { openClusterStorage, type TableView } from '../../../tikv-lite/index.ts';
+import { openClusterStorage, SegmentDamaged } from '../../../tikv-lite/index.ts';
+import { rowsOf } from '../../tikv-lite/columnar/small-tables.ts';
 import { feedFor } from '../cluster/feed-link.ts';
 import { Host } from '../cluster/host.ts';
 import { linksOf } from '../cluster/links.ts';
 import type { ClusterWorld } from '../cluster/world.ts';
+import { CheckFailed } from '../support/outcome.ts';
 
 export const RESUMED = 'copy resumed from its files';
 
-const LIMIT_BYTES = 1 << 28;
+export const DAMAGED = 'copy rebuilt after damage to a segment';
+
+const DIRECTORY = 'columnar';
+/** A quota so small that blocks are sealed early, and a cache that holds a few of their columns. */
+const LIMIT_BYTES = 160_000;
+const CACHE_BYTES = 4096;
+const SAVE_MS = 700;
+const FULL_DISK_MS = 1500;
 /** Blocks so small that a run closes, merges and saves many of them. */
 const BLOCK_ROWS = 16;
+const LONGEST_QUERY_MS = 150;
 const AGAIN_MS = 300;
 
 /** Carries a message to the columnar replica. Returns undefined if it is lost. */
@@ -33,6 +42,8 @@ export class ColumnarProcess {
   #copies: ReplicaStore | undefined;
   #copy: ReplicaFeeder | undefined;
   #lastNumber = 0;
+  /** What the message of inflicted damage contains: the path, or the injected error. */
+  readonly #harmed = new Set(['injected EIO']);
   /** The pending queries, which get no result if the process dies. */
   readonly #asked = new Set<() => void>();
 
@@ -47,7 +58,8 @@ export class ColumnarProcess {
     const { clock, disk } = this.host.machine;
     this.host.started();
     const env = { clock, disk };
-    this.#copies = new ReplicaStore({ env, limitBytes: LIMIT_BYTES, blockRows: BLOCK_ROWS, directory: 'columnar' });
+    const sizes = { limitBytes: LIMIT_BYTES, cacheBytes: CACHE_BYTES, blockRows: BLOCK_ROWS, saveMs: SAVE_MS };
+    this.#copies = new ReplicaStore({ env, directory: DIRECTORY, ...sizes });
     this.#follow(true);
   }
 
@@ -90,6 +102,7 @@ export class ColumnarProcess {
       },
       failed: (reason) => {
         this.#cluster.trace.note(`the columnar copy ends: ${reason}`);
+        if (reason.includes('is damaged')) this.#noteDamage(reason);
         machine.timers.after(AGAIN_MS, () => {
           if (host.life === life) this.#follow(false);
         });
@@ -102,6 +115,40 @@ export class ColumnarProcess {
       },
       (error: unknown) => this.#cluster.fail(error),
     );
+  }
+
+  /** Inflicts one disk fault, which ends by itself. */
+  async harmDisk(): Promise<void> {
+    const { random, machine } = this.host;
+    const { disk } = machine;
+    const fault = random.below(5);
+    this.#cluster.trace.note(`the columnar disk has fault ${fault}`);
+    if (fault === 0) return disk.failNext(random.below(2) === 0 ? 'read' : 'write', 'EIO');
+    if (fault === 1) {
+      disk.capacityBytes = disk.usedBytes;
+      this.#cluster.world.queue.schedule(random.below(FULL_DISK_MS), () => {
+        disk.capacityBytes = Number.MAX_SAFE_INTEGER;
+      });
+      return;
+    }
+    const directory = `${DIRECTORY}/${filesOf(this.#table.id)}`;
+    try {
+      const names = await disk.list(directory);
+      const path = `${directory}/${names[random.below(Math.max(1, names.length))]}`;
+      this.#harmed.add(path);
+      const bytes = await disk.readFile(path);
+      if (fault === 2 || bytes === undefined || bytes.length === 0) return await disk.remove(path);
+      bytes[random.below(bytes.length)]! ^= 1 << random.below(8);
+      await disk.replaceFile(path, bytes);
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+    }
+  }
+
+  /** Damage that was not inflicted means that a file was deleted or overwritten too early. */
+  #noteDamage(reason: string): void {
+    if ([...this.#harmed].some((name) => reason.includes(name))) this.#cluster.trace.mark(DAMAGED);
+    else this.#cluster.fail(new CheckFailed(reason));
   }
 
   crash(): void {
@@ -118,18 +165,18 @@ export class ColumnarProcess {
     return this.#copy?.reachedTs;
   }
 
-  /** Returns a view as of `ts` once the replica has caught up to it, or undefined if it is unavailable. */
-  view(ts: Ts): Promise<TableView | undefined> {
+  /** Returns the rows as of `ts` once the replica has caught up to it, or undefined if it is unavailable. */
+  rows(ts: Ts): Promise<Datum[][] | undefined> {
     return new Promise((resolve, reject) => {
       const dies = (): void => resolve(undefined);
       this.#asked.add(dies);
-      this.#viewAt(ts)
+      this.#rowsAt(ts)
         .then(resolve, reject)
         .finally(() => this.#asked.delete(dies));
     });
   }
 
-  async #viewAt(ts: Ts): Promise<TableView | undefined> {
+  async #rowsAt(ts: Ts): Promise<Datum[][] | undefined> {
     const copy = this.#copy;
     const copies = this.#copies;
     if (copy?.isReady !== true) return undefined;
@@ -140,6 +187,19 @@ export class ColumnarProcess {
     }
     // A query arrives on the same connection as the changes, after them.
     await new Promise<void>((resolve) => this.host.machine.events.schedule(0, resolve));
-    return copies?.view(this.#table.id, ts);
+    const view = copies?.view(this.#table.id, ts);
+    if (copies === undefined || view === undefined) return undefined;
+    const release = copies.hold();
+    try {
+      // The query runs while blocks are sealed, merged and deleted.
+      await pause(this.host.machine.timers, this.host.random.below(LONGEST_QUERY_MS));
+      return this.#copies === copies ? rowsOf(view, this.#table) : undefined;
+    } catch (error) {
+      if (!(error instanceof SegmentDamaged)) throw error;
+      this.#noteDamage(error.message);
+      return undefined;
+    } finally {
+      release();
+    }
   }
 }

@@ -1,6 +1,6 @@
 /**
  * Checks a columnar replica against the row store at the same timestamp. Clients write to a table under all faults
- * while regions split, merge and change leaders, and the replica's machine crashes repeatedly. Every result from the
+ * while regions split, merge and change leaders, and the replica's machine crashes and has disk faults. Every result from the
  * replica must match the row store, and after healing the replica must be available.
  */
 
@@ -20,7 +20,7 @@ import type { ClusterWorld } from '../cluster/world.ts';
 import { CheckFailed, check, type Outcome, outcomeOf } from '../support/outcome.ts';
 import type { RunPlan } from '../support/plan.ts';
 import { attempt, TRANSACTION_MEMORY } from '../workload/workload.ts';
-import { type Carrier, ColumnarProcess, RESUMED } from './columnar-process.ts';
+import { type Carrier, ColumnarProcess, DAMAGED, RESUMED } from './columnar-process.ts';
 
 const TABLE = tableOf([fieldTypes.int(), fieldTypes.varchar(20), fieldTypes.decimal(10, 2)]);
 const HANDLES = 60;
@@ -31,11 +31,12 @@ const LONGEST_THINKING_MS = 250;
 const COMPARE_EVERY_MS = 400;
 const PAGE = 32;
 const LONGEST_LIFE_MS = 6000;
+const LONGEST_SOUND_DISK_MS = 5000;
 const LONGEST_DEATH_MS = 1500;
 /** The time within which the replica must be available after healing, even if it has to be rebuilt. */
 const ANSWER_LIMIT_MS = 120_000;
 
-export const COLUMNAR_MARKS = ['columns compared with rows', RESUMED] as const;
+export const COLUMNAR_MARKS = ['columns compared with rows', RESUMED, DAMAGED] as const;
 
 export function runColumnar(
   plan: RunPlan,
@@ -97,6 +98,7 @@ class ColumnarRun {
     const hosts = [this.#client.host, this.#copy.host];
     const faults = new ClusterFaults(cluster, churn, hosts, this.#plan.faults);
     this.#dieLater();
+    this.#harmDiskLater();
     await cluster.run(this.#plan.seconds * 1000);
     cluster.trace.note('healed');
     this.#isOver = true;
@@ -148,9 +150,8 @@ class ColumnarRun {
 
   async #compare(): Promise<void> {
     const ts = await this.#storage.currentTs();
-    const view = await this.#copy.view(ts);
-    if (view === undefined) return;
-    const columns = rowsOf(view, TABLE);
+    const columns = await this.#copy.rows(ts);
+    if (columns === undefined) return;
     const rows = await this.#rowsAt(ts);
     if (!isDeepStrictEqual(columns, rows)) {
       throw new CheckFailed(`at ${ts} the rows are ${JSON.stringify(rows)}, the columns ${JSON.stringify(columns)}`);
@@ -172,6 +173,15 @@ class ColumnarRun {
     table.load(packedRowsOf(encodePairs(pairs)));
     table.resolve(ts);
     return rowsOf(table.view(ts), TABLE);
+  }
+
+  #harmDiskLater(): void {
+    const { world, random } = this.cluster;
+    world.queue.schedule(500 + random.below(LONGEST_SOUND_DISK_MS), () => {
+      if (this.#isOver) return;
+      this.#copy.harmDisk().catch((error: unknown) => this.cluster.fail(error));
+      this.#harmDiskLater();
+    });
   }
 
   #dieLater(): void {

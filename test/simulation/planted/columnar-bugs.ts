@@ -2,9 +2,11 @@
 
 import type { Ts } from '../../../base/index.ts';
 import { readOrder, tsBytes } from '../../../sql/columnar/replica-frames.ts';
+import { ChunkReader } from '../../../tikv-lite/columnar/segments/chunk-reader.ts';
 import { planCluster } from '../cluster/faults.ts';
 import type { Carrier } from '../columnar/columnar-process.ts';
 import { runColumnar } from '../columnar/run.ts';
+import type { Outcome } from '../support/outcome.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
 const SECONDS = 6;
@@ -24,6 +26,17 @@ function hasty(order: Buffer): Buffer {
   return Buffer.concat([order.subarray(0, 1), tsBytes((resolved + AHEAD) as Ts)]);
 }
 
+/** The checksum of a segment is always 0, so damage goes unnoticed. */
+async function withoutChecksums(run: () => Promise<Outcome>): Promise<Outcome> {
+  const { checksum } = ChunkReader.prototype;
+  ChunkReader.prototype.checksum = () => 0;
+  try {
+    return await run();
+  } finally {
+    ChunkReader.prototype.checksum = checksum;
+  }
+}
+
 function columnar(name: string, carry: () => Carrier): PlantedBug {
   return { name, firstSeed: 1, run: (seed) => runColumnar(planCluster(seed, SECONDS), carry()) };
 }
@@ -31,4 +44,9 @@ function columnar(name: string, carry: () => Carrier): PlantedBug {
 export const COLUMNAR_BUGS: readonly PlantedBug[] = [
   columnar('a change that never came to the columnar copy', losing),
   columnar('a columnar copy ahead of what it was told', () => hasty),
+  {
+    name: 'columnar segments whose checksums are not verified',
+    firstSeed: 1,
+    run: (seed) => withoutChecksums(() => runColumnar(planCluster(seed, 3 * SECONDS))),
+  },
 ];

@@ -166,6 +166,13 @@ describe('columnar copies of tables', () => {
         '',
       ].join('\n'),
     );
+    await client.query('create table moment (at int)');
+    await client.query('insert into moment values (4500), (3), (null)');
+    await client.query('alter table moment set tiflash replica 1');
+    await untilAvailable(client);
+    const joined = 'select sum(id) as s from event where at in (select at from moment)';
+    assert.deepEqual({ ...(await answerOf(client, joined))[0] }, { s: '72060' });
+    assert.match(await analyzed(joined), /on event .* skipped=1\/3 packs/, 'the keys of a join skip packs too');
   });
 
   it('refuses what only rows could answer where only columns may', async () => {

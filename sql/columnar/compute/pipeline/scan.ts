@@ -16,13 +16,14 @@ export function scanStream({ run, evaluation }: PipelineBuilder, plan: PlanOf<'s
   const zoneMaps = new ZoneMapFilter(predicates);
   if (run.watch !== undefined) run.watch.countFor(plan).packs = zoneMaps;
   const view = run.viewOf(plan, run.context.evaluation);
+  if (run.watch !== undefined) run.watch.countFor(plan).reads = view.reads;
   const runtimeFilter = new RuntimeFilter(view.blocks, predicates);
   for (const { side, columns } of filtersPast(demand.filters ?? [], conditions, evaluation)) {
     const { table } = side;
     for (const [k, index] of columns.entries()) {
       const column = index === undefined ? undefined : columnAt(plan, index);
       if (column?.type.class !== 'int' || table?.shapes[k]?.form.kind !== 'int') continue;
-      runtimeFilter.keepOnly(column, table.columns[k]!, table.count);
+      for (const filter of [zoneMaps, runtimeFilter]) filter.keepOnly(column, table.columns[k]!, table.count);
     }
   }
   const source = new ColumnSource(plan, view, zoneMaps, runtimeFilter, evaluation.timeZone);
