@@ -28,6 +28,7 @@ import { runScaleOut } from './scale-out/main.ts';
 import { runSchemaChanges } from './schema-changes/main.ts';
 import { runStatements } from './statements/main.ts';
 import { runTimestampsBench } from './timestamps/main.ts';
+import { runCh } from './tpcc/ch.ts';
 import { runTpcc } from './tpcc/main.ts';
 import { runTpch } from './tpch/main.ts';
 
@@ -36,6 +37,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   backup: runBackup,
   binlog: runBinlog,
   browser: runBrowser,
+  ch: runCh,
   cluster: runClusterBench,
   columnar: runColumnar,
   contention: runContention,

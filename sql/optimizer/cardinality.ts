@@ -196,7 +196,7 @@ function passingPairs(left: JoinSide, right: JoinSide, conditions: readonly Expr
 }
 
 /**
- * Returns the selectivity of a condition that is not an equality of two columns. An equality of expressions is assumed
+ * Returns the selectivity of a condition that is not an equality of two columns. An equality of two expressions is assumed
  * to match a few rows of the smaller side for each row of the larger.
  */
 function otherShare(condition: Expression, origins: ColumnOrigins, left: JoinSide, right: JoinSide): number {
@@ -209,6 +209,12 @@ function otherShare(condition: Expression, origins: ColumnOrigins, left: JoinSid
   }
   const isEquality = condition.kind === 'call' && (condition.name === '=' || condition.name === '<=>');
   if (!isEquality || columnUids(condition).size < 2) return shareOf(condition, origins);
+  for (const { plan, rows } of [left, right]) {
+    // An expression that is compared with a column is assumed to compute one of its values.
+    const origin = condition.args.map((arg) => originOf(arg, columnOrigins(plan))).find((found) => found);
+    if (origin?.source.figures.isCollected !== true) continue;
+    return 1 / Math.max(1, Math.min(rows, origin.source.figures.column(origin.offset).distinct));
+  }
   return 1 / Math.max(2, Math.min(left.rows, right.rows) / 2);
 }
 

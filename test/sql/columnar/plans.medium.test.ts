@@ -64,6 +64,11 @@ test('the largest table streams, and the dimensions of a snowflake are joined wi
   assert.match(scansOf(plan), /^s (b r c|c b r)$/);
 });
 
+test('an expression that equals a column with few values is not taken for a selective join', async () => {
+  const plan = await planOf('select count(*) from sale s, buyer b where s.id % 10 = b.region');
+  assert.match(plan, /hash join.*rows=120000/);
+});
+
 test('many tables and subqueries are joined without a Cartesian product', async () => {
   const aliases = Array.from({ length: 11 }, (_, i) => `b${i}`);
   const plan = await planOf(`select count(*) from ${aliases.map((alias) => `buyer ${alias}`).join()}, sale s
