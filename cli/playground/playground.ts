@@ -117,7 +117,7 @@ function announce(parts: readonly Part[], { dataDir, json, tls }: PlaygroundFlag
   }
   const rows = parts.map(({ plan: { role, name, port, statusPort }, pid }) => {
     const address = role === 'sql' ? `mysql://root@${HOST}:${port}` : `${HOST}:${port}`;
-    return `  ${name.padEnd(10)}${address.padEnd(30)}http://${HOST}:${statusPort}  process ${pid}\n`;
+    return `  ${name.padEnd(12)}${address.padEnd(30)}http://${HOST}:${statusPort}  process ${pid}\n`;
   });
   if (tls === true) rows.push(`Mutual TLS is on. \`shoal ctl\` needs: ${flagsFor(dataDir, 'client').join(' ')}\n`);
   process.stdout.write(`The cluster is ready; its data is in ${dataDir}/\n${rows.join('')}Press Ctrl+C to stop it.\n`);

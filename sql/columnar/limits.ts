@@ -42,6 +42,16 @@ export const LOAD_PAIRS = 1024;
 /** How often gateways and columnar nodes poll PD for the node list, and gateways poll the nodes for their status. */
 export const NODE_POLL_MS = 1000;
 
+/**
+ * The size of a fragment's result that a columnar node keeps for the other nodes that will request it, and of all such
+ * results together. A larger one is computed for each request.
+ */
+export const MAX_SHARED_PART_BYTES = 32 * 1024 * 1024;
+export const MAX_SHARED_BYTES = 128 * 1024 * 1024;
+
+/** How long such a result is kept. */
+export const SHARED_PART_MS = 10_000;
+
 // ---- automatic replicas ----------------------------------------------------------------------------------------
 
 /**

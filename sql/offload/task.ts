@@ -45,6 +45,8 @@ export interface QueryPart {
   /** The shuffle key. Only rows whose key hashes to node `asker` are sent. */
   readonly key?: Expression | undefined;
   readonly asker?: number | undefined;
+  /** The fragment is requested by a node, so the same request may come again from it or from another. */
+  readonly isRepeated?: boolean | undefined;
 }
 
 /** The system variables that differ from their defaults, as pairs of index and value. */

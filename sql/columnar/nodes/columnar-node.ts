@@ -3,6 +3,10 @@
  * feed as a gateway does, and executes plan fragments for the gateways.
  */
 
+import { SharedParts, type StartPart } from './shared-parts.ts';
+import type { Task } from '../../offload/task.ts';
+import { unpack } from '../../offload/packing.ts';
+import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import type { Env, PeriodicTask, TemporaryFiles } from '../../../base/index.ts';
 import type { PdAdmin } from '../../../pd/index.ts';
@@ -39,12 +43,14 @@ export class ColumnarNode {
   readonly #options: ColumnarNodeOptions;
   readonly #catalog: Catalog;
   readonly #looks: PeriodicTask;
+  readonly #shared: SharedParts;
   #nodes: readonly string[] = [];
   #replicas: ColumnarReplicas | undefined;
 
   private constructor(options: ColumnarNodeOptions, catalog: Catalog) {
     this.#options = options;
     this.#catalog = catalog;
+    this.#shared = new SharedParts(options.env.timers);
     // While PD is unreachable, the current sharding stays in effect.
     this.#looks = notifiedTask({
       timers: options.env.timers,
@@ -114,6 +120,13 @@ export class ColumnarNode {
 
   /** Starts a plan fragment, and returns a function that cancels it. */
   run(request: PartRequest, taker: PartTaker): () => void {
+    const start: StartPart = (own) => this.#start(request, own);
+    if (request.build !== this.#options.build || !isRepeated(request)) return start(taker);
+    const key = createHash('sha256').update(request.nodes.join()).update(request.query).digest('base64');
+    return this.#shared.run(key, start, taker);
+  }
+
+  #start(request: PartRequest, taker: PartTaker): () => void {
     let isStopped = false;
     let part: ServedPart | undefined;
     const start = async (): Promise<void> => {
@@ -143,6 +156,17 @@ export class ColumnarNode {
     this.#looks.close();
     await this.#looks.untilIdle();
     this.#replicas?.close();
+    this.#shared.close();
     await this.#catalog.close();
+  }
+}
+
+/** Returns false for a request that cannot be decoded, which then fails when it runs. */
+function isRepeated({ query }: PartRequest): boolean {
+  try {
+    const body = Buffer.from(query.buffer, query.byteOffset, query.length);
+    return unpack<Task>(body.subarray(4 + body.readUInt32LE(0))).spread?.part?.isRepeated === true;
+  } catch {
+    return false;
   }
 }

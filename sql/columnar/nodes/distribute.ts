@@ -185,7 +185,7 @@ class Distribution {
   /** Returns the possible join strategies, each with the number of rows that it transfers. */
   #waysToJoin(plan: PhysicalHashJoin | PhysicalLoopJoin, left: Placed, right: Placed): Way[] {
     const nodes = this.#nodes;
-    const [leftRows, rightRows] = [plan.left.estimatedRows, plan.right.estimatedRows];
+    const [leftRows, rightRows] = [outputRows(plan.left), outputRows(plan.right)];
     const isInner = plan.type === 'inner';
     const join = (near: PhysicalPlan, other: PhysicalPlan, by: readonly number[]): Spread => ({
       isSpread: true,
@@ -219,6 +219,11 @@ class Distribution {
     }
     return ways;
   }
+}
+
+function outputRows(plan: PhysicalPlan): number {
+  if (plan.kind === 'project') return outputRows(plan.child);
+  return plan.kind === 'scan' ? (plan.passingRows ?? plan.estimatedRows) : plan.estimatedRows;
 }
 
 interface Way {

@@ -84,7 +84,7 @@ class Exchange implements Operator {
       ...nodes.task,
       parameters,
       rowFormat: undefined,
-      spread: { nodes: nodes.nodes, part: key === undefined ? {} : { key, asker: own } },
+      spread: { nodes: nodes.nodes, part: { isRepeated: own !== undefined, ...(key && { key, asker: own }) } },
     };
     const packed = pack(query);
     const size = Buffer.allocUnsafe(4);

@@ -1,0 +1,123 @@
+/**
+ * Shares the results of plan fragments among the nodes that request them. Every node requests the fragments below its
+ * own from every node, so without sharing, a fragment below d exchanges would run n^d times on each of n nodes.
+ *
+ * The first request runs the fragment, and its messages are recorded. Equal requests wait for the end and replay them.
+ * A request contains its timestamp and parameters, so equal ones have the same result. The recording ignores
+ * backpressure, so that no requester ever waits for another.
+ */
+
+import type { TimerHandle, Timers } from '../../../base/index.ts';
+import { MAX_SHARED_BYTES, MAX_SHARED_PART_BYTES, SHARED_PART_MS } from '../limits.ts';
+import type { PartTaker } from './served-part.ts';
+
+/** Starts the fragment, and returns a function that cancels it. */
+export type StartPart = (taker: PartTaker) => () => void;
+
+type Outcome =
+  | { readonly kind: 'complete' | 'cancelled' | 'too-large' }
+  | { readonly kind: 'failed'; readonly error: unknown };
+
+interface Recording {
+  readonly messages: Uint8Array[];
+  bytes: number;
+  readonly waiting: Set<(outcome: Outcome) => void>;
+  /** Set once the recording is complete. */
+  expiry: TimerHandle | undefined;
+}
+
+export class SharedParts {
+  readonly #timers: Timers;
+  /** In the order of their start. */
+  readonly #recordings = new Map<string, Recording>();
+  #bytes = 0;
+
+  constructor(timers: Timers) {
+    this.#timers = timers;
+  }
+
+  /** Returns a function that cancels the request. */
+  run(key: string, start: StartPart, taker: PartTaker): () => void {
+    const known = this.#recordings.get(key);
+    if (known === undefined) return this.#record(key, start, taker);
+    if (known.expiry !== undefined) return replay(known.messages, taker);
+    let stop = (): void => void known.waiting.delete(settle);
+    const settle = (outcome: Outcome): void => {
+      if (outcome.kind === 'failed') taker.fail(outcome.error);
+      else if (outcome.kind === 'complete') stop = replay(known.messages, taker);
+      else stop = outcome.kind === 'cancelled' ? this.run(key, start, taker) : start(taker);
+    };
+    known.waiting.add(settle);
+    return () => stop();
+  }
+
+  #record(key: string, start: StartPart, taker: PartTaker): () => void {
+    const recording: Recording = { messages: [], bytes: 0, waiting: new Set(), expiry: undefined };
+    this.#recordings.set(key, recording);
+    let isRecording = true;
+    const finish = (outcome: Outcome): void => {
+      if (!isRecording) return;
+      isRecording = false;
+      if (outcome.kind === 'complete') recording.expiry = this.#timers.after(SHARED_PART_MS, () => this.#drop(key));
+      else this.#drop(key);
+      for (const settle of recording.waiting) settle(outcome);
+      recording.waiting.clear();
+    };
+    const stop = start({
+      send: (message) => {
+        if (isRecording && !this.#add(recording, message)) finish({ kind: 'too-large' });
+        const taken = taker.send(message);
+        return isRecording ? undefined : taken;
+      },
+      end: () => {
+        finish({ kind: 'complete' });
+        taker.end();
+      },
+      fail: (error) => {
+        finish({ kind: 'failed', error });
+        taker.fail(error);
+      },
+    });
+    return () => {
+      stop();
+      finish({ kind: 'cancelled' });
+    };
+  }
+
+  /** Returns false if there is no room for the message, even without the complete recordings. */
+  #add(recording: Recording, message: Uint8Array): boolean {
+    if (recording.bytes + message.length > MAX_SHARED_PART_BYTES) return false;
+    for (const [key, { expiry }] of this.#recordings) {
+      if (this.#bytes + message.length <= MAX_SHARED_BYTES) break;
+      if (expiry !== undefined) this.#drop(key);
+    }
+    if (this.#bytes + message.length > MAX_SHARED_BYTES) return false;
+    recording.messages.push(Buffer.from(message));
+    recording.bytes += message.length;
+    this.#bytes += message.length;
+    return true;
+  }
+
+  #drop(key: string): void {
+    const recording = this.#recordings.get(key);
+    this.#recordings.delete(key);
+    recording?.expiry?.cancel();
+    this.#bytes -= recording?.bytes ?? 0;
+  }
+
+  close(): void {
+    for (const [key, { expiry }] of this.#recordings) if (expiry !== undefined) this.#drop(key);
+  }
+}
+
+function replay(messages: readonly Uint8Array[], taker: PartTaker): () => void {
+  let isStopped = false;
+  const send = async (): Promise<void> => {
+    for (const message of messages) if (!isStopped) await taker.send(message);
+    if (!isStopped) taker.end();
+  };
+  send().catch((error: unknown) => taker.fail(error));
+  return () => {
+    isStopped = true;
+  };
+}
