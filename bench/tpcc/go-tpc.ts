@@ -68,8 +68,22 @@ export class GoTpc {
   }
 
   /** go-tpc exits with 0 after most failures, so its output is searched for them. */
-  async #command({ name, host, port }: Target, workload: string, action: string, ...args: readonly string[]): Promise<string> {
-    const output = await capture(this.#program, [workload, action, '-H', host, '-P', `${port}`, ...this.#options, ...args]);
+  async #command(
+    { name, host, port }: Target,
+    workload: string,
+    action: string,
+    ...args: readonly string[]
+  ): Promise<string> {
+    const output = await capture(this.#program, [
+      workload,
+      action,
+      '-H',
+      host,
+      '-P',
+      `${port}`,
+      ...this.#options,
+      ...args,
+    ]);
     // Statements that are running when the time is up fail with an exceeded deadline.
     const failure = /^(?!.*deadline exceeded).*(Error \d+|failed|panic).*$/m.exec(output);
     if (failure !== null) throw new Error(`go-tpc ${workload} ${action} failed on ${name}: ${failure[0]}`);

@@ -3,9 +3,6 @@
  * feed as a gateway does, and executes plan fragments for the gateways.
  */
 
-import { SharedParts, type StartPart } from './shared-parts.ts';
-import type { Task } from '../../offload/task.ts';
-import { unpack } from '../../offload/packing.ts';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import type { Env, PeriodicTask, TemporaryFiles } from '../../../base/index.ts';
@@ -16,11 +13,14 @@ import { LOST_NOTICE_MS, notifiedTask } from '../../../tikv-lite/index.ts';
 import { Catalog } from '../../catalog/catalog.ts';
 import { SchemaSync } from '../../catalog/schema-sync.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
+import { unpack } from '../../offload/packing.ts';
+import type { Task } from '../../offload/task.ts';
 import { ColumnarReplicas, type ColumnarSettings } from '../columnar-replicas.ts';
 import { NODE_POLL_MS } from '../limits.ts';
 import { type NodeLinks, type PartRequest, partSource } from './node-links.ts';
 import type { NodeStatus } from './node-status.ts';
 import { type PartTaker, ServedPart } from './served-part.ts';
+import { SharedParts, type StartPart } from './shared-parts.ts';
 
 export interface ColumnarNodeOptions {
   readonly env: Env;
