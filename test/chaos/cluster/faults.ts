@@ -1,6 +1,6 @@
 /** Fault injection for the cluster chaos test: plans the faults of a round, applies them and undoes them. */
 
-import { cp, rm } from 'node:fs/promises';
+import { cp, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { SeededRandom } from '../../../base/index.ts';
@@ -20,7 +20,9 @@ export type FaultKind =
   /** Its disk stalls again and again. */
   | 'slow'
   /** Killed and restarted from the last backup of its data directory. */
-  | 'restore';
+  | 'restore'
+  /** A columnar node is killed, and a bit of one of its segments is flipped before it starts again. */
+  | 'damage';
 
 export interface Fault {
   readonly kind: FaultKind;
@@ -97,7 +99,8 @@ function planCommonFaults(
     const group = aim === undefined ? any : cluster.members.filter((member) => member.kind === aim);
     const member = group?.[random.below(group.length)];
     if (member === undefined || faults.some((fault) => fault.member === member)) continue;
-    faults.push({ ...timing(), kind, member });
+    const isDamage = kind === 'kill' && member.kind === 'columnar' && random.below(2) === 0;
+    faults.push({ ...timing(), kind: isDamage ? 'damage' : kind, member });
   }
   return faults;
 }
@@ -118,9 +121,11 @@ export async function inflict(
   switch (kind) {
     case 'kill':
     case 'restore':
+    case 'damage':
       await member.end('SIGKILL');
       if (kind === 'restore') await restore(tools, name);
       await delay(lastsMs);
+      if (kind === 'damage') await damageSegment(join(tools.cluster.directory, name), random);
       await member.start();
       return;
     case 'stop':
@@ -161,6 +166,15 @@ async function stall(disks: Disks | undefined, name: string, lastsMs: number, ra
     disks?.thaw(name);
     await delay(random.below(MAX_STALL_MS / 2));
   }
+}
+
+async function damageSegment(directory: string, random: SeededRandom): Promise<void> {
+  const segments = (await readdir(directory, { recursive: true })).filter((name) => name.endsWith('.segment')).sort();
+  const name = segments[random.below(Math.max(1, segments.length))];
+  if (name === undefined) return;
+  const bytes = await readFile(join(directory, name));
+  if (bytes.length > 0) bytes[random.below(bytes.length)]! ^= 1 << random.below(8);
+  await writeFile(join(directory, name), bytes);
 }
 
 /** Copies what a running member has on its disk. */

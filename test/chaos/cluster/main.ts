@@ -190,7 +190,9 @@ export async function runCluster(argv: readonly string[]): Promise<number> {
   let timestamps: TimestampWatch | undefined;
   try {
     const siteOf = networks && ((name: string) => networks.siteOf(name));
-    cluster = await startCluster({ ...settings, directory, environment: STORMS, ...(siteOf && { siteOf }) });
+    // With so small a quota, replicas seal blocks early, merge them and read them from disk.
+    const environment = { ...STORMS, SHOAL_COLUMNAR_MEMORY_MB: '1' };
+    cluster = await startCluster({ ...settings, directory, environment, ...(siteOf && { siteOf }) });
     timestamps = new TimestampWatch(cluster);
     await runRounds({ cluster, networks, disks, aim: settings.aim }, settings, timestamps);
     await timestamps.close();

@@ -1,5 +1,8 @@
 /** Tests a columnar replica that resumes from its files while the server sends it further changes. */
 
+import { readdir, readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { MemoryDisk } from '../../../base/index.ts';
@@ -8,7 +11,7 @@ import type { ReplicaCommand } from '../../../sql/columnar/replica-frames.ts';
 import { pack } from '../../../sql/offload/packing.ts';
 import { encodePairs } from '../../../sql/offload/pairs.ts';
 import { encodedRow, keyOfRow, rowsOf, tableOf, ts } from '../../tikv-lite/columnar/small-tables.ts';
-import { FedReplica } from './fed-replicas.ts';
+import { DIRECTORY, FedReplica } from './fed-replicas.ts';
 
 const table = tableOf([fieldTypes.int()]);
 
@@ -52,4 +55,20 @@ test('a snapshot that has a row twice is refused, so no file can have it', async
     const acks = await Promise.all(pages.map((page) => fed.send('load', pairs(page))));
     assert.match(String(acks.at(-1)?.failure), /a key twice/);
   }
+});
+
+test('the Arrow files of version 0.7.0 are replaced by a rebuilt replica', async () => {
+  const packed = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'sql', 'columnar', 'files-of-0.7.0');
+  const directory = `${DIRECTORY}/table-${table.id}`;
+  const disk = new MemoryDisk();
+  for (const name of await readdir(packed)) {
+    await disk.replaceFile(`${directory}/${name.replace('.gz', '')}`, gunzipSync(await readFile(join(packed, name))));
+  }
+  assert.deepEqual(await disk.list(directory), ['1.arrow', 'blocks']);
+  const fed = new FedReplica(disk, table);
+  assert.equal(await fed.resume(), undefined);
+  await fed.load(new Map([[3, [3]]]));
+  await fed.replicas.idle();
+  assert.deepEqual(await disk.list(directory), ['1.segment', 'manifest']);
+  fed.check();
 });

@@ -111,11 +111,15 @@ function commonFactor(values: Int32Array, least: number): number {
   return factor;
 }
 
-function encodeDeltas(writer: WordWriter, values: Int32Array, depth: number): void {
+function deltasOf(values: Int32Array): Int32Array {
   const deltas = new Int32Array(values.length - 1);
-  for (let i = 0; i < deltas.length; i++) deltas[i] = values[i + 1]! - values[i]!;
+  for (let i = 0; i < deltas.length; i++) deltas[i] = (values[i + 1]! - values[i]!) | 0;
+  return deltas;
+}
+
+function encodeDeltas(writer: WordWriter, values: Int32Array, depth: number): void {
   writer.put(DELTA, values[0]!);
-  encodeIntegers(writer, deltas, depth);
+  encodeIntegers(writer, deltasOf(values), depth);
 }
 
 function encodeRuns(writer: WordWriter, values: Int32Array, count: number, depth: number): void {

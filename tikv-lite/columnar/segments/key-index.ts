@@ -98,19 +98,21 @@ function decodeKeys(reader: ChunkReader): KeyList {
   const size = reader.next();
   if (size === UNEVEN) return new KeyList(length, decodeArray(reader) as Int32Array, decodeArray(reader) as Buffer);
   const bytes = Buffer.allocUnsafeSlow(length * size);
+  const view = new DataView(bytes.buffer);
   for (let first = 0; first < size; first += 4) {
-    const count = Math.min(4, size - first);
     const address = decodeIntegers(reader, length);
     const words = reader.integersAt(address, length);
     reader.release(address);
-    for (let k = 0; k < count; k++) {
-      const shift = 8 * (count - 1 - k);
-      for (let i = 0, at = first + k; i < length; i++, at += size) bytes[at] = words[i]! >>> shift;
-    }
+    if (first + 4 <= size) for (let i = 0, at = first; i < length; i++, at += size) view.setInt32(at, words[i]!);
+    else for (let k = first; k < size; k++) setBytes(bytes, k, size, words, 8 * (size - 1 - k));
   }
   const ends = new Int32Array(length + 1);
   for (let i = 1; i <= length; i++) ends[i] = i * size;
   return new KeyList(length, ends, bytes);
+}
+
+function setBytes(bytes: Buffer, first: number, step: number, words: Int32Array, shift: number): void {
+  for (let i = 0, at = first; i < words.length; i++, at += step) bytes[at] = words[i]! >>> shift;
 }
 
 /** Returns the bit that one probe tests, by double hashing. */
