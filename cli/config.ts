@@ -310,7 +310,7 @@ const columnar = z.strictObject({
   'memory-mb': key(
     optionalMegabytes.default(0),
     COLUMNAR,
-    "The memory limit of all columnar replicas together. 0 means a quarter of the machine's memory. A table that does not fit is read from the row store.",
+    "The memory limit of all columnar replicas together, including the cache of their files. 0 means a quarter of the machine's memory. A replica may be many times larger.",
   ),
   threads: key(
     z.number().int().min(0).max(256).default(0),
@@ -325,7 +325,7 @@ const columnar = z.strictObject({
   'auto-memory-mb': key(
     optionalMegabytes.default(0),
     SQL,
-    'The memory limit of all automatic replicas together. 0 means half of `memory-mb`.',
+    'The memory limit of all automatic replicas together, without the cache. 0 means half of `memory-mb`.',
   ),
   'auto-disk-mb': key(
     optionalMegabytes.default(0),

@@ -93,8 +93,8 @@ export class AutomaticTables {
     if (watched === undefined || watched.hasCopy || nowMs < watched.refusedUntilMs) return false;
     const read = readNow(watched, nowMs);
     if (read < WORTH_READS * Math.max(rows, MANY_ROWS)) return false;
-    if (rows * columns * LEAST_COLUMN_BYTES > this.#budget.memoryBytes) {
-      this.end(table, `would take more than ${megabytes(this.#budget.memoryBytes)} MB of memory`, nowMs);
+    if (rows * columns * LEAST_COLUMN_BYTES > this.#budget.diskBytes) {
+      this.end(table, `would take more than ${megabytes(this.#budget.diskBytes)} MB of disk`, nowMs);
       return false;
     }
     watched.hasCopy = true;

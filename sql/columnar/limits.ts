@@ -67,7 +67,7 @@ export const IDLE_MS = 86_400_000;
 export const REFUSED_MS = 3_600_000;
 /** The maximum number of tables whose reads are tracked. The least read one is evicted. */
 export const MAX_WATCHED = 1000;
-/** A lower bound for the size of one value, used to estimate a replica's size. */
+/** A low estimate of one value's compressed size, used to estimate a replica's size. */
 export const LEAST_COLUMN_BYTES = 1;
 /** How often automatic replicas are checked for idleness and against the budget. */
 export const TRIM_MS = 10_000;

@@ -9,7 +9,7 @@ export const APPENDED_ROWS = 4096;
 /** The last block of the initial load is sealed at once if it has this many rows. */
 export const SEALED_AFTER_LOAD_ROWS = 4096;
 
-/** The keys per page of a segment's key index. A lookup decodes one page. It is part of the file format. */
+/** The keys per page of a segment's key index. A lookup decodes one page. */
 export const KEY_PAGE_ROWS = 1024;
 
 /** The rows per zone map entry. A scan skips them if their minimum and maximum rule out a match. */

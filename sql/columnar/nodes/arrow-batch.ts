@@ -14,7 +14,7 @@ import {
   joined,
   nullsOf,
   valuesIn,
-} from '../worker/arrow-data.ts';
+} from './arrow-data.ts';
 
 export type { Arrow };
 

@@ -44,7 +44,7 @@ describe('tables that get a columnar copy by themselves', () => {
     const automatic = tables();
     read(automatic, [LOGS], 600);
     assert.equal(automatic.begin(LOGS, { rows: 20 * rows, columns: 8 }, 600_000), false);
-    assert.equal(automatic.reasonOf(LOGS), 'would take more than 100 MB of memory');
+    assert.equal(automatic.reasonOf(LOGS), 'would take more than 50 MB of disk');
   });
 
   it('lose the copy that is read least where all take more than the budget', () => {

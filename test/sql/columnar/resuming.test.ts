@@ -1,10 +1,10 @@
 /** Tests a columnar replica that resumes from its files while the server sends it further changes. */
 
+import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { gunzipSync } from 'node:zlib';
-import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { gunzipSync } from 'node:zlib';
 import { MemoryDisk } from '../../../base/index.ts';
 import { fieldTypes } from '../../../engine/index.ts';
 import type { ReplicaCommand } from '../../../sql/columnar/replica-frames.ts';

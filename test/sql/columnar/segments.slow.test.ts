@@ -43,7 +43,10 @@ test('a replica above its quota follows changes, and repairs itself after damage
   const expected = await answerOf(client, TOTALS);
   await answerOf(client, 'select note, count(*) as n from line where b < 3 group by note');
   assert.match(JSON.stringify(await rowsOf(client, `explain analyze ${HINTED}`)), /cached=\d+\/\d+ parts read=\d+/);
-  const [size] = await rowsOf(client, 'select MEMORY_BYTES as m, FILE_BYTES as f from information_schema.columnar_copies');
+  const [size] = await rowsOf(
+    client,
+    'select MEMORY_BYTES as m, FILE_BYTES as f from information_schema.columnar_copies',
+  );
   assert.ok(Number(size!['m']) < 2 ** 20 && Number(size!['f']) > 2 ** 20, JSON.stringify(size));
   assert.deepEqual(server.failures, []);
 

@@ -176,11 +176,12 @@ export class KeyIndex {
     const directory = this.#readDirectory();
     const pages = Array.from({ length: directory.lastKeys.length }, (_, number) => this.#readPage(directory, number));
     const ranks = new Int32Array(length);
+    const pageRows = pages[0]!.places.length;
     for (const [number, { places }] of pages.entries()) {
-      for (let i = 0; i < places.length; i++) ranks[places[i]!] = number * KEY_PAGE_ROWS + i;
+      for (let i = 0; i < places.length; i++) ranks[places[i]!] = number * pageRows + i;
     }
     const keys = new KeyList();
-    for (const rank of ranks) keys.addFrom(pages[Math.floor(rank / KEY_PAGE_ROWS)]!.keys, rank % KEY_PAGE_ROWS);
+    for (const rank of ranks) keys.addFrom(pages[Math.floor(rank / pageRows)]!.keys, rank % pageRows);
     return keys;
   }
 

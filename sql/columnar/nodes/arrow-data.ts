@@ -1,4 +1,4 @@
-/** Conversions between values and Arrow columns, shared by replica files and by the exchange between nodes. */
+/** Conversions between values and Arrow columns, for the exchange between nodes. */
 
 import type { Field } from 'apache-arrow';
 
