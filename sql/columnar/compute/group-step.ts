@@ -3,12 +3,12 @@
  * that group's accumulators. The parts are in `groups/`.
  */
 
-import {
-  type AggregateDescriptor,
-  type EvaluationContext,
-  type Expression,
-  type FieldType,
-  type MemoryTracker,
+import type {
+  AggregateDescriptor,
+  EvaluationContext,
+  Expression,
+  FieldType,
+  MemoryTracker,
 } from '../../../engine/index.ts';
 import type { PhysicalAggregate } from '../../plan/physical-plan.ts';
 import { formOf, NO_PLACE, ValueList } from './form.ts';

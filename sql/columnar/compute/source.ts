@@ -104,6 +104,7 @@ export class ColumnSource implements Source {
   readonly #columns: readonly ColumnReader[];
   readonly #filter: ZoneMapFilter;
   readonly #runtimeFilter: RuntimeFilter;
+  #isBackwards = false;
 
   constructor(
     plan: PhysicalScan,
@@ -121,8 +122,14 @@ export class ColumnSource implements Source {
     });
   }
 
+  /** Makes the scan read the last block first. */
+  readBackwards(): void {
+    this.#isBackwards = true;
+  }
+
   *chunks(): Generator<Chunk> {
-    for (const [number, block] of this.#blocks.entries()) {
+    const blocks = [...this.#blocks.entries()];
+    for (const [number, block] of this.#isBackwards ? blocks.reverse() : blocks) {
       const ranges = this.#filter.rangesIn(block);
       if (ranges.length === 0 || block.rows?.length === 0) continue;
       let shared: BlockArrays | undefined;

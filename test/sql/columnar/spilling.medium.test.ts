@@ -19,10 +19,13 @@ describe('columnar queries that leave the usual path', () => {
     sql = SqlHarness.over(server.sql, 1001);
     await sql.query('create database d');
     await sql.query('use d');
-    await sql.query('create table t (id int primary key, k int, n decimal(12,2), s varchar(8), b bigint)');
+    await sql.query(
+      'create table t (id int primary key, k int, n decimal(12,2), s varchar(8), b bigint, w bigint, u varchar(300))',
+    );
     await sql.query(`set cte_max_recursion_depth = ${ROWS}`);
     await sql.query(`insert into t with recursive r (i) as (select 1 union all select i + 1 from r where i < ${ROWS})
-      select i, nullif(i * 7919 % 8009, 5), i % 977 / 4, concat('s', i % 13), if(i = ${ROWS}, 94906267, i) from r`);
+      select i, nullif(i * 7919 % 8009, 5), i % 977 / 4, concat('s', i % 13), if(i = ${ROWS}, 94906267, i),
+      nullif(i % 1500, 7) * -6000000000000001, concat(md5(i), repeat('é', 200)) from r`);
     await sql.query('analyze table t');
     await copyAllTables(async (text) => (await sql.query(text)).rows);
   });
@@ -63,6 +66,25 @@ describe('columnar queries that leave the usual path', () => {
       assert.match(await explained(text), new RegExp(`${operator}.* engine=columnar spilled=\\d+ parts`));
     });
   }
+
+  it('reads only the blocks that can have the rows of a top-N', async () => {
+    for (const order of ['id', 'id desc']) {
+      assert.match(await explained(`select id, s from t where k > 3 order by ${order} limit 3`), /skipped=5\/6 packs/);
+    }
+    await explained('select k from t order by k limit 3');
+  });
+
+  it('filters the build side of an outer join by a small probe side', async () => {
+    const plan = await explained(
+      'select x.id, y.n from (select id, k from t order by id limit 4) x left join t y on x.k = y.id',
+    );
+    assert.match(plan, /Columnar scan on y.* rows=4 /);
+  });
+
+  it('keeps the strings and wide numbers of sorted and joined rows from many blocks', async () => {
+    await explained('select u, w from t where id % 40 = 7 order by w desc, k, id');
+    await explained('select y.u, y.w from t x join (select * from t where id % 40 = 7) y on x.k = y.id');
+  });
 
   it('leaves a window above the quota to the ordinary operator, and says so', async () => {
     const plan = await explained('select id, sum(n) over (partition by k order by id) from t order by id');

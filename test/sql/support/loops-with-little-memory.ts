@@ -2,4 +2,4 @@
 
 import { runHelper } from '../../../sql/columnar/worker/index.ts';
 
-runHelper({ loopBytes: 250_000 });
+runHelper({ loopBytes: 250_000, blockRows: 2048 });

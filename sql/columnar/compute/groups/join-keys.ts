@@ -1,6 +1,6 @@
 /** Encodes a join key as one number that is equal on both sides exactly if the values are. */
 
-import { type Datum, type FieldType, type MemoryTracker } from '../../../../engine/index.ts';
+import type { Datum, FieldType, MemoryTracker } from '../../../../engine/index.ts';
 import { type NumberForm, writeLimbs } from '../../../../tikv-lite/index.ts';
 import { boxOf, type Form, flooredInteger, NO_PLACE, type Places } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';

@@ -26,6 +26,14 @@ import { sharedStream } from './shared-rows.ts';
 import { limitStream, sortStream, topStream } from './sort.ts';
 import { windowStream } from './window.ts';
 
+/** Says that a top-N needs no row whose value in a column sorts after a bound, which tightens as rows arrive. */
+export interface Cutoff {
+  readonly column: number;
+  readonly descending: boolean;
+  /** Returns undefined while there is no bound. */
+  bound(): number | undefined;
+}
+
 /** What the operators above a plan need from it. */
 export interface Demand {
   /** The output columns that are read. The others may be pruned. */
@@ -33,6 +41,7 @@ export interface Demand {
   /** The conditions that are applied to the output next. */
   readonly conditions?: readonly Expression[];
   readonly filters?: readonly KeyFilter[];
+  readonly cutoff?: Cutoff | undefined;
   /** The values are final output, which no later step computes with. */
   readonly isAnswer?: boolean | undefined;
   /** The consumer sorts the rows, so the stream may leave a sort of its own to it (`Stream.pendingOrder`). */

@@ -1,19 +1,22 @@
 /** The pipelines of hash joins, and the runtime filters that pass through them. */
 
 import { bigintType, type Expression, withNullable } from '../../../../engine/index.ts';
-import type { PhysicalHashJoin, PhysicalLoopJoin, PhysicalPlan } from '../../../plan/physical-plan.ts';
+import {
+  type PhysicalHashJoin,
+  type PhysicalLoopJoin,
+  type PhysicalPlan,
+  physicalChildren,
+} from '../../../plan/physical-plan.ts';
 import { type HashedSide, JoinBuild, withoutDuplicateKeys } from '../join-step.ts';
 import { isMarkedJoin, MarkedJoin } from '../marked-join.ts';
-import type { NumberRows } from '../number-rows.ts';
 import { copyValues } from '../own-values.ts';
-import { RowsSink } from '../row-writer.ts';
+import type { ComputedRows } from '../source.ts';
 import { SpilledJoinSource } from '../spill/spilled-join.ts';
-import { FlushingRows, SpilledRows } from '../spill/spilled-rows.ts';
 import { NO_ROWS, type Stream, withStep } from '../stream.ts';
-import { columnsIn, keptColumns, wantedOfJoin, withColumnsIn } from '../wanted-columns.ts';
-import { outputOf } from './buffers.ts';
+import { columnsIn, wantedOfJoin, withColumnsIn } from '../wanted-columns.ts';
+import { type BufferedStream, buffered } from './buffered-stream.ts';
 import type { Demand, PipelineBuilder } from './builder.ts';
-import { columnOf, filtersBelow, filtersPast, type KeyFilter } from './key-filter.ts';
+import { columnOf, filtersBelow, filtersPast, type JoinKeys, type KeyFilter } from './key-filter.ts';
 
 export async function hashJoinStream(
   builder: PipelineBuilder,
@@ -25,12 +28,13 @@ export async function hashJoinStream(
   const join = withoutDuplicateKeys(plan);
   const { leftKeys, rightKeys, type } = join;
   const kept = wantedOfJoin(join, demand.wanted);
+  const leftColumns = new Set([...kept.left, ...columnsIn(leftKeys)]);
   const above = filtersPast(demand.filters ?? [], [...leftKeys, ...rightKeys, ...join.conditions], evaluation);
-  const filterOf = (side: HashedSide, keys: readonly Expression[]): readonly KeyFilter[] =>
+  const filterOf = (side: JoinKeys, keys: readonly Expression[]): readonly KeyFilter[] =>
     join.nullSafe.includes(true) ? [] : filtersPast([{ side, columns: keys.map(columnOf) }], keys, evaluation);
   const left = (inner: PipelineBuilder, own: readonly KeyFilter[] = []): Promise<Stream> =>
     inner.stream(join.left, {
-      wanted: withColumnsIn(kept.left, leftKeys),
+      wanted: leftColumns,
       filters: [...filtersBelow(above, (column) => leftSource(join, column)), ...own],
     });
   const right = (inner: PipelineBuilder, filters: readonly KeyFilter[]): Promise<Stream> =>
@@ -43,48 +47,61 @@ export async function hashJoinStream(
     if (marking !== undefined) await builder.consume((inner) => right(inner, filterOf(marked, rightKeys)), marking);
     return marked.stream;
   }
+  const buffer = (isSpilled: boolean): Promise<BufferedStream | undefined> =>
+    buffered(builder, left, { wanted: leftColumns, width: join.left.columns.length, isSpilled });
+  const filters = [...filtersBelow(above, (column) => rightSource(join, column))];
+  let early: BufferedStream | undefined;
+  if (readsLeftFirst(join)) {
+    early = await buffer(false);
+    if (early === undefined) return NO_ROWS;
+    if (early.rows !== undefined) filters.push(...filterOf(keysIn(early.rows, leftColumns, leftKeys), rightKeys));
+  }
   const spill = type === 'null-aware-anti' ? undefined : builder.run.attempt;
   const build = new JoinBuild(join, 'right', kept.right, evaluation, memory, spill);
-  const filters = filtersBelow(above, (column) => rightSource(join, column));
   await builder.consume((inner) => right(inner, filters), build.sink);
   const { table } = build;
   if (table !== undefined && table.parts.length > 0) {
     table.spillRows();
     builder.noteSpills(original, table.parts.length);
-    const wanted = new Set([...kept.left, ...columnsIn(leftKeys)]);
-    const probe = await spillStream(builder, left, wanted);
+    const probe = early ?? (await buffer(true));
     if (probe === undefined) return NO_ROWS;
-    const stream = outputOf(probe.source, { skipped: 0, wanted, width: join.left.columns.length });
-    const sides = { build, parts: table.parts, probe: stream, probeRows: probe.count };
+    const sides = { build, parts: table.parts, probe: probe.stream, probeRows: probe.count };
     return { source: new SpilledJoinSource(type, sides, memory), steps: [] };
   }
-  if (table !== undefined) await builder.paced(copyValues(table, rightKeys.length, memory));
   const needsMatch = type === 'inner' || type === 'semi';
   if (needsMatch && (table?.count ?? 0) === 0) return NO_ROWS;
-  const probe = await left(builder, needsMatch ? filterOf(build, leftKeys) : []);
+  if (table !== undefined) await builder.paced(copyValues(table, rightKeys.length, memory));
+  const probe = early?.stream ?? (await left(builder, needsMatch ? filterOf(build, leftKeys) : []));
   return { ...withStep(probe, build.step), maxBatchRows: batchRowsFor(probe, build) };
 }
 
-/** Writes the wanted columns of a stream to the spill file. Returns undefined if it has no rows. */
-function spillStream(
-  builder: PipelineBuilder,
-  input: (inner: PipelineBuilder) => Promise<Stream>,
-  wanted: ReadonlySet<number>,
-): Promise<SpilledRows | undefined> {
-  return builder.within(async (inner) => {
-    let spilled: SpilledRows | undefined;
-    const flush = (rows: NumberRows): void => {
-      spilled ??= new SpilledRows(rows.shapes, builder.run.attempt.spillFile);
-      spilled.append(rows);
-    };
-    const buffer = new RowsSink(
-      (shapes, memory) => new FlushingRows(shapes, memory, { mayGrow: () => false, flush }),
-      inner.memory,
-    );
-    await inner.drain(await input(inner), (writer, columns) => buffer.sink(writer, keptColumns(columns, wanted)));
-    buffer.rows?.flush();
-    return spilled;
-  });
+/** The left side is read first if the right side has this many times more rows. */
+const MUCH_LARGER = 8;
+
+/**
+ * Returns whether to compute the left side first, so that its keys can filter the right side. That costs little if it
+ * reads much smaller tables, whatever the estimates of its conditions. An outer join cannot swap its sides, so it also
+ * does this if the estimates say that few left rows remain.
+ */
+function readsLeftFirst({ type, left, right, leftKeys, rightKeys, nullSafe }: PhysicalHashJoin): boolean {
+  const hasFilter = leftKeys.some((key) => partnerOf(columnOf(key) ?? -1, leftKeys, rightKeys) !== undefined);
+  if (type === 'null-aware-anti' || nullSafe.includes(true) || !hasFilter) return false;
+  if (left.kind !== 'scan' && scannedRows(left) * MUCH_LARGER < scannedRows(right)) return true;
+  return type === 'left' && left.estimatedRows * MUCH_LARGER < right.estimatedRows;
+}
+
+function scannedRows(plan: PhysicalPlan): number {
+  const children = physicalChildren(plan);
+  return children.length === 0 ? plan.estimatedRows : children.reduce((sum, child) => sum + scannedRows(child), 0);
+}
+
+/** Returns the join keys among buffered columns. A key that is computed has no values. */
+function keysIn(rows: ComputedRows, wanted: ReadonlySet<number>, keys: readonly Expression[]): JoinKeys {
+  const stored = [...wanted].sort((one, other) => one - other);
+  const found = keys.map((key) => stored.indexOf(columnOf(key) ?? -1));
+  return {
+    table: { count: rows.count, shapes: found.map((c) => rows.shapes[c]), columns: found.map((c) => rows.columns[c]) },
+  };
 }
 
 /** A call of a loop cannot be interrupted, so it examines about this many pairs of rows at most. */

@@ -1,17 +1,31 @@
 /**
- * Runtime filters from join keys. A join builds its hash table before the pipeline of its other side exists, so the
+ * Runtime filters from join keys. A join computes one side before the pipeline of its other side exists, so the
  * keys travel down that side's plan while the pipeline is built. A filter may let extra rows pass. It does not pass an
  * operator that may raise a warning, because that operator must see every row.
  */
 
 import type { EvaluationContext, Expression } from '../../../../engine/index.ts';
 import { isQuiet } from '../fixed.ts';
-import type { HashedSide } from '../join-step.ts';
-import { type Stream, withStep } from '../stream.ts';
+import type { ColumnShape, NumberColumn } from '../number-rows.ts';
+import { type Step, type Stream, withStep } from '../stream.ts';
 
-/** Says that a plan's row is needed only if its keys occur in a join's hash table. */
+/** The keys on one side of a join. */
+export interface JoinKeys {
+  /** Its first columns are the keys, as far as they are known. */
+  readonly table:
+    | {
+        readonly count: number;
+        readonly shapes: readonly (ColumnShape | undefined)[];
+        readonly columns: readonly (NumberColumn | undefined)[];
+      }
+    | undefined;
+  /** Present if the keys have a hash table. Returns a step that probes it with the given columns. */
+  filterStep?(columns: readonly number[]): Step;
+}
+
+/** Says that a plan's row is needed only if its keys occur on the other side of a join. */
 export interface KeyFilter {
-  readonly side: HashedSide;
+  readonly side: JoinKeys;
   /** For each key of the table, the plan's output column that must equal it, if there is one. */
   readonly columns: readonly (number | undefined)[];
 }
@@ -43,7 +57,8 @@ export function filtersPast(
 export function withProbes(stream: Stream, filters: readonly KeyFilter[]): Stream {
   let result = stream;
   for (const { side, columns } of filters) {
-    if (columns.every((column) => column !== undefined)) result = withStep(result, side.filterStep(columns));
+    const step = columns.every((column) => column !== undefined) ? side.filterStep?.(columns) : undefined;
+    if (step !== undefined) result = withStep(result, step);
   }
   return result;
 }

@@ -1,21 +1,28 @@
 /** The pipelines of scans, filters and projections. */
 
-import { columnAt, columnPredicatesOf } from '../column-predicates.ts';
+import type { ColumnInfo, EvaluationContext, Expression } from '../../../../engine/index.ts';
+import type { TableView } from '../../../../tikv-lite/index.ts';
+import { type Bound, type ColumnPredicate, columnAt, columnPredicatesOf } from '../column-predicates.ts';
+import { isQuiet } from '../fixed.ts';
 import { RuntimeFilter } from '../runtime-filter.ts';
 import { ColumnSource } from '../source.ts';
 import { filterStep, isLazy, projectStep, type Stream, withStep } from '../stream.ts';
 import { columnsIn, withColumnsIn } from '../wanted-columns.ts';
 import { ZoneMapFilter } from '../zone-map-filter.ts';
-import type { Demand, PipelineBuilder } from './builder.ts';
+import type { Cutoff, Demand, PipelineBuilder } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
 import { columnOf, filtersBelow, filtersPast } from './key-filter.ts';
 
 export function scanStream({ run, evaluation }: PipelineBuilder, plan: PlanOf<'scan'>, demand: Demand): Stream {
   const { conditions } = plan;
   const predicates = columnPredicatesOf(plan, [...conditions, ...(demand.conditions ?? [])], evaluation);
-  const zoneMaps = new ZoneMapFilter(predicates);
-  if (run.watch !== undefined) run.watch.countFor(plan).packs = zoneMaps;
   const view = run.viewOf(plan, run.context.evaluation);
+  const cutoff = cutoffPast(demand.cutoff, conditions, evaluation);
+  const sorted = cutoff && columnAt(plan, cutoff.column);
+  const zoneMaps = new ZoneMapFilter(
+    cutoff && sorted ? [...predicates, ...cutoffPredicates(cutoff, sorted, view)] : predicates,
+  );
+  if (run.watch !== undefined) run.watch.countFor(plan).packs = zoneMaps;
   if (run.watch !== undefined) run.watch.countFor(plan).reads = view.reads;
   const runtimeFilter = new RuntimeFilter(view.blocks, predicates);
   for (const { side, columns } of filtersPast(demand.filters ?? [], conditions, evaluation)) {
@@ -27,7 +34,46 @@ export function scanStream({ run, evaluation }: PipelineBuilder, plan: PlanOf<'s
     }
   }
   const source = new ColumnSource(plan, view, zoneMaps, runtimeFilter, evaluation.timeZone);
+  if (cutoff?.descending === true && sorted !== undefined && isAscending(sorted, view)) source.readBackwards();
   return { source, steps: conditions.length === 0 ? [] : [filterStep(conditions, evaluation)] };
+}
+
+function cutoffPast(
+  cutoff: Cutoff | undefined,
+  expressions: readonly Expression[],
+  evaluation: EvaluationContext,
+): Cutoff | undefined {
+  return cutoff && expressions.every((expression) => isQuiet(expression, evaluation)) ? cutoff : undefined;
+}
+
+/** Zone maps do not show which packs have NULL, which an ascending order needs first. */
+function cutoffPredicates(
+  { descending, bound }: Cutoff,
+  column: ColumnInfo,
+  { blocks }: TableView,
+): readonly ColumnPredicate[] {
+  const summaries = blocks.map((block) => block.summary(column.id));
+  if (!summaries.every((summary) => summary?.kind === 'numbers' && (descending || !summary.hasNulls))) return [];
+  const edge = (open: number, isBounded: boolean): Bound => ({
+    isIncluded: true,
+    get number() {
+      return (isBounded ? bound() : undefined) ?? open;
+    },
+  });
+  return [
+    {
+      column,
+      kind: 'range',
+      low: edge(Number.NEGATIVE_INFINITY, descending),
+      high: edge(Number.POSITIVE_INFINITY, !descending),
+    },
+  ];
+}
+
+/** Returns whether all values of the last block exceed those of the first, as with timestamps and generated ids. */
+function isAscending(column: ColumnInfo, { blocks }: TableView): boolean {
+  const [first, last] = [blocks[0]?.summary(column.id), blocks.at(-1)?.summary(column.id)];
+  return first?.kind === 'numbers' && last?.kind === 'numbers' && first.greatest < last.least;
 }
 
 export async function filterStream(builder: PipelineBuilder, plan: PlanOf<'filter'>, demand: Demand): Promise<Stream> {
@@ -35,7 +81,13 @@ export async function filterStream(builder: PipelineBuilder, plan: PlanOf<'filte
   const { evaluation } = builder;
   const wanted = withColumnsIn(demand.wanted, conditions);
   const filters = filtersPast(demand.filters ?? [], conditions, evaluation);
-  const input = await builder.stream(plan.child, { wanted, conditions, filters, isSortedAgain: demand.isSortedAgain });
+  const input = await builder.stream(plan.child, {
+    wanted,
+    conditions,
+    filters,
+    cutoff: cutoffPast(demand.cutoff, conditions, evaluation),
+    isSortedAgain: demand.isSortedAgain,
+  });
   return withStep(input, filterStep(conditions, evaluation));
 }
 
@@ -51,6 +103,8 @@ export async function projectStream(
   const wanted = columnsIn(
     expressions.filter((expression, c) => demand.wanted?.has(c) !== false || !isLazy(expression)),
   );
-  const input = await builder.stream(plan.child, { wanted, filters, isSortedAgain: demand.isSortedAgain });
+  const column = demand.cutoff && columnOf(expressions[demand.cutoff.column]);
+  const cutoff = column === undefined ? undefined : cutoffPast({ ...demand.cutoff!, column }, expressions, evaluation);
+  const input = await builder.stream(plan.child, { wanted, filters, cutoff, isSortedAgain: demand.isSortedAgain });
   return withStep(input, projectStep(expressions, evaluation, demand.isAnswer));
 }

@@ -1,6 +1,7 @@
 /** The pipelines of ORDER BY and LIMIT. */
 
 import { compileLimit } from '../../../executor/compile-plan.ts';
+import { isQuiet } from '../fixed.ts';
 import type { NumberRows } from '../number-rows.ts';
 import { copyValues } from '../own-values.ts';
 import { numberRows, RowsSink } from '../row-writer.ts';
@@ -13,9 +14,9 @@ import { NO_ROWS, newScope, type Sink, type Stream, withStep } from '../stream.t
 import { type Term, TermWriter } from '../term.ts';
 import { allOf, keptColumns, withColumnsIn } from '../wanted-columns.ts';
 import { outputOf, storedStream } from './buffers.ts';
-import type { Demand, PipelineBuilder } from './builder.ts';
+import type { Cutoff, Demand, PipelineBuilder } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
-import { filtersPast } from './key-filter.ts';
+import { columnOf, filtersPast } from './key-filter.ts';
 
 /** The memory that the sort needs for each row, beside the row itself. */
 const ORDER_BYTES = 20;
@@ -27,6 +28,7 @@ async function keyedStream(
   builder: PipelineBuilder,
   plan: PlanOf<'sort' | 'top-n'>,
   demand: Demand,
+  cutoff?: Cutoff,
 ): Promise<Stream & Required<Pick<Stream, 'pendingOrder'>>> {
   const { evaluation } = builder;
   const expressions = plan.items.map(({ expression }) => expression);
@@ -34,6 +36,7 @@ async function keyedStream(
     wanted: withColumnsIn(demand.wanted, expressions),
     filters: plan.kind === 'sort' ? filtersPast(demand.filters ?? [], expressions, evaluation) : [],
     isSortedAgain: true,
+    cutoff,
   });
   const scope = newScope();
   let terms: readonly Term[] = [];
@@ -85,8 +88,13 @@ export async function topStream(builder: PipelineBuilder, plan: PlanOf<'top-n'>,
     count === 0
       ? NOTHING
       : await builder.within(async (inner) => {
-          const input = await keyedStream(inner, plan, demand);
-          const threshold = new Threshold(input.pendingOrder.keys);
+          const input = await keyedStream(
+            inner,
+            plan,
+            demand,
+            cutoffOf(plan, () => threshold.first, builder),
+          );
+          const threshold: Threshold = new Threshold(input.pendingOrder.keys);
           const buffer = new RowsSink((shapes, memory) => new TopRows(shapes, memory, threshold, keep), builder.memory);
           await inner.drain(input, (writer, columns) => {
             const terms = input.pendingOrder.terms();
@@ -99,6 +107,16 @@ export async function topStream(builder: PipelineBuilder, plan: PlanOf<'top-n'>,
   if (rows === undefined) return NO_ROWS;
   const order = (await sorted(builder, rows, keys, keep)).subarray(offset);
   return storedStream(rows, { skipped: keys.length, wanted, width: plan.columns.length, order });
+}
+
+function cutoffOf(
+  { items }: PlanOf<'top-n'>,
+  bound: Cutoff['bound'],
+  { evaluation }: PipelineBuilder,
+): Cutoff | undefined {
+  const column = columnOf(items[0]?.expression);
+  if (column === undefined || !items.every(({ expression }) => isQuiet(expression, evaluation))) return undefined;
+  return { column, descending: items[0]!.descending, bound };
 }
 
 const NOTHING = { rows: undefined, keys: [] };

@@ -23,6 +23,8 @@ export class Threshold {
   readonly keys: readonly SortKey[];
   /** The keys of the last row that is needed, with −Infinity for NaN. They are followed by 1 once there is such a row. */
   readonly numbers: Float64Array;
+  /** The first of these keys, unless it is a place. */
+  first: number | undefined;
 
   constructor(keys: readonly SortKey[]) {
     this.keys = keys;
@@ -35,6 +37,7 @@ export class Threshold {
       this.numbers[k] = Number.isNaN(number) ? Number.NEGATIVE_INFINITY : number;
     }
     this.numbers[this.keys.length] = 1;
+    if (rows.shapes[0]!.form.kind !== 'place') this.first = this.numbers[0];
   }
 
   /** Generates the code that skips a row. On a tie, the earlier row wins. */
