@@ -46,7 +46,7 @@ export function compileColumnScan(plan: PhysicalScan, viewOf: ViewOf, batchRows:
 
 /** An undefined `column` stands for the hidden row id. */
 function readerOf(column: ColumnInfo | undefined): ReadValues {
-  if (column === undefined) return (block, rows) => Array.from(rows, block.handles);
+  if (column === undefined) return (block, rows) => Array.from(rows, (place) => block.handles(place));
   const missing = column.originDefault ?? null;
   const read: ReadValues = (block, rows) => {
     const part = block.part(column.id);

@@ -218,7 +218,10 @@ export class ReplicaSet {
     this.#replicas.delete(number);
     const home = this.#homes.get(tableId);
     if (home?.replica !== replica) return;
-    if (keepsFiles) return this.#close(replica);
+    if (keepsFiles) {
+      this.#close(replica);
+      return;
+    }
     this.#vacate(home);
     const isUnused = (): boolean => home.number === number;
     const remove = async (): Promise<void> => {

@@ -92,7 +92,10 @@ export class Replica implements TableStorage {
 
   keep(file: SegmentFile): void {
     this.#count(file);
-    if (this.files !== undefined) return this.files.keep(file);
+    if (this.files !== undefined) {
+      this.files.keep(file);
+      return;
+    }
     const shared = new Uint8Array(sharedMemory(file.size));
     shared.set(file.bytes!);
     file.bytes = shared;
@@ -118,7 +121,8 @@ export class Replica implements TableStorage {
     if (files === undefined || this.#isSaving || clock.monotonicMs() < this.#nextWriteMs) return;
     if (!files.isDurable) {
       this.#nextWriteMs = clock.monotonicMs() + RETRY_MS;
-      return files.flush();
+      files.flush();
+      return;
     }
     if (table.resolvedTs === this.#savedTs) return;
     const saved = table.save();

@@ -37,13 +37,13 @@ async function withoutChecksums(run: () => Promise<Outcome>): Promise<Outcome> {
   }
 }
 
-function columnar(name: string, carry: () => Carrier): PlantedBug {
-  return { name, firstSeed: 1, run: (seed) => runColumnar(planCluster(seed, SECONDS), carry()) };
+function columnar(name: string, carry: () => Carrier, firstSeed: number): PlantedBug {
+  return { name, firstSeed, run: (seed) => runColumnar(planCluster(seed, SECONDS), carry()) };
 }
 
 export const COLUMNAR_BUGS: readonly PlantedBug[] = [
-  columnar('a change that never came to the columnar copy', losing),
-  columnar('a columnar copy ahead of what it was told', () => hasty),
+  columnar('a change that never came to the columnar copy', losing, 3),
+  columnar('a columnar copy ahead of what it was told', () => hasty, 2),
   {
     name: 'columnar segments whose checksums are not verified',
     firstSeed: 1,

@@ -74,30 +74,42 @@ function gapBits(count: number, length: number): number {
 }
 
 export function encodeIntegers(writer: WordWriter, values: Int32Array, depth = 0): void {
-  const { length } = values;
-  const { least, greatest, zeros, leastNonZero, runs, deltaWidth, deltaRuns } = statisticsOf(values);
+  const statistics = statisticsOf(values);
+  const { least, greatest } = statistics;
   const width = widthOf(greatest - least);
-  if (width > 0 && length >= FEW_VALUES && depth < MAX_DEPTH) {
-    const packedBits = length * width;
-    const runBits = runs * width + gapBits(runs, length);
-    const deltaBits = Math.min(length * deltaWidth, deltaRuns * deltaWidth + gapBits(deltaRuns, length));
-    const zeroBits = least === 0 ? length * widthOf(greatest - leastNonZero) + gapBits(zeros, length) : Infinity;
-    const fewest = Math.min(runBits, deltaBits, zeroBits);
-    // Restoring zeros touches only their positions, so a smaller saving justifies it.
-    if (fewest === zeroBits && zeroBits <= packedBits - 2 * length) return encodeZeros(writer, values, depth + 1);
-    if (fewest <= packedBits * WORTH_SHARE && fewest !== zeroBits) {
-      return fewest === runBits ? encodeRuns(writer, values, runs, depth + 1) : encodeDeltas(writer, values, depth + 1);
-    }
-    const factor = commonFactor(values, least);
-    if (widthOf((greatest - least) / factor) <= width * WORTH_SHARE) {
-      writer.put(SCALED, least, factor);
-      const quotients = values.map((value) => (value - least) / factor);
-      return encodeIntegers(writer, quotients, depth + 1);
-    }
+  const mayCascade = values.length >= FEW_VALUES && depth < MAX_DEPTH;
+  if (width === 0) writer.put(CONSTANT, least);
+  else if (!mayCascade || !encodeCascade(writer, values, statistics, depth + 1)) {
+    writer.put(PACKED, least, width);
+    packBits(values, least, width, writer.reserve(lanesOf(values.length) * width));
   }
-  if (width === 0) return writer.put(CONSTANT, least);
-  writer.put(PACKED, least, width);
-  packBits(values, least, width, writer.reserve(lanesOf(length) * width));
+}
+
+/** Writes the values in an encoding that is much smaller than bit packing. Returns false if there is none. */
+function encodeCascade(writer: WordWriter, values: Int32Array, statistics: Statistics, depth: number): boolean {
+  const { length } = values;
+  const { least, greatest, zeros, leastNonZero, runs, deltaWidth, deltaRuns } = statistics;
+  const width = widthOf(greatest - least);
+  const packedBits = length * width;
+  const runBits = runs * width + gapBits(runs, length);
+  const deltaBits = Math.min(length * deltaWidth, deltaRuns * deltaWidth + gapBits(deltaRuns, length));
+  const zeroBits = least === 0 ? length * widthOf(greatest - leastNonZero) + gapBits(zeros, length) : Infinity;
+  const fewest = Math.min(runBits, deltaBits, zeroBits);
+  // Restoring zeros touches only their positions, so a smaller saving justifies it.
+  const mostBits = fewest === zeroBits ? packedBits - 2 * length : packedBits * WORTH_SHARE;
+  if (fewest <= mostBits) {
+    if (fewest === zeroBits) encodeZeros(writer, values, depth);
+    else if (fewest === runBits) encodeRuns(writer, values, runs, depth);
+    else encodeDeltas(writer, values, depth);
+    return true;
+  }
+  const factor = commonFactor(values, least);
+  if (widthOf((greatest - least) / factor) > width * WORTH_SHARE) return false;
+  writer.put(SCALED, least, factor);
+  const quotients = new Int32Array(length);
+  for (let i = 0; i < length; i++) quotients[i] = (values[i]! - least) / factor;
+  encodeIntegers(writer, quotients, depth);
+  return true;
 }
 
 /** Returns the greatest common divisor of the distances from `least`, of which one must be positive. */
@@ -180,26 +192,31 @@ function decodeInto(reader: ChunkReader, length: number, to: number): void {
       return;
     case PACKED: {
       const [base, width, lanes] = [reader.next(), reader.next(), lanesOf(length)];
-      return reader.kernels.unpack(reader.take(lanes * width), lanes, width, base, to);
+      reader.kernels.unpack(reader.take(lanes * width), lanes, width, base, to);
+      return;
     }
     case DELTA:
       reader.integersAt(to, 1)[0] = reader.next();
       decodeInto(reader, length - 1, to + 4);
-      return reader.kernels.accumulate(to, length);
+      reader.kernels.accumulate(to, length);
+      return;
     case RUNS: {
       const count = reader.next();
       const [values, lengths] = [decodeIntegers(reader, count), decodeIntegers(reader, count)];
-      return reader.kernels.expandRuns(values, lengths, count, to);
+      reader.kernels.expandRuns(values, lengths, count, to);
+      return;
     }
     case ZEROS: {
       decodeInto(reader, length, to);
       const [gaps, count] = decodeGaps(reader);
-      return reader.kernels.clearAt(gaps, count, to);
+      reader.kernels.clearAt(gaps, count, to);
+      return;
     }
     case SCALED: {
       const [least, factor] = [reader.next(), reader.next()];
       decodeInto(reader, length, to);
-      return reader.kernels.scale(to, length, factor, least);
+      reader.kernels.scale(to, length, factor, least);
+      return;
     }
     default:
       throw new Error(`unknown integer encoding ${encoding}`);
