@@ -103,7 +103,7 @@ const keepPlan = (plan: PhysicalPlan): PhysicalPlan => plan;
 export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<PreparedPlan> {
   const ctes = new Map<CteDefinition, PhysicalPlan>();
   const locksRows = context.isWrite || context.lockingReads.size > 0;
-  const build = { nextSlot: () => context.nextSlot(), ctes, outer: new Map<number, number>(), locksRows };
+  const build = { optimizer: context, nextSlot: () => context.nextSlot(), ctes, outer: new Map<number, number>(), locksRows };
   // The stores have only English month and day names, so other locales disable pushdown.
   const { environment } = context;
   const pushes = environment.pushDown === true && environment.variable('session', 'lc_time_names').value === 'en_US';
@@ -134,7 +134,7 @@ function* optimizeAndChoose(
   }
   const unnested = rewrite(delaySubqueries(ordered));
   trace?.('scalar subqueries to joins', unnested);
-  const optimized = optimize(unnested, trace);
+  const optimized = optimize(unnested, context, trace);
   yield;
   const chosen = choose(optimized);
   yield;

@@ -201,7 +201,7 @@ async function apply(
     await context.catalog.reload();
     const current = currentTable(context, database, before.name);
     if (!isSameTable(current, before)) throw new TableIsChanging(NO_JOB);
-    if (context.job?.logged !== undefined) log(await inspectRows(context, before));
+    if ((context.job?.logged?.statements.length ?? 0) > 0) log(await inspectRows(context, before));
     if (order !== undefined || needsCopy(before, after))
       return copyAltered(context, database, before, after, log, order);
     return alterInPlace(context, database, before, after);

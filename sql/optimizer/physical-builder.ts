@@ -154,7 +154,7 @@ function ctePlan(definition: CteDefinition, context: BuildContext): PhysicalPlan
   const known = context.ctes.get(definition);
   if (known !== undefined) return known;
   const needed = definition.neededRows === undefined ? [] : [definition.neededRows];
-  const built = buildPhysical(optimize(select(definition.plan, needed)), context);
+  const built = buildPhysical(optimize(select(definition.plan, needed), context.optimizer), context);
   context.ctes.set(definition, built);
   return built;
 }

@@ -3,6 +3,7 @@
  * references become parameters.
  */
 
+import type { OptimizerContext } from './optimizer-context.ts';
 import type { CteDefinition, DataSource, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { ctesOf, freeUids, hasSideEffects, isSteady } from '../plan/plan-walk.ts';
@@ -11,6 +12,7 @@ import { type OuterSlots, positionsOf } from './resolve.ts';
 
 /** State of building one statement's physical plan. */
 export interface BuildContext {
+  readonly optimizer: OptimizerContext;
   nextSlot(): number;
   /** Each common table expression is planned once. */
   readonly ctes: Map<CteDefinition, PhysicalPlan>;

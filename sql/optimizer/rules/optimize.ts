@@ -1,5 +1,7 @@
 /** Runs the logical optimizer rules in order. Each takes a whole plan and returns an equivalent one. */
 
+import { aggregateEagerly } from './eager-aggregation.ts';
+import type { OptimizerContext } from '../optimizer-context.ts';
 import { columnOf } from '../../plan/expressions.ts';
 import type { LogicalPlan } from '../../plan/logical-plan.ts';
 import { keep } from '../../plan/plan-builders.ts';
@@ -16,7 +18,7 @@ export type RuleTrace = (rule: string, plan: LogicalPlan) => void;
 
 interface NamedRule {
   readonly name: string;
-  readonly apply: (plan: LogicalPlan) => LogicalPlan;
+  readonly apply: (plan: LogicalPlan, context: OptimizerContext) => LogicalPlan;
 }
 
 const logicalRules: readonly NamedRule[] = [
@@ -27,14 +29,15 @@ const logicalRules: readonly NamedRule[] = [
   { name: 'join order', apply: reorderJoins },
   { name: 'predicate pushdown', apply: pushDownPredicates },
   { name: 'filters of shared common table expressions', apply: filterSharedCtes },
+  { name: 'eager aggregation', apply: aggregateEagerly },
   { name: 'column pruning', apply: pruneColumns },
   { name: 'needed groups', apply: markNeededGroups },
 ];
 
-export function optimize(plan: LogicalPlan, trace?: RuleTrace): LogicalPlan {
+export function optimize(plan: LogicalPlan, context: OptimizerContext, trace?: RuleTrace): LogicalPlan {
   let optimized = plan;
   for (const { name, apply } of logicalRules) {
-    optimized = apply(optimized);
+    optimized = apply(optimized, context);
     trace?.(name, optimized);
   }
   return sameColumns(plan, optimized) ? optimized : keep(optimized, plan.columns);

@@ -105,3 +105,14 @@ test('a shared CTE is buffered only if it has far fewer rows than it reads', asy
     /materialized once/,
   );
 });
+
+test('facts are grouped by their keys before they are joined with the strings of a dimension', async () => {
+  for (const groups of ['b.name', 'b.name, day < 1100', 'r.name, b.name with rollup']) {
+    const plan = await planOf(`select b.name, count(*), count(amount), sum(amount * 3 / 7), avg(amount), min(s.id),
+      max(b.id) from sale s, buyer b, region r where s.buyer = b.id and b.region = r.id group by ${groups}`);
+    // With the day, there would be as many keys as rows.
+    assert.equal(plan.match(/Group aggregate/g)?.length, groups.includes('day') ? 1 : 2, plan);
+  }
+  await answerOf(client, 'select b.name, sum(amount), count(*) from sale s, buyer b where s.buyer = b.region group by 1');
+  await answerOf(client, 'select b.name, sum(b.region), sum(amount) from sale s, buyer b where buyer = b.id group by 1');
+});
