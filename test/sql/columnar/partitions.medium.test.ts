@@ -142,9 +142,13 @@ test('partitions resume from their files, and those of dropped partitions are re
   const saved = async (): Promise<boolean> => {
     const names = await readdir(server.directory, { recursive: true }).catch((): string[] => []);
     const tables = names.filter((name) => /^table-\d+$/.test(name));
-    return tables.length === 2 && tables.every((table) => names.includes(`${table}/blocks`));
+    return tables.length === 2 && tables.every((table) => names.includes(`${table}/manifest`));
   };
-  while (!(await saved())) await pause(realEnv.timers, 10);
+  const endMs = realEnv.clock.monotonicMs() + 60_000;
+  while (!(await saved())) {
+    assert.ok(realEnv.clock.monotonicMs() < endMs, 'the files of the two partitions did not appear');
+    await pause(realEnv.timers, 10);
+  }
   await client.query('update kept set day = 29 where day = 11');
   server = await server.again();
   client = await connect(server);
