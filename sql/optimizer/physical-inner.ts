@@ -3,11 +3,11 @@
  * references become parameters.
  */
 
-import type { OptimizerContext } from './optimizer-context.ts';
 import type { CteDefinition, DataSource, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { ctesOf, freeUids, hasSideEffects, isSteady } from '../plan/plan-walk.ts';
 import type { AccessPath } from './access-path.ts';
+import type { OptimizerContext } from './optimizer-context.ts';
 import { type OuterSlots, positionsOf } from './resolve.ts';
 
 /** State of building one statement's physical plan. */

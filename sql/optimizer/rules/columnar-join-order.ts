@@ -38,6 +38,8 @@ const BUILD_COMPUTED = 20;
 const FILTER = 1;
 const PROBE = 4;
 const OUTPUT = 2;
+/** Breaks ties, so that larger tables are joined later. Eager aggregation can then go below them. */
+const EARLY_BUILD = 0.05;
 /** Comparing two rows in a join without an equality. */
 const PAIR = 30;
 /** An estimate that is too low does most harm in such a join, so a tree has as few of them as possible. */
@@ -209,7 +211,8 @@ class Search {
     const output = Math.max(1, this.#rows[left | right]!);
     const building = this.#building[right]!;
     if ((this.#neighbors[left]! & right) === 0) return NESTED_LOOP + building + probing * (building / BUILD) * PAIR;
-    const cost = building + probing * FILTER + Math.min(probing, output) * PROBE + output * OUTPUT;
+    const early = 1 + EARLY_BUILD * (this.#parts.length - sizeOf(left | right));
+    const cost = building * early + probing * FILTER + Math.min(probing, output) * PROBE + output * OUTPUT;
     // A semi or anti join hashes its left side if that is much smaller.
     return needed === undefined ? cost : Math.min(cost, this.#building[left]! + (building / BUILD) * PROBE);
   }
@@ -223,4 +226,8 @@ class Search {
 
 function isSingle(set: number): boolean {
   return (set & (set - 1)) === 0;
+}
+
+function sizeOf(set: number): number {
+  return set === 0 ? 0 : 1 + sizeOf(set & (set - 1));
 }

@@ -5,7 +5,16 @@
  */
 
 import { type AggregateDescriptor, type Expression, splitAggregate } from '../../../engine/index.ts';
-import { columnOf, columnUids, coveredBy, isExecutionConstant, isVolatile, substituteColumns, touches, uidsOf } from '../../plan/expressions.ts';
+import {
+  columnOf,
+  columnUids,
+  coveredBy,
+  isExecutionConstant,
+  isVolatile,
+  substituteColumns,
+  touches,
+  uidsOf,
+} from '../../plan/expressions.ts';
 import type { AggregateCall, Aggregation, LogicalPlan, PlanColumn } from '../../plan/logical-plan.ts';
 import { expressionsOf, mapChildren, mapOwnExpressions } from '../../plan/plan-walk.ts';
 import { readsOnlyColumns } from '../access-path.ts';
@@ -94,7 +103,13 @@ function split(plan: Aggregation, { input, keys }: Place, context: OptimizerCont
     });
     return { uid: call.uid, descriptor: halves.final(results) };
   });
-  const partial: Aggregation = { kind: 'aggregation', child: input, columns, groupBy: keys.map(columnOf), aggregates: partials };
+  const partial: Aggregation = {
+    kind: 'aggregation',
+    child: input,
+    columns,
+    groupBy: keys.map(columnOf),
+    aggregates: partials,
+  };
   const replace = (node: LogicalPlan): LogicalPlan => {
     if (node === input) return partial;
     const rebuilt = node.kind === 'join' || node.kind === 'expand' ? mapChildren(node, replace) : node;

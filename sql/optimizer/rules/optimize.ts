@@ -1,13 +1,13 @@
 /** Runs the logical optimizer rules in order. Each takes a whole plan and returns an equivalent one. */
 
-import { aggregateEagerly } from './eager-aggregation.ts';
-import type { OptimizerContext } from '../optimizer-context.ts';
 import { columnOf } from '../../plan/expressions.ts';
 import type { LogicalPlan } from '../../plan/logical-plan.ts';
 import { keep } from '../../plan/plan-builders.ts';
 import { mapChildren } from '../../plan/plan-walk.ts';
+import type { OptimizerContext } from '../optimizer-context.ts';
 import { pruneColumns } from './column-pruning.ts';
 import { decorrelate } from './decorrelate.ts';
+import { aggregateEagerly } from './eager-aggregation.ts';
 import { reorderJoins } from './join-reorder.ts';
 import { markNeededGroups } from './needed-groups.ts';
 import { pushDownPredicates } from './predicate-pushdown.ts';

@@ -113,6 +113,12 @@ test('facts are grouped by their keys before they are joined with the strings of
     // With the day, there would be as many keys as rows.
     assert.equal(plan.match(/Group aggregate/g)?.length, groups.includes('day') ? 1 : 2, plan);
   }
-  await answerOf(client, 'select b.name, sum(amount), count(*) from sale s, buyer b where s.buyer = b.region group by 1');
-  await answerOf(client, 'select b.name, sum(b.region), sum(amount) from sale s, buyer b where buyer = b.id group by 1');
+  await answerOf(
+    client,
+    'select b.name, sum(amount), count(*) from sale s, buyer b where s.buyer = b.region group by 1',
+  );
+  await answerOf(
+    client,
+    'select b.name, sum(b.region), sum(amount) from sale s, buyer b where buyer = b.id group by 1',
+  );
 });
