@@ -17,7 +17,7 @@ import { JoinKey } from './groups/join-keys.ts';
 import { type JoinIndex, JoinTable } from './join-table.ts';
 import type { KernelWriter } from './kernel.ts';
 import type { KeyHash } from './key-hash.ts';
-import { type ColumnShape, isNarrow, shapeOf } from './number-rows.ts';
+import { type ColumnShape, shapeOf } from './number-rows.ts';
 import { RowsSink } from './row-writer.ts';
 import { typesOf } from './source.ts';
 import type { SpillTarget } from './spill/spilled-rows.ts';
@@ -224,12 +224,12 @@ export function firstRow(writer: KernelWriter, hash: KeyHash, keys: readonly Ter
   if (first !== undefined) {
     const { code } = keys[0]!;
     const from = writer.constant(index, 'first', () => first);
-    // NaN and fractions find no entry, or one whose key then fails the comparison.
-    const place = isExact ? `${code} - ${from}` : `(${code} - ${from}) >> ${shift}`;
-    if (!isNarrow(keys[0]!) || first !== (first | 0)) return `((${table}[${place}] || 0) - 1)`;
-    // An out-of-bounds array read is slower than a bounds check.
-    const at = writer.bind(place);
-    return `(${at} >= 0 && ${at} < ${table}.length ? ${table}[${at}] - 1 : -1)`;
+    // NaN and fractions find no entry, or one whose key then fails the comparison. Reading an array out of bounds, or
+    // at such an index, is much slower than checking for it.
+    const offset = writer.bind(`${code} - ${from}`);
+    const at = writer.bind(`${offset} >> ${shift}`);
+    const isWhole = isExact ? `${at} === ${offset} && ` : '';
+    return `(${isWhole}${at} >= 0 && ${at} < ${table}.length ? ${table}[${at}] - 1 : -1)`;
   }
   const hashed = hash.write(
     writer,

@@ -121,7 +121,7 @@ export class JoinTable extends NumberRows {
     if (!(range >= 1)) return undefined;
     const first = this.count === 0 ? 0 : least;
     if (range <= Math.max(SMALL_RANGE, this.count * MAX_SPREAD)) {
-      const chains = this.#chain(new Int32Array(range), (row) => keys[row]! - first);
+      const chains = chain(new Int32Array(range), offsetsOf(keys, this.count, first, 0), -1);
       return { ...chains, first, shift: 0, isExact: true };
     }
     return range <= LONGEST_RANGE ? this.#byNeighbourhood(keys, first, range) : undefined;
@@ -135,7 +135,7 @@ export class JoinTable extends NumberRows {
     let shift = 1;
     while (range / 2 ** shift > Math.max(FEWEST_PLACES, this.count * MAX_SPREAD)) shift++;
     const heads = new Int32Array(Math.floor(range / 2 ** shift) + 1);
-    const chains = this.#chain(heads, (row) => (keys[row]! - first) >> shift);
+    const chains = chain(heads, offsetsOf(keys, this.count, first, shift), -1);
     const { next } = chains;
     let collisions = 0;
     if (next !== undefined) {
@@ -148,24 +148,29 @@ export class JoinTable extends NumberRows {
   #byHash(): JoinIndex {
     let size = FEWEST_PLACES;
     while (size < this.count * 2) size *= 2;
-    const { columns } = this;
-    const hash = this.hash;
-    const mask = size - 1;
-    return { ...this.#chain(new Int32Array(size), (row) => hash.at(columns, row) & mask), ...NO_ORDER };
+    return {
+      ...chain(new Int32Array(size), this.hash.ofRows(this.columns, this.count, this.memory), size - 1),
+      ...NO_ORDER,
+    };
   }
+}
 
-  /** Links the rows of each bucket in row order. */
-  #chain(heads: Int32Array, placeOf: (row: number) => number): Pick<JoinIndex, 'heads' | 'next'> {
-    let next: Int32Array | undefined;
-    for (let row = this.count - 1; row >= 0; row--) {
-      const place = placeOf(row);
-      const head = heads[place]!;
-      if (head !== 0) {
-        next ??= new Int32Array(this.count);
-        next[row] = head;
-      }
-      heads[place] = row + 1;
-    }
-    return { heads, next };
+/** A NULL key gets −1, which is no bucket. */
+function offsetsOf(keys: NumberColumn, count: number, first: number, shift: number): Int32Array {
+  const offsets = new Int32Array(count);
+  for (let row = 0; row < count; row++) offsets[row] = keys[row]! >= first ? (keys[row]! - first) >> shift : -1;
+  return offsets;
+}
+
+/** Links the rows of each bucket in row order. A row's bucket is `buckets[row] & mask`. That array becomes `next`. */
+function chain(heads: Int32Array, buckets: Int32Array, mask: number): Pick<JoinIndex, 'heads' | 'next'> {
+  let linked = 0;
+  for (let row = buckets.length - 1; row >= 0; row--) {
+    const bucket = buckets[row]! & mask;
+    const head = bucket < 0 ? 0 : heads[bucket]!;
+    buckets[row] = head;
+    if (bucket >= 0) heads[bucket] = row + 1;
+    linked |= head;
   }
+  return { heads, next: linked === 0 ? undefined : buckets };
 }

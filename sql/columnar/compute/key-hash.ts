@@ -1,8 +1,7 @@
-/**
- * The hash function for join and group keys, as generated code and as ordinary code. The two must give the same result.
- */
+/** The hash function for join keys. */
 
-import type { KernelWriter } from './kernel.ts';
+import type { MemoryTracker } from '../../../engine/index.ts';
+import { KernelState, KernelWriter } from './kernel.ts';
 import { type ColumnShape, isNarrow, type NumberColumn } from './number-rows.ts';
 
 /** How a key is hashed: as a 32-bit integer, a larger integer, or any double. */
@@ -16,6 +15,8 @@ export function bitsOf(key: number): number {
   double[0] = key + 0;
   return halves[0]! ^ Math.imul(halves[1]!, 0x9e3779b1);
 }
+
+const CALL_ROWS = 8192;
 
 export class KeyHash {
   readonly #widths: readonly KeyWidth[];
@@ -37,17 +38,23 @@ export class KeyHash {
     return writer.bind(`${name} ^ (${name} >>> 15)`);
   }
 
-  at(columns: readonly NumberColumn[], row: number): number {
-    let hash = 0;
-    for (let k = 0; k < this.#widths.length; k++) {
-      const key = columns[k]![row]!;
-      const width = this.#widths[k];
-      let mixed = key | 0;
-      if (width === 'wide') mixed ^= Math.imul(key / 4294967296, 0x9e3779b1);
-      if (width === 'real') mixed = bitsOf(key);
-      hash = Math.imul(hash ^ mixed, 0x85ebca6b);
-    }
-    return hash ^ (hash >>> 15);
+  /** Returns the hashes of the first `count` rows, whose first columns are the keys. */
+  ofRows(columns: readonly NumberColumn[], count: number, memory: MemoryTracker): Int32Array {
+    const hashes = new Int32Array(count);
+    const state = new KernelState(memory);
+    const writer = new KernelWriter(state);
+    const keys = this.#widths.map((_, k) => {
+      // Arrays of different types get different loops.
+      const name = `${columns[k]!.constructor.name}${k}`;
+      writer.head(`const ${name} = C[${k}];`);
+      return writer.bind(`${name}[i]`);
+    });
+    const hash = this.write(writer, keys);
+    writer.line(`${writer.constant(hashes, 'hashes', () => hashes)}[i] = ${hash};`);
+    const kernel = writer.finish(false);
+    for (let from = 0; from < count; from += CALL_ROWS)
+      kernel(state.slots, from, Math.min(count, from + CALL_ROWS), undefined, columns, 0);
+    return hashes;
   }
 }
 

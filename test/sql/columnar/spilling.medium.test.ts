@@ -81,6 +81,11 @@ describe('columnar queries that leave the usual path', () => {
     assert.match(plan, /Columnar scan on y.* rows=4 /);
   });
 
+  it('filters a build side by the combinations of several keys', async () => {
+    const small = '(select id, k from t order by id limit 40) x';
+    await explained(`select x.id, y.n from ${small} left join t y on x.k = y.k and x.id = y.id`);
+  });
+
   it('keeps the strings and wide numbers of sorted and joined rows from many blocks', async () => {
     await explained('select u, w from t where id % 40 = 7 order by w desc, k, id');
     await explained('select y.u, y.w from t x join (select * from t where id % 40 = 7) y on x.k = y.id');

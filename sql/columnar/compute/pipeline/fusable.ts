@@ -24,8 +24,15 @@ export type FusedPlan = PlanOf<
   | 'cte-scan'
 >;
 
+const fused = new WeakMap<PhysicalPlan, boolean>();
+
 /** Returns whether generated loops can compute the plan's top operator. */
 export function isFused(plan: PhysicalPlan): plan is FusedPlan {
+  if (!fused.has(plan)) fused.set(plan, isSupported(plan));
+  return fused.get(plan) === true;
+}
+
+function isSupported(plan: PhysicalPlan): boolean {
   switch (plan.kind) {
     case 'scan':
       return plan.isColumnar === true && plan.conditions.every(isPlain);

@@ -1,12 +1,13 @@
 /** The pipelines of hash joins, and the runtime filters that pass through them. */
 
-import { bigintType, type Expression, withNullable } from '../../../../engine/index.ts';
+import { bigintType, type Expression, type MemoryTracker, withNullable } from '../../../../engine/index.ts';
 import {
   type PhysicalHashJoin,
   type PhysicalLoopJoin,
   type PhysicalPlan,
   physicalChildren,
 } from '../../../plan/physical-plan.ts';
+import { bloomFilterOf } from '../bloom-filter.ts';
 import { type HashedSide, JoinBuild, withoutDuplicateKeys } from '../join-step.ts';
 import { isMarkedJoin, MarkedJoin } from '../marked-join.ts';
 import { copyValues } from '../own-values.ts';
@@ -16,7 +17,7 @@ import { NO_ROWS, type Stream, withStep } from '../stream.ts';
 import { columnsIn, wantedOfJoin, withColumnsIn } from '../wanted-columns.ts';
 import { type BufferedStream, buffered } from './buffered-stream.ts';
 import type { Demand, PipelineBuilder } from './builder.ts';
-import { columnOf, filtersBelow, filtersPast, type JoinKeys, type KeyFilter } from './key-filter.ts';
+import { columnOf, filtersBelow, filtersPast, type JoinKeys, type KeyFilter, withProbes } from './key-filter.ts';
 
 export async function hashJoinStream(
   builder: PipelineBuilder,
@@ -49,16 +50,17 @@ export async function hashJoinStream(
   }
   const buffer = (isSpilled: boolean): Promise<BufferedStream | undefined> =>
     buffered(builder, left, { wanted: leftColumns, width: join.left.columns.length, isSpilled });
-  const filters = [...filtersBelow(above, (column) => rightSource(join, column))];
+  const filters = filtersBelow(above, (column) => rightSource(join, column));
+  let own: readonly KeyFilter[] = [];
   let early: BufferedStream | undefined;
   if (readsLeftFirst(join)) {
     early = await buffer(false);
     if (early === undefined) return NO_ROWS;
-    if (early.rows !== undefined) filters.push(...filterOf(keysIn(early.rows, leftColumns, leftKeys), rightKeys));
+    if (early.rows !== undefined) own = filterOf(keysIn(early.rows, leftColumns, leftKeys, memory), rightKeys);
   }
   const spill = type === 'null-aware-anti' ? undefined : builder.run.attempt;
   const build = new JoinBuild(join, 'right', kept.right, evaluation, memory, spill);
-  await builder.consume((inner) => right(inner, filters), build.sink);
+  await builder.consume(async (inner) => withProbes(await right(inner, [...filters, ...own]), own), build.sink);
   const { table } = build;
   if (table !== undefined && table.parts.length > 0) {
     table.spillRows();
@@ -96,12 +98,22 @@ function scannedRows(plan: PhysicalPlan): number {
 }
 
 /** Returns the join keys among buffered columns. A key that is computed has no values. */
-function keysIn(rows: ComputedRows, wanted: ReadonlySet<number>, keys: readonly Expression[]): JoinKeys {
+function keysIn(
+  rows: ComputedRows,
+  wanted: ReadonlySet<number>,
+  keys: readonly Expression[],
+  memory: MemoryTracker,
+): JoinKeys {
   const stored = [...wanted].sort((one, other) => one - other);
   const found = keys.map((key) => stored.indexOf(columnOf(key) ?? -1));
-  return {
-    table: { count: rows.count, shapes: found.map((c) => rows.shapes[c]), columns: found.map((c) => rows.columns[c]) },
+  const table = {
+    count: rows.count,
+    shapes: found.map((c) => rows.shapes[c]),
+    columns: found.map((c) => rows.columns[c]),
   };
+  // The scans filter by each column alone, which lets most combinations of several keys pass.
+  if (keys.length === 1 || !table.shapes.every((shape) => shape?.form.kind === 'int')) return { table };
+  return { table, filterStep: bloomFilterOf(table as ComputedRows, memory) };
 }
 
 /** A call of a loop cannot be interrupted, so it examines about this many pairs of rows at most. */

@@ -19,7 +19,7 @@ export interface JoinKeys {
         readonly columns: readonly (NumberColumn | undefined)[];
       }
     | undefined;
-  /** Present if the keys have a hash table. Returns a step that probes it with the given columns. */
+  /** Present if the keys have a hash table or Bloom filter. Returns a step that probes it with the given columns. */
   filterStep?(columns: readonly number[]): Step;
 }
 

@@ -163,7 +163,10 @@ function boxed(context: TermContext, expression: Expression, answers: Answers): 
         base,
       );
     });
-    const known = `${context.constant(expression, `${purpose} table`, () => memory)}[${codes} - ${first}]`;
+    const entry = `${context.constant(expression, `${purpose} table`, () => memory)}[${codes} - ${first}]`;
+    // One read at the index NaN would slow down all later reads of the loop.
+    const known =
+      only!.nullable && only!.form.kind !== 'place' ? `(${codes} === ${codes} ? ${entry} : undefined)` : entry;
     if (purpose === 'truth') return `(${known} || ${call}(${codes}))`;
     const value = temporary(writer);
     return `((${value} = ${known}) === undefined || ${value} === Infinity ? ${call}(${codes}) : ${value})`;

@@ -26,7 +26,7 @@ const OPERATORS: Readonly<Record<string, readonly [string, string]>> = {
 const FEW_ITEMS = 16;
 
 export function isCondition({ name }: CallExpression): boolean {
-  return name in OPERATORS || ['and', 'or', 'not', 'is null', 'in', 'like', '<=>'].includes(name);
+  return name in OPERATORS || ['and', 'or', 'not', 'is null', 'is not null', 'in', 'like', '<=>'].includes(name);
 }
 
 export function condition(context: TermContext, expression: Expression, wanted: boolean): string {
@@ -47,10 +47,11 @@ function nativeCondition(context: TermContext, call: CallExpression, wanted: boo
     return `(${args.map((arg) => condition(context, arg, wanted)).join(isAll ? ' && ' : ' || ')})`;
   }
   if (name === 'not') return condition(context, first, !wanted);
-  if (name === 'is null') {
+  if (name === 'is null' || name === 'is not null') {
     const term = context.tryTerm(first);
     return (
-      term && `${wanted ? '' : '!'}${withValues(context.writer, [term.code], (code) => isNull({ ...term, code }))}`
+      term &&
+      `${wanted === (name === 'is null') ? '' : '!'}${withValues(context.writer, [term.code], (code) => isNull({ ...term, code }))}`
     );
   }
   if (name === 'in') return membership(context, call, wanted);
