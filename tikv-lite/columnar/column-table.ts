@@ -24,7 +24,7 @@ import { OpenBlock } from './block.ts';
 import type { ChangeBatch } from './change-batch.ts';
 import { Column } from './column.ts';
 import { chooseMerge, mergeBlocks, type SealedBlock } from './compaction.ts';
-import { APPENDED_ROWS, FOLDED_BYTES, KEPT_MS, SEALED_AFTER_LOAD_ROWS } from './limits.ts';
+import { APPENDED_ROWS, FOLDED_BYTES, KEPT_MS, SEALED_AFTER_LOAD_ROWS, TIDY_MS } from './limits.ts';
 import { type Change, isDeletion, PendingChanges, packedRows } from './pending-changes.ts';
 import { NEVER, Removals } from './removals.ts';
 import { hashOfKey, KeyList, keyOfRow, NO_ROW } from './row-keys.ts';
@@ -77,6 +77,8 @@ export class ColumnTable {
   /** A copy of the open block's rows as a segment, for the manifest. */
   #savedOpen: EncodedSegment | undefined;
   #lastBlockId = 0;
+  /** When `tidy` last found nothing to do. */
+  #tidied: { readonly lastBlockId: number; readonly ts: Ts } | undefined;
   /** The last key of the initial snapshot so far. Undefined when no load is in progress. */
   #lastLoaded: string | undefined;
   /** The number of live rows. */
@@ -360,9 +362,12 @@ export class ColumnTable {
 
   /** Does one step of compaction, which writes at most one segment. Returns whether there was anything to do. */
   tidy(): boolean {
+    const tidied = this.#tidied;
+    if (tidied?.lastBlockId === this.#lastBlockId && earlierTs(this.#resolvedTs, TIDY_MS) < tidied.ts) return false;
     this.forgetHistory(KEPT_MS, FOLDED_BYTES);
     const oldest = this.#timeBefore(KEPT_MS);
     const blocks = chooseMerge(this.#sealed, oldest, this.#storage);
+    this.#tidied = blocks.length === 0 ? { lastBlockId: this.#lastBlockId, ts: this.#resolvedTs } : undefined;
     if (blocks.length === 0) return false;
     this.#oldest = oldest;
     const options = { columns: this.#columns, oldest, storage: this.#storage, dictionaryOf: this.#dictionaries.of };

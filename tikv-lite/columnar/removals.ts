@@ -71,6 +71,8 @@ export function visibleRows(
 export class Removals {
   count = 0;
   #lastTime = 0;
+  /** The earliest time in the list. */
+  #firstTime = NEVER;
   /** One bit for each removed row, folded or not. */
   #all: Uint8Array = NONE.folded;
   #folded = NONE.folded;
@@ -132,6 +134,7 @@ export class Removals {
       this.#times = ensureCapacity(this.#times, this.#runs + 1);
       this.#ends = ensureCapacity(this.#ends, this.#runs + 1);
       this.#times[this.#runs++] = time;
+      this.#firstTime = Math.min(this.#firstTime, time);
     }
     this.#places = ensureCapacity(this.#places, this.#listed + 1);
     this.#places[this.#listed++] = place;
@@ -141,6 +144,7 @@ export class Removals {
   /** Returns the number of rows removed at or before `time`, which must not be before a folded removal. */
   countBy(time: number): number {
     if (this.#lastTime <= time) return this.count;
+    if (this.#firstTime > time) return this.count - this.#listed;
     let count = this.count;
     for (let run = 0; run < this.#runs; run++) {
       if (this.#times[run]! > time) count -= this.#ends[run]! - (run === 0 ? 0 : this.#ends[run - 1]!);
@@ -154,7 +158,7 @@ export class Removals {
     const before = this.snapshot;
     this.#folded = new Uint8Array(this.#folded);
     [this.#places, this.#times, this.#ends] = [NONE.places, NONE.times, NONE.ends];
-    [this.#listed, this.#runs, this.#snapshot] = [0, 0, undefined];
+    [this.#listed, this.#runs, this.#firstTime, this.#snapshot] = [0, 0, NEVER, undefined];
     forEachRemoval(before, (place, removedAt) => {
       if (removedAt > time) this.#list(place, removedAt);
       else this.#folded = withBit(this.#folded, place);

@@ -44,7 +44,9 @@ function sumOf(usage: Usage): number {
 function usageOf({ table, files, fileBytes }: Replica): Usage {
   const inMemory = files?.unwrittenBytes ?? fileBytes;
   const isWriting = files !== undefined && files.failure === undefined;
-  return { ...table.memory, unwritten: isWriting ? inMemory : 0, stranded: isWriting ? 0 : inMemory };
+  const { buffers, history, dictionaries, footers } = table.memory;
+  const unwritten = isWriting ? inMemory : 0;
+  return { buffers, history, dictionaries, footers, unwritten, stranded: inMemory - unwritten };
 }
 
 export class ReplicaMemory {
