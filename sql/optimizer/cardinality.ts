@@ -137,6 +137,8 @@ function estimateSource(source: DataSource): number {
 export interface JoinSide {
   readonly plan: LogicalPlan;
   readonly rows: number;
+  /** The rows that other joins will leave of it, if they are fewer. */
+  readonly leftByOthers?: number | undefined;
 }
 
 function sidesOf({ left, right }: Join): readonly [JoinSide, JoinSide] {
@@ -161,9 +163,8 @@ export function joinRows(left: JoinSide, right: JoinSide, conditions: readonly E
 }
 
 /** Returns the fraction of all pairs of rows that satisfy the conditions of an inner join. */
-export function joinSelectivity(plan: Join): number {
-  const [left, right] = sidesOf(plan);
-  return passingPairs(left, right, plan.conditions) / Math.max(1, left.rows * right.rows);
+export function joinSelectivity(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
+  return passingPairs(left, right, conditions) / Math.max(1, left.rows * right.rows);
 }
 
 function passingPairs(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
@@ -237,7 +238,10 @@ const NARROW_RANGE = 0.25;
 
 /** Returns, for each side, the share of its key values that the other side's values are compared with. */
 function relevantShares(pair: ColumnPair, left: JoinSide, right: JoinSide): readonly [number, number] {
-  return [relevantShare(pair.left, left.rows, pair.right), relevantShare(pair.right, right.rows, pair.left)];
+  return [
+    relevantShare(pair.left, left.leftByOthers ?? left.rows, pair.right),
+    relevantShare(pair.right, right.leftByOthers ?? right.rows, pair.left),
+  ];
 }
 
 /**

@@ -8,7 +8,7 @@ import type { Expression } from '../../../engine/index.ts';
 import type { Join, LogicalPlan } from '../../plan/logical-plan.ts';
 import { join } from '../../plan/plan-builders.ts';
 import { isPipeline } from '../../plan/plan-walk.ts';
-import { estimateRows, joinSelectivity } from '../cardinality.ts';
+import { estimateRows, type JoinSide, joinSelectivity } from '../cardinality.ts';
 import { equiKeys } from '../equi-keys.ts';
 
 /** A joined table, or the subquery of a semi or anti join. */
@@ -87,7 +87,8 @@ function edgesOf(inputs: readonly JoinInput[], conditions: readonly JoinConditio
     const plans = plansOf(needs);
     const joined = join('inner', crossed(plans.slice(0, -1)), plans.at(-1) as LogicalPlan, expressions);
     const isEquality = plans.length === 2 && equiKeys(joined).left.length > 0;
-    edges.push({ needs, expressions, selectivity: joinSelectivity(joined), subquery: undefined, isEquality });
+    const selectivity = joinSelectivity(sideOf(joined.left), sideOf(joined.right), expressions);
+    edges.push({ needs, expressions, selectivity, subquery: undefined, isEquality });
   }
   for (const [i, { plan, type, conditions: expressions, needs }] of inputs.entries()) {
     if (type === 'inner') continue;
@@ -98,7 +99,28 @@ function edgesOf(inputs: readonly JoinInput[], conditions: readonly JoinConditio
     const isEquality = equiKeys(joined).left.length > 0;
     edges.push({ needs: before | bit(i), expressions, selectivity, subquery: bit(i), isEquality });
   }
-  return edges;
+  return edges.map((edge) => withOtherJoins(edge, edges, inputs));
+}
+
+function sideOf(plan: LogicalPlan): JoinSide {
+  return { plan, rows: estimateRows(plan) };
+}
+
+/** Estimates an edge again if another one filters one of its tables, as a join of a calendar with itself does. */
+function withOtherJoins(edge: Edge, edges: readonly Edge[], inputs: readonly JoinInput[]): Edge {
+  if (!edge.isEquality || edge.subquery !== undefined) return edge;
+  const rowsOf = ({ needs, selectivity }: Edge): number =>
+    inputs.reduce(
+      (rows, { plan, type }, i) => (needs & bit(i) && type === 'inner' ? rows * estimateRows(plan) : rows),
+      selectivity,
+    );
+  const [left, right] = inputs.flatMap(({ plan }, i): JoinSide[] => {
+    if ((edge.needs & bit(i)) === 0n) return [];
+    const least = Math.min(...edges.filter((other) => other !== edge && (other.needs & bit(i)) !== 0n).map(rowsOf));
+    return [{ ...sideOf(plan), leftByOthers: least < estimateRows(plan) ? least : undefined }];
+  }) as [JoinSide, JoinSide];
+  if (left.leftByOthers === undefined && right.leftByOthers === undefined) return edge;
+  return { ...edge, selectivity: joinSelectivity(left, right, edge.expressions) };
 }
 
 /** Returns the edges that the join of two sets of inputs is the first to cover. */
