@@ -24,6 +24,7 @@ import { newScope, type Sink } from './stream.ts';
 import { NULL_TERM, type Term, TermWriter } from './term.ts';
 import { hasAllDigits, INT } from './terms/term-code.ts';
 import { sizeOf, type Wide } from './wide/limb-code.ts';
+import type { Extreme } from './zone-map-filter.ts';
 
 type Aggregate = (states: Accumulators, descriptor: AggregateDescriptor) => GroupResult;
 
@@ -118,6 +119,17 @@ export class Groups {
       for (const { args, states } of sets)
         writer.line(args.length === 0 ? states.updates.join('\n') : this.#whenDistinct(states, args));
     };
+  }
+
+  /** If the whole result is the MIN and MAX of some columns, describes the rows that can still change it. */
+  get extremes(): readonly Extreme[] | undefined {
+    const { groupBy, aggregates } = this.#plan;
+    const extremes = aggregates.flatMap(({ descriptor: { name, args } }, at): Extreme[] => {
+      const [arg] = args;
+      if ((name !== 'min' && name !== 'max') || arg?.kind !== 'column') return [];
+      return [{ index: arg.index, isMax: name === 'max', bound: () => this.#results?.[at]?.bound?.() ?? Number.NaN }];
+    });
+    return groupBy.length === 0 && extremes.length > 0 && extremes.length === aggregates.length ? extremes : undefined;
   }
 
   #singleTable(): KeyTable {

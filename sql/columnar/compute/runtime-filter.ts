@@ -82,7 +82,9 @@ export class RuntimeFilter {
   /** All dictionary-encoded blocks of a column share one dictionary. */
   #addTexts({ column, passes }: Extract<ColumnPredicate, { kind: 'text' }>): void {
     const part = this.#blocks.map((block) => block.summary(column.id)).find((one) => one?.kind === 'codes');
-    if (part === undefined || part.dictionary.texts.length > Math.max(FEW_TEXTS, this.#rows / ROWS_PER_TEXT)) return;
+    const coded = this.#blocks.filter((block) => block.summary(column.id)?.kind === 'codes');
+    const rows = coded.reduce((sum, { length }) => sum + length, 0);
+    if (part === undefined || part.dictionary.texts.length > Math.max(FEW_TEXTS, rows / ROWS_PER_TEXT)) return;
     const flags = Uint8Array.from([null, ...part.dictionary.texts], (text) => (passes(text) ? 1 : 0));
     this.#filters.push({ column, kind: 'flags', first: NO_TEXT, flags, of: 'codes' });
   }

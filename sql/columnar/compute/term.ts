@@ -5,7 +5,6 @@
 
 import {
   type CallExpression,
-  compileExpression,
   type Datum,
   type EvaluationContext,
   type Expression,
@@ -20,7 +19,15 @@ import { CHOICES, choice } from './terms/choices.ts';
 import { condition, isCondition } from './terms/conditions.ts';
 import { dateCall } from './terms/dates.ts';
 import { numericCall } from './terms/numbers.ts';
-import { type Columns, hasAllDigits, INT, NULL_TERM, type Term, type TermContext } from './terms/term-code.ts';
+import {
+  type Columns,
+  compiledOf,
+  hasAllDigits,
+  INT,
+  NULL_TERM,
+  type Term,
+  type TermContext,
+} from './terms/term-code.ts';
 import { textCall } from './terms/texts.ts';
 import { TextConstant } from './text/joined-texts.ts';
 import {
@@ -130,8 +137,8 @@ export class TermWriter {
     const { class: typeClass, length, scale, unsigned } = expression.type;
     if (typeClass === 'datetime') return scale > 4;
     if ((typeClass !== 'int' && typeClass !== 'decimal') || (length > 0 && length <= SAFE_DIGITS)) return false;
-    if (typeClass === 'int' && unsigned) return true;
-    return compileExpression(expression).columns.some((index) => {
+    if (typeClass === 'int' ? unsigned : scale > SAFE_DIGITS / 2) return true;
+    return compiledOf(expression).columns.some((index) => {
       const { form } = this.#context.columns[index]!();
       return form.kind === 'place' || form.kind === 'real';
     });
@@ -166,7 +173,7 @@ class Compiler implements TermContext {
 
   fixedValue(expression: Expression): Datum {
     if (expression.kind === 'constant') return expression.value;
-    return this.shared(expression, 'fixed', () => compileExpression(expression).evaluateRow(NO_ROW, this.evaluation));
+    return this.shared(expression, 'fixed', () => compiledOf(expression).evaluateRow(NO_ROW, this.evaluation));
   }
 
   condition(expression: Expression, wanted: boolean): string {
@@ -236,8 +243,8 @@ class Compiler implements TermContext {
   /** Returns whether the expression has one value, which can be computed in advance without a warning. */
   #isConstant(expression: Expression): boolean {
     if (expression.kind === 'constant') return true;
-    if (!isFixed(expression) || !compileExpression(expression).constant) return false;
-    return compileExpression(expression).quiet || (isPure(expression) && isQuiet(expression, this.evaluation));
+    if (!isFixed(expression) || !compiledOf(expression).constant) return false;
+    return compiledOf(expression).quiet || (isPure(expression) && isQuiet(expression, this.evaluation));
   }
 
   /** Returns the form of a constant. A decimal keeps the scale of its value, which may differ from that of its type. */

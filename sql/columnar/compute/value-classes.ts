@@ -12,6 +12,7 @@ import {
   groupKeyOf,
   type MemoryTracker,
 } from '../../../engine/index.ts';
+import { BLOCK_PLACES } from './column-reader.ts';
 import { NO_PLACE, type Places, Unfit } from './form.ts';
 import { HashSlots, NOT_FOUND } from './groups/key-table.ts';
 import { TextHasher, type TextOrder, textOrderOf } from './text/text-order.ts';
@@ -73,10 +74,17 @@ const MAP_ENTRY_BYTES = 48;
 /** A Map cannot have more entries. */
 const MAX_CLASSES = 16_000_000;
 
+/** With more strings than this, the table no longer fits into the processor's cache, and lookups are prefetched. */
+const CACHED_STRINGS = 16_384;
+const PREFETCHED = 64;
+/** Prefetching does not pay if a filter leaves fewer than one of this many entries. */
+const FEW_SKIPPED = 4;
+
 /** A hash table of copied strings. The class of a string is the place of the first equal one. */
 export class TextClasses extends TextList implements ValueClasses {
   readonly #order: TextOrder;
   readonly #index: HashSlots;
+  readonly #prefetched = new Int32Array(PREFETCHED);
   /** The classes of the strings that equal an earlier one, but have other bytes. */
   readonly #variants = new Map<number, number>();
 
@@ -92,10 +100,47 @@ export class TextClasses extends TextList implements ValueClasses {
 
   over(places: Places, lookup: Lookup): ClassCache {
     const [cursor, hasher] = [new TextCursor(places), new TextHasher(this.#order)];
+    let [last, fetched] = [0, 0];
     return new ClassCache(places, (place) => {
       const run = cursor.seek(place);
+      // A scan meets the entries of a dictionary in ascending order, apart from those that it has met before.
+      const isNext = place > last && place <= last + FEW_SKIPPED;
+      if (isNext && (place >= fetched || place < fetched - PREFETCHED) && run.stored !== undefined) {
+        if (this.count > CACHED_STRINGS) this.#prefetch(run, cursor.entry, hasher);
+        fetched = place + PREFETCHED;
+      }
+      last = place;
       return this.#find(run, cursor.entry, hasher.hash(run, cursor.entry), lookup);
     });
+  }
+
+  /**
+   * Reads the memory that the lookups of the next entries will need (group prefetching). A lookup has three cache misses,
+   * each of which waits for the one before it. In these passes, the misses of different entries overlap.
+   */
+  #prefetch(run: TextRun, from: number, hasher: TextHasher): void {
+    const { slots, shift, mask } = this.#index;
+    const count = Math.min(PREFETCHED, run.count - from);
+    const found = this.#prefetched;
+    let sum = 0;
+    for (let i = 0; i < count; i++) found[i] = hasher.hash(run, from + i);
+    for (let i = 0; i < count; i++) sum |= slots[(found[i]! >>> shift) << 1]!;
+    let hits = 0;
+    for (let i = 0; i < count; i++) {
+      const hash = found[i]!;
+      let slot = (hash >>> shift) << 1;
+      while (slots[slot + 1] !== 0 && slots[slot] !== hash) slot = (slot + 2) & mask;
+      if (slots[slot + 1] !== 0) found[hits++] = slots[slot + 1]! - 1;
+    }
+    for (let i = 0; i < hits; i++) sum |= this.runOf(found[i]!).ends[found[i]! % BLOCK_PLACES]!;
+    for (let i = 0; i < hits; i++) {
+      const { bytes, ends, first } = this.runOf(found[i]!);
+      const start = ends[found[i]! - first]!;
+      const end = ends[found[i]! - first + 1]!;
+      if (end > start) sum |= bytes[start]! | bytes[end - 1]!;
+    }
+    // The sum is stored so that the reads are not optimized away.
+    found[0] = sum;
   }
 
   /** A string is a number only in a column that has nothing but NULL. */

@@ -23,7 +23,16 @@ interface JoinKeys {
   sorted?: Float64Array;
 }
 
+/** A running MIN or MAX of a scan's column. */
+export interface Extreme {
+  readonly index: number;
+  readonly isMax: boolean;
+  /** Returns the number that a value must be beyond to change the result so far, or NaN if any value may. */
+  bound(): number;
+}
+
 export class ZoneMapFilter {
+  #extremes: readonly (Extreme & { readonly column: ColumnInfo | undefined })[] | undefined;
   readonly #keys: JoinKeys[] = [];
   readonly #predicates: readonly ColumnPredicate[];
   /** The number of packs in all blocks examined so far. */
@@ -44,6 +53,11 @@ export class ZoneMapFilter {
     this.#keys.push({ column, numbers, count, least, greatest });
   }
 
+  /** Also skips the packs that can change none of the extremes. */
+  keepBeyond(extremes: readonly Extreme[], columnOf: (index: number) => ColumnInfo | undefined): void {
+    this.#extremes = extremes.map((extreme) => ({ ...extreme, column: columnOf(extreme.index) }));
+  }
+
   /** Returns the ranges of the block that may contain matching rows, in ascending order. */
   rangesIn(block: BlockView): readonly PlaceRange[] {
     const count = Math.ceil(block.length / PACK_ROWS);
@@ -51,6 +65,7 @@ export class ZoneMapFilter {
     const found: { from: number; to: number }[] = [];
     for (let pack = 0; pack < count; pack++) {
       const mayPass =
+        this.#extremes?.some((extreme) => mayBeBeyond(block, pack, extreme.column, extreme)) !== false &&
         this.#predicates.every((predicate) => mayPassIn(block, pack, predicate)) &&
         this.#keys.every((keys) => mayHaveKey(block, pack, keys));
       if (!mayPass) {
@@ -65,6 +80,17 @@ export class ZoneMapFilter {
     }
     return found;
   }
+}
+
+function mayBeBeyond(
+  block: BlockView,
+  pack: number,
+  column: ColumnInfo | undefined,
+  { isMax, bound }: Extreme,
+): boolean {
+  const summary = column && block.summary(column.id);
+  if (summary?.kind !== 'numbers' && summary?.kind !== 'wide') return true;
+  return isMax ? !(summary.packs[2 * pack + 1]! <= bound()) : !(summary.packs[2 * pack]! >= bound());
 }
 
 function mayHaveKey(block: BlockView, pack: number, keys: JoinKeys): boolean {

@@ -158,6 +158,8 @@ export class TypedQueryMaker {
 
   query(): string {
     const kind = this.#kind();
+    const extreme = (): string =>
+      `${this.#pick(['min', 'max'])}(${this.#pick([...COLUMNS.int, ...COLUMNS.decimal, ...COLUMNS.time])})`;
     const key = (): string => this.#value(this.#kind(), 1);
     const joined = (side: string): string =>
       `(select id, ${this.#value(kind, this.#random.below(2))} as v from typed where k ${side})`;
@@ -168,6 +170,7 @@ export class TypedQueryMaker {
       () => `select ${this.#aggregate()}, ${this.#aggregate()} from typed where ${this.#condition(0)}`,
       () => `select k, ${this.#aggregate()}, ${this.#aggregate()} from typed group by k with rollup`,
       () => `select small, ${this.#aggregate()} from typed group by small`,
+      () => `select ${extreme()}, ${extreme()} from typed${this.#pick(['', ' where k > 0'])}`,
       () => `select min(id), count(*) from typed group by ${key()}${this.#pick(['', `, ${key()}`])}`,
       () =>
         `select ${this.#pick([...COLUMNS.int, ...COLUMNS.decimal, ...COLUMNS.time, 'bytes'])}, small, count(*) from typed group by 1, 2`,

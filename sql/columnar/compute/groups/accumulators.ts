@@ -12,7 +12,11 @@ import type { Wide } from '../wide/limb-code.ts';
 import type { KeyColumn, KeyTable } from './key-table.ts';
 
 /** Computes an aggregate's column once all rows have been added. */
-export type GroupResult = () => ComputedColumn;
+export interface GroupResult {
+  (): ComputedColumn;
+  /** For MIN and MAX of numbers, returns a bound that a value must be beyond to change group 0, or NaN. */
+  readonly bound?: () => number;
+}
 
 /** A list of things that are identified by a purpose and by expressions. */
 export class ByExpressions {

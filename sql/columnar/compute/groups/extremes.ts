@@ -36,7 +36,8 @@ export function extremeOf(states: Accumulators, name: string, arg: Expression): 
     };
     const column = states.state(name, [arg], () => states.column(Number.NaN), update);
     const isAlways = !value.nullable && states.row.group !== undefined;
-    return () => ({ shape: { ...shapeOf(value), nullable: !isAlways }, values: column.values });
+    const result = (): ComputedColumn => ({ shape: { ...shapeOf(value), nullable: !isAlways }, values: column.values });
+    return Object.assign(result, { bound: () => column.values[0]! });
   }
   const { values } = form;
   if (name !== 'any_value' && values instanceof WidePlaces)
@@ -92,6 +93,9 @@ class TextExtreme extends TextList {
   }
 }
 
+/** More than the relative error of a wide number as a double. */
+const ROUNDING = 2 ** -48;
+
 function wideExtreme(states: Accumulators, name: string, arg: Expression, value: Wide): GroupResult {
   const { writer, table, memory } = states.row;
   const wide = evaluated(writer, normalized(writer, value));
@@ -105,7 +109,12 @@ function wideExtreme(states: Accumulators, name: string, arg: Expression, value:
     return unlessNull([wide], `if (!(${difference} ${name === 'min' ? '>=' : '<='} 0)) { ${stores.join(' ')} }`);
   };
   const columns = states.state(name, [arg], () => wide.limbs.map(() => states.column(Number.NaN)), update);
-  return () => exactColumn({ count: table.count, form: wide.form, limbs: columns.map(({ values }) => values) }, memory);
+  const limbs = (): Float64Array[] => columns.map(({ values }) => values);
+  const bound = (): number => {
+    const best = limbs().reduceRight((high, limb) => high * LIMB + limb[0]!, 0);
+    return best + Math.abs(best) * (name === 'min' ? ROUNDING : -ROUNDING);
+  };
+  return Object.assign(() => exactColumn({ count: table.count, form: wide.form, limbs: limbs() }, memory), { bound });
 }
 
 /** Computes BIT_AND, BIT_OR or BIT_XOR on the two halves of 64 bits. */

@@ -69,12 +69,18 @@ export class KeyIndex {
       this.#expectedRows * COMBINATIONS_PER_ROW,
     );
     const isDirect = size <= Math.max(FEW_COMBINATIONS, most);
+    const [only, ...others] = keys.filter(({ domain }) => domain?.size !== 1);
     let search: string;
     if (isDirect && !hasClasses) search = `${table.addition(writer, number, words)} ${added}`;
-    else if (hasClasses && keys.length === 1) {
-      const find = `${number} = ${writer.constant(table, 'table', () => table)}.denseNumber(${words[0]});`;
-      search = `${find} if (${number} < 0) { ${table.addition(writer, number, words, `addDense(${words[0]})`)} ${added} }`;
-    } else search = table.lookup(writer, number, words, added);
+    else if (only?.place !== undefined && others.length === 0) {
+      const word = words[keys.slice(0, keys.indexOf(only)).flatMap((key) => key.words).length];
+      const find = `${number} = ${writer.constant(table, 'table', () => table)}.denseNumber(${word});`;
+      search = `${find} if (${number} < 0) { ${table.addition(writer, number, words, `addDense(${word})`)} ${added} }`;
+    } else {
+      search = table.lookup(writer, number, words, added);
+      const ahead = codes.flatMap((code) => writer.ofAnyRow(code) ?? []);
+      if (!isDirect && ahead.length === codes.length) search = `${table.prefetch(writer, ahead)}\n${search}`;
+    }
     if (!isDirect) return `let ${number}; ${setup}\n${search}`;
     const [direct, at] = [writer.constant(table, 'direct', () => table.directIndex(size)), writer.name()];
     const index = keys

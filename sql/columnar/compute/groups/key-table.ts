@@ -12,6 +12,9 @@ const FIRST_KEYS = 256;
 /** Small arrays grow fourfold, which saves copying. Above this they only double, which saves memory. */
 const MANY_KEYS = 1 << 18;
 const MAX_LOAD = 0.625;
+/** With a longer array of slots than this, a table no longer fits into the processor's cache. */
+const CACHED_SLOTS = 1 << 17;
+const PREFETCHED = 256;
 
 /**
  * Open addressing with linear probing. A slot is a pair of a hash and a number plus 1, so a probe seldom reads a key
@@ -86,6 +89,8 @@ export class KeyTable {
   count = 0;
   /** For keys that are small numbers themselves, the number of each key plus 1. */
   #dense: Int32Array = new Int32Array(0);
+  /** True while each such key is its own number, which saves the array. */
+  #isIdentity = true;
   #capacity = FIRST_KEYS;
   #hash: HashSlots | undefined;
   readonly #columns: KeyColumn[] = [];
@@ -134,10 +139,16 @@ export class KeyTable {
 
   /** Returns the number of a key of one word that is at least −1, or −1 if the key is new. */
   denseNumber(word: number): number {
+    if (this.#isIdentity) return word < this.count ? word : -1;
     return word + 1 < this.#dense.length ? this.#dense[word + 1]! - 1 : -1;
   }
 
   addDense(word: number): number {
+    if (this.#isIdentity) {
+      if (word === this.count) return this.add();
+      this.#isIdentity = false;
+      this.#dense = this.directIndex(this.count + 1).map((_, at) => at);
+    }
     if (word + 1 >= this.#dense.length) {
       const old = this.#dense;
       this.#dense = this.directIndex(Math.max(FIRST_KEYS, 2 * (word + 1)));
@@ -194,12 +205,47 @@ export class KeyTable {
   }
 
   /**
+   * Returns statements that read, every few rows, the memory that the lookups of the next rows will need (group
+   * prefetching). Their cache misses then overlap. `words` is code for the key of row `i`.
+   */
+  prefetch(writer: KernelWriter, words: readonly string[]): string {
+    const index = writer.constant(this, 'slots', () => this.#slots());
+    const found = writer.constant(this, 'prefetched', () => new Int32Array(PREFETCHED));
+    const [next, seen, count, last, j, hash, slot, sum] = Array.from({ length: 8 }, () => writer.name());
+    writer.head(`let ${next} = from, ${seen} = 0;`);
+    const each = `for (let ${j} = 0; ${j} < ${count}; ${j}++)`;
+    const own = `${found}[${j}]`;
+    const columns = [...(this.#names.get(writer) ?? [])];
+    // The passes have no branch that depends on a read, which would keep the processor from running ahead.
+    return [
+      // It does not pay if the table is small, or if a filter leaves few of the rows.
+      `${seen}++; if (x >= ${next}) { if (${index}.slots.length > ${CACHED_SLOTS} && ${seen} > ${PREFETCHED / 4}) {`,
+      `const slots = ${index}.slots, shift = ${index}.shift | 0; let ${sum} = 0, ${count} = 0, ${last} = 0;`,
+      `for (let ${j} = x, end = Math.min(x + ${PREFETCHED}, to); ${j} < end; ${j}++) { const i = ${writer.rowAt(j!)};`,
+      hashCode(
+        hash!,
+        words.map((word) => `(${word})`),
+      ),
+      `${found}[${count}] = ${hash}; ${count} = (${count} + +(${hash} !== ${last})) | 0; ${last} = ${hash}; }`,
+      `${each} { const ${slot} = (${own} >>> shift) << 1; ${own} = (slots[${slot} + 1] - 1) & (0 - (+(slots[${slot}] === ${own}) & +(slots[${slot} + 1] > 0))); }`,
+      ...columns.map(([{ width }, name]) => `${each} ${sum} |= +(${name}[${own} * ${width}] > 0);`),
+      // The sum is stored so that the reads are not optimized away.
+      `${found}[0] = ${sum}; }`,
+      `${next} = x + ${PREFETCHED}; ${seen} = 0; }`,
+    ].join('\n');
+  }
+
+  #slots(): HashSlots {
+    this.#hash ??= new HashSlots(this.#memory);
+    return this.#hash;
+  }
+
+  /**
    * Returns the statements that put the number of a key into the variable `number`. `words` are variables with 32-bit
    * integers. For a new key they run `whenNew`, and if that is undefined they give NOT_FOUND instead of adding it.
    */
   lookup(writer: KernelWriter, number: string, words: readonly string[], whenNew: string | undefined): string {
-    this.#hash ??= new HashSlots(this.#memory);
-    const index = writer.constant(this, 'slots', () => this.#hash);
+    const index = writer.constant(this, 'slots', () => this.#slots());
     const keys = this.arrayIn(writer, this.words);
     const [hash, slot, slots, shift, mask, lastNumber] = Array.from({ length: 6 }, () => writer.name());
     const last = words.map(() => writer.name());
@@ -215,9 +261,7 @@ export class KeyTable {
     return [
       // Rows with the same key are often consecutive.
       `if (${last.map((name, k) => `${name} === ${words[k]}`).join(' && ')} && ${lastNumber} >= 0) ${number} = ${lastNumber}; else {`,
-      `let ${hash} = 0;`,
-      ...words.map((word) => `${hash} = Math.imul(${hash} ^ ${word}, 0x85ebca6b | 0); ${hash} ^= ${hash} >>> 15;`),
-      `${hash} = Math.imul(${hash}, 0x9e3779b1 | 0);`,
+      hashCode(hash!, words),
       `for (let ${slot} = (${hash} >>> ${shift}) << 1; ; ${slot} = (${slot} + 2) & ${mask}) {`,
       `${number} = ${slots}[${slot} + 1] - 1;`,
       `if (${number} < 0) { ${missing} break; }`,
@@ -225,4 +269,12 @@ export class KeyTable {
       `${last.map((name, k) => `${name} = ${words[k]};`).join(' ')} ${lastNumber} = ${number}; }`,
     ].join('\n');
   }
+}
+
+/** Returns statements that declare the variable `hash` with the hash of the words. */
+function hashCode(hash: string, words: readonly string[]): string {
+  const rounds = words.map(
+    (word) => `${hash} = Math.imul(${hash} ^ ${word}, 0x85ebca6b | 0); ${hash} ^= ${hash} >>> 15;`,
+  );
+  return `let ${hash} = 0; ${rounds.join(' ')} ${hash} = Math.imul(${hash}, 0x9e3779b1 | 0);`;
 }

@@ -20,8 +20,9 @@ export async function aggregateStream(
   const groups = new Groups(plan, builder.evaluation, builder.memory);
   const wanted = columnsIn([...groupBy, ...aggregates.flatMap(({ descriptor }) => descriptor.args)]);
   const filters = filtersBelow(demand.filters ?? [], (column) => columnOf(groupBy[column]));
+  const extremes = child.kind === 'scan' ? groups.extremes : undefined;
   await builder.consume(
-    async (inner) => withProbes(await inner.stream(child, { wanted, filters }), filters),
+    async (inner) => withProbes(await inner.stream(child, { wanted, filters, extremes }), filters),
     groups.sink,
   );
   return streamOf(groups.finish());

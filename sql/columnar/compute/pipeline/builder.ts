@@ -10,6 +10,7 @@ import { numberRows, RowsSink } from '../row-writer.ts';
 import type { ComputedRows } from '../source.ts';
 import { drive, type Pacing, type Sink, type Stream, streamOf } from '../stream.ts';
 import type { WantedColumns } from '../wanted-columns.ts';
+import type { Extreme } from '../zone-map-filter.ts';
 import { aggregateStream } from './aggregate.ts';
 import type { Attempt, FusedStatement } from './attempt.ts';
 import { columnsOfRows, rowsOfColumns, withActualBounds } from './buffers.ts';
@@ -42,6 +43,8 @@ export interface Demand {
   readonly conditions?: readonly Expression[];
   readonly filters?: readonly KeyFilter[];
   readonly cutoff?: Cutoff | undefined;
+  /** The consumer wants nothing but these minimums and maximums. Only a scan uses them. */
+  readonly extremes?: readonly Extreme[] | undefined;
   /** The values are final output, which no later step computes with. */
   readonly isAnswer?: boolean | undefined;
   /** The consumer sorts the rows, so the stream may leave a sort of its own to it (`Stream.pendingOrder`). */

@@ -22,6 +22,9 @@ export function scanStream({ run, evaluation }: PipelineBuilder, plan: PlanOf<'s
   const zoneMaps = new ZoneMapFilter(
     cutoff && sorted ? [...predicates, ...cutoffPredicates(cutoff, sorted, view)] : predicates,
   );
+  if (demand.extremes !== undefined && conditions.every((condition) => isQuiet(condition, evaluation))) {
+    zoneMaps.keepBeyond(demand.extremes, (index) => columnAt(plan, index));
+  }
   if (run.watch !== undefined) run.watch.countFor(plan).packs = zoneMaps;
   if (run.watch !== undefined) run.watch.countFor(plan).reads = view.reads;
   const runtimeFilter = new RuntimeFilter(view.blocks, predicates);

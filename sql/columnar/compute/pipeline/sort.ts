@@ -127,6 +127,8 @@ async function sorted(
   keys: readonly SortKey[],
   keep: number,
 ): Promise<Int32Array> {
+  // The sort reads the limbs of its keys in random order.
+  if (keep > MAX_KEPT_IN_BLOCKS) await builder.paced(copyValues(rows, 0, builder.memory, true));
   builder.memory.consume(rows.count * ORDER_BYTES);
   const order = await builder.paced(
     orderOf(sortColumnsOf(rows, keys), rows.count, Math.min(keep, rows.count), builder.memory),

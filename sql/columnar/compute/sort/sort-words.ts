@@ -38,7 +38,7 @@ function ascendingWords(
   memory: MemoryTracker,
 ): readonly WordReader[] {
   if (form.kind === 'place') {
-    if (form.values instanceof WidePlaces) return limbWords(form.values, values);
+    if (form.values instanceof WidePlaces) return limbWords(form.values, values, count);
     return [
       (rows) => {
         const places = new Int32Array(rows.length);
@@ -62,19 +62,23 @@ function ascendingWords(
   return [(rows) => offsetWords(values, rows, least, 1 / unit), (rows) => offsetWords(values, rows, least, 1)];
 }
 
-function limbWords(wide: WidePlaces, places: NumberColumn): readonly WordReader[] {
-  const reader =
-    (wordOf: (place: number) => number): WordReader =>
-    (rows) => {
-      const words = new Uint32Array(rows.length);
-      for (let i = 0; i < rows.length; i++) words[i] = wordOf(places[rows[i]!]!);
-      return words;
-    };
-  const limbs = Array.from({ length: wide.limbCount }, (_, n) => {
-    const sign = n === 0 && !wide.isUnsigned ? 1 << 31 : 0;
-    return reader((place) => wide.limb(place, wide.limbCount - 1 - n) ^ sign);
-  });
-  return [reader((place) => (place < 0 ? 0 : 1)), ...limbs];
+function limbWords(wide: WidePlaces, places: NumberColumn, count: number): readonly WordReader[] {
+  const placesOf = (rows: Int32Array): Int32Array => {
+    const found = new Int32Array(rows.length);
+    for (let i = 0; i < rows.length; i++) found[i] = places[rows[i]!]!;
+    return found;
+  };
+  const limbs = Array.from(
+    { length: wide.limbCount },
+    (_, n): WordReader =>
+      (rows) => {
+        const words = new Uint32Array(wide.limbsAt(placesOf(rows), wide.limbCount - 1 - n).buffer);
+        if (n === 0 && !wide.isUnsigned) for (let i = 0; i < words.length; i++) words[i]! ^= 1 << 31;
+        return words;
+      },
+  );
+  const presence: WordReader = (rows) => Uint32Array.from(placesOf(rows), (place) => (place < 0 ? 0 : 1));
+  return boundsIn(places, count).least < 0 ? [presence, ...limbs] : limbs;
 }
 
 /** Returns the actual bounds of the first `count` numbers. */

@@ -5,7 +5,6 @@
 
 import {
   type CompiledExpression,
-  compileExpression,
   computedScaleOf,
   countWarnings,
   type Datum,
@@ -23,7 +22,7 @@ import { LIMB, limbsOfWords, type Wide } from '../wide/limb-code.ts';
 import { WidePlaces } from '../wide/wide-places.ts';
 import { periodOf } from './dates.ts';
 import { throughInnerFunction } from './inner-function.ts';
-import { domainOf, type Term, type TermContext, temporary, UNBOUND } from './term-code.ts';
+import { compiledOf, domainOf, type Term, type TermContext, temporary, UNBOUND } from './term-code.ts';
 
 /** The sizes of the caches for columns with too many values for a table. A block has at most 2^16 entries. */
 const CACHED_PLACES = 1 << 16;
@@ -98,7 +97,7 @@ export function boxedWide(context: TermContext, expression: Expression): Wide {
 
 /** Returns the term of a pure function's only column. */
 function onlyColumnOf({ columns }: TermContext, expression: Expression): Term | undefined {
-  const [column, ...others] = compileExpression(expression).columns;
+  const [column, ...others] = compiledOf(expression).columns;
   return column === undefined || others.length > 0 || !isPure(expression) ? undefined : columns[column]!();
 }
 
@@ -143,7 +142,7 @@ function cacheKeyOf(
 function boxed(context: TermContext, expression: Expression, answers: Answers): string {
   const { writer, evaluation: base } = context;
   const { purpose, areLasting } = answers;
-  const compiled = compileExpression(expression);
+  const compiled = compiledOf(expression);
   if (!compiled.quiet) context.effects++;
   const terms = compiled.columns.map((column) => context.columns[column]!());
   const codes = terms.map(({ code }) => code).join(', ');
@@ -287,7 +286,7 @@ function functionOf(
   evaluation: EvaluationContext,
 ): (...numbers: number[]) => number {
   const convert = answers.convert();
-  const { columns, evaluateRow } = compileExpression(expression);
+  const { columns, evaluateRow } = compiledOf(expression);
   const boxes = terms.map(({ form }) => boxOf(form));
   const row: Datum[] = new Array<Datum>((columns.at(-1) ?? -1) + 1).fill(null);
   const [column = 0] = columns;

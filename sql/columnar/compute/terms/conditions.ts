@@ -131,9 +131,19 @@ function wideComparison(
     both = second && alike(writer, one, second);
   }
   if (both === undefined) return undefined;
-  const difference = sumOf(writer, both[0], negated(both[1]));
+  const [a, b] = [
+    { ...both[0], setup: [] },
+    { ...both[1], setup: [] },
+  ];
+  const difference = sumOf(writer, a, negated(b));
   const sides = [approximation(difference), rest];
-  return after(difference, `!${difference.isNull} && ${(isTurned ? sides.toReversed() : sides).join(` ${operator} `)}`);
+  const test = after(difference, (isTurned ? sides.toReversed() : sides).join(` ${operator} `));
+  // The lowest 32 bits tell nearly all unequal values apart.
+  const mayBeEqual = operator === '===' ? `(${a.limbs[0]!.code} | 0) === (${b.limbs[0]!.code} | 0) && ` : '';
+  return after(
+    { ...difference, setup: [...both[0].setup, ...both[1].setup] },
+    `${mayBeEqual}!${difference.isNull} && ${test}`,
+  );
 }
 
 /** Compiles IN over a list of numeric constants. */

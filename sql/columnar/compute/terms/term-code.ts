@@ -2,6 +2,8 @@
 
 import {
   type CallExpression,
+  type CompiledExpression,
+  compileExpression,
   computedScaleOf,
   type Datum,
   type EvaluationContext,
@@ -164,4 +166,16 @@ export function hasAllDigits(expression: Expression): boolean {
     if (own !== 'decimal') return own === 'null' || scale === 0;
     return computedScaleOf(result.type) === scale && hasAllDigits(result);
   });
+}
+
+const compiledExpressions = new WeakMap<Expression, CompiledExpression>();
+
+/** Compiles an expression with the engine, once for all the attempts and loops that ask about it. */
+export function compiledOf(expression: Expression): CompiledExpression {
+  let compiled = compiledExpressions.get(expression);
+  if (compiled === undefined) {
+    compiled = compileExpression(expression);
+    compiledExpressions.set(expression, compiled);
+  }
+  return compiled;
 }

@@ -15,6 +15,8 @@ export interface EntryCondition {
 
 /** A whole dictionary is evaluated once this share of its entries was asked for in a row. */
 const ASKED_SHARE = 1 / 16;
+/** The share that suffices once a dictionary has been evaluated whole, because the next block is likely to be alike. */
+const ASKED_SHARE_AGAIN = 1 / 512;
 const NO_ANSWERS = new Uint8Array(0);
 
 export class EntryTest {
@@ -25,6 +27,8 @@ export class EntryTest {
   #first = 0;
   #askedOf = -1;
   #asked = 0;
+  /** True if the last dictionary that was asked for has been evaluated whole. */
+  #wasWhole = false;
 
   constructor(texts: TextPlaces, condition: EntryCondition) {
     this.#texts = texts;
@@ -40,11 +44,13 @@ export class EntryTest {
     if (place < 0) return UNKNOWN;
     const run = this.#texts.runOf(place);
     if (run.first !== this.#askedOf) {
+      this.#wasWhole = this.#askedOf < 0 && this.#answers.length > 0;
       this.#askedOf = run.first;
       this.#asked = 0;
     }
+    const share = this.#wasWhole ? ASKED_SHARE_AGAIN : ASKED_SHARE;
     // Only a stored dictionary cannot grow during the query.
-    if (++this.#asked < run.count * ASKED_SHARE || run.stored === undefined) {
+    if (++this.#asked < run.count * share || run.stored === undefined) {
       return this.#condition.test(run, place - run.first);
     }
     const answers = new Uint8Array(run.count);
@@ -71,6 +77,12 @@ export function comparedWith(
     test: (run, entry) => {
       const sign = order.compare(run, entry, other, 0);
       return sign < 0 ? less : sign > 0 ? greater : equal;
+    },
+    testAll: (run, answers) => {
+      if (value.length > 0 || less !== greater) return false;
+      answers.fill(less);
+      for (const entry of order.emptyEntries(run)) if (entry < answers.length) answers[entry] = equal;
+      return true;
     },
   };
 }

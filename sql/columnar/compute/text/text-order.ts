@@ -5,7 +5,7 @@
 
 import { type Collation, comparatorOf, type FieldType, groupKeyOf } from '../../../../engine/index.ts';
 import { entryAt, type TextEntries } from '../../../../tikv-lite/index.ts';
-import { commonPrefix, haveSameBytes, type TextRun } from './text-places.ts';
+import { commonPrefix, haveSameBytes, TextRun } from './text-places.ts';
 
 const SPACE = 0x20;
 /** In the table of weights, this marks a character that has none or several. */
@@ -52,6 +52,8 @@ export class TextOrder {
    * in memory. Nothing that depends on a collation is stored with a column, so changing its collation is always safe.
    */
   readonly #hashes = new WeakMap<TextEntries, Int32Array>();
+
+  readonly #empty = new WeakMap<TextEntries, readonly number[]>();
 
   constructor(type: FieldType) {
     this.isBinary = type.class !== 'string';
@@ -102,6 +104,18 @@ export class TextOrder {
   areEqual(one: TextRun, oneEntry: number, other: TextRun, otherEntry: number): boolean {
     if (haveSameBytes(one, oneEntry, other, otherEntry)) return true;
     return this.#keyOf(entryAt(one, oneEntry)) === this.#keyOf(entryAt(other, otherEntry));
+  }
+
+  /** Returns the entries that equal the empty string. They are kept, because many queries exclude that string. */
+  emptyEntries(run: TextRun): readonly number[] {
+    const known = run.stored && this.#empty.get(run.stored);
+    if (known !== undefined) return known;
+    const none = TextRun.of(this.isBinary ? new Uint8Array(0) : '');
+    const found: number[] = [];
+    const { count } = run.stored ?? run;
+    for (let entry = 0; entry < count; entry++) if (this.compare(run, entry, none, 0) === 0) found.push(entry);
+    if (run.stored !== undefined) this.#empty.set(run.stored, found);
+    return found;
   }
 
   /** Returns the cache for the hashes of a run's entries, in which 0 stands for a hash that is not known yet. */

@@ -49,6 +49,13 @@ export abstract class WidePlaces implements Places, WideShape {
   /** Returns limb `k` as a signed 32-bit integer. The result for NO_PLACE is 0. */
   abstract limb(place: number, k: number): number;
 
+  /** Returns limb `k` of each of the places. Reading many at once lets their cache misses overlap. */
+  limbsAt(places: Int32Array | Float64Array, k: number): Int32Array {
+    const found = new Int32Array(places.length);
+    for (let i = 0; i < found.length; i++) found[i] = this.limb(places[i]!, k);
+    return found;
+  }
+
   at(place: number): Datum {
     for (let k = 0; k < this.limbCount; k++) this.#limbs[k] = this.limb(place, k);
     return this.#toValue(readLimbs(this, this.#limbs, 0, 1));
@@ -96,6 +103,13 @@ export class WideList extends WidePlaces {
     return place < 0 ? 0 : this.limbs[place * this.limbCount + k]!;
   }
 
+  override limbsAt(places: Int32Array | Float64Array, k: number): Int32Array {
+    const { limbs, limbCount } = this;
+    const found = new Int32Array(places.length);
+    for (let i = 0; i < found.length; i++) if (places[i]! >= 0) found[i] = limbs[places[i]! * limbCount + k]!;
+    return found;
+  }
+
   /** Returns the place for one more value, whose limbs the caller writes. Throws error 1037 above the memory quota. */
   add(): number {
     if (this.count * this.limbCount === this.limbs.length) {
@@ -125,6 +139,10 @@ export class WideList extends WidePlaces {
 class WideColumn extends WidePlaces {
   readonly hasManyBlocks: boolean;
   readonly #parts: RecentBlocks<ColumnPart | undefined>;
+  /** The last block that was read and stores all limbs. */
+  #lastBlock = -1;
+  #lastLimbs: Int32Array = new Int32Array(0);
+  #lastStride = 0;
   /** The limbs of the default value, for blocks that are older than the column. */
   readonly missing: Int32Array;
 
@@ -138,11 +156,17 @@ class WideColumn extends WidePlaces {
 
   limb(place: number, k: number): number {
     if (place < 0) return 0;
-    const part = this.#parts.get(place >>> PLACE_BITS);
     const row = place & (BLOCK_PLACES - 1);
+    if (place >>> PLACE_BITS === this.#lastBlock) return this.#lastLimbs[k * this.#lastStride + row]!;
+    const part = this.#parts.get(place >>> PLACE_BITS);
     if (part?.kind === 'numbers') return Math.floor(part.values[row]! / 2 ** (32 * k)) | 0;
     if (part?.kind !== 'wide') return this.missing[k]!;
     const stride = part.limbs.length / part.limbCount;
+    if (part.limbCount === this.limbCount) {
+      this.#lastBlock = place >>> PLACE_BITS;
+      this.#lastLimbs = part.limbs;
+      this.#lastStride = stride | 0;
+    }
     return k < part.limbCount ? part.limbs[k * stride + row]! : part.limbs[(part.limbCount - 1) * stride + row]! >> 31;
   }
 }
