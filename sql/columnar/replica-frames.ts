@@ -58,7 +58,7 @@ export function resolveAll(
     const failure = all.map((ack) => decodeReplicaAck(ack).failure).find((reason) => reason !== undefined);
     return encodeReplicaAck({ bytes: body.length, failure });
   };
-  return acks.some(isPromise) ? Promise.all(acks).then(combine) : combine(acks as Buffer[]);
+  return acks.some(isPromise) ? Promise.all(acks.map(async (ack) => ack)).then(combine) : combine(acks as Buffer[]);
 }
 
 const HEADER_BYTES = 28;
