@@ -24,6 +24,7 @@ import { builderFor } from './pipeline/builder.ts';
 import { fallbackOf, forgetStatistics, noteFallback } from './pipeline/fallback.ts';
 import { HeldMemory, isOutOfMemory } from './pipeline/held-memory.ts';
 import { batchesOf, decodeRows } from './pipeline/operator-rows.ts';
+import { operatorStream } from './pipeline/operator-stream.ts';
 import { numberRows, RowsSink } from './row-writer.ts';
 import { typesOf } from './source.ts';
 import { spilledGroups } from './spill/spilled-groups.ts';
@@ -146,7 +147,7 @@ class FusedQuery implements Operator {
   /** Returns the output of each call of a loop before the next call, unless a later row could force a fallback. */
   async *#run(attempt: Attempt): AsyncGenerator<Batch, void> {
     const { batchRows, context } = this.#statement;
-    const builder = builderFor(attempt, this.#plan);
+    const builder = builderFor(attempt, { root: this.#plan, operatorStream });
     const plan = this.#plan;
     if ((plan.kind === 'aggregate' || plan.kind === 'distinct') && fallbackOf(this.#statement, plan) === 'partitions') {
       if (this.#statement.watch !== undefined) this.#statement.watch.countFor(plan).isColumnar = true;

@@ -4,7 +4,7 @@
  */
 
 import type { MemoryTracker } from '../../../engine/index.ts';
-import type { Term } from './term.ts';
+import type { Term } from './terms/term-code.ts';
 
 export type NumberColumn = Int32Array | Float64Array;
 

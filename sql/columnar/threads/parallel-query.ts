@@ -151,7 +151,7 @@ export class ParallelQuery implements Parallelism {
     // The files that the threads read are kept only as long as the statement runs, so it waits for all of them.
     const own = runShare(work, data, { index: 0, count }, { ...statement, sizes, viewAt });
     const outcomes = await Promise.allSettled([own, ...shares]);
-    await watcher.close();
+    watcher.close();
     const errors = outcomes.flatMap((outcome) => (outcome.status === 'rejected' ? [outcome.reason as unknown] : []));
     if (errors.length === 0)
       return outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));

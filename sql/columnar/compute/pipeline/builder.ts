@@ -11,21 +11,13 @@ import type { ComputedRows } from '../source.ts';
 import { drive, type Pacing, type Sink, type Stream, streamOf } from '../stream.ts';
 import type { WantedColumns } from '../wanted-columns.ts';
 import type { Extreme } from '../zone-map-filter.ts';
-import { aggregateStream } from './aggregate.ts';
 import type { Attempt, FusedStatement } from './attempt.ts';
 import { columnsOfRows, rowsOfColumns, withActualBounds } from './buffers.ts';
 import { fallbackOf, noteFallback } from './fallback.ts';
 import { type FusedPlan, isFused } from './fusable.ts';
-import { expandStream, groupingSetsStream, mergeableExpand } from './grouping-sets.ts';
 import { HeldMemory } from './held-memory.ts';
-import { hashJoinStream, loopJoinStream } from './join.ts';
 import type { KeyFilter } from './key-filter.ts';
 import { encodeRows } from './operator-rows.ts';
-import { filterStream, projectStream, scanStream } from './scan.ts';
-import { distinctStream, setOperationStream } from './set-operation.ts';
-import { sharedStream } from './shared-rows.ts';
-import { limitStream, sortStream, topStream } from './sort.ts';
-import { windowStream } from './window.ts';
 
 /** Says that a top-N needs no row whose value in a column sorts after a bound, which tightens as rows arrive. */
 export interface Cutoff {
@@ -55,13 +47,21 @@ export interface Demand {
 export interface FusedRun extends FusedStatement {
   readonly root: PhysicalPlan;
   readonly attempt: Attempt;
+  /** Builds the stream of the plan's top operator, which asks the builder for those of its inputs. */
+  readonly operatorStream: (builder: PipelineBuilder, plan: FusedPlan, demand: Demand) => Promise<Stream> | Stream;
 }
 
 /** A runtime filter counts as selective if it has fewer keys than this share of the rows that it filters. */
 const SELECTIVE_SHARE = 0.25;
 
-export function builderFor(attempt: Attempt, root: PhysicalPlan): PipelineBuilder {
-  return new PipelineBuilder({ ...attempt.statement, context: attempt.context, root, attempt }, attempt.memory);
+export function builderFor(
+  attempt: Attempt,
+  { root, operatorStream }: Pick<FusedRun, 'root' | 'operatorStream'>,
+): PipelineBuilder {
+  return new PipelineBuilder(
+    { ...attempt.statement, context: attempt.context, root, attempt, operatorStream },
+    attempt.memory,
+  );
 }
 
 export class PipelineBuilder {
@@ -87,13 +87,16 @@ export class PipelineBuilder {
   }
 
   forAttempt(attempt: Attempt): PipelineBuilder {
-    return builderFor(attempt, this.run.root);
+    return builderFor(attempt, this.run);
   }
 
   async stream(plan: PhysicalPlan, demand: Demand = {}): Promise<Stream> {
     if (!isFused(plan) || fallbackOf(this.run, plan) !== undefined) return this.#fromOperator(plan);
     try {
-      return await this.watched(plan, async () => (await this.#onThreads(plan, demand)) ?? this.#fused(plan, demand));
+      return await this.watched(
+        plan,
+        async () => (await this.#onThreads(plan, demand)) ?? this.run.operatorStream(this, plan, demand),
+      );
     } catch (error) {
       noteFallback(this.run, plan, error);
       throw error;
@@ -124,43 +127,6 @@ export class PipelineBuilder {
     if (parallelism === undefined || demand.filters?.some(isSelective) === true) return undefined;
     const rest = await parallelism.run(plan, { ...this.run, memory: this.memory });
     return rest && this.stream(rest, demand);
-  }
-
-  #fused(plan: FusedPlan, demand: Demand): Promise<Stream> | Stream {
-    switch (plan.kind) {
-      case 'scan':
-        return scanStream(this, plan, demand);
-      case 'filter':
-        return filterStream(this, plan, demand);
-      case 'project':
-        return projectStream(this, plan, demand);
-      case 'hash-join':
-        return hashJoinStream(this, plan, demand);
-      case 'loop-join':
-        return loopJoinStream(this, plan, demand);
-      case 'aggregate': {
-        const expand = mergeableExpand(plan);
-        return expand === undefined
-          ? aggregateStream(this, plan, demand)
-          : groupingSetsStream(this, plan, expand, demand);
-      }
-      case 'expand':
-        return expandStream(this, plan, demand);
-      case 'window':
-        return windowStream(this, plan, demand);
-      case 'sort':
-        return sortStream(this, plan, demand);
-      case 'top-n':
-        return topStream(this, plan, demand);
-      case 'limit':
-        return limitStream(this, plan, demand);
-      case 'distinct':
-        return distinctStream(this, plan, demand);
-      case 'set-operation':
-        return setOperationStream(this, plan, demand);
-      case 'cte-scan':
-        return sharedStream(this, plan);
-    }
   }
 
   /** Runs a subplan that is not fused with ordinary operators, and encodes its rows as numbers. */
