@@ -122,3 +122,13 @@ test('facts are grouped by their keys before they are joined with the strings of
     'select b.name, sum(b.region), sum(amount) from sale s, buyer b where buyer = b.id group by 1',
   );
 });
+
+test('a subquery that computes with an aggregate is grouped only for the keys that are needed', async () => {
+  const sql = `select count(*) from sale s, buyer b where s.buyer = b.id and b.name = 'b70'
+    and s.amount > (select 0.2 * avg(amount) from sale o where o.buyer = b.id)`;
+  await answerOf(client, sql);
+  await client.query("set tidb_isolation_read_engines = 'tiflash'");
+  const [row] = await rowsOf(client, `explain analyze ${sql}`);
+  await client.query('set tidb_isolation_read_engines = default');
+  assert.match(String(row?.['EXPLAIN']), /Group aggregate: avg.*actual time=\S+ rows=1 /);
+});

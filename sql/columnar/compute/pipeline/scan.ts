@@ -102,7 +102,8 @@ export async function projectStream(
   const { expressions } = plan;
   const { evaluation } = builder;
   const below = filtersBelow(demand.filters ?? [], (column) => columnOf(expressions[column]));
-  const filters = filtersPast(below, expressions, evaluation);
+  // The groups of an unnested subquery that have no match are never evaluated in MySQL either.
+  const filters = plan.child.kind === 'aggregate' ? below : filtersPast(below, expressions, evaluation);
   const wanted = columnsIn(
     expressions.filter((expression, c) => demand.wanted?.has(c) !== false || !isLazy(expression)),
   );
