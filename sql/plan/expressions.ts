@@ -78,10 +78,23 @@ export function sameExpression(left: Expression, right: Expression): boolean {
   }
 }
 
+/** The functions whose type is an argument of the call. */
+const CASTS: ReadonlySet<string> = new Set(['cast', 'cast as', 'cast to length']);
+
+function sameTarget({ type: left }: CallExpression, { type: right }: CallExpression): boolean {
+  return (
+    left.length === right.length &&
+    left.scale === right.scale &&
+    left.unsigned === right.unsigned &&
+    left.collation === right.collation
+  );
+}
+
 function sameCall(left: CallExpression, right: CallExpression): boolean {
   return (
     left.name === right.name &&
     left.type.name === right.type.name &&
+    (!CASTS.has(left.name) || sameTarget(left, right)) &&
     left.args.length === right.args.length &&
     left.args.every((arg, i) => sameExpression(arg, right.args[i] as Expression))
   );

@@ -56,7 +56,9 @@ function collectKeys(plan: LogicalPlan, into: Dependency[]): void {
     // A column that equals a constant may also be NULL above an outer join.
     into.push(...equalities.filter(({ determinants }) => determinants.length > 0));
   }
-  if (plan.kind === 'join' && plan.type === 'left') into.push(...ofUniqueMatch(plan));
+  if (plan.kind === 'join' && plan.type === 'left') {
+    into.push(...ofUniqueMatch(plan).filter(({ determinants }) => determinants.length > 0));
+  }
   if (plan.kind === 'projection') {
     plan.expressions.forEach((expression, i) => {
       const output = plan.columns[i];

@@ -23,8 +23,10 @@ export class ByExpressions {
   readonly #entries: { readonly purpose: string; readonly args: readonly Expression[]; readonly value: unknown }[] = [];
 
   get<T>(purpose: string, args: readonly Expression[], make: () => T): T {
+    // The argument of a DISTINCT aggregate is rounded, which only its type shows.
     const isSame = (own: readonly Expression[]): boolean =>
-      own.length === args.length && own.every((arg, at) => sameExpression(arg, args[at]!));
+      own.length === args.length &&
+      own.every((arg, at) => sameExpression(arg, args[at]!) && arg.type.computedScale === args[at]!.type.computedScale);
     const known = this.#entries.find((entry) => entry.purpose === purpose && isSame(entry.args));
     if (known !== undefined) return known.value as T;
     const value = make();

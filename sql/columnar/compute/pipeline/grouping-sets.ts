@@ -13,7 +13,7 @@ import {
   type MemoryTracker,
   withNullable,
 } from '../../../../engine/index.ts';
-import { NO_PLACE } from '../form.ts';
+import { NO_PLACE, Unfit } from '../form.ts';
 import { averagesOf } from '../groups/exact-results.ts';
 import type { ColumnShape } from '../number-rows.ts';
 import { RankedPlaces } from '../sort/place-order.ts';
@@ -155,6 +155,10 @@ function canonical(column: ComputedColumn, count: number, type: FieldType, memor
   if (shape.form.kind !== 'place') return withActualBounds(column, count);
   const ranks = ranksOf(values, count, shape.form.values, type, memory);
   const ranked = new RankedPlaces(shape.form.values, values, ranks, type);
+  // A group must show a string of its own, not an equal one from another group.
+  if (type.class === 'string' && ranks.some((rank, row) => rank >= 0 && !ranked.isRepresentative(values[row]!, rank))) {
+    throw new Unfit('a grouping key has several spellings');
+  }
   const form = { kind: 'place', values: ranked } as const;
   return { shape: { form, nullable: true, least: NO_PLACE, greatest: ranked.size }, values: ranks };
 }

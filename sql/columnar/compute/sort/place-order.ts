@@ -28,6 +28,11 @@ export class RankedPlaces implements Places {
     return this.#values.at(this.#firsts[rank]!);
   }
 
+  /** Returns whether the value at a place of the ranked list is the one that stands for its rank. */
+  isRepresentative(place: number, rank: number): boolean {
+    return place === this.#firsts[rank] || this.#values.at(place) === this.at(rank);
+  }
+
   isInOrderOf(type: FieldType): boolean {
     return type.class === this.#type.class && type.collation === this.#type.collation;
   }
