@@ -92,7 +92,7 @@ test('the threads see changes, new columns and new strings', async () => {
 
 test('EXPLAIN ANALYZE counts each row once', async () => {
   const [[count] = []] = (await sql.query('select count(*) from sale')).rows;
-  const plan = await analyzed('select max(price) from sale');
+  const plan = await analyzed('select sum(price) from sale');
   assert.match(plan, new RegExp(`Columnar scan on sale .*rows=${count} loops=1 engine=columnar threads=3`));
 });
 
