@@ -7,7 +7,7 @@
  * timestamp (`resolvedTs`) has passed them. After any error, the table must be discarded.
  */
 
-import { earlierTs, type Ts } from '../../base/index.ts';
+import { type ColumnId, earlierTs, type Ts } from '../../base/index.ts';
 import {
   type ColumnInfo,
   type Datum,
@@ -343,7 +343,9 @@ export class ColumnTable {
     const states = this.#sealed.map((block) => stateOf(block, block.segment, block.removals));
     const open = this.#open;
     if (open !== undefined) states.push(stateOf(open, open.block.contents, open.block.removals));
-    return new ReplicaView(this.#storage, time, states, this.#storage.cache);
+    const { columns, nextColumnId } = this.#table;
+    const hasDropped = (column: ColumnId): boolean => column < nextColumnId && !columns.some(({ id }) => id === column);
+    return Object.assign(new ReplicaView(this.#storage, time, states, this.#storage.cache), { hasDropped });
   }
 
   // ---- compaction ----

@@ -13,6 +13,8 @@ import type { ValueCodec } from './segments/part-codec.ts';
 export interface TableView {
   readonly blocks: readonly BlockView[];
   readonly reads?: Readonly<ReadCounts>;
+  /** Returns whether the column has been dropped since. The blocks may then lack values that it had at the timestamp. */
+  hasDropped?(column: ColumnId): boolean;
 }
 
 /** An immutable view of a block for one reader. */

@@ -24,6 +24,14 @@ export function scannedTables(viewAt: (id: TableId) => TableView | undefined, ts
       const view = views.get(id) ?? viewAt(id);
       if (view === undefined) throw new ColumnsUnavailable(`no columnar replica of table ${table.name} as of ${ts}`);
       views.set(id, view);
+      const dropped = scan.offsets
+        .map((offset) => table.columns[offset])
+        .find((one) => one && view.hasDropped?.(one.id));
+      if (dropped !== undefined) {
+        throw new ColumnsUnavailable(
+          `the columnar replica of table ${table.name} no longer has column ${dropped.name}`,
+        );
+      }
       return view;
     };
     if (table.partitioning === undefined) return physical(table.id);

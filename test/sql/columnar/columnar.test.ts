@@ -188,6 +188,24 @@ describe('columnar copies of tables', () => {
     await client.query('set tidb_isolation_read_engines = default');
   });
 
+  it('leaves a historical read of a dropped column to the row store', async () => {
+    await client.query('create table past (id int primary key, gone int, kept int)');
+    await client.query('insert into past values (1, 10, 1)');
+    await client.query('alter table past set tiflash replica 1');
+    await untilAvailable(client);
+    await client.query('begin');
+    const [{ ts } = {}] = await rowsOf(client, 'select cast(@@tidb_current_ts as char) as ts');
+    await client.query('commit');
+    await client.query('alter table past drop column gone');
+    await client.query(`set tidb_snapshot = '${ts}'`);
+    const hinted = 'select /*+ read_from_storage(tiflash[past]) */ sum(gone) as s from past';
+    assert.deepEqual(await rowsOf(client, hinted), [{ s: '10' }]);
+    assert.deepEqual(await answerOf(client, 'select sum(kept) as s from past'), [{ s: '1' }]);
+    await client.query("set tidb_isolation_read_engines = 'tiflash'");
+    await assert.rejects(client.query(hinted), { errno: 1815, message: /no longer has column gone/ });
+    await client.query("set tidb_snapshot = '', tidb_isolation_read_engines = default");
+  });
+
   it('begins a copy while the process that nobody needs any more still ends', async () => {
     await client.query('drop database d');
     await client.query('create database d');
