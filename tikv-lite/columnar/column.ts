@@ -3,7 +3,7 @@
  * a larger one, so the arrays that a reader holds stay valid.
  */
 
-import type { Datum, FieldType } from '../../engine/index.ts';
+import { type Datum, datumBytes, type FieldType } from '../../engine/index.ts';
 import { ensureCapacity } from './array-growth.ts';
 import { BlockDictionary, type Dictionary, entryAt, type TextEntries } from './dictionary.ts';
 import { limbCountOf, readLimbs, resizedLimbs, writeLimbs } from './limbs.ts';
@@ -65,14 +65,14 @@ export interface ValuesPart {
 
 export const NO_TEXT = -1;
 const FIRST_ROWS = 1024;
-/** The assumed size of a value that is an object. */
-const VALUE_BYTES = 80;
 
 export class Column {
   readonly type: FieldType;
   readonly #dictionary: Dictionary;
   #part: ColumnPart;
   #length = 0;
+  /** The size of the values of a `values` part. */
+  #valueBytes = 0;
   /** Finds the entries of a `texts` part. It exists only while rows are appended. */
   #own: BlockDictionary | undefined;
 
@@ -99,7 +99,7 @@ export class Column {
 
   /** The approximate size, without the shared dictionary. */
   get bytes(): number {
-    return bytesOf(this.#part);
+    return this.#part.kind === 'values' ? this.#valueBytes : bytesOf(this.#part);
   }
 
   append(added: readonly Datum[]): void {
@@ -133,7 +133,10 @@ export class Column {
         this.#takeTexts(part, added);
         return added.length;
       case 'values':
-        for (const value of added) (part.values as Datum[]).push(value);
+        for (const value of added) {
+          (part.values as Datum[]).push(value);
+          this.#valueBytes += datumBytes(value);
+        }
         return added.length;
     }
   }
@@ -259,7 +262,7 @@ function widen(packs: Float64Array, place: number, number: number): void {
   if (number > packs[at + 1]!) packs[at + 1] = number;
 }
 
-function bytesOf(part: ColumnPart): number {
+function bytesOf(part: Exclude<ColumnPart, ValuesPart>): number {
   switch (part.kind) {
     case 'numbers':
       return part.values.byteLength + (part.nulls?.byteLength ?? 0);
@@ -269,8 +272,6 @@ function bytesOf(part: ColumnPart): number {
       return part.codes.byteLength;
     case 'texts':
       return part.bytes.length + part.ends.byteLength + part.codes.byteLength;
-    case 'values':
-      return part.values.length * VALUE_BYTES;
   }
 }
 

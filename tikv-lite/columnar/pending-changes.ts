@@ -81,8 +81,8 @@ export class PendingChanges {
   }
 
   /**
-   * Removes the changes up to `time`, and yields them in commit order. Each group ends after about a block of rows,
-   * unless the times of the next batch overlap with it.
+   * Removes the changes up to `time`, and yields them in commit order. Each group ends after about a block of rows, or
+   * sooner if they are large, unless the times of the next batch overlap with it.
    */
   *take(time: number): Generator<readonly Change[]> {
     const ready = this.#batches.filter(({ least }) => least <= time);
@@ -90,28 +90,32 @@ export class PendingChanges {
     this.#batches = this.#batches.filter(({ greatest }) => greatest > time);
     ready.sort((one, other) => one.least - other.least || one.greatest - other.greatest);
     let group: Change[] = [];
+    let bytes = 0;
     let latest = -Infinity;
     for (const batch of ready) {
-      if (group.length >= BLOCK_ROWS && batch.least >= latest) {
+      if ((group.length >= BLOCK_ROWS || bytes >= this.#storage.partBytes) && batch.least >= latest) {
         yield group.sort(byTime);
         group = [];
+        bytes = 0;
       }
-      this.#takeFrom(batch, time, group);
+      bytes += this.#takeFrom(batch, time, group);
       latest = Math.max(latest, batch.greatest);
     }
     yield group.sort(byTime);
   }
 
-  #takeFrom(batch: Batch, time: number, changes: Change[]): void {
+  /** Returns the size of the rows that the changes keep in memory. */
+  #takeFrom(batch: Batch, time: number, changes: Change[]): number {
     const { rows, times } = this.#read(batch);
     for (let at = 0; at < batch.count; at++) {
       if (times[at]! > batch.takenTo && times[at]! <= time) changes.push({ rows, at, time: times[at]! });
     }
     batch.takenTo = time;
-    if (batch.greatest > time) return;
+    if (batch.greatest > time) return rows.bytes.length;
     this.bytes -= sizeOf(batch);
     const { contents } = batch;
     if ('spill' in contents && --contents.spill.batches === 0) this.#storage.retire(contents.spill.file);
+    return rows.bytes.length;
   }
 
   #read({ contents, count }: Batch): TimedRows {

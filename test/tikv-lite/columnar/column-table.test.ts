@@ -6,9 +6,9 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { SeededRandom, type Ts } from '../../../base/index.ts';
-import { DateTime, type Datum, Decimal, fieldTypes } from '../../../engine/index.ts';
-import { type CommittedChange, CopyOutdated } from '../../../tikv-lite/index.ts';
-import { changeOf, follow, replicaOf, rowsOf, tableOf, ts } from './small-tables.ts';
+import { DateTime, type Datum, Decimal, fieldTypes, Json } from '../../../engine/index.ts';
+import { ColumnTable, type CommittedChange, CopyOutdated } from '../../../tikv-lite/index.ts';
+import { changeOf, follow, memoryStorage, replicaOf, rowsOf, tableOf, ts } from './small-tables.ts';
 
 const TYPES = [
   fieldTypes.int(),
@@ -149,6 +149,19 @@ describe('columnar copies', () => {
     assert.deepEqual(
       rowsOf(copy.view(ts(7)), table).map(([handle, value]) => [handle, value]),
       [2, 3, 4, 5, 6, 100].map((handle) => [handle, handle === 2 ? 0 : Math.min(handle, 6)]),
+    );
+  });
+
+  it('seal blocks early if large JSON documents fill them', () => {
+    const table = tableOf([fieldTypes.json()]);
+    const copy = new ColumnTable(table, ts(0), { ...memoryStorage(), partBytes: 100_000 });
+    const document = new Json(new Map([['lines', ['x'.repeat(30_000)]]]));
+    // One transaction arrives in many batches.
+    for (let handle = 0; handle < 20; handle++) follow(copy, [changeOf(table, handle, [document], ts(1))]);
+    copy.resolve(ts(1));
+    assert.deepEqual(
+      copy.view(ts(1))?.blocks.map(({ length }) => length),
+      [4, 4, 4, 4, 4],
     );
   });
 
