@@ -211,16 +211,17 @@ export class ColumnarReplicas implements ColumnarStatus {
     this.#drop(table.id);
     if (this.#isClosed) return;
     this.#settings.onFailure?.(table.name, reason);
-    const nowMs = this.#env.clock.monotonicMs();
-    if (columnarReplicasOf(table) > 0) this.#change((automatic) => automatic.giveWay(nowMs));
-    else this.#change((automatic) => automatic.end(table.id, reason, nowMs));
     const delayMs = Math.min(FIRST_RETRY_MS * 2 ** failures, MAX_RETRY_MS);
     const timer = this.#env.timers.after(delayMs, () => {
       this.#failures.delete(table.id);
       const now = this.#catalog.snapshot().tableById(table.id);
       if (now !== undefined && this.#isWanted(now)) this.#make(now, failures + 1);
     });
+    // The failure is recorded first, because a change recreates every wanted replica that is not waiting for a retry.
     this.#failures.set(table.id, { count: failures + 1, timer });
+    const nowMs = this.#env.clock.monotonicMs();
+    if (columnarReplicasOf(table) > 0) this.#change((automatic) => automatic.giveWay(nowMs));
+    else this.#change((automatic) => automatic.end(table.id, reason, nowMs));
   }
 
   #drop(tableId: number, keepsFiles?: KeepsFiles): void {
