@@ -52,10 +52,11 @@ function splitViews({ nodes }: FragmentWork, { splits, owners }: FragmentData, s
   return (scan, evaluation) => {
     const at = nodes.indexOf(scan);
     if (at < 0) throw new Error(`the scan of ${scan.alias} is not a node of the fragment`);
+    // Without an evaluation, the caller only checks that all partitions are available. The first thread has done that,
+    // and has sent only those that pruning leaves.
+    if (evaluation === undefined) return { blocks: [] };
     const split = splits.get(at);
     if (split === undefined) return whole(scan, evaluation);
-    // Without an evaluation, the caller only checks that the replicas are available.
-    if (evaluation === undefined) return { ...whole(scan), blocks: [] };
     let view = views.get(scan);
     if (view === undefined) {
       const all = whole(scan, evaluation);

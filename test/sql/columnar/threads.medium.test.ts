@@ -59,6 +59,8 @@ const QUERIES = [
   'select count(*) from shop where not exists (select 1 from sale where sale.shop = shop.id and price > 50)',
   'select count(*) from shop where id not in (select shop from sale where price > 96)',
   'select count(*) from shop partition (p1) where id > 5',
+  'select count(*) from shop where id in (3, 6)',
+  'select count(*) from sale join shop on shop.id = sale.shop where shop.id in (4, 7)',
   'select count(*) from sale join (select shop, avg(price) as mean from sale group by shop) as usual using (shop) where price > mean',
   'select sum(id) from (select id, rank() over (partition by shop order by price, id) as place from sale) as ranked where place = 1',
   'select k, count(*) from (select shop as k from sale union all select id from shop) as keys_ group by k',
