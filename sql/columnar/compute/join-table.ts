@@ -25,6 +25,9 @@ const INDEX_BYTES = 12;
 /** The probe side is read once for each part. With more parts, the ordinary operator's partitioning is faster. */
 const MAX_PARTS = 64;
 
+/** A call of a loop cannot be interrupted, so it examines about this many pairs of rows at most. */
+const MAX_PAIRS = 1 << 20;
+
 export interface JoinIndex {
   /** For each bucket, the index of its first row plus 1, or 0 if it is empty. */
   readonly heads: Int32Array;
@@ -96,13 +99,13 @@ export class JoinTable extends NumberRows {
     return this.index;
   }
 
-  /** The average number of rows that a probe with a match examines. */
-  get rowsPerBucket(): number {
+  /** Returns the number of probes that examine about `pairs` rows together. */
+  probesPerCall(pairs = MAX_PAIRS): number {
     const { next } = this.finish();
-    if (next === undefined) return 1;
+    if (next === undefined) return pairs;
     let buckets = 0;
     for (let row = 0; row < next.length; row++) if (next[row] === 0) buckets++;
-    return this.count / buckets;
+    return Math.max(1, Math.floor((pairs * buckets) / this.count));
   }
 
   #byKey(): JoinIndex | undefined {

@@ -27,7 +27,7 @@ export interface Stream {
   /** Set if the rows have yet to be sorted. `terms` returns the keys in the loop that is being generated. */
   readonly pendingOrder?: { readonly keys: readonly SortKey[]; terms(): readonly Term[] };
   /** Limits the source rows per call of a loop, because joins multiply them. */
-  readonly maxBatchRows?: number;
+  readonly maxBatchRows?: number | undefined;
   /** Observers of the loop's start and end. */
   readonly watched?: readonly WatchedLoop[];
 }

@@ -8,7 +8,7 @@ import {
   physicalChildren,
 } from '../../../plan/physical-plan.ts';
 import { bloomFilterOf } from '../bloom-filter.ts';
-import { type HashedSide, JoinBuild, withoutDuplicateKeys } from '../join-step.ts';
+import { JoinBuild, withoutDuplicateKeys } from '../join-step.ts';
 import { isMarkedJoin, MarkedJoin } from '../marked-join.ts';
 import { copyValues } from '../own-values.ts';
 import type { ComputedRows } from '../source.ts';
@@ -74,7 +74,10 @@ export async function hashJoinStream(
   if (needsMatch && (table?.count ?? 0) === 0) return NO_ROWS;
   if (table !== undefined) await builder.paced(copyValues(table, rightKeys.length, memory));
   const probe = early?.stream ?? (await left(builder, needsMatch ? filterOf(build, leftKeys) : []));
-  return { ...withStep(probe, build.step), maxBatchRows: batchRowsFor(probe, build) };
+  return {
+    ...withStep(probe, build.step),
+    maxBatchRows: table?.probesPerCall(probe.maxBatchRows) ?? probe.maxBatchRows,
+  };
 }
 
 /** The left side is read first if the right side has this many times more rows. */
@@ -114,13 +117,6 @@ function keysIn(
   // The scans filter by each column alone, which lets most combinations of several keys pass.
   if (keys.length === 1 || !table.shapes.every((shape) => shape?.form.kind === 'int')) return { table };
   return { table, filterStep: bloomFilterOf(table as ComputedRows, memory) };
-}
-
-/** A call of a loop cannot be interrupted, so it examines about this many pairs of rows at most. */
-const MAX_PAIRS = 1 << 20;
-
-function batchRowsFor({ maxBatchRows = MAX_PAIRS }: Stream, { table }: HashedSide): number {
-  return Math.max(1, Math.floor(maxBatchRows / (table?.rowsPerBucket ?? 1)));
 }
 
 const SAME_KEY: Expression = { kind: 'constant', value: 0, type: withNullable(bigintType(), false) };

@@ -50,7 +50,12 @@ export class SpilledJoinSource implements Source {
     for (const [number, part] of parts.entries()) {
       this.#state?.forget(table.index);
       table.refill(part.blocks());
-      for (const chunk of probe.source.chunks()) yield { ...chunk, layout: `${number}` };
+      const probes = table.probesPerCall();
+      for (const chunk of probe.source.chunks()) {
+        for (let from = chunk.from; from < chunk.to; from += probes) {
+          yield { ...chunk, from, to: Math.min(from + probes, chunk.to), layout: `${number}` };
+        }
+      }
     }
     if (this.#type !== 'inner') for (const chunk of probe.source.chunks()) yield { ...chunk, layout: LAST_PASS };
   }
