@@ -38,7 +38,7 @@ export class DuckDb {
     this.#connection = connection;
   }
 
-  /** Opens a database file, or `:memory:`. DuckDB sorts NULL as MySQL does, and downloads nothing. */
+  /** Opens a database file, or `:memory:`. DuckDB sorts NULL and divides by 0 as MySQL does, and downloads nothing. */
   static async open(path: string, threads: number): Promise<DuckDb> {
     if (!existsSync(join(FOLDER, 'node_modules', PACKAGE))) {
       mkdirSync(FOLDER, { recursive: true });
@@ -49,6 +49,7 @@ export class DuckDb {
     const instance = await DuckDBInstance.create(path, {
       threads: String(threads),
       autoinstall_known_extensions: 'false',
+      ieee_floating_point_ops: 'false',
       default_null_order: 'nulls_first_on_asc_last_on_desc',
     });
     return new DuckDb(instance, await instance.connect());

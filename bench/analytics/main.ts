@@ -1,11 +1,13 @@
 /**
  * `npm run bench -- tpcds | events [--json] [--scale 1] [--rounds 3] [--only 3,17] [--limit 60] [--threads 1]
- *                                  [--memory-mb 0] [--data-dir DIR] [--server mysql://root@host:port] [--explain]`
+ *                                  [--memory-mb 0] [--data-dir DIR] [--server mysql://root@host:port] [--explain]
+ *                                  [--peer duckdb | one-thread]`
  *
  * Runs a workload's queries on Shoal's columnar replicas and on DuckDB, interleaved, and checks that the answers match.
  * The main result is the geometric mean of the ratios of the median times. `--memory-mb` is the replicas' memory quota.
  * `--data-dir` keeps both systems' data for the next run, and `--server` measures a Shoal that is already running.
- * `--explain` prints EXPLAIN ANALYZE after each query. A query is ended after `--limit` seconds.
+ * `--explain` prints EXPLAIN ANALYZE after each query. A query is ended after `--limit` seconds. `--peer
+ * one-thread` compares Shoal with itself on one thread, which gives the gain from `--threads`.
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -16,8 +18,8 @@ import { geometricMean } from '../oltp/side-by-side.ts';
 import { type Line, measure } from './measure.ts';
 import type { Workload } from './workload.ts';
 
-function describe({ query, ratio, firstMs, shoalMs, peerMs, verdict, failure }: Line): string {
-  const times = `Shoal ${shoalMs.toFixed(0)} ms (first ${firstMs.toFixed(0)}), DuckDB ${peerMs.toFixed(0)} ms`;
+function describe({ query, ratio, firstMs, shoalMs, peerMs, verdict, failure }: Line, peer: string): string {
+  const times = `Shoal ${shoalMs.toFixed(0)} ms (first ${firstMs.toFixed(0)}), ${peer} ${peerMs.toFixed(0)} ms`;
   const answer = failure ?? { same: '', reordered: 'in another order', different: 'ANOTHER ANSWER' }[verdict];
   return `Q${query.padEnd(3)} ${ratio.toFixed(2).padStart(7)}×  ${times}  ${answer}`.trimEnd();
 }
@@ -35,16 +37,20 @@ export async function runAnalytics(workload: Workload, argv: readonly string[]):
       'memory-mb': { type: 'string', default: '0' },
       'data-dir': { type: 'string' },
       server: { type: 'string' },
+      peer: { type: 'string', default: 'duckdb' },
       explain: { type: 'boolean', default: false },
     },
   });
+  const peer = { duckdb: 'DuckDB', 'one-thread': 'one thread' }[flags.peer];
+  if (peer === undefined) throw new Error('--peer must be duckdb or one-thread');
   const directory = flags['data-dir'] ?? mkdtempSync(join(tmpdir(), 'shoal-analytics-'));
   const { lines, ...sizes } = await measure(workload, {
     ...{ scale: Number(flags.scale), rounds: Number(flags.rounds), limitSeconds: Number(flags.limit) },
     ...{ threads: Number(flags.threads), memoryMb: Number(flags['memory-mb']) },
     ...{ directory, server: flags.server, only: flags.only?.split(',') },
+    isPeerOneThread: flags.peer === 'one-thread',
     onLine: async (line, explain) => {
-      if (!flags.json) console.log(describe(line));
+      if (!flags.json) console.log(describe(line, peer));
       if (flags.explain) console.log(await explain());
     },
   }).finally(() => {
@@ -55,7 +61,7 @@ export async function runAnalytics(workload: Workload, argv: readonly string[]):
   const wrong = lines.filter(({ verdict }) => verdict === 'different').length;
   if (flags.json) console.log(JSON.stringify({ ratio, ...sizes, lines }));
   else {
-    console.log(`${ratio.toFixed(2)} times DuckDB's time; above 5 times: ${slow.join(' ') || 'none'}`);
+    console.log(`${ratio.toFixed(2)} times ${peer}'s time; above 5 times: ${slow.join(' ') || 'none'}`);
     console.log(`on disk: Shoal ${sizes.shoalMb.toFixed(0)} MB, DuckDB ${sizes.peerMb.toFixed(0)} MB`);
     console.log(`${lines.length - wrong} passed, ${wrong} failed`);
   }

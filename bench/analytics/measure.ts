@@ -6,7 +6,7 @@ import { startServer } from '../../test/support/server-process.ts';
 import { listenerOn } from '../oltp/cpu-time.ts';
 import { median } from '../oltp/side-by-side.ts';
 import type { Target } from '../oltp/sysbench.ts';
-import { connect, copyAsColumns } from '../tpch/load.ts';
+import { connect, copyAsColumns, readFrom } from '../tpch/load.ts';
 import { duckDbSide, type Measured, type Side, serverSide } from '../tpch/sides.ts';
 import { type Verdict, verdictOn } from './answers.ts';
 import { DuckDb } from './duckdb.ts';
@@ -40,6 +40,13 @@ async function compare(query: Query, shoal: Side, peer: Side, rounds: number): P
   };
 }
 
+async function oneThreadSide(target: Target, { database }: Workload, settingsSql: string): Promise<Side> {
+  const connection = await connect(target, database);
+  await connection.query(`${settingsSql}, tidb_max_tiflash_threads = 1`);
+  await readFrom(connection, 'columns');
+  return serverSide(connection, target);
+}
+
 export function megabytesIn(path: string): number {
   const status = statSync(path, { throwIfNoEntry: false });
   if (status?.isDirectory() !== true) return (status?.size ?? 0) / MEGABYTE;
@@ -51,6 +58,8 @@ export interface Settings {
   readonly rounds: number;
   readonly limitSeconds: number;
   readonly threads: number;
+  /** Makes the peer Shoal itself on one thread, instead of DuckDB. */
+  readonly isPeerOneThread?: boolean | undefined;
   /** The memory quota of the replicas, or 0 for the default. */
   readonly memoryMb: number;
   /** Holds the data of both systems. Data that an earlier run has loaded is used again. */
@@ -89,16 +98,25 @@ export async function measure(workload: Workload, settings: Settings): Promise<M
     writeFileSync(loaded, '');
     await connection.query(`USE ${workload.database}`);
     await copyAsColumns(connection, await tablesIn(duckDb));
-    await connection.query(`SET sql_mode = '${SQL_MODE}', max_execution_time = ${settings.limitSeconds * 1000}`);
-    const [shoal, peer] = [serverSide(connection, target), duckDbSide(duckDb)];
+    const settingsSql = `SET sql_mode = '${SQL_MODE}', max_execution_time = ${settings.limitSeconds * 1000}`;
+    await connection.query(settingsSql);
+    const shoal = serverSide(connection, target);
+    const oneThread =
+      settings.isPeerOneThread === true ? await oneThreadSide(target, workload, settingsSql) : undefined;
+    const peer = oneThread ?? duckDbSide(duckDb);
     const lines: Line[] = [];
     for (const query of await workload.queries(duckDb)) {
       if (settings.only?.includes(query.name) === false) continue;
-      const line = await compare(query, shoal, peer, settings.rounds);
+      const line = await compare(
+        oneThread ? { ...query, forDuckDb: query.forShoal } : query,
+        shoal,
+        peer,
+        settings.rounds,
+      );
       lines.push(line);
       await settings.onLine?.(line, async () => (await shoal.ask(`EXPLAIN ANALYZE ${query.forShoal}`)).rows.join('\n'));
     }
-    await shoal.close();
+    await Promise.all([shoal.close(), oneThread?.close()]);
     return { lines, shoalMb: megabytesIn(join(dataDirectory, 'columnar')), peerMb: megabytesIn(duckDbFile) };
   } finally {
     await server?.stop();

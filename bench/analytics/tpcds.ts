@@ -18,6 +18,11 @@ function inMysqlDialect(sql: string): string {
     .replace(/\b(CATALOG|STORE)\b/g, (alias) => alias.toLowerCase());
 }
 
+/** DuckDB computes quotients in floating point, so 29/200 would be rounded to 0.14. MySQL's decimal gives 0.15. */
+function withHalvesRoundedUp(sql: string): string {
+  return sql.replace('round((ss_qty*1.00)/', 'round(1e-12 + (ss_qty*1.00)/');
+}
+
 export const tpcds: Workload = {
   database: 'tpcds',
 
@@ -39,7 +44,7 @@ export const tpcds: Workload = {
     const rows = await duckDb.query('SELECT query_nr, query FROM tpcds_queries() ORDER BY query_nr');
     return rows.map(([number, text]) => {
       const sql = withoutNullOrder(String(text));
-      return { name: String(number), forDuckDb: sql, forShoal: inMysqlDialect(sql) };
+      return { name: String(number), forDuckDb: withHalvesRoundedUp(sql), forShoal: inMysqlDialect(sql) };
     });
   },
 };
