@@ -295,10 +295,10 @@ export function valuesIn(part: ColumnPart, rows: Int32Array | undefined, from: n
       for (let i = 0; i < length; i++) found[i] = part.values[rows === undefined ? from + i : rows[i]!]!;
       return found;
     case 'codes': {
-      const { texts } = part.dictionary;
+      const { dictionary } = part;
       for (let i = 0; i < length; i++) {
         const code = part.codes[rows === undefined ? from + i : rows[i]!]!;
-        found[i] = code === NO_TEXT ? null : texts[code]!;
+        found[i] = code === NO_TEXT ? null : dictionary.textAt(code);
       }
       return found;
     }

@@ -7,10 +7,15 @@ import { largerBytes } from './array-growth.ts';
 import { MAX_DICTIONARY } from './limits.ts';
 import { mixed } from './row-keys.ts';
 
-/** The overhead of an entry in addition to its characters. */
-const ENTRY_BYTES = 80;
-const FIRST_ENTRIES = 256;
-const FIRST_BYTES = 4096;
+/** The first strings of a shared dictionary are also kept decoded. More would slow down every garbage collection. */
+const DECODED_ENTRIES = 4096;
+/** The overhead of an entry in addition to its characters, if it is kept decoded and if not. */
+const DECODED_ENTRY_BYTES = 80;
+const ENTRY_BYTES = 32;
+const FIRST_ENTRIES = 8;
+const FIRST_BYTES = 64;
+/** Room for a shorter string is reserved without measuring it. */
+const SHORT_TEXT = 4096;
 
 /** The entries of a dictionary as concatenated bytes. Only the first `count` entries may be read. */
 export interface TextEntries {
@@ -38,7 +43,7 @@ class EntryList {
   /** Writes the value after the last entry without adding it, and returns where it ends. */
   write(value: string | Uint8Array): number {
     const start = this.ends[this.count]!;
-    const most = typeof value === 'string' && value.length < FIRST_BYTES ? value.length * 3 : Buffer.byteLength(value);
+    const most = typeof value === 'string' && value.length < SHORT_TEXT ? value.length * 3 : Buffer.byteLength(value);
     if (start + most > this.bytes.length) this.bytes = largerBytes(this.bytes, start, most);
     if (typeof value !== 'string') {
       this.bytes.set(value, start);
@@ -67,38 +72,46 @@ class EntryList {
 
 /** The dictionary that the blocks of a column share: its distinct strings, numbered in insertion order. */
 export class Dictionary {
-  readonly texts: string[] = [];
-  readonly #codes = new Map<string, number>();
-  #list: EntryList | undefined;
+  readonly #table = new BlockDictionary();
+  readonly #decoded: string[] = [];
+  readonly #decodedCodes = new Map<string, number>();
   #entries: TextEntries | undefined;
+  count = 0;
   /** The approximate memory size. */
   bytes = 0;
 
   get isFull(): boolean {
-    return this.texts.length >= MAX_DICTIONARY;
+    return this.count >= MAX_DICTIONARY;
   }
 
   /** Returns the code of a string, adding it if necessary, or undefined if the dictionary is full. */
   codeOf(text: string): number | undefined {
-    const known = this.#codes.get(text);
-    if (known !== undefined || this.isFull) return known;
-    const code = this.texts.length;
-    this.texts.push(text);
-    this.bytes += ENTRY_BYTES + text.length;
-    this.#codes.set(text, code);
+    const code = this.#decodedCodes.get(text) ?? this.#table.codeOf(text, !this.isFull);
+    if (code !== this.count) return code === NO_ENTRY ? undefined : code;
+    const isDecoded = this.count++ < DECODED_ENTRIES;
+    this.bytes += (isDecoded ? DECODED_ENTRY_BYTES : ENTRY_BYTES) + Buffer.byteLength(text);
+    this.#entries = undefined;
+    if (isDecoded) this.#decodedCodes.set(text, this.#decoded.push(text) - 1);
     return code;
   }
 
-  /** The strings as bytes, which are encoded on first use. It is the same object until a string is added. */
+  textAt(code: number): string {
+    return code < DECODED_ENTRIES ? this.#decoded[code]! : (entryAt(this.entries, code) as string);
+  }
+
+  /** Returns the strings from the code `first` on. */
+  textsFrom(first: number): string[] {
+    return Array.from({ length: this.count - first }, (_, at) => this.textAt(first + at));
+  }
+
+  /** The strings as bytes. It is the same object until a string is added. */
   get entries(): TextEntries {
-    if (this.#entries?.count === this.texts.length) return this.#entries;
-    this.#list ??= new EntryList();
-    const list = this.#list;
-    while (list.count < this.texts.length) list.commit(list.write(this.texts[list.count]!));
-    this.#entries = list.snapshot;
+    this.#entries ??= this.#table.entries;
     return this.#entries;
   }
 }
+
+const NO_ENTRY = -1;
 
 /** Builds the dictionary of one block. Entries are equal only if their bytes are, so no collation is involved. */
 export class BlockDictionary {
@@ -107,7 +120,8 @@ export class BlockDictionary {
   #slots = new Int32Array(2 * FIRST_ENTRIES);
 
   /** Starts with a copy of `entries`, which keep their numbers. */
-  constructor(entries: TextEntries) {
+  constructor(entries?: TextEntries) {
+    if (entries === undefined) return;
     if (entries.encoding === 'binary') this.#list.encoding = 'binary';
     for (let entry = 0; entry < entries.count; entry++) this.codeOf(entryAt(entries, entry));
   }
@@ -116,8 +130,8 @@ export class BlockDictionary {
     return this.#list.snapshot;
   }
 
-  /** Returns the number of the value's entry, and adds one if necessary. */
-  codeOf(value: string | Uint8Array): number {
+  /** Returns the number of the value's entry, and adds one if necessary, or else returns NO_ENTRY. */
+  codeOf(value: string | Uint8Array, mayAdd = true): number {
     const list = this.#list;
     const end = list.write(value);
     const { bytes, ends } = list;
@@ -132,6 +146,7 @@ export class BlockDictionary {
       const entry = slots[slot + 1]! - 1;
       if (slots[slot] === hash && bytes.compare(bytes, start, end, ends[entry], ends[entry + 1]) === 0) return entry;
     }
+    if (!mayAdd) return NO_ENTRY;
     slots[slot] = hash;
     slots[slot + 1] = list.count + 1;
     if (list.count * 4 >= slots.length) this.#rehash();

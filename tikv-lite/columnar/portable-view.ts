@@ -79,7 +79,7 @@ export function portableView(view: ReplicaView, columns: ReadColumns, sent = new
   const dictionaries = columns.flatMap((column) => {
     if (column === undefined) return [];
     const summary = view.blocks.map((block) => block.summary(column)).find((one) => one?.kind === 'codes');
-    const texts = summary?.dictionary.texts.slice(known.texts.get(column) ?? 0) ?? [];
+    const texts = summary?.dictionary.textsFrom(known.texts.get(column) ?? 0) ?? [];
     known.texts.set(column, (known.texts.get(column) ?? 0) + texts.length);
     return texts.length === 0 ? [] : [{ column, texts }];
   });

@@ -12,7 +12,7 @@ export class BoundedDictionary extends Dictionary {
   limitBytes = 0;
 
   override get isFull(): boolean {
-    return this.texts.length >= MAX_DICTIONARY || this.bytes >= this.limitBytes;
+    return this.count >= MAX_DICTIONARY || this.bytes >= this.limitBytes;
   }
 
   /** Appends strings that already have their codes, whatever the limit. */
@@ -59,9 +59,10 @@ export class TableDictionaries {
 
   /** Returns the files of all dictionaries. Those that have grown get a new one. */
   save(): readonly SavedDictionary[] {
-    for (const [column, { texts }] of this.#dictionaries) {
+    for (const [column, dictionary] of this.#dictionaries) {
       const before = this.#saved.get(column);
-      if (texts.length === (before?.count ?? 0)) continue;
+      if (dictionary.count === (before?.count ?? 0)) continue;
+      const texts = dictionary.textsFrom(0);
       const chunks = new ChunkWriter();
       const extent = chunks.add((writer) => encodeArray(writer, this.#storage.values.pack(texts)));
       const file = chunks.finish();

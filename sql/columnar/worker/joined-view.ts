@@ -22,7 +22,7 @@ class MergedDictionary extends Dictionary {
   merge(source: Dictionary): void {
     const codes = this.translationOf(source);
     this.#translations.set(source, codes);
-    while (codes.length < source.texts.length) codes.push(this.codeOf(source.texts[codes.length]!)!);
+    while (codes.length < source.count) codes.push(this.codeOf(source.textAt(codes.length))!);
   }
 }
 

@@ -9,6 +9,7 @@ import type { ColumnShape } from '../number-rows.ts';
 import type { Chunk, Source } from '../source.ts';
 import { columnsAfter, type Stream } from '../stream.ts';
 import { type Columns, isNull, type Term } from '../term.ts';
+import { JoinedTexts, TextConstant, type TextRange, textRangeOf } from '../text/joined-texts.ts';
 
 /** A column's common shape, and the conversion of one branch's term to it. */
 interface CommonColumn {
@@ -17,6 +18,7 @@ interface CommonColumn {
 }
 
 const MAX_PLACE = 2 ** 31 - 1;
+const NO_TEXTS: TextRange = { texts: new TextConstant(''), extent: 0 };
 
 export function unionOf(branches: readonly Stream[], wanted: ReadonlySet<number>): Stream {
   return {
@@ -110,7 +112,21 @@ function commonColumn(shapes: readonly ColumnShape[]): CommonColumn {
       convert: (_, { code }, branch) => (isOnlyNull(shapes[branch]!) ? missing : code),
     };
   }
-  return concatenated(shapes, nullable);
+  return joinedTexts(shapes, nullable) ?? concatenated(shapes, nullable);
+}
+
+/** Gives the strings of each branch a range of the common places, so that later steps can still read their bytes. */
+function joinedTexts(shapes: readonly ColumnShape[], nullable: boolean): CommonColumn | undefined {
+  const ranges = shapes.flatMap((shape) => (isOnlyNull(shape) ? NO_TEXTS : (textRangeOf(shape) ?? [])));
+  if (ranges.length < shapes.length || !(sum(ranges.map(({ extent }) => extent)) < MAX_PLACE)) return undefined;
+  const values = new JoinedTexts(ranges);
+  return {
+    shape: { form: { kind: 'place', values }, nullable, least: NO_PLACE, greatest: values.starts.at(-1)! },
+    convert: (writer, { code }, branch) => {
+      if (isOnlyNull(shapes[branch]!)) return `${NO_PLACE}`;
+      return `(${code} < 0 ? ${NO_PLACE} : ${code} + ${writer.constant(values, `start ${branch}`, () => values.starts[branch])})`;
+    },
+  };
 }
 
 /** Gives each branch a range of the common places. Numbers are first added to a list. */

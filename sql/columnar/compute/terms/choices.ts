@@ -2,8 +2,7 @@
 
 import { type CallExpression, computedScaleOf, type Expression, type FieldType } from '../../../../engine/index.ts';
 import { type Form, NO_PLACE } from '../form.ts';
-import { JoinedTexts } from '../text/joined-texts.ts';
-import { TextPlaces } from '../text/text-places.ts';
+import { JoinedTexts, textRangeOf } from '../text/joined-texts.ts';
 import { padded } from './numbers.ts';
 import { branchesOf, isNull, isSameForm, NULL_TERM, type Term, type TermContext, withValues } from './term-code.ts';
 
@@ -70,10 +69,7 @@ function branch(context: TermContext, value: Expression, type: FieldType): Term 
 /** Converts the places of several lists of strings to those of one joined list. */
 function inOneList(context: TermContext, call: CallExpression, terms: readonly Term[]): readonly Term[] | undefined {
   const present = terms.filter((term) => term !== NULL_TERM);
-  const ranges = present.flatMap(({ form, greatest }) => {
-    if (form.kind !== 'place' || !(form.values instanceof TextPlaces)) return [];
-    return [{ texts: form.values, extent: Math.min(form.values.size, greatest + 1) }];
-  });
+  const ranges = present.flatMap((term) => textRangeOf(term) ?? []);
   if (ranges.length < present.length || !(ranges.reduce((sum, { extent }) => sum + extent, 0) < MAX_PLACE))
     return undefined;
   const values = context.shared(call, 'joined', () => new JoinedTexts(ranges));

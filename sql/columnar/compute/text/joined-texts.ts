@@ -2,6 +2,7 @@
 
 import type { Datum } from '../../../../engine/index.ts';
 import type { Places } from '../form.ts';
+import type { ColumnShape } from '../number-rows.ts';
 import { TextPlaces, TextRun } from './text-places.ts';
 
 /** One string at place 0. */
@@ -29,6 +30,12 @@ export class TextConstant extends TextPlaces {
 export interface TextRange {
   readonly texts: TextPlaces;
   readonly extent: number;
+}
+
+/** Returns undefined unless the column holds strings whose bytes can be read. */
+export function textRangeOf({ form, greatest }: ColumnShape): TextRange | undefined {
+  if (form.kind !== 'place' || !(form.values instanceof TextPlaces)) return undefined;
+  return { texts: form.values, extent: Math.min(form.values.size, greatest + 1) };
 }
 
 /** Gives each of several lists a range of its places. */

@@ -13,7 +13,7 @@ const NO_RUN = TextRun.of('');
 
 /** Returns the first place after the shared dictionary's ranges. It holds the default value, and the blocks follow. */
 function missingPlaceAfter(dictionary: Dictionary | undefined): number {
-  return Math.ceil((dictionary?.texts.length ?? 0) / BLOCK_PLACES) * BLOCK_PLACES;
+  return Math.ceil((dictionary?.count ?? 0) / BLOCK_PLACES) * BLOCK_PLACES;
 }
 
 export class TextColumn extends TextPlaces {
@@ -31,7 +31,7 @@ export class TextColumn extends TextPlaces {
   /** `isShared` means that all values are in the shared dictionary. */
   constructor(column: ColumnInfo, blocks: readonly BlockView[], dictionary: Dictionary | undefined, isShared: boolean) {
     super();
-    this.size = isShared ? (dictionary?.texts.length ?? 0) : Number.POSITIVE_INFINITY;
+    this.size = isShared ? (dictionary?.count ?? 0) : Number.POSITIVE_INFINITY;
     this.hasManyBlocks = !isShared && blocks.length > RECENT_BLOCKS;
     this.#dictionary = dictionary;
     this.firstOwn = missingPlaceAfter(dictionary) + BLOCK_PLACES;
@@ -63,7 +63,7 @@ export class TextColumn extends TextPlaces {
   }
 
   override at(place: number): Datum {
-    return place < this.#missing.first ? this.#dictionary!.texts[place]! : super.at(place);
+    return place < this.#missing.first ? this.#dictionary!.textAt(place) : super.at(place);
   }
 }
 
