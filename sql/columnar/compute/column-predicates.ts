@@ -27,13 +27,14 @@ export interface Bound {
 export type ColumnPredicate = { readonly column: ColumnInfo } & (
   | { readonly kind: 'range'; readonly low: Bound; readonly high: Bound }
   | { readonly kind: 'members'; readonly members: readonly number[] }
+  | { readonly kind: 'other than'; readonly number: number }
   /** A predicate on a string column. It is also called for NULL. */
   | { readonly kind: 'text'; passes(text: Datum): boolean }
 );
 
 type Call = Extract<Expression, { kind: 'call' }>;
 
-const TURNED: Readonly<Record<string, string>> = { '=': '=', '<': '>', '<=': '>=', '>': '<', '>=': '<=' };
+const TURNED: Readonly<Record<string, string>> = { '=': '=', '<>': '<>', '<': '>', '<=': '>=', '>': '<', '>=': '<=' };
 const NO_LOW: Bound = { number: Number.NEGATIVE_INFINITY, isIncluded: true };
 const NO_HIGH: Bound = { number: Number.POSITIVE_INFINITY, isIncluded: true };
 const NO_ROW: readonly Datum[] = [];
@@ -102,6 +103,7 @@ function numericPredicateOf(
   if (operator === undefined || value.kind !== 'column' || !isFixed(fixed)) return undefined;
   const number = numberOf(fixed);
   if (number === undefined) return undefined;
+  if (operator === '<>') return { column, kind: 'other than', number };
   const bound = { number, isIncluded: operator.endsWith('=') };
   const [low, high] = [operator.startsWith('<') ? NO_LOW : bound, operator.startsWith('>') ? NO_HIGH : bound];
   return { column, kind: 'range', low, high };

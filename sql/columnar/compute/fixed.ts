@@ -25,5 +25,15 @@ export function isQuiet(expression: Expression, evaluation: EvaluationContext): 
     if (node.kind !== 'parameter' || evaluation.parameterErrors?.has(node.index) === true) return undefined;
     return { kind: 'constant', value: compileExpression(node).evaluateRow(NO_ROW, evaluation), type: node.type };
   });
-  return compileExpression(foldConstants(known, evaluation)).quiet;
+  return compileExpression(rewrite(foldConstants(known, evaluation), withoutLike)).quiet;
+}
+
+/**
+ * Replaces a column's LIKE with a constant pattern, which cannot warn, by a column of its type. The engine does not mark
+ * it as quiet, because it is too slow to evaluate for rows that do not need it.
+ */
+function withoutLike(node: Expression): Expression | undefined {
+  if (node.kind !== 'call' || node.name !== 'like' || node.args.length > 2) return undefined;
+  const [text, pattern] = node.args;
+  return text?.kind === 'column' && pattern?.kind === 'constant' ? { ...text, type: node.type } : undefined;
 }

@@ -11,8 +11,11 @@ import type { ColumnPredicate } from './column-predicates.ts';
 import { chooseBetween, chooseFlagged, keepBetween, keepFlagged } from './selection.ts';
 
 /** A filter on one column. */
-type ColumnFilter = { readonly column: ColumnInfo } & (
-  | { readonly kind: 'between'; least: number; greatest: number }
+type ColumnFilter = {
+  readonly column: ColumnInfo;
+} & /** With `limbCount`, it tests the most significant limb of the blocks that have this many. */
+(
+  | { readonly kind: 'between'; least: number; greatest: number; readonly limbCount?: number }
   | { readonly kind: 'flags'; readonly first: number; readonly flags: Uint8Array; readonly of: ColumnPart['kind'] }
 );
 
@@ -37,8 +40,11 @@ export class RuntimeFilter {
     this.#blocks = blocks;
     this.#rows = blocks.reduce((sum, { length }) => sum + length, 0);
     for (const predicate of predicates) {
-      if (predicate.kind === 'range') this.#addRange(predicate);
-      else if (predicate.kind === 'text') this.#addTexts(predicate);
+      if (predicate.kind === 'range') {
+        this.#addRange(predicate);
+        this.#addWideRange(predicate);
+      } else if (predicate.kind === 'text') this.#addTexts(predicate);
+      else if (predicate.kind === 'other than') this.#addFlags(predicate.column, [predicate.number], 1, 0);
       else this.keepOnly(predicate.column, predicate.members, predicate.members.length);
     }
   }
@@ -48,6 +54,11 @@ export class RuntimeFilter {
    * dropped too.
    */
   keepOnly(column: ColumnInfo, numbers: ArrayLike<number>, count: number): void {
+    this.#addFlags(column, numbers, count, 1);
+  }
+
+  /** The first `count` of `numbers` get the flag, and all other values its opposite. */
+  #addFlags(column: ColumnInfo, numbers: ArrayLike<number>, count: number, flag: 0 | 1): void {
     let [first, last] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
     for (const block of this.#blocks) {
       const part = block.summary(column.id);
@@ -60,9 +71,10 @@ export class RuntimeFilter {
     const size = last - first + 1;
     if (!(size >= 1 && size <= Math.min(MAX_FLAGS, this.#rows * FLAGS_PER_ROW))) return;
     const flags = new Uint8Array(size);
+    if (flag === 0) flags.fill(1);
     for (let i = 0; i < count; i++) {
       const at = numbers[i]! - first;
-      if (at >= 0 && at < size && at === (at | 0)) flags[at | 0] = 1;
+      if (at >= 0 && at < size && at === (at | 0)) flags[at | 0] = flag;
     }
     this.#filters.push({ column, kind: 'flags', first: first | 0, flags, of: 'numbers' });
   }
@@ -71,11 +83,27 @@ export class RuntimeFilter {
     const least = Math.max(MIN_INT32, low.isIncluded ? Math.ceil(low.number) : Math.floor(low.number) + 1);
     const greatest = Math.min(MAX_INT32, high.isIncluded ? Math.floor(high.number) : Math.ceil(high.number) - 1);
     const bounds = least <= greatest ? { least: least | 0, greatest: greatest | 0 } : { least: 1, greatest: 0 };
-    const known = this.#filters.find((filter) => filter.kind === 'between' && filter.column === column);
+    const known = this.#filters.find(
+      (filter) => filter.kind === 'between' && filter.column === column && filter.limbCount === undefined,
+    );
     if (known?.kind !== 'between') this.#filters.push({ column, kind: 'between', ...bounds });
     else {
       known.least = Math.max(known.least, bounds.least);
       known.greatest = Math.min(known.greatest, bounds.greatest);
+    }
+  }
+
+  #addWideRange({ column, low, high }: Extract<ColumnPredicate, { kind: 'range' }>): void {
+    const summaries = this.#blocks.map((block) => block.summary(column.id));
+    for (const limbCount of new Set(summaries.flatMap((one) => (one?.kind === 'wide' ? [one.limbCount] : [])))) {
+      const [lowest, highest] = isUnsigned(column) ? [0, 2 ** 32 - 1] : [MIN_INT32, MAX_INT32];
+      // The numbers are rounded, so the neighbouring limbs pass too.
+      const unit = 2 ** (32 * (limbCount - 1));
+      const least = Math.max(lowest, Math.floor(low.number / unit) - 1);
+      const greatest = Math.min(highest, Math.floor(high.number / unit) + 1);
+      // Limbs are stored with a sign, so an unsigned range across 2^31 is not contiguous.
+      if (!(least <= greatest) || greatest - least !== (greatest | 0) - (least | 0)) continue;
+      this.#filters.push({ column, kind: 'between', least: least | 0, greatest: greatest | 0, limbCount });
     }
   }
 
@@ -84,8 +112,8 @@ export class RuntimeFilter {
     const part = this.#blocks.map((block) => block.summary(column.id)).find((one) => one?.kind === 'codes');
     const coded = this.#blocks.filter((block) => block.summary(column.id)?.kind === 'codes');
     const rows = coded.reduce((sum, { length }) => sum + length, 0);
-    if (part === undefined || part.dictionary.texts.length > Math.max(FEW_TEXTS, rows / ROWS_PER_TEXT)) return;
-    const flags = Uint8Array.from([null, ...part.dictionary.texts], (text) => (passes(text) ? 1 : 0));
+    if (part === undefined || part.dictionary.count > Math.max(FEW_TEXTS, rows / ROWS_PER_TEXT)) return;
+    const flags = Uint8Array.from([null, ...part.dictionary.textsFrom(0)], (text) => (passes(text) ? 1 : 0));
     this.#filters.push({ column, kind: 'flags', first: NO_TEXT, flags, of: 'codes' });
   }
 
@@ -129,9 +157,17 @@ export class RuntimeFilter {
   }
 }
 
+function isUnsigned({ type }: ColumnInfo): boolean {
+  return type.class === 'set' || (type.class === 'int' && type.unsigned);
+}
+
 /** Returns undefined if the block lacks the column or stores it in another encoding. */
 function valuesOf(filter: ColumnFilter, block: BlockView): Int32Array | undefined {
   const part = block.part(filter.column.id);
+  if (filter.kind === 'between' && filter.limbCount !== undefined) {
+    if (part?.kind !== 'wide' || part.limbCount !== filter.limbCount) return undefined;
+    return part.limbs.subarray((part.limbs.length / part.limbCount) * (part.limbCount - 1));
+  }
   if (part?.kind !== (filter.kind === 'flags' ? filter.of : 'numbers')) return undefined;
   if (part.kind === 'codes') return part.codes;
   return part.kind === 'numbers' && part.values instanceof Int32Array ? part.values : undefined;

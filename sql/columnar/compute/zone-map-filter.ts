@@ -117,6 +117,8 @@ function mayPassIn(block: BlockView, pack: number, predicate: ColumnPredicate): 
   if ((summary?.kind !== 'numbers' && summary?.kind !== 'wide') || predicate.kind === 'text') return true;
   const [least, greatest] = [summary.packs[2 * pack]!, summary.packs[2 * pack + 1]!];
   if (predicate.kind === 'members') return predicate.members.some((number) => number >= least && number <= greatest);
+  if (predicate.kind === 'other than')
+    return summary.kind === 'wide' || least !== greatest || least !== predicate.number;
   const { low, high } = predicate;
   // The bounds of wide numbers are rounded, so a value may be beyond a constant although its bound equals it.
   if (summary.kind === 'wide') return greatest >= low.number && least <= high.number;

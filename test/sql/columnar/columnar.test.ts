@@ -193,9 +193,7 @@ describe('columnar copies of tables', () => {
     await client.query('insert into past values (1, 10, 1)');
     await client.query('alter table past set tiflash replica 1');
     await untilAvailable(client);
-    await client.query('begin');
-    const [{ ts } = {}] = await rowsOf(client, 'select cast(@@tidb_current_ts as char) as ts');
-    await client.query('commit');
+    const ts = await server.store.storage.currentTs();
     await client.query('alter table past drop column gone');
     await client.query(`set tidb_snapshot = '${ts}'`);
     const hinted = 'select /*+ read_from_storage(tiflash[past]) */ sum(gone) as s from past';

@@ -32,6 +32,7 @@ function passes(predicate: ColumnPredicate, number: number | null, text: string 
   if (predicate.kind === 'text') return predicate.passes(text);
   if (number === null) return false;
   if (predicate.kind === 'members') return predicate.members.includes(number);
+  if (predicate.kind === 'other than') return number !== predicate.number && !Number.isNaN(predicate.number);
   const { low, high } = predicate;
   const isAbove = number > low.number || (low.isIncluded && number === low.number);
   return isAbove && (number < high.number || (high.isIncluded && number === high.number));
@@ -57,6 +58,7 @@ test('no row that passes is left out, and most of the others are', () => {
         { column: NUMBERS, kind: 'range', low: bound(), high: bound() },
         { column: NUMBERS, kind: 'range', low: { number: -Infinity, isIncluded: true }, high: bound() },
         { column: NUMBERS, kind: 'members', members: Array.from({ length: 9 }, number) },
+        { column: NUMBERS, kind: 'other than', number: number() },
         { column: TEXTS, kind: 'text', passes: (text) => text === wanted },
       ]);
     });
@@ -79,4 +81,36 @@ test('no row that passes is left out, and most of the others are', () => {
     kept += left.length - wanted.length;
   }
   assert.ok(kept < failing / 3, `${kept} of ${failing} rows that do not pass were kept`);
+});
+
+test('64-bit integers are filtered by their upper half', () => {
+  const random = new SeededRandom(11);
+  for (const unsigned of [false, true]) {
+    const column = { id: 1, type: { ...fieldTypes.bigint(), unsigned } } as ColumnInfo;
+    const ids = Array.from({ length: ROWS }, (_, i) => {
+      const low = [0, 2 ** 32 - 1, random.below(2 ** 31)][i % 3]!;
+      return (BigInt(Math.floor(random.float() * 2 ** 32) - (unsigned ? 0 : 2 ** 31)) << 32n) + BigInt(low);
+    });
+    const stored = new Column(column.type, new Dictionary());
+    stored.append(ids);
+    const block = {
+      ...blockOf(
+        ids.map(() => 0),
+        [],
+      ),
+      summary: () => summaryOf(stored.part, 0),
+      part: () => stored.part,
+    };
+    const between = (least: bigint, greatest: bigint): number[] => {
+      const [low, high] = [least, greatest].map((id) => ({ number: Number(id), isIncluded: true }));
+      const filter = new RuntimeFilter([block], [{ column, kind: 'range', low: low!, high: high! }]);
+      return [...(filter.select(block, 0, ROWS, undefined) ?? ids.keys())];
+    };
+    for (const [row, id] of ids.entries()) {
+      assert.deepEqual(between(id, id), [row]);
+      const other = ids[random.below(ROWS)]!;
+      const left = between(id, other);
+      for (const [at, one] of ids.entries()) assert.ok(one < id || one > other || left.includes(at));
+    }
+  }
 });

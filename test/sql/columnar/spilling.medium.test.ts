@@ -72,6 +72,12 @@ describe('columnar queries that leave the usual path', () => {
       assert.match(await explained(`select id, s from t where k > 3 order by ${order} limit 3`), /skipped=5\/6 packs/);
     }
     await explained('select k from t order by k limit 3');
+    // So few rows match that they never fill the buffer of the top-N.
+    assert.match(await explained("select id from t where u like '%abc%' order by id limit 2"), /skipped=5\/6 packs/);
+  });
+
+  it('reads only the blocks with the least and the greatest value for MIN and MAX', async () => {
+    assert.match(await explained('select min(id), max(id) from t'), /skipped=4\/6 packs/);
   });
 
   it('filters the build side of an outer join by a small probe side', async () => {

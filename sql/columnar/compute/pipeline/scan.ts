@@ -22,9 +22,8 @@ export function scanStream({ run, evaluation }: PipelineBuilder, plan: PlanOf<'s
   const zoneMaps = new ZoneMapFilter(
     cutoff && sorted ? [...predicates, ...cutoffPredicates(cutoff, sorted, view)] : predicates,
   );
-  if (demand.extremes !== undefined && conditions.every((condition) => isQuiet(condition, evaluation))) {
-    zoneMaps.keepBeyond(demand.extremes, (index) => columnAt(plan, index));
-  }
+  const extremes = conditions.every((condition) => isQuiet(condition, evaluation)) ? demand.extremes : undefined;
+  if (extremes !== undefined) zoneMaps.keepBeyond(extremes, (index) => columnAt(plan, index));
   if (run.watch !== undefined) run.watch.countFor(plan).packs = zoneMaps;
   if (run.watch !== undefined) run.watch.countFor(plan).reads = view.reads;
   const runtimeFilter = new RuntimeFilter(view.blocks, predicates);
@@ -38,6 +37,11 @@ export function scanStream({ run, evaluation }: PipelineBuilder, plan: PlanOf<'s
   }
   const source = new ColumnSource(plan, view, zoneMaps, runtimeFilter, evaluation.timeZone);
   if (cutoff?.descending === true && sorted !== undefined && isAscending(sorted, view)) source.readBackwards();
+  if (extremes !== undefined) {
+    source.readFirst(
+      extremes.flatMap(({ index, isMax }) => mostExtremeBlock(view, columnAt(plan, index), isMax) ?? []),
+    );
+  }
   return { source, steps: conditions.length === 0 ? [] : [filterStep(conditions, evaluation)] };
 }
 
@@ -77,6 +81,18 @@ function cutoffPredicates(
 function isAscending(column: ColumnInfo, { blocks }: TableView): boolean {
   const [first, last] = [blocks[0]?.summary(column.id), blocks.at(-1)?.summary(column.id)];
   return first?.kind === 'numbers' && last?.kind === 'numbers' && first.greatest < last.least;
+}
+
+/** Returns the number of the first block whose zone map has the column's greatest or least value. */
+function mostExtremeBlock({ blocks }: TableView, column: ColumnInfo | undefined, isMax: boolean): number | undefined {
+  let [best, bound]: [number | undefined, number] = [undefined, Number.NEGATIVE_INFINITY];
+  for (const [number, block] of blocks.entries()) {
+    const summary = column && block.summary(column.id);
+    if (summary?.kind !== 'numbers' && summary?.kind !== 'wide') continue;
+    const own = isMax ? summary.greatest : -summary.least;
+    if (own > bound) [best, bound] = [number, own];
+  }
+  return best;
 }
 
 export async function filterStream(builder: PipelineBuilder, plan: PlanOf<'filter'>, demand: Demand): Promise<Stream> {

@@ -10,7 +10,7 @@ import type { SortKey } from '../sort/sort-words.ts';
 import { sortColumnsOf, Threshold, TopRows } from '../sort/top-rows.ts';
 import { SortedRuns } from '../spill/sorted-runs.ts';
 import { FlushingRows } from '../spill/spilled-rows.ts';
-import { NO_ROWS, newScope, type Sink, type Stream, withStep } from '../stream.ts';
+import { drive, NO_ROWS, newScope, type Sink, type Stream, withStep } from '../stream.ts';
 import { type Term, TermWriter } from '../term.ts';
 import { allOf, keptColumns, withColumnsIn } from '../wanted-columns.ts';
 import { outputOf, storedStream } from './buffers.ts';
@@ -96,11 +96,12 @@ export async function topStream(builder: PipelineBuilder, plan: PlanOf<'top-n'>,
           );
           const threshold: Threshold = new Threshold(input.pendingOrder.keys);
           const buffer = new RowsSink((shapes, memory) => new TopRows(shapes, memory, threshold, keep), builder.memory);
-          await inner.drain(input, (writer, columns) => {
+          const sink: Sink = (writer, columns) => {
             const terms = input.pendingOrder.terms();
             threshold.write(writer, terms);
             buffer.write(writer, [...terms, ...keptColumns(columns, wanted).map((column) => column())]);
-          });
+          };
+          for await (const _ of drive(input, sink, inner.pacing)) buffer.rows?.tighten();
           return { rows: buffer.rows, keys: threshold.keys };
         });
   if (plan.found !== undefined) context.statement.noteFoundRows(Math.min(rows?.count ?? 0, keep));

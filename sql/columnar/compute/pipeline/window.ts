@@ -2,11 +2,11 @@
 
 import type { Expression } from '../../../../engine/index.ts';
 import { numberRows, RowsSink } from '../row-writer.ts';
-import { NO_ROWS, newScope, type Sink, type Stream } from '../stream.ts';
+import { isLazy, NO_ROWS, newScope, type Sink, type Stream } from '../stream.ts';
 import { TermWriter } from '../term.ts';
 import { allOf, columnsIn, keptColumns } from '../wanted-columns.ts';
 import { framesOf, markChanges, rangesBetween } from '../window/frames.ts';
-import { rowArgumentsOf, windowColumn } from '../window/functions.ts';
+import { dependsOnPeers, rowArgumentsOf, windowColumn } from '../window/functions.ts';
 import { type ComputedColumn, columnsOfRows, rowsOfColumns, storedStream } from './buffers.ts';
 import type { Demand, PipelineBuilder } from './builder.ts';
 import type { PlanOf } from './fusable.ts';
@@ -20,7 +20,12 @@ export async function windowStream(builder: PipelineBuilder, plan: PlanOf<'windo
   const { child, partitionBy, calls } = plan;
   const width = child.columns.length;
   const orderBy = plan.orderBy.map(({ expression }) => expression);
-  const expressions = [...partitionBy, ...orderBy, ...calls.flatMap(({ descriptor }) => rowArgumentsOf(descriptor))];
+  const hasPeers = calls.some(({ descriptor }) => dependsOnPeers(descriptor, plan.frame)) || !orderBy.every(isLazy);
+  const expressions = [
+    ...partitionBy,
+    ...(hasPeers ? orderBy : []),
+    ...calls.flatMap(({ descriptor }) => rowArgumentsOf(descriptor)),
+  ];
   const kept = new Set([...(demand.wanted ?? allOf(plan.columns))].filter((c) => c < width));
   // A filter on a partition key removes whole partitions.
   const below = filtersBelow(demand.filters ?? [], (c) =>
@@ -60,7 +65,7 @@ export async function windowStream(builder: PipelineBuilder, plan: PlanOf<'windo
     return rangesBetween(changes);
   };
   const partitions = rangesAfter(partitionBy);
-  const peers = orderBy.length === 0 ? partitions : rangesAfter(orderBy);
+  const peers = orderBy.length === 0 || !hasPeers ? partitions : rangesAfter(orderBy);
   const window = {
     count,
     partitions,

@@ -4,7 +4,7 @@
  */
 
 import type { MemoryTracker } from '../../../../engine/index.ts';
-import { type SortColumn, wordsOf } from './sort-words.ts';
+import { isInOrder, type SortColumn, wordsOf } from './sort-words.ts';
 
 /** Up to this many rows are sorted by insertion. */
 const FEW_ROWS = 40;
@@ -32,7 +32,8 @@ export function* orderOf(
   /** The start and end of each range of `order` whose rows are equal so far. */
   let ties = count > 1 ? [0, count] : [];
   for (const key of keys) {
-    if (ties.length === 0) break;
+    // The sort is stable, so a last key that the input follows already, such as the primary key, changes nothing.
+    if (ties.length === 0 || (key === keys.at(-1) && isInOrder(key, count))) break;
     for (const read of wordsOf(key, count, memory)) {
       if (ties.length === 0) break;
       const rows = rowsIn(order, ties);

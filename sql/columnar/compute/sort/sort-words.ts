@@ -27,6 +27,21 @@ export function wordsOf(column: SortColumn, count: number, memory: MemoryTracker
   return column.descending ? readers.map((read) => (rows) => inverted(read(rows))) : readers;
 }
 
+/** Returns true only if the first `count` values are numbers in the key's order. */
+export function isInOrder({ form, values, descending }: SortColumn, count: number): boolean {
+  const sign = descending ? -1 : 1;
+  if (form.kind !== 'place') {
+    for (let row = 1; row < count; row++) if (!(sign * values[row - 1]! <= sign * values[row]!)) return false;
+    return true;
+  }
+  const wide = form.values;
+  if (!(wide instanceof WidePlaces) || values[0]! < 0) return false;
+  for (let row = 1; row < count; row++) {
+    if (values[row]! < 0 || sign * wide.compare(values[row - 1]!, values[row]!) > 0) return false;
+  }
+  return true;
+}
+
 function inverted(words: Uint32Array): Uint32Array {
   for (let i = 0; i < words.length; i++) words[i] = ~words[i]!;
   return words;

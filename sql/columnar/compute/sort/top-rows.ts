@@ -31,6 +31,10 @@ export class Threshold {
     this.numbers = new Float64Array(keys.length + 1);
   }
 
+  get isSet(): boolean {
+    return this.numbers[this.keys.length] === 1;
+  }
+
   moveTo(rows: NumberRows, row: number): void {
     for (let k = 0; k < this.keys.length; k++) {
       const number = rows.columns[k]![row]!;
@@ -71,10 +75,16 @@ export class TopRows extends NumberRows {
   }
 
   override makeRoom(): void {
-    if (this.count < 2 * this.#keep) {
-      this.grow();
-      return;
-    }
+    if (this.count < 2 * this.#keep) this.grow();
+    else this.#cut();
+  }
+
+  /** Moves the threshold between calls of the loop, because the rows of a selective filter may never fill the buffer. */
+  tighten(): void {
+    if (this.count >= (this.#threshold.isSet ? 2 : 1) * this.#keep) this.#cut();
+  }
+
+  #cut(): void {
     const order = orderNow(sortColumnsOf(this, this.#threshold.keys), this.count, this.#keep, this.memory);
     const kept = new Float64Array(order.length);
     for (const column of this.columns) {

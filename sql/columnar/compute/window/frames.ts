@@ -36,11 +36,10 @@ export function markChanges(keys: readonly WindowKey[], changes: Uint8Array): vo
 }
 
 function markWideChanges(wide: WidePlaces, places: Int32Array | Float64Array, changes: Uint8Array): void {
+  for (let row = 1; row < changes.length; row++) changes[row]! |= (places[row]! ^ places[row - 1]!) >>> 31;
   for (let k = 0; k < wide.limbCount; k++) {
     const limbs = wide.limbsAt(places, k);
-    for (let row = 1; row < changes.length; row++) {
-      if (limbs[row] !== limbs[row - 1] || places[row]! < 0 !== places[row - 1]! < 0) changes[row] = 1;
-    }
+    for (let row = 1; row < changes.length; row++) changes[row]! |= +(limbs[row] !== limbs[row - 1]);
   }
 }
 

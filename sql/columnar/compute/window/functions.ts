@@ -7,6 +7,7 @@ import {
   type MemoryTracker,
   type WindowDescriptor,
 } from '../../../../engine/index.ts';
+import type { WindowFrame } from '../../../plan/logical-plan.ts';
 import { boxOf, type Form, NO_PLACE, Unfit } from '../form.ts';
 import { averagesOf, exactColumn, integersOf } from '../groups/exact-results.ts';
 import { type ComputedColumn, withActualBounds } from '../pipeline/buffers.ts';
@@ -42,6 +43,12 @@ export function isKnownWindowFunction({ name, args, aggregate }: WindowDescripto
   if (name === 'count') return true;
   if (name === 'min' || name === 'max') return type?.class !== 'json';
   return (name === 'sum' || name === 'avg') && ['int', 'decimal', 'real'].includes(type?.class ?? '');
+}
+
+/** Returns whether the function's result depends on which rows are equal in the window's order. */
+export function dependsOnPeers({ name }: WindowDescriptor, frame: WindowFrame | undefined): boolean {
+  if (['row_number', 'ntile', 'lag', 'lead'].includes(name)) return false;
+  return RANKING.has(name) || frame?.unit !== 'rows';
 }
 
 /** Returns the arguments that are evaluated for each row. The others are constants. */
