@@ -54,7 +54,7 @@ export { areTikv, hasTikvStores } from './client/store-vendor.ts';
 export { overlayScanner } from './client/union-reader.ts';
 export { untilServed } from './client/until-served.ts';
 export { type ChangeBatch, decodeChanges, encodeChanges } from './columnar/change-batch.ts';
-export { type ColumnPart, NO_TEXT, valuesIn } from './columnar/column.ts';
+export { type ColumnPart, NO_TEXT, type NumbersPart, valuesIn } from './columnar/column.ts';
 export { ColumnTable, CopyOutdated, type ResidentMemory } from './columnar/column-table.ts';
 export { Dictionary, entryAt, type TextEntries } from './columnar/dictionary.ts';
 export { limbCountOf, readLimbs, writeLimbs } from './columnar/limbs.ts';
@@ -87,7 +87,7 @@ export {
 } from './columnar/segments/part-cache.ts';
 export type { ValueCodec } from './columnar/segments/part-codec.ts';
 export { SegmentDamaged, type SegmentFile } from './columnar/segments/segment-file.ts';
-export type { BlockView, ReplicaView, TableView } from './columnar/table-view.ts';
+export type { BlockView, ReplicaView, RowTest, TableView } from './columnar/table-view.ts';
 export { type CompiledDag, compileDag, type PairSource } from './coprocessor/compile-dag.ts';
 export type {
   DagAggregation,

@@ -26,6 +26,8 @@ export interface BlockView {
    * caller must not keep those of all blocks.
    */
   readonly rows: Int32Array | undefined;
+  /** Present if `rows` has to test each row. A reader with filters of its own can apply those first. */
+  readonly rowTest?: RowTest;
   /**
    * Describes a column without any I/O. Returns undefined for a column added after these rows, which all have its
    * original default value.
@@ -41,6 +43,13 @@ export interface BlockView {
   handles(place: number): Datum;
   /** Returns whether a handle is not a safe integer, without any I/O. */
   hasWideHandles?(): boolean;
+}
+
+export interface RowTest {
+  /** Returns the rows that have to be tested, or undefined for all. */
+  candidates(): Int32Array | undefined;
+  /** Returns those of `places`, or else of the rows `from` to `to` − 1, that pass. It is valid until the next call. */
+  passing(from: number, to: number, places: Int32Array | undefined): Int32Array;
 }
 
 /** The reads of sealed columns through one view. */

@@ -104,7 +104,8 @@ export class ColumnSource implements Source {
   readonly #columns: readonly ColumnReader[];
   readonly #filter: ZoneMapFilter;
   readonly #runtimeFilter: RuntimeFilter;
-  #isBackwards = false;
+  /** The numbers of the blocks, in the order in which they are read. */
+  #order: readonly number[];
 
   constructor(
     plan: PhysicalScan,
@@ -114,6 +115,7 @@ export class ColumnSource implements Source {
     zone: TimeZone,
   ) {
     this.#blocks = view.blocks;
+    this.#order = [...view.blocks.keys()];
     this.#filter = filter;
     this.#runtimeFilter = runtimeFilter;
     this.#columns = plan.offsets.map((offset) => {
@@ -124,18 +126,27 @@ export class ColumnSource implements Source {
 
   /** Makes the scan read the last block first. */
   readBackwards(): void {
-    this.#isBackwards = true;
+    this.#order = this.#order.toReversed();
+  }
+
+  /** Makes the scan begin with these blocks. */
+  readFirst(numbers: readonly number[]): void {
+    this.#order = [...new Set([...numbers, ...this.#order])];
   }
 
   *chunks(): Generator<Chunk> {
-    const blocks = [...this.#blocks.entries()];
-    for (const [number, block] of this.#isBackwards ? blocks.reverse() : blocks) {
+    for (const number of this.#order) {
+      const block = this.#blocks[number]!;
       const ranges = this.#filter.rangesIn(block);
-      if (ranges.length === 0 || block.rows?.length === 0) continue;
+      if (ranges.length === 0) continue;
+      const { rowTest } = block;
+      const visible = rowTest === undefined ? block.rows : rowTest.candidates();
+      if (visible?.length === 0) continue;
       let shared: BlockArrays | undefined;
       for (const { from, to } of ranges) {
-        const present = block.rows?.subarray(lowerBound(block.rows, from), lowerBound(block.rows, to));
-        const rows = this.#runtimeFilter.select(block, from, to, present);
+        const present = visible?.subarray(lowerBound(visible, from), lowerBound(visible, to));
+        let rows = this.#runtimeFilter.select(block, from, to, present);
+        if (rowTest !== undefined && rows?.length !== 0) rows = rowTest.passing(from, to, rows);
         // The other columns of a block are read only if one of its rows passes the filter.
         if (rows?.length === 0) {
           yield NO_ROWS;

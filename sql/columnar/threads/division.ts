@@ -16,10 +16,10 @@ import {
   physicalChildren,
 } from '../../plan/physical-plan.ts';
 import { columnOf } from '../compute/pipeline/key-filter.ts';
-import { operatorCost, SPLIT_ROW, scanCost, sendingCost } from './operator-costs.ts';
+import { operatorCost, rowsOf, SPLIT_ROW, scanCost, sendingCost } from './operator-costs.ts';
 
-/** How the rows of a scan are shared out: in blocks (morsels) that threads claim, or by the hash of one column. */
-export type Split = { readonly kind: 'morsels' } | { readonly kind: 'hash'; readonly column: number };
+/** How the rows of a scan are shared out: in blocks (morsels) that threads claim, or by the value of one column. */
+export type Split = { readonly kind: 'morsels' } | { readonly kind: 'key'; readonly column: number };
 
 /** What the planning needs to know about the data and the running statement. */
 export interface Circumstances {
@@ -27,6 +27,8 @@ export interface Circumstances {
   tableRows(scan: PhysicalScan): number;
   /** Returns an upper bound of the number of distinct values in a column, or 0 if it cannot be split by a hash. */
   valuesIn(scan: PhysicalScan, column: number): number;
+  /** Returns whether the zone maps of a column that can be split assign most blocks to one thread. */
+  isClustered(scan: PhysicalScan, column: number): boolean;
   /** Returns whether the expression can neither warn nor fail, so that several threads may repeat it. */
   isQuiet(expression: Expression): boolean;
   /** Returns the estimated time of a subplan that is computed before the threads start. */
@@ -49,6 +51,10 @@ export interface Fragment {
 const FEWEST_VALUES = 256;
 /** Splitting by a column with few values is slower in proportion to this, because its largest values dominate. */
 const SKEW = 10;
+/** The share of extra time for the blocks that belong to several threads. */
+const STRIPE_ENDS = 0.15;
+/** Statistics can underestimate the distinct values of skewed strings a hundredfold. At least this share is assumed. */
+const LEAST_DISTINCT_SHARE = 0.25;
 
 /** Returns a node without an input, whose rows come from another thread. */
 export function placeholder({ columns, estimatedRows }: PhysicalPlan): PhysicalExchange {
@@ -133,8 +139,29 @@ export class Division {
     // All threads build the hash table of a join whose right side is whole.
     const isRepeated = plan.kind === 'hash-join' && inputs[1]!.role !== 'divided';
     const repeated = isRepeated ? operatorCost({ ...plan, left: NO_ROWS }) : 0;
-    const time = repeated + (operatorCost(plan) - repeated) / this.#circumstances.threads;
+    const time = repeated + (operatorCost(this.withLikelyGroups(plan)) - repeated) / this.#circumstances.threads;
     return combined(plan, original, 'divided', inputs, time);
+  }
+
+  /** Returns the plan with a cautious estimate of its groups. Sending many more than expected would be very slow. */
+  withLikelyGroups<Plan extends PhysicalPlan>(plan: Plan): Plan {
+    if (plan.kind !== 'aggregate' && plan.kind !== 'distinct') return plan;
+    const { child } = plan;
+    const keys = plan.kind === 'distinct' ? child.columns.keys() : plan.groupBy.flatMap((key) => columnOf(key) ?? []);
+    const strings = [...keys].filter((key) => child.columns[key]!.type.class === 'string');
+    const most = Math.min(rowsOf(child), Math.max(0, ...strings.map((key) => this.#valuesBelow(child, key))));
+    return { ...plan, estimatedRows: Math.max(plan.estimatedRows, most * LEAST_DISTINCT_SHARE) };
+  }
+
+  /** Returns an upper bound of the distinct values in a column that comes from a scan, and otherwise 0. */
+  #valuesBelow(plan: PhysicalPlan, column: number | undefined): number {
+    if (column === undefined) return 0;
+    if (plan.kind === 'scan') return plan.isColumnar === true ? this.#circumstances.valuesIn(plan, column) : 0;
+    if (plan.kind === 'filter') return this.#valuesBelow(plan.child, column);
+    if (plan.kind === 'project') return this.#valuesBelow(plan.child, columnOf(plan.expressions[column]));
+    if (plan.kind !== 'hash-join') return 0;
+    const width = plan.left.columns.length;
+    return column < width ? this.#valuesBelow(plan.left, column) : this.#valuesBelow(plan.right, column - width);
   }
 
   #divide(plan: PhysicalPlan, by: number | undefined): Fragment | undefined {
@@ -198,15 +225,18 @@ export class Division {
   }
 
   #scan(original: PhysicalScan, by: number | undefined): Fragment | undefined {
-    const { threads, tableRows, valuesIn } = this.#circumstances;
+    const { threads, tableRows, valuesIn, isClustered } = this.#circumstances;
     const rows = tableRows(original);
     const scan = { plan: original, original, role: 'divided', children: [] } as const;
     const time = scanCost(original, rows) / threads;
     if (by === undefined) return { ...scan, split: { kind: 'morsels' }, time };
     const values = valuesIn(original, by);
     if (values < Math.min(FEWEST_VALUES, rows) || values === 0) return undefined;
-    const splitting = rows * SPLIT_ROW * (1 + SKEW / Math.log2(values + 1));
-    return { ...scan, split: { kind: 'hash', column: by }, time: time + splitting };
+    // Unless zone maps decide, every thread repeats the scan's filters, and then tests the rows that are left.
+    const splitting = isClustered(original, by)
+      ? time * STRIPE_ENDS
+      : time * (threads - 1) + rowsOf(original) * SPLIT_ROW * (1 + SKEW / Math.log2(values + 1));
+    return { ...scan, split: { kind: 'key', column: by }, time: time + splitting };
   }
 
   /** The left side is always divided. The right side is whole, or is divided by the same integer key. */

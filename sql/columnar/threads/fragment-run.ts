@@ -13,7 +13,7 @@ import { columnarCompiler, type LoopSizes } from '../worker/plan-compiler.ts';
 import { scannedTables, type ViewOf } from '../worker/scanned-tables.ts';
 import type { Split } from './division.ts';
 import { collectRows, type SentBatch, SentRows } from './sent-rows.ts';
-import { hashedView, morselView, type Share } from './split-view.ts';
+import { columnIdAt, hashedView, morselView, type Share, type Stripes, stripedView } from './split-view.ts';
 
 /** What all threads of a fragment run. It is packed for the other threads. */
 export interface FragmentWork {
@@ -28,6 +28,8 @@ export interface FragmentWork {
 /** What the threads of a fragment have in common beside the plan. */
 export interface FragmentData {
   readonly splits: ReadonlyMap<number, Split>;
+  /** If present, the scans that are split by a column use these stripes instead of a hash. */
+  readonly stripes: Stripes | undefined;
   /** For each scan that is split into morsels, the shared array of their owners. */
   readonly owners: ReadonlyMap<number, Int32Array>;
   readonly inputs: ReadonlyMap<number, readonly SentBatch[]>;
@@ -47,7 +49,12 @@ export interface ShareOptions extends Pick<TaskRunOptions, 'env' | 'memory' | 'i
   viewAt(id: TableId): TableView | undefined;
 }
 
-function splitViews({ nodes }: FragmentWork, { splits, owners }: FragmentData, share: Share, whole: ViewOf): ViewOf {
+function splitViews(
+  { nodes }: FragmentWork,
+  { splits, stripes, owners }: FragmentData,
+  share: Share,
+  whole: ViewOf,
+): ViewOf {
   const views = new Map<PhysicalScan, TableView>();
   return (scan, evaluation) => {
     const at = nodes.indexOf(scan);
@@ -60,8 +67,9 @@ function splitViews({ nodes }: FragmentWork, { splits, owners }: FragmentData, s
     let view = views.get(scan);
     if (view === undefined) {
       const all = whole(scan, evaluation);
-      view =
-        split.kind === 'hash' ? hashedView(all, scan, split.column, share) : morselView(all, owners.get(at)!, share);
+      if (split.kind === 'morsels') view = morselView(all, owners.get(at)!, share);
+      else if (stripes !== undefined) view = stripedView(all, columnIdAt(scan, split.column), stripes, share);
+      else view = hashedView(all, columnIdAt(scan, split.column), scan.columns[split.column]!.type, share);
       views.set(scan, view);
     }
     return view;

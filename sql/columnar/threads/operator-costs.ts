@@ -2,7 +2,7 @@
 
 import type { PhysicalPlan, PhysicalScan } from '../../plan/physical-plan.ts';
 
-const SCANNED_ROW = 2;
+const SCANNED_ROW = 3;
 const SCANNED_TEXT = 10;
 const COMPUTED_VALUE = 2;
 const PROBED_ROW = 4;
@@ -12,11 +12,11 @@ const GROUPED_ROW = 6;
 const NEW_GROUP = 80;
 const SORTED_ROW = 100;
 /** A value is decoded, copied to another thread, and encoded again there. */
-const SENT_NUMBER = 60;
-const SENT_TEXT = 400;
+const SENT_NUMBER = 80;
+const SENT_TEXT = 1000;
 
 /** Every thread tests every row of a table that is split by a hash. */
-export const SPLIT_ROW = 1.5;
+export const SPLIT_ROW = 2;
 /** Sending a plan to the threads, and compiling it there. */
 export const START = 2_000_000;
 
@@ -27,7 +27,7 @@ export function rowsOf(plan: PhysicalPlan): number {
 
 export function scanCost({ columns, conditions }: PhysicalScan, tableRows: number): number {
   const readsText = conditions.length > 0 && columns.some(({ type }) => type.class === 'string');
-  return tableRows * (readsText ? SCANNED_TEXT : SCANNED_ROW);
+  return tableRows * (readsText ? SCANNED_TEXT : SCANNED_ROW + COMPUTED_VALUE * conditions.length);
 }
 
 /** Returns the time of the plan's top operator, without that of its inputs. */

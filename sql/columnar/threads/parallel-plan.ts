@@ -26,7 +26,7 @@ export interface PlannerOptions extends Omit<Circumstances, 'timeOf'> {
 }
 
 /** Threads are used only if they are expected to take at most this share of the time. */
-const WORTHWHILE = 0.9;
+const WORTHWHILE = 0.85;
 
 export class ParallelPlanner {
   readonly #options: PlannerOptions;
@@ -58,7 +58,10 @@ export class ParallelPlanner {
     if (plan.kind === 'scan' && plan.isColumnar === true) return scanCost(plan, this.#options.tableRows(plan));
     // The scans below an exchange belong to other nodes.
     if (plan.kind === 'exchange') return 0;
-    return physicalChildren(plan).reduce((sum, child) => sum + this.#choose(child).time, operatorCost(plan));
+    return physicalChildren(plan).reduce(
+      (sum, child) => sum + this.#choose(child).time,
+      operatorCost(this.#division.withLikelyGroups(plan)),
+    );
   }
 
   #waysToRun(plan: PhysicalPlan): readonly (ParallelPlan | undefined)[] {
@@ -72,7 +75,9 @@ export class ParallelPlanner {
 
   /** `copies` says how many times the fragment's estimated rows the threads return together. */
   #way(fragment: Fragment | undefined, copies: number, combine: ParallelPlan['combine']): ParallelPlan | undefined {
-    return fragment && { fragment, combine, time: START + fragment.time + sendingCost(fragment.plan) * copies };
+    if (fragment === undefined) return undefined;
+    const sending = sendingCost(this.#division.withLikelyGroups(fragment.plan)) * copies;
+    return { fragment, combine, time: START + fragment.time + sending };
   }
 
   /** Each thread returns its own first rows. */

@@ -21,7 +21,7 @@ import { type FragmentNode, nodesOf, placeholder } from './division.ts';
 import { type FragmentData, type FragmentWork, runShare, type ShareResult } from './fragment-run.ts';
 import { type ParallelPlan, ParallelPlanner } from './parallel-plan.ts';
 import { bytesOf, collectRows, type SentBatch, SentRows } from './sent-rows.ts';
-import { valuesIn } from './split-view.ts';
+import { columnIdAt, type Stripes, stripesOf, valuesIn } from './split-view.ts';
 import { type TableRead, ThreadEnded, type ThreadPool } from './thread-pool.ts';
 
 const QUERY_INTERRUPTED = 1317;
@@ -83,6 +83,7 @@ export class ParallelQuery implements Parallelism {
       ...{ threads, isEager },
       tableRows: (scan) => viewOf(scan).blocks.reduce((sum, { length }) => sum + length, 0),
       valuesIn: (scan, column) => valuesIn(scan, column, viewOf(scan)),
+      isClustered: (scan, column) => stripesOf(viewOf(scan), columnIdAt(scan, column), threads) !== undefined,
       isQuiet: (expression) => isQuiet(expression, context.evaluation),
       limitOf: (top) => compileLimit(top.count, top.offset)(context),
     });
@@ -136,7 +137,8 @@ export class ParallelQuery implements Parallelism {
       memoryBytes: Math.floor((memory.limitBytes - memory.usedBytes) / count),
     };
     const { tables, ...splitting } = this.#readsOf(nodes, context.evaluation);
-    const data: FragmentData = { ...splitting, inputs, stop: new Int32Array(sharedMemory(4)) };
+    const stripes = this.#stripesFor(nodes, count, context.evaluation);
+    const data: FragmentData = { ...splitting, stripes, inputs, stop: new Int32Array(sharedMemory(4)) };
     const stop = (): void => void Atomics.store(data.stop, 0, 1);
     const packed = pack(work);
     const shares = others.map((thread, at) =>
@@ -156,6 +158,20 @@ export class ParallelQuery implements Parallelism {
     if (errors.length === 0)
       return outcomes.flatMap((outcome) => (outcome.status === 'fulfilled' ? [outcome.value] : []));
     throw errors.find((error) => !(error instanceof SqlError && error.errno === QUERY_INTERRUPTED)) ?? errors[0];
+  }
+
+  /** Scans whose equal values must meet in one thread need the same stripes, so the largest one decides for all. */
+  #stripesFor(nodes: readonly FragmentNode[], threads: number, evaluation: EvaluationContext): Stripes | undefined {
+    const scans = nodes.flatMap(({ plan, split }) =>
+      plan.kind === 'scan' && split?.kind === 'key'
+        ? [{ view: this.#options.viewOf(plan, evaluation), column: columnIdAt(plan, split.column) }]
+        : [],
+    );
+    const areNumbers = scans.every(({ view, column }) =>
+      view.blocks.every((block) => block.summary(column)?.kind === 'numbers'),
+    );
+    const [largest] = scans.sort((one, other) => other.view.blocks.length - one.view.blocks.length);
+    return areNumbers && largest !== undefined ? stripesOf(largest.view, largest.column, threads) : undefined;
   }
 
   /** Returns the tables and columns that the fragment's scans read, and how the scans are split. */

@@ -5,7 +5,15 @@
 
 import type { ColumnId } from '../../../base/index.ts';
 import type { FieldType } from '../../../engine/index.ts';
-import { type BlockView, type ColumnPart, NO_TEXT, type TableView } from '../../../tikv-lite/index.ts';
+import {
+  type BlockView,
+  type ColumnPart,
+  NO_TEXT,
+  type NumbersPart,
+  type NumbersSummary,
+  type RowTest,
+  type TableView,
+} from '../../../tikv-lite/index.ts';
 import type { PhysicalScan } from '../../plan/physical-plan.ts';
 import { TextHasher, textOrderOf } from '../compute/text/text-order.ts';
 import { TextRun } from '../compute/text/text-places.ts';
@@ -18,9 +26,9 @@ export interface Share {
 
 const NO_ROWS = new Int32Array(0);
 
-function withRows(block: BlockView, rows: () => Int32Array | undefined): BlockView {
+function withRows(block: BlockView, rows: () => Int32Array | undefined, rowTest?: RowTest): BlockView {
   return {
-    length: block.length,
+    ...{ length: block.length, ...(rowTest && { rowTest }) },
     get rows(): Int32Array | undefined {
       return rows();
     },
@@ -48,6 +56,11 @@ export function morselView(view: TableView, owners: Int32Array, { index, count }
   return { ...view, blocks: [...usual, ...others] };
 }
 
+/** Returns the id of a scan's output column, which must not be the hidden row id. */
+export function columnIdAt({ table, offsets }: PhysicalScan, at: number): ColumnId {
+  return table.columns[offsets[at]!]!.id;
+}
+
 /** Returns an upper bound of the distinct values in a scan's column, or 0 if `hashedView` cannot split by it. */
 export function valuesIn({ table, offsets }: PhysicalScan, at: number, { blocks }: TableView): number {
   const column = table.columns[offsets[at]!];
@@ -64,21 +77,81 @@ export function valuesIn({ table, offsets }: PhysicalScan, at: number, { blocks 
       greatest = Math.max(greatest, summary.greatest);
     } else {
       least = 1;
-      greatest = Math.max(greatest, summary.kind === 'codes' ? summary.dictionary.texts.length : rows);
+      greatest = Math.max(greatest, summary.kind === 'codes' ? summary.dictionary.count : rows);
     }
   }
   return Math.max(0, Math.min(rows, greatest - least + 1));
 }
 
+function testedBlock(block: BlockView, passing: RowTest['passing']): BlockView {
+  return withRows(block, () => passing(0, block.length, block.rows).slice(), { candidates: () => block.rows, passing });
+}
+
 /** A row belongs to the thread that its value hashes to. Equal integers of different columns have the same thread. */
-export function hashedView(
-  view: TableView,
-  { table, offsets, columns }: PhysicalScan,
-  at: number,
-  share: Share,
-): TableView {
-  const selector = new HashSelector(table.columns[offsets[at]!]!.id, columns[at]!.type, share);
-  return { ...view, blocks: view.blocks.map((block) => withRows(block, () => selector.rowsOf(block))) };
+export function hashedView(view: TableView, column: ColumnId, type: FieldType, share: Share): TableView {
+  const selector = new HashSelector(column, type, share);
+  return {
+    ...view,
+    blocks: view.blocks.map((block) => testedBlock(block, (...rows) => selector.select(block, ...rows))),
+  };
+}
+
+/** Ranges of numbers with equal widths, which the threads own in turn. */
+export interface Stripes {
+  readonly first: number;
+  readonly width: number;
+}
+
+/** More stripes balance the threads better, but every thread reads the blocks in which a stripe ends. */
+const STRIPES_PER_THREAD = 4;
+/** A column is clustered if the ranges of its blocks cover the range of the whole column at most this many times. */
+const MOST_OVERLAP = 2;
+
+/** Returns stripes for a column whose values follow the order of the rows, as those of a primary key do. */
+export function stripesOf({ blocks }: TableView, column: ColumnId, threads: number): Stripes | undefined {
+  let [first, last, covered] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 0];
+  for (const block of blocks) {
+    const summary = block.summary(column);
+    if (summary?.kind !== 'numbers') return undefined;
+    first = Math.min(first, summary.least);
+    last = Math.max(last, summary.greatest);
+    covered += Math.max(0, summary.greatest - summary.least);
+  }
+  const stripes = threads * STRIPES_PER_THREAD;
+  const isClustered = blocks.length >= 2 * stripes && last > first && covered <= (last - first) * MOST_OVERLAP;
+  return isClustered ? { first, width: Math.ceil((last - first + 1) / stripes) } : undefined;
+}
+
+/**
+ * A row belongs to the thread that owns the stripe of its value, and NULL to the first thread. The zone map decides most
+ * blocks of a clustered column. All blocks must store the column as numbers.
+ */
+export function stripedView(view: TableView, column: ColumnId, { first, width }: Stripes, share: Share): TableView {
+  const { index, count } = share;
+  const stripeOf = (number: number): number => Math.floor((number - first) / width);
+  const isOwn = (stripe: number): boolean => ((stripe % count) + count) % count === index;
+  let chosen = NO_ROWS;
+  const blocks = view.blocks.map((block) => {
+    const { least, greatest, hasNulls } = block.summary(column) as NumbersSummary;
+    if (!hasNulls && stripeOf(least) === stripeOf(greatest)) {
+      return isOwn(stripeOf(least)) ? block : withRows(block, () => NO_ROWS);
+    }
+    return testedBlock(block, (from, to, places) => {
+      const { values, nulls } = block.part(column) as NumbersPart;
+      if (chosen.length < block.length) chosen = new Int32Array(block.length);
+      let found = 0;
+      for (let at = 0, length = places?.length ?? to - from, last = Number.NaN, owned = 0; at < length; at++) {
+        const row = places === undefined ? from + at : places[at]!;
+        const stripe = nulls?.[row] === 1 ? 0 : stripeOf(values[row]!);
+        if (stripe !== last) owned = +isOwn(stripe);
+        last = stripe;
+        chosen[found] = row;
+        found += owned;
+      }
+      return chosen.subarray(0, found);
+    });
+  });
+  return { ...view, blocks };
 }
 
 /** Returns 1 if the key belongs to the share, and otherwise 0. Only the low 32 bits of the key matter. */
@@ -86,11 +159,20 @@ function owns(key: number, index: number, count: number): number {
   return +(Math.imul(Math.imul(key, 0x9e3779b1) >>> 16, count) >>> 16 === index);
 }
 
-function selectKeys(keys: Int32Array, length: number, { index, count }: Share, chosen: Int32Array): number {
+function chooseOwn(keys: Int32Array, from: number, to: number, { index, count }: Share, chosen: Int32Array): number {
   let found = 0;
-  for (let row = 0; row < length; row++) {
+  for (let row = from; row < to; row++) {
     chosen[found] = row;
-    found += owns(keys[row]!, index, count);
+    found = (found + owns(keys[row]!, index, count)) | 0;
+  }
+  return found;
+}
+
+function keepOwn(keys: Int32Array, places: Int32Array, { index, count }: Share, chosen: Int32Array): number {
+  let found = 0;
+  for (let at = 0; at < places.length; at++) {
+    chosen[found] = places[at]!;
+    found = (found + owns(keys[places[at]!]!, index, count)) | 0;
   }
   return found;
 }
@@ -100,9 +182,10 @@ class HashSelector {
   readonly #hasher: TextHasher | undefined;
   readonly #share: Share;
   #keys = NO_ROWS;
+  #chosen = NO_ROWS;
   /** The hashes of the last dictionary's entries, after that of NULL. */
   #hashes: { readonly entries: object; readonly values: Int32Array } | undefined;
-  #last: { readonly block: BlockView; readonly rows: Int32Array } | undefined;
+  #last: { readonly block: BlockView; readonly keys: Int32Array } | undefined;
 
   constructor(column: ColumnId, type: FieldType, share: Share) {
     this.#column = column;
@@ -110,22 +193,13 @@ class HashSelector {
     this.#share = share;
   }
 
-  rowsOf(block: BlockView): Int32Array {
-    if (this.#last?.block !== block) this.#last = { block, rows: this.#select(block) };
-    return this.#last.rows;
-  }
-
-  #select(block: BlockView): Int32Array {
-    const { length, rows: visible } = block;
-    const keys = this.#keysOf(block.part(this.#column)!, length);
-    const chosen = new Int32Array(length);
-    if (visible === undefined) return chosen.subarray(0, selectKeys(keys, length, this.#share, chosen));
-    const { index, count } = this.#share;
-    let found = 0;
-    for (let at = 0; at < visible.length; at++) {
-      chosen[found] = visible[at]!;
-      found += owns(keys[visible[at]!]!, index, count);
-    }
+  select(block: BlockView, from: number, to: number, places: Int32Array | undefined): Int32Array {
+    if (this.#last?.block !== block)
+      this.#last = { block, keys: this.#keysOf(block.part(this.#column)!, block.length) };
+    if (this.#chosen.length < block.length) this.#chosen = new Int32Array(block.length);
+    const [{ keys }, share, chosen] = [this.#last, this.#share, this.#chosen];
+    const found =
+      places === undefined ? chooseOwn(keys, from, to, share, chosen) : keepOwn(keys, places, share, chosen);
     return chosen.subarray(0, found);
   }
 
@@ -136,7 +210,9 @@ class HashSelector {
     const keys = this.#keys;
     if (part.kind === 'numbers' || part.kind === 'wide') {
       const { nulls } = part;
-      keys.set((part.kind === 'wide' ? part.limbs : part.values).subarray(0, length));
+      const numbers = part.kind === 'wide' ? part.limbs : part.values;
+      if (numbers instanceof Int32Array && nulls === undefined) return numbers;
+      keys.set(numbers.subarray(0, length));
       if (nulls !== undefined) for (let row = 0; row < length; row++) if (nulls[row] === 1) keys[row] = 0;
       return keys;
     }

@@ -64,6 +64,8 @@ class ColumnScan implements Operator {
   #view: TableView = { blocks: [] };
   readonly #context: ExecutionContext;
   #block = 0;
+  /** The visible rows of the current block. */
+  #rows: Int32Array | undefined;
   /** The position within the current block's rows. */
   #at = 0;
 
@@ -93,9 +95,11 @@ class ColumnScan implements Operator {
     }
   }
 
-  #nextRows({ length, rows }: BlockView): Int32Array {
+  #nextRows(block: BlockView): Int32Array {
     const from = this.#at;
-    const count = rows?.length ?? length;
+    if (from === 0) this.#rows = block.rows;
+    const rows = this.#rows;
+    const count = rows?.length ?? block.length;
     const to = Math.min(from + this.#scan.batchRows, count);
     this.#at = to;
     if (to === count) {

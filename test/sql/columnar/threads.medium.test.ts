@@ -60,6 +60,10 @@ const QUERIES = [
   'select count(*) from shop where id not in (select shop from sale where price > 96)',
   'select count(*) from shop partition (p1) where id > 5',
   'select count(*) from shop where id in (3, 6)',
+  // The primary key is clustered, so these are split into stripes.
+  'select id, count(distinct day), count(distinct shop) from sale where price <> 3.25 group by id',
+  'select count(*), sum(b.price) from sale as a join sale as b on b.shop = a.id',
+  'select a.id, count(distinct b.day), count(distinct b.id) from sale as a left join sale as b on b.shop = a.id group by a.id',
   'select count(*) from sale join shop on shop.id = sale.shop where shop.id in (4, 7)',
   'select count(*) from sale join (select shop, avg(price) as mean from sale group by shop) as usual using (shop) where price > mean',
   'select sum(id) from (select id, rank() over (partition by shop order by price, id) as place from sale) as ranked where place = 1',
