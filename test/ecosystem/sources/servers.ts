@@ -9,6 +9,7 @@ import { startCluster } from '../../support/cluster-process.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { startMySql } from '../../support/mysql-server.ts';
 import { startServer } from '../../support/server-process.ts';
+import { install } from '../dumps/programs.ts';
 import { connect, eventually, firstRow } from './replica-pair.ts';
 
 export const SOURCES = ['mysql8', 'mysql84', 'mysql9', 'mariadb', 'shoal'] as const;
@@ -86,6 +87,8 @@ export async function startShoalCluster(): Promise<TestServer> {
 }
 
 async function startMariaDb(): Promise<TestServer> {
+  const missing = install('mariadb-install-db', 'mariadb-server-core');
+  if (missing !== undefined) throw new Error(missing);
   const folder = mkdtempSync(join(tmpdir(), 'shoal-mariadb-'));
   const common = ['--no-defaults', `--datadir=${join(folder, 'data')}`, '--user=root', '--innodb-log-file-size=16M'];
   const made = spawnSync('mariadb-install-db', [
