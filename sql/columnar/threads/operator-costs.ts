@@ -12,16 +12,18 @@ const GROUPED_ROW = 6;
 const NEW_GROUP = 80;
 const SORTED_ROW = 100;
 /** A value is decoded, copied to another thread, and encoded again there. */
-const SENT_NUMBER = 80;
+const SENT_NUMBER = 150;
 const SENT_TEXT = 1000;
 
 /** Every thread tests every row of a table that is split by a hash. */
-export const SPLIT_ROW = 2;
+export const SPLIT_ROW = 3.5;
 /** Sending a plan to the threads, and compiling it there. */
 export const START = 2_000_000;
 
 /** The estimated number of rows that the plan returns. */
 export function rowsOf(plan: PhysicalPlan): number {
+  // The estimates of these operators do not include the conditions of a scan below them.
+  if (plan.kind === 'project' || plan.kind === 'sort' || plan.kind === 'window') return rowsOf(plan.child);
   return plan.kind === 'scan' ? (plan.passingRows ?? plan.estimatedRows) : plan.estimatedRows;
 }
 

@@ -48,8 +48,10 @@ export class ParallelPlanner {
     if (choice !== undefined) return choice;
     const serial = this.#serialTime(plan);
     const best = readsAllInput(plan) && isMovable(plan) ? fastest(this.#waysToRun(plan)) : undefined;
-    const pays = best !== undefined && (this.#options.isEager || best.time < serial * WORTHWHILE);
-    choice = pays ? { plan: best, time: best.time } : { plan: undefined, time: serial };
+    // The margin is part of the time, because the alternative may use threads further down.
+    const time = (best?.time ?? Number.POSITIVE_INFINITY) / WORTHWHILE;
+    const pays = best !== undefined && (this.#options.isEager || time < serial);
+    choice = pays ? { plan: best, time } : { plan: undefined, time: serial };
     this.#choices.set(plan, choice);
     return choice;
   }
