@@ -5,7 +5,6 @@
 
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
-import { isJsonArray, isJsonObject, Json, type JsonNode } from '../types/json.ts';
 import type { Batch, Vector } from './batch.ts';
 
 export const MAX_BATCH_ROWS = 1024;
@@ -153,17 +152,6 @@ export function datumBytes(value: Datum): number {
       return 24;
     default:
       if (value === null) return 8;
-      if (value instanceof Json) return 24 + nodeBytes(value.root);
       return value instanceof Uint8Array ? 96 + value.length : 56;
   }
-}
-
-/** The recursion is bounded by MAX_JSON_DEPTH. */
-function nodeBytes(node: JsonNode): number {
-  if (typeof node !== 'object' || node === null) return typeof node === 'string' ? 32 + node.length : 24;
-  let bytes = 56;
-  if (isJsonArray(node)) for (const element of node) bytes += nodeBytes(element);
-  else if (isJsonObject(node)) for (const [key, member] of node) bytes += 48 + key.length + nodeBytes(member);
-  else if ('bytes' in node) bytes += datumBytes(node.bytes);
-  return bytes;
 }

@@ -3,12 +3,13 @@
  * a larger one, so the arrays that a reader holds stay valid.
  */
 
-import { type Datum, datumBytes, type FieldType } from '../../engine/index.ts';
+import type { Datum, FieldType } from '../../engine/index.ts';
 import { ensureCapacity } from './array-growth.ts';
 import { BlockDictionary, type Dictionary, entryAt, type TextEntries } from './dictionary.ts';
 import { limbCountOf, readLimbs, resizedLimbs, writeLimbs } from './limbs.ts';
 import { BLOCK_ROWS, PACK_ROWS } from './limits.ts';
 import { fromInteger, fromNumber, type NumberForm, numberFormOf, toInteger, toNumber } from './number-form.ts';
+import { storedBytes } from './value-size.ts';
 
 /** The values of a column, indexed by row within the block. */
 export type ColumnPart = NumbersPart | WidePart | CodesPart | TextsPart | ValuesPart;
@@ -135,7 +136,7 @@ export class Column {
       case 'values':
         for (const value of added) {
           (part.values as Datum[]).push(value);
-          this.#valueBytes += datumBytes(value);
+          this.#valueBytes += storedBytes(value);
         }
         return added.length;
     }
