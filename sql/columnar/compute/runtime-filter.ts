@@ -13,8 +13,7 @@ import { chooseBetween, chooseFlagged, keepBetween, keepFlagged } from './select
 /** A filter on one column. */
 type ColumnFilter = {
   readonly column: ColumnInfo;
-} & /** With `limbCount`, it tests the most significant limb of the blocks that have this many. */
-(
+} /** With `limbCount`, it tests the most significant limb of the blocks that have this many. */ & (
   | { readonly kind: 'between'; least: number; greatest: number; readonly limbCount?: number }
   | { readonly kind: 'flags'; readonly first: number; readonly flags: Uint8Array; readonly of: ColumnPart['kind'] }
 );
@@ -26,6 +25,8 @@ const SAMPLED_ROWS = 128;
 /** The maximum size of a flag array, in total and per scanned row. */
 const MAX_FLAGS = 1 << 24;
 const FLAGS_PER_ROW = 8;
+/** Excluding one of more values than this seldom removes many rows. */
+const MAX_SET_FLAGS = 1 << 16;
 /** A string predicate is evaluated for each dictionary entry, which pays if there are this many rows per entry. */
 const ROWS_PER_TEXT = 16;
 const FEW_TEXTS = 16;
@@ -69,7 +70,7 @@ export class RuntimeFilter {
       last = Math.max(last, part.greatest, ...zero);
     }
     const size = last - first + 1;
-    if (!(size >= 1 && size <= Math.min(MAX_FLAGS, this.#rows * FLAGS_PER_ROW))) return;
+    if (!(size >= 1 && size <= Math.min(flag === 1 ? MAX_FLAGS : MAX_SET_FLAGS, this.#rows * FLAGS_PER_ROW))) return;
     const flags = new Uint8Array(size);
     if (flag === 0) flags.fill(1);
     for (let i = 0; i < count; i++) {

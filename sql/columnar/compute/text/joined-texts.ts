@@ -74,7 +74,7 @@ export class JoinedTexts extends TextPlaces {
     if (run !== this.#own[list]) {
       const moved = new TextRun(start + run.first, run.stored ?? run, run.stored !== undefined);
       // A shared dictionary may have grown since the query began.
-      moved.count = Math.min(moved.count, this.starts[list + 1]! - moved.first);
+      moved.count = Math.min(run.count, this.starts[list + 1]! - moved.first);
       this.#own[list] = run;
       this.#moved[list] = moved;
     }

@@ -1,0 +1,20 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type ColumnInfo, fieldTypes } from '../../../engine/index.ts';
+import { JoinedTexts, TextConstant } from '../../../sql/columnar/compute/text/joined-texts.ts';
+import { TextColumn } from '../../../sql/columnar/compute/text/text-column.ts';
+import { Dictionary } from '../../../tikv-lite/index.ts';
+
+test('a dictionary that grows during the query does not reach into the next list, at any depth', () => {
+  const dictionary = new Dictionary();
+  for (const text of ['a', 'b']) dictionary.codeOf(text);
+  const column = new TextColumn({ id: 1, type: fieldTypes.varchar(9) } as ColumnInfo, [], dictionary, true);
+  const inner = new JoinedTexts([
+    { texts: column, extent: 2 },
+    { texts: new TextConstant('else'), extent: 1 },
+  ]);
+  const outer = new JoinedTexts([{ texts: inner, extent: 3 }]);
+  dictionary.codeOf('later');
+  assert.equal(outer.runOf(0).count, 2);
+  assert.equal(outer.at(2), 'else');
+});
