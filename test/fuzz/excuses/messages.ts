@@ -87,14 +87,16 @@ const RULES: readonly MessageRule[] = [
   },
   {
     kind: 'non-numeric-string',
-    covers: (message, side, { isShrunk, sql, subexpressions }) => {
+    covers: (message, side, { isShrunk, sql, ours, subexpressions }) => {
       const text = truncatedNumber(message);
       if (!isShrunk || text === undefined) return isShrunk && side === 'theirs' && message === NO_DECIMAL;
       if (side === 'ours' || text === '') return true;
-      // MySQL converts the literals of a condition before it reads a row.
-      const isLiteral = / (WHERE|ON|HAVING) /.test(sql) && subexpressions.some((one) => one.sql === `'${text}'`);
+      // MySQL converts the literals of a condition or an IN list before it reads a row.
+      const isLiteral = / (WHERE|ON|HAVING|IN) /.test(sql) && subexpressions.some((one) => one.sql === `'${text}'`);
       return (
         isLiteral ||
+        // It also converts the left operand of ALL and ANY if the subquery has no row to compare it with.
+        (ours === 'none' && / [<>]=? (ALL|ANY) \(SELECT /.test(sql)) ||
         subexpressions.some(({ shape, type }) => /^(MIN|MAX|IF|NULLIF)\(|^CASE /.test(shape) && type === 'VARCHAR')
       );
     },
