@@ -20,7 +20,7 @@ export const EXCEPTIONS: readonly Exception[] = [
   // Estimates and access methods are each optimizer's own. Percona's tools rely on `key` and `key_len`, which must agree.
   { pattern: /^EXPLAIN SELECT /, ignores: ['type', 'rows', 'filtered', 'Extra'] },
   // Each server refreshes its estimate in the background, at a time of its own.
-  { pattern: /^SHOW INDEX FROM `interwiki`$/, ignores: ['Cardinality'] },
+  { pattern: /^SHOW INDEX FROM `\w+`$/, ignores: ['Cardinality'] },
   // MediaWiki picks a job at a random offset. Without ORDER BY, the index that a server uses decides which one that is.
   { pattern: /^SELECT job_id,\S+ FROM `job` WHERE job_cmd = \? AND job_token = \? LIMIT \d+,1$/, ignores: 'rows' },
   // MediaWiki's search index uses MyISAM, which counts two rows when a row replaces an equal one. InnoDB counts one.
