@@ -89,7 +89,11 @@ async function start(
 }
 
 const COMMON = {
-  needs: { tools: ['mariadbd', 'mariadb-install-db'], debian: ['mariadb-server-core'], prepare: [] },
+  needs: {
+    tools: ['mariadbd', 'mariadb-install-db'],
+    debian: ['mariadb-server-core', 'mariadb-client-core'],
+    prepare: [],
+  },
   comparesDefinitions: false,
 } as const;
 

@@ -87,7 +87,8 @@ export async function startShoalCluster(): Promise<TestServer> {
 }
 
 async function startMariaDb(): Promise<TestServer> {
-  const missing = install('mariadb-install-db', 'mariadb-server-core');
+  const missing =
+    install('mariadb-install-db', 'mariadb-server-core') ?? install('my_print_defaults', 'mariadb-client-core');
   if (missing !== undefined) throw new Error(missing);
   const folder = mkdtempSync(join(tmpdir(), 'shoal-mariadb-'));
   const common = ['--no-defaults', `--datadir=${join(folder, 'data')}`, '--user=root', '--innodb-log-file-size=16M'];
