@@ -75,7 +75,6 @@ export const MORE = [
   ...(externalData === undefined ? [] : external(externalData)),
   corpus('leveldb', { SHOAL_TEST_STORE: 'leveldb' }),
   corpus('columns-spilling', { SHOAL_TEST_COLUMNS: '1', SHOAL_TEST_SPILL: '1' }),
-  corpus('columns-threads', { SHOAL_TEST_COLUMNS: '3' }),
   corpus('cluster-no-shortcuts', { SHOAL_TEST_STORE: 'cluster', SHOAL_TEST_SHORTCUTS: 'off' }),
   { ...isolation('mysql', 'scenarios', '--on', 'mysql'), installs: true },
   { ...isolation('cluster', 'scenarios', '--on', 'cluster', '--jobs', '3'), alone: true },

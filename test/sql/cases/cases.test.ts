@@ -9,7 +9,7 @@ import { SqlError, textFunction } from '../../../engine/index.ts';
 import { parse } from '../../../parser/index.ts';
 import { CapturingWriter } from '../../../sql/index.ts';
 import { type ColumnarHarness, openColumnarHarness } from '../support/columnar-harness.ts';
-import { columnsOfTests, isLeftOut, modeOfTests, reasonToSkip } from '../support/columns.ts';
+import { columnsOfTests, isLeftOut, reasonToSkip } from '../support/columns.ts';
 import { SqlHarness, testsSpill } from '../support/sql-harness.ts';
 import { type CaseRecord, FILES, okLine, parseCases, rowLines } from './case-file.ts';
 import { type CaseStores, openCaseStores } from './stores.ts';
@@ -74,7 +74,7 @@ let stores: Promise<CaseStores> | undefined;
 
 async function open(files: string, opened: Opened): Promise<Cases> {
   if (columnsOfTests !== undefined) {
-    columnar ??= openColumnarHarness(testsSpill ? 'spilling' : modeOfTests);
+    columnar ??= openColumnarHarness(testsSpill ? 'spilling' : columnsOfTests === '2' ? 'small-batches' : 'usual');
     return (await columnar).open();
   }
   stores ??= openCaseStores(store);

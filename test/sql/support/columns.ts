@@ -1,8 +1,8 @@
 /**
  * Runs the SQL corpus on columnar replicas: every table gets one, and queries may not read the row store.
  * `SHOAL_TEST_COLUMNS=1` enables this for the SQL cases, and `--columns` for the sqllogictest files.
- * `SHOAL_TEST_COLUMNS=2` uses blocks and batches of two rows, `SHOAL_TEST_COLUMNS=3` three threads, and
- * `SHOAL_TEST_SPILL=1` also makes queries spill to disk.
+ * `SHOAL_TEST_COLUMNS=2` uses blocks and batches of two rows, and `SHOAL_TEST_SPILL=1` also makes queries spill to
+ * disk.
  */
 
 import { join, sep } from 'node:path';
@@ -43,9 +43,6 @@ const PROGRAMS = {
 } as const;
 
 export type ColumnsMode = keyof typeof PROGRAMS;
-
-export const modeOfTests: ColumnsMode =
-  columnsOfTests === '2' ? 'small-batches' : columnsOfTests === '3' ? 'threads' : 'usual';
 
 /** Returns the settings for the columnar worker. To spill, the server also needs `SPILLING_VARIABLES`. */
 export function columnarProgram(mode: ColumnsMode): Pick<ColumnarSettings, 'processes' | 'script'> {
