@@ -32,7 +32,8 @@ if (files.length === 0) {
   process.exit(1);
 }
 
-const MAX_FILES_PER_PROCESS = 45;
+/** Medium tests take longer, so fewer of them share a process and its timeout. */
+const MAX_FILES_PER_PROCESS = wanted === 'medium' ? 6 : 45;
 /**
  * The timeout for all tests of one process. A failing test may leave a handle open, which would keep the process alive
  * forever.
