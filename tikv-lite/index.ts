@@ -63,6 +63,7 @@ export {
   dateOrigin,
   fromInteger,
   fromNumber,
+  hasUnsignedLimbs,
   type NumberForm,
   numberFormOf,
   toInteger,

@@ -7,7 +7,7 @@
  * timestamp (`resolvedTs`) has passed them. After any error, the table must be discarded.
  */
 
-import { type ColumnId, earlierTs, type Ts } from '../../base/index.ts';
+import { type ColumnId, earlierTs, lowerBound, type Ts } from '../../base/index.ts';
 import {
   type ColumnInfo,
   type Datum,
@@ -395,16 +395,6 @@ export class ColumnTable {
 
 function stateOf({ id, visible }: Identity, contents: BlockContents, removals: Removals): BlockState {
   return { id, contents, removed: removals.snapshot, visible };
-}
-
-function lowerBound(keys: readonly string[], key: string): number {
-  let low = 0;
-  for (let high = keys.length; low < high; ) {
-    const middle = (low + high) >>> 1;
-    if (keys[middle]! < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 /** Returns the greatest column id in the row. */

@@ -8,7 +8,15 @@ import { ensureCapacity } from './array-growth.ts';
 import { BlockDictionary, type Dictionary, entryAt, type TextEntries } from './dictionary.ts';
 import { limbCountOf, readLimbs, resizedLimbs, writeLimbs } from './limbs.ts';
 import { BLOCK_ROWS, PACK_ROWS } from './limits.ts';
-import { fromInteger, fromNumber, type NumberForm, numberFormOf, toInteger, toNumber } from './number-form.ts';
+import {
+  fromInteger,
+  fromNumber,
+  hasUnsignedLimbs,
+  type NumberForm,
+  numberFormOf,
+  toInteger,
+  toNumber,
+} from './number-form.ts';
 import { storedBytes } from './value-size.ts';
 
 /** The values of a column, indexed by row within the block. */
@@ -157,7 +165,7 @@ export class Column {
     const values = valuesIn(part, undefined, 0, length);
     if (part.kind === 'codes') this.#part = noTexts('ascii');
     else if (part.kind === 'numbers' && toInteger(part.form, value) !== undefined) {
-      this.#part = noLimbs(part.form, part.form.kind === 'int' && (this.type.unsigned || this.type.class === 'set'));
+      this.#part = noLimbs(part.form, hasUnsignedLimbs(this.type));
     } else this.#part = { kind: 'values', values: [] };
     this.#length = 0;
     this.append(values);

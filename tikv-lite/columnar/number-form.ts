@@ -138,3 +138,8 @@ export function fromInteger(form: NumberForm): (integer: number | bigint) => Dat
     return new DateTime(Number((integer + origin) / day), Number((integer + origin) % day) * unit);
   };
 }
+
+/** Returns whether the most significant limb of the type's wide values has no sign. */
+export function hasUnsignedLimbs(type: FieldType): boolean {
+  return numberFormOf(type)?.kind === 'int' && (type.unsigned || type.class === 'set');
+}

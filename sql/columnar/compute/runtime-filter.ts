@@ -6,14 +6,12 @@
  */
 
 import type { ColumnInfo } from '../../../engine/index.ts';
-import { type BlockView, type ColumnPart, NO_TEXT } from '../../../tikv-lite/index.ts';
+import { type BlockView, type ColumnPart, hasUnsignedLimbs, NO_TEXT } from '../../../tikv-lite/index.ts';
 import type { ColumnPredicate } from './column-predicates.ts';
 import { chooseBetween, chooseFlagged, keepBetween, keepFlagged } from './selection.ts';
 
-/** A filter on one column. */
-type ColumnFilter = {
-  readonly column: ColumnInfo;
-} /** With `limbCount`, it tests the most significant limb of the blocks that have this many. */ & (
+/** A filter on one column. With `limbCount`, it tests the most significant limb of the blocks that have this many. */
+type ColumnFilter = { readonly column: ColumnInfo } & (
   | { readonly kind: 'between'; least: number; greatest: number; readonly limbCount?: number }
   | { readonly kind: 'flags'; readonly first: number; readonly flags: Uint8Array; readonly of: ColumnPart['kind'] }
 );
@@ -97,7 +95,7 @@ export class RuntimeFilter {
   #addWideRange({ column, low, high }: Extract<ColumnPredicate, { kind: 'range' }>): void {
     const summaries = this.#blocks.map((block) => block.summary(column.id));
     for (const limbCount of new Set(summaries.flatMap((one) => (one?.kind === 'wide' ? [one.limbCount] : [])))) {
-      const [lowest, highest] = isUnsigned(column) ? [0, 2 ** 32 - 1] : [MIN_INT32, MAX_INT32];
+      const [lowest, highest] = hasUnsignedLimbs(column.type) ? [0, 2 ** 32 - 1] : [MIN_INT32, MAX_INT32];
       // The numbers are rounded, so the neighbouring limbs pass too.
       const unit = 2 ** (32 * (limbCount - 1));
       const least = Math.max(lowest, Math.floor(low.number / unit) - 1);
@@ -156,10 +154,6 @@ export class RuntimeFilter {
       .sort((one, other) => one.share - other.share)
       .map(({ filter }) => filter);
   }
-}
-
-function isUnsigned({ type }: ColumnInfo): boolean {
-  return type.class === 'set' || (type.class === 'int' && type.unsigned);
 }
 
 /** Returns undefined if the block lacks the column or stores it in another encoding. */

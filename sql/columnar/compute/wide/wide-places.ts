@@ -5,6 +5,7 @@ import {
   type BlockView,
   type ColumnPart,
   fromInteger,
+  hasUnsignedLimbs,
   limbCountOf,
   type NumberForm,
   numberFormOf,
@@ -180,7 +181,7 @@ export function wideReader(column: ColumnInfo, blocks: readonly BlockView[]): Co
   const value = parts.length < all.length ? (column.originDefault ?? null) : null;
   const missing = value === null ? 0 : toInteger(form, value);
   if (missing === undefined) return undefined;
-  const isUnsigned = form.kind === 'int' && (column.type.unsigned || column.type.class === 'set');
+  const isUnsigned = hasUnsignedLimbs(column.type);
   const counts = parts.map((part) => (part.kind === 'wide' ? part.limbCount : 2));
   const limbCount = form.kind === 'int' ? 2 : Math.max(limbCountOf(missing), ...counts);
   const values = new WideColumn({ form, limbCount, isUnsigned }, column, blocks, missing);
