@@ -3,7 +3,7 @@
  * serve only as sources, replicas or clients of Shoal. All are conda-forge's builds.
  */
 
-import { spawn, spawnSync } from 'node:child_process';
+import { execFileSync, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { cpSync, existsSync, mkdtempSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -18,6 +18,7 @@ export type MySqlVersion = keyof typeof RELEASES;
 
 const START_TIMEOUT_MS = 4 * 60 * 1000;
 const POLL_INTERVAL_MS = 100;
+const ZONE_FILES = '/usr/share/zoneinfo';
 
 /** conda-forge's build defaults to utf8mb3, unlike MySQL's own builds. */
 const SERVER_OPTIONS = [
@@ -41,6 +42,10 @@ export interface MySqlSettings {
   readonly version?: MySqlVersion;
   /** A free port is chosen by default. */
   readonly port?: number;
+  /** The server's system time zone, such as `Europe/Berlin`. The default is that of this process. */
+  readonly systemTimeZone?: string;
+  /** Named zones to load into the time zone tables, which are otherwise empty. */
+  readonly timeZones?: readonly string[];
 }
 
 function installation(version: MySqlVersion): string {
@@ -81,12 +86,25 @@ async function acceptsConnections(url: string): Promise<boolean> {
   }
 }
 
+async function loadTimeZones(url: string, zones: readonly string[], version: MySqlVersion): Promise<void> {
+  const program = mySqlProgram('mysql_tzinfo_to_sql', version);
+  const connection = await createConnection({ uri: `${url}/mysql`, multipleStatements: true });
+  try {
+    await connection.query('SET sql_log_bin = 0');
+    for (const zone of zones)
+      await connection.query(execFileSync(program, [join(ZONE_FILES, zone), zone], { encoding: 'utf8' }));
+    await connection.query('FLUSH LOCAL ENGINE LOGS');
+  } finally {
+    await connection.end();
+  }
+}
+
 /**
  * Starts a new, empty server. `options` are passed to mysqld. The binary log is off unless they include `--log-bin`. Statements can
  * read and write files in the temporary directory only.
  */
 export async function startMySql(options: readonly string[] = [], settings: MySqlSettings = {}): Promise<MySqlServer> {
-  const { version = '8.0' } = settings;
+  const { version = '8.0', systemTimeZone, timeZones } = settings;
   const empty = emptyDataDirectory(version);
   const folder = mkdtempSync(join(tmpdir(), 'shoal-mysql-'));
   const [data, log] = [join(folder, 'data'), join(folder, 'error.log')];
@@ -102,7 +120,8 @@ export async function startMySql(options: readonly string[] = [], settings: MySq
     '--innodb-flush-log-at-trx-commit=0',
   ];
   const args = ['--no-defaults', ...SERVER_OPTIONS, ...files, ...network, ...forTests, ...options];
-  const launch = () => spawn(mySqlProgram('mysqld', version), args, { stdio: 'ignore' });
+  const env = systemTimeZone === undefined ? process.env : { ...process.env, TZ: systemTimeZone };
+  const launch = () => spawn(mySqlProgram('mysqld', version), args, { stdio: 'ignore', env });
   let child = launch();
   let exited = once(child, 'exit');
   // The data is thrown away, so a clean shutdown would only take time.
@@ -135,5 +154,6 @@ export async function startMySql(options: readonly string[] = [], settings: MySq
     await untilReady();
   };
   await untilReady();
+  if (timeZones !== undefined) await loadTimeZones(url, timeZones, version);
   return { port, url, stop, restart };
 }
