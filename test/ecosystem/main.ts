@@ -9,6 +9,7 @@
  * - `replica`: a MySQL replica
  * - `sources`: Shoal as a replica of MySQL, MariaDB and Shoal
  * - `migrate`: moving in from a running MySQL, and back
+ * - `copies`: replicas, restores and migrations of random schemas
  * - `flight`: Arrow Flight SQL clients
  * - `s3`: backups to an object store
  * - `tpch`, `tpcds`: the results of analytical queries compared with DuckDB
@@ -27,6 +28,7 @@ import { runAlerts } from './alerts/run-alerts.ts';
 import { runApps } from './apps/run-apps.ts';
 import { runCdc } from './cdc/run-cdc.ts';
 import { runClients } from './clients/run-clients.ts';
+import { runCopies } from './copies/run-copies.ts';
 import { runDumps } from './dumps/run-dumps.ts';
 import { runFlight } from './flight/run-flight.ts';
 import { runKubernetes } from './kubernetes/run-kubernetes.ts';
@@ -100,6 +102,7 @@ const others: Readonly<Record<string, (args: readonly string[]) => Promise<numbe
   replica: runReplica,
   sources: runSources,
   migrate: runMigrate,
+  copies: runCopies,
   flight: runFlight,
   s3: runS3,
   tpcds: runTpcds,

@@ -1,7 +1,7 @@
 /** A real MySQL 8.0 that replicates from a server under test, and the comparison of the two. */
 
 import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
-import { type MySqlServer, startMySql } from '../../support/mysql-server.ts';
+import { type MySqlServer, type MySqlSettings, startMySql } from '../../support/mysql-server.ts';
 import { skipWhatWas } from '../cdc/mysql-replica.ts';
 
 const OPTIONS = [
@@ -34,7 +34,7 @@ async function linesOf(connection: Connection, sql: string): Promise<string[]> {
   return (rows as unknown[]).map((row) => JSON.stringify(row).replace(SOURCE_CLAUSES, '')).sort();
 }
 
-function catalogQueries(database: string): readonly string[] {
+export function catalogQueries(database: string): readonly string[] {
   const from = (table: string, column: string): string =>
     `FROM information_schema.${table} WHERE ${column} = ${mysql.escape(database)}`;
   return [
@@ -61,8 +61,8 @@ export class AttachedReplica {
   }
 
   /** Follows everything that the source commits from now on. */
-  static async start(sourcePort: number): Promise<AttachedReplica> {
-    const server = await startMySql(OPTIONS);
+  static async start(sourcePort: number, settings: MySqlSettings = {}): Promise<AttachedReplica> {
+    const server = await startMySql(OPTIONS, settings);
     const [source, own] = [await connect(sourcePort), await connect(server.port)];
     for (const connection of [source, own]) await connection.query("SET time_zone = '+00:00'");
     const replica = new AttachedReplica(server, sourcePort, source, own);

@@ -20,7 +20,7 @@ const ZONES = ['SYSTEM', '+09:00', '-03:30'];
 const VARIANTS = ['COMMENT "plain"', 'DROP PRIMARY KEY', 'ENGINE=MyISAM', 'PARTITION BY HASH (id) PARTITIONS 3'];
 
 /** Returns whether the source accepted the statement. */
-async function attempt(connection: Connection, sql: string): Promise<boolean> {
+export async function attempt(connection: Connection, sql: string): Promise<boolean> {
   try {
     await connection.query(sql);
     return true;

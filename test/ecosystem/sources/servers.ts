@@ -15,6 +15,8 @@ import { connect, eventually, firstRow } from './replica-pair.ts';
 export const SOURCES = ['mysql8', 'mysql84', 'mysql9', 'mariadb', 'shoal'] as const;
 export type SourceName = (typeof SOURCES)[number];
 
+type Environment = Readonly<Record<string, string>>;
+
 export interface TestServer {
   readonly port: number;
   /** Kills the process that runs the channel, or the source, and starts it again. */
@@ -25,7 +27,7 @@ export interface TestServer {
 }
 
 const MYSQL_VERSIONS = { mysql8: '8.0', mysql84: '8.4', mysql9: '9' } as const;
-const MYSQL_OPTIONS = [
+export const MYSQL_OPTIONS = [
   '--server-id=3200',
   '--log-bin=binlog',
   '--gtid-mode=ON',
@@ -43,15 +45,15 @@ export async function startSource(name: SourceName): Promise<TestServer> {
   return { port, crash: restart, stop };
 }
 
-export async function startShoal(): Promise<TestServer> {
+export async function startShoal(environment: Environment = {}): Promise<TestServer> {
   const dataDirectory = mkdtempSync(join(tmpdir(), 'shoal-sources-'));
   const [sqlPort = 0] = await freePorts(1);
-  let server = await startServer({ dataDirectory, sqlPort });
+  let server = await startServer({ dataDirectory, sqlPort, environment });
   return {
     port: sqlPort,
     crash: async () => {
       await server.kill();
-      server = await startServer({ dataDirectory, sqlPort });
+      server = await startServer({ dataDirectory, sqlPort, environment });
     },
     stop: async () => {
       await server.stop();
@@ -61,8 +63,8 @@ export async function startShoal(): Promise<TestServer> {
 }
 
 /** Clients use the first of two gateways, so a channel starts there. */
-export async function startShoalCluster(): Promise<TestServer> {
-  const cluster = await startCluster({ stores: 1, gateways: 2, binlogs: 1 });
+export async function startShoalCluster(environment: Environment = {}): Promise<TestServer> {
+  const cluster = await startCluster({ stores: 1, gateways: 2, binlogs: 1, environment });
   const [first, second] = cluster.gateways;
   if (first === undefined || second === undefined) throw new Error('the cluster lacks a gateway');
   const connection = await connect(first.port);

@@ -1,0 +1,57 @@
+/** Reads the definitions and rows of one database, as the results of queries that every copy must answer alike. */
+
+import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
+import type { Portrait } from '../dumps/portrait.ts';
+import { catalogQueries } from '../replica/attached-replica.ts';
+
+/**
+ * The counter of a copy depends on the ids that the source has wasted. MySQL names a column's character set or not,
+ * depending on how the column was defined.
+ */
+const INCIDENTAL = / AUTO_INCREMENT=\d+| CHARACTER SET \w+(?= COLLATE)/g;
+
+/** MySQL shows these members as question marks. The rows are compared with their real text. */
+const EMOJI_MEMBERS = "'👍','👎'";
+
+async function rowsOf(connection: Connection, sql: string): Promise<RowDataPacket[]> {
+  return (await connection.query<RowDataPacket[]>(sql))[0];
+}
+
+async function tablesOf(connection: Connection, database: string): Promise<readonly string[]> {
+  const rows = await rowsOf(connection, `SHOW FULL TABLES FROM ${database} WHERE Table_type = 'BASE TABLE'`);
+  return rows.map((row) => `${database}.${Object.values(row)[0]}`);
+}
+
+/** Returns an expression that shows a value exactly, as printable text. */
+function exactValue({ Field: name, Type: type }: RowDataPacket): string {
+  const column = mysql.escapeId(name);
+  if (/^(float|double)/.test(type)) return `${column} + 0e0`;
+  return /^bit|binary|blob|geometry/.test(type) ? `HEX(${column})` : column;
+}
+
+/** The queries name invisible columns too. They avoid indexes, which may hold values from another time zone. */
+export async function contentQueries(source: Connection, database: string): Promise<readonly string[]> {
+  const queries = [...catalogQueries(database)];
+  for (const table of await tablesOf(source, database)) {
+    const values = (await rowsOf(source, `SHOW COLUMNS FROM ${table}`)).map(exactValue);
+    queries.push(`SHOW CREATE TABLE ${table}`, `SELECT ${values.join(', ')} FROM ${table} USE INDEX ()`);
+  }
+  return queries;
+}
+
+export async function readContents(connection: Connection, queries: Iterable<string>): Promise<Portrait> {
+  const contents = new Map<string, string>();
+  await connection.query("SET time_zone = '+00:00'");
+  for (const sql of queries) {
+    const [rows] = await connection.query({ sql, rowsAsArray: true, typeCast: (field) => field.string('utf8') });
+    const lines = (rows as (string | null)[][]).map((row) => row.map((value) => value ?? '\\N').join('|'));
+    contents.set(sql, lines.sort().join('\n').replace(INCIDENTAL, '').replaceAll(EMOJI_MEMBERS, "'?','?'"));
+  }
+  return contents;
+}
+
+/** Throws if an index of a Shoal server disagrees with its table. `zone` is that of the session that wrote it. */
+export async function checkIndexes(connection: Connection, database: string, zone: string): Promise<void> {
+  await connection.query('SET time_zone = ?', [zone]);
+  await connection.query(`ADMIN CHECK TABLE ${(await tablesOf(connection, database)).join(', ')}`);
+}

@@ -1,0 +1,110 @@
+/** Runs the random statements of one seed on a source. Whatever the source accepts, its copies must reproduce. */
+
+import type { Connection } from 'mysql2/promise';
+import { drawCollation, setStatement } from '../../fuzz/conditions.ts';
+import { connect } from '../replica/attached-replica.ts';
+import { attempt } from '../replica/random-changes.ts';
+import { drawRowChanges, intoValues, linkRows } from './row-changes.ts';
+import { RandomSchema, type Step } from './schema.ts';
+import { drawSchemaChange } from './schema-changes.ts';
+
+const FIRST_ROWS = 12;
+const MAX_REFUSED_TABLES = 50;
+const STEPS_BEFORE_SNAPSHOT = 6;
+const STEPS_AFTER_SNAPSHOT = 24;
+const STEPS_PER_DDL = 5;
+
+export type SourceKind = 'Shoal' | 'MySQL';
+
+/** A session has one of these settings. On Shoal, strict compatibility refuses the DDL that MySQL cannot follow. */
+const SOURCE_SETTINGS: Readonly<Record<SourceKind, readonly string[]>> = {
+  Shoal: ['shoal_strict_compatibility = ON'],
+  MySQL: [
+    'binlog_rows_query_log_events = ON',
+    'binlog_row_value_options = PARTIAL_JSON',
+    'binlog_transaction_compression = ON',
+    'sql_generate_invisible_primary_key = ON',
+  ],
+};
+
+export class Workload {
+  readonly seed: number;
+  readonly schema: RandomSchema;
+  /** The statements that the source has accepted. */
+  readonly accepted: string[] = [];
+  refused = 0;
+  readonly #settings: string;
+
+  constructor(seed: number, systemZone: string, source: SourceKind) {
+    this.seed = seed;
+    this.schema = new RandomSchema(seed, systemZone);
+    const { choices, conditions } = this.schema;
+    const image = choices.of(['FULL', 'FULL', 'MINIMAL', 'NOBLOB']);
+    this.#settings = `${setStatement(conditions)}, binlog_row_image = '${image}', ${choices.of(SOURCE_SETTINGS[source])}`;
+  }
+
+  /** Creates and fills the database. This part reaches a restore or a migration through the snapshot. */
+  begin(port: number): Promise<void> {
+    const { schema } = this;
+    const { choices, database, tables } = schema;
+    return this.#inSession(
+      port,
+      [`CREATE DATABASE ${database} COLLATE ${drawCollation(choices)}`],
+      async (connection) => {
+        for (const count = choices.between(2, 4); tables.length < count; ) {
+          if (this.refused > MAX_REFUSED_TABLES) throw new Error('the source refuses all tables');
+          await this.#run(connection, [schema.createTable()]);
+        }
+        const references = tables.flatMap((table) => table.references.map((column) => ({ table, column })));
+        await this.#run(connection, [
+          ...references.map(({ table, column }) => `ALTER TABLE ${table.name} ADD ${schema.foreignKey(column)}`),
+          ...[...tables, ...tables].map((table) => `INSERT IGNORE ${intoValues(schema, table, FIRST_ROWS / 2)}`),
+          ...references.map(({ table, column }) => linkRows(schema, table, column)),
+        ]);
+        await this.#change(connection, STEPS_BEFORE_SNAPSHOT);
+      },
+    );
+  }
+
+  /** Runs the part that reaches a restore or a migration through the binlog. */
+  finish(port: number): Promise<void> {
+    return this.#inSession(port, [], (connection) => this.#change(connection, STEPS_AFTER_SNAPSHOT));
+  }
+
+  async #inSession(
+    port: number,
+    first: readonly string[],
+    work: (connection: Connection) => Promise<void>,
+  ): Promise<void> {
+    const connection = await connect(port);
+    try {
+      for (const sql of [this.#settings, ...first, `USE ${this.schema.database}`]) {
+        await connection.query(sql);
+        this.accepted.push(sql);
+      }
+      await work(connection);
+    } finally {
+      connection.destroy();
+    }
+  }
+
+  async #change(connection: Connection, steps: number): Promise<void> {
+    const { schema } = this;
+    for (let i = 0; i < steps; i++) {
+      await this.#run(
+        connection,
+        schema.choices.once(STEPS_PER_DDL) ? drawSchemaChange(schema) : drawRowChanges(schema),
+      );
+    }
+  }
+
+  async #run(connection: Connection, steps: readonly (Step | string)[]): Promise<void> {
+    for (const step of steps) {
+      const { sql, onSuccess }: Step = typeof step === 'string' ? { sql: step } : step;
+      if (await attempt(connection, sql)) {
+        this.accepted.push(sql);
+        onSuccess?.();
+      } else this.refused++;
+    }
+  }
+}
