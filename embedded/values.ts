@@ -5,11 +5,13 @@
 
 import {
   canonicalInt,
-  DateTime,
+  type DateTime,
   type Datum,
   type FieldType,
   fieldTypes,
+  instantOf,
   type Json,
+  localTimeAt,
   type TimeZone,
   textFunction,
 } from '../engine/index.ts';
@@ -50,6 +52,7 @@ export function valueFunction(type: FieldType, zone: TimeZone): ToValue {
 function dateOf(value: DateTime, zone: TimeZone): Date {
   const { year, month, day } = value;
   if (month === 0 || day === 0) return new Date(Number.NaN);
+  if (value.repeatSeconds > 0) return new Date(Math.floor(instantOf(value, zone) / 1000));
   const midnight = new Date(0).setUTCFullYear(year, month - 1, day);
   return new Date(Math.floor(zone.toUtcMicros(midnight * 1000 + value.micros) / 1000));
 }
@@ -98,8 +101,7 @@ function objectParameter(value: object, zone: TimeZone): BoundParameter {
     return boundBytes(new Uint8Array(value as ArrayBuffer).slice());
   if (kind !== 'Date') return boundText(JSON.stringify(value, refuseOpaque));
   const micros = (value as Date).getTime() * 1000;
-  const local = Number.isNaN(micros) ? undefined : micros + zone.offsetSecondsAt(micros) * 1_000_000;
-  const date = local === undefined ? undefined : DateTime.fromEpochMicros(local);
+  const date = Number.isNaN(micros) ? undefined : localTimeAt(micros, zone);
   if (date === undefined) throw new ArgumentError('an invalid Date is not a valid SQL value; pass null for NULL');
   return { value: date, type: DATETIME };
 }

@@ -71,7 +71,7 @@ export {
   tableRange,
 } from './encoding/table-keys.ts';
 export { indexRanges, keyUnder, recordRanges, storedIds, tableRanges } from './encoding/table-ranges.ts';
-export { timestampFromUtc, timestampToUtc } from './encoding/time-zone-shift.ts';
+export { instantOf, isSkipped, localTimeAt, timestampFromUtc, timestampToUtc } from './encoding/time-zone-shift.ts';
 export { spatialErrors } from './errors/spatial-errors.ts';
 export { SqlError, type SqlWarning, StatementSuspended, type WarningLevel } from './errors/sql-error.ts';
 export { sqlErrors } from './errors/sql-errors.ts';
@@ -101,6 +101,7 @@ export type { AssignmentTarget } from './expression/assignment/site.ts';
 export { resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';
 export { castTo } from './expression/cast/implicit-cast.ts';
 export { textFunction, timeText } from './expression/cast/text-of.ts';
+export { localTimeOperand, timestampBound } from './expression/cast/timestamp-comparison.ts';
 export { coercibilityOf } from './expression/collation-aggregation.ts';
 export { type Comparator, comparatorOf, nullsFirst, sortComparatorOf } from './expression/compare.ts';
 export {
@@ -313,8 +314,7 @@ export {
   timeFromNumber,
   timeToNumber,
 } from './types/time-value.ts';
-export type { TimeZone } from './types/time-zone.ts';
-export { findTimeZone } from './types/time-zone.ts';
+export { findTimeZone, type TimeZone, UTC } from './types/time-zone.ts';
 export type { Batch, Vector } from './vector/batch.ts';
 export {
   batchBytes,

@@ -325,10 +325,14 @@ function decodeDecimals(reader: SectionReader, isLong: boolean): Datum[] {
 function encodeDateTimes(values: readonly (DateTime | null)[], writer: SectionWriter): void {
   writer.form(DATE_TIMES);
   writer.section(Int32Array.from(values, (value) => value?.date ?? -1));
+  writer.section(Int32Array.from(values, (value) => value?.repeatSeconds ?? 0));
   writer.section(Float64Array.from(values, (value) => value?.micros ?? 0));
 }
 
 function decodeDateTimes(reader: SectionReader): Datum[] {
   const dates = reader.int32();
-  return Array.from(reader.float64(), (micros, i) => (dates[i] === -1 ? null : new DateTime(dates[i]!, micros)));
+  const repeatSeconds = reader.int32();
+  return Array.from(reader.float64(), (micros, i) =>
+    dates[i] === -1 ? null : new DateTime(dates[i]!, micros, repeatSeconds[i]),
+  );
 }

@@ -26,6 +26,7 @@ export function comparatorOf(type: FieldType): Comparator {
     case 'bytes':
       return (left, right) => compareBytes(left as Uint8Array, right as Uint8Array);
     case 'datetime':
+      if (type.name === 'timestamp') return (left, right) => (left as DateTime).compareInstant(right as DateTime);
       return (left, right) => (left as DateTime).compare(right as DateTime);
     case 'json':
       return (left, right) => compareJson((left as Json).root, (right as Json).root);

@@ -27,6 +27,8 @@ export interface ResolveOptions {
   readonly divPrecisionIncrement: number;
   /** group_concat_max_len in characters. The default is 1024. */
   readonly groupConcatMaxLength?: number;
+  /** True if the expression is only evaluated in a time zone whose offset never changes. */
+  readonly hasFixedTimeZone?: boolean;
   /** The default database, for the message "FUNCTION db.f does not exist". */
   readonly database: string | null;
 }

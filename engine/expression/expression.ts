@@ -26,6 +26,8 @@ export interface ColumnExpression {
   readonly coercibility?: Coercibility | undefined;
   /** The quoted name for error messages, such as `db`.`t`.`c`. */
   readonly source?: string | undefined;
+  /** Whether the column is a TIMESTAMP in a primary or unique key. See `cast/timestamp-comparison.ts`. */
+  readonly isUniqueTimestamp?: boolean | undefined;
 }
 
 export interface ConstantExpression {

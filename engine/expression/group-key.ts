@@ -29,6 +29,7 @@ export function groupKeyOf(type: FieldType): (value: Datum) => GroupKey {
     case 'bytes':
       return (value) => binaryStringOf(value as Uint8Array);
     case 'datetime':
+      if (type.name === 'timestamp') return (value) => timestampKey(value as DateTime);
       return (value) => datetimeKey(value as DateTime);
     case 'json':
       return (value) => jsonGroupKey((value as Json).root);
@@ -41,6 +42,10 @@ export function groupKeyOf(type: FieldType): (value: Datum) => GroupKey {
 function datetimeKey(value: DateTime): GroupKey {
   const { date, micros } = value;
   return micros % 1_000_000 === 0 ? date * 86_400 + micros / 1_000_000 : `${date}.${micros}`;
+}
+
+function timestampKey(value: DateTime): GroupKey {
+  return value.repeatSeconds === 0 ? datetimeKey(value) : `${value.date}+${value.micros}`;
 }
 
 /** The capacity of the key cache in `textKey`. After this many misses, a cache with a low hit rate is bypassed. */

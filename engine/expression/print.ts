@@ -52,6 +52,7 @@ export function printExpression(expression: Expression, isWhole = false): string
 function printCall({ name, args, type }: CallExpression, isWhole: boolean): string {
   const printed = args.map((arg) => printExpression(arg, isWhole));
   if (name === 'cast' || name === 'to decimal' || name === 'to charset') return printed[0]!;
+  if (name === 'earliest timestamp' || name === 'latest timestamp') return printed[0]!;
   if (name === 'unary -') return `-(${printed[0]})`;
   if (args.length === 2 && INFIX.has(name)) {
     return `(${printed[0]} ${name === 'div' ? 'DIV' : name} ${printed[1]})`;

@@ -4,6 +4,7 @@ import { castFunction, jsonTruthFunction, toDecimalFunction, toJsonFunction } fr
 import { explicitCastFunctions } from './cast/explicit-cast.ts';
 import { losslessCastFunction } from './cast/lossless-cast.ts';
 import { operandCastFunctions } from './cast/operand-cast.ts';
+import { timestampBoundFunctions } from './cast/timestamp-comparison.ts';
 import type { FunctionDefinition } from './definition.ts';
 import type { Expression } from './expression.ts';
 import { DEPENDS_ON_SETTINGS, type FunctionTraits } from './function-traits.ts';
@@ -46,6 +47,7 @@ for (const definition of [
   jsonTruthFunction,
   ...explicitCastFunctions,
   ...operandCastFunctions,
+  ...timestampBoundFunctions,
   ...arithmeticFunctions,
   ...comparisonFunctions,
   ...logicFunctions,

@@ -105,9 +105,11 @@ export class KeyOrder {
       case 'decimal':
         fill(heads, values, (value) => decimalHead(value as Decimal));
         break;
-      case 'datetime':
-        fill(heads, values, (value) => dateTimeHead(value as DateTime));
+      case 'datetime': {
+        const headOf = type.name === 'timestamp' ? timestampHead : dateTimeHead;
+        fill(heads, values, (value) => headOf(value as DateTime));
         break;
+      }
       case 'bytes':
         fill(heads, values, (value) => bytesHead(value as Uint8Array));
         break;
@@ -248,6 +250,11 @@ function decimalHead(value: Decimal): number {
 
 function dateTimeHead({ date, micros }: DateTime): number {
   return date * SECONDS_PER_DAY + micros / MICROS_PER_SECOND;
+}
+
+/** The values of a repeated period tie with its end, and the comparator orders them. */
+function timestampHead(value: DateTime): number {
+  return dateTimeHead(value.repeatSeconds === 0 ? value : value.repeatEnd());
 }
 
 function bytesHead(value: Uint8Array): number {

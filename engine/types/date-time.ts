@@ -3,7 +3,7 @@
  * zero or have zero parts (0000-00-00, 2020-02-00).
  *
  * The calendar is proleptic Gregorian, with years from 0 to 9999. A value has no time zone; a TIMESTAMP is converted
- * when it is written to or read from a row.
+ * when it is written to or read from a row. A local time that occurs twice keeps its instant through `repeatSeconds`.
  */
 
 export const MICROS_PER_SECOND = 1_000_000;
@@ -24,10 +24,16 @@ export class DateTime {
   readonly date: number;
   /** Microseconds since midnight, 0–86 399 999 999. */
   readonly micros: number;
+  /**
+   * Positive for the second occurrence of a local time after the clocks were set back, and otherwise 0. It counts the
+   * seconds from the value's whole second to the end of the repeated period, which orders instants without their zone.
+   */
+  readonly repeatSeconds: number;
 
-  constructor(date: number, micros: number) {
+  constructor(date: number, micros: number, repeatSeconds = 0) {
     this.date = date;
     this.micros = micros;
+    this.repeatSeconds = repeatSeconds;
   }
 
   static readonly zero = new DateTime(0, 0);
@@ -110,18 +116,40 @@ export class DateTime {
     return (this.dayNumber - EPOCH_DAY_NUMBER) * MICROS_PER_DAY + this.micros;
   }
 
-  /** Returns a negative number, zero or a positive number. */
+  /** Compares the local times. Returns a negative number, zero or a positive number. */
   compare(other: DateTime): number {
     return this.date - other.date || this.micros - other.micros;
   }
 
+  /** Compares two times of one zone as instants: a repeated period follows the whole of its first occurrence. */
+  compareInstant(other: DateTime): number {
+    if ((this.repeatSeconds === 0) === (other.repeatSeconds === 0)) return this.compare(other);
+    if (this.repeatSeconds === 0) return -other.compareInstant(this);
+    return this.repeatEnd().compare(other) > 0 ? 1 : -1;
+  }
+
+  /** For a second occurrence, returns the first local time after the repeated period. */
+  repeatEnd(): DateTime {
+    return this.plus(0, this.repeatSeconds * MICROS_PER_SECOND - this.microsecond) ?? this;
+  }
+
+  /** The two occurrences of a local time are not equal. */
   equals(other: DateTime): boolean {
-    return this.date === other.date && this.micros === other.micros;
+    return this.date === other.date && this.micros === other.micros && this.repeatSeconds === other.repeatSeconds;
+  }
+
+  withRepeatSeconds(repeatSeconds: number): DateTime {
+    return repeatSeconds === this.repeatSeconds ? this : new DateTime(this.date, this.micros, repeatSeconds);
+  }
+
+  /** Returns the plain local time, which stands for its first occurrence. */
+  firstOccurrence(): DateTime {
+    return this.withRepeatSeconds(0);
   }
 
   /** Returns midnight of the same day. */
   dateOnly(): DateTime {
-    return this.micros === 0 ? this : new DateTime(this.date, 0);
+    return this.micros === 0 ? this.firstOccurrence() : new DateTime(this.date, 0);
   }
 
   withMicros(micros: number): DateTime {
@@ -131,15 +159,18 @@ export class DateTime {
   /** Rounds the fraction half up to `fsp` digits, carrying into the date; undefined past 9999-12-31. */
   roundTo(fsp: number): DateTime | undefined {
     const rounded = roundMicros(this.micros, fsp);
-    if (rounded < MICROS_PER_DAY) return rounded === this.micros ? this : new DateTime(this.date, rounded);
+    if (rounded === this.micros && rounded < MICROS_PER_DAY) return this;
+    const carry = rounded > this.micros && rounded % MICROS_PER_SECOND === 0 ? 1 : 0;
+    const repeatSeconds = Math.max(0, this.repeatSeconds - carry);
+    if (rounded < MICROS_PER_DAY) return new DateTime(this.date, rounded, repeatSeconds);
     if (this.hasZeroPart) return undefined;
-    return DateTime.fromDayNumber(this.dayNumber + 1, rounded - MICROS_PER_DAY);
+    return DateTime.fromDayNumber(this.dayNumber + 1, rounded - MICROS_PER_DAY)?.withRepeatSeconds(repeatSeconds);
   }
 
   truncateTo(fsp: number): DateTime {
     const unit = FRACTION_UNITS[fsp] ?? 1;
     const rest = this.micros % unit;
-    return rest === 0 ? this : new DateTime(this.date, this.micros - rest);
+    return rest === 0 ? this : new DateTime(this.date, this.micros - rest, this.repeatSeconds);
   }
 
   /** Adds days and microseconds. Returns undefined if the result is out of range or the date has zero parts. */

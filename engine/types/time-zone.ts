@@ -7,10 +7,16 @@ import { partitionPoint } from '../../base/index.ts';
 
 export interface TimeZone {
   readonly name: string;
+  /** True if the offset never changes, so that every local time occurs exactly once. */
+  readonly isFixed: boolean;
   /** Returns the offset in seconds east of UTC at an instant. */
   offsetSecondsAt(utcMicros: number): number;
   /** Converts a local time to UTC, both in microseconds since the epoch. Gaps and overlaps are resolved as in MySQL. */
   toUtcMicros(localMicros: number): number;
+  /** Returns the `DateTime.repeatSeconds` of the local time at an instant. */
+  repeatSecondsAt(utcMicros: number): number;
+  /** Returns whether any instant in the closed range has a local time that occurred before. */
+  repeatsBetween(fromUtcMicros: number, toUtcMicros: number): boolean;
 }
 
 const MICROS_PER_SECOND = 1_000_000;
@@ -20,6 +26,7 @@ const MAX_OFFSET_SECONDS = 14 * 3600;
 
 class FixedTimeZone implements TimeZone {
   readonly name: string;
+  readonly isFixed = true;
   readonly #seconds: number;
 
   constructor(name: string, seconds: number) {
@@ -34,18 +41,35 @@ class FixedTimeZone implements TimeZone {
   toUtcMicros(localMicros: number): number {
     return localMicros - this.#seconds * MICROS_PER_SECOND;
   }
+
+  repeatSecondsAt(): number {
+    return 0;
+  }
+
+  repeatsBetween(): boolean {
+    return false;
+  }
+}
+
+export const UTC: TimeZone = new FixedTimeZone('UTC', 0);
+
+export function fixedTimeZone(name: string, offsetSeconds: number): TimeZone {
+  return new FixedTimeZone(name, offsetSeconds);
 }
 
 interface Transition {
   /** The UTC second from which `offset` applies. */
   readonly from: number;
   readonly offset: number;
+  /** Until this UTC second, local times occur for the second time. It is `from` unless the clocks were set back. */
+  readonly repeatsUntil: number;
 }
 
 class NamedTimeZone implements TimeZone {
   readonly name: string;
+  readonly isFixed = false;
   readonly #format: Intl.DateTimeFormat;
-  /** The transitions in each period of YEAR_SECONDS. The first entry is the start of the period. */
+  /** The transitions in each period of YEAR_SECONDS. The first entry is a day before the period starts. */
   readonly #slices = new Map<number, readonly Transition[]>();
 
   constructor(name: string, format: Intl.DateTimeFormat) {
@@ -54,19 +78,35 @@ class NamedTimeZone implements TimeZone {
   }
 
   offsetSecondsAt(utcMicros: number): number {
+    return this.#transitionAt(Math.floor(utcMicros / MICROS_PER_SECOND)).offset;
+  }
+
+  repeatSecondsAt(utcMicros: number): number {
     const seconds = Math.floor(utcMicros / MICROS_PER_SECOND);
-    const slice = Math.floor(seconds / YEAR_SECONDS);
+    return Math.max(0, this.#transitionAt(seconds).repeatsUntil - seconds) | 0;
+  }
+
+  repeatsBetween(fromUtcMicros: number, toUtcMicros: number): boolean {
+    const first = Math.floor(fromUtcMicros / MICROS_PER_SECOND);
+    for (let seconds = Math.floor(toUtcMicros / MICROS_PER_SECOND); seconds >= first; ) {
+      const { from, repeatsUntil } = this.#transitionAt(seconds);
+      if (repeatsUntil > Math.max(from, first)) return true;
+      seconds = from - 1;
+    }
+    return false;
+  }
+
+  /** Returns the last transition that is not after the instant. */
+  #transitionAt(utcSeconds: number): Transition {
+    const slice = Math.floor(utcSeconds / YEAR_SECONDS);
     let transitions = this.#slices.get(slice);
     if (transitions === undefined) {
-      transitions = this.#findTransitions(slice * YEAR_SECONDS);
+      transitions = this.#findTransitions(slice * YEAR_SECONDS - DAY_SECONDS, (slice + 1) * YEAR_SECONDS);
       this.#slices.set(slice, transitions);
     }
-    let offset = 0;
-    for (const transition of transitions) {
-      if (transition.from > seconds) break;
-      offset = transition.offset;
-    }
-    return offset;
+    let at = transitions.length - 1;
+    while (transitions[at]!.from > utcSeconds) at--;
+    return transitions[at]!;
   }
 
   /**
@@ -87,15 +127,16 @@ class NamedTimeZone implements TimeZone {
     return seconds * MICROS_PER_SECOND;
   }
 
-  #findTransitions(start: number): readonly Transition[] {
-    const transitions: Transition[] = [{ from: start, offset: this.#ask(start) }];
+  #findTransitions(start: number, end: number): readonly Transition[] {
+    const transitions: Transition[] = [{ from: start, offset: this.#ask(start), repeatsUntil: start }];
     const step = 15 * DAY_SECONDS;
-    for (let from = start; from < start + YEAR_SECONDS; from += step) {
-      const to = Math.min(from + step, start + YEAR_SECONDS);
+    for (let from = start; from < end; from += step) {
+      const to = Math.min(from + step, end);
       const known = transitions.at(-1)?.offset ?? 0;
       if (this.#ask(to) === known) continue;
       const at = this.#bisect(from, to);
-      transitions.push({ from: at, offset: this.#ask(at) });
+      const offset = this.#ask(at);
+      transitions.push({ from: at, offset, repeatsUntil: at + Math.max(0, known - offset) });
     }
     return transitions;
   }
@@ -144,8 +185,9 @@ function namedZone(name: string): TimeZone | undefined {
       second: '2-digit',
     });
     return new NamedTimeZone(name, format);
-  } catch {
-    return undefined;
+  } catch (error) {
+    if (error instanceof RangeError) return undefined;
+    throw error;
   }
 }
 

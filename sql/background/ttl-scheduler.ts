@@ -257,7 +257,7 @@ export class TtlScheduler {
     const task = new Task(env, { priority: 'low' });
     const endMs = env.clock.monotonicMs() + SLICE_MS;
     let job = claimed;
-    await worker.resume(job);
+    await worker.configure(String(globals.get(requireVariable('time_zone'))));
     for (;;) {
       const scanRows = globals.number('tidb_ttl_scan_batch_size');
       const batches = await worker.scan(job, scanRows, globals.number('tidb_ttl_delete_batch_size'));

@@ -79,13 +79,13 @@ export class TtlWorker {
   }
 
   /**
-   * Computes the cutoff of a new job. DATE and DATETIME values are taken to be in `zone`. The job works in the zone's
-   * current offset, in which every TIMESTAMP has an unambiguous literal.
+   * Computes the cutoff of a new job. DATE and DATETIME values are taken to be in `zone`. The cutoff is recorded with
+   * the zone's current offset, so that it names one instant.
    */
   async cutoffIn(zone: TimeZone): Promise<Pick<TtlJob, 'cutoff' | 'zone'>> {
     const { ttl, column } = this.#table;
     const offset = offsetText(zone.offsetSecondsAt(this.#catalog.clock.nowMicros()));
-    await this.#configure(offset);
+    await this.configure(offset);
     const [row] = await resultOf(this.#session, `SELECT NOW(6) - INTERVAL ${ttl.interval} AS cutoff`);
     const cutoff = row?.['cutoff'];
     if (!(cutoff instanceof DateTime)) return { cutoff: EARLIEST, zone: offset };
@@ -95,13 +95,9 @@ export class TtlWorker {
     return { cutoff: (isEarlier ? local : cutoff).toString(6), zone: offset };
   }
 
-  async #configure(zone: string): Promise<void> {
-    await resultOf(this.#session, `${SETTINGS}, time_zone = '${zone}'`);
-  }
-
-  /** Call it before `scan` and `delete`. */
-  resume(job: TtlJob): Promise<void> {
-    return this.#configure(job.zone);
+  /** Sets the time zone in which triggers and generated columns are evaluated. Call it before `delete`. */
+  async configure(zone: string): Promise<void> {
+    await resultOf(this.#session, `${SETTINGS}, time_zone = ${quoteString(zone)}`);
   }
 
   /**
@@ -139,7 +135,7 @@ export class TtlWorker {
       const [time, ...parts] = decoder.decode(handle, value, zone);
       scannedRows++;
       if (time instanceof DateTime && !time.isZero && cutoff !== undefined && time.compare(cutoff) < 0) {
-        const literals = keyColumns.map((each, i) => keyLiteral(parts[i] ?? null, each));
+        const literals = keyColumns.map((each, i) => keyLiteral(parts[i] ?? null, each, job.zone));
         expired.push(literals.length === 0 ? String(decodeIntHandle(handle)) : listText(literals));
       }
       if (expired.length < deleteRows && at < page.length - 1) continue;
@@ -169,11 +165,15 @@ export class TtlWorker {
     const { database, info, column } = this.#table;
     const names = this.#keyColumns().map(({ name }) => quoteIdentifier(name));
     const time = quoteIdentifier(column.name);
+    const isExpired =
+      column.type.name === 'timestamp'
+        ? `UNIX_TIMESTAMP(${time}) < UNIX_TIMESTAMP('${job.cutoff}${job.zone}')`
+        : `${time} < '${job.cutoff}'`;
     const text =
       `DELETE FROM ${quoteIdentifier(database)}.${quoteIdentifier(info.name)} ` +
       `WHERE ${names.length === 0 ? '_tidb_rowid' : listText(names)} IN (${expired.join(', ')}) ` +
       // IF keeps the optimizer from reading an index on the time column instead of the primary key.
-      `AND IF(${time} < '${job.cutoff}', ${time} + 0 <> 0, FALSE)`;
+      `AND IF(${isExpired}, ${time} + 0 <> 0, FALSE)`;
     const writer = new CapturingWriter();
     await resultOf(this.#session, 'BEGIN');
     try {
@@ -194,10 +194,12 @@ function listText(parts: readonly string[]): string {
   return parts.length === 1 ? (parts[0] as string) : `(${parts.join(', ')})`;
 }
 
-function keyLiteral(value: Datum, { type }: ColumnInfo): string {
+/** A TIMESTAMP must have been decoded with the UTC offset `offset`. */
+function keyLiteral(value: Datum, { type }: ColumnInfo, offset: string): string {
   if (value === null) return 'NULL';
   if (value instanceof Uint8Array) return `X'${Buffer.from(value).toString('hex')}'`;
   if (type.class === 'int' || type.class === 'enum' || type.class === 'set') return String(value);
   const text = textFunction(type)(value);
+  if (type.name === 'timestamp' && !(value as DateTime).isZero) return quoteString(text + offset);
   return type.class === 'decimal' ? text : quoteString(text);
 }

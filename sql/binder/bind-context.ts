@@ -8,13 +8,16 @@ import {
   type Expression,
   type FieldType,
   fieldTypes,
+  findTimeZone,
   type ResolveOptions,
   resolveFunction,
   type SqlMode,
   type SqlWarning,
   sqlErrors,
   type TableInfo,
+  type TimeZone,
   type TypedValue,
+  UTC,
 } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import type { QueryExpression, Select } from '../../parser/index.ts';
@@ -50,6 +53,8 @@ export interface PlanEnvironment {
    * placeholder.
    */
   describePlaceholder?(index: number, type: FieldType): void;
+  /** The bound expression belongs to a table, so sessions in any time zone may evaluate it. */
+  readonly isForAllSessions?: boolean;
   /** The client counts found rows instead of changed ones (CLIENT_FOUND_ROWS). */
   readonly countFoundRows: boolean;
   /**
@@ -171,6 +176,7 @@ export class BindContext {
       sqlMode: environment.sqlMode,
       divPrecisionIncrement: Number(environment.variable('session', 'div_precision_increment').value ?? 4),
       groupConcatMaxLength: Number(environment.variable('session', 'group_concat_max_len').value ?? 1024),
+      hasFixedTimeZone: environment.isForAllSessions !== true && sessionTimeZone(environment).isFixed,
       database: environment.currentDatabase,
     };
   }
@@ -362,4 +368,10 @@ export class BindContext {
       this.#depth--;
     }
   }
+}
+
+export function sessionTimeZone(environment: PlanEnvironment): TimeZone {
+  const name = String(environment.variable(undefined, 'time_zone').value);
+  const isSystem = name.toUpperCase() === 'SYSTEM';
+  return findTimeZone(isSystem ? String(environment.variable(undefined, 'system_time_zone').value) : name) ?? UTC;
 }

@@ -384,6 +384,7 @@ export class ExpressionBinder implements EnclosingClause {
       name: found.name,
       source: sourceOf(found),
     };
+    if (found.origin?.isUniqueTimestamp === true) return { ...column, isUniqueTimestamp: true };
     return found.coercibility === undefined ? column : { ...column, coercibility: found.coercibility };
   }
 

@@ -22,7 +22,19 @@ const columnFlag = {
 export function originOf(database: string, table: TableInfo, column: ColumnInfo): ColumnOrigin {
   const { type } = column;
   const width = valueType(type) === type ? undefined : type.length;
-  const origin = { database, table: table.name, column: column.name, flags: flagsOf(table, column), width };
+  const isUniqueTimestamp =
+    type.name === 'timestamp' &&
+    table.indexes.some(
+      (index) => index.unique && index.columns.some(({ columnOffset }) => columnOffset === column.offset),
+    );
+  const origin = {
+    database,
+    table: table.name,
+    column: column.name,
+    flags: flagsOf(table, column),
+    width,
+    isUniqueTimestamp,
+  };
   return pastReaderOf(table) === undefined ? origin : { ...origin, isPast: true };
 }
 

@@ -14,6 +14,8 @@ export interface ColumnOrigin {
   readonly table: string;
   readonly column: string;
   readonly flags: number;
+  /** See `ColumnExpression`. */
+  readonly isUniqueTimestamp?: boolean | undefined;
   /** The table is read AS OF a timestamp by a write. */
   readonly isPast?: true;
   /** For a view column, the underlying base table column. */

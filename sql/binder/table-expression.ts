@@ -30,7 +30,7 @@ export function bindRowExpression(
     })),
     relation,
   );
-  const context = newBindContext({ ...environment, parameterTypes: [] });
+  const context = newBindContext({ ...environment, parameterTypes: [], isForAllSessions: true });
   context.isOfTable = true;
   const binder = new ExpressionBinder({
     context,

@@ -3,16 +3,8 @@
  * TABLE.
  */
 
-import { defined, type Key, keyToBytes, Task } from '../../base/index.ts';
-import {
-  type Datum,
-  fieldTypes,
-  findTimeZone,
-  SqlError,
-  sqlErrors,
-  type TableInfo,
-  tableRanges,
-} from '../../engine/index.ts';
+import { type Key, keyToBytes, Task } from '../../base/index.ts';
+import { type Datum, fieldTypes, SqlError, sqlErrors, type TableInfo, tableRanges, UTC } from '../../engine/index.ts';
 import type { TableName } from '../../parser/index.ts';
 import { crc64, type Reader } from '../../tikv-lite/index.ts';
 import type { Answer, Session } from '../session/session.ts';
@@ -29,7 +21,6 @@ import { qualifiedName } from './maintenance-rows.ts';
 import { answerRows, resultColumn, textColumn } from './rows.ts';
 
 /** TIMESTAMP values are read as they are stored. */
-const UTC = defined(findTimeZone('UTC'), 'UTC is a time zone');
 
 /** The errors for a missing database, a missing table and a view. */
 const TABLE_ERRORS: ReadonlySet<number> = new Set([1049, 1146, 1347]);

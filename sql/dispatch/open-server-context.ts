@@ -1,7 +1,7 @@
 /** Builds the `ServerContext`: the state that all sessions of a server share. */
 
 import { type Env, type Logger, memoryShares, type OutsideFiles, TemporaryFiles } from '../../base/index.ts';
-import { type Datum, findTimeZone } from '../../engine/index.ts';
+import { type Datum, findTimeZone, UTC } from '../../engine/index.ts';
 import { Normalizer } from '../../parser/index.ts';
 import type { ClusterView, Storage } from '../../tikv-lite/index.ts';
 import type { SchemaSync } from '../catalog/schema-sync.ts';
@@ -197,7 +197,7 @@ export async function openServerContext(
     runningStatementMemory: new RunningStatementMemory(shares.planBytes, env.host),
     preparedTexts: new PreparedTextCache(shares.keptPlansBytes),
     normalizer: new Normalizer(),
-    systemTimeZone: findTimeZone(options.systemTimeZone) ?? findTimeZone('+00:00') ?? FALLBACK_ZONE,
+    systemTimeZone: findTimeZone(options.systemTimeZone) ?? UTC,
     temporaryMemory: {
       usedBytes: 0,
       limitBytes: () => Math.min(globals.number('temptable_max_ram'), shares.statementsBytes),
@@ -239,5 +239,3 @@ function ownFiles({ disk, host, random }: Env): TemporaryFiles {
     quotaBytes: Number.MAX_SAFE_INTEGER,
   });
 }
-
-const FALLBACK_ZONE = { name: 'UTC', offsetSecondsAt: () => 0, toUtcMicros: (micros: number) => micros };

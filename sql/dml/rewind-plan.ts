@@ -7,16 +7,8 @@
  * The second pass inserts the missing rows. Foreign keys are checked at the end, when all tables are complete.
  */
 
-import { defined, type Key, type KvPair } from '../../base/index.ts';
-import {
-  type Datum,
-  deriveEvaluation,
-  findTimeZone,
-  type Handle,
-  SpillableRowBuffer,
-  sqlErrors,
-  Values,
-} from '../../engine/index.ts';
+import type { Key, KvPair } from '../../base/index.ts';
+import { type Datum, type Handle, SpillableRowBuffer, sqlErrors, Values } from '../../engine/index.ts';
 import type { Reader } from '../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { wholeId } from '../catalog/id-allocator.ts';
@@ -34,9 +26,6 @@ import type { RewindTarget } from './rewind-target.ts';
 import { eachBatch, rowsOf } from './source-rows.ts';
 import { okOutcome } from './write-outcome.ts';
 
-/** Rows that are decoded only to be encoded again must not pass through a zone with ambiguous hours. */
-const UTC = defined(findTimeZone('+00:00'), 'UTC');
-
 export class RewindPlan {
   readonly #targets: readonly RewindTarget[];
   readonly #pastReader: Reader;
@@ -53,7 +42,7 @@ export class RewindPlan {
 
   async execute(statement: StatementContext): Promise<StatementOutcome> {
     const context = await openExecution(statement, 0, 'write', 1);
-    const evaluation = deriveEvaluation(context.evaluation, { timeZone: UTC });
+    const { evaluation } = context;
     const [writing, checking] = [0, 1].map(() => new WriteSession(statement, evaluation, locksOf(context))) as [
       WriteSession,
       WriteSession,
@@ -157,7 +146,7 @@ class TableRewind {
   #counterpart(from: TableWriter, to: TableWriter, pair: KvPair): Key | undefined {
     if (this.#target.isStoredAlike) return pair.key;
     if (this.#hasRowId) return undefined;
-    return to.codec.recordKey(to.codec.handle(this.#decode(from, pair).values, 0n, UTC));
+    return to.codec.recordKey(to.codec.handle(this.#decode(from, pair).values, 0n, this.#session.evaluation.timeZone));
   }
 
   #decode(writer: TableWriter, { key, value }: KvPair): StoredRow {
@@ -245,7 +234,11 @@ class TableRewind {
   async #newHandle(values: readonly Datum[]): Promise<Handle> {
     const { table } = this.#target;
     const rowId = await this.#parts.catalog.ids.allocate(rowIdKey(table.databaseId, table.id));
-    return this.#writer.codec.handle(values, shardedRowId(table, rowId, this.#session.transaction.startTs), UTC);
+    return this.#writer.codec.handle(
+      values,
+      shardedRowId(table, rowId, this.#session.transaction.startTs),
+      this.#session.evaluation.timeZone,
+    );
   }
 
   /** TRUNCATE or ALTER TABLE may have lowered the AUTO_INCREMENT counter since. */

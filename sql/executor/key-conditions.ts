@@ -1,7 +1,14 @@
 /** Compiles conditions on key columns. Each execution evaluates them to an interval tree. */
 
 import { decodeBytes, encodeBytes, invertBytes, type Key, prefixNextKey } from '../../base/index.ts';
-import type { Datum, EvaluationContext, FieldType, TimeZone } from '../../engine/index.ts';
+import {
+  type DateTime,
+  type Datum,
+  type EvaluationContext,
+  type FieldType,
+  isSkipped,
+  type TimeZone,
+} from '../../engine/index.ts';
 import type { KeyCondition, KeyPartCondition } from '../plan/physical-plan.ts';
 import { keyBound } from '../table/key-bounds.ts';
 import { END, type Interval, intersectAll, type KeyTree, unite } from './key-intervals.ts';
@@ -97,6 +104,8 @@ function compileKeys(
         hasNull = true;
         continue;
       }
+      // A skipped local time equals no row, although it has the key of the instant at which the clocks changed.
+      if (type.name === 'timestamp' && isSkipped(datum as DateTime, context.timeZone)) continue;
       const bound = keyBound(datum, from, type);
       if (bound.kind === 'value' && bound.exact) found.push(encode(bound.floor));
     }

@@ -29,7 +29,7 @@ const MARK = '§';
 type Marked =
   | { readonly [MARK]: 'collation' | 'stored-collation' | 'charset'; readonly name: string }
   | { readonly [MARK]: 'decimal'; readonly coefficient: number | bigint; readonly scale: number }
-  | { readonly [MARK]: 'date-time'; readonly date: number; readonly micros: number }
+  | { readonly [MARK]: 'date-time'; readonly date: number; readonly micros: number; readonly repeatSeconds: number }
   | { readonly [MARK]: 'json'; readonly root: unknown };
 
 let known: Map<object, Marked> | undefined;
@@ -118,7 +118,8 @@ class Packer {
     if (object instanceof Decimal) {
       return { [MARK]: 'decimal', coefficient: object.coefficient, scale: object.scale };
     }
-    if (object instanceof DateTime) return { [MARK]: 'date-time', date: object.date, micros: object.micros };
+    if (object instanceof DateTime)
+      return { [MARK]: 'date-time', date: object.date, micros: object.micros, repeatSeconds: object.repeatSeconds };
     return object instanceof Json ? { [MARK]: 'json', root: this.pack(object.root) } : undefined;
   }
 }
@@ -167,7 +168,7 @@ class Unpacker {
       case 'decimal':
         return new Decimal(marked.coefficient, marked.scale);
       case 'date-time':
-        return new DateTime(marked.date, marked.micros);
+        return new DateTime(marked.date, marked.micros, marked.repeatSeconds);
       case 'json':
         return new Json(this.unpack(marked.root) as Json['root']);
     }

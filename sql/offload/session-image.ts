@@ -3,7 +3,7 @@
  * the query restores it.
  */
 
-import { type Datum, type SessionFunctions, sqlErrors, type TypedValue } from '../../engine/index.ts';
+import { type Datum, type SessionFunctions, sqlErrors, type TypedValue, UTC } from '../../engine/index.ts';
 import { statementDigestText } from '../monitoring/statement-digest.ts';
 import { PlanSettingsPool } from '../plan-cache/plan-settings.ts';
 import { SessionState } from '../session/session-state.ts';
@@ -58,8 +58,6 @@ export function stateFrom(image: SessionImage, globals: GlobalVariables): Sessio
   state.resultCollationId = image.resultCollationId;
   return state;
 }
-
-const UTC = { name: 'UTC', offsetSecondsAt: () => 0, toUtcMicros: (micros: number) => micros };
 
 export function globalsFrom(image: SessionImage): GlobalVariables {
   const globals = new GlobalVariables(new Map());

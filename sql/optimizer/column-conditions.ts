@@ -10,7 +10,9 @@ import {
   type Expression,
   type FieldType,
   fieldTypes,
+  localTimeOperand,
   operandsOf,
+  timestampBound,
 } from '../../engine/index.ts';
 import { columnUids, isVolatile, touches, uidsOf } from '../plan/expressions.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
@@ -208,9 +210,11 @@ class FactReader {
   #fact(
     column: Expression,
     values: readonly Expression[],
-    make: (part: number) => KeyPartCondition,
+    make: (part: number) => KeyCondition,
     isOrder = false,
   ): Fact | undefined {
+    const timestamp = localTimeOperand(column);
+    if (timestamp !== undefined) return this.#fact(timestamp, values, (part) => onInstants(make(part)));
     const bare = bareColumn(column);
     const offset = bare === undefined ? undefined : this.#offsets.get(bare.column.index);
     if (bare === undefined || offset === undefined) return undefined;
@@ -218,6 +222,31 @@ class FactReader {
     if (!values.every((value) => this.#isFixed(value) && isComparable(type, value.type))) return undefined;
     const exact = !bare.wrapped && !(isOrder && isPadded(type)) && values.every((value) => isExact(type, value.type));
     return { condition: make(offset), exact };
+  }
+}
+
+/** Converts a condition on the local times of a TIMESTAMP column to one that covers their instants. */
+function onInstants(condition: KeyCondition): KeyCondition {
+  switch (condition.kind) {
+    case 'points': {
+      // Under <=>, a NULL for a missing second occurrence would select the rows that are NULL.
+      const second = condition.nullSafe ? 'latest' : 'repeated';
+      const values = condition.values.flatMap((value) => [
+        timestampBound('earliest', value),
+        timestampBound(second, value),
+      ]);
+      return { ...condition, values };
+    }
+    case 'bounds': {
+      const { low, high } = condition;
+      return {
+        ...condition,
+        low: low && { ...low, value: timestampBound('earliest', low.value) },
+        high: high && { ...high, value: timestampBound('latest', high.value) },
+      };
+    }
+    default:
+      return condition;
   }
 }
 

@@ -1,6 +1,6 @@
 /** Selectivity estimation: the fraction of rows that satisfy a condition, from column statistics. */
 
-import type { CallExpression, Expression } from '../../engine/index.ts';
+import { type CallExpression, type Expression, localTimeOperand } from '../../engine/index.ts';
 import type { ColumnOrigin, ColumnOrigins } from '../plan/column-origins.ts';
 import { columnUids, conjuncts, isExecutionConstant } from '../plan/expressions.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
@@ -139,12 +139,13 @@ function isFixed(value: Expression, origins: ColumnOrigins): boolean {
   return isExecutionConstant(value) || value.args.every((arg) => isFixed(arg, origins));
 }
 
-/** Returns the table column behind an expression, looking through implicit casts of integers and ENUMs. */
+/** Returns the table column behind an expression, looking through implicit casts of integers, ENUMs and TIMESTAMPs. */
 export function originOf(expression: Expression, origins: ColumnOrigins): ColumnOrigin | undefined {
   if (expression.kind === 'column') return origins.get(expression.index);
   if (expression.kind !== 'call' || (expression.name !== 'cast' && expression.name !== 'to decimal')) return undefined;
   const [inner] = expression.args;
-  const isKept = inner?.type.class === 'int' || inner?.type.class === 'enum';
+  const isKept =
+    inner?.type.class === 'int' || inner?.type.class === 'enum' || localTimeOperand(expression) !== undefined;
   return inner?.kind === 'column' && isKept ? origins.get(inner.index) : undefined;
 }
 

@@ -25,6 +25,7 @@ const PLAN_VARIABLES = [
   'max_sort_length',
   'default_week_format',
   'time_zone',
+  'system_time_zone',
   'lc_time_names',
   'sql_auto_is_null',
   'sql_safe_updates',

@@ -1,18 +1,4 @@
-/**
- * An evaluation context without a session. Expressions that depend on randomness, a session or the host throw instead
- * of returning a value.
- */
-
-import { defined } from '../../base/index.ts';
-import {
-  type Datum,
-  type EvaluationContext,
-  findTimeZone,
-  type MemoryTracker,
-  type SqlMode,
-} from '../../engine/index.ts';
-
-const UTC = defined(findTimeZone('UTC'), 'UTC is a time zone');
+import { type Datum, type EvaluationContext, type MemoryTracker, type SqlMode, UTC } from '../../engine/index.ts';
 
 export interface SessionlessSettings {
   readonly sqlMode: SqlMode;

@@ -8,10 +8,10 @@ import {
   type ColumnInfo,
   type Datum,
   type FieldType,
-  findTimeZone,
   type IndexInfo,
   isOrderedIndex,
   type TableInfo,
+  UTC,
 } from '../../engine/index.ts';
 import type { Reader } from '../../tikv-lite/index.ts';
 import { type TableCodec, tableCodec } from '../table/table-codec.ts';
@@ -39,7 +39,6 @@ export interface CollectOptions {
 }
 
 /** TIMESTAMP values are compared as they are stored. */
-const UTC = defined(findTimeZone('UTC'), 'UTC is a time zone');
 /** Only this many leading columns get statistics. */
 const MAX_COLUMNS = 256;
 /** A column whose declared length exceeds this (MEDIUMTEXT and above) may hold large values. */

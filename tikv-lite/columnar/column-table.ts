@@ -18,7 +18,7 @@ import {
   packedAppender,
   ROW_HEADER_BYTES,
   type TableInfo,
-  type TimeZone,
+  UTC,
 } from '../../engine/index.ts';
 import { OpenBlock } from './block.ts';
 import type { ChangeBatch } from './change-batch.ts';
@@ -33,9 +33,6 @@ import { CacheSlot } from './segments/part-cache.ts';
 import { type EncodedSegment, encodeContents, Segment } from './segments/segment.ts';
 import { TableDictionaries } from './table-dictionaries.ts';
 import { type BlockContents, type BlockState, ReplicaView, type VisibleRows } from './table-view.ts';
-
-/** Both rows and columns store TIMESTAMP values in UTC. */
-const UTC: TimeZone = { name: 'UTC', offsetSecondsAt: () => 0, toUtcMicros: (micros) => micros };
 
 /** The replica cannot apply further changes and has to be rebuilt. */
 export class CopyOutdated extends Error {

@@ -70,7 +70,8 @@ export function toNumber(form: NumberForm, value: Datum): number | undefined {
       return micros === 0 ? date : undefined;
     }
     case 'datetime': {
-      const { date, micros } = value as DateTime;
+      const { date, micros, repeatSeconds } = value as DateTime;
+      if (repeatSeconds > 0) return undefined;
       const units = micros / (MICROS_PER_SECOND / 10 ** form.digits);
       const midnight = (date - dateOrigin(form.digits)) * unitsPerDay(form.digits);
       const isExact =
@@ -116,7 +117,8 @@ export function toInteger(form: NumberForm, value: Datum): number | bigint | und
     case 'date':
       return toNumber(form, value);
     case 'datetime': {
-      const { date, micros } = value as DateTime;
+      const { date, micros, repeatSeconds } = value as DateTime;
+      if (repeatSeconds > 0) return undefined;
       const units = micros / (MICROS_PER_SECOND / 10 ** form.digits);
       if (!Number.isInteger(units)) return undefined;
       return canonicalInt(BigInt(date - dateOrigin(form.digits)) * BigInt(unitsPerDay(form.digits)) + BigInt(units));

@@ -26,6 +26,8 @@ export interface DagSettings {
   readonly statementKind: EvaluationContext['statementKind'];
   readonly ignoreErrors: boolean;
   readonly maxAllowedPacket: number;
+  /** Set if the client has not announced that it can read the mark on the second occurrence of a local time. */
+  readonly omitsRepeatMarks?: true;
 }
 
 export type CoprocessorReply =

@@ -1,6 +1,6 @@
 /** Assignment to DATE, DATETIME, TIMESTAMP and TIME columns, with MySQL's validation, rounding and warnings. */
 
-import { timestampToUtc } from '../../encoding/time-zone-shift.ts';
+import { instantOf, isSkipped, localTimeAt } from '../../encoding/time-zone-shift.ts';
 import type { SqlError } from '../../errors/sql-error.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { DateTime, MICROS_PER_SECOND, roundMicros, truncateMicros } from '../../types/date-time.ts';
@@ -107,8 +107,7 @@ function isNearlyDate(text: string): boolean {
 
 function shiftToSession(value: DateTime, offsetSeconds: number, context: EvaluationContext): DateTime {
   const utcMicros = value.toEpochMicros() - offsetSeconds * MICROS_PER_SECOND;
-  const local = utcMicros + context.timeZone.offsetSecondsAt(utcMicros) * MICROS_PER_SECOND;
-  return DateTime.fromEpochMicros(local) ?? value;
+  return localTimeAt(utcMicros, context.timeZone) ?? value;
 }
 
 function fromNumber(number: Decimal, text: string, finish: Finish, site: Site): Datum {
@@ -142,8 +141,7 @@ function temporalOf(value: Json): JsonTemporal | undefined {
 }
 
 function localDay(context: EvaluationContext): DateTime {
-  const offset = context.timeZone.offsetSecondsAt(context.statementMicros) * MICROS_PER_SECOND;
-  return (DateTime.fromEpochMicros(context.statementMicros + offset) ?? DateTime.zero).dateOnly();
+  return (localTimeAt(context.statementMicros, context.timeZone) ?? DateTime.zero).dateOnly();
 }
 
 /** Rounds to the column's fraction, checks sql_mode's rules and the range of TIMESTAMP. */
@@ -151,7 +149,7 @@ function fitDateTime(value: DateTime, to: FieldType, text: () => string, site: S
   const { context } = site;
   const { sqlMode } = context;
   if (to.name !== 'date') context.usesTimeZone = true;
-  const rounded = sqlMode.timeTruncateFractional ? value.truncateTo(to.scale) : value.roundTo(to.scale);
+  const rounded = sqlMode.timeTruncateFractional ? value.truncateTo(to.scale) : roundFor(value, to, context);
   if (rounded === undefined) {
     report(site, sqlErrors.datetimeFunctionOverflow('datetime'));
     return DateTime.zero;
@@ -167,16 +165,30 @@ function fitDateTime(value: DateTime, to: FieldType, text: () => string, site: S
     return DateTime.zero;
   }
   if (fitted.micros !== rounded.micros) note(site, faultError('truncated', text(), site));
-  return fitted;
+  return fitted.firstOccurrence();
+}
+
+/** A TIMESTAMP is rounded as an instant, because the clocks may change at the second to which it rounds up. */
+function roundFor(value: DateTime, to: FieldType, { timeZone }: EvaluationContext): DateTime | undefined {
+  const rounded = value.roundTo(to.scale);
+  if (rounded === value || to.name !== 'timestamp' || timeZone.isFixed) return rounded;
+  if (value.epochDay === undefined || isSkipped(value, timeZone)) return rounded;
+  return localTimeAt(roundMicros(instantOf(value, timeZone), to.scale), timeZone);
 }
 
 function fitTimestamp(value: DateTime, text: () => string, site: Site): Datum {
   if (value.isZero) return value;
   const isMoment = !value.hasZeroPart && dateFollowsRules(value, LENIENT_DATES);
-  const utc = !isMoment ? 0 : timestampToUtc(value, site.context.timeZone).toEpochMicros();
-  if (utc >= MIN_TIMESTAMP && utc <= MAX_TIMESTAMP) return value;
-  reportFault('out of range', text(), site);
-  return DateTime.zero;
+  const { context, column, row } = site;
+  const utc = isMoment ? instantOf(value, context.timeZone) : 0;
+  if (utc < MIN_TIMESTAMP || utc > MAX_TIMESTAMP) {
+    reportFault('out of range', text(), site);
+    return DateTime.zero;
+  }
+  if (!isSkipped(value, context.timeZone)) return value;
+  if (isStrict(context)) reportFault('out of range', text(), site);
+  else report(site, sqlErrors.warnInvalidTimestamp(column.name, row));
+  return localTimeAt(utc + value.microsecond, context.timeZone) ?? value;
 }
 
 export function assignTime(from: FieldType, to: FieldType): Assignment {

@@ -52,7 +52,10 @@ export function jsonNodeOf(source: Expression): (value: Value) => JsonNode {
     case 'decimal':
       return (value) => value as Decimal;
     case 'datetime':
-      return (value) => ({ kind: from.name as 'date' | 'datetime' | 'timestamp', value: value as DateTime });
+      return (value) => ({
+        kind: from.name as 'date' | 'datetime' | 'timestamp',
+        value: (value as DateTime).firstOccurrence(),
+      });
     case 'time':
       return (value) => ({ kind: 'time', value: value as number });
     case 'bytes':

@@ -1,5 +1,6 @@
 /** Casts from every type class to DATE, DATETIME, TIME and YEAR. An invalid value becomes NULL with warning 1292. */
 
+import { localTimeAt } from '../../encoding/time-zone-shift.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { DateTime, MICROS_PER_SECOND } from '../../types/date-time.ts';
 import { type DateRules, dateTimeFromNumber, LENIENT_DATES, parseDateTime } from '../../types/date-time-parse.ts';
@@ -47,8 +48,7 @@ export function statementDateTime(context: EvaluationContext): DateTime {
 /** Converts a UTC instant (microseconds since the epoch) to the session time zone. */
 export function localDateTime(context: EvaluationContext, utcMicros: number): DateTime {
   context.usesTimeZone = true;
-  const offset = context.timeZone.offsetSecondsAt(utcMicros);
-  return DateTime.fromEpochMicros(utcMicros + offset * MICROS_PER_SECOND) ?? DateTime.zero;
+  return localTimeAt(utcMicros, context.timeZone) ?? DateTime.zero;
 }
 
 export function datetimeConverter(from: FieldType, to: FieldType): Converter {
@@ -74,6 +74,8 @@ export function isYearColumn(type: FieldType): boolean {
 function toDateTime(from: FieldType, to: FieldType): Converter {
   switch (from.class) {
     case 'datetime':
+      if (from.name === 'timestamp' && to.name !== 'timestamp')
+        return (_context, value) => (value as DateTime).firstOccurrence();
       return (_context, value) => value;
     case 'time':
       return (context, value) => {

@@ -26,6 +26,7 @@ import {
   timeNumber,
   yearAsDate,
 } from '../cast/operand-cast.ts';
+import { inOneTimeScale } from '../cast/timestamp-comparison.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
 import { type CompiledNode, kernel2, lift2, liftRows } from '../compiled-node.ts';
@@ -49,6 +50,7 @@ export const COMPARISONS = ['=', '<=>', '<>', '<', '<=', '>', '>='] as const;
 export type ComparisonOperator = (typeof COMPARISONS)[number];
 
 const OF_USER_VARIABLES = 2;
+const EQUALITIES: ReadonlySet<string> = new Set(['=', '<=>', '<>', ' IN ']);
 
 /** The common representation in which operands are compared. */
 type Meeting = 'int' | 'real' | 'decimal' | 'text' | 'datetime' | 'time' | 'year' | 'json';
@@ -236,7 +238,10 @@ function bringTo(
   const encounter: Encounter = { meeting, collation, strict, date };
   const digits = meeting === 'real' && operation !== ' IN ' ? commonDigits(args) : undefined;
   if (digits !== undefined) return args.map((arg) => inFixedDigits(castTo(arg, 'real', binaryCollation), digits));
-  return args.map((arg) => (meeting === 'text' ? inCollation(meet(arg, encounter), collation) : meet(arg, encounter)));
+  const met = args.map((arg) => meet(arg, encounter));
+  if (meeting === 'text') return met.map((arg) => inCollation(arg, collation));
+  const dependsOnZone = meeting === 'datetime' && options.hasFixedTimeZone !== true;
+  return dependsOnZone ? inOneTimeScale(met, EQUALITIES.has(operation)) : met;
 }
 
 function commonMeeting(args: readonly Expression[], operation: string): Meeting {

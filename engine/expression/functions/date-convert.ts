@@ -3,12 +3,13 @@
  * time zones.
  */
 
+import { instantOf } from '../../encoding/time-zone-shift.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { DateTime, MICROS_PER_SECOND } from '../../types/date-time.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { clampTime, MAX_TIME_MICROS } from '../../types/time-value.ts';
-import type { TimeZone } from '../../types/time-zone.ts';
+import { fixedTimeZone, type TimeZone } from '../../types/time-zone.ts';
 import { isRefusedZero } from '../cast/explicit-cast.ts';
 import { castTo, fractionOf, numericFractionOf } from '../cast/implicit-cast.ts';
 import { localDateTime } from '../cast/temporal-cast.ts';
@@ -150,7 +151,7 @@ const fromUnixTime: FunctionDefinition = {
 function fromSeconds(context: EvaluationContext, seconds: Decimal, fsp: number): DateTime | null {
   const micros = seconds.round(6).mul(Decimal.fromInt(MICROS_PER_SECOND)).toNumber();
   if (micros < 0 || micros > MAX_UNIX_SECONDS * MICROS_PER_SECOND) return null;
-  return localDateTime(context, micros).roundTo(fsp) ?? null;
+  return localDateTime(context, micros).firstOccurrence().roundTo(fsp) ?? null;
 }
 
 /**
@@ -189,7 +190,7 @@ const unixTimestamp: FunctionDefinition = {
       // An invalid date gives 0.
       const value = (row(input, context) as DateTime | null) ?? DateTime.zero;
       context.usesTimeZone = true;
-      const micros = value.hasZeroPart ? 0 : context.timeZone.toUtcMicros(value.toEpochMicros());
+      const micros = value.hasZeroPart ? 0 : instantOf(value, context.timeZone);
       const isOutside = micros < 0 || micros > MAX_UNIX_SECONDS * MICROS_PER_SECOND;
       if (call.type.class === 'int') return isOutside ? 0 : Math.floor(micros / MICROS_PER_SECOND);
       return new Decimal(isOutside ? 0 : micros, 6).truncate(call.type.scale);
@@ -281,11 +282,7 @@ function zoneNamed(context: EvaluationContext, name: string): TimeZone | undefin
   if (offset !== null) {
     const seconds = (Number(offset[2]) * 3600 + Number(offset[3]) * 60) * (offset[1] === '-' ? -1 : 1);
     if (Math.abs(seconds) > 14 * 3600) return undefined;
-    return {
-      name,
-      offsetSecondsAt: () => seconds,
-      toUtcMicros: (localMicros) => localMicros - seconds * MICROS_PER_SECOND,
-    };
+    return fixedTimeZone(name, seconds);
   }
   if (name.toUpperCase() === 'SYSTEM') return context.findTimeZone?.(name) ?? context.timeZone;
   return context.findTimeZone?.(name) ?? (/^utc$/i.test(name) ? zoneNamed(context, '+00:00') : undefined);
@@ -300,7 +297,7 @@ const convertTz = scalar({
     const from = zoneNamed(context, fromName);
     const to = zoneNamed(context, toName);
     if (from === undefined || to === undefined || value.hasZeroPart) return null;
-    const utc = from.toUtcMicros(value.toEpochMicros());
+    const utc = instantOf(value, from);
     if (utc < MICROS_PER_SECOND || utc > MAX_UNIX_SECONDS * MICROS_PER_SECOND) return value;
     return DateTime.fromEpochMicros(utc + to.offsetSecondsAt(utc) * MICROS_PER_SECOND) ?? null;
   },

@@ -126,6 +126,15 @@ export class ValueList implements Places {
   }
 }
 
+/**
+ * Returns a value that compares with encoded numbers as `value` does. A TIMESTAMP in the second occurrence of a period
+ * equals none of them, and sorts just before the period's end.
+ */
+export function amongNumbers(value: Datum, type: FieldType): Datum {
+  if (value === null || type.name !== 'timestamp' || (value as DateTime).repeatSeconds === 0) return value;
+  return (value as DateTime).repeatEnd().plus(0, -0.5) ?? value;
+}
+
 /** Returns the greatest integer of an exact form that is not above the value, which must not be NULL. */
 export function flooredInteger(form: NumberForm, value: Datum): { readonly floor: bigint; readonly isExact: boolean } {
   if (form.kind === 'date' || form.kind === 'datetime') {

@@ -15,6 +15,7 @@ import {
 import {
   type BlockView,
   fromNumber,
+  type NumberForm,
   type NumbersSummary,
   numberFormOf,
   type TableView,
@@ -186,10 +187,23 @@ function scannedColumn(column: ColumnInfo, view: TableView, zone: TimeZone): Col
   const form = numberFormOf(column.type);
   const fits =
     form !== undefined && (missing === undefined || missing === null || toNumber(form, missing) !== undefined);
-  if (fits && numbers.length === present.length) return numbersColumn(column, numbers, missing, zone);
+  if (fits && numbers.length === present.length && !mayRepeat(column, form, numbers, zone))
+    return numbersColumn(column, numbers, missing, zone);
   // Limbs cannot be converted to the session's time zone.
   const wide = column.type.name === 'timestamp' ? undefined : wideReader(column, view.blocks);
   return wide ?? textReader(column, view.blocks) ?? valuesReader(column, view.blocks, zone);
+}
+
+/** Returns whether the column may hold the second occurrence of a local time, which has no numeric encoding. */
+function mayRepeat(column: ColumnInfo, form: NumberForm, parts: readonly NumbersSummary[], zone: TimeZone): boolean {
+  if (column.type.name !== 'timestamp' || zone.isFixed) return false;
+  const toValue = fromNumber(form);
+  const instant = (utc: Datum): number => Math.max(0, (utc as DateTime).toEpochMicros());
+  if (column.originDefault && zone.repeatSecondsAt(instant(column.originDefault)) > 0) return true;
+  return parts.some(
+    ({ least, greatest }) =>
+      least <= greatest && zone.repeatsBetween(instant(toValue(least)), instant(toValue(greatest))),
+  );
 }
 
 function numbersColumn(

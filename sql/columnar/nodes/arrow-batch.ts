@@ -30,7 +30,7 @@ function formOfValue(value: Exclude<Datum, null>): Form {
       return 'texts';
     case 'object':
       if (value instanceof Decimal) return typeof value.coefficient === 'number' ? 'decimals' : 'values';
-      if (value instanceof DateTime) return 'moments';
+      if (value instanceof DateTime) return value.repeatSeconds === 0 ? 'moments' : 'values';
       return value instanceof Uint8Array ? 'bytes' : 'values';
     default:
       return 'values';

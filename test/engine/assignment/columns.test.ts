@@ -12,6 +12,7 @@ import {
   SqlError,
   type SqlMode,
   textFunction,
+  UTC,
 } from '../../../engine/index.ts';
 
 interface Outcome {
@@ -33,7 +34,7 @@ function contextOf(strict: boolean, messages: string[]): EvaluationContext {
     statementKind: 'insert',
     ignoreErrors: false,
     statementMicros: 1_700_000_000_000_000,
-    timeZone: { name: 'UTC', offsetSecondsAt: () => 0, toUtcMicros: (micros) => micros },
+    timeZone: UTC,
     warn: (warning) => messages.push(`${warning.level} ${warning.errno}`),
     warnError: (error) => messages.push(`Warning ${error.errno}`),
   };

@@ -10,14 +10,12 @@ import {
   plainTable,
   type TableInfo,
   type TimeZone,
+  UTC,
 } from '../../../engine/index.ts';
+import { fixedTimeZone } from '../../../engine/types/time-zone.ts';
 
-export const utc: TimeZone = { name: 'UTC', offsetSecondsAt: () => 0, toUtcMicros: (micros) => micros };
-export const plusTwo: TimeZone = {
-  name: '+02:00',
-  offsetSecondsAt: () => 7200,
-  toUtcMicros: (micros) => micros - 7_200_000_000,
-};
+export const utc: TimeZone = UTC;
+export const plusTwo: TimeZone = fixedTimeZone('+02:00', 7200);
 
 export function column(offset: number, name: string, type: FieldType, parts: Partial<ColumnInfo> = {}): ColumnInfo {
   return { ...plainColumn(offset, name, type), ...parts };

@@ -1,7 +1,7 @@
 /** An evaluation context for tests: fixed clock, UTC, warnings collected. */
 
 import { createHash } from 'node:crypto';
-import { type EvaluationContext, nullType, type SqlWarning, type TypedValue } from '../../../engine/index.ts';
+import { type EvaluationContext, nullType, type SqlWarning, type TypedValue, UTC } from '../../../engine/index.ts';
 import { nodeCodecs } from '../../../sql/session/host-codecs.ts';
 
 export interface TestContext extends EvaluationContext {
@@ -37,7 +37,7 @@ export function testContext(
       realAsFloat: false,
       timeTruncateFractional: false,
     },
-    timeZone: { name: 'UTC', offsetSecondsAt: () => 0, toUtcMicros: (localMicros) => localMicros },
+    timeZone: UTC,
     statementMicros: TEST_NOW_MICROS,
     currentMicros: () => TEST_NOW_MICROS,
     random: () => 0.5,

@@ -10,6 +10,7 @@ import {
   RowEncoder,
   recordKey,
   type TableInfo,
+  UTC,
 } from '../../../engine/index.ts';
 import { VALUE_CODEC } from '../../../sql/columnar/worker/replica.ts';
 import {
@@ -67,8 +68,6 @@ export function tableOf(types: readonly FieldType[], origins: readonly (Datum | 
 }
 
 export const ts = (ms: number): Ts => composeTs(1_700_000_000_000 + ms, 0);
-
-const UTC = { name: 'UTC', offsetSecondsAt: () => 0, toUtcMicros: (micros: number) => micros };
 
 /** As the row store has it. */
 export function encodedRow(table: TableInfo, row: readonly Datum[]): Uint8Array {

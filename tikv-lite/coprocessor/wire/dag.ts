@@ -30,6 +30,8 @@ const TRUNCATE_AS_WARNING = 1n << 1n;
 const IN_INSERT = 1n << 3n;
 const IN_UPDATE_OR_DELETE = 1n << 4n;
 const IN_SELECT = 1n << 5n;
+/** Shoal's extension: the client reads the mark on the second occurrence of a local time. Other stores ignore it. */
+const READS_REPEAT_MARKS = 1n << 48n;
 const MAX_UINT64 = 2n ** 64n - 1n;
 const MAX_PACKET = 64n * 1024n * 1024n;
 
@@ -73,7 +75,7 @@ export function dagToProto(request: CoprocessorRequest): tipb.DAGRequest {
   return tipb.DAGRequest.create({
     executors,
     outputOffsets: mapped === undefined ? outputCount(dag) : [...mapped],
-    flags: flagsOf(settings),
+    flags: flagsOf(settings) | (settings.timeZone.isFixed || settings.omitsRepeatMarks ? 0n : READS_REPEAT_MARKS),
     sqlMode: MODES.reduce((bits, [mode, bit]) => (settings.sqlMode[mode] ? bits | bit : bits), 0n),
     timeZoneName: offset ? '' : settings.timeZone.name,
     timeZoneOffset: offset ? BigInt(settings.timeZone.offsetSecondsAt(0)) : 0n,
@@ -208,6 +210,7 @@ function settingsFromProto(message: tipb.DAGRequest): DagSettings {
     statementKind: (flags & IN_INSERT) !== 0n ? 'insert' : isWrite ? 'update' : 'select',
     ignoreErrors: isWrite && (flags & TRUNCATE_AS_WARNING) !== 0n,
     maxAllowedPacket: Number(message.maxAllowedPacket ?? MAX_PACKET),
+    ...(!timeZone.isFixed && (flags & READS_REPEAT_MARKS) === 0n && { omitsRepeatMarks: true }),
   };
 }
 

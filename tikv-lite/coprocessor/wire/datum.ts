@@ -10,9 +10,11 @@ import {
   type ByteWriter,
   decodeDouble,
   decodeInt64,
+  decodeUint64,
   decodeUint64Int,
   encodeDouble,
   encodeInt64,
+  encodeUint64,
 } from '../../../base/index.ts';
 import {
   DateTime,
@@ -37,9 +39,11 @@ const DURATION_FLAG = 7;
 const VARINT_FLAG = 8;
 const UVARINT_FLAG = 9;
 const JSON_FLAG = 10;
+/** Shoal's extension: `DateTime.repeatSeconds`, followed by the packed local time. */
+const REPEATED_TIME_FLAG = 128;
 const NANOS_PER_MICRO = 1000;
 
-export function writeDatum(writer: ByteWriter, value: Datum, type: FieldType): void {
+export function writeDatum(writer: ByteWriter, value: Datum, type: FieldType, omitsRepeatMarks = false): void {
   if (value === null) {
     writer.u8(NULL_FLAG);
     return;
@@ -65,9 +69,13 @@ export function writeDatum(writer: ByteWriter, value: Datum, type: FieldType): v
     case 'bytes':
       writer.u8(COMPACT_BYTES_FLAG).compactBytes(value as Uint8Array);
       return;
-    case 'datetime':
-      writer.u8(UVARINT_FLAG).uvarint((value as DateTime).toPacked());
+    case 'datetime': {
+      const time = value as DateTime;
+      if (time.repeatSeconds === 0 || omitsRepeatMarks) writer.u8(UVARINT_FLAG);
+      else writer.u8(REPEATED_TIME_FLAG).uvarint(time.repeatSeconds);
+      writer.uvarint(time.toPacked());
       return;
+    }
     case 'time':
       writer.u8(DURATION_FLAG).binaryString(encodeInt64(BigInt(value as number) * BigInt(NANOS_PER_MICRO)));
       return;
@@ -106,6 +114,10 @@ export function readDatum(reader: ByteReader, type: FieldType): Datum {
       return reader.varint();
     case UVARINT_FLAG:
       return unsigned(reader.uvarint(), type);
+    case REPEATED_TIME_FLAG: {
+      const repeatSeconds = Number(reader.uvarint());
+      return dateTimeOf(BigInt(reader.uvarint())).withRepeatSeconds(repeatSeconds);
+    }
     case INT_FLAG:
       return decodeInt64(reader.binaryString(8));
     case UINT_FLAG:
@@ -134,6 +146,15 @@ function unsigned(value: number | bigint, type: FieldType): Datum {
   return type.class === 'datetime' ? dateTimeOf(BigInt(value)) : value;
 }
 
-export function dateTimeOf(packed: bigint): DateTime {
+function dateTimeOf(packed: bigint): DateTime {
   return DateTime.fromPacked(Number(packed >> 32n), Number(packed & 0xffff_ffffn));
+}
+
+/** Encodes a constant. A store that does not know the mark of a repeated time ignores the bytes after the first eight. */
+export function dateTimeBytes(value: DateTime): string {
+  return encodeUint64(value.toPacked()) + (value.repeatSeconds === 0 ? '' : encodeUint64(value.repeatSeconds));
+}
+
+export function dateTimeFromBytes(bytes: string): DateTime {
+  return dateTimeOf(decodeUint64(bytes)).withRepeatSeconds(bytes.length > 8 ? Number(decodeUint64(bytes, 8)) : 0);
 }

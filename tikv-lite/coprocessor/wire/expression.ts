@@ -6,14 +6,7 @@
  * Incoming expressions are validated: unknown signatures and shapes throw WireError.
  */
 
-import {
-  decodeDouble,
-  decodeInt64,
-  decodeUint64,
-  decodeUint64Int,
-  encodeInt64,
-  encodeUint64,
-} from '../../../base/index.ts';
+import { decodeDouble, decodeInt64, decodeUint64Int, encodeInt64, encodeUint64 } from '../../../base/index.ts';
 import { tipb } from '../../../base/rpc/index.ts';
 import {
   type AggregateDescriptor,
@@ -28,7 +21,7 @@ import {
   findFunction,
 } from '../../../engine/index.ts';
 import { functionOf, LIKE_SIGNATURE, signatureOf } from '../signatures.ts';
-import { dateTimeOf, decimalBytes, decimalFromBytes, doubleBytes } from './datum.ts';
+import { dateTimeBytes, dateTimeFromBytes, decimalBytes, decimalFromBytes, doubleBytes } from './datum.ts';
 import { fieldTypeFromProto, fieldTypeToProto } from './field-type.ts';
 
 const { ExprType } = tipb;
@@ -115,7 +108,7 @@ function constantToProto(value: Datum, type: FieldType): tipb.Expr {
     case 'bytes':
       return expr(ExprType.Bytes, type, value as Uint8Array);
     case 'datetime':
-      return expr(ExprType.MysqlTime, type, binary(encodeUint64((value as DateTime).toPacked())));
+      return expr(ExprType.MysqlTime, type, binary(dateTimeBytes(value as DateTime)));
     case 'time':
       return expr(ExprType.MysqlDuration, type, binary(encodeInt64(Math.round((value as number) * NANOS_PER_MICRO))));
     default:
@@ -196,7 +189,7 @@ function constantFromProto({ tp, val }: tipb.Expr, type: FieldType): ConstantExp
       case ExprType.Bytes:
         return type.class === 'string' ? bytes.toString('utf8') : new Uint8Array(bytes);
       case ExprType.MysqlTime:
-        return dateTimeOf(decodeUint64(text));
+        return dateTimeFromBytes(text);
       case ExprType.MysqlDuration:
         return Number(decodeInt64(text)) / NANOS_PER_MICRO;
       default:

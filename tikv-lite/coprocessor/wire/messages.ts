@@ -26,7 +26,7 @@ import {
 import { readTsOf } from '../../mvcc/read.ts';
 import { outputTypes } from '../compile-dag.ts';
 import { KEPT_DAGS } from '../limits.ts';
-import type { CoprocessorReply, CoprocessorRequest } from '../request.ts';
+import type { CoprocessorReply, CoprocessorRequest, DagSettings } from '../request.ts';
 import { dagFromProto, dagToProto } from './dag.ts';
 import { readDatum, writeDatum } from './datum.ts';
 import { WireError } from './expression.ts';
@@ -94,7 +94,10 @@ export function replyToProto(request: CoprocessorRequest, reply: CoprocessorRepl
     return responseOf({ error: { code: errno, msg: `#${sqlState}${message}` }, warnings }, undefined);
   }
   const types = outputTypes(request.dag);
-  const chunks = reply.batches.map((batch) => ({ rowsData: rowsToBytes(batch, types), rowsMeta: [] }));
+  const chunks = reply.batches.map((batch) => ({
+    rowsData: rowsToBytes(batch, types, request.settings),
+    rowsMeta: [],
+  }));
   const outputCounts = reply.batches.map((batch) => BigInt(batch.length));
   const response = responseOf({ chunks, outputCounts, warnings }, consumed(request, reply.rest));
   return { ...response, execDetailsV2: detailsOf(reply.examined) };
@@ -137,12 +140,12 @@ export function replyFromProto(request: CoprocessorRequest, response: coprocesso
   return { kind: 'rows', batches, warnings, rest: remaining(request, response.range), examined };
 }
 
-function rowsToBytes(batch: Batch, types: readonly FieldType[]): Uint8Array {
+function rowsToBytes(batch: Batch, types: readonly FieldType[], settings: DagSettings): Uint8Array {
   const writer = new ByteWriter();
   const columns = batch.columns.map((column) => column.values);
   for (let row = 0; row < batch.length; row++) {
     for (let c = 0; c < columns.length; c++) {
-      writeDatum(writer, columns[c]?.[row] ?? null, types[c] as FieldType);
+      writeDatum(writer, columns[c]?.[row] ?? null, types[c] as FieldType, settings.omitsRepeatMarks);
     }
   }
   return writer.toBytes();

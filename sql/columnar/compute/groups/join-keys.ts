@@ -2,7 +2,7 @@
 
 import type { Datum, FieldType, MemoryTracker } from '../../../../engine/index.ts';
 import { type NumberForm, writeLimbs } from '../../../../tikv-lite/index.ts';
-import { boxOf, type Form, flooredInteger, NO_PLACE, type Places } from '../form.ts';
+import { amongNumbers, boxOf, type Form, flooredInteger, NO_PLACE, type Places } from '../form.ts';
 import type { KernelWriter } from '../kernel.ts';
 import { EXACT, isNull, isSameForm, type Term, UNBOUND } from '../terms/term-code.ts';
 import { classesOf, hasClasses, type ValueClasses } from '../value-classes.ts';
@@ -42,7 +42,7 @@ export class JoinKey {
 
   #encode(writer: KernelWriter, term: Term, isStored: boolean): Term {
     const form = this.#form ?? term.form;
-    if (form.kind !== 'place' && !hasClasses(this.#type)) return inNumberForm(writer, term, form);
+    if (form.kind !== 'place' && !hasClasses(this.#type)) return inNumberForm(writer, term, form, this.#type);
     const code =
       form.kind === 'place' && form.values instanceof WidePlaces
         ? this.#wideClass(writer, term, form.values, isStored)
@@ -121,7 +121,7 @@ function limbWriter(
 }
 
 /** Converts a key to the numbers of the hashed side. */
-function inNumberForm(writer: KernelWriter, term: Term, form: NumberForm): Term {
+function inNumberForm(writer: KernelWriter, term: Term, form: NumberForm, type: FieldType): Term {
   const own = term.form;
   if (isSameForm(own, form) || (own.kind !== 'place' && term.least > term.greatest)) return { ...term, form };
   const converted = (code: string): Term => ({
@@ -142,7 +142,7 @@ function inNumberForm(writer: KernelWriter, term: Term, form: NumberForm): Term 
     const box = boxOf(own);
     return (number: number): number => {
       if (form.kind === 'real') return Number(box(number));
-      const { floor, isExact } = flooredInteger(form, box(number));
+      const { floor, isExact } = flooredInteger(form, amongNumbers(box(number), type));
       return isExact && Math.abs(Number(floor)) <= EXACT ? Number(floor) : NO_MATCH;
     };
   });

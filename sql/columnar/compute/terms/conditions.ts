@@ -1,9 +1,9 @@
 /** Compiles conditions to JavaScript booleans. Three-valued logic needs two of them: one for TRUE, and one for FALSE. */
 
-import type { CallExpression, Expression } from '../../../../engine/index.ts';
+import type { CallExpression, Datum, Expression } from '../../../../engine/index.ts';
 import type { NumberForm } from '../../../../tikv-lite/index.ts';
 import { isFixed } from '../fixed.ts';
-import { comparableNumber, flooredInteger } from '../form.ts';
+import { amongNumbers, comparableNumber, flooredInteger } from '../form.ts';
 import { FALSE, TRUE } from '../text/entry-test.ts';
 import { after, approximation, negated, normalized, sumOf, type Wide, wideOfInteger } from '../wide/limb-code.ts';
 import { alike } from '../wide/wide-calls.ts';
@@ -93,10 +93,14 @@ function inFormOf(term: Term, { form }: Term): Term | undefined {
   return term.form.kind === 'date' && form.kind === 'datetime' ? atMidnight(term, form.digits) : term;
 }
 
+function comparedValue(context: TermContext, constant: Expression): Datum {
+  return amongNumbers(context.fixedValue(constant), constant.type);
+}
+
 /** Encodes a constant expression for comparison with numbers of `form`. */
 function beside(context: TermContext, expression: Expression, form: NumberForm): Term | undefined {
   const purpose = `beside ${JSON.stringify(form)}`;
-  const number = context.shared(expression, purpose, () => comparableNumber(form, context.fixedValue(expression)));
+  const number = context.shared(expression, purpose, () => comparableNumber(form, comparedValue(context, expression)));
   if (number === undefined) return undefined;
   return { code: context.constant(expression, purpose, () => number), form, nullable: true, ...UNBOUND };
 }
@@ -116,7 +120,7 @@ function wideComparison(
   // A constant between two integers is the lower one plus a half.
   let rest = '0';
   if (isFixed(other)) {
-    const constant = context.fixedValue(other);
+    const constant = comparedValue(context, other);
     if (constant === null) return after(one, 'false');
     const { floor, isExact } = flooredInteger(one.form, constant);
     both = [
@@ -160,7 +164,7 @@ function membership(context: TermContext, call: CallExpression, wanted: boolean)
   // A table with one flag for each possible value is faster than a set.
   if (items.length > FEW_ITEMS && value.kind === 'column' && domainOf(term) !== undefined) return undefined;
   const numbers = context.shared(call, 'members', () =>
-    items.map((item) => comparableNumber(form, context.fixedValue(item)) ?? 0.5),
+    items.map((item) => comparableNumber(form, comparedValue(context, item)) ?? 0.5),
   );
   return withValues(writer, [term.code], (x) => {
     const isMember =

@@ -1,6 +1,6 @@
 /** Compiles the parts of dates and times to arithmetic on their numeric encodings. */
 
-import type { CallExpression, Expression } from '../../../../engine/index.ts';
+import { type CallExpression, type Expression, localTimeOperand } from '../../../../engine/index.ts';
 import { dateOrigin, unitsPerDay } from '../../../../tikv-lite/index.ts';
 import { MAX_DIVIDEND } from '../wide/long-division.ts';
 import { exactTerm, INT, magnitudeOf, rangeOf, type Term, type TermContext, withValues } from './term-code.ts';
@@ -13,6 +13,8 @@ const MAX_DAY_NUMBER = 3_652_424;
 
 export function dateCall(context: TermContext, call: CallExpression): Term | undefined {
   const { name, args } = call;
+  const timestamp = localTimeOperand(call);
+  if (timestamp !== undefined) return localTime(context.tryTerm(timestamp));
   if (name === 'datediff') return dayDifference(context, call);
   const [unit, value] =
     name === 'extract' && args[0]?.kind === 'constant' ? [String(args[0].value), args[1]!] : [name, args[0]];
@@ -25,6 +27,11 @@ export function dateCall(context: TermContext, call: CallExpression): Term | und
   if (unit === 'day' || unit === 'dayofmonth') return remainder(context, date, DAYS);
   const month = remainder(context, divided(date, DAYS), MONTHS);
   return unit === 'month' ? month : exactTerm(`Math.ceil(${month.code} / 3)`, INT, month.nullable, [0, 4]);
+}
+
+/** The numeric encoding of a TIMESTAMP already is its local time. */
+function localTime(timestamp: Term | undefined): Term | undefined {
+  return timestamp?.form.kind === 'datetime' ? timestamp : undefined;
 }
 
 /** Returns the quotient, rounded down. It is exact for the sizes that callers allow. */
