@@ -10,8 +10,8 @@ import {
   decodeMysqlJson,
   type FieldType,
   MICROS_PER_SECOND,
+  sqlErrors,
 } from '../../engine/index.ts';
-import { DamagedLog } from './event-reader.ts';
 
 export type ValueReader = (reader: ByteReader) => Datum;
 
@@ -125,11 +125,15 @@ function textReader(type: FieldType, size: number): ValueReader {
       return padded;
     };
   }
+  const { charset } = type;
+  const isUtf8 = charset.name.startsWith('utf8');
   return (reader) => {
     const bytes = read(reader);
-    const text = type.charset.decode(bytes);
-    if (text === undefined) throw new DamagedLog(`a value is not a valid string in ${type.charset.name}`);
-    return text;
+    const text = charset.decodeExactly(bytes);
+    // Strings are stored as UTF-8, which cannot hold an unpaired surrogate.
+    if (text !== undefined && (isUtf8 || (!/\p{Surrogate}/u.test(text) && bytes.equals(charset.encode(text)))))
+      return text;
+    throw sqlErrors.unsupportedSourceEvent(`a string with bytes that it cannot store unchanged in ${charset.name}`);
   };
 }
 

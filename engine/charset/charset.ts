@@ -4,9 +4,7 @@ import iconv from 'iconv-lite';
 import { TextBuilder } from '../../base/index.ts';
 import type { Charset } from './collation.ts';
 import { charsetRows, singleByteCharacters } from './data/charsets.ts';
-import { ownCharacter, withUnmappedCodes } from './unmapped-codes.ts';
-
-type Codec = Pick<Charset, 'encode' | 'decode' | 'canEncode'>;
+import { type Codec, ownCharacter, withUnmappedCodes } from './unmapped-codes.ts';
 
 const QUESTION_MARK = 0x3f;
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
@@ -178,6 +176,7 @@ function makeCharset([name, defaultCollation, description, maxBytes]: (typeof ch
     hasOwnCodes: hasOwnCodes(name),
     encode: (text) => get().encode(text),
     decode: (bytes) => get().decode(bytes),
+    decodeExactly: (bytes) => (get().decodeExactly ?? get().decode)(bytes),
     canEncode: (text) => get().canEncode(text),
   };
 }

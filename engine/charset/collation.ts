@@ -18,6 +18,8 @@ export interface Charset {
   canEncode(text: string): boolean;
   /** Decodes `bytes`, or returns undefined if they are not valid in this character set. */
   decode(bytes: Uint8Array): string | undefined;
+  /** Like `decode`, for a value that stays in this character set. It keeps apart two codes for the same character. */
+  decodeExactly(bytes: Uint8Array): string | undefined;
 }
 
 export interface Collation {

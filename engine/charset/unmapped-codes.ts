@@ -3,12 +3,13 @@
  *
  * In strings they are represented by characters of the two private use planes: U+F0000 + code, or U+100000 + code for
  * the three-byte EUC-JP codes that begin with 0x8F. Conversion to any other character set turns them into question
- * marks.
+ * marks. A code whose Unicode character would be encoded as another code is kept in the same way, and is converted to
+ * that character.
  */
 
 import type { Charset } from './collation.ts';
 
-type Codec = Pick<Charset, 'encode' | 'decode' | 'canEncode'>;
+export type Codec = Pick<Charset, 'encode' | 'decode' | 'canEncode'> & Partial<Pick<Charset, 'decodeExactly'>>;
 
 const PLANE = 0xf0000;
 const THREE_BYTES_PLANE = 0x100000;
@@ -44,9 +45,13 @@ export function ownCharacter(code: number): string {
   return String.fromCodePoint(PLANE + code);
 }
 
-/** Replaces unmapped codes with '?', as conversion to another character set does. */
-export function replaceUnmappedCodes(text: string): string {
-  return OWN_CODES.test(text) ? text.replaceAll(new RegExp(OWN_CODES, 'gu'), '?') : text;
+/** Replaces the kept codes in a string of `charset`, as conversion to another character set does. */
+export function replaceUnmappedCodes(text: string, charset: Charset): string {
+  if (!OWN_CODES.test(text)) return text;
+  return text.replaceAll(new RegExp(OWN_CODES, 'gu'), (code) => {
+    const character = charset.decode(charset.encode(code));
+    return character === undefined || character === code ? '?' : character;
+  });
 }
 
 /** Extends the codec `known` to all well-formed codes of the character set. */
@@ -76,10 +81,25 @@ export function withUnmappedCodes(name: string, known: Codec): Codec {
 
   const decode = (bytes: Uint8Array): string | undefined => {
     const whole = unknownHeads.some((head) => bytes.includes(head)) ? undefined : known.decode(bytes);
-    if (whole !== undefined) return whole;
+    return whole ?? decodeByCode(bytes, knownAt);
+  };
+
+  const reversibleAt: typeof knownAt = (bytes, at) => {
+    const found = knownAt(bytes, at);
+    return found && Buffer.compare(known.encode(found.text), bytes.subarray(at, at + found.width)) === 0
+      ? found
+      : undefined;
+  };
+
+  const decodeExactly = (bytes: Uint8Array): string | undefined => {
+    const text = decode(bytes);
+    return text === undefined || Buffer.compare(encode(text), bytes) === 0 ? text : decodeByCode(bytes, reversibleAt);
+  };
+
+  const decodeByCode = (bytes: Uint8Array, characterAt: typeof knownAt): string | undefined => {
     let text = '';
     for (let at = 0; at < bytes.length; ) {
-      const next = knownAt(bytes, at) ?? ownCodeAt(bytes, at);
+      const next = characterAt(bytes, at) ?? ownCodeAt(bytes, at);
       if (next === undefined) return undefined;
       text += next.text;
       at += next.width;
@@ -102,6 +122,7 @@ export function withUnmappedCodes(name: string, known: Codec): Codec {
   return {
     encode,
     decode,
-    canEncode: (text) => (OWN_CODES.test(text) ? decode(encode(text)) === text : known.canEncode(text)),
+    decodeExactly,
+    canEncode: (text) => (OWN_CODES.test(text) ? decodeExactly(encode(text)) === text : known.canEncode(text)),
   };
 }

@@ -26,7 +26,7 @@ export function keyBound(value: Datum, from: FieldType, column: FieldType): KeyB
   if (column.class === 'enum' && typeof value === 'string')
     return exact(column.elements.findIndex((member) => from.collation.compare(member, value) === 0) + 1);
   if (column.class === 'string' && value instanceof Uint8Array) {
-    const text = column.charset.decode(value);
+    const text = column.charset.decodeExactly(value);
     return text === undefined ? { kind: 'below' } : exact(text);
   }
   return exact(value);

@@ -2,6 +2,7 @@
 
 import { TextBuilder } from '../../../base/index.ts';
 import { inWholeUnits } from '../../charset/charset.ts';
+import { replaceUnmappedCodes } from '../../charset/unmapped-codes.ts';
 import { shownBytes, validPrefixBytes } from '../../charset/valid-prefix.ts';
 import { trimEndSpaces } from '../../charset/weighted-order.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
@@ -42,9 +43,10 @@ export function assignText(from: FieldType, to: FieldType): Assignment {
   const binary = textFunction(from);
   const fit = (value: string, site: Site): string =>
     bytesAllowed === undefined ? fitCharacters(value, to, site) : fitBytes(value, to, bytesAllowed, site);
+  const leavesCharset = from.charset.hasOwnCodes && from.charset !== to.charset;
   return (value, site) => {
     const given = text === undefined ? decoded(binary(value), to, site) : text(value);
-    return fit(representable(given, to, site), site);
+    return fit(representable(leavesCharset ? replaceUnmappedCodes(given, from.charset) : given, to, site), site);
   };
 }
 
@@ -57,7 +59,7 @@ function realToText(to: FieldType): Assignment {
 /** Decodes a binary string in the character set of the column. */
 function decoded(binary: string, to: FieldType, site: Site): string {
   const bytes = inWholeUnits(Buffer.from(binary, 'latin1'), to.charset);
-  const text = to.charset.decode(bytes);
+  const text = to.charset.decodeExactly(bytes);
   if (text !== undefined) return text;
   const valid = validPrefixBytes(to.charset, bytes);
   reportBadString(bytes.subarray(valid), site);

@@ -263,13 +263,13 @@ function toDecimal(source: Expression): Converter {
 function toText(from: FieldType, to: FieldType): Converter {
   if (from.class === 'string') {
     if (!from.charset.hasOwnCodes || from.charset === to.charset) return identity;
-    return (_context, value) => replaceUnmappedCodes(value as string);
+    return (_context, value) => replaceUnmappedCodes(value as string, from.charset);
   }
   if (from.class === 'bytes' || isBitString(from)) {
     return (context, value) => {
       const bytes =
         value instanceof Uint8Array ? value : bytesOfBinaryString(textFunction(from)(value as Exclude<Datum, null>));
-      const text = to.charset.decode(inWholeUnits(bytes, to.charset));
+      const text = to.charset.decodeExactly(inWholeUnits(bytes, to.charset));
       if (text !== undefined) return text;
       context.warnError(
         sqlErrors.invalidCharacterString(to.charset.name, Buffer.from(bytes).toString('hex').toUpperCase()),

@@ -20,7 +20,7 @@ export function textEncoderOf(type: FieldType, results: ResultCharset | undefine
   if (results === undefined || results.name === 'binary') return encoderOf(type.charset);
   if (!type.charset.hasOwnCodes || type.charset.name === results.name) return results.encode;
   const encode = results.encode ?? ((text: string) => Buffer.from(text, 'utf8'));
-  return (text) => encode(replaceUnmappedCodes(text));
+  return (text) => encode(replaceUnmappedCodes(text, type.charset));
 }
 
 /** The writer of a text column value, also used for strings of the binary protocol. */
