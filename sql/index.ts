@@ -12,6 +12,7 @@ export {
   binlogRotationKey,
   binlogSettingsKey,
   binlogStartKey,
+  CASCADE_FORMAT,
   DEFAULT_EXPIRY_SECONDS,
   DEFAULT_SLOT_BYTES,
   type DefinitionNote,
@@ -33,6 +34,7 @@ export {
   type TextNote,
   WRITES_FORMAT,
   type XaNote,
+  ZONE_FORMAT,
 } from './catalog/binlog-records.ts';
 export { type BinlogSlot, readSlots } from './catalog/binlog-slots.ts';
 export { databasesAt } from './catalog/catalog.ts';
@@ -61,7 +63,7 @@ export {
   tableNameIn,
   whyNotEmpty,
 } from './catalog/restored-schema.ts';
-export { gatewayRecords, gatewaysWithoutOrderRecords } from './catalog/schema-records.ts';
+export { allGatewaysRecordCascades, gatewayRecords, gatewaysWithoutOrderRecords } from './catalog/schema-records.ts';
 export type { VirtualSchema, VirtualTable } from './catalog/virtual-schema.ts';
 export { type ClockHistory, type SkewedPeriod, whyTimeIsUnreliable } from './cluster/clock-history.ts';
 export { ClockSkew, MAX_SKEW_MS } from './cluster/clock-skew.ts';
@@ -145,5 +147,6 @@ export type {
   StreamDecoder,
   TransactionEnd,
 } from './statement/source-stream.ts';
+export { hasZoneDependentRules } from './table/zone-dependence.ts';
 export { localeNumber } from './variables/locales.ts';
 export { parseSqlMode, sqlModeFromNumber, sqlModeNumber } from './variables/sql-mode.ts';

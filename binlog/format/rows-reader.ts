@@ -58,6 +58,8 @@ export function readRows(type: number, body: Buffer, table: MappedTable): ReadRo
     valueReaders.set(table, readers);
   }
   const rows: ReadRows['rows'][number][] = [];
+  // An insert of only defaults has a minimal image without any bytes. Like a MySQL replica, take it for one row.
+  if (WRITES.has(type) && images.after.length === 0) rows.push({ before: null, after: new Array<Datum>(count) });
   while (!reader.atEnd) {
     const { remaining } = reader;
     const before = WRITES.has(type) ? null : readImage(reader, images.before, readers);

@@ -71,10 +71,13 @@ function decodedType(match: ColumnMatch | undefined, column: ColumnInfo | undefi
   return match?.kind === 'same' ? column?.type : undefined;
 }
 
+type RowsContext = Partial<Pick<ReplayedRows, 'startsStatement' | 'database' | 'timeZone'>>;
+
 export class EventRows implements ReplayedRows {
   readonly kind: ReplayedRows['kind'];
   readonly database: string;
   readonly startsStatement: boolean;
+  readonly timeZone: string | undefined;
   readonly type: number;
   readonly body: Buffer;
   readonly source: SourceTable;
@@ -82,8 +85,7 @@ export class EventRows implements ReplayedRows {
   constructor(
     { type, body }: { readonly type: number; readonly body: Buffer },
     source: SourceTable,
-    startsStatement = false,
-    database = source.mapped.database,
+    { startsStatement = false, database = source.mapped.database, timeZone }: RowsContext = {},
   ) {
     this.kind = ROWS_KINDS.get(type) as ReplayedRows['kind'];
     this.type = type;
@@ -91,6 +93,7 @@ export class EventRows implements ReplayedRows {
     this.source = source;
     this.startsStatement = startsStatement;
     this.database = database;
+    this.timeZone = timeZone;
   }
 
   get table(): string {
@@ -106,7 +109,11 @@ export class EventRows implements ReplayedRows {
   }
 
   inDatabase(database: string): EventRows {
-    return new EventRows(this, this.source, this.startsStatement, database);
+    return new EventRows(this, this.source, {
+      startsStatement: this.startsStatement,
+      timeZone: this.timeZone,
+      database,
+    });
   }
 
   match(columns: readonly ColumnInfo[]): readonly ColumnMatch[] {

@@ -96,7 +96,7 @@ export class LogStatements {
     if (text !== 'BEGIN' && text !== 'COMMIT') {
       if (database !== '' && (flags & EVENT_FLAG.suppressUse) === 0) yield `USE ${quoteIdentifier(database)}`;
       yield* this.#setting(querySettings(event, seconds));
-    }
+    } else if (event.timeZone !== undefined) yield* this.#setting({ time_zone: `'${event.timeZone}'` });
     yield text;
   }
 

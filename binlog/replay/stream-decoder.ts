@@ -1,6 +1,6 @@
 /** Groups the events that a MySQL, MariaDB or Shoal source sends to a replica into transactions. */
 
-import { ByteReader } from '../../base/index.ts';
+import { ByteReader, LruCache } from '../../base/index.ts';
 import { type SqlError, sourceText, sqlErrors } from '../../engine/index.ts';
 import type {
   LogPosition,
@@ -23,6 +23,7 @@ import { querySettings } from './log-statements.ts';
 
 /** A transaction is passed on in chunks of about this size. */
 const CHUNK_BYTES = 256 << 10;
+const MAX_THREADS = 4096;
 const NOTHING: readonly SourceChunk[] = [];
 const ROTATE_NAME_AT = 8;
 const VERSION = { at: 2, end: 52 };
@@ -63,6 +64,9 @@ export class SourceDecoder implements StreamDecoder {
   #isMariaDb = false;
   #open: OpenTransaction | undefined;
   #isInStatement = false;
+  /** MySQL logs a transaction's zone only if its first statement used it, so each thread's last zone is remembered. */
+  readonly #zonesByThread = new LruCache<number, string>(MAX_THREADS);
+  #timeZone: string | undefined;
   readonly #tables = new Map<number, SourceTable>();
 
   get position(): LogPosition {
@@ -192,6 +196,7 @@ export class SourceDecoder implements StreamDecoder {
     const start = { file: this.#file, position: this.#eventStart };
     const transaction = { gtid: undefined, serverId, seconds, start, isStatement: true, xid: undefined, ...known };
     this.#isInStatement = false;
+    this.#timeZone = undefined;
     this.#open = { transaction, steps: [], bytes: HEADER_BYTES, eventCount: 1, isVoid };
     return this.#open;
   }
@@ -205,6 +210,9 @@ export class SourceDecoder implements StreamDecoder {
     const { body, flags, seconds } = event;
     const { transaction, isVoid } = this.#open ?? this.#openTransaction(event, {});
     const text = body.subarray(queryTextAt(body));
+    const query = this.#isMariaDb ? fromMariaDbQuery(readQuery(body, flags)) : readQuery(body, flags);
+    if (query.timeZone !== undefined) this.#zonesByThread.set(query.threadId, query.timeZone);
+    this.#timeZone = this.#zonesByThread.get(query.threadId);
     const [, word, xid] = /^(BEGIN|COMMIT|ROLLBACK|XA [A-Z]+)(?: (X'.*))?$/.exec(text.toString('latin1', 0, 512)) ?? [];
     if (word === 'BEGIN' || word === 'XA START') {
       transaction.isStatement = false;
@@ -216,7 +224,6 @@ export class SourceDecoder implements StreamDecoder {
     if (word === 'ROLLBACK') return this.#end('rollback');
     if (xid !== undefined)
       return this.#add({ kind: 'xa-end', xid: xid.toLowerCase(), commits: word === 'XA COMMIT' }, 0);
-    const query = this.#isMariaDb ? fromMariaDbQuery(readQuery(body, flags)) : readQuery(body, flags);
     const { database, invoker } = query;
     return this.#add(
       {
@@ -242,7 +249,7 @@ export class SourceDecoder implements StreamDecoder {
     const table = this.#tables.get(tableNumberOf(event.body));
     if (table === undefined)
       throw new DamagedLog('a rows event has no table map; start at the position of a GTID event');
-    const rows = new EventRows(event, table, !this.#isInStatement);
+    const rows = new EventRows(event, table, { startsStatement: !this.#isInStatement, timeZone: this.#timeZone });
     this.#isInStatement = !rows.endsStatement;
     return this.#add({ kind: 'rows', rows }, event.body.length);
   }
@@ -272,10 +279,10 @@ export class SourceDecoder implements StreamDecoder {
     return Buffer.concat([head, source.body, body]);
   }
 
-  unpack(bytes: Uint8Array): ReplayedRows {
+  unpack(bytes: Uint8Array, timeZone?: string): ReplayedRows {
     const reader = new ByteReader(bytes);
     const type = reader.u8();
     const table = new SourceTable(reader.bytes(reader.u32le()), this.#isMariaDb);
-    return new EventRows({ type, body: reader.bytes(reader.remaining) }, table, true);
+    return new EventRows({ type, body: reader.bytes(reader.remaining) }, table, { startsStatement: true, timeZone });
   }
 }

@@ -23,11 +23,12 @@ import {
   writeImage,
 } from '../format/rows-event.ts';
 import type { RowMetadata } from '../format/table-metadata.ts';
-import { CascadedEvents, type Orphan, orphanOf, reachedTables } from './cascaded-events.ts';
 import { EntryPieces } from './entry-pieces.ts';
 import type { FollowedTable } from './followed-schema.ts';
+import { InferredCascades, type Orphan, orphanOf } from './inferred-cascades.ts';
+import { reachedTables } from './reached-tables.ts';
 import { OPTION } from './status-variables.ts';
-import { endTransaction, type StatusVariables, type TransactionFrame } from './transaction-frame.ts';
+import { endTransaction, ownFrame, type StatusVariables, type TransactionFrame } from './transaction-frame.ts';
 import type { WrittenColumns } from './written-columns.ts';
 
 /** MySQL's binlog_row_event_max_size, which excludes the event header. */
@@ -52,6 +53,9 @@ export interface StatementSettings {
   readonly tables?: readonly FollowedTable[] | undefined;
 }
 
+/** A replica takes the time zone from any QUERY event. This statement carries one and has no other effect. */
+const ZONE_CARRIER = 'SAVEPOINT `shoal_time_zone`';
+
 const ORDINARY: StatementSettings = {};
 
 /** The stored row before and after a change. One of the two may be absent. */
@@ -60,6 +64,8 @@ export interface StoredChange {
   readonly before: Uint8Array | undefined;
   readonly afterKey: Key;
   readonly after: Uint8Array | undefined;
+  /** A foreign key action made the change. */
+  readonly isCascaded?: boolean;
 }
 
 interface OpenStatement {
@@ -77,6 +83,8 @@ interface OpenStatement {
   mapped: FollowedTable | undefined;
   /** The tables that the statement changes directly, with the kind of change. */
   readonly changed: Map<FollowedTable, ChangeKind>;
+  /** The tables in which foreign key actions have changed rows. */
+  cascaded: Set<FollowedTable> | undefined;
 }
 
 interface OpenEvent {
@@ -96,10 +104,18 @@ export interface TransactionFacts {
   readonly isExact: boolean;
   /** True if a unique key substitutes for a missing primary key, which it does not in older event formats. */
   readonly knowsUniqueKeys: boolean;
+  /** False in older event formats, whose changes do not say whether they are cascaded. */
+  readonly hasRecordedCascades: boolean;
+  /** True if an insert that names no column gets a full image. An empty one would not show how many rows there are. */
+  readonly avoidsEmptyImages: boolean;
   frameOf(order: number): TransactionFrame;
 }
 
 export class TransactionEvents {
+  /** The time zone in which a replica must apply the following changes, if they depend on one. */
+  timeZone: string | undefined;
+  /** The time zone of the last QUERY event that had one. */
+  #loggedZone: string | undefined;
   readonly #out: EventBuffer;
   readonly #pieces: EntryPieces;
   readonly #metadata: RowMetadata;
@@ -107,7 +123,8 @@ export class TransactionEvents {
   #settings: { readonly statement: number; readonly settings: StatementSettings } | undefined;
   #statement: OpenStatement | undefined;
   #event: OpenEvent | undefined;
-  readonly #cascaded: CascadedEvents;
+  readonly #inferred: InferredCascades | undefined;
+  readonly #avoidsEmptyImages: boolean;
   readonly #isExact: boolean;
   readonly #knowsUniqueKeys: boolean;
   /** True if a changed table is transactional in MySQL. */
@@ -123,12 +140,13 @@ export class TransactionEvents {
   constructor(
     out: EventBuffer,
     temporaryFiles: TemporaryFiles,
-    { origin, metadata, isExact, knowsUniqueKeys, frameOf }: TransactionFacts,
+    { origin, metadata, isExact, knowsUniqueKeys, hasRecordedCascades, avoidsEmptyImages, frameOf }: TransactionFacts,
   ) {
     this.#frameOf = frameOf;
     this.#isExact = isExact;
     this.#knowsUniqueKeys = knowsUniqueKeys;
-    this.#cascaded = new CascadedEvents(isExact);
+    this.#inferred = hasRecordedCascades ? undefined : new InferredCascades(isExact);
+    this.#avoidsEmptyImages = avoidsEmptyImages;
     this.#out = out;
     this.#pieces = new EntryPieces(temporaryFiles);
     this.#origin = origin;
@@ -150,6 +168,7 @@ export class TransactionEvents {
   query(order: number, database: string, text: string, session?: StatusVariables): void {
     this.#endStatement();
     const frame = this.begin(order);
+    this.#loggedZone = (session ?? frame.session).timeZone ?? this.#loggedZone;
     query(this.#out, this.#origin, { ...(session ?? frame.session), database, text, flags: EVENT_FLAG.suppressUse });
   }
 
@@ -162,6 +181,7 @@ export class TransactionEvents {
   change(order: number, table: FollowedTable, change: StoredChange): void {
     this.#hasRows = true;
     this.#hasTransactions ||= table.hasTransactions;
+    if (this.timeZone !== undefined) this.#logTimeZone(order, this.timeZone);
     const number = statementOf(order);
     if (this.#statement?.number !== number) this.#beginStatement(number, order);
     const kind = change.before === undefined ? 'write' : change.after === undefined ? 'delete' : 'update';
@@ -173,6 +193,25 @@ export class TransactionEvents {
         written: written?.of(table, kind),
         knowsUniqueKeys: this.#knowsUniqueKeys,
       });
+    if (this.#inferred === undefined) this.#noteCause(table, kind, change);
+  }
+
+  #logTimeZone(order: number, timeZone: string): void {
+    const { session } = this.begin(order);
+    if (timeZone !== this.#loggedZone) this.query(order, '', ZONE_CARRIER, { ...session, timeZone });
+  }
+
+  /**
+   * A replica applies an event with a cascaded row without foreign key checks, so that it does not cascade again. That
+   * is right for the event's other rows too, because all their cascaded changes are logged.
+   */
+  #noteCause(table: FollowedTable, kind: ChangeKind, { isCascaded }: StoredChange): void {
+    const statement = this.#statement as OpenStatement;
+    if (isCascaded === true) {
+      this.#out.flag((this.#event as OpenEvent).start + ROWS_FLAGS_AT, ROWS_FLAG.noForeignKeyChecks);
+      statement.cascaded ??= new Set();
+      statement.cascaded.add(table);
+    } else rootOf(statement, table, kind);
   }
 
   #wholeRow(table: FollowedTable, kind: ChangeKind, change: StoredChange): void {
@@ -191,7 +230,8 @@ export class TransactionEvents {
     const { beforeKey, before, afterKey, after } = change;
     const old = before === undefined ? null : table.rows.read(beforeKey, before);
     const next = after === undefined ? null : table.rows.read(afterKey, after);
-    const images = imagesOf(table.format, { before: old, after: next }, rules);
+    const named = imagesOf(table.format, { before: old, after: next }, rules);
+    const images = this.#avoidsEmptyImages && old === null && named.after.length === 0 ? table.allColumns : named;
     let event = this.#event;
     if (event === undefined || event.table !== table || event.kind !== kind || !hasSameColumns(event.images, images))
       event = this.#openEvent(table, kind, images, change);
@@ -248,10 +288,10 @@ export class TransactionEvents {
     }
     const start = out.length;
     beginRows(out, this.#origin, kind, table.number, table.format, images, statement.flags);
-    const undecided = kind === 'delete' ? orphanOf(table, first) : undefined;
+    const undecided = kind === 'delete' && this.#inferred !== undefined ? orphanOf(table, first) : undefined;
     this.#event = { start, kind, table, images, firstRowAt: out.length, undecided };
-    if (!isGoingOn) this.#cascaded.causedBy(out, table, kind, first);
-    if (!this.#cascaded.note(table, kind, start, isGoingOn)) rootOf(statement, table, kind);
+    if (!isGoingOn) this.#inferred?.causedBy(out, table, kind, first);
+    if (this.#inferred?.note(table, kind, start, isGoingOn) === false) rootOf(statement, table, kind);
     return this.#event;
   }
 
@@ -284,6 +324,7 @@ export class TransactionEvents {
       place: undefined,
       mapped: undefined,
       changed: new Map(),
+      cascaded: undefined,
     };
   }
 
@@ -294,9 +335,12 @@ export class TransactionEvents {
     const out = this.#out;
     this.#closeEvent();
     out.flag(event.start + ROWS_FLAGS_AT, ROWS_FLAG.statementEnd);
-    for (const { table, kind } of this.#cascaded.rest()) rootOf(statement, table, kind);
+    for (const { table, kind } of this.#inferred?.rest() ?? []) rootOf(statement, table, kind);
     const { changed } = statement;
     const reached = reachedTables(changed, { byWays: this.#isExact, mayGo: statement.settings.replaces === true });
+    // A cascade that returns to a table may go on to others, which the paths above do not include.
+    for (const table of statement.cascaded ?? [])
+      if (!changed.has(table) && !reached.includes(table)) reached.push(table);
     if (this.#begin === 'open') this.#setOptions(statement);
     this.#statement = undefined;
     const isNear = statement.settings.skipsForeignKeys !== true && isNearForeignKey(changed);
@@ -327,7 +371,11 @@ export class TransactionEvents {
   /** Writes BEGIN, unless that has already been done. */
   begin(order: number): TransactionFrame {
     if (this.#frame !== undefined) return this.#frame;
-    this.#frame = this.#frameOf(order);
+    const frame = this.#frameOf(order);
+    const { timeZone } = this;
+    const isInZone = timeZone === undefined || timeZone === frame.session.timeZone;
+    this.#frame = isInZone ? frame : ownFrame({ ...frame.session, timeZone }, frame.branch);
+    this.#loggedZone = this.#frame.session.timeZone;
     this.#begin = 'open';
     this.#out.repeat(this.#frame.first, this.#origin.seconds, this.#origin.serverId);
     return this.#frame;
@@ -364,7 +412,7 @@ export class TransactionEvents {
       statement.place = this.#pieces.keep(out.copy(statement.mapsAt, statement.mapsEnd));
       passed = statement.mapsEnd;
     }
-    this.#cascaded.leave(out);
+    this.#inferred?.leave(out);
     this.#pieces.add(out.copy(passed));
     out.clear();
   }

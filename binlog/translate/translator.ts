@@ -16,6 +16,7 @@ import {
   binlogRotationKey,
   binlogSettingsKey,
   binlogStartKey,
+  CASCADE_FORMAT,
   type CatalogDatabase,
   type DdlJob,
   decodeBinlogSettings,
@@ -23,6 +24,7 @@ import {
   decodeJob,
   decodeSessionKind,
   EXACT_FORMAT,
+  hasZoneDependentRules,
   type LoggedForm,
   REPLICA_FORMAT,
   type SessionSettings,
@@ -30,6 +32,7 @@ import {
   sessionKindOfKey,
   WRITES_FORMAT,
   type XaNote,
+  ZONE_FORMAT,
 } from '../../sql/index.ts';
 import { type Storage, sessionKindOf, statementOf } from '../../tikv-lite/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
@@ -201,6 +204,9 @@ class Reading {
   #session: StatusVariables | undefined;
   #branch: XaNote | undefined;
   #hasToldJob = false;
+  /** The order of the last change of the latest cascade. */
+  #cascadeEnd = -1;
+  #timeZone: string | undefined;
   /** The current statement on non-transactional tables, which MySQL logs as a transaction of its own. */
   #apart: { readonly statement: number; readonly events: TransactionEvents } | undefined;
   readonly #done: LogEntry[] = [];
@@ -254,6 +260,9 @@ class Reading {
       metadata: this.settings.rowMetadata,
       isExact: this.#isExact(),
       knowsUniqueKeys: this.#format >= WRITES_FORMAT,
+      hasRecordedCascades:
+        this.#format >= CASCADE_FORMAT && (this.#branch === undefined || this.#branch.recordsCascades === true),
+      avoidsEmptyImages: this.#format >= CASCADE_FORMAT,
       frameOf: (order) => this.#frameOf(order, branch()),
     });
   }
@@ -282,6 +291,7 @@ class Reading {
       this.#batched.push(...this.#finishTransaction());
       this.#done.length = 0;
       this.#events = undefined;
+      this.#timeZone = undefined;
       this.#writes = new WriteSet();
       this.#about = { kind: 'transaction', gtid: next.gtid, serverId: next.serverId };
     }
@@ -300,6 +310,8 @@ class Reading {
     }
     if (note.kind === 'begin') this.#session ??= this.#parts.sessions.partsOf(note.settings);
     if (note.kind === 'xa') this.#branch = note;
+    if (note.kind === 'cascade') this.#cascadeEnd = note.lastOrder;
+    if (note.kind === 'zone' && this.#format >= ZONE_FORMAT) this.#timeZone = note.name;
     if (this.isHidden) return;
     if (note.kind === 'definition' || note.kind === 'rows') this.steps.push(note);
     if (note.kind === 'statement') {
@@ -400,13 +412,14 @@ class Reading {
       this.hasOtherRows = true;
       return;
     }
-    const change = { beforeKey, before, afterKey, after };
+    const change = { beforeKey, before, afterKey, after, isCascaded: order <= this.#cascadeEnd };
     if (this.#isExact() && !table.hasTransactions && (this.#branch === undefined || this.#format >= REPLICA_FORMAT)) {
       // A replica could not roll these rows back.
       if (this.#branch?.isRolledBack !== true) this.#changeApart(order, table, change);
       return;
     }
     this.#writes.add(table, beforeKey, afterKey);
+    this.events.timeZone = this.#timeZone;
     this.events.change(order, table, change);
   }
 
@@ -427,6 +440,7 @@ class Reading {
       const mapped = this.#format >= REPLICA_FORMAT ? { tables: undefined } : {};
       if (this.#settings !== undefined)
         events.set(this.#settings.order, { ...this.#settingsOf(this.#settings.note), ...mapped });
+      events.timeZone = this.#timeZone;
       this.#apart = { statement, events };
     }
     this.#apart.events.change(order, table, change);
@@ -525,6 +539,11 @@ class Reading {
     if (this.isHidden) return false;
     if (this.#hasToldJob) return true;
     const logged = this.#loggedForm(job);
+    const table = this.#parts.schema.tableNamed(job.database, job.table);
+    if (this.#format >= ZONE_FORMAT && table !== undefined && hasZoneDependentRules(table)) {
+      this.#timeZone = String(job.session['time_zone']);
+      this.events.timeZone = this.#timeZone;
+    }
     if (logged === undefined) this.#define(job);
     else this.#addStatements(job, logged);
     this.#hasToldJob = true;

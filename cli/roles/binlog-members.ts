@@ -61,7 +61,7 @@ export class BinlogMembers {
     return holds;
   }
 
-  /** Upgrades the binlog to the newest event format once all nodes support it. */
+  /** Upgrades the binlog to the newest event format once all nodes and gateways support it. */
   renewFormat(): PeriodicTask {
     const { storage, timers, logger } = this.#options;
     const renewal = new PeriodicTask({
@@ -70,8 +70,7 @@ export class BinlogMembers {
       round: async () => {
         const formats = await eventFormats(storage);
         if ((await this.addresses()).some((address) => (formats.get(address) ?? 1) < EVENT_FORMAT)) return;
-        await useNewestFormat(storage);
-        renewal.close();
+        if (await useNewestFormat(storage)) renewal.close();
       },
       failed: (error) => logger.warn({ err: error }, 'failed to upgrade the binlog event format; will retry'),
     });

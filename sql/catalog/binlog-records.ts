@@ -93,8 +93,13 @@ export interface BinlogSettings {
  * - 6: DDL is logged in its `LoggedForm`, and non-transactional tables get separate statements.
  * - 7: one commit may hold several replicated transactions, and replicated DDL keeps its text and server id. Objects
  *   that FLASHBACK or RESTORE brings back are logged with their rows.
+ * - 8: cascaded changes are recorded, rows are logged with the time zone on which they depend, and no row image is empty.
  */
-export const EVENT_FORMAT = 7;
+export const EVENT_FORMAT = 8;
+/** From this format on, every gateway writes `CascadeNote`s, and the log relies on them. */
+export const CASCADE_FORMAT = 8;
+/** From this format on, `ZoneNote` is logged. */
+export const ZONE_FORMAT = 8;
 /** From this format on, the log covers the commits of replication channels. */
 export const CHANNEL_FORMAT = 7;
 /** From this format on, `DefinitionNote` and `RowsNote` are logged. */
@@ -146,7 +151,21 @@ export type BinlogNote =
   | XaNote
   | DefinitionNote
   | RowsNote
+  | CascadeNote
+  | ZoneNote
   | TransactionNote;
+
+/** Foreign key actions made the changes from this record's order up to and including `lastOrder`. */
+export interface CascadeNote {
+  readonly kind: 'cascade';
+  readonly lastOrder: StatementOrder;
+}
+
+/** The statement changes a table whose generated columns, indexes or checks depend on this value of @@time_zone. */
+export interface ZoneNote {
+  readonly kind: 'zone';
+  readonly name: string;
+}
 
 /**
  * The session's settings, if they are not interned (`interned-settings.ts`). Written with the transaction's first change.
@@ -173,6 +192,8 @@ export interface XaNote {
   readonly settings: NotedSession['settings'];
   /** The GTID_NEXT of the commit or rollback, if it differs from that of the prepare. */
   readonly endedAs?: string | undefined;
+  /** Absent if the transaction was prepared by a version that wrote no `CascadeNote`s. */
+  readonly recordsCascades?: boolean | undefined;
 }
 
 /** A statement that is logged as SQL text, such as SAVEPOINT, account management, ANALYZE and FLUSH. */

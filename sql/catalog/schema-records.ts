@@ -44,7 +44,8 @@ export interface GatewayRecord {
    * online copies, 3 enforcing `locks`, 4 stored programs, 5 FULLTEXT index entries, 6 partitions, 7 language-specific
    * key order, 8 multi-valued indexes, 9 split schema diffs, 10 skipping reserved ids, 11 durable XA, 12 FULLTEXT
    * entries for stopwords, 13 range locks, 14 SPATIAL index entries, 15 scattered row ids, 16 replication
-   * channels, flashback and row expiry, 17 columnar replicas of partitioned tables. Absent means 0.
+   * channels, flashback and row expiry, 17 columnar replicas of partitioned tables, 18 recording cascades for the
+   * binlog. Absent means 0.
    */
   readonly ways?: number | undefined;
   /** For each table that an open transaction wrote under an outdated schema version, the oldest such version. */
@@ -65,7 +66,7 @@ export interface LockRecord {
 }
 
 /** The feature level of this release. */
-export const FEATURE_LEVEL = 17;
+export const FEATURE_LEVEL = 18;
 /** From this level on, a gateway enforces the locks of other gateways. */
 export const ENFORCES_LOCKS = 3;
 /** From this level on, a gateway runs stored programs. */
@@ -104,6 +105,8 @@ export const PUBLISHES_NOTICES = 15;
 export const KNOWS_TTL = 16;
 /** From this level on, a gateway moves a replication channel's position when it finishes a replicated DDL job. */
 export const KNOWS_CHANNELS = 16;
+/** From this level on, a gateway records which changes result from foreign key actions. */
+const RECORDS_CASCADES = 18;
 
 /** An exclusive claim of a table by DDL. It is in effect on every gateway that has acknowledged it. */
 export interface ClaimRecord {
@@ -149,11 +152,17 @@ export function encodeClaim(record: ClaimRecord): Buffer {
 }
 
 /** Returns the addresses of the gateways that are running at `ts` and are too old for a binlog on TiKV. */
-export async function gatewaysWithoutOrderRecords(reader: Reader, ts: Ts): Promise<readonly string[]> {
+export function gatewaysWithoutOrderRecords(reader: Reader, ts: Ts): Promise<readonly string[]> {
+  return gatewaysBelow(WRITES_ORDER_RECORDS, reader, ts);
+}
+
+export async function allGatewaysRecordCascades(reader: Reader, ts: Ts): Promise<boolean> {
+  return (await gatewaysBelow(RECORDS_CASCADES, reader, ts)).length === 0;
+}
+
+async function gatewaysBelow(level: number, reader: Reader, ts: Ts): Promise<readonly string[]> {
   const { gateways } = await readSchemaRecords(reader);
-  const old = [...gateways.values()].filter(
-    ({ ways = 0, leaseUntil }) => ways < WRITES_ORDER_RECORDS && leaseUntil >= ts,
-  );
+  const old = [...gateways.values()].filter(({ ways = 0, leaseUntil }) => ways < level && leaseUntil >= ts);
   return old.map(({ address }) => address);
 }
 

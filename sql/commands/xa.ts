@@ -226,7 +226,7 @@ function noteOf(session: Session, xid: Xid, how: Pick<XaNote, 'isOnePhase' | 'is
     foreign_key_checks: session.state.number('foreign_key_checks'),
     unique_checks: session.state.number('unique_checks'),
   };
-  return { kind: 'xa', ...xid, ...how, endedAs, settings };
+  return { kind: 'xa', ...xid, ...how, endedAs, settings, recordsCascades: true };
 }
 
 function recover(session: Session, xids: readonly Xid[], isHex: boolean, answer: Answer): void {

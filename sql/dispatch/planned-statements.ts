@@ -27,6 +27,7 @@ import { isIgnore, isLong, statementKindOf } from '../session/statement-kinds.ts
 import type { ReplayedRows } from '../statement/event-decoder.ts';
 import { type ExecutablePlan, SchemaMoved } from '../statement/statement-context.ts';
 import { isSchemaChange, traitsOf } from '../statement/traits.ts';
+import { timeZoneOf } from '../variables/time-zone.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { withDdlSideEffects } from './ddl-side-effects.ts';
 import { isInSystemDump } from './system-table-dump.ts';
@@ -236,6 +237,7 @@ export class PlannedStatements {
     const settings: ReplaySettings = {
       conversions: new Set(String(this.#session.server.globals.get(TYPE_CONVERSIONS) ?? '').split(',')),
       isIdempotent: this.#session.state.variables.getByName('rbr_exec_mode') === 'IDEMPOTENT',
+      timeZoneOf: (name) => timeZoneOf(name, this.#session.server.systemTimeZone),
       ...given,
     };
     const plan = this.#session.planner.planReplay(this.#session.plans.request([]), events, settings);

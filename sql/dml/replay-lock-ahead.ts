@@ -5,10 +5,11 @@
  */
 
 import type { Key } from '../../base/index.ts';
-import { type Datum, type Handle, handleLayoutOf } from '../../engine/index.ts';
+import { type Datum, handleLayoutOf } from '../../engine/index.ts';
 import { MIN_ROWS_AHEAD } from '../table/lock-ahead.ts';
-import type { RowImage } from '../table/replayed-rows.ts';
+import { handleForUniqueKeys } from '../table/replayed-rows.ts';
 import type { RowChanger } from '../table/row-changer.ts';
+import type { RowImage } from '../table/stored-row.ts';
 import type { WriteSession } from '../table/write-session.ts';
 
 /** Less than the number of tentative locks that a transaction may have. */
@@ -28,23 +29,27 @@ export class ReplayedKeys {
     this.#session = session;
   }
 
-  add(changer: RowChanger, rows: readonly ImagePair[], checksParents: boolean): void {
+  /** `session` has the time zone of the rows. */
+  add(session: WriteSession, changer: RowChanger, rows: readonly ImagePair[], checksParents: boolean): void {
     for (const { before, after } of rows) {
       if (this.#written.size + this.#parents.size >= MAX_KEYS) return;
       const changed = before && after?.map((value, offset) => (value === undefined ? before[offset] : value));
-      const [old, next] = [this.#keysOf(changer, before), this.#keysOf(changer, changed ?? after)];
+      const [old, next] = [this.#keysOf(session, changer, before), this.#keysOf(session, changer, changed ?? after)];
       // An update leaves the unique index entries alone that it does not change. The record key comes first.
       for (const [i, key] of old.entries()) if (i === 0 || !next.includes(key)) this.#written.add(key);
       for (const key of next) if (!old.includes(key)) this.#written.add(key);
       if (!checksParents || before !== undefined || after === undefined) continue;
-      for (const key of changer.foreignKeys.parentKeys(this.#session, after as readonly Datum[]) ?? [])
+      for (const key of changer.foreignKeys.parentKeys(session, after as readonly Datum[]) ?? [])
         this.#parents.add(key);
     }
   }
 
-  #keysOf({ table, writer: { codec } }: RowChanger, image: RowImage | undefined): readonly Key[] {
+  #keysOf(
+    { zone }: WriteSession,
+    { table, writer: { codec } }: RowChanger,
+    image: RowImage | undefined,
+  ): readonly Key[] {
     if (image === undefined) return [];
-    const { zone } = this.#session;
     const values = image as readonly Datum[];
     const has = (offset: number): boolean => (image[offset] ?? null) !== null;
     const isClustered = table.pkIsHandle || table.isCommonHandle;
@@ -54,7 +59,7 @@ export class ReplayedKeys {
         : [];
     for (const index of codec.indexes) {
       if (index.index.unique && index.index.columns.every(({ columnOffset }) => has(columnOffset))) {
-        keys.push(index.encodeKey(values, '' as Handle, zone));
+        keys.push(index.encodeKey(values, handleForUniqueKeys(codec, values, zone), zone));
       }
     }
     return keys;

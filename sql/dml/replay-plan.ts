@@ -1,21 +1,23 @@
 /**
  * Applies binlog row events as a MySQL replica does. Rows are found by their keys, missing ids and columns follow the
  * table's defaults, and foreign keys are checked according to the event's flags. All events of a BINLOG statement form
- * one statement.
+ * one statement. Generated values in an event are kept, and the others are computed in the event's time zone.
  */
 
-import { defined, type ValueOrPromise } from '../../base/index.ts';
+import type { ValueOrPromise } from '../../base/index.ts';
 import {
   type ColumnInfo,
   columnAssigner,
+  type DateTime,
   type Datum,
   deriveEvaluation,
   type EvaluationContext,
-  findTimeZone,
   Json,
   SqlError,
   type SqlMode,
   sqlErrors,
+  type TimeZone,
+  timestampFromUtc,
 } from '../../engine/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
@@ -26,9 +28,10 @@ import { locksOf, openExecution } from '../executor/execution-context.ts';
 import type { ColumnMatch, JsonPatch, ReplayedRow, ReplayedRows } from '../statement/event-decoder.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import { mayLockAhead } from '../table/lock-ahead.ts';
-import { findRows, placeImage, type RowFinder, type RowImage, replicatedColumns } from '../table/replayed-rows.ts';
+import { findRows, placeImage, type RowFinder, replicatedColumns } from '../table/replayed-rows.ts';
 import type { RowChanger, RowChangers, WrittenTable } from '../table/row-changer.ts';
-import type { RowValue } from '../table/table-rules.ts';
+import type { RowImage } from '../table/stored-row.ts';
+import { finishCopiedRow, type RowValue } from '../table/table-rules.ts';
 import type { NewRow } from '../table/table-writer.ts';
 import { WriteSession } from '../table/write-session.ts';
 import { type ImagePair, ReplayedKeys } from './replay-lock-ahead.ts';
@@ -39,6 +42,10 @@ export interface ReplaySettings {
   readonly conversions: ReadonlySet<string>;
   /** With rbr_exec_mode = IDEMPOTENT, existing rows are replaced and missing rows are skipped. */
   readonly isIdempotent: boolean;
+  /** Resolves a value of @@time_zone. Throws error 1298. */
+  readonly timeZoneOf: (name: string) => TimeZone;
+  /** The events include all cascaded changes, so foreign keys are ignored whatever their flags say. */
+  readonly ignoresForeignKeys?: boolean | undefined;
   /** Called before each event is applied, and again if the statement is retried. */
   readonly onEvent?: ((index: number, transaction: Transaction) => void) | undefined;
 }
@@ -48,7 +55,6 @@ interface PlacedRow extends ImagePair {
   readonly patches: readonly JsonPatch[] | undefined;
 }
 
-const UTC = defined(findTimeZone('+00:00'), 'UTC');
 /** The number of rows whose unique keys are locked in one batch. */
 const ROWS_AHEAD = 128;
 
@@ -74,7 +80,7 @@ export class ReplayPlan {
     const context = await openExecution(statement, 0, 'write', 1);
     // Values that the source stored must be accepted, regardless of the session's sql_mode.
     const sqlMode: SqlMode = { ...context.evaluation.sqlMode, strict: false, noZeroDate: false, noZeroInDate: false };
-    const evaluation = deriveEvaluation(context.evaluation, { sqlMode, timeZone: UTC });
+    const evaluation = deriveEvaluation(context.evaluation, { sqlMode });
     const locks = locksOf(context);
     const placed: (readonly PlacedRow[] | undefined)[] = [];
     try {
@@ -82,18 +88,18 @@ export class ReplayPlan {
       await this.#lockAhead(ahead, placed);
       let before: ReplayedRows | undefined;
       for (const [index, [event, target]] of this.#events.entries()) {
+        this.#settings.onEvent?.(index, locks.transaction);
         // Events with different flags become separate statements in this server's binlog.
-        const goesOn = !event.startsStatement && before?.checksForeignKeys === event.checksForeignKeys;
+        const checksForeignKeys = this.#checksForeignKeys(event);
+        const goesOn =
+          !event.startsStatement && before !== undefined && this.#checksForeignKeys(before) === checksForeignKeys;
         if (!goesOn && statement.outermost !== undefined) statement.outermost.firstWrites = undefined;
-        const session = new WriteSession(statement, evaluation, locks, goesOn);
-        if (!event.checksForeignKeys) session.skipForeignKeys();
+        const session = new WriteSession(statement, this.#inZoneOf(event, evaluation), locks, goesOn);
+        session.zoneName = event.timeZone;
+        if (!checksForeignKeys) session.skipForeignKeys();
         before = event;
-        this.#settings.onEvent?.(index, session.transaction);
-        const rows = placed[index] ?? placeRows(event, target, this.#settings, evaluation);
-        await new EventApplier(session, this.#changers.of(target), this.#catalog, this.#settings).apply(
-          event.kind,
-          rows,
-        );
+        const rows = placed[index] ?? placeRows(event, target, this.#settings, session.evaluation);
+        await new EventApplier(session, this.#changers.of(target), this.#catalog, this.#settings).apply(event, rows);
         const pause = ahead.pause();
         if (pause !== undefined) await pause;
       }
@@ -103,6 +109,15 @@ export class ReplayPlan {
     return okOutcome({});
   }
 
+  #checksForeignKeys(event: ReplayedRows): boolean {
+    return event.checksForeignKeys && this.#settings.ignoresForeignKeys !== true;
+  }
+
+  #inZoneOf({ timeZone }: ReplayedRows, evaluation: EvaluationContext): EvaluationContext {
+    if (timeZone === undefined) return evaluation;
+    return deriveEvaluation(evaluation, { timeZone: this.#settings.timeZoneOf(timeZone) });
+  }
+
   /** With remote stores, decodes the rows into `placed` and locks their keys. */
   async #lockAhead(session: WriteSession, placed: (readonly PlacedRow[] | undefined)[]): Promise<void> {
     const keys = new ReplayedKeys(session);
@@ -110,9 +125,10 @@ export class ReplayPlan {
       for (const [index, [event, target]] of this.#events.entries()) {
         const changer = this.#changers.of(target);
         if (!mayLockAhead(session, changer)) continue;
-        const rows = placeRows(event, target, this.#settings, session.evaluation);
+        const inZone = new WriteSession(session.statement, this.#inZoneOf(event, session.evaluation), session.locks);
+        const rows = placeRows(event, target, this.#settings, inZone.evaluation);
         placed[index] = rows;
-        keys.add(changer, rows, event.checksForeignKeys);
+        keys.add(inZone, changer, rows, this.#checksForeignKeys(event));
       }
     } catch (error) {
       // The error recurs when its event is applied, after any error of an earlier event.
@@ -136,12 +152,14 @@ class EventApplier {
     this.#settings = settings;
   }
 
-  async apply(kind: ReplayedRows['kind'], rows: readonly PlacedRow[]): Promise<void> {
+  async apply(event: ReplayedRows, rows: readonly PlacedRow[]): Promise<void> {
+    const { kind } = event;
     if (kind === 'insert') return this.#insert(rows.map(({ after }) => after as RowImage));
     const finder = await this.#finder(rows);
+    const stored = storedOnSource(event, this.#changer);
     await this.#changer.rowsAreLocked(this.#session);
     for (const row of rows) {
-      await this.#changeOne(finder, row);
+      await this.#changeOne(finder, row, stored);
       const pause = this.#session.pause();
       if (pause !== undefined) await pause;
     }
@@ -156,7 +174,11 @@ class EventApplier {
     );
   }
 
-  async #changeOne(finder: RowFinder, { before, after, patches = [] }: PlacedRow): Promise<void> {
+  async #changeOne(
+    finder: RowFinder,
+    { before, after, patches = [] }: PlacedRow,
+    stored: readonly number[],
+  ): Promise<void> {
     const session = this.#session;
     const row = await finder.find(before as RowImage);
     if (row === undefined) {
@@ -170,11 +192,11 @@ class EventApplier {
       if (!(document instanceof Json)) throw sqlErrors.keyNotFound(this.#changer.table.name);
       values[column] = apply(document);
     }
-    const given = new Set(values.keys());
-    await this.#changer.update(session, row, values, given, ++this.#rows);
-    const { codec } = this.#changer.writer;
-    const { pkIsHandle, isCommonHandle } = this.#changer.table;
-    finder.changed(pkIsHandle || isCommonHandle ? codec.handle(values, 0n, session.zone) : row.handle, values);
+    // A partial image omits a stored column only if the source has left it unchanged.
+    const isSupplied = (offset: number): boolean => after[offset] !== undefined || stored.includes(offset);
+    finishCopiedRow(this.#changer.rules, values, isSupplied, session.evaluation, ++this.#rows);
+    await this.#changer.overwrite(session, row, values);
+    finder.changed(this.#changer.writer.codec.handleAfter(row.handle, values, session.zone), values);
   }
 
   // ---- new rows -------------------------------------------------------------------------------------------------------
@@ -231,7 +253,7 @@ class EventApplier {
       if (image[offset] !== undefined) continue;
       values[offset] = (rules.defaults[offset] as RowValue)(values, session.evaluation, number);
     }
-    this.#changer.complete(session, values, number);
+    finishCopiedRow(rules, values, (offset) => image[offset] !== undefined, session.evaluation, number);
     const encode = (rowId: bigint): NewRow =>
       writer.encode(session, {
         handle: writer.codec.handle(values, shardedRowId(table, rowId, session.transaction.startTs), session.zone),
@@ -243,7 +265,17 @@ class EventApplier {
   }
 }
 
+/** Returns the offsets of the STORED generated columns that the source's table has too. */
+function storedOnSource(event: ReplayedRows, { table, rules }: RowChanger): readonly number[] {
+  if (rules.generated.length === 0) return [];
+  const columns = replicatedColumns(table);
+  const shared = columns.slice(0, event.match(columns).length);
+  return shared.filter(({ generated }) => generated?.stored === true).map(({ offset }) => offset);
+}
+
 type Convert = (evaluation: EvaluationContext, value: Datum, rowNumber: number) => Datum;
+
+const toLocalTime: Convert = ({ timeZone }, value) => timestampFromUtc(value as DateTime, timeZone);
 
 /** Maps an event's rows to the table's columns, and converts types where needed. Throws error 1677. */
 function placeRows(
@@ -255,12 +287,17 @@ function placeRows(
   const columns = replicatedColumns(table);
   const matches = event.match(columns);
   const shared = columns.slice(0, matches.length);
-  const converters = matches.map((match, i) => {
-    if (match.kind === 'same') return undefined;
+  const converters = matches.map((match, i): Convert | undefined => {
+    const column = shared[i] as ColumnInfo;
+    const isTimestamp = column.type.name === 'timestamp';
+    if (match.kind === 'same') return isTimestamp ? toLocalTime : undefined;
     if (match.kind !== 'aliased' && !isAllowed(match, settings.conversions)) {
       throw sqlErrors.replicaConversionFailed(i + 1, `${database}.${table.name}`, match.from, match.to);
     }
-    return columnAssigner((match as ColumnMatch & { readonly kind: 'converted' }).type, shared[i] as ColumnInfo);
+    const assign = columnAssigner((match as ColumnMatch & { readonly kind: 'converted' }).type, column);
+    return isTimestamp
+      ? (context, value, number) => assign(context, toLocalTime(context, value, number), number)
+      : assign;
   });
   const isConverted = converters.some((convert) => convert !== undefined);
   const place = (image: ReplayedRow['before'], number: number): RowImage | undefined => {

@@ -41,6 +41,8 @@ export interface ReplayedRows {
   readonly checksForeignKeys: boolean;
   /** True if the event belongs to another statement of the source than the event before it. */
   readonly startsStatement: boolean;
+  /** The value of @@time_zone under which the source changed the rows. The default is the applying session's. */
+  readonly timeZone?: string | undefined;
   /** Returns the same rows for the table of the same name in another database. */
   inDatabase(database: string): ReplayedRows;
   /** Returns the match for each column that both the event and the table have, in order. */

@@ -63,7 +63,7 @@ export interface StreamDecoder {
   readonly position: LogPosition;
   /** Yields the chunks that the event completes. They refer to its bytes. Throws error 13122 for a damaged event. */
   decode(event: Buffer): Iterable<SourceChunk>;
-  /** Serializes decoded rows, so that they can be stored until their XA transaction ends. */
+  /** Serializes decoded rows without their time zone, so that they can be stored until their XA transaction ends. */
   pack(rows: ReplayedRows): Uint8Array;
-  unpack(bytes: Uint8Array): ReplayedRows;
+  unpack(bytes: Uint8Array, timeZone?: string): ReplayedRows;
 }

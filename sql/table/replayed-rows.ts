@@ -11,21 +11,20 @@ import {
   handleLayoutOf,
   type IndexCodec,
   type IndexInfo,
-  RowEncoder,
+  storedIds,
   type TableInfo,
+  type TimeZone,
 } from '../../engine/index.ts';
-import type { StoredRow } from './stored-row.ts';
-import { scanRecords } from './table-scan.ts';
+import { partitionFunction } from '../partition/partition-function.ts';
+import { idInHandle } from '../partition/partition-keys.ts';
+import { KeylessRowFinder } from './keyless-rows.ts';
+import type { RowImage, StoredRow } from './stored-row.ts';
+import type { TableCodec } from './table-codec.ts';
 import type { TableWriter } from './table-writer.ts';
 import type { WriteSession } from './write-session.ts';
 
-const SCAN_PAGE = 1024;
-
 /** Decoders cache their work by the identity of a table's column list. */
 const replicated = new WeakMap<TableInfo, readonly ColumnInfo[]>();
-
-/** A row image from an event. Missing columns are undefined. */
-export type RowImage = readonly (Datum | undefined)[];
 
 export interface RowFinder {
   /** Returns undefined if there is no such row. */
@@ -55,8 +54,14 @@ export async function findRows(
   }
   const unique = writer.codec.indexes.find(({ index }) => isKey(table, index) && hasAll(offsetsOf(index)));
   if (unique !== undefined) return new UniqueFinder(session, writer, unique);
-  const known = table.columns.filter(({ offset, generated }) => first[offset] !== undefined && generated === undefined);
-  return ImageFinder.open(session, writer, known, images);
+  return KeylessRowFinder.open(session, writer, images);
+}
+
+/** The key of a unique index entry has no handle in it, but in a partitioned table the handle selects the partition. */
+export function handleForUniqueKeys(codec: TableCodec, values: readonly Datum[], zone: TimeZone): Handle {
+  const { table } = codec;
+  if (table.partitioning === undefined) return '';
+  return idInHandle(storedIds(table)[partitionFunction(table).leafOf(values, zone)] ?? table.id);
 }
 
 function offsetsOf({ columns }: IndexInfo): readonly number[] {
@@ -83,7 +88,8 @@ class UniqueFinder implements RowFinder {
 
   find(image: RowImage): ValueOrPromise<StoredRow | undefined> {
     const { transaction, forUpdateTs, waitTimeoutMs, zone } = this.#session;
-    const key = this.#index.encodeKey(image as readonly Datum[], '' as Handle, zone);
+    const row = image as readonly Datum[];
+    const key = this.#index.encodeKey(row, handleForUniqueKeys(this.#writer.codec, row, zone), zone);
     const buffered = transaction.buffered(key);
     const value =
       buffered === undefined
@@ -97,72 +103,6 @@ class UniqueFinder implements RowFinder {
   }
 
   changed(): void {}
-}
-
-/** Without a key, the table is scanned once for all rows of an event. Identical rows are interchangeable. */
-class ImageFinder implements RowFinder {
-  readonly #session: WriteSession;
-  readonly #writer: TableWriter;
-  readonly #columns: readonly ColumnInfo[];
-  readonly #encoder: RowEncoder;
-  /** The handles of matching rows, by encoded image. */
-  readonly #found = new Map<string, Handle[]>();
-
-  private constructor(session: WriteSession, writer: TableWriter, columns: readonly ColumnInfo[]) {
-    this.#session = session;
-    this.#writer = writer;
-    this.#columns = columns;
-    this.#encoder = new RowEncoder(columns);
-  }
-
-  static async open(
-    session: WriteSession,
-    writer: TableWriter,
-    columns: readonly ColumnInfo[],
-    images: readonly RowImage[],
-  ): Promise<ImageFinder> {
-    const finder = new ImageFinder(session, writer, columns);
-    for (const image of images) finder.#found.set(finder.#textOf(image), []);
-    await finder.#scan(images.length);
-    return finder;
-  }
-
-  /** Collects at most `wanted` rows for each image, which is all that the event can need. */
-  async #scan(wanted: number): Promise<void> {
-    const { transaction, forUpdateTs, zone, evaluation } = this.#session;
-    const { codec, table } = this.#writer;
-    const decoder = codec.rowDecoder();
-    const scanner = scanRecords(transaction.currentReader(forUpdateTs), table, {});
-    try {
-      for (;;) {
-        const page = await scanner.next(SCAN_PAGE);
-        if (page.length === 0) return;
-        for (const { key, value } of page) {
-          const handle = codec.handleOf(key);
-          const alike = this.#found.get(this.#textOf(decoder.decode(handle, value, zone)));
-          if (alike !== undefined && alike.length < wanted) alike.push(handle);
-        }
-        evaluation.checkInterrupted();
-        await evaluation.yieldIfDue?.();
-      }
-    } finally {
-      scanner.close();
-    }
-  }
-
-  #textOf(image: RowImage): string {
-    const values = this.#columns.map(({ offset }) => image[offset] ?? null);
-    return this.#encoder.encode(values, this.#session.zone).toString('latin1');
-  }
-
-  find(image: RowImage): ValueOrPromise<StoredRow | undefined> {
-    const handle = this.#found.get(this.#textOf(image))?.shift();
-    return handle === undefined ? undefined : this.#writer.read(this.#session, handle);
-  }
-
-  changed(handle: Handle, values: readonly Datum[]): void {
-    this.#found.get(this.#textOf(values))?.push(handle);
-  }
 }
 
 /** Returns the columns that row events contain, in order. The hidden columns of functional indexes are excluded. */

@@ -200,6 +200,11 @@ export class RowChanger {
   #update(session: WriteSession, row: StoredRow, values: Datum[], rowNumber: number): ValueOrPromise<boolean> {
     if (isSameRow(row.values, values)) return false;
     this.complete(session, values, rowNumber);
+    return this.overwrite(session, row, values);
+  }
+
+  /** Like `update`, for values that are complete and checked. It fires no triggers and returns true. */
+  overwrite(session: WriteSession, row: StoredRow, values: readonly Datum[]): ValueOrPromise<boolean> {
     this.#others.homeOf(this.table).statistics.updated(this.table.id, 1);
     const replaced = this.#replace(session, firstStep(this.table, row, values));
     if (this.rules.autoIncrement === undefined) return isPromise(replaced) ? replaced.then(() => true) : true;
@@ -326,8 +331,14 @@ export class RowChanger {
   }
 
   /** Applies the referential actions. Children are written before their parent in the transaction. */
-  async #changeChildren(session: WriteSession, step: Step): Promise<void> {
+  #changeChildren(session: WriteSession, step: Step): ValueOrPromise<void> {
     if (!this.foreignKeys.isReferenced(session)) return;
+    return step.depth > 0
+      ? this.#runActions(session, step)
+      : session.recordCascade(() => this.#runActions(session, step));
+  }
+
+  async #runActions(session: WriteSession, step: Step): Promise<void> {
     const { row, after } = step;
     const ts = step.depth > 0 ? await this.#currentTs() : (session.lockedSince ?? (await this.#currentTs()));
     for (const key of this.foreignKeys.children) {

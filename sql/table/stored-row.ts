@@ -8,6 +8,9 @@ export interface StoredRow {
   readonly values: readonly Datum[];
 }
 
+/** A row image from a binlog event. Missing columns are undefined. */
+export type RowImage = readonly (Datum | undefined)[];
+
 export function isSameRow(left: readonly Datum[], right: readonly Datum[]): boolean {
   for (let i = 0; i < left.length; i++) if (!isSameValue(left[i] ?? null, right[i] ?? null)) return false;
   return true;

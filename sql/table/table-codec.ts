@@ -25,6 +25,7 @@ import { idInHandle, idInKey, LocalIndexCodec, recordKeyIn } from '../partition/
 import { ArrayIndex } from './array-index.ts';
 import { SpatialIndexCodec } from './spatial-index.ts';
 import { WordIndex } from './word-index.ts';
+import { hasZoneDependentRules } from './zone-dependence.ts';
 
 export class TableCodec {
   readonly table: TableInfo;
@@ -48,6 +49,8 @@ export class TableCodec {
   readonly hasRowId: boolean;
   /** Column that is the integer handle; −1 for hidden row ids and common handles. */
   readonly handleOffset: number;
+  /** Generated columns, index expressions or checks may depend on the writer's time zone. */
+  readonly dependsOnZone: boolean;
   readonly #encoder: RowEncoder;
   readonly #decoders = new Map<string, RowDecoder>();
 
@@ -67,6 +70,7 @@ export class TableCodec {
       .map((index) => new ArrayIndex(table, index, newIndexCodec));
     this.hasUniqueIndex = [...this.indexes, ...this.arrays].some(({ index }) => index.unique);
     this.isBeingIndexed = table.indexes.some(({ state }) => state === 'write-only');
+    this.dependsOnZone = hasZoneDependentRules(table);
     this.hasRowId = !table.pkIsHandle && !table.isCommonHandle;
     this.handleOffset = table.pkIsHandle ? (handleLayoutOf(table).columnOffsets[0] ?? -1) : -1;
     this.#encoder = RowEncoder.ofTableRows(table.columns.filter((column) => !isStoredInHandle(table, column)));

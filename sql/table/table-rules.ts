@@ -25,6 +25,7 @@ import {
 } from '../../engine/index.ts';
 import { arrayText, arrayValue } from './array-index.ts';
 import { indexExpression } from './index-expression.ts';
+import { dependsOnZone } from './zone-dependence.ts';
 import { hasZonedDefault } from './zoned-default.ts';
 
 /** Binds an expression's stored text over one row of a table. The binder, in a higher layer, supplies this function. */
@@ -42,6 +43,7 @@ export interface RowCheck {
   readonly name: string;
   /** False only when the check is false; NULL passes. */
   readonly holds: (row: readonly Datum[], context: EvaluationContext) => boolean;
+  readonly dependsOnZone?: boolean;
   /** The error to throw. The default is 3819. */
   readonly violation?: SqlError | undefined;
 }
@@ -124,6 +126,7 @@ function compileRules(table: TableInfo, bind: RowBinder): TableRules {
         const explain = schemaExplainer(condition);
         return {
           name: check.name,
+          dependsOnZone: dependsOnZone(table, check.text),
           holds: (row, context) => {
             const value = evaluateRow(row, context);
             if (value === null || isTruthy(value)) return true;
@@ -245,6 +248,24 @@ export function finishRow(rules: TableRules, values: Datum[], context: Evaluatio
     context.warnError(error);
     throw new RowSkipped();
   }
+}
+
+/**
+ * Like `finishRow`, for a row that another server has stored. The generated values that it supplies are kept. Checks that
+ * depend on the time zone are not repeated, because the zone in which they held is not always known.
+ */
+export function finishCopiedRow(
+  rules: TableRules,
+  values: Datum[],
+  isSupplied: (offset: number) => boolean,
+  context: EvaluationContext,
+  rowNumber: number,
+): void {
+  for (const { offset, value } of rules.generated)
+    if (!isSupplied(offset)) values[offset] = value(values, context, rowNumber);
+  for (const check of rules.checks)
+    if (check.dependsOnZone !== true && !check.holds(values, context))
+      throw sqlErrors.checkConstraintViolated(check.name);
 }
 
 /** Thrown under IGNORE to skip the current row. The statement continues. */

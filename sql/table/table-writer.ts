@@ -159,11 +159,18 @@ export class TableWriter {
   /** Writes a row whose unique keys are locked. */
   put(session: WriteSession, row: NewRow): void {
     const { transaction, zone } = session;
-    const order = this.#isOwn ? 0 : session.nextOrder();
+    const order = this.#nextOrder(session);
     this.#changeRecord(session, row.handle, this.codec.encodeRow(row.values, zone), order);
     for (const { key, value } of row.entries) transaction.put(key, value);
     this.#putWords(transaction, row, zone);
     this.note(transaction, row.handle);
+  }
+
+  #nextOrder(session: WriteSession): StatementOrder {
+    if (this.#isOwn) return 0;
+    const order = session.nextOrder();
+    if (this.codec.dependsOnZone) session.recordTimeZone();
+    return order;
   }
 
   #changeRecord(session: WriteSession, handle: Handle, value: Uint8Array | undefined, order: StatementOrder): void {
@@ -196,7 +203,7 @@ export class TableWriter {
   putUnclaimed(session: WriteSession, row: NewRow): void {
     const { transaction, zone } = session;
     const { codec } = this;
-    const order = session.nextOrder();
+    const order = this.#nextOrder(session);
     const record = codec.recordKey(row.handle);
     const value = codec.encodeRow(row.values, zone);
     if (this.#hasRowId) transaction.put(record, value, order);
@@ -338,7 +345,7 @@ export class TableWriter {
    */
   replace(session: WriteSession, { before, after, entries }: RowChange): void {
     const { transaction, zone } = session;
-    const order = this.#isOwn ? 0 : session.nextOrder();
+    const order = this.#nextOrder(session);
     if (before.handle !== after.handle) this.#changeRecord(session, before.handle, undefined, order);
     this.#changeRecord(session, after.handle, this.codec.encodeRow(after.values, zone), order);
     this.note(transaction, after.handle);
@@ -377,7 +384,7 @@ export class TableWriter {
 
   #deleteRow(session: WriteSession, row: StoredRow): void {
     const { transaction, zone } = session;
-    const order = this.#isOwn ? 0 : session.nextOrder();
+    const order = this.#nextOrder(session);
     this.#changeRecord(session, row.handle, undefined, order);
     this.note(transaction, row.handle);
     for (const index of this.codec.indexes) {

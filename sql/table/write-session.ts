@@ -6,7 +6,7 @@
 import type { Key, Ts } from '../../base/index.ts';
 import type { EvaluationContext, TableInfo, TimeZone } from '../../engine/index.ts';
 import type { StatementOrder, Transaction } from '../../tikv-lite/index.ts';
-import { writeBinlogNote } from '../catalog/binlog-records.ts';
+import { binlogNoteKey, writeBinlogNote } from '../catalog/binlog-records.ts';
 import type { ChangeNotes, NotedSession } from '../statement/binlog-metadata.ts';
 import type { RowCounts, StatementContext } from '../statement/statement-context.ts';
 import type { StatementLocks } from './statement-locks.ts';
@@ -35,6 +35,12 @@ export class WriteSession {
   readonly locks: StatementLocks;
   /** The timestamp by which all target rows were locked, if they were all read first. */
   lockedSince: Ts | undefined;
+  /** The value of @@time_zone that `zone` stands for, if it is not the session's. */
+  zoneName: string | undefined;
+  /** The key of the statement's `ZoneNote`. */
+  #zoneKey: Key | undefined;
+  /** The orders that the running cascade has used. */
+  #cascade: { first: StatementOrder | undefined; last: StatementOrder } | undefined;
   #hasChanged: boolean;
   #firstOrder: StatementOrder = 0;
   #lastOrder: StatementOrder = 0;
@@ -129,9 +135,37 @@ export class WriteSession {
     }
     if (!this.#repeatsOrder) this.#lastOrder = this.transaction.nextOrder();
     this.#repeatsOrder = false;
+    if (this.#cascade !== undefined) {
+      this.#cascade.first ??= this.#lastOrder;
+      this.#cascade.last = this.#lastOrder;
+    }
     // Write the metadata with the first change, and again if IGNORE has rolled both back.
     if (this.#notes !== undefined && this.#lastOrder === this.#firstOrder + 1) this.#writeNotes(this.#notes);
     return this.#lastOrder;
+  }
+
+  /** Runs the foreign key actions of one row, and records for the binlog which changes they make. */
+  async recordCascade(runActions: () => Promise<void>): Promise<void> {
+    this.#cascade = { first: undefined, last: 0 };
+    try {
+      await runActions();
+      const { first, last: lastOrder } = this.#cascade;
+      if (first !== undefined && this.#isLogged())
+        writeBinlogNote(this.transaction, first, { kind: 'cascade', lastOrder });
+    } finally {
+      this.#cascade = undefined;
+    }
+  }
+
+  /** Records for the binlog that the last change depends on the time zone. */
+  recordTimeZone(): void {
+    const { transaction } = this;
+    // IGNORE may have rolled the record back together with a row.
+    if (!this.#isLogged() || (this.#zoneKey !== undefined && transaction.buffered(this.#zoneKey) !== undefined)) return;
+    const note = { kind: 'zone', name: this.zoneName ?? String(this.statement.variable('time_zone').value) } as const;
+    const order = this.#firstOrder > 0 ? this.#firstOrder : this.#lastOrder;
+    this.#zoneKey = binlogNoteKey({ startTs: transaction.startTs, order }, note);
+    writeBinlogNote(transaction, order, note);
   }
 
   /** The writes of triggers and functions belong to the statement that invoked them. */
@@ -176,7 +210,7 @@ export class WriteSession {
     else if (about !== undefined) writeBinlogNote(this.transaction, this.#firstOrder, about);
   }
 
-  #keepsImages(): boolean {
+  #isLogged(): boolean {
     return this.#notes !== undefined && this.#notes.transaction?.isHidden !== true;
   }
 
@@ -189,7 +223,7 @@ export class WriteSession {
   change(key: Key, value: Uint8Array | undefined, order: StatementOrder): void {
     const { transaction } = this;
     const earlier = value === undefined ? transaction.delete(key, order) : transaction.put(key, value, order);
-    if (earlier?.order === undefined || earlier.order === order || !this.#keepsImages()) return;
+    if (earlier?.order === undefined || earlier.order === order || !this.#isLogged()) return;
     // Only the last write of a key is committed, so the earlier version is saved for the binlog.
     writeBinlogNote(transaction, earlier.order, { kind: 'image', key, value: earlier.value ?? undefined });
   }

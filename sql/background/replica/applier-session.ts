@@ -26,6 +26,13 @@ const SETTINGS = `SET transaction_isolation = 'READ-COMMITTED', transaction_read
 const EXEC_MODES = ['replica_exec_mode', 'slave_exec_mode'].map((name) => requireVariable(name));
 /** The number of stored events of an XA transaction that are applied in one statement. */
 const PREPARED_PAGE = 32;
+/** The key of a stored event ends with its number, and then with its time zone if it has one. */
+const NUMBER_DIGITS = 16;
+
+interface StoredEvent {
+  readonly bytes: Uint8Array;
+  readonly timeZone: string | undefined;
+}
 
 export class ApplierSession {
   readonly client: ClientSession;
@@ -126,21 +133,26 @@ export class ApplierSession {
   }
 
   /** Stores an event of an XA transaction until that ends. */
-  async storePrepared(xid: string, event: Uint8Array): Promise<void> {
-    const key = `${this.#xaPrefix(xid)}${String(this.#storedEvents++).padStart(16, '0')}` as Key;
+  async storePrepared(xid: string, event: Uint8Array, timeZone = ''): Promise<void> {
+    const key = `${this.#xaPrefix(xid)}${String(this.#storedEvents++).padStart(NUMBER_DIGITS, '0')}${timeZone}` as Key;
     (await this.begin()).put(key, Buffer.concat([Buffer.of(1), event]));
   }
 
   /** Deletes the stored events of an XA transaction, and passes them to `apply` in order. Returns whether it existed. */
-  async takePrepared(xid: string, apply: (events: readonly Uint8Array[]) => Promise<void>): Promise<boolean> {
+  async takePrepared(xid: string, apply: (events: readonly StoredEvent[]) => Promise<void>): Promise<boolean> {
     const transaction = await this.begin();
+    const zoneAt = this.#xaPrefix(xid).length + NUMBER_DIGITS;
     let range = prefixRange(this.#xaPrefix(xid));
     for (let isFirst = true; ; isFirst = false) {
       const scanner = transaction.scan(range, { limit: PREPARED_PAGE });
       const page = await Promise.resolve(scanner.next(PREPARED_PAGE)).finally(() => scanner.close());
       const last = page.at(-1);
       if (last === undefined) return !isFirst;
-      await apply(page.map(({ value }) => value.subarray(1)).filter((event) => event.length > 0));
+      const events = page.map(({ key, value }) => ({
+        bytes: value.subarray(1),
+        timeZone: key.slice(zoneAt) || undefined,
+      }));
+      await apply(events.filter(({ bytes }) => bytes.length > 0));
       for (const { key } of page) transaction.delete(key);
       range = { ...range, start: `${last.key}\0` as Key };
     }

@@ -246,13 +246,15 @@ export class Applier {
   async #applyRows(session: ApplierSession, events: readonly ReplayedRows[], xid: string | undefined): Promise<void> {
     await session.begin();
     if (xid === undefined) return session.replay(this.#admitted(events));
-    for (const rows of events) await session.storePrepared(xid, this.#options.receiver.decoder.pack(rows));
+    for (const rows of events)
+      await session.storePrepared(xid, this.#options.receiver.decoder.pack(rows), rows.timeZone);
   }
 
   async #endXa(session: ApplierSession, xid: string, commits: boolean): Promise<void> {
     const { decoder } = this.#options.receiver;
     const isKnown = await session.takePrepared(xid, async (events) => {
-      if (commits) await session.replay(this.#admitted(events.map((event) => decoder.unpack(event))));
+      if (commits)
+        await session.replay(this.#admitted(events.map(({ bytes, timeZone }) => decoder.unpack(bytes, timeZone))));
     });
     if (!isKnown) throw sqlErrors.xaerNota();
   }

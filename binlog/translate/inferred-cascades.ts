@@ -1,14 +1,15 @@
 /**
- * Flags the rows events that result from cascading foreign key actions, so that replicas apply them without foreign key
- * checks. The cascaded changes of child rows come before the change of the parent row that caused them. An event is
- * therefore recognized as cascaded only when the parent's change arrives.
+ * Guesses which rows events result from foreign key actions, for the event formats before `CASCADE_FORMAT`. The guess is
+ * wrong for some self-references and cycles. It must not be improved, because all nodes have to write the same bytes for
+ * a commit in those formats.
  */
 
-import type { Datum, ForeignKeyInfo } from '../../engine/index.ts';
+import type { Datum } from '../../engine/index.ts';
 import type { EventBuffer } from '../format/event-buffer.ts';
 import { ROWS_FLAG, ROWS_FLAGS_AT } from '../format/event-types.ts';
 import type { ChangeKind } from '../format/rows-event.ts';
 import { type Child, type FollowedTable, isCascading } from './followed-schema.ts';
+import { actionOf } from './reached-tables.ts';
 import type { StoredChange } from './transaction-events.ts';
 
 interface OpenCase {
@@ -18,7 +19,7 @@ interface OpenCase {
   starts: number[];
 }
 
-export class CascadedEvents {
+export class InferredCascades {
   /** The events whose cause may still arrive. */
   #open: OpenCase[] = [];
   readonly #putsParentsFirst: boolean;
@@ -122,10 +123,6 @@ export function orphanOf(table: FollowedTable, { beforeKey, before }: StoredChan
   };
 }
 
-function actionOf({ foreignKey }: Child, kind: ChangeKind): ForeignKeyInfo['onDelete'] {
-  return kind === 'delete' ? foreignKey.onDelete : foreignKey.onUpdate;
-}
-
 /** Returns whether a change cascades. An update does so only if it changed a referenced column. */
 function isFollowed(table: FollowedTable, { foreignKey }: Child, kind: ChangeKind, change: StoredChange): boolean {
   const { beforeKey, before, afterKey, after } = change;
@@ -139,48 +136,4 @@ function isFollowed(table: FollowedTable, { foreignKey }: Child, kind: ChangeKin
 
 function isSame(left: Datum, right: Datum): boolean {
   return left === right || (left !== null && right !== null && String(left) === String(right));
-}
-
-interface Reached {
-  readonly table: FollowedTable;
-  readonly kind: ChangeKind;
-  /** The tables on the path from the directly changed table. */
-  readonly path: readonly FollowedTable[];
-}
-
-/** Limits the number of paths. MySQL maps a table once for each foreign key path to it, and there may be many. */
-const MAX_WAYS = 256;
-
-/**
- * Returns the tables that cascading actions from `changed` may reach, in breadth-first order. With `byWays`, a table is
- * listed once per path. With `mayGo`, inserted rows count as deletes too, because they may have replaced others.
- */
-export function reachedTables(
-  changed: ReadonlyMap<FollowedTable, ChangeKind>,
-  { byWays, mayGo }: { readonly byWays: boolean; readonly mayGo: boolean },
-): readonly FollowedTable[] {
-  const reached: FollowedTable[] = [];
-  for (const [root, change] of changed) {
-    const kind = mayGo ? 'delete' : change;
-    if (kind === 'write' || root.children.length === 0) continue;
-    const seen = new Set([root]);
-    const queue: Reached[] = [{ table: root, kind, path: [root] }];
-    for (const at of queue) {
-      for (const child of byWays ? byName(at.table.children) : at.table.children) {
-        const { table } = child;
-        const isKnown = byWays && queue.length < MAX_WAYS ? at.path.includes(table) : seen.has(table);
-        if (!isCascading(actionOf(child, at.kind)) || isKnown) continue;
-        seen.add(table);
-        reached.push(table);
-        const goes = at.kind === 'delete' && actionOf(child, 'delete') === 'CASCADE';
-        queue.push({ table, kind: goes ? 'delete' : 'update', path: [...at.path, table] });
-      }
-    }
-  }
-  return reached;
-}
-
-function byName(children: readonly Child[]): readonly Child[] {
-  const nameOf = ({ table, foreignKey }: Child): string => `${table.database}/${foreignKey.name}`;
-  return children.toSorted((left, right) => (nameOf(left) < nameOf(right) ? -1 : 1));
 }

@@ -1,0 +1,53 @@
+/** Lists the tables that a statement may reach through foreign key actions. MySQL logs a TABLE_MAP event for each. */
+
+import type { ForeignKeyInfo } from '../../engine/index.ts';
+import type { ChangeKind } from '../format/rows-event.ts';
+import { type Child, type FollowedTable, isCascading } from './followed-schema.ts';
+
+export function actionOf({ foreignKey }: Child, kind: ChangeKind): ForeignKeyInfo['onDelete'] {
+  return kind === 'delete' ? foreignKey.onDelete : foreignKey.onUpdate;
+}
+
+interface Reached {
+  readonly table: FollowedTable;
+  readonly kind: ChangeKind;
+  /** The tables on the path from the directly changed table. */
+  readonly path: readonly FollowedTable[];
+}
+
+/** Limits the number of paths. MySQL maps a table once for each foreign key path to it, and there may be many. */
+const MAX_WAYS = 256;
+
+/**
+ * Returns the tables that cascading actions from `changed` may reach, in breadth-first order. With `byWays`, a table is
+ * listed once per path. With `mayGo`, inserted rows count as deletes too, because they may have replaced others.
+ */
+export function reachedTables(
+  changed: ReadonlyMap<FollowedTable, ChangeKind>,
+  { byWays, mayGo }: { readonly byWays: boolean; readonly mayGo: boolean },
+): FollowedTable[] {
+  const reached: FollowedTable[] = [];
+  for (const [root, change] of changed) {
+    const kind = mayGo ? 'delete' : change;
+    if (kind === 'write' || root.children.length === 0) continue;
+    const seen = new Set([root]);
+    const queue: Reached[] = [{ table: root, kind, path: [root] }];
+    for (const at of queue) {
+      for (const child of byWays ? byName(at.table.children) : at.table.children) {
+        const { table } = child;
+        const isKnown = byWays && queue.length < MAX_WAYS ? at.path.includes(table) : seen.has(table);
+        if (!isCascading(actionOf(child, at.kind)) || isKnown) continue;
+        seen.add(table);
+        reached.push(table);
+        const goes = at.kind === 'delete' && actionOf(child, 'delete') === 'CASCADE';
+        queue.push({ table, kind: goes ? 'delete' : 'update', path: [...at.path, table] });
+      }
+    }
+  }
+  return reached;
+}
+
+function byName(children: readonly Child[]): readonly Child[] {
+  const nameOf = ({ table, foreignKey }: Child): string => `${table.database}/${foreignKey.name}`;
+  return children.toSorted((left, right) => (nameOf(left) < nameOf(right) ? -1 : 1));
+}
