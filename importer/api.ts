@@ -43,7 +43,7 @@ export interface ImportOptions {
   readonly records?: string | undefined;
   /** Reads the whole file and reports what would be imported, without changing the database. */
   readonly dryRun?: boolean | undefined;
-  /** Cancels the import, unless all of the file has already been sent. */
+  /** Cancels the import, unless the server is already committing it. */
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((progress: ImportProgress) => void) | undefined;
 }

@@ -1,14 +1,13 @@
 /** Imports a Parquet file. Its schema gives the column types, and the server reads the file itself. */
 
-import { defined } from '../base/index.ts';
-import { findTimeZone, SqlError } from '../engine/index.ts';
+import { type FieldType, fieldTypes, SqlError, UTC } from '../engine/index.ts';
 import { ParquetSource } from '../sql/files/parquet/index.ts';
 import { columnNames } from './columns/names.ts';
-import { declarations } from './columns/plan.ts';
+import { declarations, type NamedType } from './columns/plan.ts';
 import { fileChunks } from './formats/text.ts';
 import type { Imported } from './import-rows.ts';
 import { ImportError, type Reading, shown } from './reading.ts';
-import type { Target } from './target.ts';
+import type { Loaded, Target } from './target.ts';
 
 /** A key needs a type of limited length. */
 const KEY_TYPES: Readonly<Record<string, string>> = { LONGTEXT: 'VARCHAR(255)', LONGBLOB: 'VARBINARY(255)' };
@@ -16,24 +15,42 @@ const KEY_TYPES: Readonly<Record<string, string>> = { LONGTEXT: 'VARCHAR(255)', 
 /** The server converts the values as in an INSERT, which rounds numbers and times without an error. */
 function mayRound(stored: string, type: string): boolean {
   const given = type.toUpperCase().replaceAll(' ', '');
-  return /^(FLOAT|DOUBLE|DECIMAL|DATETIME|TIME)/.test(stored) && given !== stored && !/CHAR|TEXT/.test(given);
+  if (given === stored) return false;
+  if (/^(BIG)?INT/.test(stored)) return (stored.startsWith('BIG') ? /^(FLOAT|DOUBLE|REAL)/ : /^FLOAT/).test(given);
+  return (
+    /^(FLOAT|DOUBLE|DECIMAL|DATETIME|TIME|(LONG)?TEXT)/.test(stored) && !/CHAR|TEXT|BLOB|BINARY|^ENUM|^SET/.test(given)
+  );
 }
 
-async function schemaOf({ name, file }: Reading): Promise<readonly [ParquetSource, readonly string[]]> {
+async function withImportErrors<T>(work: Promise<T>): Promise<T> {
   try {
-    const source = await ParquetSource.open(name, file, defined(findTimeZone('+00:00'), 'UTC is a time zone'));
-    return [source, await source.sqlTypes()];
+    return await work;
   } catch (error) {
     throw error instanceof SqlError ? new ImportError(error.message) : error;
   }
 }
 
+/** Reads the rows as the server would, in order to find damaged pages and values that would be changed. */
+async function dryRun(source: ParquetSource, columns: readonly NamedType[], { settings }: Reading): Promise<Loaded> {
+  const targetOf = ({ type }: NamedType): FieldType | undefined =>
+    /^json/i.test(type) ? fieldTypes.json() : /^time\b/i.test(type) ? fieldTypes.time(6) : undefined;
+  await source.convertFor(columns.map(targetOf), UTC);
+  let rowCount = 0;
+  await source.eachRow(() => {
+    settings.signal?.throwIfAborted();
+    rowCount++;
+    return undefined;
+  });
+  return { rowCount, warnings: source.warnings.map(({ message }) => `${message}.`) };
+}
+
 export async function importParquet(reading: Reading, target: Target): Promise<Imported> {
   const { settings } = reading;
-  const [source, types] = await schemaOf(reading);
+  const source = await withImportErrors(ParquetSource.open(reading.name, reading.file));
+  const types = await withImportErrors(source.sqlTypes());
   const notes: string[] = [];
   const key = (settings.primaryKey ?? []).map((name) => name.toLowerCase());
-  const columns = declarations(columnNames(source.names, notes), target.existing, settings).map(
+  const columns = declarations(columnNames(source.namesFor(target.existing), notes), target.existing, settings).map(
     ({ name, type }, at) => {
       const stored = types[at] as string;
       if (type !== undefined && mayRound(stored, type))
@@ -44,13 +61,14 @@ export async function importParquet(reading: Reading, target: Target): Promise<I
     },
   );
   if (columns.length === 0) throw new ImportError('the file has no columns');
-  if (settings.dryRun === true) return { rowCount: source.rowCount, columns, notes };
   async function* chunks(): AsyncGenerator<Buffer> {
     for await (const chunk of fileChunks(reading)) {
       settings.onProgress?.({ phase: 'loading', share: reading.share });
       yield chunk;
     }
   }
-  const { rowCount, warnings } = await target.load(columns, 'parquet', chunks());
+  const { rowCount, warnings } = await (settings.dryRun === true
+    ? withImportErrors(dryRun(source, columns, reading))
+    : target.load(columns, 'parquet', chunks()));
   return { rowCount, columns, notes: [...notes, ...warnings] };
 }

@@ -10,7 +10,7 @@ import { type Plan, planOf } from './columns/plan.ts';
 import { Profile } from './columns/profile.ts';
 import { rowsOf } from './formats/detect.ts';
 import { SAMPLE_CHARACTERS } from './limits.ts';
-import { type Batches, ImportError, newReading, type Reading, type Row, textOf } from './reading.ts';
+import { type Batches, ImportError, isFreeText, newReading, type Reading, type Row, textOf } from './reading.ts';
 import type { Target } from './target.ts';
 
 type RowFormat = Exclude<ImportFormat, 'parquet'>;
@@ -64,7 +64,7 @@ class Scan {
       const text = textOf(cell);
       this.characters += text.length;
       // An empty string of JSON is a value, unless the user says otherwise.
-      const mayBeNull = typeof cell === 'string' || this.#nulls !== DEFAULT_NULLS;
+      const mayBeNull = isFreeText(cell) || this.#nulls !== DEFAULT_NULLS;
       if (mayBeNull && this.#nulls.includes(text)) cells[at] = null;
       else (this.profiles[at] as Profile).add(cell, line);
     }

@@ -32,7 +32,12 @@ export async function importForLibrary(
   // A connection that breaks while it is idle fails at its next statement.
   driver.on('error', () => {});
   try {
-    return await importFile({ driver, encode: (sql) => sql }, source, options, propertyOf);
+    return await importFile(
+      { driver, encode: (sql) => sql, connect: () => createConnection(login) },
+      source,
+      options,
+      propertyOf,
+    );
   } finally {
     await driver.end().catch(() => driver.destroy());
   }

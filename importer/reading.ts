@@ -38,9 +38,12 @@ export interface Reading extends Input {
   share: number;
 }
 
-/** A value whose type the file states. A number is in JSON's notation, and `json` is the text of an object or an array. */
+/**
+ * A value whose type the file states. A number is in JSON's notation, and `json` is the text of an object or an array. A `string` of JSON
+ * may hold a date, because JSON has no type for dates. A workbook has one, so its `text` is only text.
+ */
 export interface TypedCell {
-  readonly kind: 'number' | 'string' | 'json';
+  readonly kind: 'number' | 'string' | 'text' | 'json';
   readonly text: string;
 }
 
@@ -52,12 +55,19 @@ export interface Row {
   readonly line: number;
   /** Missing cells are NULL. */
   readonly cells: (Cell | undefined)[];
+  /** The row has a quoted field, so it is not a blank line even if its fields are empty. */
+  readonly hasQuotes?: boolean;
 }
 
 export type Batches = AsyncGenerator<readonly Row[], void>;
 
 export function textOf(cell: Cell | undefined): string {
   return typeof cell === 'string' ? cell : (cell?.text ?? '');
+}
+
+/** Returns whether a cell is in a person's notation, which may have thousands separators or a word for a missing value. */
+export function isFreeText(cell: NonNullable<Cell>): boolean {
+  return typeof cell === 'string' || cell.kind === 'text';
 }
 
 /** Quotes a value for a message. It is shortened, and control characters are escaped. */

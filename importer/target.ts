@@ -3,7 +3,7 @@
 import { Readable } from 'node:stream';
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
 import { quoteIdentifier, quoteString, STREAM_END_MARKER } from '../parser/index.ts';
-import type { NamedType } from './columns/plan.ts';
+import type { NamedType, PlannedColumn, TableColumn } from './columns/plan.ts';
 import { CHUNK_BYTES } from './limits.ts';
 import { ImportError, type Settings } from './reading.ts';
 
@@ -12,11 +12,21 @@ export interface ImportConnection {
   readonly driver: Connection;
   /** Converts a statement to the form that the driver takes. */
   encode(sql: string): string;
+  /** Opens a second connection as the same account, from which a load is cancelled. */
+  connect(): Promise<Connection>;
 }
+
+export interface Loaded {
+  readonly rowCount: number;
+  readonly warnings: readonly string[];
+}
+
+type LoadedColumn = NamedType & Partial<Pick<PlannedColumn, 'conversion'>>;
 
 /** The library's default database. It is created if no other is selected. */
 const DEFAULT_DATABASE = 'test';
-const MAX_WARNINGS = 5;
+const MAX_WARNINGS = 100;
+const QUERY_INTERRUPTED = 1317;
 /** Whatever the server's defaults are, a value that does not fit is an error, and an id of 0 stays 0. */
 const SESSION_SETTINGS = `sql_mode = 'STRICT_ALL_TABLES,NO_ZERO_DATE,NO_ZERO_IN_DATE,ERROR_FOR_DIVISION_BY_ZERO,NO_AUTO_VALUE_ON_ZERO',
   autocommit = 1, sql_select_limit = 18446744073709551615, net_read_timeout = 3600`;
@@ -31,7 +41,7 @@ export class Target {
   readonly database: string;
   readonly table: string;
   /** The columns of the table, if rows are added to one that exists. */
-  readonly existing: readonly NamedType[] | undefined;
+  readonly existing: readonly TableColumn[] | undefined;
   readonly #connection: ImportConnection;
   readonly #settings: Settings;
   readonly #createsDatabase: boolean;
@@ -62,7 +72,7 @@ export class Target {
       throw new ImportError(`the database ${database} does not exist, or the account has no access to it`);
     const columns = await rowsOf(
       connection,
-      `SELECT COLUMN_NAME, COLUMN_TYPE FROM information_schema.COLUMNS
+      `SELECT COLUMN_NAME, COLUMN_TYPE, EXTRA FROM information_schema.COLUMNS
        WHERE TABLE_SCHEMA = ${quoteString(database)} AND TABLE_NAME = ${quoteString(table)} ORDER BY ORDINAL_POSITION`,
     );
     const appends = settings.append === true;
@@ -71,7 +81,9 @@ export class Target {
       const remedy = `add the rows with ${settings.option('append', true)}, or choose another name with ${settings.option('table')}`;
       throw new ImportError(`the table ${database}.${table} already exists; ${remedy}`);
     }
-    const existing = appends ? columns.map(([name = '', type = '']) => ({ name, type })) : undefined;
+    const existing = appends
+      ? columns.map(([name = '', type = '', extra = '']) => ({ name, type, isInvisible: extra.includes('INVISIBLE') }))
+      : undefined;
     return new Target(connection, settings, { database, table, existing, createsDatabase: schemas.length === 0 });
   }
 
@@ -80,34 +92,83 @@ export class Target {
    * statement fails on the server, and the error is rethrown.
    */
   async load(
-    columns: readonly NamedType[],
+    columns: readonly LoadedColumn[],
     format: 'text' | 'parquet',
     data: AsyncIterable<Buffer>,
-  ): Promise<{ readonly rowCount: number; readonly warnings: readonly string[] }> {
+  ): Promise<Loaded> {
     const { driver, encode } = this.#connection;
-    const database = quoteIdentifier(this.database);
-    if (this.#createsDatabase) await driver.query(encode(`CREATE DATABASE IF NOT EXISTS ${database}`));
-    const options = format === 'text' ? [...TEXT_OPTIONS] : [];
-    if (this.existing === undefined) options.push(`create_table = ${quoteString(this.#definitions(columns))}`);
-    const sql = `IMPORT INTO ${database}.${quoteIdentifier(this.table)} (${nameList(columns.map(({ name }) => name))})
-      FROM STREAM FORMAT '${format === 'text' ? 'csv' : 'parquet'}' ${options.length === 0 ? '' : 'WITH'} ${options.join(', ')}`;
+    const { signal } = this.#settings;
+    if (this.#createsDatabase)
+      await driver.query(encode(`CREATE DATABASE IF NOT EXISTS ${quoteIdentifier(this.database)}`));
     let failure: { readonly error: unknown } | undefined;
-    const packets = packetsOf(data, (error) => {
+    let cancellation: Promise<string> | undefined;
+    const cancel = (): void => {
+      cancellation = this.#killLoad();
+    };
+    async function* cancellable(): AsyncGenerator<Buffer> {
+      yield* data;
+      signal?.throwIfAborted();
+      // The end marker follows, after which only KILL stops the statement.
+      signal?.addEventListener('abort', cancel);
+    }
+    const packets = packetsOf(cancellable(), (error) => {
       failure = { error };
     });
     const stream = Readable.from(packets, { highWaterMark: 2 });
+    let result: ResultSetHeader;
     try {
-      const [{ affectedRows, warningStatus }] = await driver.query<ResultSetHeader>({
-        sql: encode(sql),
+      [result] = await driver.query<ResultSetHeader>({
+        sql: encode(this.#statement(columns, format)),
         infileStreamFactory: () => stream,
       });
-      const warnings = warningStatus === 0 ? [] : await rowsOf(this.#connection, `SHOW WARNINGS LIMIT ${MAX_WARNINGS}`);
-      return { rowCount: affectedRows, warnings: warnings.map(([, , message]) => `The server warned: ${message}.`) };
     } catch (error) {
+      if ((error as { readonly errno?: number }).errno === QUERY_INTERRUPTED) signal?.throwIfAborted();
       throw failure === undefined ? error : failure.error;
     } finally {
+      signal?.removeEventListener('abort', cancel);
       stream.destroy();
+      await cancellation;
     }
+    const warnings = await this.#warnings(result.warningStatus);
+    if (cancellation !== undefined) warnings.push(`The import could not be cancelled: ${await cancellation}.`);
+    return { rowCount: result.affectedRows, warnings };
+  }
+
+  /** Returns the reason to give if the load succeeds nevertheless. */
+  async #killLoad(): Promise<string> {
+    try {
+      const second = await this.#connection.connect();
+      await second.query(`KILL QUERY ${this.#connection.driver.threadId}`).finally(() => second.end());
+      return 'the server was already committing it';
+    } catch (error) {
+      return (error as Error).message;
+    }
+  }
+
+  /** Of the warnings that differ only in their row, the first is returned. */
+  async #warnings(count: number): Promise<string[]> {
+    if (count === 0) return [];
+    const distinct = new Map<string, string>();
+    for (const [, , message = ''] of await rowsOf(this.#connection, 'SHOW WARNINGS')) {
+      const key = message.replace(/ at row \d+$/, '');
+      if (!distinct.has(key) && distinct.size < MAX_WARNINGS) distinct.set(key, `The server warned: ${message}.`);
+    }
+    return [...distinct.values(), ...(count > distinct.size ? [`The server gave ${count} warnings in all.`] : [])];
+  }
+
+  #statement(columns: readonly LoadedColumn[], format: 'text' | 'parquet'): string {
+    const fields = columns.map(({ name, conversion }, at) =>
+      conversion === 'hex' ? `@hex${at}` : quoteIdentifier(name),
+    );
+    const assignments = columns.flatMap(({ name, conversion }, at) =>
+      conversion === 'hex' ? [`${quoteIdentifier(name)} = UNHEX(@hex${at})`] : [],
+    );
+    const options = format === 'text' ? [...TEXT_OPTIONS] : [];
+    if (this.existing === undefined) options.push(`create_table = ${quoteString(this.#definitions(columns))}`);
+    const clause = (word: string, items: readonly string[]): string =>
+      items.length === 0 ? '' : `${word} ${items.join(', ')}`;
+    return `IMPORT INTO ${quoteIdentifier(this.database)}.${quoteIdentifier(this.table)} (${fields.join(', ')}) ${clause('SET', assignments)}
+      FROM STREAM FORMAT '${format === 'text' ? 'csv' : 'parquet'}' ${clause('WITH', options)}`;
   }
 
   #definitions(columns: readonly NamedType[]): string {

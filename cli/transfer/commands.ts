@@ -85,7 +85,10 @@ function addExportCommand(program: Command, portOf: (text: string) => number): v
     .option('-D, --database <name>', 'the database (default: test)')
     .option('--format <name>', "csv, json, jsonl or parquet (default: the file's extension, or csv)")
     .option('--overwrite', 'replace the file if it exists')
-    .option('--spreadsheet', "CSV: put ' before text that looks like a formula, and start with a byte-order mark")
+    .option(
+      '--spreadsheet',
+      "CSV: put ' before text that looks like a formula, number or date, and start with a byte-order mark",
+    )
     .option('--null <text>', 'CSV: the text for NULL (default: an empty field)')
     .option('--no-header', 'CSV: leave out the column names');
   withLoginFlags(command, portOf)

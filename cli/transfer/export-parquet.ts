@@ -1,9 +1,9 @@
-/** Encodes the rows of a result as Parquet, with the writer and the types of SELECT … INTO OUTFILE. The session must be in UTC. */
+/** Encodes the rows of a result as Parquet, with the writer and the types of SELECT … INTO OUTFILE. TIMESTAMP values must be in UTC. */
 
 import * as writing from 'hyparquet-writer';
 import type { FieldPacket } from 'mysql2';
 import { defined, version } from '../../base/index.ts';
-import { DateTime, type Datum, Decimal, type FieldType, fieldTypes, findTimeZone } from '../../engine/index.ts';
+import { DateTime, type Datum, Decimal, type FieldType, fieldTypes, UTC } from '../../engine/index.ts';
 import { ParquetOutput } from '../../sql/files/parquet/index.ts';
 import type { Encoder } from './export-formats.ts';
 
@@ -72,15 +72,10 @@ function readerOf(field: FieldPacket): readonly [FieldType, (value: Buffer) => D
   }
 }
 
-export function parquetEncoder(fields: readonly FieldPacket[]): Encoder {
+export function parquetEncoder(fields: readonly FieldPacket[], warn: (message: string) => void): Encoder {
   const readers = fields.map(readerOf);
   const columns = fields.map(({ name }, at) => ({ name, type: readers[at]![0] }));
-  const output = new ParquetOutput(
-    writing,
-    columns,
-    defined(findTimeZone('+00:00'), 'UTC is a time zone'),
-    `Shoal ${version}`,
-  );
+  const output = new ParquetOutput(writing, columns, UTC, `Shoal ${version}`, ({ message }) => warn(message));
   return {
     rows: (rows) =>
       output.piecesOf({

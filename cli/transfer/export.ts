@@ -5,13 +5,12 @@ import { rename, rm, stat } from 'node:fs/promises';
 import { extname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import type { Connection as CoreConnection, FieldPacket } from 'mysql2';
-import type { Connection } from 'mysql2/promise';
-import { quoteIdentifier } from '../../parser/index.ts';
 import { counted, Progress } from '../progress.ts';
 import type { LoginFlags } from '../shell/login-flags.ts';
 import { queryEvents, type RawRow } from '../shell/query-events.ts';
 import { encodeStatement, withConnection } from './client.ts';
 import { type CsvOptions, type Encoder, textEncoder } from './export-formats.ts';
+import { selectionOf, withShortFloats } from './export-selection.ts';
 
 const FORMATS = ['csv', 'json', 'jsonl', 'parquet'] as const;
 type Format = (typeof FORMATS)[number];
@@ -22,11 +21,8 @@ export interface ExportFlags extends LoginFlags, CsvOptions {
   readonly overwrite?: boolean;
 }
 
-const QUERY = /^\s*(\(|(select|with|table|values|show)\s)/i;
 const DEFAULT_DATABASE = 'test';
-const FLOAT_TYPE = 4;
-/** This many digits identify every single-precision number. */
-const MAX_FLOAT_DIGITS = 9;
+const MAX_WARNINGS = 5;
 
 function formatOf(file: string, flags: ExportFlags): Format {
   const name = flags.format ?? (extname(file).slice(1).toLowerCase().replace('ndjson', 'jsonl') || 'csv');
@@ -38,41 +34,6 @@ function formatOf(file: string, flags: ExportFlags): Format {
   if (format === 'parquet' && file === '-' && process.stdout.isTTY)
     throw new Error('Parquet is binary; name a file for it');
   return format;
-}
-
-interface Selection {
-  readonly sql: string;
-  /** The definitions of a table's columns. */
-  readonly fields?: readonly FieldPacket[];
-}
-
-/** The server prints a FLOAT with only six digits, so those of a table are fetched as DOUBLE. */
-async function selectionOf(driver: Connection, source: string, database = DEFAULT_DATABASE): Promise<Selection> {
-  if (QUERY.test(source)) return { sql: source };
-  const dot = source.indexOf('.');
-  const table = (dot < 0 ? [database, source] : [source.slice(0, dot), source.slice(dot + 1)])
-    .map(quoteIdentifier)
-    .join('.');
-  const [, fields] = await driver.query(encodeStatement(`SELECT * FROM ${table} LIMIT 0`));
-  const items = fields.map(
-    ({ name, columnType }) => `${quoteIdentifier(name)}${columnType === FLOAT_TYPE ? ' + 0e0' : ''}`,
-  );
-  return { sql: `SELECT ${items.join(', ')} FROM ${table}`, fields };
-}
-
-/** Returns the fewest digits that identify a single-precision number. */
-function shortFloat(value: Buffer): Buffer {
-  const exact = Number(value.toString());
-  let digits = 1;
-  while (digits < MAX_FLOAT_DIGITS && Math.fround(Number(exact.toPrecision(digits))) !== exact) digits++;
-  return Buffer.from(String(Number(exact.toPrecision(digits))));
-}
-
-function withShortFloats(rows: readonly RawRow[], fields: readonly FieldPacket[] | undefined): readonly RawRow[] {
-  if (fields?.some(({ columnType }) => columnType === FLOAT_TYPE) !== true) return rows;
-  return rows.map((row) =>
-    row.map((value, at) => (value !== null && fields[at]?.columnType === FLOAT_TYPE ? shortFloat(value) : value)),
-  );
 }
 
 /** A regular file gets its name only once it is complete. */
@@ -103,31 +64,35 @@ export function runExport(source: string, file: string, flags: ExportFlags): Pro
     const { connection } = driver as unknown as { readonly connection: CoreConnection };
     const lost = new AbortController();
     connection.on('error', (error) => lost.abort(error));
-    const zone = format === 'parquet' ? ", time_zone = '+00:00'" : '';
-    await driver.query(`SET sql_select_limit = 18446744073709551615, net_write_timeout = 3600${zone}`);
+    await driver.query('SET sql_select_limit = 18446744073709551615, net_write_timeout = 3600');
     // A query runs in the default database too, if that exists.
     if (flags.database === undefined) await driver.query(`USE ${DEFAULT_DATABASE}`).catch(() => undefined);
-    const { sql, fields } = await selectionOf(driver, source, flags.database);
-    const onFormula = (): void =>
-      progress.warn(
-        'some text starts like a formula; if the file is meant for a spreadsheet, export it with --spreadsheet',
-      );
+    const { sql, fields } = await selectionOf(driver, source, {
+      database: flags.database ?? DEFAULT_DATABASE,
+      isParquet: format === 'parquet',
+    });
+    const warn = (message: string): void => progress.warn(message);
     const encoderOf = async (columns: readonly FieldPacket[]): Promise<Encoder> =>
       format === 'parquet'
-        ? (await import('./export-parquet.ts')).parquetEncoder(columns)
-        : textEncoder(format, columns, flags, onFormula);
+        ? (await import('./export-parquet.ts')).parquetEncoder(columns, warn)
+        : textEncoder(format, columns, flags, warn);
     let rowCount = 0;
     async function* chunks(): AsyncGenerator<string | Uint8Array> {
       let encoder: Encoder | undefined;
+      let warningCount = 0;
       const closed = AbortSignal.any([interruption, lost.signal]);
       for await (const event of queryEvents(connection, { sql: encodeStatement(sql), closed })) {
         if (event.kind === 'columns') encoder = await encoderOf(fields ?? event.fields);
+        if (event.kind === 'end') warningCount = event.warnings;
         if (event.kind !== 'rows' || encoder === undefined) continue;
         rowCount += event.rows.length;
         yield* encoder.rows(withShortFloats(event.rows, fields));
       }
       if (encoder === undefined) throw new Error('the statement returned no result');
       yield* encoder.end();
+      if (warningCount === 0) return;
+      const [warnings] = await driver.query(`SHOW WARNINGS LIMIT ${MAX_WARNINGS}`);
+      for (const [, , message] of warnings as unknown as RawRow[]) warn(String(message));
     }
     if (file === '-') return write(file, chunks(), flags);
     await progress.during(

@@ -8,6 +8,7 @@ import { pipeline } from 'node:stream/promises';
 import type { ImportOptions, ImportProgress, ImportResult } from '../../importer/api.ts';
 import { type ImportSource, importFile, OPTION_NAMES } from '../../importer/index.ts';
 import { counted, Progress, progressBar } from '../progress.ts';
+import { logIn } from '../shell/log-in.ts';
 import type { LoginFlags } from '../shell/login-flags.ts';
 import { encodeStatement, withConnection } from './client.ts';
 
@@ -67,10 +68,10 @@ export function runImport(path: string, flags: ImportFlags): Promise<number> {
     };
     const given: ImportOptions = Object.fromEntries(OPTION_NAMES.map((name) => [name, flags[name]]));
     const options = { ...given, types: flags.type, signal, onProgress };
+    const connection = { driver, encode: encodeStatement, connect: () => logIn(flags, undefined) };
     const result = await new Progress(process.stderr).during(
       () => `${current.phase} ${progressBar(current.share, 1)}`,
-      () =>
-        withSource(path, signal, (source) => importFile({ driver, encode: encodeStatement }, source, options, flagOf)),
+      () => withSource(path, signal, (source) => importFile(connection, source, options, flagOf)),
     );
     process.stdout.write(`${flags.json === true ? JSON.stringify(result) : report(result, flags.dryRun === true)}\n`);
   });

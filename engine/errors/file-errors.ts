@@ -31,6 +31,7 @@ export const fileErrors = {
       '42S22',
       `The Parquet file has a field '${field}', but table '${table}' has no such column; to skip the field, give a column list with a user variable in its place`,
     ),
+  parquetFieldChanged: (field: string, change: string) => error(1105, `Parquet field '${field}': ${change}`),
   incompleteStream: () => error(1105, "The client's data ended without the end marker; no rows were imported"),
   wrongFieldTerminators: () =>
     new SqlError(1083, '42000', 'Field separator argument is not what is expected; check the manual'),

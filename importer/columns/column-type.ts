@@ -1,12 +1,12 @@
 /** Chooses the type of one column and the conversion of its values. No conversion changes a value. */
 
 import { defined } from '../../base/index.ts';
-import { type Cell, ImportError, type Settings, shown, textOf } from '../reading.ts';
+import { type Cell, ImportError, isFreeText, type Settings, shown, textOf } from '../reading.ts';
 import { type DateOrder, ISO, parseMoment } from './dates.ts';
 import { type DecimalMark, numberText, parseNumber } from './numbers.ts';
 import { DATE, type Example, FITS, NUMBER, PLAIN_NUMBER, type Profile } from './profile.ts';
 
-export type Conversion = 'text' | 'json' | 'boolean' | 'time' | DecimalMark | DateOrder;
+export type Conversion = 'text' | 'json' | 'hex' | 'boolean' | 'time' | DecimalMark | DateOrder;
 
 export interface ColumnType {
   readonly type: string;
@@ -28,6 +28,9 @@ export interface ColumnContext {
 const VARCHAR_CHARACTERS = 255;
 /** A UTF-16 code unit takes at most three bytes in UTF-8. */
 const TEXT_CHARACTERS = Math.floor(65_535 / 3);
+/** FLOAT(p) with more bits than this is DOUBLE. */
+const FLOAT_BITS = 24;
+const BINARY_TYPE = /^(bit|(var)?binary|\w*blob|geom\w+|(multi)?(point|linestring|polygon))$/;
 
 function where({ line, text }: Example): string {
   return `${shown(text)} on line ${line}`;
@@ -77,9 +80,9 @@ function orderOf(name: string, profile: Profile, context: ColumnContext): DateOr
 }
 
 function textType(name: string, profile: Profile, { settings, notes, allowsVarchar }: ColumnContext): ColumnType {
-  const { misfit, code, shortYear, inexactJson } = profile.examples;
+  const { misfit, code, shortYear, inexactJson, statedText } = profile.examples;
   const explain = (reason: string): unknown => notes.push(`Column ${shown(name)} is text ${reason}.`);
-  if (inexactJson !== undefined) explain(`because the JSON type would round ${where(inexactJson)}`);
+  if (profile.hasJson && inexactJson !== undefined) explain(`because the JSON type would round ${where(inexactJson)}`);
   else if (shortYear !== undefined)
     explain(`because ${where(shortYear)} has no four-digit year. To read dates, use ${settings.option('dateOrder')}`);
   else if (misfit !== undefined && 2 * profile.typedCount >= profile.count)
@@ -90,6 +93,10 @@ function textType(name: string, profile: Profile, { settings, notes, allowsVarch
     explain(`because values such as ${where(misfit)} are not plain numbers`);
   else if (misfit === undefined && code !== undefined)
     explain(`to keep values such as ${where(code)} as they are written`);
+  else if (misfit === undefined && statedText !== undefined)
+    explain(
+      `because the workbook stores values such as ${where(statedText)} as text. To convert them, use ${settings.option('types')}`,
+    );
   const { longest } = profile;
   const type =
     longest <= VARCHAR_CHARACTERS && allowsVarchar
@@ -101,13 +108,39 @@ function textType(name: string, profile: Profile, { settings, notes, allowsVarch
 }
 
 export function isText({ fits, count, examples }: Profile): boolean {
-  return fits === 0 || count === 0 || examples.code !== undefined;
+  return fits === 0 || count === 0 || examples.code !== undefined || examples.statedText !== undefined;
+}
+
+/**
+ * A file has one decimal separator. If two columns disagree, one of them holds something else, such as lists or version numbers. Returns
+ * false if this column must stay text, and throws if the file does not show which one must.
+ */
+function agreesOnMark(
+  name: string,
+  { fits }: Profile,
+  { settings, notes, profiles, isCommaSeparated }: ColumnContext,
+): boolean {
+  if (fits !== FITS.comma || settings.decimal !== undefined) return true;
+  const [point, comma] = [settings.option('decimal', 'point'), settings.option('decimal', 'comma')];
+  if (!profiles.some((other) => other.fits === FITS.point && !isText(other))) {
+    if (isCommaSeparated)
+      notes.push(`Column ${shown(name)} was read with decimal commas. To keep it as text, use ${point}.`);
+    return true;
+  }
+  if (!isCommaSeparated)
+    throw new ImportError(
+      `column ${shown(name)} seems to have decimal commas, and another column decimal points; choose with ${point} or ${comma}`,
+    );
+  notes.push(
+    `Column ${shown(name)} is text because another column has decimal points. If it has decimal commas, give it a numeric type with ${settings.option('types')}.`,
+  );
+  return false;
 }
 
 export function inferredType(name: string, profile: Profile, context: ColumnContext): ColumnType {
   const { fits, hasJson, hasTime, decimals, examples } = profile;
   if (hasJson && examples.inexactJson === undefined) return { type: 'JSON', conversion: 'json' };
-  if (isText(profile)) return textType(name, profile, context);
+  if (isText(profile) || !agreesOnMark(name, profile, context)) return textType(name, profile, context);
   const precision = decimals === 0 ? '' : '(6)';
   if (fits === FITS.boolean) return { type: 'BOOLEAN', conversion: 'boolean' };
   if (fits === FITS.time) return { type: `TIME${precision}`, conversion: 'time' };
@@ -130,14 +163,31 @@ export function declaredType(name: string, type: string, profile: Profile, conte
   const require = (kinds: number): void => {
     if ((fits & kinds) === 0) refuse(examples.misfit, 'cannot hold');
   };
+  const note = (example: Example | undefined, effect: string): void => {
+    if (example !== undefined)
+      context.notes.push(`Column ${shown(name)} has the type ${type}, so values such as ${where(example)} ${effect}.`);
+  };
+  if (BINARY_TYPE.test(base) && examples.hex !== undefined && examples.notHex === undefined) {
+    // The server decodes them in a SET clause, which a statement that creates its table cannot have.
+    if (context.settings.append !== true)
+      refuse(examples.hex, `needs an existing table and ${context.settings.option('append', true)} to decode`);
+    note(examples.hex, 'were read as hexadecimal bytes');
+    return { type, conversion: 'hex' };
+  }
+  if (BINARY_TYPE.test(base)) note(examples.hex, 'were stored as characters, like the values that are not hexadecimal');
+  if (base === 'json') note(examples.inexactJson, 'may have been rounded');
   if (base === 'json') return { type, conversion: context.isJson ? 'json' : 'text' };
   if (/^((tiny|small|medium|big)?int(eger)?|bool(ean)?|dec(imal)?|numeric|float|double|real)$/.test(base)) {
     if (fits === FITS.boolean) return { type, conversion: 'boolean' };
     require(NUMBER);
     const conversion = markOf(name, profile, context);
-    const isExact = second !== undefined || !/^(float|double|real)$/.test(base);
-    if (isExact && profile.numbers[conversion].neededScale > Number(second ?? 0))
+    const isFloating = /^(float|double|real)$/.test(base);
+    if ((second !== undefined || !isFloating) && profile.numbers[conversion].neededScale > Number(second ?? 0))
       refuse(examples.finest, 'would round');
+    const isSingle = base === 'float' && (second !== undefined || Number(first) <= FLOAT_BITS);
+    const rounded = profile.rounded[conversion][isSingle ? 'float' : 'double'];
+    if (isFloating && rounded !== undefined) refuse(rounded, 'would round');
+    note(examples.code, 'lost their leading zeros or plus sign');
     return { type, conversion };
   }
   if (/^(date|datetime|timestamp|time)$/.test(base)) {
@@ -161,6 +211,7 @@ export function converter(
   settings: Settings,
 ): (cell: NonNullable<Cell>) => string | null {
   if (conversion === 'text') return textOf;
+  if (conversion === 'hex') return (cell) => textOf(cell).slice('0x'.length);
   if (conversion === 'json')
     return (cell) => (typeof cell !== 'string' && cell.kind === 'string' ? JSON.stringify(cell.text) : textOf(cell));
   return (cell) => {
@@ -169,7 +220,7 @@ export function converter(
     if (conversion === 'time') return text;
     if (conversion === 'boolean') return text.toLowerCase() === 'true' ? '1' : '0';
     if (conversion === 'point' || conversion === 'comma') {
-      if (typeof cell !== 'string' || (conversion === 'point' && PLAIN_NUMBER.test(text))) return text;
+      if (!isFreeText(cell) || (conversion === 'point' && PLAIN_NUMBER.test(text))) return text;
       return numberText(defined(parseNumber(text, conversion), 'the profile has seen every number'));
     }
     if (ISO.test(text)) return text;

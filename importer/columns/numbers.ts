@@ -15,6 +15,8 @@ const PATTERNS: Readonly<Record<DecimalMark, RegExp>> = {
   comma: /^([+-]?)(\d*|[1-9]\d{0,2}([.'’\xa0\u202f])\d{3}(?:\3\d{3})*)(?:,(\d+))?(?:[eE]([+-]?\d{1,3}))?$/,
 };
 const MAX_LENGTH = 400;
+/** The limit of `toExponential`. */
+const MAX_PRINTED_DIGITS = 100;
 const BIGINT_SAFE_DIGITS = 18;
 const DOUBLE_SAFE_DIGITS = 15;
 const DECIMAL_PRECISIONS = [18, 38, 65];
@@ -54,6 +56,20 @@ export function fitsDouble(number: WrittenNumber): boolean {
   const significant = (digits: string): string => digits.replace(/^0+|0+$/g, '');
   const printed = Math.abs(Number(numberText(number))).toExponential();
   return significant(printed.replace(/\.|e.*/g, '')) === significant(whole + fraction);
+}
+
+export type FloatType = 'float' | 'double';
+
+/** Returns whether the nearest floating-point number agrees with the number in all of its significant digits. */
+export function keepsDigits(number: WrittenNumber, type: FloatType): boolean {
+  const digits = (number.whole + number.fraction).replace(/^0+|0+$/g, '');
+  if (digits === '') return true;
+  const value = Math.abs(Number(numberText(number)));
+  const stored = type === 'float' ? Math.fround(value) : value;
+  if (stored === value && fitsDouble(number)) return true;
+  return (
+    digits.length <= MAX_PRINTED_DIGITS && stored.toExponential(digits.length - 1).replace(/\.|e.*/g, '') === digits
+  );
 }
 
 /** The extent of the numbers of a column. */

@@ -13,6 +13,10 @@ export interface NamedType {
   readonly type: string;
 }
 
+export interface TableColumn extends NamedType {
+  readonly isInvisible: boolean;
+}
+
 export interface PlannedColumn extends ColumnType, NamedType {
   /** The position of its cells in a row. */
   readonly position: number;
@@ -52,24 +56,43 @@ export function declarations(
   });
 }
 
+/** As in INSERT, invisible columns get no fields, unless the file has a field for every column, as an exported table does. */
+function namesByPosition(existing: readonly TableColumn[], count: number, notes: string[]): readonly string[] {
+  const columns = count === existing.length ? existing : existing.filter(({ isInvisible }) => !isInvisible);
+  if (count > columns.length)
+    throw new ImportError(`the file has ${count} columns, but the table has only ${columns.length}`);
+  if (columns.some(({ isInvisible }) => isInvisible))
+    notes.push('The file has a field for every column, so the invisible columns were filled too.');
+  return columns.slice(0, count).map(({ name }) => name);
+}
+
 /** `existing` holds the columns of the table that the rows are added to. Throws if the file is ambiguous or does not fit. */
 export function planOf(
   reading: Reading,
   profiles: readonly Profile[],
-  existing: readonly NamedType[] | undefined,
+  existing: readonly TableColumn[] | undefined,
 ): Plan {
   const { settings, detected } = reading;
   const notes: string[] = [];
   const isPositional = existing !== undefined && detected.header === false;
   // A column with neither a name nor values comes from a trailing separator, or from a margin of the sheet.
-  const positions = [...profiles.keys()].filter(
+  const used = [...profiles.keys()].filter(
     (at) =>
       (reading.names[at] ?? '').trim() !== '' ||
       (profiles[at] as Profile).longest > 0 ||
       (detected.header === false && at < reading.names.length && detected.sheet === undefined),
   );
-  if (positions.length === 0) throw new ImportError('the file has no data');
-  const written = positions.map((position, at) => (isPositional ? existing[at]?.name : reading.names[position]) ?? '');
+  const [first] = used;
+  if (first === undefined) throw new ImportError('the file has no data');
+  // Leaving out an empty column between others would shift the values that are matched by position.
+  const positions = isPositional ? [...profiles.keys()].slice(first, (used.at(-1) as number) + 1) : used;
+  if (isPositional && first > 0)
+    notes.push(
+      "The empty columns at the left of the sheet were skipped before the others were matched to the table's.",
+    );
+  const written = isPositional
+    ? namesByPosition(existing, positions.length, notes)
+    : positions.map((position) => reading.names[position] ?? '');
   const context = {
     settings,
     notes,

@@ -3,9 +3,17 @@
  * and a column for which none is left is text.
  */
 
-import { type Cell, type Settings, type TypedCell, textOf } from '../reading.ts';
+import { type Cell, isFreeText, type Settings, type TypedCell, textOf } from '../reading.ts';
 import { type DateOrder, dependsOnOrder, parseMoment, timeDecimals } from './dates.ts';
-import { fitsBigint, fitsDouble, NumberRange, parseNumber } from './numbers.ts';
+import {
+  type DecimalMark,
+  type FloatType,
+  fitsBigint,
+  fitsDouble,
+  keepsDigits,
+  NumberRange,
+  parseNumber,
+} from './numbers.ts';
 
 /** The interpretations, as bits of a set. */
 export const FITS = { boolean: 1, point: 2, comma: 4, dmy: 8, mdy: 16, ymd: 32, time: 64 } as const;
@@ -25,6 +33,12 @@ const IDENTIFIER = /^\d+e\d+$|^([12]\d\d|[1-9]\d?)(\.[0-2]\d\d){3}$/i;
 /** A number with a currency or a unit, or in a JSON string. */
 const AMOUNT = /^-?(\p{Sc} ?)?-?\d[\d.,]*(?:(?: \d{3})+,\d+)?( ?[%\p{Sc}]| \p{L}{1,3})?$/u;
 const SHORT_DATE = /^\d{1,2}([-/])\d{1,2}\1\d\d\b|^\d\d\.\d\d\.\d\d\b/;
+/** Bytes as `shoal export` writes them. */
+const HEX = /^0x[\dA-Fa-f]*$/;
+/** A FLOAT holds every number of this many digits. */
+const FLOAT_SAFE_DIGITS = 6;
+
+type ProfileSettings = Pick<Settings, 'dateOrder' | 'decimal' | 'null' | 'append' | 'types'>;
 
 export interface Example {
   readonly line: number;
@@ -35,7 +49,7 @@ export interface Example {
 export function looksLikeValue(cell: Cell | undefined): boolean {
   const text = textOf(cell);
   return (
-    typeof cell === 'object' || MISSING.test(text) || SHORT_DATE.test(text) || new Profile({}).fitsOf(text, 0) !== 0
+    !isFreeText(cell ?? '') || MISSING.test(text) || SHORT_DATE.test(text) || new Profile({}).fitsOf(text, 0) !== 0
   );
 }
 
@@ -61,6 +75,10 @@ export class Profile {
     misfit?: Example;
     missing?: Example;
     code?: Example;
+    /** A text cell of a workbook. */
+    statedText?: Example;
+    hex?: Example;
+    notHex?: Example;
     ambiguous?: Example;
     shortYear?: Example;
     inexactJson?: Example;
@@ -68,9 +86,11 @@ export class Profile {
     /** The value with the most decimals. */
     finest?: Example;
   } = {};
-  readonly #settings: Pick<Settings, 'dateOrder' | 'decimal' | 'null'>;
+  /** The first number that each floating-point type would round. It is only looked for if column types are given. */
+  readonly rounded: Record<DecimalMark, { [Type in FloatType]?: Example }> = { point: {}, comma: {} };
+  readonly #settings: ProfileSettings;
 
-  constructor(settings: Pick<Settings, 'dateOrder' | 'decimal' | 'null'>) {
+  constructor(settings: ProfileSettings) {
     const { dateOrder, decimal } = settings;
     this.#settings = settings;
     if (dateOrder !== undefined) this.fits &= ~DATE | FITS[dateOrder];
@@ -86,17 +106,42 @@ export class Profile {
     const text = textOf(cell);
     if (text.length > this.longest) this.longest = text.length;
     if (typeof cell !== 'string' && cell.kind === 'json') this.#addJson(text, line);
+    if (this.#settings.append === true || this.#settings.types !== undefined) this.#addForGivenType(cell, line);
     if (this.fits === 0 && this.count >= EXAMINED_VALUES) return;
     if (this.isMissing(text)) {
       this.examples.missing ??= { line, text };
       return;
     }
-    const fits = this.fitsOf(cell, line);
+    const fits = this.fitsOf(isFreeText(cell) ? text : cell, line);
+    if (typeof cell !== 'string' && cell.kind === 'text' && !this.#hasGivenNotation(fits))
+      this.examples.statedText ??= { line, text };
     this.count++;
     if (fits !== 0) this.typedCount++;
     else if (AMOUNT.test(text) && !CODE.test(text)) this.amountCount++;
     this.fits &= fits;
     if (this.fits === 0) this.examples.misfit ??= { line, text };
+  }
+
+  /** An option that describes how numbers or dates are written asks for such text to be converted. */
+  #hasGivenNotation(fits: number): boolean {
+    const { decimal, dateOrder } = this.#settings;
+    return ((fits & NUMBER) !== 0 && decimal !== undefined) || ((fits & DATE) !== 0 && dateOrder !== undefined);
+  }
+
+  /** Records what only matters for a type that is not inferred. */
+  #addForGivenType(cell: string | TypedCell, line: number): void {
+    const text = textOf(cell);
+    if (text.length % 2 === 0 && HEX.test(text)) this.examples.hex ??= { line, text };
+    else this.examples.notHex ??= { line, text };
+    if (isFreeText(cell) && (text[0] === '[' || text[0] === '{')) this.#findInexactJson(text, line);
+    if ((this.fits & NUMBER) === 0 || (text.length <= FLOAT_SAFE_DIGITS && !/e/i.test(text))) return;
+    for (const mark of ['point', 'comma'] as const) {
+      const rounded = this.rounded[mark];
+      const number = (this.fits & FITS[mark]) === 0 ? undefined : parseNumber(text, isFreeText(cell) ? mark : 'point');
+      if (number === undefined) continue;
+      if (rounded.float === undefined && !keepsDigits(number, 'float')) rounded.float = { line, text };
+      if (!fitsDouble(number) && !keepsDigits(number, 'double')) rounded.double ??= { line, text };
+    }
   }
 
   /** Returns the interpretations of one value, and records its extent. */
@@ -184,6 +229,10 @@ export class Profile {
 
   #addJson(json: string, line: number): void {
     this.hasJson = true;
+    this.#findInexactJson(json, line);
+  }
+
+  #findInexactJson(json: string, line: number): void {
     if (!/[\d.]{17}|\de[+-]?\d{3}/i.test(json)) return;
     // The JSON type stores a number as a 64-bit integer or a double.
     const outsideStrings = json.replace(/\\./g, '').replace(/"[^"]*"/g, '');

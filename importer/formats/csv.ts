@@ -90,7 +90,8 @@ class CsvReader {
 
   /** Returns the rows that `chunk` completes. It is undefined at the end of the file. */
   rows(chunk: string | undefined): readonly Row[] {
-    const { newline } = this.#dialect;
+    if (chunk === undefined && this.#rest === '') return [];
+    const { newline, quote } = this.#dialect;
     const text = this.#rest + (chunk ?? newline);
     const rows: Row[] = [];
     let start = 0;
@@ -99,7 +100,7 @@ class CsvReader {
         throw this.#quoteError('a quoted field has text after its closing quote, or is not closed');
       const source = text.slice(start, cursor);
       this.#clean(cells, source);
-      rows.push({ line: this.#line, cells });
+      rows.push({ line: this.#line, cells, hasQuotes: quote !== undefined && source.includes(quote) });
       this.#line += countLines(source, 0, source.length, newline);
       start = cursor;
     });

@@ -33,9 +33,15 @@ function hasValues(row: Row): boolean {
 /** Returns the position of the table's first row. Only sparse rows can be titles, so a full row of data is never skipped. */
 function tableStart(rows: readonly SampledRow[]): number {
   const body = rows.slice(rows.length >> 1);
-  const width = new Set(body.flatMap(({ cells }) => cells.flatMap((cell, at) => (isEmpty(cell) ? [] : [at])))).size;
-  const counts = rows.slice(0, MAX_TITLE_ROWS).map((row) => (isComment(row) ? 1 : filled(row).length));
+  const used = new Set(body.flatMap(({ cells }) => cells.flatMap((cell, at) => (isEmpty(cell) ? [] : [at]))));
+  const width = used.size;
+  const counts = rows.slice(0, MAX_TITLE_ROWS).map((row) => (isComment(row) ? 0 : filled(row).length));
+  // A row that reaches the last column may lack one value, as does the header above an unnamed index.
+  const firstFull = counts.findIndex(
+    (count, at) => count > 0 && count >= width - (isEmpty(rows[at]?.cells[Math.max(...used)]) ? 0 : 1),
+  );
   const headers = [...counts.keys()].filter((at) => {
+    if (firstFull >= 0 && at > firstFull) return false;
     const [row, count] = [rows[at] as SampledRow, counts[at] as number];
     const widestTitle = Math.max(0, ...counts.slice(0, at));
     const areTitles = widestTitle <= Math.max(2, Math.ceil(width / 2)) && (widestTitle < count || row.followsBlank);
@@ -76,18 +82,28 @@ function isTotal(row: Row): boolean {
   return TOTAL.test(textOf(label).trim()) && others.length > 0 && others.every(looksLikeValue);
 }
 
-/** Yields the rows that have a value and are below the skipped lines. The first batch is the sample. */
-async function* sampled(batches: Batches, { settings }: Reading): AsyncGenerator<readonly SampledRow[], void> {
+/** Yields the rows that are not blank and are below the skipped lines. The first batch is the sample. */
+async function* sampled(batches: Batches, { settings, notes }: Reading): AsyncGenerator<readonly SampledRow[], void> {
   let rows: SampledRow[] = [];
   let followsBlank = false;
   let isSampling = true;
   let characters = 0;
+  let width = 0;
+  /** The line of a blank row after the last row of values, if it has enough fields to be a row of NULLs. */
+  let trailingBlank: number | undefined;
   for await (const batch of batches) {
-    for (const { line, cells } of batch) {
+    for (const { line, cells, hasQuotes = false } of batch) {
       if (line <= (settings.skip ?? 0)) continue;
       if (cells.length > MAX_COLUMNS) throw new ImportError(`the row has more than ${MAX_COLUMNS} fields`, line);
-      const isBlank = cells.every(isEmpty);
-      if (!isBlank) rows.push({ line, cells, followsBlank });
+      // Programs write "" to tell the empty value of a single column from a blank line.
+      const statesValues =
+        hasQuotes && cells.length >= width && (cells.length === 1 || settings.null?.includes('') === false);
+      const isBlank = !statesValues && cells.every(isEmpty);
+      if (!isBlank) {
+        rows.push({ line, cells, followsBlank });
+        width = cells.length;
+        trailingBlank = undefined;
+      } else if (cells.length >= width) trailingBlank ??= line;
       if (isSampling) for (const cell of cells) characters += textOf(cell).length;
       followsBlank = isBlank;
     }
@@ -96,11 +112,12 @@ async function* sampled(batches: Batches, { settings }: Reading): AsyncGenerator
     yield rows;
     rows = [];
   }
+  if (trailingBlank !== undefined) notes.add(`Blank rows at the end, such as line ${trailingBlank}, were skipped.`);
   yield rows;
 }
 
 /** Sets the column names, and returns the data rows of the sample. */
-function takeHeader(sample: readonly SampledRow[], reading: Reading): readonly Row[] {
+function takeHeader(sample: readonly SampledRow[], reading: Reading): readonly SampledRow[] {
   const { settings, notes, names } = reading;
   const head = sample.slice(0, SAMPLE_ROWS);
   const start = settings.skip === undefined && settings.header !== false ? tableStart(head) : 0;
@@ -154,21 +171,27 @@ function checkLength({ line, cells }: Row, { names, settings, detected }: Readin
 
 /** Yields the data rows. */
 export async function* tableRows(batches: Batches, reading: Reading): Batches {
-  const { settings, detected } = reading;
+  const { settings, detected, notes } = reading;
   const checked = (rows: readonly Row[]): readonly Row[] => {
     if (detected.separator !== undefined) for (const row of rows) checkLength(row, reading);
     return rows;
   };
   let held: readonly Row[] | undefined;
+  let afterBlank: Row | undefined;
   let skipped = settings.skipFirst ?? 0;
   for await (const batch of sampled(batches, reading)) {
     const data = held === undefined ? takeHeader(batch, reading) : batch;
+    afterBlank ??= data.find(({ followsBlank }) => followsBlank);
     const rows = (held ?? []).concat(data.slice(skipped));
     skipped = Math.max(0, skipped - data.length);
     const end = Math.max(0, rows.length - (settings.skipLast ?? 1));
     held = rows.slice(end);
     yield checked(rows.slice(0, end));
   }
+  if (afterBlank !== undefined)
+    notes.add(
+      `Blank rows, such as the one above line ${afterBlank.line}, were skipped. If the table only starts there, use ${settings.option('skip', afterBlank.line - 1)}.`,
+    );
   const [last] = held ?? [];
   if (settings.skipLast !== undefined || last === undefined) return;
   if (isTotal(last)) {

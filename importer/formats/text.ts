@@ -56,9 +56,14 @@ function unicodeEncoding(start: Buffer): string | undefined {
   return even > 4 * odd ? 'utf-16be' : undefined;
 }
 
+/** Turns each U+FFFD of UTF-8 text into another character, so that after decoding it marks only invalid bytes. */
+function withoutReplacements(bytes: Buffer): Buffer {
+  return Buffer.from(bytes.toString('latin1').replaceAll('\xef\xbf\xbd', '\xef\xbf\xbc'), 'latin1');
+}
+
 /** Mostly valid UTF-8 counts as UTF-8, so that a damaged character is reported instead of changing how the others are read. */
 function isMostlyUtf8(bytes: Buffer): boolean {
-  const characters = new TextDecoder().decode(bytes, { stream: true }).replace(/[\0-\x7f]+/g, '');
+  const characters = new TextDecoder().decode(withoutReplacements(bytes), { stream: true }).replace(/[\0-\x7f]+/g, '');
   const invalid = countLines(characters, 0, characters.length, REPLACEMENT);
   return invalid === 0 || characters.length >= 3 * invalid;
 }
@@ -66,9 +71,9 @@ function isMostlyUtf8(bytes: Buffer): boolean {
 /** Decodes a chunk, which is undefined at the end of the file. Returns undefined if it is invalid. */
 type Decode = (bytes: Buffer | undefined) => string | undefined;
 
-/** UTF-8 text may contain U+FFFD itself, so it needs a decoder that reports errors. */
-function utf8Decoding(): Decode {
-  const decoder = new TextDecoder('utf-8', { fatal: true });
+/** Unicode text may contain U+FFFD itself, so it needs a decoder that reports errors. */
+function unicodeDecoding(encoding: string): Decode {
+  const decoder = new TextDecoder(encoding, { fatal: true });
   return (bytes) => {
     try {
       return decoder.decode(bytes, { stream: bytes !== undefined });
@@ -95,7 +100,8 @@ class Decoder {
     if (!(iconv.encodingExists(encoding) as boolean)) throw new ImportError(`there is no encoding called ${encoding}`);
     this.#reading = reading;
     this.#encoding = encoding;
-    this.#decode = /^utf-?8$/i.test(encoding) ? utf8Decoding() : otherDecoding(encoding);
+    const form = /^utf-?(8|16[lb]e)$/i.exec(encoding)?.[1];
+    this.#decode = form === undefined ? otherDecoding(encoding) : unicodeDecoding(`utf-${form}`);
     reading.detected.encoding = encoding;
   }
 
@@ -103,7 +109,7 @@ class Decoder {
   decode(bytes: Buffer | undefined, line: number): string {
     const text = this.#decode(bytes);
     if (text !== undefined) return text;
-    const damaged = bytes === undefined ? '' : iconv.decode(bytes, this.#encoding);
+    const damaged = bytes === undefined ? '' : iconv.decode(withoutReplacements(bytes), this.#encoding);
     // The chunk may start inside a character.
     const at = damaged.indexOf(REPLACEMENT, /^\ufffd*/.exec(damaged)?.[0].length);
     const remedy = `repair it, or name the file's encoding with ${this.#reading.settings.option('encoding')}`;

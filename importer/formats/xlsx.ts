@@ -126,6 +126,10 @@ function columnOf(reference: string): number {
   return column - 1;
 }
 
+function textCell(text: string | undefined): Cell | undefined {
+  return text === undefined || text === '' ? text : { kind: 'text', text };
+}
+
 class SheetReader implements XmlHandler {
   /** The range of the first merged cells, and the number of the first hidden row. */
   merged: string | undefined;
@@ -194,10 +198,11 @@ class SheetReader implements XmlHandler {
 
   #cellOf(type: string, value: string, style: number): Cell | undefined {
     const { strings, formats, dateSystem } = this.#workbook;
-    if (type === 's') return strings[Number(value)];
+    if (type === 's') return textCell(strings[Number(value)]);
     if (type === 'b') return String(value === '1' || value === 'true');
     if (type === 'd') return isoCell(value);
-    if (type !== 'n') return type === 'str' ? unescaped(value) : value;
+    if (type === 'e') return value;
+    if (type !== 'n') return textCell(type === 'str' ? unescaped(value) : value);
     if (!Number.isFinite(Number(value))) return undefined;
     // Programs other than Excel write integers that a double cannot hold.
     if (/^-?[1-9]\d{15,}$/.test(value)) return { kind: 'number', text: value };

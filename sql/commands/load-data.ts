@@ -108,7 +108,7 @@ async function loadParquet(session: Session, statement: Load, destination: Desti
   const { ParquetSource } = await import('../files/parquet/parquet-source.ts');
   const file = await openRandomAccess(session, statement);
   try {
-    const source = await ParquetSource.open(statement.file, file, session.state.timeZone);
+    const source = await ParquetSource.open(statement.file, file);
     const table = destination.hidden?.info ?? tableOf(session, statement);
     const { start, end } = statement;
     const columnFor = (name: string): ColumnReference => {
@@ -116,10 +116,11 @@ async function loadParquet(session: Session, statement: Load, destination: Desti
         throw sqlErrors.parquetFieldWithoutColumn(name, table.name);
       return { kind: 'column', schema: undefined, table: undefined, name: { name, quoted: true }, start, end };
     };
-    const columns = statement.columns.length === 0 ? source.names.map(columnFor) : statement.columns;
+    const columns = statement.columns.length === 0 ? source.namesFor(table.columns).map(columnFor) : statement.columns;
     const loader = new Loader(session, { ...statement, columns, charset: 'utf8mb4' }, destination);
-    await source.convertFor(loader.targetTypes);
+    await source.convertFor(loader.targetTypes, session.state.timeZone);
     await loader.load(source);
+    for (const { errno, message } of source.warnings) session.state.warn({ level: 'Warning', errno, message });
   } finally {
     await file.close();
   }

@@ -64,7 +64,8 @@ function asText(lines: (columns: readonly ResultColumn[]) => BatchText): MakeOut
 async function parquetOutput({ state, server }: Session): Promise<MakeOutput> {
   const { ParquetOutput } = await import('../files/parquet/parquet-output.ts');
   const writing = await import('hyparquet-writer');
-  return (columns) => new ParquetOutput(writing, columns, state.timeZone, `Shoal ${server.version}`);
+  const warn: Warn = ({ errno, message }) => state.warn({ level: 'Warning', errno, message });
+  return (columns) => new ParquetOutput(writing, columns, state.timeZone, `Shoal ${server.version}`, warn);
 }
 
 function outfileText(

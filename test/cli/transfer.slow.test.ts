@@ -145,6 +145,33 @@ test('for a spreadsheet, text that looks like a formula stays text', async () =>
   assert.match(errors, /--spreadsheet/);
 });
 
+test('for a spreadsheet, text that looks like a number or a date stays text', async () => {
+  const query = "SELECT '0042', '2E3', '1-2', 'SEPT2', 'true', '5 apples', 42, DATE '2024-01-02'";
+  const { output } = await shoal(['export', query, '--spreadsheet', '--no-header']);
+  assert.equal(output.trim(), "'0042,'2E3,'1-2,'SEPT2,'true,5 apples,42,2024-01-02");
+});
+
+test('an exported table has its invisible columns, and changed values are reported', async () => {
+  await connection.query(`CREATE TABLE d.partly (größe INT INVISIBLE, at TIMESTAMP);
+    INSERT IGNORE INTO d.partly (größe, at) VALUES (5, '0000-00-00')`);
+  assert.equal((await shoal(['export', 'd.partly'])).output, 'größe,at\n5,0000-00-00 00:00:00\n');
+  assert.match((await shoal(['export', 'd.partly', 'partly.parquet'])).errors, /'at': invalid dates became NULL/);
+});
+
+test("a query for Parquet runs in the server's time zone, and keeps its order and its instants", async (context) => {
+  // The last two rows have the same local time in Berlin.
+  await connection.query(`SET time_zone = '+00:00'; SET GLOBAL time_zone = 'Europe/Berlin';
+    CREATE TABLE d.seen (id INT, at TIMESTAMP); CREATE TABLE d.seen_again LIKE d.seen;
+    INSERT INTO d.seen VALUES (1, '2024-10-26 21:00'), (2, '2024-10-26 23:00'), (3, '2024-10-27 00:30'), (4, '2024-10-27 01:30')`);
+  context.after(() => connection.query('SET GLOBAL time_zone = DEFAULT'));
+  await shoal(['export', "SELECT * FROM d.seen WHERE at >= '2024-10-27' ORDER BY id DESC;", 'seen.parquet']);
+  await shoal(['import', 'seen.parquet', '-D', 'd', '--table', 'seen_again', '--append']);
+  assert.deepEqual(
+    await rowsOf('TABLE d.seen_again'),
+    await rowsOf('SELECT * FROM d.seen WHERE id > 1 ORDER BY id DESC'),
+  );
+});
+
 test('a failed export leaves no file, and an existing file is replaced only on request', async () => {
   const files = await readdir(directory);
   assert.equal((await shoal(['export', 'SELECT id - 1 FROM d.one', 'failed.csv'])).code, 1);

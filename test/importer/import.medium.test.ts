@@ -161,3 +161,75 @@ test('rows are added to an existing table by name, only on request', async () =>
   const { rows } = await imported(db, 'day;price;zip\n15.03.2024;1,50;01067\n', { append: true });
   assert.deepEqual(rows, [['2024-03-15', '1,50', '1067']]);
 });
+
+test('rows as wide as the table are never skipped as titles', async () => {
+  const { rowCount, notes } = await imported(db, 'term,meaning\na,one\n\nb,two\nc,N/A\n');
+  assert.equal(rowCount, 3);
+  assert.match(notes.join(), /Blank rows, such as the one above line 4/);
+  assert.equal((await imported(db, 'term\na\n\nb\n7\n')).rowCount, 3);
+  assert.equal((await imported(db, ',a,b\nx,one,two\ny,three,4\n')).rowCount, 2);
+});
+
+test('a quoted empty field is a row, and skipped rows of empty fields are reported', async () => {
+  assert.deepEqual((await imported(db, 'v\n""\nx\n""\n', { null: ['-'] })).rows, [[''], ['x'], ['']]);
+  assert.deepEqual((await imported(db, 'v\n1\n""\n')).rows, [['1'], [null]]);
+  assert.match((await imported(db, 'a,b\n1,2\n,\n')).notes.join(), /Blank rows at the end, such as line 3/);
+  assert.deepEqual((await imported(db, 'v\n1\n')).notes, []);
+});
+
+test('a file has only one decimal separator', async () => {
+  assert.deepEqual((await imported(db, 'kg,ids\n0.5,"7,20"\n')).rows, [['0.5', '7,20']]);
+  await refuses('kg;version\n0,5;7.20\n', /decimal commas, and another column decimal points/);
+});
+
+test('U+FFFD is a valid character of Unicode text', async () => {
+  for (const encoding of ['utf-8', 'utf-16le', 'utf-16be'])
+    assert.deepEqual((await imported(db, iconv.encode('n,v\n1,caf\ufffd\n', encoding))).rows, [['1', 'caf\ufffd']]);
+});
+
+test('the text cells of a workbook stay text unless a type is given', async () => {
+  const cells = ['1,20', 'TRUE', '13.1.2024'].map((text) => `<c t="inlineStr"><is><t>${text}</t></is></c>`);
+  const file = workbook(`<row>${cells.join('')}</row>`);
+  assert.deepEqual((await imported(db, file)).rows, [['1,20', 'TRUE', '13.1.2024']]);
+  const { rows } = await imported(db, file, { types: { column_1: 'DOUBLE' }, dateOrder: 'dmy' });
+  assert.deepEqual(rows, [['1.2', 'TRUE', '2024-01-13']]);
+});
+
+test("a cell's format keeps the zeros of a code, and does not hide a date", async () => {
+  for (const [format, value, expected] of [
+    ['hh:mm', 45366.25, '2024-03-15 06:00:00'],
+    ['hh:mm', 0.25, '06:00:00'],
+    ['000\\-00\\-0000', 12345678, '012-34-5678'],
+    ['[&lt;=99999]00000;00000-0000', 501, '00501'],
+    ['0#" "##" "##', 12345, '01 23 45'],
+    ['00.00', 5, '5'],
+  ] as const) {
+    const file = workbook(`<row><c s="3"><v>${value}</v></c></row>`, { format });
+    assert.deepEqual((await imported(db, file, { header: false })).rows, [[expected]]);
+  }
+});
+
+test('a floating-point column takes only the numbers whose digits it keeps', async () => {
+  await refuses('v\n33554432\n33554433\n', /^line 3: .*would round "33554433"/, { types: { v: 'FLOAT' } });
+  await refuses('v\n9007199254740993\n', /would round/, { types: { v: 'DOUBLE' } });
+  assert.equal((await imported(db, 'v\n0.1\n1.2345678\n0.10000000149011612\n', { types: { v: 'FLOAT' } })).rowCount, 3);
+});
+
+test('hexadecimal values are decoded for binary columns', async () => {
+  await db.run('CREATE TABLE t (b BLOB, bits BIT(9), s TEXT)');
+  await db.import(Buffer.from('b,bits,s\n0xFE00,0x0101,0x41\n0x,,\n'), { table: 't', append: true });
+  const { rows } = await db.query('SELECT HEX(b), HEX(bits), s FROM t');
+  await db.run('DROP TABLE t');
+  assert.deepEqual(rows.map(Object.values), [
+    ['FE00', '101', '0x41'],
+    ['', null, null],
+  ]);
+});
+
+test('neither an invisible column nor an empty one shifts the values of a file without a header', async () => {
+  for (const file of ['5,,6\n', workbook('<row><c r="A1"><v>5</v></c><c r="C1"><v>6</v></c></row>')]) {
+    await db.run('CREATE TABLE t (hidden INT INVISIBLE, a INT, b INT, c INT)');
+    const { columns, rows } = await imported(db, file, { append: true, header: false });
+    assert.deepEqual([columns.map(({ name }) => name).join(), rows], ['a,b,c', [['5', null, '6']]]);
+  }
+});

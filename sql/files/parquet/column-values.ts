@@ -4,20 +4,16 @@
  */
 
 import type { SchemaElement } from 'hyparquet';
-import { type FieldType, sqlErrors } from '../../../engine/index.ts';
-import type { FieldOf } from './read-values.ts';
-
-export interface FileColumn {
-  readonly name: string;
-  readonly fieldOf: FieldOf;
-  readonly kind: 'number' | 'uuid' | 'other';
-  /** A column type that holds the values. */
-  readonly sqlType: string;
-}
+import { sqlErrors } from '../../../engine/index.ts';
+import { type Conversion, type FieldOf, fieldOf, NANOSECONDS_CUT } from './read-values.ts';
 
 const UUID_BYTES = 16;
 
-export function kindOf({ type, converted_type: converted, logical_type: logical }: SchemaElement): FileColumn['kind'] {
+export function kindOf({
+  type,
+  converted_type: converted,
+  logical_type: logical,
+}: SchemaElement): 'number' | 'uuid' | 'other' {
   const meaning = logical?.type ?? converted ?? '';
   if (meaning === 'UUID') return 'uuid';
   if (meaning === 'DECIMAL' || meaning === 'FLOAT16') return 'number';
@@ -25,23 +21,27 @@ export function kindOf({ type, converted_type: converted, logical_type: logical 
   return isNumeric && !/^(DATE|TIME)/.test(meaning) ? 'number' : 'other';
 }
 
-/** `target` is undefined for a user variable. `unitNanos` is set if the column holds durations. */
-export function fieldFor(column: FileColumn, target: FieldType | undefined, unitNanos: bigint | undefined): FieldOf {
-  const { kind, fieldOf } = column;
+/** `unitNanos` is set if the column holds durations. */
+export function fieldFor(element: SchemaElement, conversion: Conversion, unitNanos: bigint | undefined): FieldOf {
+  const { target } = conversion;
+  const kind = kindOf(element);
+  const plain = fieldOf(element, conversion);
   if (kind === 'uuid' && target?.class === 'bytes' && target.charset.name === 'binary' && target.length === UUID_BYTES)
     return (value) => value as Uint8Array;
-  if (kind !== 'number') return fieldOf;
-  if (target?.name === 'time' && unitNanos !== undefined) return (value) => timeText((value as bigint) * unitNanos);
-  if (target?.name !== 'bit' && target?.name !== 'year') return fieldOf;
+  if (kind !== 'number') return plain;
+  if (target?.name === 'time' && unitNanos !== undefined)
+    return (value) => timeText((value as bigint) * unitNanos, conversion);
+  if (target?.name !== 'bit' && target?.name !== 'year') return plain;
   return (value) => {
-    const digits = fieldOf(value);
+    const digits = plain(value);
     if (typeof digits !== 'string') return digits;
-    if (target.name === 'bit') return bitsOf(digits, column.name);
+    if (target.name === 'bit') return bitsOf(digits, element.name);
     return Number(digits) === 0 ? '0000' : digits;
   };
 }
 
-function timeText(nanos: bigint): string {
+function timeText(nanos: bigint, { report }: Conversion): string {
+  if (nanos % 1000n !== 0n) report(NANOSECONDS_CUT);
   const length = nanos < 0n ? -nanos : nanos;
   const seconds = length / 1_000_000_000n;
   const clock = [seconds / 3600n, (seconds / 60n) % 60n, seconds % 60n].map((part) => String(part).padStart(2, '0'));

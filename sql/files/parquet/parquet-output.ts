@@ -1,7 +1,7 @@
 /** Writes rows as a Parquet file, one row group at a time, so that only one is in memory. */
 
 import type { DecodedArray, SchemaElement } from 'hyparquet';
-import { type Batch, type Datum, sqlErrors, type TimeZone } from '../../../engine/index.ts';
+import { type Batch, type Datum, type SqlError, sqlErrors, type TimeZone } from '../../../engine/index.ts';
 import type { ResultColumn } from '../../statement/result.ts';
 import type { FileOutput } from '../file-output.ts';
 import { type ParquetColumn, parquetColumn } from './write-values.ts';
@@ -18,6 +18,9 @@ export class ParquetOutput implements FileOutput {
   readonly #bytes: InstanceType<ParquetWriting['ByteWriter']>;
   readonly #writer: InstanceType<ParquetWriting['ParquetWriter']>;
   readonly #groupRows: number;
+  readonly #warn: (warning: SqlError) => void;
+  /** The positions of the columns in which a date was invalid. */
+  readonly #invalidDates = new Set<number>();
   #values: unknown[][];
   #rows = 0;
   #size = 0;
@@ -28,7 +31,9 @@ export class ParquetOutput implements FileOutput {
     columns: readonly Pick<ResultColumn, 'name' | 'type'>[],
     zone: TimeZone,
     createdBy: string,
+    warn: (warning: SqlError) => void,
   ) {
+    this.#warn = warn;
     const names = new Set<string>();
     for (const { name } of columns) {
       if (names.has(name.toLowerCase())) throw sqlErrors.dupFieldName(name);
@@ -48,6 +53,7 @@ export class ParquetOutput implements FileOutput {
       for (const [at, { toParquet }] of this.#columns.entries()) {
         const value: Datum = columns[at]!.values[row]!;
         const written = value === null ? null : (toParquet(value) ?? null);
+        if (written === null && value !== null) this.#invalidDates.add(at);
         if (typeof written === 'string' || written instanceof Uint8Array) this.#size += written.length;
         this.#values[at]!.push(written);
       }
@@ -76,6 +82,8 @@ export class ParquetOutput implements FileOutput {
 
   *end(): Generator<Uint8Array> {
     yield* this.#group();
+    for (const at of this.#invalidDates)
+      this.#warn(sqlErrors.parquetFieldChanged(this.#columns[at]!.element.name, 'invalid dates became NULL'));
     void this.#writer.finish();
     yield this.#taken();
   }

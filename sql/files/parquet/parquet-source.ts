@@ -1,61 +1,38 @@
-/**
- * Reads a Parquet file as rows for LOAD DATA. It decodes a few thousand rows at a time, column by column, so memory
- * holds little more than one encoded column chunk.
- */
+/** Reads a Parquet file as rows for LOAD DATA. Memory holds a few thousand rows, and one page and one dictionary for each column. */
 
-import { brotliDecompressSync, gunzipSync } from 'node:zlib';
-import { decompress as unpackZstd } from 'fzstd';
 import {
   type AsyncBuffer,
-  type Compressors,
+  type ColumnMetaData,
+  type FileMetaData,
   parquetMetadataAsync,
-  parquetScan,
   parquetSchema,
+  type RowGroup,
   type SchemaTree,
-  snappyUncompress,
 } from 'hyparquet';
 import type { RandomAccessFile } from '../../../base/index.ts';
 import { type FieldType, SqlError, sqlErrors, type TimeZone } from '../../../engine/index.ts';
 import type { RowSource, SourceRow } from '../row-source.ts';
 import { durationUnits } from './arrow-durations.ts';
-import { type FileColumn, fieldFor, kindOf } from './column-values.ts';
-import { uncompressHadoopLz4, uncompressLz4 } from './lz4.ts';
+import { type ColumnReader, columnReader } from './column-reader.ts';
+import { fieldFor } from './column-values.ts';
 import { isNested, jsonConverter } from './nested-values.ts';
-import { verifyPages } from './page-checksums.ts';
-import { fieldOf } from './read-values.ts';
+import { isUnnamedIndex, type RangeIndex, rangeIndex } from './pandas-index.ts';
+import type { FieldOf } from './read-values.ts';
 import { sqlTypeOf } from './sql-types.ts';
 
-/** The number of values, across all columns, that are decoded at a time. */
+/** The amounts, across all columns, that are read at a time. */
 const VALUES_AT_A_TIME = 65_536;
+const BYTES_AT_A_TIME = 8 * 1024 * 1024;
 const MAX_ROWS_AT_A_TIME = 8192;
-/** Pages are typically 1 MB. One that declares a larger uncompressed size than this is rejected. */
-const MAX_PAGE_BYTES = 256 * 1024 * 1024;
-/** Matches the unnamed index that pandas stores, which is not treated as a column. */
-const INDEX = /^__index_level_\d+__$/;
 
-function bounded(
-  unpack: (input: Uint8Array, length: number) => Uint8Array,
-): (input: Uint8Array, length: number) => Uint8Array {
-  return (input, length) => {
-    if (length > MAX_PAGE_BYTES) throw new Error(`a page of ${length} bytes exceeds the size limit`);
-    return unpack(input, length);
-  };
+interface FileColumn {
+  readonly name: string;
+  readonly schema: SchemaTree;
+  /** The column is an index of pandas, which a table need not have. */
+  readonly isIndex: boolean;
+  /** It is set if the values are computed instead of stored. */
+  readonly range?: RangeIndex;
 }
-
-const compressors: Compressors = {
-  SNAPPY: bounded((input, length) => {
-    const output = new Uint8Array(length);
-    snappyUncompress(input, output);
-    return output;
-  }),
-  GZIP: bounded((input, maxOutputLength) => gunzipSync(input, { maxOutputLength: Math.max(1, maxOutputLength) })),
-  BROTLI: bounded((input, maxOutputLength) =>
-    brotliDecompressSync(input, { maxOutputLength: Math.max(1, maxOutputLength) }),
-  ),
-  LZ4: bounded(uncompressHadoopLz4),
-  LZ4_RAW: bounded(uncompressLz4),
-  ZSTD: bounded((input, length) => unpackZstd(input, new Uint8Array(length))),
-};
 
 function bufferOf(file: RandomAccessFile): AsyncBuffer {
   return {
@@ -69,75 +46,73 @@ function bufferOf(file: RandomAccessFile): AsyncBuffer {
   };
 }
 
-type Fields = SourceRow['fields'];
-
 export class ParquetSource implements RowSource {
   readonly #name: string;
   readonly #file: RandomAccessFile;
-  #columns: readonly FileColumn[];
-  readonly #scan: Awaited<ReturnType<typeof parquetScan>>;
+  readonly #metadata: FileMetaData;
+  readonly #root: SchemaTree;
+  readonly #columns: readonly FileColumn[];
+  /** For each column, what has been dropped or changed. */
+  readonly #changes: readonly Set<string>[];
+  #converters: readonly FieldOf[] = [];
 
-  private constructor(
-    name: string,
-    file: RandomAccessFile,
-    columns: readonly FileColumn[],
-    scan: Awaited<ReturnType<typeof parquetScan>>,
-  ) {
+  private constructor(name: string, file: RandomAccessFile, metadata: FileMetaData) {
     this.#name = name;
     this.#file = file;
-    this.#columns = columns;
-    this.#scan = scan;
+    this.#metadata = metadata;
+    this.#root = parquetSchema(metadata);
+    this.#columns = fileColumns(this.#root, rangeIndex(metadata));
+    this.#changes = this.#columns.map(() => new Set());
   }
 
-  /** Throws 1105 if the file is not valid Parquet, and 1235 for unsupported column types. */
-  static open(name: string, file: RandomAccessFile, zone: TimeZone): Promise<ParquetSource> {
-    return orExplain(name, async () => {
-      const buffer = bufferOf(file);
-      const metadata = await parquetMetadataAsync(buffer, { geoparquet: false });
-      const [root, ...elements] = metadata.schema;
-      const columns = parquetSchema(metadata).children.filter(({ element }) => !INDEX.test(element.name));
-      const known = columns.map((column) => fileColumn(column, zone));
-      // Without type annotations, the library returns the raw physical values.
-      for (const element of elements) {
-        delete element.converted_type;
-        delete element.logical_type;
-      }
-      const scan = await parquetScan({
-        file: buffer,
-        metadata: { ...metadata, schema: [root!, ...elements] },
-        columns: known.map((column) => column.name),
-        compressors,
-        utf8: false,
-        geoparquet: false,
-        parsers: { timestampFromNanoseconds: (nanos) => nanos },
-      });
-      return new ParquetSource(name, file, known, scan);
-    });
+  /** Throws 1105 if the file is not valid Parquet. */
+  static open(name: string, file: RandomAccessFile): Promise<ParquetSource> {
+    return orExplain(
+      name,
+      async () => new ParquetSource(name, file, await parquetMetadataAsync(bufferOf(file), { geoparquet: false })),
+    );
   }
 
-  /** The column names, in file order. */
-  get names(): readonly string[] {
-    return this.#columns.map(({ name }) => name);
+  /** Returns the names of the fields to import. An index of pandas comes last, and is left out if an existing table has no column for it. */
+  namesFor(existing: readonly { readonly name: string }[] | undefined): readonly string[] {
+    const end = this.#columns.findIndex(
+      ({ name, isIndex }) => isIndex && existing !== undefined && !hasColumn(existing, name),
+    );
+    return this.#columns.slice(0, end < 0 ? undefined : end).map(({ name }) => name);
   }
 
-  get rowCount(): number {
-    return Number(this.#scan.metadata.num_rows);
+  /** The warnings about the fields and values that have been dropped or changed so far. */
+  get warnings(): readonly SqlError[] {
+    return this.#columns.flatMap(({ name }, at) =>
+      [...this.#changes[at]!].map((change) => sqlErrors.parquetFieldChanged(name, change)),
+    );
   }
 
-  /** Returns the column types of a table that can hold the file, in file order. */
+  /** Returns the column types of a table that can hold the file. */
   async sqlTypes(): Promise<readonly string[]> {
-    const units = await orExplain(this.#name, () => durationUnits(this.#scan.metadata));
-    return this.#columns.map(({ name, sqlType }) => (units.has(name) ? 'TIME(6)' : sqlType));
+    const units = await orExplain(this.#name, () => durationUnits(this.#metadata));
+    return this.#columns.map(({ name, schema }) =>
+      isNested(schema) ? 'JSON' : units.has(name) ? 'TIME(6)' : sqlTypeOf(schema.element),
+    );
   }
 
-  /** Sets the types of the target columns, in file order. Call it once, before `eachRow`. */
-  async convertFor(targets: readonly (FieldType | undefined)[]): Promise<void> {
-    const hasTimes = this.#columns.some(({ kind }, at) => kind === 'number' && targets[at]?.name === 'time');
-    const units = hasTimes ? await orExplain(this.#name, () => durationUnits(this.#scan.metadata)) : undefined;
-    this.#columns = this.#columns.map((column, at) => ({
-      ...column,
-      fieldOf: fieldFor(column, targets[at], units?.get(column.name)),
-    }));
+  /** Sets the types of the columns that receive the fields. Call it once, before `eachRow`. Throws 1235 for unsupported field types. */
+  convertFor(targets: readonly (FieldType | undefined)[], zone: TimeZone): Promise<void> {
+    return orExplain(this.#name, async () => {
+      const units = targets.some((type) => type?.name === 'time') ? await durationUnits(this.#metadata) : undefined;
+      for (const changes of this.#changes.slice(targets.length))
+        changes.add('it was left out, because no column receives it');
+      this.#converters = this.#columns.slice(0, targets.length).map(({ name, schema }, at) => {
+        const conversion = {
+          zone,
+          target: targets[at],
+          report: (change: string) => void this.#changes[at]!.add(change),
+        };
+        return isNested(schema)
+          ? jsonConverter(schema, conversion)
+          : fieldFor(schema.element, conversion, units?.get(name));
+      });
+    });
   }
 
   async isLongerThan(bytes: number): Promise<boolean> {
@@ -145,46 +120,89 @@ export class ParquetSource implements RowSource {
   }
 
   async eachRow(take: (row: SourceRow) => Promise<void> | undefined): Promise<void> {
-    for (const group of this.#scan.metadata.row_groups)
-      await orExplain(this.#name, () => verifyPages(this.#file, group));
-    const step = Math.max(1, Math.min(MAX_ROWS_AT_A_TIME, Math.floor(VALUES_AT_A_TIME / this.#columns.length)));
-    for (const { rowStart, rowEnd } of this.#scan.ranges) {
-      for (let from = rowStart; from < rowEnd; from += step) {
-        const to = Math.min(from + step, rowEnd);
-        const columns: Fields[] = [];
-        for (const column of this.#columns) columns.push(await this.#read(column, from, to));
-        for (let row = 0; row < to - from; row++) {
-          const wait = take({ fields: columns.map((fields) => fields[row] ?? null), isTooLong: false });
+    let firstRow = 0;
+    for (const group of this.#metadata.row_groups) {
+      const rowCount = Number(group.num_rows);
+      const readers = await orExplain(this.#name, async () => this.#readers(group, firstRow));
+      const step = rowsAtATime(group);
+      for (let done = 0; done < rowCount; done += step) {
+        const count = Math.min(step, rowCount - done);
+        const columns: ArrayLike<unknown>[] = [];
+        for (const read of readers) columns.push(await orExplain(this.#name, () => read(count)));
+        for (let row = 0; row < count; row++) {
+          const wait = take({ fields: this.#fields(columns, row), isTooLong: false });
           if (wait !== undefined) await wait;
         }
       }
+      firstRow += rowCount;
     }
   }
 
-  #read({ name, fieldOf: textOf }: FileColumn, rowStart: number, rowEnd: number): Promise<Fields> {
-    return orExplain(this.#name, async () => {
-      const values: ArrayLike<unknown> = await this.#scan.readColumn({ column: name, rowStart, rowEnd });
-      return Array.from(values, (value) => (value === null || value === undefined ? null : textOf(value)));
-    });
+  #readers(group: RowGroup, firstRow: number): readonly ColumnReader[] {
+    const chunks = new Map<string | undefined, ColumnMetaData[]>(this.#columns.map(({ name }) => [name, []]));
+    for (const { meta_data: chunk, file_path: path } of group.columns) {
+      if (path) throw new Error('its columns are stored in other files');
+      if (chunk !== undefined) chunks.get(chunk.path_in_schema[0])?.push(chunk);
+    }
+    return this.#columns
+      .slice(0, this.#converters.length)
+      .map(({ name, schema, range }) =>
+        range === undefined
+          ? columnReader(this.#file, this.#root, schema, chunks.get(name) ?? [])
+          : rangeReader(range, firstRow),
+      );
   }
 
-  close(): Promise<void> {
-    return this.#file.close();
+  #fields(columns: readonly ArrayLike<unknown>[], row: number): SourceRow['fields'] {
+    try {
+      return this.#converters.map((convert, at) => {
+        const value = columns[at]![row];
+        return value === null || value === undefined ? null : convert(value);
+      });
+    } catch (error) {
+      throw explained(this.#name, error);
+    }
   }
 }
 
-function fileColumn(column: SchemaTree, zone: TimeZone): FileColumn {
-  const { element } = column;
-  const { name } = element;
-  if (isNested(column)) return { name, fieldOf: jsonConverter(column, zone), kind: 'other', sqlType: 'JSON' };
-  return { name, fieldOf: fieldOf(element, zone), kind: kindOf(element), sqlType: sqlTypeOf(element) };
+function hasColumn(columns: readonly { readonly name: string }[], name: string): boolean {
+  return columns.some((column) => column.name.toLowerCase() === name.toLowerCase());
+}
+
+function fileColumns(root: SchemaTree, range: RangeIndex | undefined): readonly FileColumn[] {
+  const stored = root.children
+    .map((schema) => ({ name: schema.element.name, schema, isIndex: isUnnamedIndex(schema.element.name) }))
+    .sort((a, b) => Number(a.isIndex) - Number(b.isIndex));
+  if (new Set(stored.map(({ name }) => name)).size < stored.length) throw new Error('two columns have the same name');
+  if (range === undefined || hasColumn(stored, range.name)) return stored;
+  const { name } = range;
+  const schema: SchemaTree = { element: { name, type: 'INT64' }, children: [], count: 1, path: [name] };
+  return [...stored, { name, schema, isIndex: true, range }];
+}
+
+function rangeReader({ start, step }: RangeIndex, firstRow: number): ColumnReader {
+  let row = firstRow;
+  return async (length) => Array.from({ length }, () => start + step * row++);
+}
+
+function rowsAtATime({ num_rows: rows, columns }: RowGroup): number {
+  const total = (key: 'num_values' | 'total_uncompressed_size'): number =>
+    columns.reduce((sum, { meta_data: chunk }) => sum + Number(chunk?.[key] ?? 0), 0);
+  const share = Math.min(VALUES_AT_A_TIME / total('num_values'), BYTES_AT_A_TIME / total('total_uncompressed_size'));
+  return Math.max(1, Math.min(MAX_ROWS_AT_A_TIME, Math.floor(share * Number(rows))));
+}
+
+/** The library throws errors of any class for a damaged file. */
+function explained(name: string, error: unknown): SqlError {
+  return error instanceof SqlError
+    ? error
+    : sqlErrors.notParquet(name, error instanceof Error ? error.message : String(error));
 }
 
 async function orExplain<T>(name: string, work: () => Promise<T>): Promise<T> {
   try {
     return await work();
   } catch (error) {
-    if (error instanceof SqlError) throw error;
-    throw sqlErrors.notParquet(name, error instanceof Error ? error.message : String(error));
+    throw explained(name, error);
   }
 }

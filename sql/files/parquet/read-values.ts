@@ -20,54 +20,66 @@ import {
 /** Converts a non-null value. Returns null if MySQL has no equivalent. */
 export type FieldOf = (value: unknown) => string | Uint8Array | null;
 
+export interface Conversion {
+  /** The session's time zone. */
+  readonly zone: TimeZone;
+  /** The type of the column that receives the values. It is undefined for a user variable. */
+  readonly target: FieldType | undefined;
+  /** Records that a value was changed, for a warning. */
+  report(change: string): void;
+}
+
+export const NANOSECONDS_CUT = 'nanoseconds were cut to microseconds';
+
+type TimeUnit = 'MILLIS' | 'MICROS' | 'NANOS';
+
 const MICROS_PER_DAY = 86_400_000_000n;
 const EPOCH_DAY = DateTime.of(1970, 1, 1).dayNumber;
+const DATETIME = fieldTypes.datetime(6);
 const UUID = /^(.{8})(.{4})(.{4})(.{4})(.{12})$/;
 
-/** Converters from each time unit to microseconds. */
-const MICROS: Readonly<Record<string, (value: bigint) => bigint>> = {
-  MILLIS: (value) => value * 1000n,
-  MICROS: (value) => value,
-  NANOS: (value) => floor(value, 1000n),
-};
+function toMicros(value: unknown, unit: TimeUnit, { report }: Conversion): bigint {
+  const count = BigInt(value as number | bigint);
+  if (unit !== 'NANOS') return unit === 'MILLIS' ? count * 1000n : count;
+  if (count % 1000n !== 0n) report(NANOSECONDS_CUT);
+  return floor(count, 1000n);
+}
 
 function floor(value: bigint, divisor: bigint): bigint {
   const quotient = value / divisor;
   return value < 0n && quotient * divisor !== value ? quotient - 1n : quotient;
 }
 
-function bufferOf(value: unknown): Buffer {
-  const bytes = value as Uint8Array;
-  return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-}
-
 /** Strings are not always annotated, so any valid UTF-8 is treated as a string. */
 function textOrBytes(value: unknown): string | Uint8Array {
-  const bytes = bufferOf(value);
+  const bytes = value as Buffer;
   return isUtf8(bytes) ? bytes.toString('latin1') : bytes;
 }
 
 /** Returns the converter for a primitive column. Throws 1235 for unsupported types. */
-export function fieldOf(element: SchemaElement, zone: TimeZone): FieldOf {
+export function fieldOf(element: SchemaElement, conversion: Conversion): FieldOf {
   const { type, converted_type: converted, logical_type: logical, scale = 0 } = element;
-  const unit = logical?.type === 'TIMESTAMP' || logical?.type === 'TIME' ? logical.unit : undefined;
+  const unit =
+    logical?.type === 'TIMESTAMP' || logical?.type === 'TIME'
+      ? logical.unit
+      : converted?.endsWith('_MILLIS') === true
+        ? 'MILLIS'
+        : 'MICROS';
   if (converted === 'DECIMAL' || logical?.type === 'DECIMAL') {
     return (value) => new Decimal(canonicalInt(unscaled(value)), scale).toString();
   }
   if (converted === 'DATE') return (value) => moment(BigInt(value as number) * MICROS_PER_DAY, fieldTypes.date());
-  if (logical?.type === 'TIMESTAMP')
-    return moments(MICROS[unit ?? 'MICROS']!, logical.isAdjustedToUTC ? zone : undefined);
-  if (converted === 'TIMESTAMP_MILLIS') return moments(MICROS['MILLIS']!, zone);
-  if (converted === 'TIMESTAMP_MICROS') return moments(MICROS['MICROS']!, zone);
+  if (logical?.type === 'TIMESTAMP' && !logical.isAdjustedToUTC)
+    return (value) => moment(toMicros(value, unit, conversion), DATETIME);
+  if (logical?.type === 'TIMESTAMP' || converted?.startsWith('TIMESTAMP_') === true) return instants(unit, conversion);
   // The legacy timestamp type of Spark and Impala.
-  if (type === 'INT96') return moments(MICROS['NANOS']!, zone);
+  if (type === 'INT96') return instants('NANOS', conversion);
   if (converted === 'TIME_MILLIS' || converted === 'TIME_MICROS' || logical?.type === 'TIME') {
-    const toMicros = MICROS[unit ?? (converted === 'TIME_MILLIS' ? 'MILLIS' : 'MICROS')]!;
     const text = textFunction(fieldTypes.time(6));
-    return (value) => text(Number(toMicros(BigInt(value as number | bigint))));
+    return (value) => text(Number(toMicros(value, unit, conversion)));
   }
-  if (logical?.type === 'UUID') return (value) => bufferOf(value).toString('hex').replace(UUID, '$1-$2-$3-$4-$5');
-  if (logical?.type === 'FLOAT16') return (value) => floatText(parseFloat16(value as Uint8Array));
+  if (logical?.type === 'UUID') return (value) => (value as Buffer).toString('hex').replace(UUID, '$1-$2-$3-$4-$5');
+  if (logical?.type === 'FLOAT16') return (value) => floatText(parseFloat16(value as Uint8Array), conversion);
   if (converted === 'INTERVAL' || converted === 'BSON' || logical?.type === 'VARIANT') {
     throw refused(element, `of type ${logical?.type ?? converted}`);
   }
@@ -79,15 +91,17 @@ export function fieldOf(element: SchemaElement, zone: TimeZone): FieldOf {
       return integers(element);
     case 'FLOAT':
     case 'DOUBLE':
-      return floatText;
+      return (value) => floatText(value, conversion);
     default:
       return textOrBytes;
   }
 }
 
 /** NaN is how pandas writes a missing value. */
-function floatText(value: unknown): string | null {
-  return Number.isNaN(value) ? null : String(value);
+function floatText(value: unknown, { report }: Conversion): string | null {
+  if (!Number.isNaN(value)) return String(value);
+  report('NaN became NULL');
+  return null;
 }
 
 function integers({ type, converted_type: converted, logical_type: logical }: SchemaElement): FieldOf {
@@ -98,13 +112,16 @@ function integers({ type, converted_type: converted, logical_type: logical }: Sc
     : (value) => String(BigInt.asUintN(64, value as bigint));
 }
 
-/** `zone` is the session's time zone if the timestamps are stored in UTC. */
-function moments(toMicros: (value: bigint) => bigint, zone: TimeZone | undefined): FieldOf {
-  const type = fieldTypes.datetime(6);
+/** Converts timestamps that are stored in UTC. A TIMESTAMP column gets them with their offset, because a local time can be ambiguous. */
+function instants(unit: TimeUnit, conversion: Conversion): FieldOf {
+  const { zone, target, report } = conversion;
+  if (target?.name === 'timestamp') return (value) => `${moment(toMicros(value, unit, conversion), DATETIME)}+00:00`;
+  const change = `times in UTC were converted to the time zone ${zone.name}`;
   return (value) => {
-    const micros = toMicros(BigInt(value as number | bigint));
-    const offset = zone === undefined ? 0 : zone.offsetSecondsAt(Number(micros));
-    return moment(micros + BigInt(offset) * 1_000_000n, type);
+    const micros = toMicros(value, unit, conversion);
+    const offset = zone.offsetSecondsAt(Number(micros));
+    if (offset !== 0) report(change);
+    return moment(micros + BigInt(offset) * 1_000_000n, DATETIME);
   };
 }
 
@@ -118,7 +135,7 @@ function moment(micros: bigint, type: FieldType): string {
 /** Returns the unscaled value of a decimal. Bytes are big-endian two's complement. */
 function unscaled(value: unknown): bigint {
   if (typeof value === 'bigint' || typeof value === 'number') return BigInt(value);
-  const bytes = bufferOf(value);
+  const bytes = value as Buffer;
   return bytes.length === 0 ? 0n : BigInt.asIntN(bytes.length * 8, BigInt(`0x${bytes.toString('hex')}`));
 }
 

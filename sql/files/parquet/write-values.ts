@@ -9,6 +9,7 @@ import {
   type Datum,
   type Decimal,
   type FieldType,
+  instantOf,
   isBitString,
   type TimeZone,
   textFunction,
@@ -90,7 +91,7 @@ function moments(zone: TimeZone | undefined): readonly [Form, ParquetColumn['toP
     const { epochDay, micros } = value as DateTime;
     if (epochDay === undefined) return undefined;
     const local = BigInt(epochDay) * MICROS_PER_DAY + BigInt(micros);
-    return zone === undefined ? local : BigInt(zone.toUtcMicros(Number(local)));
+    return zone === undefined ? local : BigInt(instantOf(value as DateTime, zone));
   };
   return [{ type: 'INT64', logical_type: logical }, toParquet];
 }

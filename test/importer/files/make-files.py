@@ -1,8 +1,9 @@
-"""Writes the files in this folder. It needs XlsxWriter and pyarrow."""
+"""Writes the files in this folder. It needs XlsxWriter, pandas and pyarrow."""
 
 from datetime import date
 from decimal import Decimal
 
+import pandas as pd
 import pyarrow as pa
 import pyarrow.parquet as pq
 import xlsxwriter
@@ -24,3 +25,18 @@ nested = {
     "lines": [[{"price": Decimal("1.25"), "raw": b"\xff"}, None], [], None],
 }
 pq.write_table(pa.table(nested), "nested.parquet", compression="lz4")
+
+changed = {
+    "ratio": [float("nan"), 0.5],
+    "at": pa.array([1_000_000_001, None], pa.timestamp("ns")),
+    "sums": [[Decimal("98765432109876543210.98"), Decimal("0.25")], None],
+    "body": ["x" * 700, "y" * 700],
+}
+pq.write_table(pa.table(changed), "changed.parquet")
+
+pd.DataFrame({"v": [7, 8]}, index=[date(2024, 2, 28), date(2024, 2, 29)]).to_parquet("date-index.parquet")
+pd.DataFrame({"v": [7, 8]}, index=pd.RangeIndex(2020, 2030, 5, name="year")).to_parquet("range-index.parquet", row_group_size=1)
+
+rows = range(30_000)
+paged = {"word": [None if i % 5 == 0 else f"w{i % 7}" for i in rows], "list": [[i % 3] * (i % 4) for i in rows]}
+pq.write_table(pa.table(paged), "one-group.parquet", data_page_size=2000, compression="gzip")

@@ -1,0 +1,31 @@
+/** The decompressors for Parquet pages. */
+
+import { brotliDecompressSync, gunzipSync } from 'node:zlib';
+import { decompress as unpackZstd } from 'fzstd';
+import { type Compressors, snappyUncompress } from 'hyparquet';
+import { MAX_PAGE_BYTES } from '../limits.ts';
+import { uncompressHadoopLz4, uncompressLz4 } from './lz4.ts';
+
+function bounded(
+  unpack: (input: Uint8Array, length: number) => Uint8Array,
+): (input: Uint8Array, length: number) => Uint8Array {
+  return (input, length) => {
+    if (length > MAX_PAGE_BYTES) throw new Error(`a page of ${length} bytes exceeds the size limit`);
+    return unpack(input, length);
+  };
+}
+
+export const compressors: Compressors = {
+  SNAPPY: bounded((input, length) => {
+    const output = new Uint8Array(length);
+    snappyUncompress(input, output);
+    return output;
+  }),
+  GZIP: bounded((input, maxOutputLength) => gunzipSync(input, { maxOutputLength: Math.max(1, maxOutputLength) })),
+  BROTLI: bounded((input, maxOutputLength) =>
+    brotliDecompressSync(input, { maxOutputLength: Math.max(1, maxOutputLength) }),
+  ),
+  LZ4: bounded(uncompressHadoopLz4),
+  LZ4_RAW: bounded(uncompressLz4),
+  ZSTD: bounded((input, length) => unpackZstd(input, new Uint8Array(length))),
+};
