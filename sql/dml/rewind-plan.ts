@@ -8,7 +8,7 @@
  */
 
 import type { Key, KvPair } from '../../base/index.ts';
-import { type Datum, type Handle, SpillableRowBuffer, sqlErrors, Values } from '../../engine/index.ts';
+import { type Datum, type Handle, SpillableRowBuffer, sqlErrors, type TableInfo, Values } from '../../engine/index.ts';
 import type { Reader } from '../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { wholeId } from '../catalog/id-allocator.ts';
@@ -22,7 +22,7 @@ import { isSameRow, isSameValue, type StoredRow } from '../table/stored-row.ts';
 import { eachPage, scanRecords } from '../table/table-scan.ts';
 import { type NewRow, TableWriter } from '../table/table-writer.ts';
 import { KEYS_PER_LOCK, WriteSession } from '../table/write-session.ts';
-import type { RewindTarget } from './rewind-target.ts';
+import { declaredColumns, type RewindTarget } from './rewind-target.ts';
 import { eachBatch, rowsOf } from './source-rows.ts';
 import { okOutcome } from './write-outcome.ts';
 
@@ -99,6 +99,15 @@ interface RewindParts {
   readonly catalog: Catalog;
 }
 
+function offsetsIn(other: TableInfo, table: TableInfo): readonly number[] {
+  const offsets = new Map(declaredColumns(other).map(({ name, offset }) => [name, offset]));
+  return table.columns.map(({ name }) => offsets.get(name) ?? -1);
+}
+
+function rearranged({ values }: StoredRow, offsets: readonly number[]): Datum[] {
+  return offsets.map((offset) => values[offset] ?? null);
+}
+
 /** The work on one table. */
 class TableRewind {
   inserted = 0;
@@ -111,6 +120,9 @@ class TableRewind {
   readonly #writer: TableWriter;
   /** It only decodes the old rows. */
   readonly #old: TableWriter;
+  /** For each column of one version of the table, its offset in the other. It is -1 for the column of a functional index. */
+  readonly #pastOffsets: readonly number[];
+  readonly #currentOffsets: readonly number[];
   readonly #hasRowId: boolean;
   /** The values that were written and those that were removed, if foreign keys need to be checked for them. */
   readonly #written: SpillableRowBuffer | undefined;
@@ -125,6 +137,8 @@ class TableRewind {
     this.#session = parts.writing;
     this.#writer = changer.writer;
     this.#old = new TableWriter(past);
+    this.#pastOffsets = offsetsIn(past, table);
+    this.#currentOffsets = offsetsIn(table, past);
     this.#hasRowId = !table.pkIsHandle && !table.isCommonHandle;
     const types = table.columns.map(({ type }) => type);
     const buffer = (): SpillableRowBuffer => new SpillableRowBuffer(types, checking.evaluation);
@@ -146,11 +160,20 @@ class TableRewind {
   #counterpart(from: TableWriter, to: TableWriter, pair: KvPair): Key | undefined {
     if (this.#target.isStoredAlike) return pair.key;
     if (this.#hasRowId) return undefined;
-    return to.codec.recordKey(to.codec.handle(this.#decode(from, pair).values, 0n, this.#session.evaluation.timeZone));
+    const values = rearranged(this.#decode(from, pair), from === this.#old ? this.#pastOffsets : this.#currentOffsets);
+    return to.codec.recordKey(to.codec.handle(values, 0n, this.#session.evaluation.timeZone));
   }
 
   #decode(writer: TableWriter, { key, value }: KvPair): StoredRow {
     return writer.decode(this.#session, writer.codec.handleOf(key), value);
+  }
+
+  /** Returns the values of an old row for the current table, whose functional indexes may be others. */
+  #oldValues(pair: KvPair): Datum[] {
+    const values = rearranged(this.#decode(this.#old, pair), this.#pastOffsets);
+    for (const { offset, value } of this.changer.rules.generated)
+      if (this.#pastOffsets[offset] === -1) values[offset] = value(values, this.#session.evaluation, 1);
+    return values;
   }
 
   async #removeDifferences(page: readonly KvPair[]): Promise<void> {
@@ -164,9 +187,9 @@ class TableRewind {
       const value = key === undefined ? undefined : found.get(key);
       if (this.#target.isStoredAlike && value !== undefined && Buffer.compare(value, pair.value) === 0) continue;
       const before = this.#decode(this.#writer, pair);
-      const old = key === undefined || value === undefined ? undefined : this.#decode(this.#old, { key, value });
-      if (old !== undefined && isSameRow(before.values, old.values)) continue;
-      const after = old && { handle: before.handle, values: old.values };
+      const old = key === undefined || value === undefined ? undefined : this.#oldValues({ key, value });
+      if (old !== undefined && isSameRow(before.values, old)) continue;
+      const after = old && { handle: before.handle, values: old };
       if (after !== undefined && this.#keepsKeys(before, after)) changed.push({ before, after });
       else gone.push(before);
     }
@@ -213,7 +236,7 @@ class TableRewind {
     for (const [i, pair] of page.entries()) {
       const key = keys[i];
       if (key !== undefined && present.has(key)) continue;
-      const { values } = this.#decode(this.#old, pair);
+      const values = this.#oldValues(pair);
       const handle = key === undefined ? await this.#newHandle(values) : this.#writer.codec.handleOf(key);
       rows.push(this.#writer.encode(session, { handle, values }));
     }

@@ -1,6 +1,6 @@
 /** Resolves the tables of FLASHBACK TABLE … TO TIMESTAMP, and checks that their old rows fit their current definitions. */
 
-import { sqlErrors, storedIds, type TableInfo } from '../../engine/index.ts';
+import { type ColumnInfo, type PartitionRule, sqlErrors, storedIds, type TableInfo } from '../../engine/index.ts';
 import type { TableName } from '../../parser/index.ts';
 import type { PlanEnvironment } from '../binder/bind-context.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
@@ -37,7 +37,7 @@ export function rewindTargets(
     if (past === undefined || past.view !== undefined) throw sqlErrors.tableAbsentAtTime(`${database}.${name}`);
     const changed = changedPart(past, table);
     if (changed !== undefined) throw sqlErrors.definitionChangedSince(`${database}.${name}`, changed);
-    const layout = (each: TableInfo): string => String([storedIds(each), each.columns.map(({ id }) => id)]);
+    const layout = (each: TableInfo): string => String([storedIds(each), declaredColumns(each).map(({ id }) => id)]);
     return { database, table, past, isStoredAlike: layout(past) === layout(table) };
   });
 }
@@ -53,8 +53,13 @@ function changedPart(past: TableInfo, table: TableInfo): string | undefined {
   return table.checks.some(({ enforced, text }) => enforced && !wasEnforced(text)) ? 'CHECK constraints' : undefined;
 }
 
-function columnsOf({ columns }: TableInfo): unknown {
-  return columns.map(({ name, type, generated, state }) => [
+/** The hidden columns of functional indexes belong to their indexes, and are computed again. */
+export function declaredColumns({ columns }: TableInfo): readonly ColumnInfo[] {
+  return columns.filter(({ isIndexExpression }) => isIndexExpression !== true);
+}
+
+function columnsOf(table: TableInfo): unknown {
+  return declaredColumns(table).map(({ name, type, generated, state }) => [
     [name, generated?.text, state],
     [
       type.name,
@@ -69,11 +74,20 @@ function columnsOf({ columns }: TableInfo): unknown {
   ]);
 }
 
-function primaryKeyOf({ indexes, pkIsHandle, isCommonHandle }: TableInfo): unknown {
-  return [pkIsHandle, isCommonHandle, indexes.find(({ primary }) => primary)?.columns];
+function primaryKeyOf({ columns, indexes, pkIsHandle, isCommonHandle }: TableInfo): unknown {
+  const parts = indexes.find(({ primary }) => primary)?.columns;
+  return [
+    pkIsHandle,
+    isCommonHandle,
+    parts?.map((part) => [columns[part.columnOffset]?.name, part.prefixLength, part.descending]),
+  ];
 }
 
+/** Describes what decides the partition of a row. */
 function partitionsOf({ partitioning }: TableInfo): unknown {
-  const withoutIds = (key: string, value: unknown): unknown => (key === 'id' || key === 'options' ? undefined : value);
-  return JSON.stringify(partitioning, withoutIds);
+  if (partitioning === undefined) return undefined;
+  const ruleOf = (rule: PartitionRule | undefined): unknown =>
+    rule && [rule.method, rule.linear, rule.expression, rule.columns, rule.algorithm];
+  const partitions = partitioning.partitions.map(({ values, subpartitions }) => [values, subpartitions.length]);
+  return [ruleOf(partitioning), ruleOf(partitioning.subpartitions), partitions];
 }

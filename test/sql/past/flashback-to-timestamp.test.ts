@@ -108,3 +108,17 @@ test('a flashback that cannot be done is refused and changes nothing', async (t)
   await pass(3_600_000);
   await fails(back('t'), 8055, /table 't'.*tidb_gc_life_time/);
 });
+
+test('it works across TRUNCATE PARTITION and changes of functional indexes', async (t) => {
+  const { undo, check } = await open(
+    t,
+    `CREATE TABLE p (id INT, v INT) PARTITION BY RANGE (id) SUBPARTITION BY KEY (v) SUBPARTITIONS 2
+       (PARTITION low VALUES LESS THAN (2), PARTITION high VALUES LESS THAN MAXVALUE);
+     CREATE TABLE f (id INT PRIMARY KEY, v INT, KEY negated ((-v)));
+     INSERT INTO p VALUES (1, 10), (2, 20); INSERT INTO f TABLE p`,
+  );
+  await undo('p', 'ALTER TABLE p TRUNCATE PARTITION low');
+  await undo('f', 'CREATE UNIQUE INDEX doubled ON f ((v * 2)); UPDATE f SET v = 7 WHERE id = 1');
+  await undo('f', 'DROP INDEX negated ON f; DELETE FROM f WHERE id = 2');
+  await check('SELECT id FROM f FORCE INDEX (doubled) WHERE v * 2 = 40', '2');
+});
