@@ -154,7 +154,7 @@ export type TableOption =
   | { readonly kind: 'union'; readonly tables: readonly TableName[] }
   | { readonly kind: 'placement-policy'; readonly policy: PolicyReference }
   /** TTL = column + INTERVAL n unit. */
-  | { readonly kind: 'ttl'; readonly expression: Expression }
+  | { readonly kind: 'ttl'; readonly expression: Expression; readonly isInComment: boolean }
   /** Every other option: row_format, key_block_size, stats_persistent, shard_row_id_bits, auto_id_cache … */
   | { readonly kind: 'other'; readonly name: string; readonly value: string | number | bigint | undefined };
 

@@ -505,7 +505,7 @@ export class DefinitionParser extends DmlParser {
       case 'TTL':
         this.index++;
         this.expect('=');
-        return { kind: 'ttl', expression: this.bitExpression() };
+        return { kind: 'ttl', isInComment: isInTidbComment(this.source, this.start), expression: this.bitExpression() };
       default:
         return this.#plainOption();
     }

@@ -7,6 +7,16 @@ function error(errno: number, message: string): SqlError {
 }
 
 export const ttlErrors = {
+  inheritedTtl: (table: string) =>
+    error(
+      1105,
+      `Table '${table}' inherits a TTL, so its expired rows will be deleted; to keep them, use ALTER TABLE ... REMOVE TTL`,
+    ),
+  fractionalTtl: (interval: string) =>
+    error(
+      1525,
+      `Incorrect TTL INTERVAL value: '${interval}'; rows expire only with a whole number, so use a smaller unit`,
+    ),
   unsupportedColumnInTtl: (column: string) =>
     error(8148, `Field '${column}' is of a not supported type for TTL config, expect DATETIME, DATE or TIMESTAMP`),
   ttlColumnCannotDrop: (column: string) => error(8149, `Cannot drop column '${column}': needed in TTL config`),

@@ -5,12 +5,12 @@
  */
 
 import { type Logger, PeriodicTask, pause, Task } from '../../base/index.ts';
-import { identityOf, SqlError } from '../../engine/index.ts';
+import { identityOf, SqlError, type TableInfo } from '../../engine/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';
 import { type Catalog, NO_JOB } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { smallTransaction } from '../catalog/small-transaction.ts';
-import { ttlOf } from '../catalog/table-ttl.ts';
+import { isActive, isFractional, ttlOf } from '../catalog/table-ttl.ts';
 import type { ClientSession } from '../dispatch/client-session.ts';
 import { openInternalSession } from '../dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../dispatch/session-factory.ts';
@@ -28,8 +28,10 @@ const POLL_MS = 1000;
 const SLICE_MS = 1000;
 /** How soon a gateway looks again at a job that another one runs, that has failed, or that is paused. */
 const RETRY_MS = 5000;
-/** After so many failures in a row, a job skips failing batches until one succeeds. The next job finds their rows again. */
+/** After so many consecutive lock conflicts, a job skips locked rows until a DELETE succeeds. The next job finds them again. */
 const DELETE_ATTEMPTS = 3;
+/** A lock wait timeout and a deadlock. */
+const LOCK_CONFLICTS: ReadonlySet<number> = new Set([1205, 1213]);
 
 /** Returns why the variables of this server forbid row expiry at the moment, or undefined if they allow it. */
 function pausingVariable({ globals, env }: ServerContext): string | undefined {
@@ -54,6 +56,12 @@ interface Tracked {
   readonly table: ExpiringTable;
   nextLookMs: number;
   failures: number;
+  /** The last batch that could not be deleted. The job goes through it again, one row at a time. */
+  failedBatch?: { readonly jobId: string; readonly end: string };
+}
+
+function isInFailedBatch({ failedBatch }: Tracked, job: TtlJob): boolean {
+  return failedBatch?.jobId === job.id && job.position < failedBatch.end;
 }
 
 export class TtlScheduler {
@@ -124,17 +132,30 @@ export class TtlScheduler {
     const schema = this.#catalog.snapshot();
     if (schema === this.#schema) return;
     const before = this.#tracked;
+    const earlier = this.#schema;
     this.#schema = schema;
     this.#tracked = new Map();
     for (const { info: database, tables } of schema.databases.values()) {
       for (const info of tables.values()) {
         const table = expiringTable(database.name, info);
+        if (earlier?.table(database.name, info.name) !== info) this.#reportFraction(database.name, info);
         if (table === undefined) continue;
         const known = before.get(identityOf(info));
         this.#tracked.set(identityOf(info), known?.table.info === info ? known : { table, nextLookMs: 0, failures: 0 });
       }
     }
     if ([...before.keys()].some((identity) => !this.#tracked.has(identity))) this.#hasLostTables = true;
+  }
+
+  #reportFraction(database: string, info: TableInfo): void {
+    const ttl = ttlOf(info);
+    if (ttl?.isEnabled !== true || !isFractional(ttl)) return;
+    // An earlier version may have left a running job, which must be cancelled.
+    this.#hasLostTables = true;
+    this.#logger?.warn(
+      { table: `${database}.${info.name}`, interval: ttl.interval },
+      'the TTL interval is not a whole number; no rows expire until ALTER TABLE sets another',
+    );
   }
 
   async #runRound(due: readonly Tracked[]): Promise<void> {
@@ -178,7 +199,7 @@ export class TtlScheduler {
       const settings = new Map(tables.map((table) => [identityOf(table) as number, ttlOf(table)]));
       for (const status of await readTtlStatuses(transaction)) {
         const ttl = settings.get(status.identity);
-        if (status.current !== undefined && ttl?.isEnabled !== true)
+        if (status.current !== undefined && !isActive(ttl))
           await putTtlJob(transaction, status, { ...status.current, status: 'cancelled', updateMs: this.#nowMs });
         if (ttl === undefined) deleteTtlStatus(transaction, status.identity);
       }
@@ -260,7 +281,8 @@ export class TtlScheduler {
     await worker.configure(String(globals.get(requireVariable('time_zone'))));
     for (;;) {
       const scanRows = globals.number('tidb_ttl_scan_batch_size');
-      const batches = await worker.scan(job, scanRows, globals.number('tidb_ttl_delete_batch_size'));
+      const isByRow = isInFailedBatch(tracked, job);
+      const batches = await worker.scan(job, scanRows, isByRow ? 1 : globals.number('tidb_ttl_delete_batch_size'));
       if (batches.length === 0) return { ...job, status: 'finished' };
       for (const batch of batches) {
         if (batch.expired.length > 0) await this.#keepRate();
@@ -270,6 +292,7 @@ export class TtlScheduler {
         job = next;
         if (env.clock.monotonicMs() >= endMs) return job;
         await task.yield();
+        if (isByRow && !isInFailedBatch(tracked, job)) break;
       }
     }
   }
@@ -292,7 +315,12 @@ export class TtlScheduler {
       return { ...passed, deletedRows: job.deletedRows + deleted };
     } catch (error) {
       if (!(error instanceof SqlError)) throw error;
-      if (this.#rounds.isClosed || ++tracked.failures < DELETE_ATTEMPTS) return undefined;
+      if (this.#mustStop()) return undefined;
+      if (batch.expired.length > 1) {
+        tracked.failedBatch = { jobId: job.id, end: batch.end };
+        return undefined;
+      }
+      if (LOCK_CONFLICTS.has(error.errno) && ++tracked.failures < DELETE_ATTEMPTS) return undefined;
       this.rows.failed += batch.expired.length;
       return { ...passed, errorRows: job.errorRows + batch.expired.length, errno: error.errno };
     }

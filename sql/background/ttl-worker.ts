@@ -22,7 +22,7 @@ import {
 } from '../../engine/index.ts';
 import { quoteIdentifier, quoteString } from '../../parser/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
-import { type TableTtl, ttlColumn, ttlOf } from '../catalog/table-ttl.ts';
+import { isActive, type TableTtl, ttlColumn, ttlOf } from '../catalog/table-ttl.ts';
 import type { ClientSession } from '../dispatch/client-session.ts';
 import { resultOf } from '../dispatch/internal-session.ts';
 import { CapturingWriter } from '../session/capture.ts';
@@ -45,11 +45,11 @@ export interface ExpiringTable {
   readonly column: ColumnInfo;
 }
 
-/** Returns undefined if the table has no enabled TTL. */
+/** Returns undefined if the table has no TTL that deletes rows. */
 export function expiringTable(database: string, info: TableInfo): ExpiringTable | undefined {
   const ttl = ttlOf(info);
   const column = ttl && ttlColumn(info, ttl);
-  return ttl?.isEnabled === true && column?.type.class === 'datetime' ? { database, info, ttl, column } : undefined;
+  return isActive(ttl) && column?.type.class === 'datetime' ? { database, info, ttl, column } : undefined;
 }
 
 /** Returns whether the job was started for this key range and this setting. */

@@ -24,6 +24,21 @@ export function ttlOf({ options }: Pick<TableInfo, 'options'>): TableTtl | undef
   return text === undefined ? undefined : (JSON.parse(text) as TableTtl);
 }
 
+/** Returns whether date arithmetic would round the interval, as it does 0.25 YEAR to zero. Such a TTL deletes no rows. */
+export function isFractional({ interval }: Pick<TableTtl, 'interval'>): boolean {
+  return /^\d+\.\d*[1-9]\d* (?!SECOND$)/.test(interval);
+}
+
+/** Returns why the setting deletes no rows, or undefined if it does. */
+export function whyInactive(ttl: TableTtl): string | undefined {
+  if (!ttl.isEnabled) return 'TTL_ENABLE is OFF';
+  return isFractional(ttl) ? 'the TTL interval is not a whole number' : undefined;
+}
+
+export function isActive(ttl: TableTtl | undefined): ttl is TableTtl {
+  return ttl !== undefined && whyInactive(ttl) === undefined;
+}
+
 export function ttlColumn({ columns }: TableInfo, { columnId }: TableTtl): ColumnInfo | undefined {
   return columns.find(({ id }) => id === columnId);
 }

@@ -17,7 +17,6 @@ import { changeKeys } from '../catalog/change-keys.ts';
 import { encodeCounter } from '../catalog/id-allocator.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
 import { autoIncrementKey, rowIdKey, tableKey } from '../catalog/meta-keys.ts';
-import { withTtl } from '../catalog/table-ttl.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import type { WrittenRow } from '../dml/written-rows.ts';
 import { withNewRanges } from '../partition/new-ranges.ts';
@@ -35,7 +34,7 @@ import { recycleTable } from './recovery/recycle.ts';
 import { checkConstraintNames, checkReferences, checkWaitingReferences, foreignKeyChecks } from './reference-check.ts';
 import { withSharding } from './sharding.ts';
 import { buildTable, checkRequiredKey, checkTableName } from './table-definition.ts';
-import { withTtlOptions } from './ttl-options.ts';
+import { withInheritedTtl, withTtlOptions } from './ttl-options.ts';
 
 type Complete = (table: TableInfo) => TableInfo;
 
@@ -214,7 +213,7 @@ export async function createTableLike(context: DdlContext, node: ddl.CreateTable
       checks: like.checks.map((check) => ({ ...check, name: names.next() })),
     };
     checkWaitingReferences(schema, database, table);
-    putNewTable(schema, database, isTemporaryTable(table) ? withTtl(table, undefined) : table);
+    putNewTable(schema, database, withInheritedTtl(context, table));
   });
 }
 

@@ -1,10 +1,10 @@
 /** Validates and applies the options TTL, TTL_ENABLE and TTL_JOB_INTERVAL, and ALTER TABLE … REMOVE TTL. */
 
 import { parseDuration } from '../../base/index.ts';
-import { sqlErrors, type TableInfo, textFunction } from '../../engine/index.ts';
+import { type SqlError, sqlErrors, type TableInfo, textFunction } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
 import { bindRowExpression } from '../binder/table-expression.ts';
-import { type TableTtl, ttlColumn, ttlOf, withTtl } from '../catalog/table-ttl.ts';
+import { isActive, isFractional, type TableTtl, ttlColumn, ttlOf, withTtl } from '../catalog/table-ttl.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { reportIgnored } from '../statement/compatibility.ts';
 import { type DdlContext, evaluateConstant } from './ddl-context.ts';
@@ -34,7 +34,7 @@ export function withTtlOptions(context: DdlContext, table: TableInfo, options: r
   }
   let ttl = ttlOf(table);
   for (const option of given) {
-    if (option.kind === 'ttl') ttl = { ...DEFAULTS, ...ttl, ...expiryOf(context, table, option.expression) };
+    if (option.kind === 'ttl') ttl = { ...DEFAULTS, ...ttl, ...expiryOf(context, table, option) };
   }
   for (const option of given) {
     if (option.kind !== 'other') continue;
@@ -42,7 +42,19 @@ export function withTtlOptions(context: DdlContext, table: TableInfo, options: r
     const text = String(option.value ?? 'DEFAULT');
     ttl = { ...ttl, ...(option.name === 'ttl_enable' ? enabledOf(text) : jobIntervalOf(text)) };
   }
+  if (ttl !== undefined && isFractional(ttl)) warn(context, sqlErrors.fractionalTtl(ttl.interval));
   return checked(withTtl(table, ttl));
+}
+
+/** Returns the table of CREATE TABLE … LIKE. It is often meant as an archive, so an active TTL causes a warning. */
+export function withInheritedTtl(context: DdlContext, table: TableInfo): TableInfo {
+  if (isTemporaryTable(table)) return withTtl(table, undefined);
+  if (isActive(ttlOf(table))) warn(context, sqlErrors.inheritedTtl(table.name));
+  return table;
+}
+
+function warn({ statement }: DdlContext, { errno, message }: SqlError): void {
+  statement.warn({ level: 'Warning', errno, message });
 }
 
 /** Applies the actions of ALTER TABLE, and verifies that the altered table can keep its setting. */
@@ -79,7 +91,7 @@ function checked(table: TableInfo): TableInfo {
 function expiryOf(
   context: DdlContext,
   table: TableInfo,
-  node: ddl.Expression,
+  { expression: node, isInComment }: Extract<ddl.TableOption, { readonly kind: 'ttl' }>,
 ): Pick<TableTtl, 'columnId' | 'interval'> {
   if (node.kind !== 'date-arithmetic' || node.operator !== '+' || node.operand.kind !== 'column')
     throw sqlErrors.notSupportedYet('a TTL other than column + INTERVAL n unit');
@@ -91,7 +103,13 @@ function expiryOf(
   const text = value === null ? 'NULL' : textFunction(amount.type)(value);
   const isCompound = node.unit.includes('_');
   if (!(isCompound ? COMPOUND_AMOUNT : SIMPLE_AMOUNT).test(text)) throw sqlErrors.wrongValue('TTL INTERVAL', text);
-  return { columnId: column.id, interval: `${isCompound ? `'${text}'` : text} ${node.unit.toUpperCase()}` };
+  const unit = node.unit.toUpperCase();
+  const interval = `${isCompound ? `'${text}'` : text} ${unit}`;
+  // In a compound unit, the point of a number would separate two parts: 0.5 DAY_HOUR is five hours.
+  const isSplit = isCompound && typeof value !== 'string' && text.includes('.') && unit !== 'SECOND_MICROSECOND';
+  // Dumps and binlogs have the option in a comment. Those of earlier versions may have a fraction, and must still load.
+  if (isSplit || (isFractional({ interval }) && !isInComment)) throw sqlErrors.fractionalTtl(`${text} ${unit}`);
+  return { columnId: column.id, interval };
 }
 
 function enabledOf(text: string): Pick<TableTtl, 'isEnabled'> {

@@ -3,7 +3,7 @@
 import { type Datum, identityOf, parseDateTime } from '../../engine/index.ts';
 import { readTtlHistory, readTtlStatuses, type TtlJob } from '../background/ttl-records.ts';
 import { whyTtlIsPaused } from '../background/ttl-scheduler.ts';
-import { ttlOf } from '../catalog/table-ttl.ts';
+import { ttlOf, whyInactive } from '../catalog/table-ttl.ts';
 import { timeOf } from './lock-rows.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
@@ -63,7 +63,7 @@ async function tableStatus(context: VirtualContext): Promise<VirtualRow[]> {
         ...(current && currentColumns(current, context)),
         table_schema: database.name,
         table_name: table.name,
-        paused_reason: ttl.isEnabled ? (paused ?? null) : 'TTL_ENABLE is OFF',
+        paused_reason: whyInactive(ttl) ?? paused ?? null,
       };
     }),
   );

@@ -131,7 +131,7 @@ async function refill(
   schema.dropTable(database, occupant);
   schema.discardTable(occupant);
   for (const key of allocatorKeys(occupant)) transaction.delete(key);
-  const definition = { ...before, options: occupant.options };
+  const definition = recovery.withoutExpiry({ ...before, options: occupant.options });
   const table = await recovery.putTable(database, { table: definition, before, entry: { ...entry, nextId } });
   recovery.checkForeignKeys();
   await recovery.log({ refilled: [table] });

@@ -111,6 +111,15 @@ export async function logRecoveredObjects(
     const text = `ALTER TABLE ${quoteIdentifier(table.name)} AUTO_INCREMENT=${await nextId(table)}`;
     define({ text, database: databaseOf(catalog, table), table: table.name, variables: DUMP_SETTINGS });
   }
+  for (const table of refilled.filter((each) => ttlOf(each) !== undefined)) {
+    const database = databaseOf(catalog, table);
+    define({
+      text: ttlStatement({ database, name: table.name }, table),
+      database,
+      table: table.name,
+      variables: DUMP_SETTINGS,
+    });
+  }
   // Rows come before the triggers, so that a consumer that applies them as statements does not fire those.
   for (const { id } of [...stored, ...refilled]) add({ kind: 'rows', tableId: id });
   for (const program of programs.toSorted((a, b) => (a.trigger?.order ?? 0) - (b.trigger?.order ?? 0)))

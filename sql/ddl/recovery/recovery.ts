@@ -140,12 +140,17 @@ export class Recovery {
 
   /**
    * Returns the definition of a table that a replica creates again. The indexes of its foreign keys are explicit there,
-   * so they are here too. As in TiDB, the table does not begin to delete its expired rows by itself.
+   * so they are here too.
    */
   recreated(table: TableInfo): TableInfo {
+    return { ...this.withoutExpiry(table), indexes: table.indexes.map(({ implied: _, ...index }) => index) };
+  }
+
+  /** As in TiDB, a recovered table does not begin to delete its expired rows by itself. */
+  withoutExpiry(table: TableInfo): TableInfo {
     const disabled = withTtlDisabled(table);
     if (disabled !== table) this.warn(`The table '${table.name}' is recovered with TTL_ENABLE = 'OFF'`);
-    return { ...disabled, indexes: table.indexes.map(({ implied: _, ...index }) => index) };
+    return disabled;
   }
 
   #hasPolicy(policy: string, owner: string): boolean {

@@ -163,10 +163,9 @@ test('a replica expires no rows until it is promoted', async (t) => {
   assert.deepEqual(await rows('SELECT * FROM t'), []);
 });
 
-test('rows that cannot be deleted are counted, and do not stop the job', async (t) => {
+test('rows that cannot be deleted are counted, and do not keep the others of their batch', async (t) => {
   const { world, rows, run, history } = await open(t);
   await run(
-    'SET GLOBAL tidb_ttl_delete_batch_size = 1',
     'CREATE TABLE t (id INT PRIMARY KEY, at DATETIME)',
     "CREATE TRIGGER guard BEFORE DELETE ON t FOR EACH ROW IF OLD.id = 2 THEN SIGNAL SQLSTATE '45000'; END IF",
     `INSERT INTO t VALUES (1, ${OLD}), (2, ${OLD}), (3, ${OLD})`,
@@ -186,4 +185,28 @@ test('the clause is ignored with a warning while an older gateway runs', async (
   await run(`CREATE TABLE t (at DATETIME) ${TTL}`);
   assert.match((await rows('SHOW WARNINGS')).join(), /not all gateways support it yet/);
   assert.deepEqual(await rows('SELECT * FROM mysql.tidb_ttl_table_status'), []);
+});
+
+test('a fractional interval is refused, and one from an earlier version deletes nothing', async (t) => {
+  const { world, rows, run } = await open(t);
+  await run('CREATE TABLE t (at DATETIME) /*T![ttl] TTL = at + INTERVAL 0.4 MONTH */');
+  assert.match((await rows('SHOW WARNINGS')).join(), /only with a whole number/);
+  await run(`INSERT INTO t VALUES (${OLD})`);
+  await world.run(3000);
+  assert.deepEqual(await rows('SELECT paused_reason FROM t, mysql.tidb_ttl_table_status'), [
+    'the TTL interval is not a whole number',
+  ]);
+  for (const interval of ['1.5 DAY', "'0.5' WEEK", '1/4 YEAR', '0.5 DAY_HOUR'])
+    await assert.rejects(run(`ALTER TABLE t TTL = at + INTERVAL ${interval}`), { errno: 1525 });
+  await run('ALTER TABLE t TTL = at + INTERVAL 3.0 DAY', 'ALTER TABLE t TTL = at + INTERVAL 1.5 SECOND');
+  await world.run(3000);
+  assert.deepEqual(await rows('TABLE t'), []);
+});
+
+test('LIKE warns of an active TTL, and undoing TRUNCATE turns it off', async (t) => {
+  const { rows, run } = await open(t);
+  await run(`CREATE TABLE t (at DATETIME) ${TTL}`, 'CREATE TABLE archive LIKE t');
+  assert.match((await rows('SHOW WARNINGS')).join(), /'archive' inherits a TTL/);
+  await run('INSERT INTO t VALUES (NULL)', 'TRUNCATE t', 'FLASHBACK TABLE t');
+  assert.match((await rows('SHOW CREATE TABLE t')).join(), /TTL_ENABLE='OFF'/);
 });
