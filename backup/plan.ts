@@ -17,12 +17,12 @@ export function rangeOf({ start, end }: PlannedRange): KeyRange {
 }
 
 /** Returns the parts of `range` that are outside `other`. */
-export function rangesWithout(range: KeyRange, other: KeyRange & { readonly end: Key }): readonly KeyRange[] {
+export function rangesWithout(range: KeyRange, other: KeyRange): readonly KeyRange[] {
   const { start, end } = range;
-  if (other.end <= start || (end !== undefined && other.start >= end)) return [range];
+  if ((other.end !== undefined && other.end <= start) || (end !== undefined && other.start >= end)) return [range];
   const parts: KeyRange[] = [];
   if (other.start > start) parts.push({ start, end: other.start });
-  if (end === undefined || other.end < end) parts.push({ start: other.end, end });
+  if (other.end !== undefined && (end === undefined || other.end < end)) parts.push({ start: other.end, end });
   return parts;
 }
 

@@ -8,7 +8,14 @@
 
 import { type Clock, type KeyRange, MIN_KEY, pause, physicalMsOf, Task, type Timers, type Ts } from '../base/index.ts';
 import { PdError } from '../pd/index.ts';
-import { type BinaryLog, binlogStartKey, decodeBinlogStart, MAX_SKEW_MS, rangesOfObjects } from '../sql/index.ts';
+import {
+  type BinaryLog,
+  binlogStartKey,
+  channelRange,
+  decodeBinlogStart,
+  MAX_SKEW_MS,
+  rangesOfObjects,
+} from '../sql/index.ts';
 import { type ClusterView, PACKED_PAIRS, type Snapshot, type Storage, TransactionError } from '../tikv-lite/index.ts';
 import { BlockReader, BlockWriter } from './block-file.ts';
 import { baseBlocksIn, type FileIndex, readIndex, writeIndex } from './block-index.ts';
@@ -109,9 +116,10 @@ async function baseFor(target: BackupTarget, { sinceMs, scope }: CopyOptions): P
   return (await manifestsIn(target)).findLast((copy) => copy.timeMs <= sinceMs && isSameScope(copy.scope, scope));
 }
 
-/** Returns the key ranges that a backup at `ts` contains, in key order. */
+/** Returns the key ranges that a backup at `ts` contains, in key order. The records with credentials are left out. */
 async function contentsOf(storage: Storage, ts: Ts, scope: Scope): Promise<readonly KeyRange[]> {
-  if (scope === undefined) return rangesWithout({ start: MIN_KEY }, secretRange);
+  if (scope === undefined)
+    return rangesWithout({ start: MIN_KEY }, secretRange).flatMap((range) => rangesWithout(range, channelRange));
   const ranges = await rangesOfObjects(storage.snapshot(ts), scope);
   if (ranges === undefined) throw new BackupError(`${scopeText(scope)} was dropped or renamed as the backup began`);
   return ranges;

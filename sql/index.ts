@@ -88,6 +88,7 @@ export type { PartStream } from './offload/parts.ts';
 export { openSql, type SqlLayer, type SqlOptions } from './open-sql.ts';
 export type { AccountCredentials } from './privilege/account-store.ts';
 export type { LogReader } from './replication/binlog-reader.ts';
+export { channelRange } from './replication/channels/channel-records.ts';
 export { serverUuid } from './replication/server-uuid.ts';
 export type { Share as ResourceShare } from './resource-groups/share.ts';
 export { makePasswordKey } from './server/auth/authenticator.ts';

@@ -65,6 +65,7 @@ export async function openBackedServer(disk: Disk, uuid: string, given?: Store):
     variables: {},
     binlog,
     backups,
+    openSourceDecoder: () => assert.fail('no channel is started'),
     openDecoder: () => new SessionDecoder(),
   });
   backups.attach(layer);

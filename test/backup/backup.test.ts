@@ -179,3 +179,18 @@ test('AUTO_RANDOM and sharded row ids continue after a restore, from the copy an
     assert.match((await fresh.rows(`SHOW CREATE TABLE d.${name}_heap`)).join(), /SHARD_ROW_ID_BITS=2/);
   }
 });
+
+test('a backup does not contain the password of a replication channel', async () => {
+  const disk = new MemoryDisk();
+  await using server = await openBackedServer(disk, OLD);
+  await run(
+    server,
+    'CREATE DATABASE copied',
+    "CHANGE REPLICATION SOURCE TO SOURCE_HOST = 'source', SOURCE_PASSWORD = 'hush'",
+    "BACKUP DATABASE * TO 'local:///backup'",
+  );
+  const folder = `/backup/copies/${(await disk.list('/backup/copies'))[0]}`;
+  let contents = '';
+  for (const name of await disk.list(folder)) contents += Buffer.from((await disk.readFile(`${folder}/${name}`)) ?? []);
+  assert.deepEqual([contents.includes('copied'), contents.includes('hush')], [true, false]);
+});

@@ -66,6 +66,8 @@ export interface StoredChannel {
 }
 
 const CHANNELS = 'mshoal:replica:channel:';
+/** The settings of all channels, which include the passwords for their sources. */
+export const channelRange: KeyRange = prefixRange(keyOf(CHANNELS));
 /** Holds the `FilterRules` with which a new channel starts. */
 export const globalFilterKey: Key = keyOf('mshoal:replica:filter');
 
@@ -93,7 +95,7 @@ export function decodeRecord<T extends Channel | ChannelReport | FilterRules>(va
 /** Returns all channels in the order of their names. */
 export async function readChannels(reader: Reader): Promise<readonly StoredChannel[]> {
   const found: StoredChannel[] = [];
-  for (const { value } of await scanAll(reader, prefixRange(keyOf(CHANNELS)))) {
+  for (const { value } of await scanAll(reader, channelRange)) {
     const channel = decodeRecord<Channel>(value);
     const progress = await readProgress(reader, channel.name);
     if (progress !== undefined) found.push({ channel, progress });
