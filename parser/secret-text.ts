@@ -31,7 +31,7 @@ const BEFORE_ACCOUNTS: ReadonlySet<string> = new Set(['USER', 'EXISTS', 'FOR']);
 
 /** Returns the redacted text. It never throws, because invalid SQL may contain a password too. */
 export function textForLogs(text: string, mode: ParserMode = DEFAULT_PARSER_MODE): string {
-  if (!NAMES_SECRET.test(text)) return text;
+  if (!NAMES_SECRET.test(text)) return withoutSecrets(text);
   const source = sourceOf(text);
   const statements: string[] = [];
   for (let from = 0; from < source.length; ) {

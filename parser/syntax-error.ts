@@ -28,8 +28,9 @@ export function syntaxError(source: string, at: number, problem?: string): SqlEr
   for (let i = source.indexOf('\n'); i >= 0 && i < at; i = source.indexOf('\n', i + 1)) line++;
   let end = source.length;
   while (end > at && /[;\s]/.test(source.charAt(end - 1))) end--;
-  const text = decodeSource(source.slice(at, Math.min(end, at + NEAR_LIMIT))).replace(/\ufffd$/, '');
-  const near = withoutSecrets(text);
+  // Secrets are masked before the text is cut, because what follows a secret may be what identifies it.
+  const rest = withoutSecrets(source.slice(at, end), source);
+  const near = decodeSource(rest.slice(0, NEAR_LIMIT)).replace(/\ufffd$/, '');
   if (problem !== undefined) return new SqlError(1064, '42000', `${problem} near '${near}' at line ${line}`);
   const manual = 'check the manual that corresponds to your MySQL server version';
   const message = `You have an error in your SQL syntax; ${manual} for the right syntax to use near '${near}' at line ${line}`;

@@ -3,9 +3,30 @@
  * displayed.
  */
 
-const SECRETS = /([?&](?:access|secret[-_]access|sse[-_]kms)[-_]key(?:[-_]id)?=|[?&]session[-_]token=)[^&'"\s]*/gi;
+const MASK = 'xxxxxx';
+/** These are masked wherever they occur, even in a URL that is put together from several strings. */
+const CREDENTIALS = /([?&](?:access|secret[-_]access|sse[-_]kms)[-_]key(?:[-_]id)?=|[?&]session[-_]token=)[^&'"\s]*/gi;
+/** In a backup URL, every other parameter is masked, because it may be a misspelled credential. */
+const HARMLESS = /^(endpoint|region|provider|force[-_]path[-_]style|storage[-_]class|sse|acl)=[\w.:/%[\]-]*$/i;
+const STORAGE_URL = /\b(k?s3[an]?|gc?s|oss|azure|azblob):\//i;
+const BACKUP_STATEMENT =
+  /\b(BACKUP|RESTORE)\s+(DATABASES?|SCHEMA|TABLES?|LOGS?|POINT)\b|^\s*(SHOW\s+)?(BACKUPS?|RESTORES?)\b/i;
 
-/** Returns a statement's text, or a part of it, with URL credentials masked. */
-export function withoutSecrets(text: string): string {
-  return text.includes('=') ? text.replace(SECRETS, '$1xxxxxx') : text;
+/** Returns `text`, which is `statement` or a part of it, with URL credentials masked. */
+export function withoutSecrets(text: string, statement = text): string {
+  if (!/[?&]|:\//.test(text)) return text;
+  const isBackup = BACKUP_STATEMENT.test(statement);
+  const masked = text.replace(CREDENTIALS, `$1${MASK}`);
+  if (!isBackup && !STORAGE_URL.test(text)) return masked;
+  return masked.replace(/[^'"]+/g, (part) => (isBackup || STORAGE_URL.test(part) ? maskedUrl(part) : part));
+}
+
+function maskedUrl(url: string): string {
+  const plain = url.replace(/([?&])([^?&]+)/g, (whole, separator: string, parameter: string) =>
+    HARMLESS.test(parameter) ? whole : `${separator}${/^\s*[\w-]+=(?=[^=])/.exec(parameter)?.[0] ?? ''}${MASK}`,
+  );
+  // A secret before the host may contain any character, so the original text tells whether there is one.
+  const start = /^[^?&]*?:\/+/.exec(url)?.[0];
+  if (start === undefined || !url.includes('@', start.length)) return plain;
+  return start + MASK + (plain.includes('@', start.length) ? plain.slice(plain.lastIndexOf('@')) : '');
 }

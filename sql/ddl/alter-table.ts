@@ -61,7 +61,7 @@ import {
 } from './table-definition.ts';
 import { TableDraft } from './table-draft.ts';
 import { checkNewName, forgetAllocators, renameTables } from './table-statements.ts';
-import { withAlteredTtl } from './ttl-options.ts';
+import { checkExpiryPrivilege, withAlteredTtl } from './ttl-options.ts';
 
 export async function alterTable(context: DdlContext, node: ddl.AlterTable): Promise<number> {
   const { database, name } = qualify(context, node.table);
@@ -83,6 +83,7 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   const hasSpatialEntries = context.hasSpatialEntries === true && resumed?.work?.kind !== 'copy';
   applyActions({ context: { ...context, hasSpatialEntries }, database }, draft, node.actions);
   const expiring = withAlteredTtl(context, before, draft.finish(), node.actions);
+  if (resumed === undefined) checkExpiryPrivilege(context, database, before, expiring);
   const sharded = await withAlteredSharding(context, before, expiring, node.actions);
   const partitioned = await withPartitioning(context, sharded, node.actions);
   const drafted = withInstantChange(before, withOriginDefaults(context, before, partitioned));

@@ -74,6 +74,33 @@ export function withAlteredTtl(
   return checked(table);
 }
 
+/** Expiry jobs delete with the server's privileges, so an ALTER TABLE that decides which rows expire needs DELETE. */
+export function checkExpiryPrivilege(
+  { statement }: DdlContext,
+  database: string,
+  before: TableInfo,
+  after: TableInfo,
+): void {
+  const rule = expiryRule(after);
+  if (rule !== undefined && rule !== expiryRule(before))
+    statement.access.check([{ kind: 'table', database, table: before.name, privileges: ['DELETE'] }]);
+}
+
+function expiryRule(table: TableInfo): string | undefined {
+  const ttl = ttlOf(table);
+  if (!isActive(ttl)) return undefined;
+  const column = ttlColumn(table, ttl);
+  // A generated column may depend on any other column.
+  const inputs = table.columns.filter(
+    (each) => each === column || (column?.generated !== undefined && each.isIndexExpression !== true),
+  );
+  return JSON.stringify([
+    ttl.columnId,
+    ttl.interval,
+    inputs.map(({ id, type, generated }) => [id, type.name, generated?.text]),
+  ]);
+}
+
 /** Throws 8148 or 8153. The rule about foreign keys is in `reference-check.ts`. */
 function checked(table: TableInfo): TableInfo {
   const ttl = ttlOf(table);

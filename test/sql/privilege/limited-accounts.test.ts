@@ -149,6 +149,12 @@ test('lists of statements show neither passwords nor keys', async () => {
     'CREATE USER x IDENTIFIED BY my-hunter!',
     "ALTER USER x IDENTIFIED BY 'a' REPLACE hunter",
     'SET PASSWORD = hunter',
+    'change master to master_password = hunter',
+    'CHANGE REPLICATION SOURCE TO SOURCE_PASSWORD hunter',
+    "START REPLICA USER = 'u' PASSWORD = hunter",
+    "BACKUP DATABASE * TO 's3://bucket/folder?region=eu&sk=hunter'",
+    "RESTORE DATABASE * FROM 's3://id:hunter/hunter@bucket/folder'",
+    "BACKUP LOGS TO 'bucket/folder?key:hunter'",
     "PREPARE s FROM 'CREATE USER x IDENTIFIED BY hunter'",
   ]) {
     await assert.rejects(root.query(sql), sql);
@@ -163,4 +169,17 @@ test('lists of statements show neither passwords nor keys', async () => {
     assert.match(shown, /IDENTIFIED BY/, table);
     assert.doesNotMatch(shown, /hunter/, table);
   }
+});
+
+test('deciding which rows expire needs the DELETE privilege', async () => {
+  await root.query("CREATE TABLE d.expiring (at DATE) TTL = at + INTERVAL 1 YEAR TTL_ENABLE = 'OFF'");
+  const { connection } = await account('ALTER ON d.expiring');
+  const alter = (change: string, client = connection): Promise<unknown> =>
+    client.query(`ALTER TABLE d.expiring ${change}`);
+  const refusal = { errno: 1142, message: /^DELETE command denied/ };
+  await assert.rejects(alter("TTL_ENABLE = 'ON'"), refusal);
+  await alter("TTL_ENABLE = 'ON'", (await account('ALTER, DELETE ON d.expiring')).connection);
+  await assert.rejects(alter('TTL = at + INTERVAL 1 DAY'), refusal);
+  await assert.rejects(alter("MODIFY at DATE AS ('2000-01-01') STORED"), refusal);
+  for (const change of ['ADD note TEXT', "TTL_ENABLE = 'OFF'", 'REMOVE TTL']) await alter(change);
 });
