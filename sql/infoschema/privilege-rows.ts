@@ -4,7 +4,7 @@ import { Json } from '../../engine/index.ts';
 import { metadataOf, userAttributes } from '../privilege/account-options.ts';
 import { type Account, accountName, type Grant, splitAccountName } from '../privilege/account-store.ts';
 import { allPrivilegesAt, routineOf } from '../privilege/grants.ts';
-import { GLOBAL_PRIVILEGES } from '../privilege/privilege-names.ts';
+import { GLOBAL_PRIVILEGES, listedDynamicPrivileges } from '../privilege/privilege-names.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 import { timeOf } from './lock-rows.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
@@ -19,8 +19,8 @@ function isAll(grant: Grant): boolean {
   return grant.privileges.includes('ALL PRIVILEGES');
 }
 
-function expanded(grant: Grant): readonly string[] {
-  return isAll(grant) ? allPrivilegesAt(grant) : grant.privileges;
+function expanded(grant: Grant, listed?: readonly string[]): readonly string[] {
+  return isAll(grant) ? allPrivilegesAt(grant, listed) : grant.privileges;
 }
 
 type Level = 'global' | 'schema' | 'table' | 'routine';
@@ -53,9 +53,10 @@ function* grantsAt(
 }
 
 function* userPrivileges(context: VirtualContext): Generator<VirtualRow> {
+  const listed = listedDynamicPrivileges(String(context.statement.variable('version').value));
   for (const account of knownAccounts(context)) {
     const grant = account.grants.find((each) => levelOf(each) === 'global');
-    const names = grant === undefined ? [] : expanded(grant);
+    const names = grant === undefined ? [] : expanded(grant, listed);
     for (const name of names.length === 0 ? ['USAGE'] : names) {
       yield {
         GRANTEE: grantee(account),

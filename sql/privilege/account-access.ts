@@ -2,8 +2,8 @@
  * Access control for one session: its account, its active roles, and the privilege checks of its statements.
  *
  * Grant changes take effect when they do in MySQL. Those for tables, columns, roles and other databases apply from the
- * next statement, those for the current database from the next USE, and global ones from the next connection or SET
- * ROLE.
+ * next statement, those for the current database from the next USE, and static global ones from the next connection
+ * or SET ROLE. Dynamic privileges apply from the next statement.
  *
  * Successful checks are cached until the grants, roles or current database change, so checking a cached plan is one
  * lookup.
@@ -15,7 +15,7 @@ import type { StatementAccess } from '../statement/statement-access.ts';
 import { type Account, type AccountStore, accountName } from './account-store.ts';
 import { checkPrivilege, type Holder, holdsOnRoutine } from './check-privilege.ts';
 import { globalPrivileges, type Privileges } from './granted.ts';
-import { COLUMN_PRIVILEGES } from './privilege-names.ts';
+import { COLUMN_PRIVILEGES, GRANT_OPTION, isStaticPrivilege } from './privilege-names.ts';
 import { EVERYTHING_ON_TABLE, Rights } from './rights.ts';
 import { grantedRoles, type RoleSettings, roleListText, rolesAtLogin, withInherited } from './roles.ts';
 import { isInformationSchema, isReadableByAll, isVisibleToAll } from './system-tables.ts';
@@ -46,7 +46,7 @@ export class AccountAccess implements SessionAccess, Holder {
   readonly clientHost: string;
   readonly #store: AccountStore;
   readonly #settings: RoleSettings;
-  /** The global privileges as of login or the last SET ROLE. */
+  /** The global privileges. The static ones are as of login or the last SET ROLE. */
   #global: Privileges;
   /** The activated roles, as user@host. Each applies only while it is still granted. */
   #roles: readonly string[];
@@ -113,7 +113,16 @@ export class AccountAccess implements SessionAccess, Holder {
     this.#current = { name: database, privileges: this.rights.onDatabase(database) };
   }
 
+  #refreshDynamicPrivileges(): void {
+    const account = this.#store.get(this.user, this.host);
+    if (account === undefined) return;
+    const isStatic = (name: string): boolean => name === GRANT_OPTION || isStaticPrivilege(name);
+    const dynamic = [...globalPrivileges([account])].filter((name) => !isStatic(name));
+    this.#global = new Set([...[...this.#global].filter(isStatic), ...dynamic]);
+  }
+
   #forget(): void {
+    if (this.#generation !== this.#store.generation) this.#refreshDynamicPrivileges();
     this.#generation = this.#store.generation;
     this.#rights = undefined;
     this.#passed = new WeakSet();

@@ -12,7 +12,7 @@ import type {
 } from '../../parser/index.ts';
 import { type AccountNeed, type GuardedTable, type Need, NO_NEEDS } from '../statement/required-privileges.ts';
 import { allPrivilegesAt, levelOf } from './grants.ts';
-import { ALL, GRANT_OPTION, isDynamicPrivilege, isStaticPrivilege, withGrantOption } from './privilege-names.ts';
+import { ALL, GRANT_OPTION, isDynamicPrivilege, isStaticPrivilege } from './privilege-names.ts';
 
 type AccountKind =
   | 'alter-user'
@@ -163,7 +163,7 @@ function grantNeeds({ privileges, on }: Granting, database: string | null): read
         ? [
             {
               kind: 'everywhere',
-              privileges: dynamic.flatMap((name) => [name, withGrantOption(name)]),
+              privileges: dynamic,
               isDynamic: true,
             } as const,
           ]

@@ -20,7 +20,14 @@ import type {
 import { type Account, type AccountStore, accountName } from './account-store.ts';
 import { globalPrivileges, type Privileges } from './granted.ts';
 import { routineObject } from './grants.ts';
-import { commandText, GRANT_OPTION, isDynamicPrivilege } from './privilege-names.ts';
+import {
+  commandText,
+  DEFINER_PRIVILEGES,
+  GRANT_OPTION,
+  isDynamicPrivilege,
+  MYSQL_84_PRIVILEGES,
+  withGrantOption,
+} from './privilege-names.ts';
 import { Rights } from './rights.ts';
 import { isSystemRole, withInherited } from './roles.ts';
 import { isInformationSchema, isReadableByAll, needsProcess } from './system-tables.ts';
@@ -126,8 +133,16 @@ function checkGlobal({ anyOf, isAllOf, orOnSystem, named, isForXa }: GlobalNeed,
 }
 
 function checkEverywhere({ privileges, isDynamic }: EverywhereNeed, holder: Holder, store: AccountStore): void {
-  if (privileges.every((name) => holder.rights.global.has(name))) return;
+  const { global } = holder.rights;
+  if (privileges.every((name) => (isDynamic === true ? mayGrant(global, name) : global.has(name)))) return;
   throw isDynamic === true ? sqlErrors.specificAccessDenied(GRANT_OPTION) : accessDenied(holder, store);
+}
+
+function mayGrant(global: Privileges, dynamic: string): boolean {
+  const holds = (name: string): boolean =>
+    global.has(name) && global.has(isDynamicPrivilege(name) ? withGrantOption(name) : GRANT_OPTION);
+  if (dynamic === 'SET_USER_ID' && DEFINER_PRIVILEGES.every(holds)) return true;
+  return holds(dynamic) || holds(MYSQL_84_PRIVILEGES.get(dynamic) ?? dynamic);
 }
 
 /** As at login, the message says whether a password was used. */
@@ -165,7 +180,8 @@ function checkTable(need: TableNeed, holder: Holder): void {
   const missing = rights.missingOnTable(privileges, where, need.isOnWhole !== true);
   if (need.orAnythingOnTable === true && rights.onTable(database, table) !== undefined) return;
   if (missing.length === 0 || (anyOfFor !== undefined && missing.length < privileges.length)) return;
-  const { orInDatabase } = need;
+  const { orInDatabase, orGlobally } = need;
+  if (orGlobally !== undefined && rights.global.has(orGlobally)) return;
   if (orInDatabase !== undefined && (rights.global.has(orInDatabase) || where.inDatabase.has(orInDatabase))) return;
   if (need.hidesTable === true) throw sqlErrors.specificAccessDenied(commandText(missing));
   const shown = need.isNamedInFull === true ? `${database}.${table}` : table;
@@ -231,7 +247,12 @@ function checkAccount(
 
 function checkDefiner({ account }: DefinerNeed, holder: Holder, store: AccountStore): void {
   if (account === accountName(holder.user, holder.host)) return;
-  checkGlobal({ kind: 'global', anyOf: ['SUPER', 'SET_USER_ID'] }, holder);
+  checkGlobal(
+    { kind: 'global', anyOf: ['SUPER', 'SET_USER_ID', 'SET_ANY_DEFINER'], named: 'SUPER or SET_USER_ID' },
+    holder,
+  );
+  if (store.named(account) === undefined && !holder.rights.global.has('SET_USER_ID'))
+    checkGlobal({ kind: 'global', anyOf: ['SUPER', 'ALLOW_NONEXISTENT_DEFINER'] }, holder);
   checkSystemUser(account, holder, store);
 }
 

@@ -7,11 +7,13 @@ import {
   ALL,
   COLUMN_PRIVILEGES,
   DATABASE_PRIVILEGES,
+  DEFINER_PRIVILEGES,
   DYNAMIC_PRIVILEGES,
   GLOBAL_PRIVILEGES,
   GRANT_OPTION,
   isDynamicPrivilege,
   isStaticPrivilege,
+  MYSQL_84_PRIVILEGES,
   TABLE_PRIVILEGES,
 } from './privilege-names.ts';
 
@@ -51,9 +53,9 @@ function normalized(name: string): string {
   return upper === 'ALL' ? ALL : upper;
 }
 
-/** What ALL PRIVILEGES means at a level. */
-export function allPrivilegesAt({ schema, object }: GrantLevel): readonly string[] {
-  if (schema === '*') return [...GLOBAL_PRIVILEGES, ...DYNAMIC_PRIVILEGES];
+/** What ALL PRIVILEGES means at a level. For `listed`, see `listedDynamicPrivileges`. */
+export function allPrivilegesAt({ schema, object }: GrantLevel, listed = DYNAMIC_PRIVILEGES): readonly string[] {
+  if (schema === '*') return [...GLOBAL_PRIVILEGES, ...listed];
   if (routineOf(object) !== undefined) return ROUTINE_PRIVILEGES;
   return object === '*' ? DATABASE_PRIVILEGES : TABLE_PRIVILEGES;
 }
@@ -78,14 +80,20 @@ export function checkGrantable(level: GrantLevel, privileges: readonly Privilege
   }
 }
 
-function dynamicPrivileges({ privileges }: Pick<Grant, 'privileges'>): readonly string[] {
-  if (privileges.includes(ALL)) return DYNAMIC_PRIVILEGES;
+function dynamicPrivileges({ privileges }: Pick<Grant, 'privileges'>, listed = DYNAMIC_PRIVILEGES): readonly string[] {
+  if (privileges.includes(ALL)) return listed;
   return privileges.filter(isDynamicPrivilege).sort();
 }
 
 /** Returns the dynamic privileges that have the grant option. */
 export function grantableOf(grant: Grant): readonly string[] {
-  return grant.grantable ?? (grant.grantOption ? dynamicPrivileges(grant) : []);
+  const { grantable, grantOption, privileges } = grant;
+  if (grantable === undefined) return grantOption ? dynamicPrivileges(grant) : [];
+  // Earlier versions stored ALL PRIVILEGES WITH GRANT OPTION with a list that lacks the privileges of 8.4.
+  const isAll =
+    privileges.includes(ALL) &&
+    DYNAMIC_PRIVILEGES.every((name) => grantable.includes(name) || MYSQL_84_PRIVILEGES.has(name));
+  return isAll ? [...new Set([...grantable, ...DYNAMIC_PRIVILEGES])] : grantable;
 }
 
 function sameLevel(grant: Grant, level: GrantLevel): boolean {
@@ -106,7 +114,8 @@ export function addGrant(
     columns[name] = [...new Set([...(columns[name] ?? []), ...given.map((column) => column.name)])];
   }
   const all = [...new Set([...(existing?.privileges ?? []), ...plain])].filter((name) => name !== 'USAGE');
-  const isOnlyDynamic = plain.length > 0 && plain.every(isDynamicPrivilege);
+  const isOnlyDynamic =
+    plain.some(isDynamicPrivilege) && !plain.some((name) => name !== 'USAGE' && !isDynamicPrivilege(name));
   const known = existing === undefined ? [] : grantableOf(existing);
   const added = grantOption ? dynamicPrivileges({ privileges: plain }) : [];
   const grant: Grant = {
@@ -124,6 +133,7 @@ export function removeGrant(
   grants: readonly Grant[],
   level: GrantLevel,
   privileges: readonly Privilege[],
+  listed = DYNAMIC_PRIVILEGES,
 ): readonly Grant[] | undefined {
   const existing = grants.find((grant) => sameLevel(grant, level));
   if (existing === undefined) return level.schema === '*' ? grants : undefined;
@@ -131,7 +141,10 @@ export function removeGrant(
   const others = grants.filter((grant) => grant !== existing);
   if (names.has(ALL))
     return existing.grantOption ? [...others, { ...existing, privileges: [], columns: {}, grantable: [] }] : others;
-  const held = existing.privileges.includes(ALL) ? allPrivilegesAt(level) : existing.privileges;
+  // SET_USER_ID and its two successors overlap, so revoking only one side would have no effect.
+  if (names.has('SET_USER_ID')) for (const name of DEFINER_PRIVILEGES) names.add(name);
+  if (DEFINER_PRIVILEGES.some((name) => names.has(name))) names.add('SET_USER_ID');
+  const held = existing.privileges.includes(ALL) ? allPrivilegesAt(level, listed) : existing.privileges;
   const columns: Record<string, readonly string[]> = { ...existing.columns };
   for (const { name, columns: taken } of privileges) {
     // Revoking a privilege on the table revokes it on all columns, too. Column names are not case-sensitive.
@@ -146,7 +159,9 @@ export function removeGrant(
     privileges: held.filter((name) => !names.has(name)),
     columns,
     grantOption: existing.grantOption && !names.has(GRANT_OPTION),
-    ...(level.schema === '*' ? { grantable: grantableOf(existing).filter((name) => !names.has(name)) } : {}),
+    ...(level.schema === '*'
+      ? { grantable: grantableOf(existing).filter((name) => held.includes(name) && !names.has(name)) }
+      : {}),
   };
   const isEmpty = rest.privileges.length === 0 && Object.keys(rest.columns).length === 0 && !rest.grantOption;
   return isEmpty ? others : [...others, rest];
@@ -212,7 +227,11 @@ function union(left: Grant, right: Grant): Grant {
  * Returns the rows of SHOW GRANTS: *.* first, then databases, tables and roles. The grants of the roles in `using` are
  * merged in.
  */
-export function grantTexts(account: Account, using: readonly Account[] = []): readonly string[] {
+export function grantTexts(
+  account: Account,
+  using: readonly Account[] = [],
+  listed = DYNAMIC_PRIVILEGES,
+): readonly string[] {
   const grants = using.length === 0 ? account.grants : addedUp([account, ...using]);
   const to = `${quoteIdentifier(account.user)}@${quoteIdentifier(account.host)}`;
   const row = (what: string, grant: Grant): string =>
@@ -224,7 +243,7 @@ export function grantTexts(account: Account, using: readonly Account[] = []): re
   if (global !== undefined) {
     const grantable = new Set(grantableOf(global));
     for (const grantOption of [false, true]) {
-      const names = dynamicPrivileges(global).filter((name) => grantable.has(name) === grantOption);
+      const names = dynamicPrivileges(global, listed).filter((name) => grantable.has(name) === grantOption);
       if (names.length > 0) rows.push(row(names.join(','), { ...global, grantOption }));
     }
   }

@@ -67,8 +67,8 @@ export const TABLE_PRIVILEGES: readonly string[] = DATABASE_PRIVILEGES.filter((n
 
 export const COLUMN_PRIVILEGES: readonly string[] = ['SELECT', 'INSERT', 'UPDATE', 'REFERENCES'];
 
-/** The dynamic privileges of MySQL 8.0. They exist only on *.*, where ALL PRIVILEGES includes them. */
-export const DYNAMIC_PRIVILEGES: readonly string[] = [
+/** The dynamic privileges of MySQL 8.0. */
+const MYSQL_80_PRIVILEGES: readonly string[] = [
   'APPLICATION_PASSWORD_ADMIN',
   'AUDIT_ABORT_EXEMPT',
   'AUDIT_ADMIN',
@@ -108,23 +108,41 @@ export const DYNAMIC_PRIVILEGES: readonly string[] = [
 ];
 
 /**
+ * The dynamic privileges that MySQL 8.4 added, each with the older one whose holders may grant it. An administrator's account that
+ * predates them could otherwise never obtain them.
+ */
+export const MYSQL_84_PRIVILEGES: ReadonlyMap<string, string> = new Map([
+  ['ALLOW_NONEXISTENT_DEFINER', 'SET_USER_ID'],
+  ['FLUSH_PRIVILEGES', 'RELOAD'],
+  ['OPTIMIZE_LOCAL_TABLE', 'SYSTEM_USER'],
+  ['SET_ANY_DEFINER', 'SET_USER_ID'],
+  ['TRANSACTION_GTID_TAG', 'BINLOG_ADMIN'],
+]);
+
+/** Together, these allow what SET_USER_ID allows. */
+export const DEFINER_PRIVILEGES: readonly string[] = ['SET_ANY_DEFINER', 'ALLOW_NONEXISTENT_DEFINER'];
+
+/** Dynamic privileges exist only on *.*, where ALL PRIVILEGES includes them. */
+export const DYNAMIC_PRIVILEGES: readonly string[] = [...MYSQL_80_PRIVILEGES, ...MYSQL_84_PRIVILEGES.keys()].sort();
+
+/** Returns the dynamic privileges by which ALL PRIVILEGES is spelled out. A server that announces 8.0 names only those that 8.0 accepts. */
+export function listedDynamicPrivileges(version: string): readonly string[] {
+  return version.startsWith('8.0.') ? MYSQL_80_PRIVILEGES : DYNAMIC_PRIVILEGES;
+}
+
+/**
  * Privileges of newer servers and optional plugins that appear in dumps. They can be granted, but nothing requires
  * them.
  */
 const FOREIGN_PRIVILEGES: readonly string[] = [
-  'ALLOW_NONEXISTENT_DEFINER',
   'CREATE_SPATIAL_REFERENCE_SYSTEM',
   'FIREWALL_ADMIN',
   'FIREWALL_USER',
-  'FLUSH_PRIVILEGES',
   'MANAGE_DATA_MASKING_POLICY',
   'MASKING_DICTIONARIES_ADMIN',
   'NDB_STORED_USER',
-  'OPTIMIZE_LOCAL_TABLE',
-  'SET_ANY_DEFINER',
   'SKIP_QUERY_REWRITE',
   'TP_CONNECTION_ADMIN',
-  'TRANSACTION_GTID_TAG',
   'VERSION_TOKEN_ADMIN',
 ];
 

@@ -66,6 +66,7 @@ const FLUSH_PRIVILEGES: ReadonlyMap<string, string> = new Map([
 
 function flushNeeds({ targets, tables, lock }: Of<'flush'>, database: string | null): readonly Need[] {
   const needs = targets.map((target): Need => {
+    if (target === 'privileges') return { kind: 'global', anyOf: ['RELOAD', 'FLUSH_PRIVILEGES'], named: 'RELOAD' };
     const own = FLUSH_PRIVILEGES.get(target);
     return { kind: 'global', anyOf: own === undefined ? ['RELOAD'] : ['RELOAD', own] };
   });
@@ -100,10 +101,15 @@ const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
   // Accounts
   ...accountStatementPrivileges,
   // Maintenance
-  'table-maintenance': ({ tables, operation }, database) => {
+  'table-maintenance': ({ tables, operation, isLocal }, database) => {
     if (operation === 'checksum') return eachVisibleTable(tables, database, 'SELECT');
     if (operation === 'assign_to_keycache' || operation === 'preload_keys')
       return eachVisibleTable(tables, database, 'INDEX');
+    if (operation === 'optimize' && isLocal)
+      return eachVisibleTable(tables, database, 'SELECT', 'INSERT').map((need) => ({
+        ...need,
+        orGlobally: 'OPTIMIZE_LOCAL_TABLE',
+      }));
     if (operation !== 'check') return eachVisibleTable(tables, database, 'SELECT', 'INSERT');
     return eachVisibleTable(tables, database, 'SELECT').map((need) => ({ ...need, orAnythingOnTable: true }));
   },

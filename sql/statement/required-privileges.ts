@@ -22,6 +22,7 @@ export interface GlobalNeed {
 export interface EverywhereNeed {
   readonly kind: 'everywhere';
   readonly privileges: readonly string[];
+  /** Each privilege needs its own grant option. */
   readonly isDynamic?: true;
 }
 
@@ -60,6 +61,8 @@ export interface TableNeed {
   readonly isLookedUp?: true;
   /** This privilege on the database also suffices. */
   readonly orInDatabase?: string | undefined;
+  /** This dynamic privilege also suffices. */
+  readonly orGlobally?: string;
   /** The error names the table with its database. */
   readonly isNamedInFull?: true;
   /** The error is 1227, which does not name the table. */
@@ -122,7 +125,7 @@ export interface SystemUserNeed {
   readonly account: string;
 }
 
-/** Naming an account as a definer requires being that account or having SET_USER_ID (error 1227). */
+/** Naming an account as a definer requires being that account or having SET_ANY_DEFINER or SET_USER_ID (error 1227). */
 export interface DefinerNeed {
   readonly kind: 'definer';
   readonly account: string;

@@ -13,10 +13,16 @@ import type {
   UserOptions,
   UserSpecification,
 } from '../../../parser/index.ts';
-import { DefinitionEditor, quoteIdentifier, statementSource } from '../../../parser/index.ts';
+import { DefinitionEditor, quoteIdentifier, statementSource, withoutVersionedComments } from '../../../parser/index.ts';
 import { accountName } from '../../privilege/account-store.ts';
 import { type GrantLevel, levelOf, routineOf } from '../../privilege/grants.ts';
-import { ALL, GLOBAL_PRIVILEGES, isForeignPrivilege } from '../../privilege/privilege-names.ts';
+import {
+  ALL,
+  GLOBAL_PRIVILEGES,
+  isDynamicPrivilege,
+  isForeignPrivilege,
+  MYSQL_84_PRIVILEGES,
+} from '../../privilege/privilege-names.ts';
 import { escapedText } from '../../session/binlog-metadata.ts';
 import type { Session } from '../../session/session.ts';
 import { type AccountStatement, resolveAccount, specificationOf } from './account-names.ts';
@@ -41,7 +47,12 @@ export function accountText(session: Session, statement: AccountStatement, sourc
       return proxyText(session, statement);
     default:
   }
-  return editedText(session, statementSource(source, statement, session.state.sqlMode));
+  const { sqlMode } = session.state;
+  const text = statementSource(source, statement, sqlMode);
+  // A privilege that gets comments may already be in one, and comments do not nest.
+  const getsComments =
+    statement.kind === 'revoke' && statement.privileges.some(({ name }) => MYSQL_84_PRIVILEGES.has(name.toUpperCase()));
+  return editedText(session, getsComments ? withoutVersionedComments(text, sqlMode) : text);
 }
 
 /**
@@ -52,9 +63,25 @@ function editedText(session: Session, text: string): string {
   editor.replace('current-user', nameText(session, { kind: 'current-user' }));
   const { statement } = editor;
   for (const privilege of statement.kind === 'revoke' ? statement.privileges : []) {
-    if (isForeignPrivilege(privilege.name.toUpperCase())) editor.replace(privilege, 'USAGE');
+    const name = privilege.name.toUpperCase();
+    if (loggedPrivilege(name) !== name) editor.replace(privilege, loggedPrivilege(name));
   }
   return editor.isEdited ? editor.toString() : text;
+}
+
+/** A replica refuses privileges that it does not know. One of 8.4 is logged in comments, for MySQL 8.4 and for Shoal whatever it announces. */
+function loggedPrivilege(name: string): string {
+  if (MYSQL_84_PRIVILEGES.has(name)) return `USAGE /*!80400 , ${name} */ /*T! , ${name} */`;
+  return isForeignPrivilege(name) ? 'USAGE' : name;
+}
+
+/** On a replica that sees only USAGE, the clause would give the account the grant option for its static privileges. */
+function grantOptionText({ privileges, grantOption }: GrantPrivileges): string {
+  if (!grantOption) return '';
+  const names = privileges.map(({ name }) => name.toUpperCase());
+  if (!names.some(isDynamicPrivilege) || !names.every((name) => loggedPrivilege(name).startsWith('USAGE')))
+    return ' WITH GRANT OPTION';
+  return names.some((name) => MYSQL_84_PRIVILEGES.has(name)) ? ' /*T! WITH GRANT OPTION */' : '';
 }
 
 function tellsPassword({ password, replace }: UserSpecification): boolean {
@@ -135,22 +162,22 @@ function requireText(require: NonNullable<UserOptions['require']>): string {
   return items.map(({ name, value }) => `${name.toUpperCase()} ${escapedText(value)}`).join(' ');
 }
 
-function grantText(session: Session, { privileges, on, to, grantOption }: GrantPrivileges): string {
+function grantText(session: Session, statement: GrantPrivileges): string {
+  const { privileges, on, to } = statement;
   const level = levelOf(on, session.state.database);
   const texts = new Map<string, string[]>();
   for (const { name, columns } of privileges) {
     const given = name.toUpperCase();
-    // A replica refuses privileges that it does not know.
-    const upper = given === 'ALL' ? ALL : isForeignPrivilege(given) ? 'USAGE' : given;
+    const upper = given === 'ALL' ? ALL : loggedPrivilege(given);
     const ofColumns = columns.map((column) => quoteIdentifier(column.name)).join(', ');
     texts.set(upper, [...(texts.get(upper) ?? []), columns.length === 0 ? upper : `${upper} (${ofColumns})`]);
   }
   const names = new Set([...GLOBAL_PRIVILEGES.filter((name) => texts.has(name)), ...texts.keys()]);
   const accounts = to.map(({ account }) => nameText(session, account)).join(',');
   return [
-    `GRANT ${[...names].flatMap((name) => texts.get(name) ?? []).join(', ')}`,
+    `GRANT ${[...names].flatMap((name) => [...new Set(texts.get(name))]).join(', ')}`,
     `ON ${on.object === undefined || on.object === 'table' ? '' : `${on.object.toUpperCase()} `}${levelText(level)}`,
-    `TO ${accounts}${grantOption ? ' WITH GRANT OPTION' : ''}`,
+    `TO ${accounts}${grantOptionText(statement)}`,
   ].join(' ');
 }
 

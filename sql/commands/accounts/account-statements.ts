@@ -23,6 +23,7 @@ import { changeKeys } from '../../catalog/change-keys.ts';
 import { withOptions } from '../../privilege/account-options.ts';
 import { type Account, accountName, newAccount } from '../../privilege/account-store.ts';
 import { addGrant, checkGrantable, type GrantLevel, levelOf, removeGrant, routineOf } from '../../privilege/grants.ts';
+import { listedDynamicPrivileges } from '../../privilege/privilege-names.ts';
 import { grantedRoles, roleListText, withInherited } from '../../privilege/roles.ts';
 import type { Answer, Session } from '../../session/session.ts';
 import { roleSettings } from '../../variables/role-settings.ts';
@@ -462,6 +463,7 @@ function checkObject(session: Session, level: GrantLevel, privileges: readonly P
 
 function revokePrivileges(session: Session, statement: RevokePrivileges, changes: Changes): void {
   const level = statement.on && levelOf(statement.on, session.state.database);
+  const listed = listedDynamicPrivileges(String(session.state.variables.getByName('version')));
   if (level !== undefined) checkGrantable(level, statement.privileges);
   for (const name of statement.from) {
     const key = keyOfAccount(session, name);
@@ -472,7 +474,7 @@ function revokePrivileges(session: Session, statement: RevokePrivileges, changes
       warn(session, sqlErrors.noSuchAuthid(user));
       continue;
     }
-    const grants = level === undefined ? [] : removeGrant(account.grants, level, statement.privileges);
+    const grants = level === undefined ? [] : removeGrant(account.grants, level, statement.privileges, listed);
     if (grants !== undefined) {
       changes.set(key, { ...account, grants });
       continue;

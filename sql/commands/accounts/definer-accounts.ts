@@ -1,7 +1,7 @@
 /**
  * Guards the creation of accounts that views and stored programs already name as their DEFINER. A definer account need
  * not exist, and a new account with its name would take over those objects. Creating it therefore requires the
- * privilege to set any DEFINER.
+ * privilege to name a DEFINER that does not exist.
  */
 
 import { sqlErrors } from '../../../engine/index.ts';
@@ -10,6 +10,8 @@ import type { CatalogSnapshot } from '../../catalog/catalog-snapshot.ts';
 import { accountName } from '../../privilege/account-store.ts';
 import type { Session } from '../../session/session.ts';
 import type { ProgramKind } from '../../statement/program-info.ts';
+
+const ALLOW_ORPHANS = ['ALLOW_NONEXISTENT_DEFINER', 'SET_USER_ID', 'SUPER'];
 
 /** How messages name the kinds of objects, in the order in which MySQL looks for them. */
 const OBJECTS: readonly (readonly [ProgramKind | 'view', string])[] = [
@@ -29,7 +31,7 @@ function definedObject(schema: CatalogSnapshot, account: string): string | undef
   return OBJECTS.find(([kind]) => kinds.has(kind))?.[1];
 }
 
-/** Call before an account is created, renamed or dropped. Throws 4006 if it is a definer; with SET_USER_ID that is warning 4005. */
+/** Call before an account is created, renamed or dropped. Throws 4006 if it is a definer; with `ALLOW_ORPHANS` that is warning 4005. */
 export function checkDefinerUse(
   session: Session,
   operation: string,
@@ -38,7 +40,7 @@ export function checkDefinerUse(
   const object = definedObject(session.planner.schema(), accountName(user, host));
   if (object === undefined) return;
   const shown = `'${user}'@'${host}'`;
-  if (!session.access.holdsGlobally('SET_USER_ID', 'SUPER')) throw sqlErrors.accountIsDefiner(operation, shown, object);
+  if (!session.access.holdsGlobally(...ALLOW_ORPHANS)) throw sqlErrors.accountIsDefiner(operation, shown, object);
   const { errno, message } = sqlErrors.referencedAsDefiner(shown, object);
   session.state.warn({ level: 'Warning', errno, message });
 }
@@ -48,7 +50,7 @@ export function checkDefinerUse(
  * the note.
  */
 export function noteMissingDefiner(session: Session, { definer }: AlterProgram | CreateProgram | CreateView): void {
-  if (definer?.kind !== 'account' || !session.access.holdsGlobally('SET_USER_ID', 'SUPER')) return;
+  if (definer?.kind !== 'account' || !session.access.holdsGlobally(...ALLOW_ORPHANS)) return;
   if (session.server.accounts.get(definer.user, definer.host) !== undefined) return;
   const { errno, message } = sqlErrors.noSuchDefiner(definer.user, definer.host);
   session.state.warn({ level: 'Note', errno, message });

@@ -12,6 +12,7 @@ import {
 import { createUserText } from '../../privilege/account-options.ts';
 import { type Account, accountName } from '../../privilege/account-store.ts';
 import { grantTexts } from '../../privilege/grants.ts';
+import { listedDynamicPrivileges } from '../../privilege/privilege-names.ts';
 import { parseRoleList, roleListText, withInherited } from '../../privilege/roles.ts';
 import type { Answer, Session } from '../../session/session.ts';
 import type { CreateText } from '../../session/statement-planner.ts';
@@ -52,7 +53,11 @@ export function showCreate(session: Session, what: ShowTarget, answer: Answer): 
       return answerRows(
         session,
         [textColumn(title, 1024)],
-        grantTexts(withMandatoryRoles(session, account), rolesShown(session, account, what)).map((text) => [text]),
+        grantTexts(
+          withMandatoryRoles(session, account),
+          rolesShown(session, account, what),
+          listedDynamicPrivileges(String(session.state.variables.getByName('version'))),
+        ).map((text) => [text]),
         answer,
       );
     }

@@ -64,8 +64,19 @@ test('a routine is granted under its own name', async () => {
 });
 
 test('privileges that MySQL 8.0 does not know are left out', async () => {
-  assert.deepEqual(await logOf('GRANT SET_ANY_DEFINER ON *.* TO u'), ["GRANT USAGE ON *.* TO 'u'@'%'"]);
-  assert.deepEqual(await logOf('REVOKE SET_ANY_DEFINER ON *.* FROM u'), ['REVOKE USAGE ON *.* FROM u']);
+  assert.deepEqual(await logOf('GRANT FIREWALL_ADMIN ON *.* TO u'), ["GRANT USAGE ON *.* TO 'u'@'%'"]);
+  assert.deepEqual(await logOf('REVOKE FIREWALL_ADMIN ON *.* FROM u'), ['REVOKE USAGE ON *.* FROM u']);
+  const hidden = 'USAGE /*!80400 , SET_ANY_DEFINER */ /*T! , SET_ANY_DEFINER */ ON *.*';
+  assert.deepEqual(await logOf('GRANT SET_ANY_DEFINER ON *.* TO u WITH GRANT OPTION'), [
+    `GRANT ${hidden} TO 'u'@'%' /*T! WITH GRANT OPTION */`,
+  ]);
+  assert.deepEqual(await logOf('REVOKE SET_ANY_DEFINER ON *.* FROM u'), [`REVOKE ${hidden} FROM u`]);
+  const [again = ''] = await logOf(`REVOKE ${hidden} FROM u`);
+  assert.match(
+    (await logOf(again)).join(),
+    /SET_ANY_DEFINER/,
+    'a replica logs a statement that its own replica can run',
+  );
 });
 
 test('values that a replica cannot compute follow as rows', async () => {

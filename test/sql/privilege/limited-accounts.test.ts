@@ -183,3 +183,33 @@ test('deciding which rows expire needs the DELETE privilege', async () => {
   await assert.rejects(alter("MODIFY at DATE AS ('2000-01-01') STORED"), refusal);
   for (const change of ['ADD note TEXT', "TTL_ENABLE = 'OFF'", 'REMOVE TTL']) await alter(change);
 });
+
+test('each privilege of MySQL 8.4 allows its statement', async () => {
+  const { name, connection } = await account('ALL ON own.*', 'CREATE USER ON *.*');
+  const other = await account();
+  for (const [privilege, sql, errno] of [
+    ['FLUSH_PRIVILEGES', 'FLUSH PRIVILEGES', 1227],
+    ['OPTIMIZE_LOCAL_TABLE', 'OPTIMIZE LOCAL TABLE d.t', 1142],
+    ['SET_ANY_DEFINER', `CREATE DEFINER = ${other.name} VIEW own.lent AS SELECT 1`, 1227],
+    ['ALLOW_NONEXISTENT_DEFINER', 'CREATE DEFINER = absent VIEW own.orphan AS SELECT 1', 1227],
+  ] as const) {
+    await assert.rejects(connection.query(sql), { errno });
+    await root.query(`GRANT ${privilege} ON *.* TO ${name}`);
+    assert.doesNotMatch(JSON.stringify((await connection.query(sql))[0]), /error/i);
+  }
+  await connection.query('CREATE USER absent');
+  await assert.rejects(connection.query('OPTIMIZE TABLE d.t'), { errno: 1142 });
+  await assert.rejects(connection.query(`GRANT FLUSH_PRIVILEGES ON *.* TO ${other.name}`), { errno: 1227 });
+});
+
+test('an administrator from MySQL 8.0 can grant the privileges of 8.4, and revoking one takes effect', async () => {
+  const old = await account();
+  await root.query(`GRANT RELOAD, SET_USER_ID, SYSTEM_USER, BINLOG_ADMIN ON *.* TO ${old.name} WITH GRANT OPTION`);
+  await (await server.connect({ user: old.name })).query(
+    `GRANT FLUSH_PRIVILEGES, SET_ANY_DEFINER, OPTIMIZE_LOCAL_TABLE, TRANSACTION_GTID_TAG ON *.* TO ${old.name}`,
+  );
+  const { name } = await account('ALL ON *.*');
+  await root.query(`REVOKE SUPER, SET_ANY_DEFINER ON *.* FROM ${name}`);
+  const connection = await server.connect({ user: name });
+  await assert.rejects(connection.query(`CREATE DEFINER = ${old.name} VIEW own.refused AS SELECT 1`), { errno: 1227 });
+});
