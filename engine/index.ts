@@ -71,7 +71,14 @@ export {
   tableRange,
 } from './encoding/table-keys.ts';
 export { indexRanges, keyUnder, recordRanges, storedIds, tableRanges } from './encoding/table-ranges.ts';
-export { instantOf, isSkipped, localTimeAt, timestampFromUtc, timestampToUtc } from './encoding/time-zone-shift.ts';
+export {
+  instantOf,
+  isSkipped,
+  localTimeAt,
+  secondOccurrence,
+  timestampFromUtc,
+  timestampToUtc,
+} from './encoding/time-zone-shift.ts';
 export { spatialErrors } from './errors/spatial-errors.ts';
 export { SqlError, type SqlWarning, StatementSuspended, type WarningLevel } from './errors/sql-error.ts';
 export { sqlErrors } from './errors/sql-errors.ts';

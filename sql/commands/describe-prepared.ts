@@ -20,7 +20,7 @@ export function describePrepared(
   const lookedUp = validationTarget(statement);
   if (statement.kind === 'call') findProcedure(session, statement.procedure);
   // The tables that a write reads in the past are known only when the time has been evaluated.
-  const readsPast = statement.kind !== 'query' && statement.kind !== 'explain' && namesTime(statement, source);
+  const readsPast = statement.kind !== 'query' && statement.kind !== 'explain' && namesTime(statement);
   if (lookedUp === undefined || readsPast) return { parameterTypes: types, columns: [] };
   const { version } = session.planner.schema();
   if (text.description?.schemaVersion === version) {

@@ -269,7 +269,8 @@ async function storeInSession(session: Session, definition: VariableDefinition, 
   if (name === 'character_set_results') state.resultCollationId = undefined;
   if (name === 'tidb_snapshot') {
     if (session.transaction.inTransaction) throw sqlErrors.invalidAsOf("as of timestamp can't be set in transaction.");
-    state.snapshotTs = await snapshotTimestamp(session, value);
+    const ts = await snapshotTimestamp(session, value);
+    state.snapshot = ts === undefined ? undefined : { origin: 'tidb_snapshot', ts };
   }
   state.variables.set(definition, value);
   alsoSet(session, name, value);

@@ -1,6 +1,7 @@
 /** Transaction control statements: BEGIN, COMMIT, ROLLBACK, savepoints and SET TRANSACTION. */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
+import { sqlErrors } from '../../engine/index.ts';
 import {
   type EndTransaction,
   type Expression,
@@ -63,9 +64,9 @@ function warnOfIgnoredSnapshot(session: Session): void {
 
 /** START TRANSACTION READ ONLY AS OF TIMESTAMP, in which all reads are stale reads at that time. */
 async function startInPast(session: Session, time: Expression, source: Buffer, answer: Answer): Promise<void> {
-  const asOf = await timestampOf(session, time, source);
+  const ts = await timestampOf(session, time, source);
   await commitAndUnlock(session);
-  await session.transaction.start({ readOnly: true, snapshot: false, asOf });
+  await session.transaction.start({ readOnly: true, snapshot: false, past: { origin: 'transaction', ts } });
   session.ok(answer);
 }
 
@@ -153,7 +154,9 @@ async function setTransaction(
   answer: Answer,
   source: Buffer,
 ): Promise<void> {
-  const asOf = statement.asOf === undefined ? undefined : await timestampOf(session, statement.asOf, source);
+  if (statement.asOf !== undefined && statement.scope !== undefined)
+    throw sqlErrors.invalidAsOf('it applies only to the next transaction; set tidb_snapshot for the whole session');
+  const ts = statement.asOf === undefined ? undefined : await timestampOf(session, statement.asOf, source);
   const isolation = statement.isolation?.replace(' ', '-').toUpperCase() as IsolationLevel | undefined;
   const readOnly = statement.access === undefined ? undefined : statement.access === 'read only';
   if (statement.scope === undefined) {
@@ -161,8 +164,9 @@ async function setTransaction(
     const characteristics = {
       ...(isolation === undefined ? {} : { isolation }),
       ...(readOnly === undefined ? {} : { readOnly }),
+      ...(ts === undefined ? {} : { past: { origin: 'transaction', ts } as const }),
     };
-    session.transaction.setNext(characteristics, asOf);
+    session.transaction.setNext(characteristics);
     session.ok(answer);
     return;
   }

@@ -22,7 +22,7 @@ import { hasByteFrom } from '../session/client-text.ts';
 import { MAX_REPLANS } from '../session/limits.ts';
 import type { PlanRunner } from '../session/plan-runner.ts';
 import type { Answer, Session } from '../session/session.ts';
-import { namesTime, pastTimestamp, shownTimestamp, sourceTimestamp } from '../session/stale-reads.ts';
+import { historicalReadOf, namesTime, sourceTimestamp } from '../session/stale-reads.ts';
 import { isIgnore, isLong, statementKindOf } from '../session/statement-kinds.ts';
 import type { ReplayedRows } from '../statement/event-decoder.ts';
 import { type ExecutablePlan, SchemaMoved } from '../statement/statement-context.ts';
@@ -114,7 +114,7 @@ export class PlannedStatements {
     const { tracer } = this.#session.env;
     const { statement, memoryBytes } =
       tracer === undefined ? parsed() : (tracer.span('parse', {}, parsed) as MeasuredStatement);
-    if (traitsOf(statement).runsAs === 'command' || hasInto(statement) || namesTime(statement, text)) {
+    if (traitsOf(statement).runsAs === 'command' || hasInto(statement) || namesTime(statement)) {
       return runParsed(text, answer.writer);
     }
     const { hash } = normalizer;
@@ -143,7 +143,7 @@ export class PlannedStatements {
   }
 
   runStatement(statement: Statement, source: Buffer, answer: Answer): ValueOrPromise<void> {
-    if (this.#readsPast() || namesTime(statement, source)) return this.#runInPast(statement, source, [], answer);
+    if (this.#readsPast() || namesTime(statement)) return this.#runInPast(statement, source, [], answer);
     const behind = this.#session.transaction.behindSchema;
     const { plans } = this.#session;
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => this.#runStatementPlan(ready, [], statement, answer);
@@ -162,7 +162,7 @@ export class PlannedStatements {
     answer: Answer,
   ): ValueOrPromise<void> {
     // Only plans that read current data are cached.
-    if (this.#readsPast() || (prepared.plan === undefined && namesTime(prepared.statement, prepared.source))) {
+    if (this.#readsPast() || (prepared.plan === undefined && namesTime(prepared.statement))) {
       return this.#runInPast(prepared.statement, prepared.source, parameters, answer);
     }
     const done = this.#runPreparedPlan(prepared, parameters, answer);
@@ -247,10 +247,8 @@ export class PlannedStatements {
 
   /** Returns whether the session's settings or transaction make statements use stale reads. */
   #readsPast(): boolean {
-    const { state } = this.#session;
-    return (
-      state.snapshotTs !== undefined || state.readStalenessSeconds !== 0 || this.#session.transaction.asOf !== undefined
-    );
+    const { state, transaction } = this.#session;
+    return transaction.past !== undefined || (state.readStalenessSeconds !== 0 && transaction.isAutocommit);
   }
 
   /** Like `runStatement`, for a stale read at the time that the statement or the session specifies. */
@@ -262,28 +260,26 @@ export class PlannedStatements {
   ): Promise<void> {
     const sourceTs = await sourceTimestamp(this.#session, statement, source, parameters);
     if (sourceTs !== undefined) return this.#writeFromPast(statement, source, parameters, answer, sourceTs);
-    const ts = await pastTimestamp(this.#session, statement, source, parameters);
-    const types = parameters.map(({ type }) => type);
-    const request = this.#session.plans.request(types);
-    const { planner } = this.#session;
-    const schema = ts === undefined ? undefined : await planner.catalog.snapshotAt(ts);
-    const plan = await this.#session.plans.made(request, () =>
-      schema === undefined
-        ? planner.plan(statement, source, request)
-        : planner.planAt(statement, source, request, schema),
-    );
-    if (ts !== undefined && plan.isWrite) throw sqlErrors.cantExecuteInReadOnlyTransaction();
+    const past = await historicalReadOf(this.#session, statement, source, parameters);
+    const { planner, plans, statements, transaction } = this.#session;
+    const request = plans.request(parameters.map(({ type }) => type));
     const values = parameters.map(({ value }) => value);
-    // With tidb_read_staleness alone, information_schema keeps describing the present, as SHOW does.
-    const isChosen = ts === shownTimestamp(this.#session) || namesTime(statement, source);
-    const { statements } = this.#session;
-    const described = statements.described ?? (isChosen ? schema : undefined);
-    this.#session.transaction.readNextAt(ts);
-    try {
-      await statements.describing(described, () => this.#runStatementPlan(plan, values, statement, answer));
-    } finally {
-      this.#session.transaction.readNextAt(undefined);
+    const run = (plan: ExecutablePlan): ValueOrPromise<void> => this.#runStatementPlan(plan, values, statement, answer);
+    if (past === undefined) {
+      const done = Promise.resolve(
+        chain(
+          plans.made(request, () => planner.plan(statement, source, request)),
+          run,
+        ),
+      );
+      return this.#orAgain(done, () => this.#runInPast(statement, source, parameters, answer));
     }
+    const schema = await planner.catalog.snapshotAt(past.ts);
+    const plan = await plans.made(request, () => planner.planAt(statement, source, request, schema));
+    if (plan.isWrite) throw sqlErrors.cantExecuteInReadOnlyTransaction();
+    // With tidb_read_staleness, information_schema keeps describing the present, as SHOW does.
+    const described = statements.described ?? (past.origin === 'tidb_read_staleness' ? undefined : schema);
+    await transaction.readingAt(past, () => statements.describing(described, () => run(plan)));
   }
 
   /** Runs a write that reads some tables as they were at `ts`. Garbage collection keeps that time until it ends. */

@@ -30,7 +30,7 @@ import { CapturingWriter } from '../session/capture.ts';
 import { textOptions } from '../session/client-text.ts';
 import type { StatementRunner } from '../session/runners.ts';
 import type { Answer, Session } from '../session/session.ts';
-import { shownTimestamp } from '../session/stale-reads.ts';
+import { checkAllowedInPast } from '../session/stale-reads.ts';
 import { isLong } from '../session/statement-kinds.ts';
 import type { ReplayedRows } from '../statement/event-decoder.ts';
 import { type StatementTraits, traitsOf } from '../statement/traits.ts';
@@ -47,6 +47,13 @@ interface StartedStatement {
   readonly done: ValueOrPromise<void>;
   /** The offset of the next statement in the text. */
   readonly next: number;
+}
+
+/** Returns whether a command describes or reads tables, so that a historical transaction applies to it. */
+function readsSchema(statement: Statement): boolean {
+  if (statement.kind === 'admin')
+    return statement.action.kind === 'check-table' || statement.action.kind === 'checksum-table';
+  return statement.kind === 'show' || statement.kind === 'describe-table' || statement.kind === 'table-maintenance';
 }
 
 export class StatementDispatcher implements StatementRunner {
@@ -140,13 +147,12 @@ export class StatementDispatcher implements StatementRunner {
         this.authorize(statement);
         return runCommand(session, statement, source, answer);
       };
-      const isShow = (statement.kind === 'show' || statement.kind === 'describe-table') && !traits.keepsDiagnostics;
-      const ts = isShow ? shownTimestamp(session) : undefined;
+      const ts = readsSchema(statement) && !traits.keepsDiagnostics ? session.transaction.past?.ts : undefined;
       return ts === undefined ? run() : this.#withSchemaAt(ts, run);
     });
   }
 
-  /** Runs SHOW, and its privilege check, with names that refer to the schema at `ts`. */
+  /** Runs a command, and its privilege check, with names that refer to the schema at `ts`. */
   async #withSchemaAt(ts: Ts, run: () => ValueOrPromise<void>): Promise<void> {
     const { plans } = this.#session;
     const current = plans.planner;
@@ -181,6 +187,7 @@ export class StatementDispatcher implements StatementRunner {
     const { access, locks, server, state, transaction, xa } = this.#session;
     if (!locks.isEmpty) locks.check(statement, traits);
     xa.check(statement, traits);
+    if (transaction.past !== undefined) checkAllowedInPast(this.#session, statement, traits);
     const error = traits.refusedOnReadOnlyServer ? readOnlyServerError(server.globals, access) : undefined;
     if (error !== undefined) throw error;
     if (!traits.refusedInReadOnlyTransaction) return traits.commitsImplicitly ? transaction.commit() : undefined;

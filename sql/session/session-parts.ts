@@ -80,6 +80,7 @@ export function openTransactionControl(session: Session): TransactionControl {
       isolation: state.variables.getByName('transaction_isolation') as IsolationLevel,
       readOnly: state.variables.getByName('transaction_read_only') === 1,
     }),
+    snapshot: () => state.snapshot,
     serverError: () => readOnlyServerError(server.globals, session.access),
     lockWaitTimeoutMs: () => state.number('innodb_lock_wait_timeout') * 1000,
     allKnowRangeLocks: () => server.sharedPlanner.catalog.allKnowRangeLocks,

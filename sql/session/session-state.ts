@@ -6,7 +6,6 @@
  * variables, because `refresh` is called after every change.
  */
 
-import type { Ts } from '../../base/index.ts';
 import { detachString } from '../../base/index.ts';
 import {
   type Collation,
@@ -42,6 +41,7 @@ import type { SessionVariables } from '../variables/variable-store.ts';
 import { changeNotesOf } from './binlog-metadata.ts';
 import { type ClientCharsets, clientCharsets } from './client-text.ts';
 import { MAX_USER_VARIABLES } from './limits.ts';
+import type { HistoricalRead } from './transaction-control.ts';
 import { LongVariables } from './user-variable-memory.ts';
 
 /** The server-wide objects that a session's state uses. */
@@ -86,7 +86,7 @@ export class SessionState {
   /** The collation id from the handshake, until character_set_results is set. */
   resultCollationId: number | undefined;
   /** `tidb_snapshot`: queries read as of this timestamp, and nothing is written. */
-  snapshotTs: Ts | undefined;
+  snapshot: HistoricalRead | undefined;
   /** `tidb_read_staleness`: queries outside a transaction read this many seconds in the past. It is 0 or negative. */
   readStalenessSeconds = 0;
   /** `sql_select_limit`: the maximum number of rows for a query without LIMIT. */
@@ -153,7 +153,7 @@ export class SessionState {
     this.reads = readOptions(this.variables.getByName('tidb_replica_read') as string);
     this.changeNotes = changeNotesOf(this.variables, this.#plans.kinds, this.clientCollation);
     this.logsTexts = this.variables.getByName('binlog_rows_query_log_events') === 1;
-    if (this.variables.getByName('tidb_snapshot') === '') this.snapshotTs = undefined;
+    if (this.variables.getByName('tidb_snapshot') === '') this.snapshot = undefined;
     this.#planSettings = undefined;
   }
 

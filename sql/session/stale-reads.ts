@@ -1,28 +1,27 @@
 /**
  * Stale reads, with TiDB's syntax: SELECT … AS OF TIMESTAMP, START and SET TRANSACTION READ ONLY AS OF TIMESTAMP,
- * `tidb_snapshot` and `tidb_read_staleness`. Each chooses one timestamp per statement, at which both data and schema
- * are read. A write that has AS OF clauses reads only the tables with such a clause at that timestamp.
+ * `tidb_snapshot` and `tidb_read_staleness`. Each makes the transaction historical: see `TransactionControl.past`.
+ * A write that has AS OF clauses reads only the tables with such a clause at that timestamp.
  */
 
 import { composeTs, MAX_TS, type Ts } from '../../base/index.ts';
-import { type Datum, sqlErrors } from '../../engine/index.ts';
+import { DateTime, type Datum, instantOf, secondOccurrence, sqlErrors, type TypedValue } from '../../engine/index.ts';
 import type { Expression, Statement } from '../../parser/index.ts';
 import { oldestRecoverable } from '../catalog/recycle-bin.ts';
 import type { BoundParameter } from '../server/session-port.ts';
+import type { StatementTraits } from '../statement/traits.ts';
 import { placeholdersOf } from './binlog-metadata.ts';
 import type { Session } from './session.ts';
+import type { HistoricalRead } from './transaction-control.ts';
 
-/** Matching the text is cheaper than searching every AST. */
-const WORDS = /\bas\s+of\s+timestamp\b/i;
 const BOUNDED = /^tidb_bounded_staleness$/i;
+const OFFSET = /:\d\d(\.\d*)?[+-]\d\d:\d\d/;
 const MICROS_PER_MS = 1000;
 
 /** Returns whether the statement has an AS OF TIMESTAMP or TO TIMESTAMP clause. */
-export function namesTime(statement: Statement, source: Buffer): boolean {
+export function namesTime(statement: Statement): boolean {
   if (statement.kind === 'flashback-to-timestamp') return true;
-  const mayHaveClause = isQuery(statement) || copiesRows(statement);
-  if (!mayHaveClause || !WORDS.test(source.toString('latin1', statement.start, statement.end))) return false;
-  return isQuery(statement) || timesIn(statement).length > 0;
+  return (isQuery(statement) || copiesRows(statement)) && timesIn(statement).length > 0;
 }
 
 function isQuery({ kind }: Statement): boolean {
@@ -36,7 +35,7 @@ function copiesRows(statement: Statement): boolean {
 
 /**
  * Returns the timestamp of the past that a write reads, or undefined if the statement is no write or names none. Throws
- * like `pastTimestamp`.
+ * like `historicalReadOf`.
  */
 export async function sourceTimestamp(
   session: Session,
@@ -44,8 +43,7 @@ export async function sourceTimestamp(
   source: Buffer,
   parameters: readonly BoundParameter[],
 ): Promise<Ts | undefined> {
-  if (isQuery(statement) || !namesTime(statement, source)) return undefined;
-  if (session.state.snapshotTs !== undefined) throw sqlErrors.writeWithSnapshotSet();
+  if (isQuery(statement) || !namesTime(statement)) return undefined;
   if (statement.kind !== 'flashback-to-timestamp')
     return await commonTime(session, timesIn(statement), source, parameters);
   const { time, tables } = statement;
@@ -61,40 +59,47 @@ async function tsoOf({ server }: Session, digits: string): Promise<Ts> {
   return BigInt(digits) as Ts;
 }
 
-/** Returns the timestamp at which SHOW describes the schema, or undefined for the present. */
-export function shownTimestamp({ state, transaction }: Session): Ts | undefined {
-  return transaction.inTransaction ? transaction.asOf : state.snapshotTs;
+/** Throws 1105 or 1792 for a statement that a historical transaction cannot run, because it writes. */
+export function checkAllowedInPast(
+  { state, transaction }: Session,
+  statement: Statement,
+  traits: StatementTraits,
+): void {
+  if (statement.kind === 'backup' && state.snapshot !== undefined)
+    throw sqlErrors.invalidAsOf('backups and restores cannot run while tidb_snapshot is set');
+  const writes = traits.logged === 'rows' || traits.refusedInReadOnlyTransaction || traits.refusedOnReadOnlyServer;
+  if (!writes || traits.endsTransaction || isQuery(statement)) return;
+  if (state.snapshot !== undefined) throw sqlErrors.writeWithSnapshotSet();
+  if (!traits.commitsImplicitly) throw sqlErrors.cantExecuteInReadOnlyTransaction();
+  // The implicit commit ends the historical transaction, even one that has not read anything yet.
+  transaction.forgetNext();
 }
 
 /**
- * Returns the timestamp at which the statement reads, or undefined for current data. Throws error 8135 if AS OF is not
- * allowed or has conflicting times, 9006 for a future time, and 1105 for a write while `tidb_snapshot` is set.
+ * Returns the time at which the statement reads, or undefined for current data. Throws error 8135 if AS OF is not
+ * allowed or has conflicting times, and 9006 for a future time.
  */
-export async function pastTimestamp(
+export async function historicalReadOf(
   session: Session,
   statement: Statement,
   source: Buffer,
   parameters: readonly BoundParameter[],
-): Promise<Ts | undefined> {
-  const { transaction, state } = session;
-  const times = namesTime(statement, source) ? timesIn(statement) : [];
-  if (transaction.inTransaction) {
-    if (times.length > 0) throw sqlErrors.invalidAsOf("as of timestamp can't be set in transaction.");
-    return transaction.asOf;
+): Promise<HistoricalRead | undefined> {
+  const { transaction, state, locks } = session;
+  const { past } = transaction;
+  if (!isQuery(statement)) return past;
+  const times = timesIn(statement);
+  if (times.length > 0) {
+    if (transaction.inTransaction) throw sqlErrors.invalidAsOf("as of timestamp can't be set in transaction.");
+    if (past?.origin === 'transaction')
+      throw sqlErrors.invalidAsOf("can't use select as of while already set transaction as of");
+    return { origin: 'clause', ts: await commonTime(session, times, source, parameters) };
   }
-  if (transaction.asOf !== undefined && isQuery(statement)) {
-    if (times.length > 0) throw sqlErrors.invalidAsOf("can't use select as of while already set transaction as of");
-    return transaction.asOf;
-  }
-  if (times.length > 0) return await commonTime(session, times, source, parameters);
-  if (!isQuery(statement)) {
-    if (state.snapshotTs !== undefined) throw sqlErrors.writeWithSnapshotSet();
-    return undefined;
-  }
-  if (state.snapshotTs !== undefined) return state.snapshotTs;
-  if (state.readStalenessSeconds === 0) return undefined;
+  // A query in a trigger or function belongs to the transaction of the statement that invoked it.
+  const isOwnTransaction = transaction.isAutocommit && locks.innerDepth === 0;
+  if (past !== undefined || state.readStalenessSeconds === 0 || !isOwnTransaction) return past;
   const nowMs = session.env.clock.nowMs() + session.server.clockHistory.skew.largeSkewMs;
-  return composeTs(nowMs + state.readStalenessSeconds * 1000, 0);
+  return { origin: 'tidb_read_staleness', ts: composeTs(nowMs + state.readStalenessSeconds * 1000, 0) };
 }
 
 async function commonTime(
@@ -179,20 +184,39 @@ function timeOfExpression(
 
 /** Evaluates a wall clock time in the session's time zone, and converts it to a timestamp. */
 async function timeOf(session: Session, text: string): Promise<Ts> {
-  const { value } = await session.statements.evaluate(
-    `CAST(UNIX_TIMESTAMP(CAST((${text}) AS DATETIME(6))) * 1000000 AS SIGNED)`,
-  );
-  if (value === null) throw sqlErrors.invalidAsOf('as of timestamp cannot be NULL');
-  return session.server.clockHistory.timestampAt(Math.floor(Number(value) / MICROS_PER_MS));
+  const given = await session.statements.evaluate(`(${text})`);
+  const local = given.value instanceof DateTime ? given.value : await toDateTime(session, given);
+  if (local === null) throw sqlErrors.invalidAsOf('as of timestamp cannot be NULL');
+  const isInstant = given.type.name === 'timestamp' || OFFSET.test(`${text} ${given.value}`);
+  const micros = local.hasZeroPart
+    ? 0
+    : instantOf(isInstant ? local : latestOccurrence(session, local), session.state.timeZone);
+  return session.server.clockHistory.timestampAt(Math.floor(Math.max(0, micros) / MICROS_PER_MS));
 }
 
-/** The AS OF expressions of all tables, those of subqueries included. */
-function timesIn(node: unknown): Expression[] {
-  if (Array.isArray(node)) return node.flatMap(timesIn);
-  if (node === null || typeof node !== 'object' || node instanceof Uint8Array) return [];
-  const own =
-    'kind' in node && node.kind === 'table' && 'asOf' in node && node.asOf !== undefined
-      ? [node.asOf as Expression]
-      : [];
-  return [...own, ...Object.values(node).flatMap(timesIn)];
+async function toDateTime({ statements }: Session, given: TypedValue): Promise<DateTime | null> {
+  statements.unbound = [given, ...statements.unbound];
+  return (await statements.evaluate('CAST(? AS DATETIME(6))')).value as DateTime | null;
+}
+
+/** Chooses the later occurrence of a repeated local time, so that `NOW() - INTERVAL 1 MINUTE` is not an hour too early. */
+function latestOccurrence({ env, state }: Session, local: DateTime): DateTime {
+  const second = local.repeatSeconds === 0 ? secondOccurrence(local, state.timeZone) : undefined;
+  if (second === undefined || instantOf(second, state.timeZone) > env.clock.nowMicros()) return local;
+  const message = `The local time ${local} occurred twice, and the later one is used. Add a UTC offset to choose`;
+  state.warn({ level: 'Warning', errno: 1105, message });
+  return second;
+}
+
+/** Returns the AS OF expressions of all tables, including those of subqueries. */
+function timesIn(statement: Statement): Expression[] {
+  const times: Expression[] = [];
+  const pending: unknown[] = [statement];
+  while (pending.length > 0) {
+    const node = pending.pop();
+    if (typeof node !== 'object' || node === null || ArrayBuffer.isView(node)) continue;
+    if ('asOf' in node && node.asOf !== undefined) times.push(node.asOf as Expression);
+    for (const child of Object.values(node)) if (typeof child === 'object') pending.push(child);
+  }
+  return times;
 }

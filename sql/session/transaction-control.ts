@@ -18,6 +18,7 @@ import {
   type Tracer,
   type Ts,
   type ValueOrPromise,
+  withFinally,
   yieldNow,
 } from '../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../engine/index.ts';
@@ -47,6 +48,15 @@ export type IsolationLevel = 'READ-UNCOMMITTED' | 'READ-COMMITTED' | 'REPEATABLE
 export interface TransactionCharacteristics {
   readonly isolation: IsolationLevel;
   readonly readOnly: boolean;
+  /** Set by AS OF in START TRANSACTION or SET TRANSACTION. */
+  readonly past?: HistoricalRead | undefined;
+}
+
+/** The time at which a historical transaction reads both rows and schema. Such a transaction cannot write. */
+export interface HistoricalRead {
+  /** What chose the time. The last two last for one statement, including the functions that it calls. */
+  readonly origin: 'transaction' | 'tidb_snapshot' | 'clause' | 'tidb_read_staleness';
+  readonly ts: Ts;
 }
 
 /** The settings and services that the transaction gets from its session. */
@@ -56,6 +66,8 @@ export interface TransactionSettings {
   autocommit(): boolean;
   /** transaction_isolation and transaction_read_only. */
   defaults(): TransactionCharacteristics;
+  /** tidb_snapshot, which cannot change during a transaction. */
+  snapshot(): HistoricalRead | undefined;
   /** Returns the error for writes if the server is read-only and the account is not exempt. */
   serverError(): SqlError | undefined;
   lockWaitTimeoutMs(): number;
@@ -127,12 +139,8 @@ export class TransactionControl implements StatementTransaction {
   #touched = false;
   /** The state of the current statement. */
   #statement = new StatementScope();
-  /** The timestamp at which the next statement reads. */
-  #nextStatementTs: Ts | undefined;
-  /** The timestamp of START TRANSACTION READ ONLY AS OF, at which every statement reads. */
-  #asOf: Ts | undefined;
-  /** The timestamp of SET TRANSACTION READ ONLY AS OF, for the next transaction. */
-  #nextAsOf: Ts | undefined;
+  /** The time that the running statement has chosen for itself. */
+  #statementPast: HistoricalRead | undefined;
 
   constructor(storage: Storage, settings: TransactionSettings) {
     this.#storage = storage;
@@ -182,9 +190,9 @@ export class TransactionControl implements StatementTransaction {
     return this.#statement.attempt;
   }
 
-  /** The explicit AS OF timestamp of the open or next transaction. */
-  get asOf(): Ts | undefined {
-    return this.#asOf ?? this.#nextAsOf;
+  /** The time at which the open or next transaction reads, or undefined for the present. Every read follows it. */
+  get past(): HistoricalRead | undefined {
+    return this.#statementPast ?? (this.#characteristics ?? this.#next)?.past ?? this.#settings.snapshot();
   }
 
   /** The open transaction, if its view predates the latest schema. Its consistent reads then need their own plans. */
@@ -202,7 +210,7 @@ export class TransactionControl implements StatementTransaction {
   }
 
   get viewTs(): Ts | undefined {
-    return this.#view === undefined ? undefined : (this.#viewTs ?? this.#transaction?.startTs);
+    return this.#view === undefined ? this.past?.ts : (this.#viewTs ?? this.#transaction?.startTs);
   }
 
   get isCommitting(): boolean {
@@ -224,7 +232,7 @@ export class TransactionControl implements StatementTransaction {
   }
 
   get isReadOnly(): boolean {
-    return this.#current().readOnly;
+    return this.#current().readOnly || this.past !== undefined;
   }
 
   get lockWaitTimeoutMs(): number {
@@ -275,7 +283,7 @@ export class TransactionControl implements StatementTransaction {
     this.#statement.forUpdateTs = undefined;
     this.#statement.attempt = 1;
     this.#statement.hasWaited = false;
-    this.#statement.ts = this.#nextStatementTs;
+    this.#statement.ts = this.past?.ts;
     this.#statement.checkpoint = this.#transaction?.checkpoint(
       this.#statement.outer === undefined && this.#savepoints.length === 0,
     );
@@ -309,9 +317,13 @@ export class TransactionControl implements StatementTransaction {
     this.#statement.schemaVersion = this.#settings.schema().version;
   }
 
-  /** Makes the next statement read at `ts`. Passing undefined cancels that. */
-  readNextAt(ts: Ts | undefined): void {
-    this.#nextStatementTs = ts;
+  /** Runs one statement as a historical transaction. */
+  readingAt(past: HistoricalRead, run: () => ValueOrPromise<void>): ValueOrPromise<void> {
+    const outer = this.#statementPast;
+    this.#statementPast = past;
+    return withFinally(run, () => {
+      this.#statementPast = outer;
+    });
   }
 
   consistentReader(): ValueOrPromise<Reader> {
@@ -437,7 +449,7 @@ export class TransactionControl implements StatementTransaction {
     if (this.#settings.heldLocks.keepsOthersFromWriting) throw sqlErrors.cantUpdateWithReadLock();
     const error = this.#settings.serverError();
     if (error !== undefined) throw error;
-    if (this.#current().readOnly) throw sqlErrors.cantExecuteInReadOnlyTransaction();
+    if (this.isReadOnly) throw sqlErrors.cantExecuteInReadOnlyTransaction();
   }
 
   writable(): ValueOrPromise<Transaction> {
@@ -495,7 +507,6 @@ export class TransactionControl implements StatementTransaction {
 
   #commitStatement(): ValueOrPromise<void> {
     this.#next = undefined;
-    if (this.#statement.ts !== undefined) this.#nextAsOf = undefined;
     if (this.#transaction === undefined) return this.#forget();
     // Locks of a statement without writes protect nothing after it, so whether they were lost does not matter.
     return this.#transaction.isDirty ? this.commit() : this.rollback();
@@ -531,19 +542,18 @@ export class TransactionControl implements StatementTransaction {
   start(options: {
     readonly readOnly?: boolean | undefined;
     readonly snapshot: boolean;
-    readonly asOf?: Ts | undefined;
+    readonly past?: HistoricalRead | undefined;
   }): ValueOrPromise<void> {
     this.#explicit = true;
-    this.#asOf = options.asOf ?? this.#nextAsOf;
-    this.#nextAsOf = undefined;
-    const readOnly = this.#asOf === undefined ? options.readOnly : true;
+    const { readOnly, past } = options;
     this.#characteristics = {
       ...this.#settings.defaults(),
       ...this.#next,
       ...(readOnly === undefined ? {} : { readOnly }),
+      ...(past === undefined ? {} : { past }),
     };
     this.#next = undefined;
-    if (options.snapshot && this.#asOf === undefined && this.#characteristics.isolation === 'REPEATABLE-READ')
+    if (options.snapshot && this.past === undefined && this.#characteristics.isolation === 'REPEATABLE-READ')
       return chain(this.#openView(), () => this.#pinExactly());
   }
 
@@ -556,9 +566,8 @@ export class TransactionControl implements StatementTransaction {
   }
 
   /** SET TRANSACTION without a scope, which applies to the next transaction. Throws error 1568 inside a transaction. */
-  setNext(next: Partial<TransactionCharacteristics>, asOf?: Ts): void {
+  setNext(next: Partial<TransactionCharacteristics>): void {
     if (this.inTransaction) throw sqlErrors.cantChangeTxCharacteristics();
-    this.#nextAsOf = asOf;
     this.#next = { ...this.#next, ...next };
     this.#characteristics = undefined;
   }
@@ -664,7 +673,6 @@ export class TransactionControl implements StatementTransaction {
   /** Discards the settings of SET TRANSACTION. COMMIT and ROLLBACK do this even if no transaction was started. */
   forgetNext(): void {
     this.#next = undefined;
-    this.#nextAsOf = undefined;
   }
 
   /** Begins the next transaction like the one that just ended (AND CHAIN). */
@@ -689,7 +697,6 @@ export class TransactionControl implements StatementTransaction {
     this.#statement.leaveReader();
     this.#statement.forUpdateTs = undefined;
     this.#characteristics = undefined;
-    this.#asOf = undefined;
     this.#explicit = false;
     this.#touched = false;
     this.#temporaryChanges = undefined;
@@ -774,11 +781,11 @@ export class TransactionControl implements StatementTransaction {
 
   /** Rolls the storage transaction back, while the session's transaction stays open. */
   #startOver(): ValueOrPromise<void> {
-    const kept = [this.#explicit, this.#characteristics, this.#asOf, this.#savepoints, this.inTransaction] as const;
+    const kept = [this.#explicit, this.#characteristics, this.#savepoints, this.inTransaction] as const;
     const temporaryChanges = this.#temporaryChanges;
     const ended = this.rollback();
     this.#temporaryChanges = temporaryChanges;
-    [this.#explicit, this.#characteristics, this.#asOf, this.#savepoints, this.#touched] = kept;
+    [this.#explicit, this.#characteristics, this.#savepoints, this.#touched] = kept;
     return ended;
   }
 

@@ -5,6 +5,7 @@ import { after, before, beforeEach, test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
 import { rowsOf, type SqlServer } from '../session/sql-server.ts';
 import { startStoreServer } from '../support/store-server.ts';
+import { openClockedServer } from './clocked-server.ts';
 
 let server: SqlServer;
 let connection: Connection;
@@ -176,4 +177,72 @@ test('what is no time, or none of the past, is refused', async () => {
     "invalid as of timestamp: as of timestamp can't be set in transaction.",
   );
   await connection.query('ROLLBACK');
+});
+
+for (const start of ['BEGIN', 'START TRANSACTION WITH CONSISTENT SNAPSHOT', 'SET autocommit = 0', "XA START 'x'"]) {
+  test(`tidb_snapshot applies to every statement after ${start}`, async () => {
+    const session = await server.connect({ database: 'past' });
+    await session.query(`SET tidb_snapshot = '${early}'`);
+    await session.query(start);
+    for (const where of ['', 'WHERE id = 1'])
+      assert.deepEqual(await rowsOf(session, `SELECT v FROM ${table} ${where}`), [{ v: 10 }]);
+    await assert.rejects(session.query(`DELETE FROM ${table}`), { errno: 1105 });
+    await assert.rejects(session.query(`SELECT v FROM ${table} FOR UPDATE`), { errno: 1792 });
+    await session.end();
+  });
+}
+
+test('commands read at tidb_snapshot, and those that write are refused', async () => {
+  const checksums = async () => [
+    await rowsOf(connection, `CHECKSUM TABLE ${table}`),
+    await rowsOf(connection, `ADMIN CHECKSUM TABLE ${table}`),
+  ];
+  const [expected, time] = [await checksums(), await now()];
+  await untilAfter(time);
+  await connection.query(`TRUNCATE ${table}`);
+  await connection.query(`SET tidb_snapshot = '${time}'`);
+  assert.deepEqual(await checksums(), expected);
+  for (const write of [`IMPORT INTO ${table} FROM STREAM`, 'CREATE USER late', `OPTIMIZE TABLE ${table}`])
+    await fails(write, 1105, /tidb_snapshot/);
+  await connection.query("SET tidb_snapshot = ''");
+});
+
+test('AS OF applies despite comments, to called functions, and to a chained transaction', async () => {
+  assert.deepEqual(await values(`SELECT v FROM ${table} AS /* a */ OF -- b\n TIMESTAMP '${early}'`), [10]);
+  await connection.query(`START TRANSACTION READ ONLY AS OF TIMESTAMP '${early}'`);
+  await connection.query('COMMIT AND CHAIN');
+  assert.deepEqual(await values(`SELECT v FROM ${table}`), [10]);
+  await connection.query('COMMIT');
+  await fails(`SET SESSION TRANSACTION READ ONLY AS OF TIMESTAMP '${early}'`, 8135, /next transaction/);
+
+  await connection.query(`CREATE FUNCTION total() RETURNS INT READS SQL DATA RETURN (SELECT SUM(v) FROM ${table})`);
+  const time = await now();
+  await untilAfter(time);
+  await connection.query(`TRUNCATE ${table}`);
+  assert.deepEqual(await values(`SELECT total() AS v FROM ${table} AS OF TIMESTAMP '${time}'`), [31, 31]);
+});
+
+test('tidb_read_staleness does not apply to the queries of a trigger', async () => {
+  await connection.query('CREATE TABLE counted (v INT)');
+  await connection.query(
+    `CREATE TRIGGER counts BEFORE INSERT ON counted FOR EACH ROW SET NEW.v = (SELECT COUNT(*) FROM ${table})`,
+  );
+  await connection.query('SET tidb_read_staleness = -3600');
+  await connection.query('INSERT INTO counted VALUES (0)');
+  await connection.query('SET tidb_read_staleness = 0');
+  assert.deepEqual(await values('SELECT v FROM counted'), [2]);
+});
+
+test('a local time that has occurred twice means the later instant, unless it has an offset', async (t) => {
+  const { run, pass, check } = await openClockedServer(t);
+  await pass(Date.UTC(2026, 9, 25, 0, 10) - Date.UTC(2026, 0, 1));
+  await run("SET GLOBAL tidb_gc_life_time = '24h'; SET time_zone = 'Europe/Berlin'");
+  await run('CREATE DATABASE autumn; CREATE TABLE autumn.t (v INT); INSERT INTO autumn.t VALUES (1)');
+  await pass(3_600_000);
+  await run('UPDATE autumn.t SET v = 2');
+  await pass(600_000);
+  await check('SELECT v FROM autumn.t AS OF TIMESTAMP NOW() - INTERVAL 5 MINUTE', '2');
+  await check('SELECT @@warning_count', '1');
+  await check("SELECT v FROM autumn.t AS OF TIMESTAMP '2026-10-25 02:15:00+02:00'", '1');
+  await check("SELECT v FROM autumn.t AS OF TIMESTAMP '2026-10-25 02:45:00'", '1');
 });

@@ -23,6 +23,7 @@ class Settings {
   current: TransactionCharacteristics = { isolation: 'REPEATABLE-READ', readOnly: false };
   autocommit = (): boolean => this.isAutocommit;
   defaults = (): TransactionCharacteristics => this.current;
+  snapshot = (): undefined => undefined;
   lockWaitTimeoutMs = (): number => 0;
   allKnowRangeLocks = (): boolean => true;
   readonly serverLocks = new ServerLocks(realEnv);
