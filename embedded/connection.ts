@@ -144,7 +144,7 @@ export class Connection extends Statements implements Session {
   }
 
   async #prepare(text: string): Promise<Prepared> {
-    const { statementId, parameterTypes } = await this.#session.prepare(Buffer.from(text));
+    const { statementId, parameterTypes } = await this.#session.prepare(Buffer.from(text), { followsSession: true });
     const prepared = { id: statementId, parameterCount: parameterTypes.length };
     this.#prepared.set(text, prepared);
     return prepared;

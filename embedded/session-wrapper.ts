@@ -68,9 +68,9 @@ function wrapSession(session: SqlSession, lose: () => void, faults: Faults): Sql
       () => sql.toString(),
       () => query(sql, writer, options),
     );
-  session.prepare = (sql) => {
+  session.prepare = (sql, options) => {
     const text = sql.toString();
-    const info = prepare(sql);
+    const info = prepare(sql, options);
     const remember = (known: Awaited<typeof info>) => {
       texts.set(known.statementId, text);
       return known;

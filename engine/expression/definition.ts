@@ -29,6 +29,8 @@ export interface ResolveOptions {
   readonly groupConcatMaxLength?: number;
   /** True if the expression is only evaluated in a time zone whose offset never changes. */
   readonly hasFixedTimeZone?: boolean;
+  /** The locale of DAYNAME and MONTHNAME, if it is not the lc_time_names of the execution. */
+  readonly timeLocale?: string | undefined;
   /** The default database, for the message "FUNCTION db.f does not exist". */
   readonly database: string | null;
 }

@@ -43,6 +43,8 @@ export interface PlanEnvironment {
   readonly currentDatabase: string | null;
   readonly sqlMode: SqlMode;
   readonly collationConnection: Collation;
+  /** See `PlanSettings`. */
+  readonly prepared?: Pick<ResolveOptions, 'timeLocale' | 'divPrecisionIncrement'> | undefined;
   /** Returns a system variable. Used for variables that affect types, and to infer the type of `@@x`. */
   variable(scope: 'session' | 'global' | undefined, name: string): TypedValue;
   userVariable(name: string): TypedValue;
@@ -177,6 +179,7 @@ export class BindContext {
       divPrecisionIncrement: Number(environment.variable('session', 'div_precision_increment').value ?? 4),
       groupConcatMaxLength: Number(environment.variable('session', 'group_concat_max_len').value ?? 1024),
       hasFixedTimeZone: environment.isForAllSessions !== true && sessionTimeZone(environment).isFixed,
+      ...(environment.isForAllSessions !== true && environment.prepared),
       database: environment.currentDatabase,
     };
   }

@@ -13,6 +13,7 @@ import type {
   BoundParameter,
   DumpCommand,
   PreparedStatementInfo,
+  PrepareOptions,
   ReplicaRegistration,
   ResultWriter,
   SessionStateChange,
@@ -63,9 +64,9 @@ export class ClientSession implements SqlSession {
     });
   }
 
-  prepare(sql: Buffer): ValueOrPromise<PreparedStatementInfo> {
+  prepare(sql: Buffer, options?: PrepareOptions): ValueOrPromise<PreparedStatementInfo> {
     const text = this.#toUtf8(sql);
-    return this.#command('Prepare', text, () => this.#dispatcher.prepare(Buffer.from(text)));
+    return this.#command('Prepare', text, () => this.#dispatcher.prepare(Buffer.from(text), options));
   }
 
   execute(id: number, parameters: readonly BoundParameter[], writer: ResultWriter): ValueOrPromise<void> {

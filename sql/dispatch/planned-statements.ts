@@ -13,7 +13,7 @@ import { hasInto, selectInto } from '../commands/select-into.ts';
 import type { LoadBatch } from '../dml/load-rows.ts';
 import type { ReplaySettings } from '../dml/replay-plan.ts';
 import { type LiteralValues, literalValues } from '../plan-cache/plan-cache.ts';
-import type { PlanRequest } from '../plan-cache/plan-settings.ts';
+import type { PlanRequest, PlanSettings } from '../plan-cache/plan-settings.ts';
 import { knownPlan, withPlan } from '../plan-cache/prepared-plans.ts';
 import type { PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import type { BoundParameter, ResultWriter } from '../server/session-port.ts';
@@ -149,10 +149,10 @@ export class PlannedStatements {
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => this.#runStatementPlan(ready, [], statement, answer);
     const done =
       behind !== undefined
-        ? chain(plans.planBehind(statement, source, [], behind), run)
+        ? chain(plans.planBehind(statement, source, plans.request([]), behind), run)
         : this.#mayRest(statement)
           ? this.#planWithRests(statement, source, plans.request([]), run)
-          : chain(plans.plan(statement, source, []), run);
+          : chain(plans.plan(statement, source, plans.request([])), run);
     return isPromise(done) ? this.#orAgain(done, () => this.runStatement(statement, source, answer)) : done;
   }
 
@@ -163,7 +163,8 @@ export class PlannedStatements {
   ): ValueOrPromise<void> {
     // Only plans that read current data are cached.
     if (this.#readsPast() || (prepared.plan === undefined && namesTime(prepared.statement))) {
-      return this.#runInPast(prepared.statement, prepared.source, parameters, answer);
+      const settings = this.#session.state.planSettingsFor(prepared.settings);
+      return this.#runInPast(prepared.statement, prepared.source, parameters, answer, settings);
     }
     const done = this.#runPreparedPlan(prepared, parameters, answer);
     return isPromise(done) ? this.#orAgain(done, () => this.runPrepared(prepared, parameters, answer)) : done;
@@ -180,19 +181,19 @@ export class PlannedStatements {
     // Temporary tables can shadow table names, so a session that has any does not share plans.
     if (this.#session.plans.temporary !== undefined) prepared.stopSharing?.();
     const schemaVersion = this.#session.planner.schema().version;
-    const settings = this.#session.state.planSettings;
+    const settings = this.#session.state.planSettingsFor(prepared.settings);
     const execution = { schemaVersion, settings, parameters, values };
     const known = behind === undefined ? knownPlan(prepared.plan, execution) : undefined;
     if (known !== undefined) return this.#runStatementPlan(known, values, statement, answer, prepared.isStrict);
     const types = parameters.map(({ type }) => type);
-    const request = { ...this.#session.plans.request(types), parameterValues: values };
+    const request = { ...this.#session.plans.request(types, settings), parameterValues: values };
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
       if (behind === undefined && ready.cacheable && request.fitsKey())
         prepared.plan = withPlan(prepared.plan, { schemaVersion, settings, plan: ready, types });
       return this.#runStatementPlan(ready, values, statement, answer, prepared.isStrict);
     };
     const { plans, planner } = this.#session;
-    if (behind !== undefined) return chain(plans.planBehind(statement, source, types, behind), run);
+    if (behind !== undefined) return chain(plans.planBehind(statement, source, request, behind), run);
     if (this.#mayRest(statement)) return this.#planWithRests(statement, source, request, run);
     return chain(
       plans.made(request, () => planner.plan(statement, source, request)),
@@ -257,12 +258,16 @@ export class PlannedStatements {
     source: Buffer,
     parameters: readonly BoundParameter[],
     answer: Answer,
+    settings?: PlanSettings,
   ): Promise<void> {
     const sourceTs = await sourceTimestamp(this.#session, statement, source, parameters);
-    if (sourceTs !== undefined) return this.#writeFromPast(statement, source, parameters, answer, sourceTs);
+    if (sourceTs !== undefined) return this.#writeFromPast(statement, source, parameters, answer, sourceTs, settings);
     const past = await historicalReadOf(this.#session, statement, source, parameters);
     const { planner, plans, statements, transaction } = this.#session;
-    const request = plans.request(parameters.map(({ type }) => type));
+    const request = plans.request(
+      parameters.map(({ type }) => type),
+      settings,
+    );
     const values = parameters.map(({ value }) => value);
     const run = (plan: ExecutablePlan): ValueOrPromise<void> => this.#runStatementPlan(plan, values, statement, answer);
     if (past === undefined) {
@@ -272,7 +277,7 @@ export class PlannedStatements {
           run,
         ),
       );
-      return this.#orAgain(done, () => this.#runInPast(statement, source, parameters, answer));
+      return this.#orAgain(done, () => this.#runInPast(statement, source, parameters, answer, settings));
     }
     const schema = await planner.catalog.snapshotAt(past.ts);
     const plan = await plans.made(request, () => planner.planAt(statement, source, request, schema));
@@ -289,6 +294,7 @@ export class PlannedStatements {
     parameters: readonly BoundParameter[],
     answer: Answer,
     ts: Ts,
+    settings: PlanSettings | undefined,
   ): Promise<void> {
     const session = this.#session;
     const { catalog } = session.planner;
@@ -298,7 +304,13 @@ export class PlannedStatements {
     try {
       const past = new PastSchema(await catalog.snapshotAt(ts), reader);
       const run = async (): Promise<void> => {
-        const request = { ...session.plans.request(parameters.map(({ type }) => type)), past };
+        const request = {
+          ...session.plans.request(
+            parameters.map(({ type }) => type),
+            settings,
+          ),
+          past,
+        };
         const plan = await session.plans.made(request, () => session.planner.plan(statement, source, request));
         await this.#runStatementPlan(plan, values, statement, answer);
       };

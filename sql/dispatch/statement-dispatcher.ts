@@ -24,7 +24,7 @@ import { truncatesSummary } from '../commands/truncate-summary.ts';
 import type { LoadBatch } from '../dml/load-rows.ts';
 import type { ReplaySettings } from '../dml/replay-plan.ts';
 import { CachedPreparedStatement, type PreparedStatement } from '../plan-cache/prepared-statements.ts';
-import type { BoundParameter, PreparedStatementInfo, ResultWriter } from '../server/session-port.ts';
+import type { BoundParameter, PreparedStatementInfo, PrepareOptions, ResultWriter } from '../server/session-port.ts';
 import { textWithValues, trimmedText } from '../session/binlog-metadata.ts';
 import { CapturingWriter } from '../session/capture.ts';
 import { textOptions } from '../session/client-text.ts';
@@ -212,11 +212,12 @@ export class StatementDispatcher implements StatementRunner {
   }
 
   /** COM_STMT_PREPARE. The prepared statement keeps a reference to `text`. */
-  prepare(text: Buffer): ValueOrPromise<PreparedStatementInfo> {
+  prepare(text: Buffer, options?: PrepareOptions): ValueOrPromise<PreparedStatementInfo> {
     const session = this.#session;
     const { server, state } = session;
     state.startDiagnostics();
     const prepared = this.parsePrepared(text);
+    if (options?.followsSession === true) prepared.settings = undefined;
     const described = server.runningStatementMemory.hold(prepared.memoryBytes, () =>
       chain(this.#yieldAfterParsing(prepared.statement), () => describePrepared(session, prepared.text)),
     );
@@ -233,7 +234,10 @@ export class StatementDispatcher implements StatementRunner {
     server.runningStatementMemory.admit(text.length);
     // Temporary tables can shadow table names, so a session that has any does not share texts.
     const settings = plans.temporary === undefined ? state.planSettings : undefined;
-    const prepared = new CachedPreparedStatement(server.preparedTexts.get(text, plans.parsing, settings));
+    const prepared = new CachedPreparedStatement(
+      server.preparedTexts.get(text, plans.parsing, settings),
+      state.planSettings,
+    );
     const { statement } = prepared;
     login.limits?.checkPassword(statement);
     const { description } = prepared.text;
@@ -248,6 +252,20 @@ export class StatementDispatcher implements StatementRunner {
     answer: Answer,
   ): ValueOrPromise<void> {
     if (parameters.length !== prepared.parameterCount) throw sqlErrors.wrongArguments('EXECUTE');
+    const { state } = this.#session;
+    const { database } = prepared.settings ?? state;
+    if (database === state.database || prepared.statement.kind === 'use')
+      return this.#execute(prepared, parameters, answer);
+    // The statement keeps the default database in which it was prepared.
+    const outer = state.database;
+    state.enterDatabase(database);
+    return withFinally(
+      () => this.#execute(prepared, parameters, answer),
+      () => state.enterDatabase(outer === null || this.#session.planner.hasDatabase(outer) ? outer : null),
+    );
+  }
+
+  #execute(prepared: PreparedStatement, parameters: readonly BoundParameter[], answer: Answer): ValueOrPromise<void> {
     const { statement, source } = prepared;
     const { process, server } = this.#session;
     process.detachString = () => textWithValues(source, statement, parameters);

@@ -7,7 +7,15 @@
  * session state makes the plan uncacheable, so nothing can affect a cached plan without being part of its key.
  */
 
-import type { Collation, Datum, FieldType, SessionFunctions, SqlMode, TypedValue } from '../../engine/index.ts';
+import type {
+  Collation,
+  Datum,
+  FieldType,
+  ResolveOptions,
+  SessionFunctions,
+  SqlMode,
+  TypedValue,
+} from '../../engine/index.ts';
 import type { PlanBinding } from '../plan-bindings/plan-binding.ts';
 import type { Need } from '../statement/required-privileges.ts';
 import type { TemporaryTables } from '../temporary/temporary-tables.ts';
@@ -37,6 +45,11 @@ const PLAN_VARIABLES = [
   'tidb_isolation_read_engines',
 ] as const;
 
+/** As in MySQL, a prepared statement keeps these, because they determine the types of its results. */
+const FIXED_BY_PREPARE = ['collation_connection', 'div_precision_increment', 'lc_time_names'];
+
+type PreparedOptions = Pick<ResolveOptions, 'timeLocale' | 'divPrecisionIncrement'>;
+
 export interface PlanSettings {
   /** Unique within the server, for use in string keys. */
   readonly id: number;
@@ -45,6 +58,8 @@ export interface PlanSettings {
   readonly countFoundRows: boolean;
   readonly sqlMode: SqlMode;
   readonly collationConnection: Collation;
+  /** The values at PREPARE, if the session has changed one of them since. */
+  readonly prepared?: PreparedOptions | undefined;
   /** The ids of the sets of plan bindings that are in effect, or 0 for none. */
   readonly sessionBindings: number;
   readonly globalBindings: number;
@@ -77,6 +92,7 @@ export class PlanSettingsPool {
       countFoundRows,
       collationConnection.name,
       values,
+      source.prepared,
       sessionBindings,
       globalBindings,
     ]);
@@ -91,11 +107,28 @@ export class PlanSettingsPool {
         sessionBindings,
         globalBindings,
         variables,
+        prepared: source.prepared,
       };
       if (this.#known.size >= MAX_SETTINGS) this.#known.clear();
       this.#known.set(key, settings);
     }
     return settings;
+  }
+
+  /** Returns the settings for executing a statement that was prepared under `prepared`. */
+  forExecution(current: PlanSettings, prepared: PlanSettings): PlanSettings {
+    const isKept = (name: string): boolean =>
+      current.variables.get(name)?.value === prepared.variables.get(name)?.value;
+    if (FIXED_BY_PREPARE.every(isKept)) return current;
+    return this.get({
+      ...current,
+      collationConnection: prepared.collationConnection,
+      prepared: {
+        timeLocale: String(prepared.variables.get('lc_time_names')?.value),
+        divPrecisionIncrement: Number(prepared.variables.get('div_precision_increment')?.value),
+      },
+      variable: (name) => current.variables.get(name) as TypedValue,
+    });
   }
 }
 
@@ -104,6 +137,7 @@ export interface PlanRequest {
   readonly currentDatabase: string | null;
   readonly sqlMode: SqlMode;
   readonly collationConnection: Collation;
+  readonly prepared?: PreparedOptions | undefined;
   variable(scope: 'session' | 'global' | undefined, name: string): TypedValue;
   userVariable(name: string): TypedValue;
   /** The types of `?` placeholders or extracted literals. A type is undefined if it is unknown, as during PREPARE. */
@@ -136,6 +170,7 @@ export function requestPlan(
     currentDatabase: settings.database,
     sqlMode: settings.sqlMode,
     collationConnection: settings.collationConnection,
+    prepared: settings.prepared,
     countFoundRows: settings.countFoundRows,
     parameterTypes,
     needs: [],

@@ -4,6 +4,7 @@ import { sqlErrors } from '../../engine/index.ts';
 import type { ParserMode, Statement } from '../../parser/index.ts';
 import type { StatementSummaries, StatementSummary } from '../monitoring/statement-summaries.ts';
 import { MAX_PREPARED_STATEMENTS } from './limits.ts';
+import type { PlanSettings } from './plan-settings.ts';
 import type { PlanFor } from './prepared-plans.ts';
 import type { PreparedText } from './prepared-texts.ts';
 
@@ -12,6 +13,8 @@ export interface PreparedStatement {
   /** A private copy of the text, in UTF-8. */
   readonly source: Buffer;
   readonly parameterCount: number;
+  /** The default database and settings of PREPARE. Without them, the statement follows those of the session. */
+  readonly settings?: PlanSettings | undefined;
   /** The newest plan, which links to the older ones. */
   plan: PlanFor | undefined;
   /** Gives the statement plans of its own from now on. */
@@ -30,8 +33,9 @@ export interface PreparedStatement {
 export function summaryOf(
   prepared: PreparedStatement,
   summaries: StatementSummaries,
-  { database, sqlMode }: { readonly database: string | null; readonly sqlMode: ParserMode },
+  state: { readonly database: string | null; readonly sqlMode: ParserMode },
 ): StatementSummary {
+  const { database, sqlMode } = prepared.settings ?? state;
   if (prepared.summary === undefined || prepared.summarizedIn !== database) {
     prepared.summary = summaries.ofPrepared(database, prepared.source, sqlMode);
     prepared.summarizedIn = database;
@@ -44,11 +48,13 @@ export class CachedPreparedStatement implements PreparedStatement {
   readonly source: Buffer;
   readonly parameterCount: number;
   readonly memoryBytes: number;
+  settings: PlanSettings | undefined;
   text: PreparedText;
   isRunning = false;
   #isOpen = false;
 
-  constructor(text: PreparedText) {
+  constructor(text: PreparedText, settings: PlanSettings) {
+    this.settings = settings;
     this.text = text;
     this.source = text.source;
     this.parameterCount = text.parameterCount;

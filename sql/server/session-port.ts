@@ -83,7 +83,7 @@ export interface SqlSession {
   statusFlags(): number;
   /** COM_QUERY. `sql` is a view of the packet in the client's character set, valid until the call settles. Throws SqlError. */
   query(sql: Buffer, writer: ResultWriter, options: { readonly multiStatements: boolean }): ValueOrPromise<void>;
-  prepare(sql: Buffer): ValueOrPromise<PreparedStatementInfo>;
+  prepare(sql: Buffer, options?: PrepareOptions): ValueOrPromise<PreparedStatementInfo>;
   /** Throws SqlError 1243 for an unknown id. */
   execute(statementId: number, parameters: readonly BoundParameter[], writer: ResultWriter): ValueOrPromise<void>;
   closeStatement(statementId: number): void;
@@ -171,4 +171,9 @@ export interface ConnectionControl {
 /** Returns whether a backslash is an ordinary character in the session's string literals. */
 export function hasNoBackslashEscapes(session: Pick<SqlSession, 'statusFlags'>): boolean {
   return (session.statusFlags() & Status.NO_BACKSLASH_ESCAPES) !== 0;
+}
+
+export interface PrepareOptions {
+  /** Each execution uses the session's current database and settings, because the user has not asked to prepare. */
+  readonly followsSession: boolean;
 }

@@ -6,7 +6,7 @@ import type { ParseOptions, Statement } from '../../parser/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import { findBinding, type PlanBinding } from '../plan-bindings/plan-binding.ts';
 import { PlanCache } from '../plan-cache/plan-cache.ts';
-import { type PlanRequest, requestPlan } from '../plan-cache/plan-settings.ts';
+import { type PlanRequest, type PlanSettings, requestPlan } from '../plan-cache/plan-settings.ts';
 import { LogBehind } from '../replication/binlog-variables.ts';
 import { requireHeap } from '../statement/heap-headroom.ts';
 import type { ExecutablePlan } from '../statement/statement-context.ts';
@@ -79,12 +79,11 @@ export class SessionPlans {
   planBehind(
     statement: Statement,
     source: Buffer,
-    parameterTypes: readonly (FieldType | undefined)[],
+    request: PlanRequest,
     behind: OlderTransaction,
   ): ValueOrPromise<ExecutablePlan> {
     const isQuery = statement.kind === 'query' || statement.kind === 'explain';
-    if (!isQuery || locksRows(statement)) return this.plan(statement, source, parameterTypes);
-    const request = this.request(parameterTypes);
+    if (!isQuery || locksRows(statement)) return this.plan(statement, source, request);
     try {
       return this.made(request, () => this.planner.planBehind(statement, source, request, behind));
     } catch (error) {
@@ -97,11 +96,10 @@ export class SessionPlans {
     }
   }
 
-  plan(statement: Statement, source: Buffer, types: PlanRequest['parameterTypes']): ValueOrPromise<ExecutablePlan> {
+  plan(statement: Statement, source: Buffer, request: PlanRequest): ValueOrPromise<ExecutablePlan> {
     // The whole schema is in the heap of every server.
     const mayGrow = statement.kind.startsWith('create-') || statement.kind === 'alter-table';
     if (mayGrow) requireHeap(this.#session.server.env.host, SCHEMA_RESERVE_BYTES);
-    const request = this.request(types);
     return this.made(request, () => this.planner.plan(statement, source, request));
   }
 
@@ -148,8 +146,11 @@ export class SessionPlans {
     }
   }
 
-  request(parameterTypes: readonly (FieldType | undefined)[]): PlanRequest {
-    return requestPlan(this.#session.state.planSettings, this.#session.functions, parameterTypes, {
+  request(
+    parameterTypes: readonly (FieldType | undefined)[],
+    settings: PlanSettings = this.#session.state.planSettings,
+  ): PlanRequest {
+    return requestPlan(settings, this.#session.functions, parameterTypes, {
       temporaryTables: this.#temporaryTables,
       findBinding: this.#findBinding,
     });

@@ -186,6 +186,14 @@ export class SessionState {
     return this.#planSettings;
   }
 
+  /** Returns the settings for a statement that was prepared under `prepared`. */
+  planSettingsFor(prepared: PlanSettings | undefined): PlanSettings {
+    const current = this.planSettings;
+    return prepared === undefined || prepared === current
+      ? current
+      : this.#plans.settings.forExecution(current, prepared);
+  }
+
   /** The session's own plan bindings. */
   get bindings(): BindingSet {
     return this.#bindings;

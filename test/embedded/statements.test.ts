@@ -92,3 +92,11 @@ test('wrong arguments are refused with the right form', async () => {
   await rejects(Reflect.apply(db.sql, db, ['SELECT 1']), /template tag/);
   throws(() => Reflect.construct(Shoal, []), /Shoal\.create\(\)/);
 });
+
+test('a query with parameters follows USE, although its prepared statement is cached', async () => {
+  const current = async () => (await db.query('SELECT DATABASE() AS name FROM DUAL WHERE ?', [1])).rows;
+  deepEqual(await current(), [{ name: 'test' }]);
+  await db.run('USE mysql');
+  deepEqual(await current(), [{ name: 'mysql' }]);
+  await db.run('USE test');
+});

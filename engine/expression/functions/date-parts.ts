@@ -73,6 +73,33 @@ function datePart(
   });
 }
 
+/** Defines DAYNAME or MONTHNAME. A locale that is fixed when the call is bound becomes a second, hidden argument. */
+function dateName(
+  name: string,
+  nameOf: (value: DateTime, locale: string | undefined) => string | undefined,
+): FunctionDefinition {
+  const definition = scalar({
+    name,
+    traits: IMMUTABLE,
+    args: ['datetime', 'text'],
+    optional: 1,
+    result: ({ options }) => withNullable(stringType(9, options.collationConnection), true),
+    evaluate: (context, value: DateTime, locale?: string) => nameOf(value, locale ?? context.timeLocale) ?? null,
+  });
+  return {
+    ...definition,
+    maxArgs: 1,
+    resolve: (args, options) => {
+      const { timeLocale: value, collationConnection } = options;
+      if (value === undefined) return definition.resolve(args, options);
+      return definition.resolve(
+        [...args, { kind: 'constant', value, type: stringType(value.length, collationConnection) }],
+        options,
+      );
+    },
+  };
+}
+
 function timePart(name: string, length: number, evaluate: (magnitude: number) => number): FunctionDefinition {
   return scalar({
     name,
@@ -317,16 +344,8 @@ export const datePartFunctions: readonly FunctionDefinition[] = [
     int(4),
     realDate((value) => value.dayOfYear),
   ),
-  datePart(
-    'dayname',
-    ({ options }) => withNullable(stringType(9, options.collationConnection), true),
-    realDate((value, { timeLocale }) => timeNamesIn(timeLocale).days[value.weekday] ?? null),
-  ),
-  datePart(
-    'monthname',
-    ({ options }) => withNullable(stringType(9, options.collationConnection), true),
-    (value, { timeLocale }) => timeNamesIn(timeLocale).months[value.month - 1] ?? null,
-  ),
+  dateName('dayname', (value, locale) => (value.hasZeroPart ? undefined : timeNamesIn(locale).days[value.weekday])),
+  dateName('monthname', (value, locale) => timeNamesIn(locale).months[value.month - 1]),
   datePart(
     'to_days',
     int(8),
