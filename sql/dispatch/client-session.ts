@@ -134,7 +134,15 @@ export class ClientSession implements SqlSession {
   }
 
   interrupt(): void {
+    this.session.process.interrupt();
+  }
+
+  clientLeft(): void {
     this.session.process.clientLeft();
+  }
+
+  get outlivesClient(): boolean {
+    return this.session.process.outlivesClient;
   }
 
   kill(target: 'connection' | 'query'): void {

@@ -31,7 +31,7 @@ import { textOptions } from '../session/client-text.ts';
 import type { StatementRunner } from '../session/runners.ts';
 import type { Answer, Session } from '../session/session.ts';
 import { checkAllowedInPast } from '../session/stale-reads.ts';
-import { isLong } from '../session/statement-kinds.ts';
+import { hasLastingEffect, isLong } from '../session/statement-kinds.ts';
 import type { ReplayedRows } from '../statement/event-decoder.ts';
 import { type StatementTraits, traitsOf } from '../statement/traits.ts';
 import { readOnlyServerError } from '../variables/read-only.ts';
@@ -173,6 +173,8 @@ export class StatementDispatcher implements StatementRunner {
     const session = this.#session;
     const { limits } = session.login;
     session.server.status.queries++;
+    const mayCommit = answer.more || hasLastingEffect(statement, traits);
+    if (mayCommit !== undefined) session.process.declareEffect(mayCommit);
     const isCounted = limits?.isWatching === true && session.programs.running.length === 0;
     if (isCounted && statement.kind !== 'execute') limits.admit(statement);
     if (traits.keepsDiagnostics) return run();

@@ -425,20 +425,26 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   flush(): ValueOrPromise<void> {
     this.#flushNow();
     const transport = this.#transport as Transport;
-    if (transport.closed) throw sqlErrors.netErrorOnWrite();
-    if (transport.queuedBytes <= MAX_QUEUED_OUTPUT_BYTES) return undefined;
+    this.#checkOutputIsWanted();
+    if (transport.closed || transport.queuedBytes <= MAX_QUEUED_OUTPUT_BYTES) return undefined;
     this.#drainSinceMs = this.#host.clock.monotonicMs();
     return new Promise<void>((resolve) => this.#drainWaiters.push(resolve)).then(() => {
       this.#drainSinceMs = 0;
-      if (transport.closed) throw sqlErrors.netErrorOnWrite();
+      this.#checkOutputIsWanted();
     });
+  }
+
+  #checkOutputIsWanted(): void {
+    if (this.#transport?.closed === true && this.#session?.outlivesClient !== true) throw sqlErrors.netErrorOnWrite();
   }
 
   #flushNow(): void {
     const { out } = this;
     if (out.position === 0) return;
     const transport = this.#transport as Transport;
-    if (this.#compression !== undefined) {
+    if (transport.closed) {
+      out.release();
+    } else if (this.#compression !== undefined) {
       transport.write(this.#compression.encode(out.built()));
       out.release();
     } else if (out.isStream) {
@@ -573,6 +579,12 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     this.#transport?.destroy();
   }
 
+  /** Closes at once, and interrupts even a statement that writes. */
+  abort(): void {
+    if (this.#busy) this.#session?.interrupt();
+    this.destroy();
+  }
+
   onClose(): void {
     if (this.#phase === 'closed') return;
     this.#phase = 'closed';
@@ -580,14 +592,15 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     this.#stopWaiting(sqlErrors.netErrorOnWrite());
     this.onDrain();
     this.#stream?.end();
-    if (this.#busy) this.#session?.interrupt();
+    if (this.#busy) this.#session?.clientLeft();
     else this.#closeSession();
-    this.#host.closed(this);
   }
 
   #closeSession(): void {
     const session = this.#session;
     this.#session = undefined;
+    // Until now the connection has counted towards the limit, and a shutdown has waited for its statement.
+    if (this.#phase === 'closed') this.#host.closed(this);
     if (session === undefined) return;
     try {
       const closed = session.close();

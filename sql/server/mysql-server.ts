@@ -190,7 +190,7 @@ export class MySqlServer {
   async close(): Promise<void> {
     this.#checks.close();
     const closed = this.#stopListening();
-    for (const connection of this.#connections) connection.destroy();
+    for (const connection of this.#connections) connection.abort();
     await closed;
   }
 

@@ -112,8 +112,12 @@ export interface SqlSession {
    * accepts no more statements.
    */
   dumpLog(command: DumpCommand, open: () => DumpClient): Promise<void>;
-  /** Aborts the running statement because the client has disconnected. */
+  /** Aborts the running statement before the session is closed. */
   interrupt(): void;
+  /** Reports a closed socket, which aborts the running statement unless `outlivesClient` is set. */
+  clientLeft(): void;
+  /** The running statement may commit changes, so it runs to its end even if its output must be discarded. */
+  readonly outlivesClient: boolean;
   /** Handles KILL from another session. With `query`, this session survives. */
   kill(target: 'connection' | 'query'): void;
   close(): ValueOrPromise<void>;

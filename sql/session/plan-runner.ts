@@ -42,6 +42,7 @@ const STAGES: Readonly<Partial<Record<StatementKind, string>>> = {
 
 interface PlanningSession extends RunningSession {
   readonly transaction: TransactionControl;
+  readonly process: { declareEffect(mayCommit: boolean): void };
   readonly locks: Pick<HeldLocks, 'untilReadable'>;
   readonly planner: Pick<StatementPlanner, 'schema' | 'locks'>;
 }
@@ -109,6 +110,9 @@ export class PlanRunner {
     answer: Answer,
   ): ValueOrPromise<void> {
     this.#session.access.check(plan.needs);
+    // The writes of an open transaction would be rolled back anyway if its client left.
+    const writes = (plan.isWrite && kind !== 'select') || (plan.lockedTables?.length ?? 0) > 0;
+    this.#session.process.declareEffect(answer.more || (writes && this.#session.transaction.isAutocommit));
     const wait = this.#session.locks.untilReadable(plan.readTables);
     if (wait !== undefined) return this.#runAfter(wait, () => this.run(plan, parameters, kind, ignore, answer));
     const { state, transaction } = this.#session;

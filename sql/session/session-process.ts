@@ -56,6 +56,8 @@ export class SessionProcess implements Process {
   #killed: 'query' | 'connection' | undefined;
   /** The client has disconnected without being killed. */
   #hasLeft = false;
+  /** Whether the running statement may commit something. It is undefined until the statement has been analyzed. */
+  #mayCommit: boolean | undefined;
 
   constructor(session: Session) {
     const { identity, server } = session;
@@ -141,11 +143,27 @@ export class SessionProcess implements Process {
     this.#interruptWaits();
   }
 
-  /** Ends the running statement because the client has disconnected. */
-  clientLeft(): void {
+  /** Ends the running statement and the session, but lets a commit complete. */
+  interrupt(): void {
     if (this.#killed === undefined) this.#hasLeft = true;
     this.#killed = 'connection';
     this.#interruptWaits();
+  }
+
+  /** As in MySQL, a statement that may commit something runs to its end without its client. Others are interrupted. */
+  clientLeft(): void {
+    if (this.#killed === undefined) this.#hasLeft = true;
+    if (this.#mayCommit === false) this.interrupt();
+  }
+
+  get outlivesClient(): boolean {
+    return this.#mayCommit === true;
+  }
+
+  /** Called when the statement, or one that it runs, is about to start. */
+  declareEffect(mayCommit: boolean): void {
+    this.#mayCommit ||= mayCommit;
+    if (this.#hasLeft) this.clientLeft();
   }
 
   #interruptWaits(): void {
@@ -166,6 +184,7 @@ export class SessionProcess implements Process {
   }
 
   begin(command: ProcessCommand, text: Buffer | undefined): void {
+    this.#mayCommit = command === 'Query' || command === 'Execute' ? undefined : false;
     const { env, logs, status } = this.#session.server;
     this.#command = command;
     this.#text = text;
@@ -209,6 +228,7 @@ export class SessionProcess implements Process {
 
   /** Ends one statement of a multi-statement text. `rest` stands for the next one until that has been parsed. */
   nextStatement(rest: Buffer): void {
+    this.#mayCommit = undefined;
     const endedMs = this.#session.env.clock.monotonicMs();
     if (this.connectionId !== OWN_CONNECTION) this.#summarize(endedMs, undefined);
     this.#statementSinceMs = endedMs;

@@ -2,6 +2,7 @@
 
 import type { Statement } from '../../parser/index.ts';
 import type { StatementKind } from '../statement/statement-context.ts';
+import type { StatementTraits } from '../statement/traits.ts';
 import { LONG_STATEMENT_BYTES } from './limits.ts';
 
 export function statementKindOf(statement: Statement): StatementKind {
@@ -30,4 +31,22 @@ export function locksRows(node: unknown): boolean {
 /** Returns whether the statement is long enough to yield during parsing and planning. */
 export function isLong({ start, end }: Statement): boolean {
   return end - start >= LONG_STATEMENT_BYTES;
+}
+
+/** Returns whether the statement may change something that outlasts its session, or undefined if its plan decides that. */
+export function hasLastingEffect(statement: Statement, traits: StatementTraits): boolean | undefined {
+  switch (statement.kind) {
+    case 'query':
+      return statement.into === undefined || statement.into.kind === 'variables' ? undefined : true;
+    case 'do':
+    case 'execute':
+      return undefined;
+    case 'lock-tables':
+    case 'lock-instance':
+      return false;
+    case 'flush':
+      return statement.lock === undefined;
+    default:
+      return traits.runsAs === 'plan' ? undefined : !traits.returnsRows || traits.refusedOnReadOnlyServer;
+  }
 }

@@ -209,6 +209,12 @@ export class EchoSession implements SqlSession {
     this.interrupted = true;
   }
 
+  readonly outlivesClient = false;
+
+  clientLeft(): void {
+    this.interrupt();
+  }
+
   interrupt(): void {
     this.interrupted = true;
   }
