@@ -44,7 +44,7 @@ export class ClientSession implements SqlSession {
   }
 
   statusFlags(): number {
-    const { state, transaction } = this.session;
+    const { planRunner, process, state, transaction } = this.session;
     let flags = state.autocommit ? Status.AUTOCOMMIT : 0;
     if (transaction.inTransaction) {
       flags |= Status.IN_TRANS;
@@ -52,6 +52,7 @@ export class ClientSession implements SqlSession {
     }
     if (state.sqlMode.noBackslashEscapes) flags |= Status.NO_BACKSLASH_ESCAPES;
     if (state.answersParameters) flags |= Status.PS_OUT_PARAMS;
+    if (planRunner.readsWholeTable && process.command() !== 'Sleep') flags |= Status.NO_INDEX_USED;
     return flags;
   }
 

@@ -283,7 +283,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
         this.#fail(result.kind === 'broken' ? sqlErrors.netPacketsOutOfOrder() : sqlErrors.netPacketTooLarge(), result);
         return;
       }
-      this.out.sequence = (result.lastSequence + 1) & 0xff;
+      this.out.sequence = this.#compression?.sequence ?? (result.lastSequence + 1) & 0xff;
       if (this.#waiter !== undefined) {
         const { resolve } = this.#waiter;
         this.#waiter = undefined;

@@ -16,6 +16,11 @@ export class CompressedStream {
   #pending: Buffer = Buffer.alloc(0);
   #sequence = 0;
 
+  /** The id of the next frame. As in MySQL, the first packet of a response has the same id. */
+  get sequence(): number {
+    return this.#sequence;
+  }
+
   /** The plain bytes of all complete frames. Throws MalformedPacketError. */
   decode(chunk: Buffer): Buffer[] {
     const input = this.#pending.length === 0 ? chunk : Buffer.concat([this.#pending, chunk]);

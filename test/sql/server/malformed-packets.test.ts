@@ -110,8 +110,9 @@ test('a wrong sequence id ends the connection with 1156', async () => {
 const COMPRESS = 1 << 5;
 
 /** A frame of the compressed protocol that is stored as it is. */
-function stored(bytes: Buffer): Buffer {
+function stored(bytes: Buffer, sequence = 0): Buffer {
   const header = Buffer.alloc(7);
+  header[3] = sequence;
   header.writeUIntLE(bytes.length, 0, 3);
   return Buffer.concat([header, bytes]);
 }
@@ -121,6 +122,15 @@ test('sequence ids inside compressed frames are not looked at', async () => {
   client.send(stored(packet(7, Buffer.from('\x03echo'))));
   const answer = await client.receiveBytes(7 + 4 + 1);
   assert.equal(answer[11], 0);
+  client.destroy();
+});
+
+test('the response to two compressed frames continues their numbering', async () => {
+  const client = await loggedIn(echo.port, COMPRESS);
+  const request = packet(0, Buffer.from('\x03echo'));
+  client.send(stored(request.subarray(0, 6)), stored(request.subarray(6), 1));
+  const response = await client.receiveBytes(7 + 4);
+  assert.deepEqual([response[3], response[10]], [2, 2]);
   client.destroy();
 });
 
