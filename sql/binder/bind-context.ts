@@ -164,6 +164,8 @@ export class BindContext {
   /** The updatable views in the FROM clause of a DML statement. Set only while that clause is being bound. */
   mergedViews: Map<Relation, MergedView> | undefined;
   readonly expansion = new Expansion();
+  /** The target of INSERT … VALUES while its rows are bound. Their subqueries see the rows before their own. */
+  growingTable: TableInfo | undefined;
   #uid = 0;
   #slot: number;
   #depth = 0;

@@ -19,6 +19,7 @@ import { valueFor } from './parameter-types.ts';
 import { newBindContext, type PreparedPlan, planLogical } from './prepare-query.ts';
 import { asRowSubquery } from './row-subquery.ts';
 import { displayName, FromScope, type ScopeColumn } from './scope.ts';
+import { readsTable } from './subquery-effects.ts';
 import { checkTargetNotRead } from './target-in-subquery.ts';
 import { addedScope, upsertSource } from './upsert-source.ts';
 
@@ -64,6 +65,8 @@ export interface BoundInsert {
   /** The assignments of LOAD DATA … SET, evaluated on the row built from the fields. */
   readonly sets: readonly BoundAssignment[];
   readonly onDuplicate: readonly BoundAssignment[];
+  /** The slots of the uncorrelated subqueries in `onDuplicate` that run once, when they are first needed. */
+  readonly atFirstDuplicate?: readonly number[];
   /** The WITH CHECK OPTION conditions of the views that are written through. */
   readonly viewChecks: readonly ViewCheck[];
   /** The partitions named in a PARTITION clause. Rows must belong to one of them. */
@@ -116,13 +119,17 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
   const expressions = [source.kind === 'rows' ? source.rows : [], node.onDuplicateKeyUpdate];
   checkTargetNotRead(expressions, write, environment);
   context.reserveUids(2 * table.columns.length + read.columns.length);
+  context.growingTable = table;
   const ownRows = source.kind === 'rows' ? yield* bindRows(context, source, named, offsets) : NO_ROWS;
+  context.growingTable = undefined;
+  const earlierSubqueries = context.initialSubqueries.length;
   const onDuplicate = node.onDuplicateKeyUpdate.map((assignment) => {
     const bound = bindDuplicate(context, node, target, read, assignment);
     const changed = named.table.columns[bound.offset]?.name ?? '';
     context.needsNamed(privilegeTargetOf(named.database, named.table), changed, 'UPDATE');
     return bound;
   });
+  const atFirstDuplicate = deferIfReading(context, earlierSubqueries, table);
   requireBaseTablePrivileges(target, offsets, {
     replace: node.replace,
     changed: onDuplicate.map(({ offset }) => offset),
@@ -141,11 +148,21 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
     sourceItems,
     sets: [],
     onDuplicate,
+    atFirstDuplicate,
     viewChecks: target.viewChecks,
     partitions: target.partitions,
     initial: planned,
     context,
   };
+}
+
+/** If an initial subquery from position `from` on reads the table, makes them all run on demand and returns their slots. */
+function deferIfReading({ initialSubqueries }: BindContext, from: number, table: TableInfo): readonly number[] {
+  const deferred = initialSubqueries.slice(from).filter(({ inputs }) => inputs === undefined);
+  if (!deferred.some(({ plan }) => readsTable(plan, table.id))) return [];
+  for (const subquery of deferred)
+    initialSubqueries[initialSubqueries.indexOf(subquery)] = { ...subquery, inputs: new Map() };
+  return deferred.map(({ slot }) => slot);
 }
 
 /** Returns whether a name in ON DUPLICATE KEY UPDATE refers to the target table or to the row alias. */

@@ -14,7 +14,7 @@ import { hasSideEffects } from '../plan/plan-walk.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { type Block, type BoundQuery, newBlock } from './block.ts';
 import { compareItems, rowItems } from './compare-rows.ts';
-import { callsStoredFunction, mayFail, usesAssignedVariable } from './subquery-effects.ts';
+import { callsStoredFunction, mayFail, readsTable, usesAssignedVariable } from './subquery-effects.ts';
 
 interface Subquery extends BoundQuery {
   /** True if it references the outer row, or if running it once in advance could be observed. */
@@ -30,6 +30,7 @@ function bindBelow(binder: ExpressionBinder, query: ast.QueryExpression): Subque
   const isCorrelated =
     inner.correlated.size > 0 ||
     hasSideEffects(plan) ||
+    (context.growingTable !== undefined && readsTable(plan, context.growingTable.id)) ||
     usesAssignedVariable(context, plan) ||
     (binder.mayBeSkipped && callsStoredFunction(plan));
   return { ...bound, isCorrelated };

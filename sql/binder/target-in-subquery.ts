@@ -1,6 +1,6 @@
 /**
  * Raises errors 1093 and 1443 when a subquery of a DML statement reads the target table. Derived tables are allowed to,
- * because they are materialized first.
+ * because they are materialized first. As in MySQL, an INSERT may also read its table under another name.
  */
 
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
@@ -49,6 +49,8 @@ function checkTable(read: ast.BaseTable, write: Write, environment: PlanEnvironm
   const { operation, named = read } = write;
   const written = placeOf(named, environment.currentDatabase);
   const [readView, writtenView] = [isView(place, environment), written !== undefined && isView(written, environment)];
+  const [target] = write.targets;
+  if (operation === 'INSERT' && !readView && aliasOf(read) !== target?.table.name) return;
   const isSameView = readView && written?.name === place.name && written.database === place.database;
   if (isSameView || !(readView || writtenView)) throw sqlErrors.updateTableUsed(aliasOf(named));
   throw sqlErrors.viewPreventsUpdate(aliasOf(readView ? read : named), operation, aliasOf(named));

@@ -700,6 +700,8 @@ export class RowInserter {
     if (before === undefined) return;
     const values = before.values.slice();
     const both = [...values, ...wanted.values, ...(input?.slice(this.#bound.offsets.length) ?? [])];
+    if (run.touched === 0)
+      for (const slot of this.#bound.atFirstDuplicate ?? []) await run.evaluateSubquery?.(slot, both);
     for (const { offset, value, assign, subquery } of this.#onDuplicate) {
       if (subquery !== undefined) await run.evaluateSubquery?.(subquery, both);
       const given = value?.(both, session.evaluation) ?? null;
