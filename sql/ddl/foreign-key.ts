@@ -90,6 +90,11 @@ export function withoutRedundant(requests: readonly IndexRequest[]): readonly In
   );
 }
 
+/** As in MySQL, only ascending parts over whole columns make the implicit index of a foreign key unnecessary. */
+export function matchesImplicitPart(isPrefix: boolean, { descending }: { readonly descending: boolean }): boolean {
+  return !isPrefix && !descending;
+}
+
 function replaces(other: IndexRequest, implied: IndexRequest, isLater: boolean): boolean {
   if (other === implied || other.type === 'fulltext' || other.type === 'spatial') return false;
   if (
@@ -102,7 +107,12 @@ function replaces(other: IndexRequest, implied: IndexRequest, isLater: boolean):
   if (other.implied === true && !isLonger && !(isLater && other.parts.length === implied.parts.length)) return false;
   return implied.parts.every((part, i) => {
     const own = other.parts[i];
-    return own?.kind === 'column' && own.length === undefined && part.kind === 'column' && isSameName(own, part);
+    return (
+      own?.kind === 'column' &&
+      matchesImplicitPart(own.length !== undefined, own) &&
+      part.kind === 'column' &&
+      isSameName(own, part)
+    );
   });
 }
 

@@ -122,6 +122,7 @@ function tableOptions(table: TableInfo, nextId: bigint): string {
   if (!isDefault || table.charset === 'utf8mb4') parts.push(`COLLATE=${table.collation}`);
   parts.push(...shownOptions(table));
   if (table.comment !== '') parts.push(`COMMENT=${quoteText(table.comment)}`);
+  if (table.options['connection']) parts.push(`CONNECTION=${quoteText(table.options['connection'])}`);
   if (nextId > 1n && isRandom) parts.push(`/*T![auto_rand_base] AUTO_RANDOM_BASE=${nextId} */`);
   const sharding = [
     ...(table.shardRowIdBits === undefined ? [] : [`SHARD_ROW_ID_BITS=${table.shardRowIdBits}`]),

@@ -14,6 +14,7 @@ import {
   type TableInfo,
 } from '../../engine/index.ts';
 import type { ColumnPosition } from '../../parser/index.ts';
+import { matchesImplicitPart } from './foreign-key.ts';
 import { type IndexRequest, isLongString } from './index-definition.ts';
 import { handleKind, sortIndexes } from './table-definition.ts';
 
@@ -200,10 +201,13 @@ function findColumn(columns: readonly ColumnInfo[], name: string): ColumnInfo | 
   return columns.find((column) => column.name.toLowerCase() === wanted && column.isIndexExpression !== true);
 }
 
-/** Returns whether the index starts with these full columns. */
+/** Returns whether the index starts like an implicit index on these columns. */
 function beginsWith({ info, parts }: DraftIndex, columnIds: readonly (number | undefined)[]): boolean {
   if (!isOrderedIndex(info)) return false;
-  return columnIds.every((id, i) => parts[i]?.columnId === id && (parts[i]?.prefixLength ?? -1) < 0);
+  return columnIds.every((id, i) => {
+    const part = parts[i];
+    return part !== undefined && part.columnId === id && matchesImplicitPart(part.prefixLength >= 0, part);
+  });
 }
 
 function partsById(info: IndexInfo, columns: readonly ColumnInfo[]): DraftPart[] {

@@ -167,7 +167,7 @@ function given({ options }: TableInfo, names: readonly string[]): readonly (read
 }
 
 export function isShownOption(name: string): boolean {
-  return SHOWN.includes(name);
+  return SHOWN.includes(name) || name === 'connection';
 }
 
 /** Formats the options as SHOW CREATE TABLE does. */

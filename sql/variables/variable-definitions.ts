@@ -428,7 +428,7 @@ partial_revokes|g|bool|OFF
 password_history|g|int|0|0|4294967295
 password_require_current|g|bool|OFF
 password_reuse_interval|g|int|0|0|4294967295
-performance_schema|g|bool!|OFF
+performance_schema|g|bool!|ON
 performance_schema_accounts_size|g|int!|-1|-1|1048576
 performance_schema_digests_size|g|int!|2000|-1|1048576
 performance_schema_error_size|g|int!|5814|0|1048576
