@@ -5,13 +5,11 @@
 
 import type { Key } from '../../base/index.ts';
 
-/** The number of bytes that a number holds exactly. */
+/** The precision of a distance, in bytes. */
 const DIGITS = 6;
 
-function digits(key: string, from: number): number {
-  let value = 0;
-  for (let i = from; i < from + DIGITS; i++) value = value * 256 + (i < key.length ? key.charCodeAt(i) : 0);
-  return value;
+function byteAt(key: string, at: number): number {
+  return at < key.length ? key.charCodeAt(at) : 0;
 }
 
 /** Caps the exponent so that distances do not underflow. Keys with a longer common prefix are practically adjacent. */
@@ -23,21 +21,32 @@ export function commonLength(left: string, right: string): number {
   return at;
 }
 
+/**
+ * Subtracts the keys up to the byte `end`, which is far enough for DIGITS significant bytes. The common prefix does not
+ * tell where those start: the keys of -1 and 0 are adjacent, but differ in every byte.
+ */
+function difference(low: Key, high: Key): { readonly value: number; readonly end: number } {
+  if (low >= high) return { value: 0, end: low.length };
+  const limit = Math.max(low.length, high.length) + DIGITS;
+  let [value, end] = [0, commonLength(low, high)];
+  for (; value < 256 ** (DIGITS - 1) && end < limit; end++) value = value * 256 + byteAt(high, end) - byteAt(low, end);
+  return { value, end };
+}
+
 /** Returns the distance from `low` to `high`. `origin` is the length of the prefix that all keys of the table share. */
 export function distance(low: Key, high: Key, origin: number): number {
-  const at = commonLength(low, high);
-  return Math.max(0, digits(high, at) - digits(low, at)) * 256 ** -Math.min(MAX_DEPTH, at + DIGITS - origin);
+  const { value, end } = difference(low, high);
+  return value * 256 ** -Math.min(MAX_DEPTH, end - origin);
 }
 
 /** Interpolates a key between `low` and `high`. */
 export function keyAlong(low: Key, high: Key, fraction: number): Key {
-  const at = commonLength(low, high);
-  const from = digits(low, at);
-  let value = Math.floor(from + (digits(high, at) - from) * fraction);
-  const bytes: number[] = [];
-  for (let i = 0; i < DIGITS; i++) {
-    bytes.unshift(value % 256);
-    value = Math.floor(value / 256);
+  const { value, end } = difference(low, high);
+  let [carry, key] = [Math.floor(value * fraction), ''];
+  for (let at = end - 1; at >= 0; at--) {
+    const sum = byteAt(low, at) + carry;
+    key = String.fromCharCode(sum % 256) + key;
+    carry = Math.floor(sum / 256);
   }
-  return (low.slice(0, at) + String.fromCharCode(...bytes)) as Key;
+  return key as Key;
 }

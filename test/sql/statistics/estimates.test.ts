@@ -200,3 +200,11 @@ test('a column that follows the key gets a fair estimate for the values in pages
   assertWithin(1.5, years.distinct, 200, 'distinct years');
   for (let year = 0; year < 200; year++) assertWithin(4, years.rowsEqual(constant(year)), 365, `year ${year}`);
 });
+
+test('a sample estimates the row count of keys on both sides of zero', async () => {
+  for (const negatives of [100, 10_000]) {
+    const looking = { wantedRows: 2000, expectedRows: 20_000 };
+    const { collected } = await collectRows([int], 20_000, (i) => [i - negatives], [], looking);
+    assertWithin(1.1, collected.rows, 20_000, `${negatives} negative keys`);
+  }
+});
