@@ -64,6 +64,8 @@ export class SplitChecker {
   #requests: SplitRequests | undefined;
   readonly #rounds: PeriodicTask;
   #isChecking = false;
+  /** The latest reads of the engine. */
+  #measuring: Promise<unknown> | undefined;
 
   constructor(options: SplitCheckerOptions) {
     this.#options = options;
@@ -85,6 +87,11 @@ export class SplitChecker {
     this.#rounds.close();
   }
 
+  /** After `close`, resolves when the checker no longer reads the engine. It does not wait for a split. */
+  async untilIdle(): Promise<void> {
+    await Promise.allSettled([this.#measuring]);
+  }
+
   /** Returns the middle key of a region for a split without given keys, or no key if the region is too small. */
   async findMiddle(region: { readonly region: Region }): Promise<readonly Key[]> {
     return this.#store === undefined ? [] : await findSplitKeys(this.#store.engine, region.region.range, 2);
@@ -99,7 +106,8 @@ export class SplitChecker {
       for (const region of store.checkedRegions) if (region.isLeader && this.#isDue(region)) due.push(region);
       for (const region of due) {
         if (this.#rounds.isClosed) return;
-        await this.#checkSize(store.engine, region);
+        const keys = await (this.#measuring = this.#measure(store.engine, region));
+        if (keys.length > 0 && !this.#rounds.isClosed) await this.#ask(region, keys);
       }
     } catch (error) {
       this.#options.logger?.warn({ err: error }, 'failed to check region sizes; will retry');
@@ -112,7 +120,8 @@ export class SplitChecker {
     return !flow.isMeasured || flow.uncheckedBytes >= this.#limits.splitBytes / 16;
   }
 
-  async #checkSize(engine: KvEngine, checked: CheckedRegion): Promise<void> {
+  /** Records the region's size, and returns the keys at which it should be split. */
+  async #measure(engine: KvEngine, checked: CheckedRegion): Promise<readonly Key[]> {
     const { region } = checked;
     const { flow } = checked.statistics;
     const { splitBytes, splitKeys, splitsBySize } = this.#limits;
@@ -128,10 +137,9 @@ export class SplitChecker {
     const wasMeasured = flow.isMeasured;
     flow.measured(bytes, keys);
     if (!wasMeasured) this.#requests?.measured?.(region.regionId);
-    if (!splitsBySize || (bytes < splitBytes * 1.5 && keys < splitKeys * 1.5)) return;
+    if (!splitsBySize || (bytes < splitBytes * 1.5 && keys < splitKeys * 1.5)) return [];
     const parts = Math.min(MAX_NEW_REGIONS + 1, Math.ceil(Math.max(bytes / splitBytes, keys / splitKeys)));
-    const found = await findSplitKeys(engine, region.range, parts);
-    if (found.length > 0) await this.#ask(checked, found);
+    return await findSplitKeys(engine, region.range, parts);
   }
 
   async #ask(checked: RegionKv, keys: readonly Key[]): Promise<void> {

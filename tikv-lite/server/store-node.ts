@@ -340,6 +340,7 @@ class OpenStoreNode implements StoreNode {
     this.#checker.close();
     this.worker.close();
     this.host.close();
+    await this.#checker.untilIdle();
     await this.store.close();
   }
 }

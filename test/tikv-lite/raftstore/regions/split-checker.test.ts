@@ -149,3 +149,24 @@ test('between two keys lies a key unless they are neighbours', () => {
     { numRuns: 2000 },
   );
 });
+
+test('a closed checker is idle only when its running check has stopped reading the engine', async () => {
+  const cluster = await Cluster.start({ seed: 40, stores: 1 });
+  const { machine, store } = cluster.node(1);
+  await writeRows(cluster, 0, 50);
+  const checker = new SplitChecker({ timers: machine.timers, limits: LIMITS });
+  const events: string[] = [];
+  const closesDuringCheck = {
+    checkedRegions: [...store.checkedRegions],
+    get engine() {
+      checker.close();
+      void Promise.resolve()
+        .then(() => checker.untilIdle())
+        .then(() => events.push('idle'));
+      return store.engine;
+    },
+  };
+  checker.start(closesDuringCheck, { requestSplit: async () => {}, measured: () => events.push('measured') });
+  await cluster.world.run(25_000);
+  assert.deepEqual(events, ['measured', 'idle']);
+});
