@@ -669,6 +669,12 @@ export const sqlErrors = {
     error(3554, 'HY000', `Access to ${kind} '${name}' is ${action}.`),
   invalidBitwiseOperandsSize: () =>
     error(3513, 'HY000', 'Binary operands of bitwise operators must be of equal length'),
+  invalidBitwiseAggregateOperandsSize: () =>
+    error(
+      3514,
+      'HY000',
+      'Aggregate bitwise functions cannot accept arguments longer than 511 bytes; consider using the SUBSTRING() function',
+    ),
   lockNowait: () =>
     error(3572, 'HY000', 'Statement aborted because lock(s) could not be acquired immediately and NOWAIT is set.'),
   cteMaxRecursionDepth: (depth: number) =>

@@ -61,6 +61,9 @@ const ALIASES: Readonly<Record<string, string>> = {
   approx_count_distinct: 'count',
 };
 
+/** MySQL's limit. The result of a bitwise aggregate over no rows has the declared length of its argument. */
+const MAX_BITWISE_BYTES = 511;
+
 const ARGUMENT_COUNTS: Readonly<Record<string, readonly [number, number]>> = {
   count: [0, Number.POSITIVE_INFINITY],
   sum: [1, 1],
@@ -153,6 +156,8 @@ function shapeOf(name: string, args: readonly Expression[], resolve: ResolveOpti
     case 'bit_and':
     case 'bit_or':
     case 'bit_xor':
+      if (areByteOperands(args) && arg!.type.length > MAX_BITWISE_BYTES)
+        throw sqlErrors.invalidBitwiseAggregateOperandsSize();
       if (areByteOperands(args)) return { args, type: withNullable(bytesType(arg!.type.length), false) };
       return { args: [castTo(arg!, 'int', binaryCollation)], type: withNullable(bigintType(true, 21), false) };
     case 'stddev_pop':
@@ -264,4 +269,8 @@ export function splitAggregate(whole: AggregateDescriptor, resolve: ResolveOptio
     default:
       return undefined;
   }
+}
+
+export function aggregateNames(): readonly string[] {
+  return Object.keys(ARGUMENT_COUNTS).filter((name) => !name.includes(' '));
 }

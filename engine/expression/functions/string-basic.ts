@@ -72,6 +72,13 @@ const concat = variadic({
   },
 });
 
+/** Returns NULL with a warning, and builds nothing, if the result would exceed max_allowed_packet. */
+function joined(context: EvaluationContext, name: string, parts: readonly string[], separator: string): Datum {
+  let length = (parts.length - 1) * separator.length;
+  for (const part of parts) length += part.length;
+  return length > context.maxAllowedPacket ? tooLongForPacket(context, name) : parts.join(separator);
+}
+
 const concatWs = variadicWithNulls({
   name: 'concat_ws',
   traits: IMMUTABLE,
@@ -81,8 +88,15 @@ const concatWs = variadicWithNulls({
     ({ originals }) =>
       originals.slice(1).reduce((sum, arg) => sum + lengthOf(arg), 0) + (originals.length - 2) * lengthOf(originals[0]),
   ),
-  evaluate: (_context, [separator, ...values]) =>
-    separator === null || separator === undefined ? null : values.filter((value) => value !== null).join(separator),
+  evaluate: (context, [separator, ...values]) =>
+    separator === null || separator === undefined
+      ? null
+      : joined(
+          context,
+          'concat_ws',
+          values.filter((value) => value !== null),
+          separator,
+        ),
 });
 
 function byteLength(name: string, factor: number): FunctionDefinition {
@@ -294,14 +308,14 @@ const insert = scalar({
   args: ['text', 'int', 'int', 'text'],
   followsFirst: true,
   result: textResult(({ originals }) => lengthOf(originals[0]) + lengthOf(originals[3])),
-  evaluate: (_context, text, position, count, replacement) => {
+  evaluate: (context, text, position, count, replacement) => {
     const start = bounded(position);
     const total = codePointLength(text);
     if (start < 1 || start > total) return text;
     const removed = bounded(count) < 0 ? total : bounded(count);
     const from = unitIndex(text, start - 1);
     const rest = text.slice(from);
-    return text.slice(0, from) + replacement + rest.slice(unitIndex(rest, removed));
+    return joined(context, 'insert', [text.slice(0, from), replacement, rest.slice(unitIndex(rest, removed))], '');
   },
 });
 
@@ -428,10 +442,11 @@ const makeSet = variadicWithNulls({
   minArgs: 2,
   kind: (index) => (index === 0 ? 'int' : 'text'),
   result: textResult(({ originals }) => originals.slice(1).reduce((sum, arg) => sum + lengthOf(arg) + 1, 0)),
-  evaluate: (_context, [bits, ...texts]) => {
+  evaluate: (context, [bits, ...texts]) => {
     if (bits === null || bits === undefined) return null;
     const mask = BigInt(bits as Int);
-    return texts.filter((text, i) => text !== null && (mask >> BigInt(i)) & 1n).join(',');
+    const members = texts.filter((text, i) => text !== null && (mask >> BigInt(i)) & 1n);
+    return joined(context, 'make_set', members as string[], ',');
   },
 });
 
@@ -444,7 +459,7 @@ const exportSet = scalar({
     return 64 * Math.max(lengthOf(on), lengthOf(off)) + 63 * (separator === undefined ? 1 : lengthOf(separator));
   }),
   evaluate: (
-    _context: EvaluationContext,
+    context: EvaluationContext,
     bits: Int,
     on: string,
     off: string,
@@ -453,7 +468,8 @@ const exportSet = scalar({
   ) => {
     const mask = BigInt(bits);
     const digits = count < 0 || count > 64 ? 64 : Number(count);
-    return Array.from({ length: digits }, (_, i) => ((mask >> BigInt(i)) & 1n ? on : off)).join(separator);
+    const parts = Array.from({ length: digits }, (_, i) => ((mask >> BigInt(i)) & 1n ? on : off));
+    return joined(context, 'export_set', parts, separator);
   },
 });
 
@@ -481,10 +497,11 @@ const quote = variadicWithNulls({
       false,
     );
   },
-  evaluate: (_context, [text]) =>
-    text === null || text === undefined
-      ? 'NULL'
-      : `'${text.replace(/[\\']/g, '\\$&').replace(/\0/g, '\\0').replace(/\x1a/g, '\\Z')}'`,
+  evaluate: (context, [text]) => {
+    if (text === null || text === undefined) return 'NULL';
+    const quoted = `'${text.replace(/[\\']/g, '\\$&').replace(/\0/g, '\\0').replace(/\x1a/g, '\\Z')}'`;
+    return quoted.length > context.maxAllowedPacket ? tooLongForPacket(context, 'quote') : quoted;
+  },
 });
 
 function space(context: EvaluationContext, count: Int): Datum {

@@ -585,12 +585,15 @@ const weightOfText = scalar({
   result: nullableBytes(1024),
   bind: (call) => {
     const { collation, class: typeClass } = call.args[0]!.type;
-    return (_context, text, length) =>
-      bytesOfBinaryString(
+    return (context, text, length) => {
+      const weights =
         typeClass === 'bytes'
           ? text
-          : weightsOf(text, collation, length === undefined ? codePointLength(text) : Number(length)),
-      );
+          : weightsOf(text, collation, length === undefined ? codePointLength(text) : Number(length));
+      return weights.length > context.maxAllowedPacket
+        ? tooLongForPacket(context, 'weight_string')
+        : bytesOfBinaryString(weights);
+    };
   },
 });
 
