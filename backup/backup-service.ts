@@ -110,7 +110,12 @@ export class BackupService implements Backups {
       await makeMark(target, env.random);
       const lock = await target.lock();
       try {
-        const source = { ...this.#options, ...env, serverUuid: await serverUuid(storage, env.random) };
+        const source = {
+          ...this.#options,
+          ...env,
+          systemTimeZone: this.#place.sql.context.systemTimeZone.name,
+          serverUuid: await serverUuid(storage, env.random),
+        };
         return await takeBackup(source, target, {
           scope: options.objects,
           sinceMs: options.sinceMs,
@@ -133,18 +138,20 @@ export class BackupService implements Backups {
     return this.#exclusiveRestore(options, async (target, record) => {
       const { until, objects } = options;
       const manifest = await copyFor(target, options, objects);
-      const log = until && { target, until, ...(await logAfter(target, manifest, until)) };
+      const log = until && (await logAfter(target, manifest, until));
+      const warnings = this.#warningsOf(target);
       await restoreObjects(this.#place, {
         ...progressOf(options, record),
         target,
         manifest,
         log,
         objects,
+        warn: warnings.add,
         scratch: this.#options.scratch,
         create: (contents) => options.create(contents),
         report: (message) => Object.assign(record, { message }),
       });
-      record.message = '';
+      record.message = warnings.first();
       return manifest;
     });
   }
@@ -183,16 +190,29 @@ export class BackupService implements Backups {
     await restoreCopy(place, target, manifest, progressOf(options, record));
     const adopted = manifest.log?.gtids ?? '';
     if (this.#options.binlog !== undefined && adopted !== '') await adoptGtids(sql, adopted);
-    if (log !== undefined && until !== undefined) {
+    if (log !== undefined) {
+      const warnings = this.#warningsOf(target);
       record.message = 'replaying the binary log';
       try {
-        await replayLog(sql, { target, ...log, until }, () => options.checkInterrupted());
+        await replayLog(sql, log, { checkInterrupted: () => options.checkInterrupted(), warn: warnings.add });
       } finally {
         await disableTtl(sql.catalog);
       }
-      record.message = '';
+      record.message = warnings.first();
     }
     return manifest;
+  }
+
+  /** All warnings of a restore are logged, and SHOW RESTORES keeps the first. */
+  #warningsOf({ url }: BackupTarget): { add(message: string): void; first(): string } {
+    let first = '';
+    return {
+      add: (message) => {
+        first ||= message;
+        this.#options.logger.warn({ target: url }, message);
+      },
+      first: () => first,
+    };
   }
 
   /** Advances the timestamp oracle, so that all future commits are newer than the restored data. */

@@ -74,6 +74,8 @@ export interface CopiedFile extends PlannedRange {
 export interface Manifest extends Omit<CopyPlan, 'ranges'> {
   /** The version of Shoal that made the backup. */
   readonly version: string;
+  /** Absent in the backups of earlier versions. */
+  readonly systemTimeZone?: string | undefined;
   readonly bytes: number;
   readonly pairs: number;
   readonly files: readonly CopiedFile[];

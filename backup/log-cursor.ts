@@ -23,6 +23,8 @@ export interface LogToReplay {
   readonly from: LogPlace;
   readonly to: ShippedTo;
   readonly until: Moment;
+  /** The zone that SYSTEM stands for in the events, if the backup records it. */
+  readonly systemTimeZone?: string | undefined;
 }
 
 export interface LoggedEvent extends ReadEvent {
@@ -45,11 +47,6 @@ export class LogCursor {
 
   constructor(log: LogToReplay) {
     this.#log = log;
-  }
-
-  /** Names the file and the transaction of the last event, for an error message. */
-  get place(): string {
-    return this.#current === undefined ? this.#file : `${this.#file} in transaction ${gtidText(this.#current)}`;
   }
 
   /** The point in time that the events have reached. */

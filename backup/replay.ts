@@ -1,12 +1,14 @@
 /**
- * Point-in-time recovery: replays the backed-up binlog as SQL statements on a restored cluster, starting at the
- * position of the snapshot backup.
+ * Point-in-time recovery: feeds the backed-up binlog to the applier that replication uses, starting at the position of the
+ * snapshot backup.
  */
 
-import { LogStatements, MAGIC } from '../binlog/index.ts';
-import { GtidSet, SqlError } from '../engine/index.ts';
+import { MAGIC, SourceDecoder } from '../binlog/index.ts';
+import { GtidSet } from '../engine/index.ts';
 import {
-  type ClientSession,
+  type AppliedLog,
+  ApplyFailure,
+  applyLog,
   openInternalSession,
   type RestoreOptions,
   type ResultRow,
@@ -75,9 +77,9 @@ export async function adoptGtids({ sessions }: SqlLayer, gtids: string): Promise
 /** Returns the part of the binlog to replay. Throws BackupError if the binlog does not reach the recovery point. */
 export async function logAfter(
   target: BackupTarget,
-  { log, timeMs }: Manifest,
+  { log, timeMs, systemTimeZone }: Manifest,
   until: Moment,
-): Promise<{ readonly from: LogPlace; readonly to: ShippedTo }> {
+): Promise<LogToReplay> {
   const to = log && (await readShipped(target, log.start));
   if (log === undefined || to === undefined || isBehind(to, log)) {
     const remedy = 'BACKUP LOGS TO has to run before the backup';
@@ -93,7 +95,7 @@ export async function logAfter(
     throw new BackupError(
       `the binary log in ${target.url} ends at ${timeText(to.reachedMs)}: choose an earlier time, or 'end'`,
     );
-  return { from: await shippedPlace(target, log, to), to };
+  return { from: await shippedPlace(target, log, to), to, target, until, systemTimeZone };
 }
 
 /**
@@ -114,15 +116,17 @@ function isBehind(to: ShippedTo, { file, position }: LogPlace): boolean {
   return to.file < file || (to.file === file && to.position < position);
 }
 
+export type ReplayOptions = Pick<AppliedLog, 'filter' | 'checkInterrupted' | 'warn'>;
+
 /** Throws BackupError on failure. The transactions before the failure remain applied. */
-export async function replayLog(sql: SqlLayer, log: LogToReplay, checkInterrupted: () => void): Promise<void> {
+export async function replayLog(sql: SqlLayer, log: LogToReplay, options: ReplayOptions): Promise<void> {
   const session = openInternalSession(sql.sessions);
   const run = (statement: string): Promise<readonly ResultRow[]> => resultOf(session, statement);
   const resting = await suspendEvents(sql.catalog);
   const [before] = await run('SELECT @@GLOBAL.event_scheduler AS scheduler');
   await run('SET GLOBAL event_scheduler = OFF');
   try {
-    const untilMs = await replayStatements(session, log, checkInterrupted);
+    const untilMs = await applyBackedUpLog(sql, log, options);
     const { all } = await readSettings(log.target, log.from.start);
     const settings = all.findLast(({ atMs }) => atMs <= untilMs);
     if (settings !== undefined) await restoreSettings(sql.catalog.storage, settings.pairs);
@@ -134,27 +138,24 @@ export async function replayLog(sql: SqlLayer, log: LogToReplay, checkInterrupte
   }
 }
 
-/** Executes binlog events as statements up to the recovery point, and returns the point in time that was reached. */
-async function replayStatements(
-  session: ClientSession,
+/** Applies the events up to the recovery point, and returns the point in time that was reached. Throws BackupError. */
+export async function applyBackedUpLog(
+  { context, sessions }: SqlLayer,
   log: LogToReplay,
-  checkInterrupted: () => void,
+  options: ReplayOptions,
 ): Promise<number> {
   const cursor = new LogCursor(log);
-  const statements = new LogStatements();
-  for await (const { bytes } of cursor.events()) {
-    for (const statement of statements.of(bytes)) {
-      checkInterrupted();
-      try {
-        await resultOf(session, statement);
-      } catch (error) {
-        if (!(error instanceof SqlError)) throw error;
-        const text = statement.replace(/\s+/g, ' ').slice(0, 200);
-        throw new BackupError(`${cursor.place}: ${error.message} (${text}). All earlier transactions were restored`);
-      }
-    }
+  const decoder = new SourceDecoder();
+  const systemTimeZone = log.systemTimeZone === context.systemTimeZone.name ? undefined : log.systemTimeZone;
+  decoder.defaults = { product: 'shoal', systemTimeZone };
+  try {
+    await applyLog(context, sessions, { ...options, decoder, events: cursor.events() });
+  } catch (error) {
+    if (!(error instanceof ApplyFailure)) throw error;
+    const place = error.gtid === undefined ? '' : ` in transaction ${error.gtid}`;
+    const outcome = options.filter === undefined ? 'All earlier transactions were restored' : 'Nothing was restored';
+    throw new BackupError(`the binary log in ${log.target.url}${place}: ${error.description}. ${outcome}`);
   }
-  await resultOf(session, "SET @@SESSION.GTID_NEXT = 'AUTOMATIC'");
   if (cursor.missingGtid !== undefined)
     throw new BackupError(
       `the binary log in ${log.target.url} does not contain ${cursor.missingGtid}; the whole log was restored`,

@@ -64,6 +64,7 @@ export interface CopySource {
   /** @@server_uuid of the cluster. */
   readonly serverUuid: string;
   readonly version: string;
+  readonly systemTimeZone?: string | undefined;
 }
 
 export interface CopyOptions {
@@ -93,6 +94,7 @@ export async function takeBackup(source: CopySource, target: BackupTarget, optio
     const manifest: Manifest = {
       ...rest,
       version: source.version,
+      systemTimeZone: source.systemTimeZone,
       bytes: sum(({ bytes }) => bytes),
       pairs: sum(({ pairs }) => pairs),
       files,

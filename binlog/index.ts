@@ -19,10 +19,10 @@ export {
   rowsQuery,
   xid,
 } from './format/events.ts';
-export { placeEvents, signEvent, withRowsFlags } from './format/place-events.ts';
+export { placeEvents, signEvent } from './format/place-events.ts';
 export { beginRows, finishRows, imagesOf, type RowChange, type RowImage, writeImage } from './format/rows-event.ts';
 export { readRows, tableNumberOf } from './format/rows-reader.ts';
-export { type ReadGtid, readGtid, readQuery } from './format/statement-reader.ts';
+export { gtidText, type ReadGtid, readGtid, readQuery } from './format/statement-reader.ts';
 export { isReplicated, type TableFormat, tableFormat } from './format/table-format.ts';
 export { tableMap } from './format/table-map.ts';
 export type { RowMetadata } from './format/table-metadata.ts';
@@ -36,7 +36,6 @@ export type {
 } from './merge/committed-transaction.ts';
 export { type MergeOptions, TransactionMerge } from './merge/transaction-merge.ts';
 export { hasLog, openBinlogNode } from './open-node.ts';
-export { binlogStatement, gtidText, LogStatements } from './replay/log-statements.ts';
 export { SessionDecoder } from './replay/session-decoder.ts';
 export { SourceDecoder } from './replay/stream-decoder.ts';
 export { endOfBranch } from './serve/event-lines.ts';

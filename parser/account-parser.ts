@@ -409,9 +409,13 @@ export abstract class AccountParser extends DdlParser {
     const isName = this.peekIs(1, '.') || this.peekIs(1, 'TO') || this.peekIs(1, 'FROM');
     const word = isName ? undefined : this.acceptOneOf('TABLE', 'FUNCTION', 'PROCEDURE', 'LIBRARY');
     const object = word === undefined ? undefined : objects[word];
+    const from = this.index;
     const first = this.#nameOrStar();
-    if (!this.accept('.')) return { object, schema: undefined, name: first };
-    return { object, schema: first, name: this.accept('*') ? '*' : this.identifier().name };
+    const level = this.accept('.')
+      ? { object, schema: first, name: this.accept('*') ? '*' : this.identifier().name }
+      : { object, schema: undefined, name: first };
+    this.clause(from, 'granted-object');
+    return level;
   }
 
   #nameOrStar(): string {

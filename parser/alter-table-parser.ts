@@ -171,7 +171,7 @@ export class AlterTableParser extends DefinitionParser {
   }
 
   #position(): ColumnPosition {
-    if (this.accept('FIRST')) return { kind: 'first' };
+    if (this.accept('FIRST')) return this.clause(this.index - 1, { kind: 'first' } as const);
     return this.accept('AFTER') ? { kind: 'after', column: this.identifier() } : undefined;
   }
 

@@ -1,6 +1,6 @@
 /**
  * Edits the text of a DDL statement clause by clause. Everything that is not edited stays as it was written, including
- * comments. Syntax that MySQL 8.0 does not have (TiDB's and MariaDB's extensions) is always taken out.
+ * comments. Syntax that MySQL 8.0 does not have (TiDB's and MariaDB's extensions) is taken out by default.
  */
 
 import { type Clause, type ClauseKey, isInTidbComment } from './definition-parser.ts';
@@ -24,7 +24,7 @@ export class DefinitionEditor {
   readonly #inserted = new Map<number, string>();
 
   /** Throws the same errors as `parse`. */
-  constructor(text: string, mode: ParserMode) {
+  constructor(text: string, mode: ParserMode, { keepsExtensions = false } = {}) {
     this.#tokens = tokenize(sourceOf(text), 0, mode);
     const parser = new StatementParser(this.#tokens, mode, undefined);
     parser.recordClauses(this.#clauses);
@@ -32,7 +32,7 @@ export class DefinitionEditor {
     const { source, starts, ends } = this.#tokens;
     const first = this.#find('extension').find(({ from }) => !isInTidbComment(source, starts[from] ?? 0));
     this.firstExtension = first && sourceText(this.#tokens, starts[first.from] ?? 0, ends[first.to - 1] ?? 0);
-    this.omit('extension');
+    if (!keepsExtensions) this.omit('extension');
   }
 
   get isEdited(): boolean {

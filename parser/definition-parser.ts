@@ -76,6 +76,7 @@ export type ClauseKey =
   | 'encryption'
   | 'read-only'
   | 'obsolete-engine'
+  | 'granted-object'
   | 'current-user';
 
 /** The tokens of a clause: `from` is the index of its first one, `to` the index after its last. */
@@ -99,6 +100,10 @@ export class DefinitionParser extends DmlParser {
     return key;
   }
 
+  protected override takeIdentifier(): Identifier {
+    return this.clause(this.index, super.takeIdentifier());
+  }
+
   /** Parses MariaDB's IF EXISTS or IF NOT EXISTS in a position where MySQL does not allow it. */
   protected condition(kind: 'exists' | 'not-exists'): boolean {
     const from = this.index;
@@ -110,8 +115,7 @@ export class DefinitionParser extends DmlParser {
   /* ------------------------------------------------------------------ columns */
 
   protected columnDefinition(): ColumnDefinition {
-    const name = this.columnName();
-    return this.columnDefinitionOf(name);
+    return this.clause(this.index, this.columnDefinitionOf(this.columnName()));
   }
 
   /** Parses a column name. MySQL accepts db.t.c and t.c in a definition, and uses only the last part. */
@@ -296,6 +300,10 @@ export class DefinitionParser extends DmlParser {
   }
 
   protected constraint(): TableConstraint {
+    return this.clause(this.index, this.#constraint());
+  }
+
+  #constraint(): TableConstraint {
     let symbol: Identifier | undefined;
     if (this.accept('CONSTRAINT') && !this.isAny('PRIMARY', 'UNIQUE', 'FOREIGN', 'CHECK')) symbol = this.identifier();
     switch (this.symbol) {
@@ -640,14 +648,16 @@ export class DefinitionParser extends DmlParser {
     this.expect('LESS', 'THAN');
     if (this.accept('MAXVALUE')) return { kind: 'less-than', values: ['maxvalue'] };
     this.expect('(');
-    const values = this.commaList(() => (this.accept('MAXVALUE') ? 'maxvalue' : this.bitExpression()));
+    const values = this.commaList(() =>
+      this.accept('MAXVALUE') ? 'maxvalue' : this.clause(this.index, this.bitExpression()),
+    );
     this.expect(')');
     return { kind: 'less-than', values };
   }
 
   /** Parses a value, or (a, b) for LIST COLUMNS. */
   #listValue(): Expression {
-    return this.expression();
+    return this.clause(this.index, this.expression());
   }
 }
 

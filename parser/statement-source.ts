@@ -2,9 +2,10 @@
 
 import type { Span } from './ast.ts';
 import { tokenize, tokenizeNextStatement } from './lexer.ts';
-import { decodeSource, sourceOf } from './source.ts';
+import { unquoteString } from './literal-text.ts';
+import { decodeSource, isWellFormed, sourceBytes, sourceOf } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
-import { sourceText, type TokenList } from './tokens.ts';
+import { sourceText, TOKEN, type TokenList } from './tokens.ts';
 
 /** Tokenizes the whole source, including the statements of a compound body. */
 function allTokens(source: string, mode: ParserMode): TokenList {
@@ -19,16 +20,44 @@ function allTokens(source: string, mode: ParserMode): TokenList {
  */
 export function statementSource(bytes: Uint8Array, { start, end }: Span, mode: ParserMode): string {
   let source = sourceOf(bytes.subarray(start, end));
-  if (!source.includes('*/') && !source.includes('/*')) return decodeSource(source);
+  if (!source.includes('*/') && !source.includes('/*')) return decodeKeepingBytes(source, mode);
   const { symbols, starts, isInComment } = allTokens(source, mode);
   // The end of a comment that began before the first token is read as two operators.
   const close = starts.find((at, i) => symbols[i] === '*' && symbols[i + 1] === '/' && starts[i + 1] === at + 1);
   if (close !== undefined) source = `${source.slice(0, close)} ${source.slice(close + 2)}`;
-  return decodeSource(isInComment ? `${source} */` : source);
+  return decodeKeepingBytes(isInComment ? `${source} */` : source, mode);
 }
 
 /** Returns `text` with the content of its versioned comments as ordinary SQL. */
 export function withoutVersionedComments(text: string, mode: ParserMode): string {
   const source = sourceOf(text);
   return sourceText(allTokens(source, mode), 0, source.length).trim();
+}
+
+/** The keywords that a value follows. Other strings, such as comments and account names, cannot be hexadecimal. */
+const BEFORE_VALUE = /^(DEFAULT|SELECT|RETURN|CASE|WHEN|THEN|ELSE|LIKE|BETWEEN|AND|BINARY|SEPARATOR)$/;
+const TEXT_OPTIONS = /^(COMMENT|CONNECTION|DIRECTORY|PASSWORD)$/;
+
+/** Like `decodeSource`, but writes string literals that are not valid UTF-8 in hexadecimal, so that they keep their bytes. */
+export function decodeKeepingBytes(source: string, mode: ParserMode): string {
+  const decoded = decodeSource(source);
+  if (isWellFormed(source, decoded)) return decoded;
+  const { types, starts, ends, symbols } = allTokens(source, mode);
+  let text = '';
+  let done = 0;
+  for (let i = 1; i < types.length; i++) {
+    if (types[i] !== TOKEN.string) continue;
+    const first = i;
+    const isValue =
+      types[i - 1] === TOKEN.operator
+        ? !TEXT_OPTIONS.test(symbols[i - 2] ?? '')
+        : source[starts[i - 1]!] === '_' || BEFORE_VALUE.test(symbols[i - 1]!);
+    // Adjacent strings form one literal.
+    let value = '';
+    for (; types[i] === TOKEN.string; i++) value += unquoteString(source, starts[i]!, ends[i]!, mode);
+    if (!isValue || isWellFormed(value, decodeSource(value))) continue;
+    text += `${source.slice(done, starts[first])} X'${Buffer.from(sourceBytes(value)).toString('hex').toUpperCase()}'`;
+    done = ends[i - 1]!;
+  }
+  return decodeSource(text + source.slice(done));
 }

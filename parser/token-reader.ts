@@ -11,6 +11,7 @@ import { MAX_NESTING, MAX_TREE_HEIGHT } from './limits.ts';
 import { unquoteIdentifier, unquoteString } from './literal-text.ts';
 import { decodeSource } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
+import { decodeKeepingBytes } from './statement-source.ts';
 import { emptyTableName, nestingTooDeep, syntaxError } from './syntax-error.ts';
 import { sourceText, TOKEN, type TokenList } from './tokens.ts';
 
@@ -178,7 +179,7 @@ export class TokenReader {
 
   /** Returns the source between two offsets, without the markers of versioned comments. */
   protected text(start: number, end: number): string {
-    return sourceText(this.tokens, start, end);
+    return sourceText(this.tokens, start, end, (source) => decodeKeepingBytes(source, this.mode));
   }
 
   /** Returns the tokens from `first` up to the cursor, in lower case and separated by single spaces. */

@@ -54,9 +54,9 @@ export interface TokenList {
 }
 
 /** Returns the source between two offsets, without the markers of versioned comments. */
-export function sourceText(tokens: TokenList, start: number, end: number): string {
+export function sourceText(tokens: TokenList, start: number, end: number, decode = decodeSource): string {
   const { source, removed } = tokens;
-  if (removed.length === 0) return decodeSource(source.slice(start, end));
+  if (removed.length === 0) return decode(source.slice(start, end));
   let text = '';
   let from = start;
   for (let i = 0; i < removed.length; i += 2) {
@@ -64,5 +64,5 @@ export function sourceText(tokens: TokenList, start: number, end: number): strin
     text += source.slice(from, removed[i]);
     from = removed[i + 1]!;
   }
-  return decodeSource(text + source.slice(from, end));
+  return decode(text + source.slice(from, end));
 }

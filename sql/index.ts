@@ -1,6 +1,9 @@
 /** The public API of the `sql` layer. */
 
 export { quoteIdentifier } from '../parser/index.ts';
+export type { ApplierFilter, LoggedStatement, SelectedStatement } from './background/replica/applier-filter.ts';
+export { ApplyFailure } from './background/replica/apply-failure.ts';
+export { type AppliedLog, applyLog } from './background/replica/apply-log.ts';
 export { BackedUpSchema, dataRanges, definitionRanges, rangesOfObjects } from './catalog/backed-up-schema.ts';
 export {
   type BinlogNote,
@@ -143,6 +146,8 @@ export type { ColumnMatch, EventDecoder, JsonPatch, ReplayedRow, ReplayedRows } 
 export type { OkResult, ResultColumn } from './statement/result.ts';
 export type {
   SourceChunk,
+  SourceDefaults,
+  SourceServer,
   SourceStep,
   SourceTransaction,
   StreamDecoder,

@@ -6,7 +6,7 @@
  */
 
 import { EVENT, type QueryEvent, readQuery } from '../../binlog/index.ts';
-import { parse, type Statement, type TableName } from '../../parser/index.ts';
+import { parse, type TableName } from '../../parser/index.ts';
 import { type ObjectName, parseSqlMode, sqlModeFromNumber } from '../../sql/index.ts';
 import { LogCursor, type LogToReplay } from '../log-cursor.ts';
 import { BackupError } from '../target.ts';
@@ -26,19 +26,15 @@ export function qualified({ schema, name }: TableName, database: string): Qualif
   return { database: schema?.name ?? database, table: name.name };
 }
 
-/** Returns undefined for BEGIN and COMMIT. Throws SqlError. */
-export function statementOf({ text, sqlMode }: QueryEvent): Statement | undefined {
-  if (text === 'BEGIN' || text === 'COMMIT') return undefined;
-  return parse(text, { sqlMode: parseSqlMode(sqlModeFromNumber(sqlMode)) });
-}
-
-function movesOf(statement: Statement | undefined, database: string): readonly Move[] {
+/** Throws SqlError. */
+function movesOf({ text, sqlMode, database }: QueryEvent): readonly Move[] {
+  const statement = parse(text, { sqlMode: parseSqlMode(sqlModeFromNumber(sqlMode)) });
   const move = (from: TableName, to: TableName): Move => ({
     from: qualified(from, database),
     to: qualified(to, database),
   });
-  if (statement?.kind === 'rename-table') return statement.renames.map(({ from, to }) => move(from, to));
-  if (statement?.kind !== 'alter-table') return [];
+  if (statement.kind === 'rename-table') return statement.renames.map(({ from, to }) => move(from, to));
+  if (statement.kind !== 'alter-table') return [];
   return statement.actions.flatMap((action) => {
     if (action.kind === 'rename-table') return [move(statement.table, action.to)];
     if (action.kind !== 'exchange-partition') return [];
@@ -73,8 +69,8 @@ export class NeededTables {
     for await (const { type, body, flags } of cursor.events()) {
       await pace();
       const event = type === EVENT.query ? readQuery(body, flags) : undefined;
-      if (event === undefined || !/rename|exchange/i.test(event.text)) continue;
-      for (const move of movesOf(statementOf(event), event.database)) moves.set(JSON.stringify(move), move);
+      if (event === undefined || !/^(?!GRANT ).*(rename|exchange)/is.test(event.text)) continue;
+      for (const move of movesOf(event)) moves.set(JSON.stringify(move), move);
     }
     if (cursor.missingGtid !== undefined)
       throw new BackupError(`the binary log in ${log.target.url} does not contain ${cursor.missingGtid}`);

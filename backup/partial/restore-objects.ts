@@ -7,15 +7,15 @@
  */
 
 import { Task } from '../../base/index.ts';
-import { BackedUpSchema, definitionRanges, type ObjectRestoreOptions, openInternalSession } from '../../sql/index.ts';
+import { BackedUpSchema, definitionRanges, type ObjectRestoreOptions } from '../../sql/index.ts';
 import type { Manifest } from '../layout.ts';
 import type { LogToReplay } from '../log-cursor.ts';
-import { timeText } from '../replay.ts';
+import { applyBackedUpLog, timeText } from '../replay.ts';
 import type { RestorePlace, RestoreProgress } from '../restore.ts';
 import type { BackupTarget } from '../target.ts';
 import { NeededTables } from './needed-tables.ts';
+import { neededTablesFilter } from './needed-tables-filter.ts';
 import { type ScratchOptions, withScratchServer } from './scratch-server.ts';
-import { SelectiveReplay } from './selective-replay.ts';
 import { backupSource, copyTables, type PairSource, readAll, type SourceOptions, storageSource } from './table-copy.ts';
 
 export interface ObjectRestore extends RestoreProgress, Pick<ObjectRestoreOptions, 'objects' | 'create'> {
@@ -25,6 +25,7 @@ export interface ObjectRestore extends RestoreProgress, Pick<ObjectRestoreOption
   readonly scratch: ScratchOptions;
   /** Reports the current step in SHOW RESTORES. */
   report(step: string): void;
+  warn(message: string): void;
 }
 
 export async function restoreObjects(place: RestorePlace, restore: ObjectRestore): Promise<void> {
@@ -61,12 +62,11 @@ export async function restoreObjects(place: RestorePlace, restore: ObjectRestore
     await sql.catalog.change((edit) => schema.putInto(edit));
     await sql.reload();
     restore.report('replaying the binary log');
-    const session = openInternalSession(sql.sessions);
-    try {
-      await new SelectiveReplay(session, needed).run(log, pace);
-    } finally {
-      await session.close();
-    }
+    await applyBackedUpLog(sql, log, {
+      filter: neededTablesFilter(needed),
+      checkInterrupted: () => restore.checkInterrupted(),
+      warn: restore.warn,
+    });
     restore.report('copying the tables');
     await create(storageSource(storage, options), 'the backup at the requested restore point');
   });

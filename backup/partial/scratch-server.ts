@@ -5,7 +5,6 @@
 
 import { join } from 'node:path';
 import { type Env, Opened, TemporaryFiles } from '../../base/index.ts';
-import { SessionDecoder } from '../../binlog/index.ts';
 import { openSql, type SqlLayer, type SqlOptions } from '../../sql/index.ts';
 import { openLoneStore, openStorage } from '../../tikv-lite/index.ts';
 
@@ -41,7 +40,6 @@ export async function withScratchServer(
       storage,
       version,
       variables: VARIABLES,
-      openDecoder: () => new SessionDecoder(),
       temporaryFiles: new TemporaryFiles(disk, {
         directory: join(directory, 'tmp'),
         quotaBytes: Number.MAX_SAFE_INTEGER,

@@ -264,3 +264,6 @@ export function heartbeat(out: EventBuffer, serverId: number, file: string): voi
   out.begin(EVENT.heartbeat, 0, serverId).binaryString(file);
   out.end();
 }
+
+/** Ends the text of a statement that ran with this setting, for which QUERY events have no status variable. */
+export const STOPWORDS_OFF = ' /* innodb_ft_enable_stopword=OFF */';

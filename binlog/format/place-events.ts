@@ -2,7 +2,7 @@
 
 import { crc32 } from 'node:zlib';
 import { partOf } from '../../base/index.ts';
-import { CHECKSUM_BYTES, EVENT, EVENT_FLAG, POSITION_WRAP, ROWS_FLAGS_AT } from './event-types.ts';
+import { CHECKSUM_BYTES, EVENT, EVENT_FLAG, POSITION_WRAP } from './event-types.ts';
 
 const TYPE_AT = 4;
 const LENGTH_AT = 9;
@@ -25,14 +25,6 @@ export function placeEvents(events: Buffer, position: number): number {
 /** Writes the checksum of one event. */
 export function signEvent(events: Buffer, start = 0, end = events.length): void {
   events.writeUInt32LE(checksumOf(events, start, end), end - CHECKSUM_BYTES);
-}
-
-/** Returns a copy of a rows event in which these `ROWS_FLAG`s are set too. */
-export function withRowsFlags(event: Buffer, flags: number): Buffer {
-  const copy = Buffer.from(event);
-  copy.writeUInt16LE(copy.readUInt16LE(ROWS_FLAGS_AT) | flags, ROWS_FLAGS_AT);
-  signEvent(copy);
-  return copy;
 }
 
 export function checksumOf(events: Buffer, start = 0, end = events.length): number {

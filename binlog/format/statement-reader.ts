@@ -1,6 +1,7 @@
 /** Decodes GTID, QUERY and XA_PREPARE events. */
 
 import { ByteReader } from '../../base/index.ts';
+import { sourceText } from '../../engine/index.ts';
 import { ALL_DATABASES, type GtidEvent, type QueryEvent, STATUS, type XaBranch } from './events.ts';
 import { readPacked } from './table-reader.ts';
 
@@ -153,4 +154,8 @@ function readDatabases(status: ByteReader): readonly string[] | 'all' {
     for (let byte = status.u8(); byte !== 0; byte = status.u8()) bytes.push(byte);
     return Buffer.from(bytes).toString();
   });
+}
+
+export function gtidText({ source, number }: Pick<ReadGtid, 'source' | 'number'>): string {
+  return `${sourceText(source)}:${number}`;
 }

@@ -6,6 +6,8 @@ import type {
   LogPosition,
   ReplayedRows,
   SourceChunk,
+  SourceDefaults,
+  SourceServer,
   SourceStep,
   SourceTransaction,
   StreamDecoder,
@@ -19,7 +21,7 @@ import { fromMariaDbQuery, MARIADB_EVENT, readMariaDbGtid, UNCOMPRESSED_ROWS } f
 import { rowImagesAt, tableNumberOf } from '../format/rows-reader.ts';
 import { queryTextAt, readGtidHead, readQuery, readXaPrepare } from '../format/statement-reader.ts';
 import { EventRows, MAX_TABLE_MAPS, ROWS_KINDS, SourceTable } from './event-rows.ts';
-import { querySettings } from './log-statements.ts';
+import { querySettings } from './query-settings.ts';
 
 /** A transaction is passed on in chunks of about this size. */
 const CHUNK_BYTES = 256 << 10;
@@ -55,13 +57,20 @@ interface OpenTransaction {
   readonly isVoid: boolean;
 }
 
+function serverOf(versionText: string, known: SourceDefaults): SourceServer {
+  const [major = 0, minor = 0, patch = 0] = versionText.split(/\D/, 3).map(Number);
+  const product = versionText.includes('MariaDB') ? 'mariadb' : versionText.includes('Shoal') ? 'shoal' : 'mysql';
+  return { product: known.product ?? product, version: major * 10_000 + minor * 100 + patch };
+}
+
 export class SourceDecoder implements StreamDecoder {
+  defaults: SourceDefaults = {};
+  server: SourceServer = { product: 'mysql', version: 0 };
   #file = '';
   #position = 0;
   /** The position before the current event. */
   #eventStart = 0;
   #hasChecksums = true;
-  #isMariaDb = false;
   #open: OpenTransaction | undefined;
   #isInStatement = false;
   /** MySQL logs a transaction's zone only if its first statement used it, so each thread's last zone is remembered. */
@@ -71,6 +80,10 @@ export class SourceDecoder implements StreamDecoder {
 
   get position(): LogPosition {
     return { file: this.#file, position: this.#position };
+  }
+
+  get #isMariaDb(): boolean {
+    return this.server.product === 'mariadb';
   }
 
   decode(bytes: Buffer): Iterable<SourceChunk> {
@@ -138,7 +151,7 @@ export class SourceDecoder implements StreamDecoder {
         return this.#end(branch.isOnePhase ? 'commit' : 'prepare');
       }
       case EVENT.formatDescription:
-        this.#isMariaDb = body.toString('latin1', VERSION.at, VERSION.end).includes('MariaDB');
+        this.server = serverOf(body.toString('latin1', VERSION.at, VERSION.end), this.defaults);
         return this.#moved();
       case EVENT.rotate:
       case EVENT.heartbeat:
@@ -196,7 +209,7 @@ export class SourceDecoder implements StreamDecoder {
     const start = { file: this.#file, position: this.#eventStart };
     const transaction = { gtid: undefined, serverId, seconds, start, isStatement: true, xid: undefined, ...known };
     this.#isInStatement = false;
-    this.#timeZone = undefined;
+    this.#timeZone = this.#localZone();
     this.#open = { transaction, steps: [], bytes: HEADER_BYTES, eventCount: 1, isVoid };
     return this.#open;
   }
@@ -212,7 +225,7 @@ export class SourceDecoder implements StreamDecoder {
     const text = body.subarray(queryTextAt(body));
     const query = this.#isMariaDb ? fromMariaDbQuery(readQuery(body, flags)) : readQuery(body, flags);
     if (query.timeZone !== undefined) this.#zonesByThread.set(query.threadId, query.timeZone);
-    this.#timeZone = this.#zonesByThread.get(query.threadId);
+    this.#timeZone = this.#localZone(this.#zonesByThread.get(query.threadId));
     const [, word, xid] = /^(BEGIN|COMMIT|ROLLBACK|XA [A-Z]+)(?: (X'.*))?$/.exec(text.toString('latin1', 0, 512)) ?? [];
     if (word === 'BEGIN' || word === 'XA START') {
       transaction.isStatement = false;
@@ -228,14 +241,20 @@ export class SourceDecoder implements StreamDecoder {
     return this.#add(
       {
         kind: 'statement',
+        server: this.server,
         text,
         database,
         usesDatabase: (flags & EVENT_FLAG.suppressUse) === 0,
-        settings: querySettings(query, seconds),
+        settings: querySettings(query, seconds, this.#localZone(query.timeZone)),
         invoker: invoker === undefined || invoker.user === '' ? undefined : `${invoker.user}@${invoker.host}`,
       },
       body.length,
     );
+  }
+
+  /** Returns this server's name for a time zone of the source. */
+  #localZone(name = this.defaults.timeZone): string | undefined {
+    return name === 'SYSTEM' ? (this.defaults.systemTimeZone ?? name) : name;
   }
 
   #map(body: Buffer): undefined {

@@ -65,7 +65,8 @@ export function eventInfo(context: DdlContext, node: ast.EventDefinition, before
   const common = {
     isPreserved: preserve ?? before?.isPreserved ?? false,
     // The source runs a replicated event, and its changes arrive as rows.
-    status: replicatedStep === undefined ? ownStatus : statuses['disabled on replica'],
+    status:
+      replicatedStep === undefined || replicatedStep.isRestore === true ? ownStatus : statuses['disabled on replica'],
     timeZone: String(context.statement.variable('time_zone').value),
     originator: replicatedStep?.serverId ?? Number(context.statement.variable('server_id').value ?? 0),
     lastExecuted: before?.lastExecuted,

@@ -24,5 +24,9 @@ export interface ReplicatedStep extends Pick<ReplicaProgress, 'epoch' | 'version
   readonly channel: string;
   /** The server on which the statement first ran. */
   readonly serverId: number;
+  /** A point-in-time restore applies the statement, so no source is running. */
+  readonly isRestore?: boolean | undefined;
+  /** False for MySQL and MariaDB, whose DDL may compute other values for existing rows than Shoal's. */
+  readonly isFromShoal?: boolean | undefined;
   readonly after: AppliedPosition;
 }

@@ -21,8 +21,28 @@ export interface SourceTransaction {
   xid: string | undefined;
 }
 
+/** The server that wrote a binlog file. */
+export interface SourceServer {
+  readonly product: 'mysql' | 'mariadb' | 'shoal';
+  /** As in version comments: 80030 is 8.0.30. */
+  readonly version: number;
+}
+
+/** The settings of a source that affect the meaning of its events and are not logged. */
+export interface SourceDefaults {
+  /** The value of @@time_zone that means here what SYSTEM means on the source. */
+  readonly systemTimeZone?: string | undefined;
+  /** The source's global @@time_zone. */
+  readonly timeZone?: string | undefined;
+  /** The kind of server, if it is known without its version string. */
+  readonly product?: SourceServer['product'] | undefined;
+  /** The source has lower_case_table_names = 1. */
+  readonly foldsNames?: boolean | undefined;
+}
+
 export interface SourceStatement {
   readonly kind: 'statement';
+  readonly server: SourceServer;
   /** In the character set that `settings` names. */
   readonly text: Buffer;
   readonly database: string;
@@ -59,6 +79,10 @@ export interface SourceChunk {
 
 /** Decodes the events of one connection, which must have asked for CRC32 checksums. */
 export interface StreamDecoder {
+  /** Set it before the first event is decoded. */
+  defaults: SourceDefaults;
+  /** The server that wrote the last decoded event. */
+  readonly server: SourceServer;
   /** The position after the last decoded event. */
   readonly position: LogPosition;
   /** Yields the chunks that the event completes. They refer to its bytes. Throws error 13122 for a damaged event. */

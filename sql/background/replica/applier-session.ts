@@ -34,30 +34,43 @@ interface StoredEvent {
   readonly timeZone: string | undefined;
 }
 
+export interface ApplierSessionOptions {
+  readonly sessions: SqlSessionFactory;
+  /** The name under which the position and prepared XA transactions are stored. */
+  readonly channel: string;
+  /**
+   * A restore ignores foreign keys, because Shoal's binlog has all cascaded changes and earlier versions did not flag
+   * them all. It also ignores replica_exec_mode.
+   */
+  readonly isRestore: boolean;
+}
+
 export class ApplierSession {
   readonly client: ClientSession;
   readonly session: Session;
   readonly #channel: string;
+  readonly #isRestore: boolean;
   /** The event that is being applied, for error messages. */
   event: ReplayedRows | undefined;
   #storedEvents = 0;
 
-  private constructor(client: ClientSession, channel: string) {
+  private constructor(client: ClientSession, { channel, isRestore }: ApplierSessionOptions) {
     this.client = client;
     this.session = client.session;
     this.#channel = channel;
+    this.#isRestore = isRestore;
   }
 
   /** `invoker` is the account that CURRENT_USER stands for. The session has all privileges in any case. */
-  static async open(sessions: SqlSessionFactory, channel: string, invoker?: string): Promise<ApplierSession> {
-    const client = sessions.openInternal(OWN_CONNECTION, NO_CLIENT, invoker);
+  static async open(options: ApplierSessionOptions, invoker?: string): Promise<ApplierSession> {
+    const client = options.sessions.openInternal(OWN_CONNECTION, NO_CLIENT, invoker);
     try {
       await resultOf(client, SETTINGS);
     } catch (error) {
       await client.close();
       throw error;
     }
-    return new ApplierSession(client, channel);
+    return new ApplierSession(client, options);
   }
 
   async begin(): Promise<Transaction> {
@@ -76,7 +89,8 @@ export class ApplierSession {
     state.startDiagnostics();
     statements.begin();
     await statements.replay(events, {
-      isIdempotent: EXEC_MODES.some((mode) => server.globals.get(mode) === 'IDEMPOTENT'),
+      ignoresForeignKeys: this.#isRestore,
+      isIdempotent: !this.#isRestore && EXEC_MODES.some((mode) => server.globals.get(mode) === 'IDEMPOTENT'),
       onEvent: (index, transaction) => {
         this.event = events[index];
         onEvent?.(index, transaction);

@@ -1,15 +1,16 @@
 /**
- * Applies the transactions of one connection in the source's order. Consecutive transactions that only change rows
- * commit together as a batch. Any other transaction commits alone, and a large one is applied while it still arrives.
+ * Applies the transactions of a binlog in order, for a replication channel or a point-in-time restore. Consecutive
+ * transactions that only change rows commit together as a batch. Any other transaction commits alone, and a large one is
+ * applied while it still arrives.
  */
 
 import { defined } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { quoteIdentifier } from '../../../parser/index.ts';
+import { CHANNEL_FORMAT } from '../../catalog/binlog-records.ts';
 import { readProgress } from '../../catalog/replica-progress.ts';
+import { engineOf } from '../../ddl/table-options.ts';
 import { resultOf } from '../../dispatch/internal-session.ts';
-import type { SqlSessionFactory } from '../../dispatch/session-factory.ts';
-import { ReplicationFilter } from '../../replication/channels/replication-filter.ts';
 import { MAX_BATCH_BYTES, MAX_BATCH_TRANSACTIONS } from '../../replication/limits.ts';
 import type { ServerContext } from '../../session/server-context.ts';
 import type { BatchedTransaction } from '../../statement/binlog-metadata.ts';
@@ -20,22 +21,32 @@ import type {
   SourceStatement,
   SourceStep,
   SourceTransaction,
+  StreamDecoder,
   TransactionEnd,
 } from '../../statement/source-stream.ts';
-import { ApplierSession } from './applier-session.ts';
+import type { ApplierFilter } from './applier-filter.ts';
+import { ApplierSession, type ApplierSessionOptions } from './applier-session.ts';
 import { ApplyFailure, isTransient, sqlErrorOf } from './apply-failure.ts';
 import { ChannelPosition, gtidText, type PositionRules } from './channel-position.ts';
-import type { Receiver } from './receiver.ts';
+import type { ChunkQueue } from './chunk-queue.ts';
 import { isSavepoint, ReplicatedStatement } from './replicated-statement.ts';
 
-export interface ApplierOptions extends PositionRules {
+export interface ApplierOptions extends PositionRules, ApplierSessionOptions {
   readonly server: ServerContext;
-  readonly sessions: SqlSessionFactory;
-  readonly receiver: Pick<Receiver, 'queue' | 'decoder' | 'clockOffsetMs'>;
+  readonly input: { readonly queue: ChunkQueue; readonly decoder: StreamDecoder };
+  readonly filter: ApplierFilter;
   readonly progress: ReplicaProgress;
+  readonly delay?: ApplierDelay | undefined;
+  warn(message: string): void;
+  /** Called between transactions. Its error ends the run. */
+  checkInterrupted?(): void;
+  onCommit?(transactions: number): void;
+}
+
+interface ApplierDelay {
+  remainingMs(transaction: SourceTransaction): number;
   /** Waits for the given time, or until the channel stops. */
   sleep(delayMs: number): Promise<void>;
-  onCommit(transactions: number): void;
 }
 
 type WholeChunk = SourceChunk & { readonly end: TransactionEnd };
@@ -47,7 +58,6 @@ export class Applier {
   /** The oldest transaction that is being applied. */
   applying: SourceTransaction | undefined;
   readonly #options: ApplierOptions;
-  readonly #filter: ReplicationFilter;
   #progress: ReplicaProgress;
   #position: ChannelPosition;
   /** The session for rows. A transaction with DDL has a session of its own, with the source's settings. */
@@ -57,24 +67,24 @@ export class Applier {
 
   constructor(options: ApplierOptions) {
     this.#options = options;
-    this.#filter = new ReplicationFilter(options.channel.filter);
     this.#progress = options.progress;
     this.#position = ChannelPosition.of(options, options.progress);
   }
 
   /** Applies chunks until there are no more, or the UNTIL condition holds. Throws ApplyFailure. */
   async run(): Promise<'drained' | 'until'> {
-    const { sessions, channel, receiver } = this.#options;
-    const session = await ApplierSession.open(sessions, channel.name);
+    const { input, delay } = this.#options;
+    const session = await ApplierSession.open(this.#options);
     this.#rows = session;
     try {
       while (!this.#position.isAtEnd()) {
-        const first = await receiver.queue.peek();
+        this.#options.checkInterrupted?.();
+        const first = await input.queue.peek();
         if (first === undefined || this.#isStopped) return 'drained';
         if (this.#position.isAtEnd(first.transaction)) break;
         this.applying = first.transaction;
         const delayMs = this.#delayOf(first);
-        if (delayMs > 0) await this.#options.sleep(delayMs);
+        if (delayMs > 0) await delay?.sleep(delayMs);
         else if (isBatchable(first)) await this.#applyBatch(session, this.#takeBatch());
         else await this.#applyAlone(session, first);
         this.applying = undefined;
@@ -96,21 +106,25 @@ export class Applier {
   }
 
   #delayOf({ transaction }: SourceChunk): number {
-    const { channel, receiver, server } = this.#options;
-    if (transaction === undefined || channel.source.SOURCE_DELAY === 0) return 0;
-    return (
-      (transaction.seconds + channel.source.SOURCE_DELAY) * 1000 + receiver.clockOffsetMs - server.env.clock.nowMs()
-    );
+    return (transaction && this.#options.delay?.remainingMs(transaction)) ?? 0;
   }
 
   #admitted(events: readonly ReplayedRows[]): ReplayedRows[] {
+    const { filter } = this.#options;
     const admitted: ReplayedRows[] = [];
     for (const rows of events) {
-      const database = this.#filter.rewrite(rows.database);
-      if (this.#filter.admitsRows(database, rows.table))
+      const database = filter.rewrite(rows.database);
+      if (filter.admitsRows(database, rows.table) && !this.#isDiscardedBySource(database, rows.table))
         admitted.push(database === rows.database ? rows : rows.inDatabase(database));
     }
     return admitted;
+  }
+
+  /** MySQL logs the rows that a BLACKHOLE table discards. Shoal stores them. */
+  #isDiscardedBySource(database: string, name: string): boolean {
+    const { input, server } = this.#options;
+    const table = server.sharedPlanner.catalog.snapshot().table(database, name);
+    return table !== undefined && engineOf(table) === 'BLACKHOLE' && input.decoder.server.product !== 'shoal';
   }
 
   async #commit(
@@ -120,20 +134,21 @@ export class Applier {
   ): Promise<void> {
     this.#progress = await session.commit(this.#progress, position.stored, logged);
     this.#position = position;
-    this.#options.onCommit(logged.length);
+    this.#options.onCommit?.(logged.length);
   }
 
   // ---- batches --------------------------------------------------------------------------------------------------------
 
   #takeBatch(): readonly WholeChunk[] {
-    const { channel, receiver } = this.#options;
+    const { until, input, server } = this.#options;
+    const logsBatches = (server.logSettings?.kinds.eventFormat ?? CHANNEL_FORMAT) >= CHANNEL_FORMAT;
     // The UNTIL condition is checked between batches.
-    const limit = channel.until === undefined ? MAX_BATCH_TRANSACTIONS : 1;
+    const limit = until === undefined && (logsBatches || !this.#options.isRestore) ? MAX_BATCH_TRANSACTIONS : 1;
     const batch: WholeChunk[] = [];
     for (let bytes = 0; batch.length < limit && bytes < MAX_BATCH_BYTES; ) {
-      const chunk = receiver.queue.first;
+      const chunk = input.queue.first;
       if (chunk === undefined || !isBatchable(chunk) || this.#delayOf(chunk) > 0) break;
-      receiver.queue.shift();
+      input.queue.shift();
       batch.push(chunk);
       bytes += chunk.bytes;
       this.applying ??= chunk.transaction;
@@ -184,12 +199,11 @@ export class Applier {
   // ---- single transactions --------------------------------------------------------------------------------------------
 
   async #applyAlone(rows: ApplierSession, first: SourceChunk): Promise<void> {
-    const { sessions, channel } = this.#options;
     const transaction = defined(first.transaction, 'only transactions are applied alone');
     const statement = first.steps.find(
       (step): step is SourceStatement => step.kind === 'statement' && !isSavepoint(step),
     );
-    this.#own = statement && (await ApplierSession.open(sessions, channel.name, statement.invoker));
+    this.#own = statement && (await ApplierSession.open(this.#options, statement.invoker));
     const session = this.#own ?? rows;
     try {
       await this.#applyChunks(session, transaction);
@@ -204,7 +218,7 @@ export class Applier {
 
   /** Returns without a commit if the connection ends in the middle of the transaction. */
   async #applyChunks(session: ApplierSession, transaction: SourceTransaction): Promise<void> {
-    const { queue } = this.#options.receiver;
+    const { queue } = this.#options.input;
     const treatment = this.#position.treatmentOf(transaction);
     const run = { session, transaction, statements: 0 };
     const { xid } = transaction;
@@ -246,12 +260,11 @@ export class Applier {
   async #applyRows(session: ApplierSession, events: readonly ReplayedRows[], xid: string | undefined): Promise<void> {
     await session.begin();
     if (xid === undefined) return session.replay(this.#admitted(events));
-    for (const rows of events)
-      await session.storePrepared(xid, this.#options.receiver.decoder.pack(rows), rows.timeZone);
+    for (const rows of events) await session.storePrepared(xid, this.#options.input.decoder.pack(rows), rows.timeZone);
   }
 
   async #endXa(session: ApplierSession, xid: string, commits: boolean): Promise<void> {
-    const { decoder } = this.#options.receiver;
+    const { decoder } = this.#options.input;
     const isKnown = await session.takePrepared(xid, async (events) => {
       if (commits)
         await session.replay(this.#admitted(events.map(({ bytes, timeZone }) => decoder.unpack(bytes, timeZone))));
@@ -262,8 +275,8 @@ export class Applier {
   /** DDL commits by itself. Within a transaction, it records how far the transaction has got, for a restart. */
   async #applyStatement(run: TransactionRun, source: SourceStatement, end: TransactionEnd | undefined): Promise<void> {
     const { session, transaction } = run;
-    const { server, channel } = this.#options;
-    const statement = await ReplicatedStatement.prepare(session, source, this.#filter);
+    const { server, channel, isRestore, filter, input, warn } = this.#options;
+    const statement = await ReplicatedStatement.prepare(session, source, { ...input.decoder.defaults, filter, warn });
     if (statement === undefined) return;
     if (session.session.transaction.isDirty)
       throw sqlErrors.unsupportedSourceEvent('DDL after row changes in one transaction');
@@ -271,13 +284,21 @@ export class Applier {
     if (++run.statements > this.#position.statementsDone(transaction)) {
       const position = whole ? this.#position.after(transaction, whole) : this.#position.afterStatement(transaction);
       const { epoch, version } = this.#progress;
-      const step = { channel: channel.name, epoch, version, serverId: transaction.serverId, after: position.stored };
+      const step = {
+        channel,
+        epoch,
+        version,
+        serverId: transaction.serverId,
+        after: position.stored,
+        isRestore,
+        isFromShoal: source.server.product === 'shoal',
+      };
       await statement.run(step, whole && gtidText(transaction));
-      const stored = await readProgress(server.storage.snapshot(await server.storage.currentTs()), channel.name);
+      const stored = await readProgress(server.storage.snapshot(await server.storage.currentTs()), channel);
       if (stored !== undefined && stored.version !== version) {
         // The own epoch is kept, so that the next commit fails if the channel was stopped meanwhile.
         [this.#progress, this.#position] = [{ ...stored, epoch }, position];
-        this.#options.onCommit(whole === undefined ? 0 : 1);
+        this.#options.onCommit?.(whole === undefined ? 0 : 1);
       }
     }
     if (whole === undefined) await statement.beginRows();

@@ -33,6 +33,8 @@ export function sqlErrorOf(error: unknown): SqlError {
 export class ApplyFailure extends Error {
   override readonly name = 'ApplyFailure';
   readonly reason: SqlError;
+  /** The message without the advice for a replica's operator. */
+  readonly description: string;
   readonly gtid: string | undefined;
 
   constructor(
@@ -43,6 +45,7 @@ export class ApplyFailure extends Error {
     const reason = sqlErrorOf(cause);
     super(transaction === undefined ? reason.message : `${whatFailed(reason, at)}; ${remedy(transaction)}`, { cause });
     this.reason = reason;
+    this.description = whatFailed(reason, at);
     this.gtid = transaction && (gtidText(transaction) ?? 'ANONYMOUS');
   }
 }

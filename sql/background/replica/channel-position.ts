@@ -1,7 +1,7 @@
 /** A channel's position in its source's stream, and the rules that decide what happens to the next transaction. */
 
 import { GtidSet } from '../../../engine/index.ts';
-import type { Channel } from '../../replication/channels/channel-records.ts';
+import type { UntilCondition } from '../../replication/channels/channel-records.ts';
 import { gtidsOf, isAtOrAfter } from '../../replication/channels/channel-status.ts';
 import type { AppliedPosition } from '../../statement/replica-progress.ts';
 import type { SourceTransaction, TransactionEnd } from '../../statement/source-stream.ts';
@@ -10,8 +10,8 @@ import type { SourceTransaction, TransactionEnd } from '../../statement/source-s
 export type Treatment = 'apply' | 'skip' | 'ignore';
 
 export interface PositionRules {
-  readonly channel: Channel;
-  readonly ownServerId: number;
+  readonly until: UntilCondition | undefined;
+  readonly ignoredServerIds: readonly number[];
   /** The GTIDs that the cluster had executed when the channel connected. */
   readonly executed: GtidSet;
 }
@@ -46,11 +46,11 @@ export class ChannelPosition {
   }
 
   treatmentOf({ gtid, serverId }: SourceTransaction): Treatment {
-    const { channel, ownServerId, executed } = this.#rules;
+    const { ignoredServerIds, executed } = this.#rules;
     if (gtid !== undefined && (this.#gtids.has(gtid.source, gtid.number) || executed.has(gtid.source, gtid.number))) {
       return 'ignore';
     }
-    if (serverId === ownServerId || channel.source.IGNORE_SERVER_IDS.includes(serverId)) return 'ignore';
+    if (ignoredServerIds.includes(serverId)) return 'ignore';
     return (this.#place.skipEvents ?? 0) > 0 ? 'skip' : 'apply';
   }
 
@@ -80,7 +80,7 @@ export class ChannelPosition {
 
   /** Returns whether the condition of START REPLICA UNTIL holds before the transaction `next`. */
   isAtEnd(next?: SourceTransaction): boolean {
-    const { until } = this.#rules.channel;
+    const { until } = this.#rules;
     if (until === undefined) return false;
     if (until.kind === 'Source') return isAtOrAfter(this.#place, until);
     const [wanted, known] = [gtidsOf(until.gtids), this.#gtids.union(this.#rules.executed)];

@@ -17,10 +17,12 @@ import {
   type StoredChannel,
 } from '../../replication/channels/channel-records.ts';
 import { gtidsOf } from '../../replication/channels/channel-status.ts';
+import { ReplicationFilter } from '../../replication/channels/replication-filter.ts';
 import type { ServerContext } from '../../session/server-context.ts';
 import type { StreamDecoder } from '../../statement/source-stream.ts';
 import { Applier } from './applier.ts';
 import { ApplyFailure, isConflict, isTransient, sqlErrorOf } from './apply-failure.ts';
+import { ChannelFilter } from './channel-filter.ts';
 import { gtidText } from './channel-position.ts';
 import { isFatal, Receiver } from './receiver.ts';
 
@@ -145,10 +147,24 @@ export class ChannelRun {
     const executed = ((await binlog?.status())?.executed ?? GtidSet.empty).union(gtidsOf(progress.gtids));
     if (!this.#receives) return;
     const receiver = new Receiver(server, channel.source, openDecoder());
+    const warn = (message: string): void => this.#options.logger?.warn(this.#names, message);
+    const delayMs = channel.source.SOURCE_DELAY * 1000;
     const applier = new Applier({
-      ...{ server, sessions, channel, receiver, progress, executed },
-      ownServerId: globals.number('server_id'),
-      sleep: (delayMs) => this.#sleep(delayMs),
+      ...{ server, sessions, progress, executed, warn },
+      channel: channel.name,
+      isRestore: false,
+      input: receiver,
+      filter: new ChannelFilter(new ReplicationFilter(channel.filter), warn),
+      until: channel.until,
+      ignoredServerIds: [globals.number('server_id'), ...channel.source.IGNORE_SERVER_IDS],
+      delay:
+        delayMs === 0
+          ? undefined
+          : {
+              remainingMs: ({ seconds }) =>
+                seconds * 1000 + delayMs + receiver.clockOffsetMs - server.env.clock.nowMs(),
+              sleep: (ms) => this.#sleep(ms),
+            },
       onCommit: (transactions) => this.#committed(transactions),
     });
     [this.#receiver, this.#applier] = [receiver, applier];
@@ -173,6 +189,12 @@ export class ChannelRun {
     // An error from before the connection, such as an unreachable binlog, has passed.
     if (this.#retried === undefined) this.#retriedError = undefined;
     this.#options.logger?.info(this.#names, 'connected to the replication source');
+    if (this.#receiver?.decoder.defaults.systemTimeZone === undefined) {
+      this.#options.logger?.warn(
+        this.#names,
+        "failed to identify the source's system time zone; replicated DDL and index expressions use this server's, until the global time_zone names the source's",
+      );
+    }
     this.#options.onChange();
   }
 

@@ -14,6 +14,10 @@ export class ChunkQueue {
   #wakeReceiver: (() => void) | undefined;
   bytes = 0;
 
+  get hasEnded(): boolean {
+    return this.#hasEnded;
+  }
+
   get first(): SourceChunk | undefined {
     return this.#chunks[this.#next];
   }

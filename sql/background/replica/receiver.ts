@@ -4,6 +4,7 @@ import { GtidSet, SqlError, sqlErrors } from '../../../engine/index.ts';
 import { heartbeatSeconds, type SourceSettings } from '../../replication/channels/source-settings.ts';
 import { requestBinlog, type SourceIdentity } from '../../replication/source/request-binlog.ts';
 import { CLIENT_ERROR, isEof, lost, SourceConnection } from '../../replication/source/source-connection.ts';
+import { readSourceDefaults } from '../../replication/source/source-defaults.ts';
 import { logIn } from '../../replication/source/source-login.ts';
 import type { ServerContext } from '../../session/server-context.ts';
 import type { LogPosition } from '../../statement/binary-log.ts';
@@ -12,6 +13,7 @@ import { requireVariable } from '../../variables/variable-definition.ts';
 import { ChunkQueue } from './chunk-queue.ts';
 
 const SERVER_UUID = requireVariable('server_uuid');
+const TIME_ZONE = requireVariable('time_zone');
 const FATAL_ON_SOURCE = 1236;
 /** The errors of the replica's own checks start here. The source's and the client library's are lower. */
 const FIRST_REPLICA_ERROR = 13_114;
@@ -73,10 +75,15 @@ export class Receiver {
   }
 
   async #request(from: LogPosition | GtidSet): Promise<void> {
-    const { env, globals } = this.#server;
+    const { env, globals, systemTimeZone } = this.#server;
     await this.#connection.connect();
+    const sourceVersion = await logIn(this.#connection, env.disk, this.#settings);
+    this.decoder.defaults = await readSourceDefaults(this.#connection, {
+      systemTimeZone,
+      timeZone: String(globals.get(TIME_ZONE)),
+    });
     this.source = await requestBinlog(this.#connection, {
-      sourceVersion: await logIn(this.#connection, env.disk, this.#settings),
+      sourceVersion,
       replica: {
         serverId: globals.number('server_id'),
         uuid: String(globals.get(SERVER_UUID)),

@@ -63,26 +63,32 @@ export function columnsOf(statement: ddl.CreateTable | ddl.AlterTable): readonly
   );
 }
 
+/** The keys and constraints that the statement defines apart from its columns. */
+export function constraintsOf(statement: ddl.CreateTable | ddl.AlterTable): readonly ddl.TableConstraint[] {
+  if (statement.kind === 'create-table') return statement.constraints;
+  return statement.actions.flatMap((action) => (action.kind === 'add-constraint' ? [action.constraint] : []));
+}
+
 /** The options of the table and of its partitions. */
 export function optionsOf(statement: ddl.CreateTable | ddl.AlterTable): readonly ddl.TableOption[] {
-  if (statement.kind === 'create-table')
-    return [...statement.options, ...partitionOptions(statement.partitioning?.definitions ?? [])];
+  const owners =
+    statement.kind === 'create-table' ? [statement] : statement.actions.filter((action) => action.kind === 'options');
+  const partitions = partitionsOf(statement).flatMap((partition) => [partition, ...partition.subpartitions]);
+  return [...owners, ...partitions].flatMap(({ options }) => options);
+}
+
+export function partitionsOf(statement: ddl.CreateTable | ddl.AlterTable): readonly ddl.PartitionDefinition[] {
+  if (statement.kind === 'create-table') return statement.partitioning?.definitions ?? [];
   return statement.actions.flatMap((action) => {
     switch (action.kind) {
-      case 'options':
-        return action.options;
       case 'partition-by':
-        return partitionOptions(action.partitioning.definitions);
+        return action.partitioning.definitions;
       case 'add-partition':
-        return partitionOptions(action.definitions);
+        return action.definitions;
       case 'reorganize-partition':
-        return partitionOptions(action.into);
+        return action.into;
       default:
         return [];
     }
   });
-}
-
-function partitionOptions(definitions: readonly ddl.PartitionDefinition[]): readonly ddl.TableOption[] {
-  return definitions.flatMap((partition) => [partition, ...partition.subpartitions]).flatMap(({ options }) => options);
 }

@@ -20,7 +20,7 @@ import {
 } from '../show-create.ts';
 import { engineOf, isShownOption } from '../table-options.ts';
 import { changesTtl, isTtlOption } from '../ttl-options.ts';
-import { columnsOf, optionsOf } from './ignored-clauses.ts';
+import { columnsOf, constraintsOf, optionsOf } from './ignored-clauses.ts';
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
 import { checksOldDates, dependsOnClock, fillsRowsDifferently, hasUnsafeDefault } from './row-differences.ts';
 
@@ -92,11 +92,7 @@ function nameReferencedColumns(
   node: ddl.CreateTable | ddl.AlterTable,
   table: TableInfo,
 ): void {
-  const constraints =
-    node.kind === 'create-table'
-      ? node.constraints
-      : node.actions.flatMap((action) => (action.kind === 'add-constraint' ? [action.constraint] : []));
-  for (const constraint of constraints) {
+  for (const constraint of constraintsOf(node)) {
     if (constraint.kind !== 'foreign-key' || constraint.references.columns.length > 0) continue;
     const own = constraint.columns.map(({ name }) => name.toLowerCase()).join();
     const parent = constraint.references.table;

@@ -103,7 +103,7 @@ export class ReplicationFilter {
   }
 }
 
-function changedTables(statement: Statement): readonly TableName[] {
+export function changedTables(statement: Statement): readonly TableName[] {
   switch (statement.kind) {
     case 'create-table':
     case 'create-table-like':

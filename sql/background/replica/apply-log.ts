@@ -1,0 +1,63 @@
+/** Runs the applier over the events of a backed-up binlog, for a point-in-time restore. */
+
+import { GtidSet } from '../../../engine/index.ts';
+import { inTransaction } from '../../catalog/change-keys.ts';
+import { progressKey, putProgress } from '../../catalog/replica-progress.ts';
+import { scanAll } from '../../catalog/schema-loader.ts';
+import type { SqlSessionFactory } from '../../dispatch/session-factory.ts';
+import { preparedRange } from '../../replication/channels/channel-records.ts';
+import type { ServerContext } from '../../session/server-context.ts';
+import type { StreamDecoder } from '../../statement/source-stream.ts';
+import { Applier } from './applier.ts';
+import { type ApplierFilter, NO_FILTER } from './applier-filter.ts';
+import { ChunkQueue } from './chunk-queue.ts';
+
+export interface AppliedLog {
+  /** Whole events, starting with a format description. */
+  readonly events: AsyncIterable<{ readonly bytes: Buffer }>;
+  readonly decoder: StreamDecoder;
+  readonly filter?: ApplierFilter | undefined;
+  /** Throws if the restore has been cancelled. */
+  checkInterrupted(): void;
+  warn(message: string): void;
+}
+
+/** The names of replication channels are in lower case, so none has this one. Only one restore runs at a time. */
+const CHANNEL = 'RESTORE';
+
+/**
+ * Throws ApplyFailure, or the error of `log`. The transactions before a failure remain applied. An XA transaction whose
+ * commit is not among the events is discarded.
+ */
+export async function applyLog(server: ServerContext, sessions: SqlSessionFactory, log: AppliedLog): Promise<void> {
+  const { storage, binlog } = server;
+  const { decoder, filter = NO_FILTER, checkInterrupted, warn } = log;
+  const progress = { file: '', position: 0, gtids: '', epoch: String(await storage.currentTs()), version: '' };
+  const queue = new ChunkQueue();
+  const applier = new Applier({
+    ...{ server, sessions, filter, progress, warn, checkInterrupted },
+    channel: CHANNEL,
+    isRestore: true,
+    input: { queue, decoder },
+    until: undefined,
+    ignoredServerIds: [],
+    executed: (await binlog?.status())?.executed ?? GtidSet.empty,
+  });
+  await inTransaction(storage, async (transaction) => putProgress(transaction, CHANNEL, progress));
+  const outcomes = await Promise.allSettled(
+    [applier.run(), fill(queue, log)].map((work) => work.finally(() => queue.end())),
+  );
+  await inTransaction(storage, async (transaction) => {
+    transaction.delete(progressKey(CHANNEL));
+    for (const { key } of await scanAll(transaction, preparedRange(CHANNEL))) transaction.delete(key);
+  });
+  for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
+}
+
+async function fill(queue: ChunkQueue, { events, decoder, checkInterrupted }: AppliedLog): Promise<void> {
+  for await (const { bytes } of events) {
+    checkInterrupted();
+    for (const chunk of decoder.decode(bytes)) await queue.push(chunk);
+    if (queue.hasEnded) return;
+  }
+}

@@ -1,0 +1,72 @@
+/**
+ * Rewrites a logged statement so that it means in Shoal what it meant on its source. The text itself is changed, because
+ * it is run again later: by a gateway that resumes the DDL job, and by whatever applies this server's binlog.
+ */
+
+import {
+  DEFAULT_PARSER_MODE,
+  type ParseOptions,
+  parse,
+  type Statement,
+  type StringLiteral,
+  statementSource,
+  withLowerCaseTableNames,
+} from '../../../parser/index.ts';
+import { nodesOf } from '../../binder/ast-walk.ts';
+import type { CatalogSnapshot } from '../../catalog/catalog-snapshot.ts';
+import { withMysqlMeaning } from '../../ddl/compatibility/mysql-meaning.ts';
+import { textOptions } from '../../session/client-text.ts';
+import type { SourceDefaults, SourceStatement } from '../../statement/source-stream.ts';
+import type { LoggedStatement } from './applier-filter.ts';
+
+export interface Dialect extends Pick<SourceDefaults, 'foldsNames'> {
+  readonly source: SourceStatement;
+  readonly database: string;
+  readonly schema: CatalogSnapshot;
+  readonly parsing: ParseOptions;
+  warn(message: string): void;
+}
+
+/** Early versions logged the internal prefix of a routine's name in GRANT. */
+const ROUTINE_PREFIX = /^(GRANT .* ON (PROCEDURE|FUNCTION) .*`\.`)\0\2\0/s;
+
+/** `text` is in UTF-8. The result has the same buffer if nothing is rewritten. Throws the errors of `parse`. */
+export function inOwnDialect(text: Buffer, dialect: Dialect): LoggedStatement {
+  const { source, database, schema, parsing, foldsNames } = dialect;
+  const parsed = (own: Buffer): LoggedStatement => ({
+    text: own,
+    statement: parse(own, textOptions(parsing)),
+    database,
+  });
+  if (source.server.product === 'shoal') {
+    const written = text.toString();
+    const logged = parsed(ROUTINE_PREFIX.test(written) ? Buffer.from(written.replace(ROUTINE_PREFIX, '$1')) : text);
+    if (written.includes('\ufffd')) warnOfLostBytes(logged.statement, dialect);
+    return logged;
+  }
+  const mode = parsing.sqlMode ?? DEFAULT_PARSER_MODE;
+  const logged = parsed(foldsNames === true ? withLowerCaseTableNames(text, mode) : text);
+  const { statement } = logged;
+  if (statement.kind !== 'create-table' && statement.kind !== 'alter-table') return logged;
+  const rewritten = withMysqlMeaning(statementSource(logged.text, statement, mode), mode, {
+    server: source.server,
+    hasExplicitDefaults: source.settings['explicit_defaults_for_timestamp'] !== '0',
+    database: schema.database(statement.table.schema?.name ?? database),
+  });
+  return rewritten === undefined ? logged : parsed(Buffer.from(rewritten));
+}
+
+/** Versions before 0.9.0 logged U+FFFD for the bytes of a literal that are not UTF-8. The log has no other trace of them. */
+function warnOfLostBytes(statement: Statement, { database, warn }: Dialect): void {
+  const isDamaged = [...nodesOf(statement)].some((node) => {
+    const { kind, charset = 'utf8', value } = node as StringLiteral;
+    return kind === 'string' && !charset.startsWith('utf8') && value.includes('\ufffd');
+  });
+  if (!isDamaged) return;
+  const table = statement.kind === 'create-table' || statement.kind === 'alter-table' ? statement.table : undefined;
+  const subject =
+    table === undefined ? `an object in ${database}` : `${table.schema?.name ?? database}.${table.name.name}`;
+  warn(
+    `an earlier version logged the definition of ${subject} with U+FFFD in place of the bytes of a literal; it was applied as logged, so correct the literal and the rows that got it as a default`,
+  );
+}
