@@ -140,12 +140,12 @@ export async function replayLog(sql: SqlLayer, log: LogToReplay, options: Replay
 
 /** Applies the events up to the recovery point, and returns the point in time that was reached. Throws BackupError. */
 export async function applyBackedUpLog(
-  { context, sessions }: SqlLayer,
+  { catalog, context, sessions }: SqlLayer,
   log: LogToReplay,
   options: ReplayOptions,
 ): Promise<number> {
   const cursor = new LogCursor(log);
-  const decoder = new SourceDecoder();
+  const decoder = new SourceDecoder([...catalog.snapshot().databases.values()]);
   const systemTimeZone = log.systemTimeZone === context.systemTimeZone.name ? undefined : log.systemTimeZone;
   decoder.defaults = { product: 'shoal', systemTimeZone };
   try {

@@ -105,6 +105,7 @@ export {
 export { integerRange } from './expression/assignment/assign-number.ts';
 export type { JsonMember, JsonResponse } from './expression/assignment/json-member.ts';
 export type { AssignmentTarget } from './expression/assignment/site.ts';
+export { converter } from './expression/cast/cast.ts';
 export { resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';
 export { castTo } from './expression/cast/implicit-cast.ts';
 export { textFunction, timeText } from './expression/cast/text-of.ts';

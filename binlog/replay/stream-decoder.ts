@@ -3,6 +3,7 @@
 import { ByteReader, LruCache } from '../../base/index.ts';
 import { type SqlError, sourceText, sqlErrors } from '../../engine/index.ts';
 import type {
+  CatalogDatabase,
   LogPosition,
   ReplayedRows,
   SourceChunk,
@@ -21,6 +22,7 @@ import { fromMariaDbQuery, MARIADB_EVENT, readMariaDbGtid, UNCOMPRESSED_ROWS } f
 import { rowImagesAt, tableNumberOf } from '../format/rows-reader.ts';
 import { queryTextAt, readGtidHead, readQuery, readXaPrepare } from '../format/statement-reader.ts';
 import { EventRows, MAX_TABLE_MAPS, ROWS_KINDS, SourceTable } from './event-rows.ts';
+import { missingTableMap } from './missing-table-maps.ts';
 import { querySettings } from './query-settings.ts';
 
 /** A transaction is passed on in chunks of about this size. */
@@ -77,6 +79,12 @@ export class SourceDecoder implements StreamDecoder {
   readonly #zonesByThread = new LruCache<number, string>(MAX_THREADS);
   #timeZone: string | undefined;
   readonly #tables = new Map<number, SourceTable>();
+  readonly #snapshot: readonly CatalogDatabase[];
+
+  /** A restore passes the schema of the snapshot that the events follow. */
+  constructor(snapshot: readonly CatalogDatabase[] = []) {
+    this.#snapshot = snapshot;
+  }
 
   get position(): LogPosition {
     return { file: this.#file, position: this.#position };
@@ -265,7 +273,10 @@ export class SourceDecoder implements StreamDecoder {
   }
 
   #rows(event: Pick<ReadEvent, 'type' | 'body'>): SourceChunk | undefined {
-    const table = this.#tables.get(tableNumberOf(event.body));
+    const number = tableNumberOf(event.body);
+    const missing = this.#tables.has(number) ? undefined : missingTableMap(this.#snapshot, number);
+    if (missing !== undefined) this.#map(missing);
+    const table = this.#tables.get(number);
     if (table === undefined)
       throw new DamagedLog('a rows event has no table map; start at the position of a GTID event');
     const rows = new EventRows(event, table, { startsStatement: !this.#isInStatement, timeZone: this.#timeZone });

@@ -22,9 +22,10 @@ import {
   parseSqlMode,
   sqlModeNumber,
   type TextNote,
+  ZONE_FORMAT,
 } from '../../sql/index.ts';
 import { EVENT_FLAG } from '../format/event-types.ts';
-import type { QueryEvent } from '../format/events.ts';
+import { type QueryEvent, STOPWORDS_OFF } from '../format/events.ts';
 import { hasOnlyExtensions, withoutConditions } from './ddl-extensions.ts';
 import { accountOf, definerOf, dropText, filledTableText, type Place, tableText, viewText } from './ddl-text.ts';
 import { type FollowedSchema, hasTransactions, type TableNames } from './followed-schema.ts';
@@ -115,8 +116,14 @@ export function ddlEvent(
       ? { timeZone: String(session['time_zone']), microseconds: microsecondsOf(job) }
       : {}),
   };
-  if (isExact) return { event: exactly(event, statement, { job, database, schema }, telling), renaming: renamed };
-  return { event, renaming: renamed };
+  const formed = isExact ? exactly(event, statement, { job, database, schema }, telling) : event;
+  const indexesStopwords =
+    telling.eventFormat >= ZONE_FORMAT && session['innodb_ft_enable_stopword'] === 0 && addsFullText(statement, formed);
+  return { event: indexesStopwords ? { ...formed, text: formed.text + STOPWORDS_OFF } : formed, renaming: renamed };
+}
+
+function addsFullText(statement: Statement | undefined, { text }: QueryEvent): boolean {
+  return /^(create-table|alter-table|create-index)$/.test(statement?.kind ?? '') && /\bfulltext\b/i.test(text);
 }
 
 /** Returns whether the statement is about a stored program, for which older formats have no special handling. */

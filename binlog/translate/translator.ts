@@ -490,6 +490,8 @@ class Reading {
       const { event, renaming } = ddlEvent(job, commitTs, this.#parts.schema, {
         eventFormat: this.#format,
         hasChanged: true,
+        // A replicated statement keeps its text, so it needs the time zone wherever its normalized form might.
+        usesClock: this.#format >= ZONE_FORMAT && job.logged !== undefined,
       });
       if (renaming !== undefined) this.#parts.schema.rename(renaming.from, renaming.to);
       const formed = this.#formed(event);

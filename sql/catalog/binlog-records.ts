@@ -98,7 +98,7 @@ export interface BinlogSettings {
 export const EVENT_FORMAT = 8;
 /** From this format on, every gateway writes `CascadeNote`s, and the log relies on them. */
 export const CASCADE_FORMAT = 8;
-/** From this format on, `ZoneNote` is logged. */
+/** From this format on, the log has `ZoneNote`s, the time zone of replicated DDL, and the stopword setting. */
 export const ZONE_FORMAT = 8;
 /** From this format on, the log covers the commits of replication channels. */
 export const CHANNEL_FORMAT = 7;

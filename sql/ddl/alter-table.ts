@@ -34,9 +34,11 @@ import { applyActions } from './alter-actions.ts';
 import { checkPartitionedChange, checkPartitionedReplica, withPartitioning } from './alter-partitioning.ts';
 import { restartAutoIncrement } from './auto-increment.ts';
 import { addEntries, backfillIndexes, copyInOrder, copyTable } from './backfill.ts';
+import { actionsAfterGeneratedKey } from './compatibility/generated-key.ts';
 import { withInstantChange, withoutInstantChanges } from './compatibility/instant-columns.ts';
 import { type AlteredTable, logAlteredTable, logPartitionChange } from './compatibility/logged-table.ts';
 import { inspectRows } from './compatibility/row-differences.ts';
+import { checkPartitionsMatchSource } from './compatibility/source-values.ts';
 import { checkAlgorithm, checkedForReplicas } from './compatibility/table-checks.ts';
 import { changeSchema, type DdlContext, databaseFor, qualify } from './ddl-context.ts';
 import { exchangePartition } from './exchange-partition.ts';
@@ -48,7 +50,7 @@ import { dropIndexes, isSmall, mayDropOnline, requireUnchanged } from './online-
 import { errorOf, isSameTable, OnlineJob, tableBefore } from './online-job.ts';
 import { checkOwnIndexes, checkReferences, updateReferencing } from './reference-check.ts';
 import { rowMapping, strictInsert } from './row-mapping.ts';
-import { type OrderColumn, requestedOrder, sortedKeys } from './row-order.ts';
+import { clusteredOrder, type OrderColumn, requestedOrder, sortedKeys } from './row-order.ts';
 import { withAlteredSharding } from './sharding.ts';
 import { isCopyInMysql, isVolatileDefault, needsCopy } from './stored-form.ts';
 import {
@@ -81,14 +83,17 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   const draft = new TableDraft(before);
   // The gateway that began a copy may have written no spatial entries. Its new indexes are then backfilled later.
   const hasSpatialEntries = context.hasSpatialEntries === true && resumed?.work?.kind !== 'copy';
-  applyActions({ context: { ...context, hasSpatialEntries }, database }, draft, node.actions);
+  // The applier has given a replicated statement its source's meaning, and the source has accepted it.
+  const isReplicated = context.statement.replicatedStep !== undefined;
+  const actions = isReplicated ? node.actions : actionsAfterGeneratedKey(node, before);
+  applyActions({ context: { ...context, hasSpatialEntries }, database }, draft, actions);
   const expiring = withAlteredTtl(context, before, draft.finish(), node.actions);
   if (resumed === undefined) checkExpiryPrivilege(context, database, before, expiring);
   const sharded = await withAlteredSharding(context, before, expiring, node.actions);
   const partitioned = await withPartitioning(context, sharded, node.actions);
   const drafted = withInstantChange(before, withOriginDefaults(context, before, partitioned));
   await checkAltered(context, node, before, drafted);
-  if (resumed === undefined) checkAlgorithm(node, before, drafted);
+  if (resumed === undefined && !isReplicated) checkAlgorithm(node, before, drafted);
   const checked = checkedForReplicas(context, database, drafted, before);
   const enablesKeys = node.actions.length === 1 && node.actions[0]?.kind === 'enable-keys';
   const after = enablesKeys && hasSpatialEntries ? withSpatialEntries(checked) : checked;
@@ -150,6 +155,7 @@ async function changePartitions(
     throw sqlErrors.notSupportedYet('ALTER TABLE of partitions together with other changes');
   }
   const table = currentTable(context, database, name);
+  checkPartitionsMatchSource(context, table, action);
   if (isPartitionAction(action)) {
     logPartitionChange(context, table);
     return managePartitions(context, database, table, action);
@@ -214,7 +220,7 @@ async function apply(
  */
 async function checkZeroDates(context: DdlContext, before: TableInfo, after: TableInfo): Promise<void> {
   const { sqlMode } = context.statement.evaluation;
-  if (!sqlMode.strict || !sqlMode.noZeroDate) return;
+  if (!sqlMode.strict || !sqlMode.noZeroDate || context.statement.replicatedStep !== undefined) return;
   const column = after.columns.find(
     ({ originDefault, name }) =>
       originDefault instanceof DateTime && originDefault.isZero && before.columns.every((old) => old.name !== name),
@@ -385,7 +391,8 @@ async function copyAltered(
   try {
     const mapping = rowMapping(context, before, after, evaluation);
     const { timeZone } = evaluation;
-    const keys = order && sortedKeys(storage.snapshot(await storage.currentTs()), before, order, evaluation);
+    const sorted = order ?? (mapping.numbering.column && clusteredOrder(before));
+    const keys = sorted && sortedKeys(storage.snapshot(await storage.currentTs()), before, sorted, evaluation);
     const rows = await (keys === undefined
       ? copyTable(storage, before, after, mapping.map, timeZone, mapping.numbering.column && promotedKey(before))
       : copyInOrder(storage, before, after, mapping.map, timeZone, keys));

@@ -160,7 +160,7 @@ export function copyTable(
   });
 }
 
-/** Like `copyTable`, for a new table with hidden row ids, which are assigned in the order of `keys`. */
+/** Like `copyTable`, in the order of `keys`. Hidden row ids are assigned in that order. */
 export async function copyInOrder(
   storage: Storage,
   from: TableInfo,

@@ -6,7 +6,7 @@ import type * as ddl from '../../parser/index.ts';
 import { checkedCollation } from '../binder/column-type.ts';
 import { checkReplicaCount, columnarReplicasOf, withColumnarReplicas } from '../catalog/columnar-replicas.ts';
 import { checkPartitionedReplica } from './alter-partitioning.ts';
-import { logDatabaseChange } from './compatibility/logged-table.ts';
+import { logColumnarReplicas, logDatabaseChange } from './compatibility/logged-table.ts';
 import { changeSchema, charsetCollation, type DdlContext, databaseFor } from './ddl-context.ts';
 import { chosenPolicy } from './placement-options.ts';
 import { recycleDatabase } from './recovery/recycle.ts';
@@ -69,17 +69,16 @@ export async function alterDatabase(context: DdlContext, node: ddl.AlterDatabase
   return 1;
 }
 
-/**
- * Sets the replica count of the tables that the database has now, all in one schema change. It is not written to the
- * binlog, because MySQL has no such statement.
- */
+/** Sets the replica count of the tables that the database has now, all in one schema change. */
 async function setColumnarReplicas(context: DdlContext, name: string, count: number): Promise<number> {
   checkReplicaCount(count);
-  context.job?.logAs({ statements: [] });
   await changeSchema(context, async (schema) => {
     const { info, tables } = databaseFor(schema, context, name);
-    for (const table of [...tables.values()]) {
-      if (table.view !== undefined || columnarReplicasOf(table) === count) continue;
+    const differing = [...tables.values()].filter(
+      (table) => table.view === undefined && columnarReplicasOf(table) !== count,
+    );
+    logColumnarReplicas(context, name, differing, count);
+    for (const table of differing) {
       const changed = { ...table, options: withColumnarReplicas(table.options, count) };
       await checkPartitionedReplica(context, table, changed);
       schema.putTable(info, changed);

@@ -4,6 +4,7 @@ import {
   type ColumnAssigner,
   type ColumnInfo,
   columnAssigner,
+  converter,
   type Datum,
   Decimal,
   defaultCollation,
@@ -21,8 +22,15 @@ import { rowBinder } from '../binder/table-expression.ts';
 import { finishRow, type RowValue, tableRules } from '../table/table-rules.ts';
 import { RowNumbering } from './auto-increment.ts';
 import type { RowMapping } from './backfill.ts';
+import {
+  convertingAsSource,
+  isFromMysql,
+  refusalOfDefaults,
+  refusalOfNumbering,
+} from './compatibility/source-values.ts';
+import { addedColumns, keptColumns } from './compatibility/table-checks.ts';
 import type { DdlContext } from './ddl-context.ts';
-import { isCopyInMysql, sameStoredFormat } from './stored-form.ts';
+import { isCopyInMysql, isVolatileDefault, sameStoredFormat } from './stored-form.ts';
 
 export function strictInsert(evaluation: EvaluationContext): EvaluationContext {
   return deriveEvaluation(evaluation, { statementKind: 'insert' });
@@ -35,11 +43,16 @@ export function rowMapping(
   evaluation: EvaluationContext,
 ): { readonly map: RowMapping; readonly numbering: RowNumbering } {
   const rules = tableRules(after, rowBinder(context.environment));
+  const kept = keptGeneratedColumns(before, after, evaluation);
+  const recomputed = { ...rules, generated: rules.generated.filter(({ offset }) => !kept.has(offset)) };
   const numbering = new RowNumbering(context, before, after);
   const sources = after.columns.map((column) => {
     const old = before.columns.find((candidate) => candidate.id === column.id);
     if (old === undefined) return undefined;
-    const assign = assignerOf(old.type, column);
+    const own = assignerOf(old.type, column);
+    const assign = isFromMysql(context)
+      ? convertingAsSource(old.type, column, own, () => assignerByText(old.type, column))
+      : own;
     return {
       offset: old.offset,
       assign: sameStoredFormat(old.type, column.type) && column.type.nullable ? undefined : assign,
@@ -50,23 +63,59 @@ export function rowMapping(
     const values: Datum[] = [];
     after.columns.forEach((column, i) => {
       const source = sources[i];
-      if (column.generated !== undefined) values[i] = null;
+      if (column.generated !== undefined)
+        values[i] = source !== undefined && kept.has(i) ? (row[source.offset] ?? null) : null;
       else if (column === numbering.column) values[i] = numbering.valueOf(source && (row[source.offset] ?? null));
       else if (source === undefined)
         values[i] = newValue(column, rules.defaults[i] as RowValue, values, evaluation, number);
       else {
         const value = row[source.offset] ?? null;
         const isMissing = value === null && !column.type.nullable;
-        if (isMissing && isCopy && column.type.name === 'timestamp')
+        if (isMissing && (isCopy || !evaluation.sqlMode.strict) && column.type.name === 'timestamp')
           values[i] = (rules.missing[i] as RowValue)(values, evaluation, number);
         else if (isMissing) values[i] = insteadOfNull(column, evaluation, number, isCopy);
         else values[i] = source.assign === undefined ? value : source.assign(evaluation, value, number);
       }
     });
-    finishRow(rules, values, evaluation, number);
+    finishRow(recomputed, values, evaluation, number);
     return values;
   };
-  return { map, numbering };
+  if (!isFromMysql(context)) return { map, numbering };
+  const [ofDefaults, ofNumbering] = [refusalOfDefaults(before, after), refusalOfNumbering(before)];
+  const checked: RowMapping = (row, number) => {
+    const values = map(row, number);
+    const refusal = ofDefaults ?? (numbering.hasGenerated && number > 1 ? ofNumbering : undefined);
+    if (refusal !== undefined) throw refusal;
+    return values;
+  };
+  return { map: checked, numbering };
+}
+
+/**
+ * Returns the offsets of the STORED columns whose values stay, as they do when MySQL alters a table in place. Computing
+ * them again would change those that were computed in another time zone.
+ */
+function keptGeneratedColumns(
+  before: TableInfo,
+  after: TableInfo,
+  { sqlMode }: EvaluationContext,
+): ReadonlySet<number> {
+  const columns = keptColumns(before, after);
+  const hasKey = ({ indexes }: TableInfo): boolean => indexes.some(({ primary }) => primary);
+  const isCopy =
+    isCopyInMysql(before, after) ||
+    after.checks.length > before.checks.length ||
+    (hasKey(before) && !hasKey(after)) ||
+    addedColumns(before, after).some(isVolatileDefault) ||
+    columns.some(
+      ([old, column]) =>
+        old.generated?.text !== column.generated?.text ||
+        (old.type.nullable && !column.type.nullable && !sqlMode.strict),
+    );
+  const stored = columns.filter(
+    ([old, column]) => old.generated?.stored === true && old.type.nullable === column.type.nullable,
+  );
+  return new Set(isCopy ? [] : stored.map(([, { offset }]) => offset));
 }
 
 /**
@@ -78,6 +127,7 @@ function goesByText(from: FieldType, to: FieldType): boolean {
     case 'json':
       return !['json', 'string', 'bytes'].includes(from.class);
     case 'string':
+    case 'bytes':
       return from.class === 'real';
     case 'enum':
     case 'set':
@@ -87,6 +137,7 @@ function goesByText(from: FieldType, to: FieldType): boolean {
   }
 }
 
+const INTEGER = fieldTypes.bigint();
 const ZERO = Decimal.fromInt(0);
 const DATA_TOO_LONG = 1406;
 
@@ -109,6 +160,21 @@ function reportingTruncation(assign: ColumnAssigner, { name }: ColumnInfo): Colu
 }
 
 function assignerOf(from: FieldType, column: ColumnInfo): ColumnAssigner {
+  const { type: to } = column;
+  // Unlike INSERT, ALTER TABLE takes a BIT value for a number, and not for a string of bytes.
+  if (from.name === 'bit' && /^(var)?(char|binary)$/.test(to.name))
+    return columnAssigner({ ...INTEGER, unsigned: true }, column);
+  if (
+    (to.name === 'bit' && from.class !== 'int' && from.class !== 'decimal') ||
+    (to.name === 'year' && from.class === 'real')
+  ) {
+    const [toInteger, assign] = [
+      converter({ kind: 'column', index: 0, type: from, name: column.name }, INTEGER),
+      columnAssigner(INTEGER, column),
+    ];
+    return (evaluation, value, number) =>
+      assign(evaluation, value === null ? null : toInteger(evaluation, value), number);
+  }
   if (from.class === 'decimal' && column.type.class === 'int' && column.type.name !== 'bit') {
     // Unlike INSERT, ALTER TABLE rounds before it checks the sign, so -0.01 fits an unsigned column.
     const assign = columnAssigner(from, column);
@@ -116,7 +182,10 @@ function assignerOf(from: FieldType, column: ColumnInfo): ColumnAssigner {
       assign(evaluation, value instanceof Decimal && value.round(0).sign === 0 ? ZERO : value, number);
   }
   if (isShortenedString(from, column.type)) return reportingTruncation(columnAssigner(from, column), column);
-  if (!goesByText(from, column.type)) return columnAssigner(from, column);
+  return goesByText(from, to) ? assignerByText(from, column) : columnAssigner(from, column);
+}
+
+function assignerByText(from: FieldType, column: ColumnInfo): ColumnAssigner {
   const text = textFunction(from);
   const assign = columnAssigner(fieldTypes.longtext(defaultCollation), column);
   return (evaluation, value, number) => assign(evaluation, value === null ? null : text(value), number);
@@ -135,7 +204,7 @@ function insteadOfNull(
   const truncated = sqlErrors.warnDataTruncated(name, number);
   if (evaluation.sqlMode.strict) throw isCopy ? truncated : sqlErrors.invalidUseOfNull();
   evaluation.warnError(truncated);
-  return implicitDefault(type);
+  return type.class === 'enum' ? 0 : implicitDefault(type);
 }
 
 function newValue(

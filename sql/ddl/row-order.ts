@@ -1,4 +1,4 @@
-/** ALTER TABLE … ORDER BY, which stores the rows of a table without a clustered key in the given order. */
+/** The order in which ALTER TABLE copies rows. It matters for ORDER BY, and for numbering an AUTO_INCREMENT column. */
 
 import type { Key } from '../../base/index.ts';
 import {
@@ -10,6 +10,7 @@ import {
   fieldTypes,
   type Operator,
   RowStore,
+  recordRanges,
   Sort,
   type TableInfo,
 } from '../../engine/index.ts';
@@ -17,7 +18,6 @@ import type * as ddl from '../../parser/index.ts';
 import type { Reader, Scanner } from '../../tikv-lite/index.ts';
 import { warnOfIgnored } from '../statement/compatibility.ts';
 import { tableCodec } from '../table/table-codec.ts';
-import { scanRecords } from '../table/table-scan.ts';
 import type { DdlContext } from './ddl-context.ts';
 import { promotedKey } from './table-definition.ts';
 
@@ -53,7 +53,19 @@ export function requestedOrder(
   });
 }
 
-/** Yields the record keys of the table in the given order. The sort spills to disk if necessary. */
+/** Returns the order in which InnoDB stores the rows, if no scan of a key gives that order here. */
+export function clusteredOrder(table: TableInfo): readonly OrderColumn[] | undefined {
+  const key = table.indexes.find(({ primary }) => primary) ?? promotedKey(table);
+  if (key === undefined) return undefined;
+  const isScanned = key.primary || table.partitioning === undefined;
+  if (isScanned && key.columns.every(({ descending }) => !descending)) return undefined;
+  return key.columns.map(({ columnOffset, descending }) => ({
+    column: table.columns[columnOffset] as ColumnInfo,
+    descending,
+  }));
+}
+
+/** Yields the record keys of each partition in the given order. The sort spills to disk if necessary. */
 export async function* sortedKeys(
   reader: Reader,
   table: TableInfo,
@@ -65,14 +77,16 @@ export async function* sortedKeys(
     descending,
   }));
   const columns = order.map(({ column }) => column);
-  const sort = new Sort(new KeyedRows(scanRecords(reader, table, {}), table, columns, evaluation), items, evaluation);
-  try {
-    await sort.open();
-    for (let batch = await sort.next(); batch !== null; batch = await sort.next()) {
-      yield (batch.columns[0]?.values ?? []).map((key) => Buffer.from(key as Uint8Array).toString('latin1') as Key);
+  for (const range of recordRanges(table)) {
+    const sort = new Sort(new KeyedRows(reader.scan(range, {}), table, columns, evaluation), items, evaluation);
+    try {
+      await sort.open();
+      for (let batch = await sort.next(); batch !== null; batch = await sort.next()) {
+        yield (batch.columns[0]?.values ?? []).map((key) => Buffer.from(key as Uint8Array).toString('latin1') as Key);
+      }
+    } finally {
+      await sort.close();
     }
-  } finally {
-    await sort.close();
   }
 }
 

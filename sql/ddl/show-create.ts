@@ -36,7 +36,7 @@ export function showCreateDatabase(
 }
 
 /** Formats a placement policy as a comment that only TiDB executes, or '' if there is none. */
-function placementText(policy: string | undefined): string {
+export function placementText(policy: string | undefined): string {
   return policy === undefined ? '' : ` /*T![placement] PLACEMENT POLICY=${quoteIdentifier(policy)} */`;
 }
 
@@ -49,7 +49,7 @@ export function showPlacedDatabase(
 }
 
 /** Formats AUTO_ID_CACHE as a comment that MySQL ignores, or '' if the table has the default. */
-function idCacheText({ options }: TableInfo): string {
+export function idCacheText({ options }: TableInfo): string {
   const size = options[AUTO_ID_CACHE] ?? '0';
   return size === '0' ? '' : ` /*T![auto_id_cache] AUTO_ID_CACHE=${size} */`;
 }

@@ -13,6 +13,7 @@ export function sameStoredFormat(old: FieldType, next: FieldType): boolean {
   }
   switch (next.class) {
     case 'int':
+      if (old.name === 'bit') return next.name === 'bit' && old.length <= next.length;
       return old.unsigned === next.unsigned && integerWidth(old) <= integerWidth(next) && old.name !== 'year';
     case 'string':
     case 'bytes':

@@ -47,6 +47,8 @@ interface Step {
   readonly depth: number;
   /** The change's position in the binlog, if it was reserved ahead of its cascades. */
   readonly order?: StatementOrder | undefined;
+  /** A foreign key without an action refers to the row from a row that is being deleted. */
+  restrictsItself?: boolean;
 }
 
 /**
@@ -322,7 +324,9 @@ export class RowChanger {
   async #remove(session: WriteSession, step: Step): Promise<void> {
     await this.#changeChildren(session, step);
     session.takeOrder(step.order);
-    await this.#removeRows(session, [step.row]);
+    const remove = async (): Promise<void> => this.#removeRows(session, [step.row]);
+    // MySQL 8.0 refuses to delete a row that restricts itself, so a replica must apply this like a cascaded change.
+    await (step.depth === 0 && step.restrictsItself === true ? session.recordCascade(remove) : remove());
     session.evaluation.checkInterrupted();
   }
 
@@ -348,6 +352,7 @@ export class RowChanger {
       const limit = isCascading(action) ? Number.POSITIVE_INFINITY : step.depth + 2;
       const found = await this.foreignKeys.childrenOf(session, key, row.values, limit, ts);
       const children = found.filter((child) => !isGoing(step, key.table, child));
+      if (children.length < found.length && !isCascading(action)) step.restrictsItself = true;
       if (children.length === 0) continue;
       if (!isCascading(action)) throw rowIsReferenced(session, key);
       const changer = this.#others.of(key);

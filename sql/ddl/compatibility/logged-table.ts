@@ -5,23 +5,20 @@
 
 import type { ColumnInfo, TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
-import { DefinitionEditor, quoteIdentifier, quoteString } from '../../../parser/index.ts';
+import { DefinitionEditor, quoteIdentifier } from '../../../parser/index.ts';
+import { nodesOf } from '../../binder/ast-walk.ts';
+import { bindRowExpression } from '../../binder/table-expression.ts';
 import type { JobRecorder } from '../../catalog/job-recorder.ts';
+import { valueText } from '../../partition/partition-value.ts';
 import { hasZonedDefault, tableInZone } from '../../table/zoned-default.ts';
-import type { DdlContext, QualifiedName } from '../ddl-context.ts';
+import { type DdlContext, evaluateConstant, type QualifiedName } from '../ddl-context.ts';
 import { withReferencedColumns } from '../foreign-key.ts';
-import {
-  autoRandomText,
-  columnLine,
-  defaultParts,
-  foreignKeyClause,
-  showCreateTable,
-  ttlText,
-} from '../show-create.ts';
+import { autoRandomText, columnLine, defaultParts, foreignKeyClause, showCreateTable } from '../show-create.ts';
 import { engineOf, isShownOption } from '../table-options.ts';
-import { changesTtl, isTtlOption } from '../ttl-options.ts';
-import { columnsOf, constraintsOf, optionsOf } from './ignored-clauses.ts';
+import { keepGeneratedKeyFirst } from './generated-key.ts';
+import { columnsOf, constraintsOf, optionsOf, partitionsOf } from './ignored-clauses.ts';
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
+import { changedExtensions, extensionStatements, extensionsOf, replicasText } from './logged-extensions.ts';
 import { checksOldDates, dependsOnClock, fillsRowsDifferently, hasUnsafeDefault } from './row-differences.ts';
 
 /** Actions that mean nothing to MySQL, or that it refuses where Shoal ignores them. */
@@ -110,13 +107,38 @@ function sqlModeWithout({ statement }: DdlContext, unwanted: RegExp): string | u
   return kept.length < modes.length ? kept.join(',') : undefined;
 }
 
-/**
- * Returns the ALTER TABLE that gives the table its TTL on a Shoal that applies the binlog, and changes nothing on MySQL.
- * It repeats the table's comment, because the binlog omits an ALTER TABLE that has only extensions.
- */
-export function ttlStatement(place: QualifiedName, table: TableInfo, hasBackslashEscapes = true): string {
-  const comment = hasBackslashEscapes ? quoteString(table.comment) : `'${table.comment.replaceAll("'", "''")}'`;
-  return `ALTER TABLE ${nameText(place)} COMMENT=${comment}${ttlText(table) || ' /*T![ttl] , REMOVE TTL */'}`;
+/** These functions give a partition bound the same value in every session. */
+const CALENDAR_FUNCTIONS: ReadonlySet<string> = new Set(['to_days', 'to_seconds', 'year']);
+
+/** Replaces partition bounds that may depend on the session, such as UNIX_TIMESTAMP('…'), by their values. */
+function evaluateBounds(context: DdlContext, editor: DefinitionEditor, node: ddl.CreateTable | ddl.AlterTable): void {
+  const literalOf = (expression: ddl.Expression): string => {
+    if (expression.kind === 'row') return `(${expression.items.map(literalOf).join(', ')})`;
+    const bound = bindRowExpression(expression, '', [], context.environment);
+    return valueText(evaluateConstant(context, bound), bound.type);
+  };
+  for (const { values } of partitionsOf(node)) {
+    for (const value of values?.values ?? []) {
+      const calls = [...nodesOf(value)].filter((part): part is ddl.FunctionCall => part.kind === 'call');
+      if (typeof value !== 'string' && calls.some(({ name }) => !CALENDAR_FUNCTIONS.has(name)))
+        editor.replace(value, literalOf(value));
+    }
+  }
+}
+
+const ZERO_DATE_MODES = /^(NO_ZERO_(IN_)?DATE|TRADITIONAL)$/;
+
+/** MySQL has no ALTER DATABASE … SET TIFLASH REPLICA, so it is logged table by table. */
+export function logColumnarReplicas(
+  { job }: DdlContext,
+  database: string,
+  tables: readonly TableInfo[],
+  count: number,
+): void {
+  const statements = tables.flatMap((table) =>
+    extensionStatements({ database, name: table.name }, table, replicasText(count)),
+  );
+  job?.logAs({ statements, sqlMode: '' });
 }
 
 export function logDatabaseChange(context: DdlContext): void {
@@ -142,6 +164,7 @@ export function logCreatedTable(context: DdlContext, database: string, table: Ta
   const node = editor.statement;
   if (node.kind !== 'create-table') return;
   editOptions(editor, node, table);
+  evaluateBounds(context, editor, node);
   const hasRows = node.as !== undefined || context.loadRows !== undefined;
   // SHOW CREATE TABLE escapes with backslashes.
   const sqlMode = sqlModeWithout(context, /^NO_BACKSLASH_ESCAPES$/);
@@ -157,7 +180,7 @@ export function logCreatedTable(context: DdlContext, database: string, table: Ta
   job.logAs({
     statements: [
       head + shown.slice(`CREATE TABLE ${quoteIdentifier(table.name)}`.length),
-      ...(ttlText(table) === '' ? [] : [ttlStatement({ database, name: table.name }, table)]),
+      ...extensionStatements({ database, name: table.name }, table, extensionsOf(table)),
     ],
     hasRows,
     sqlMode,
@@ -203,14 +226,17 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
     UNLOGGED_ACTIONS.has(action.kind) ||
     (action.kind === 'options' && !action.options.some(isLoggedOption));
   const hasBackslashEscapes = !context.statement.evaluation.sqlMode.noBackslashEscapes;
-  const ttl = actions.some(changesTtl) ? [ttlStatement(change.target, after, hasBackslashEscapes)] : [];
+  const extensions = extensionStatements(change.target, after, changedExtensions(actions, after), hasBackslashEscapes);
   const isCovered = (action: ddl.AlterTableAction, i: number): boolean =>
     isUnlogged(action, i) ||
-    (ttl.length > 0 &&
+    (extensions.length > 0 &&
       action.kind === 'options' &&
-      action.options.every((option) => option.kind === 'comment' || isTtlOption(option)));
+      action.options.every((option) => option.kind === 'comment' || !isLoggedOption(option)));
   if (actions.length === 0 ? skipped.size > 0 : actions.every(isCovered)) {
-    job.logAs({ statements: ttl });
+    job.logAs({
+      statements: extensions,
+      sqlMode: checksOldDates(before, after, false) ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined,
+    });
     return;
   }
   editor.omit('lock');
@@ -221,6 +247,8 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
     const logged = { ...node, actions: actions.filter((action, i) => !isUnlogged(action, i)) };
     for (const action of actions.filter(isUnlogged)) editor.omit(action);
     editOptions(editor, logged, after);
+    evaluateBounds(context, editor, logged);
+    if (before.columns[0]?.id === after.columns[0]?.id) keepGeneratedKeyFirst(editor, logged, before);
     following.push(
       ...editActions(editor, logged, { ...change, after }).map(
         (text) => `ALTER TABLE ${nameText(change.target)} ${text}`,
@@ -230,10 +258,10 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   const hasRows = rows === 'numbered' || (rows !== 'none' && fillsRowsDifferently(context, before, after));
   const usesClock = rows !== 'none' && dependsOnClock(before, after);
   const text = editor.isEdited ? editor.toString() : job.query;
-  const statements = [...(hasRows ? [`TRUNCATE TABLE ${nameText(place)}`] : []), text, ...following, ...ttl];
+  const statements = [...(hasRows ? [`TRUNCATE TABLE ${nameText(place)}`] : []), text, ...following, ...extensions];
   const mayHaveZeros = rows !== 'none' && rows !== 'without-zero-dates';
   const mayRefuseZeros = context.statement.evaluation.sqlMode.strict && checksOldDates(before, after, mayHaveZeros);
-  const sqlMode = mayRefuseZeros ? sqlModeWithout(context, /^(NO_ZERO_(IN_)?DATE|TRADITIONAL)$/) : undefined;
+  const sqlMode = mayRefuseZeros ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined;
   const isAsWritten = !editor.isEdited && !hasRows && !usesClock && sqlMode === undefined;
   job.logAs(isAsWritten ? undefined : { statements, hasRows, usesClock, sqlMode });
 }
@@ -296,6 +324,7 @@ export function logPartitionChange(
   editor.omit('algorithm');
   editor.omit('lock');
   editOptions(editor, editor.statement as ddl.AlterTable, table);
+  evaluateBounds(context, editor, editor.statement as ddl.AlterTable);
   const rebuilt = exchanged.filter((each) => instantChangesOf(each.table) > 0);
   if (!editor.isEdited && rebuilt.length === 0) return;
   job.logAs({ statements: [...rebuilt.map(({ place }) => `ALTER TABLE ${nameText(place)} FORCE`), editor.toString()] });

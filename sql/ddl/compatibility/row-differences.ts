@@ -3,6 +3,7 @@
 import { type ColumnInfo, DateTime, type FieldType, type TableInfo } from '../../../engine/index.ts';
 import { tableCodec } from '../../table/table-codec.ts';
 import { eachPage, scanRecords } from '../../table/table-scan.ts';
+import { hasZoneDependentRules } from '../../table/zone-dependence.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { isCopyInMysql, isVolatileDefault, sameStoredFormat } from '../stored-form.ts';
 import { addedColumns, keptColumns } from './table-checks.ts';
@@ -75,15 +76,13 @@ function convertsAlike(from: FieldType, to: FieldType): boolean {
 
 /** Whether new values depend on the session's time zone or on the statement's time, which the replica then has to know. */
 export function dependsOnClock(before: TableInfo, after: TableInfo): boolean {
-  const hasTimestamps = after.columns.some(({ type }) => type.name === 'timestamp');
-  const isComputed = (column: ColumnInfo): boolean =>
-    isVolatileDefault(column) || (hasTimestamps && column.generated?.stored === true);
   return (
-    addedColumns(before, after).some(isComputed) ||
+    hasZoneDependentRules(after) ||
+    addedColumns(before, after).some(isVolatileDefault) ||
     keptColumns(before, after).some(
-      ([old, column]) =>
-        (old.type.name === 'timestamp') !== (column.type.name === 'timestamp') ||
-        (old.generated?.text !== column.generated?.text && hasTimestamps),
+      ([{ type: old }, { type }]) =>
+        (old.name === 'timestamp') !== (type.name === 'timestamp') ||
+        (old.nullable && !type.nullable && type.name === 'timestamp'),
     )
   );
 }

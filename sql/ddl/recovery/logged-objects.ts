@@ -30,13 +30,12 @@ import type { SchemaEdit } from '../../catalog/catalog.ts';
 import { CatalogSnapshot } from '../../catalog/catalog-snapshot.ts';
 import { parseCounter } from '../../catalog/id-allocator.ts';
 import { autoIncrementKey } from '../../catalog/meta-keys.ts';
-import { ttlOf } from '../../catalog/table-ttl.ts';
 import type { ChangeNotes } from '../../statement/binlog-metadata.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import { tableInZone } from '../../table/zoned-default.ts';
-import { ttlStatement } from '../compatibility/logged-table.ts';
+import { extensionStatements, extensionsOf } from '../compatibility/logged-extensions.ts';
 import { showCreateProgram } from '../program-text.ts';
-import { columnLine, showCreateDatabase, showCreateTable, showCreateView, typeText } from '../show-create.ts';
+import { columnLine, showCreateDatabase, showCreateTable, showCreateView, ttlText, typeText } from '../show-create.ts';
 import { tablesOf } from '../view-references.ts';
 
 /** The objects as they are in the edited schema. */
@@ -104,21 +103,19 @@ export async function logRecoveredObjects(
   for (const table of stored) {
     const database = databaseOf(catalog, table);
     const text = tableText(database, tableInZone(table, UTC), await nextId(table));
-    const ttl = ttlOf(table) === undefined ? [] : [ttlStatement({ database, name: table.name }, table)];
-    for (const each of [text, ...ttl]) define({ text: each, database, table: table.name, variables: DUMP_SETTINGS });
+    const extensions = extensionStatements({ database, name: table.name }, table, extensionsOf(table));
+    const indexesStopwords = table.indexes.some(({ hasStopwords }) => hasStopwords === true);
+    const variables = indexesStopwords ? { ...DUMP_SETTINGS, innodb_ft_enable_stopword: 0 } : DUMP_SETTINGS;
+    for (const each of [text, ...extensions]) define({ text: each, database, table: table.name, variables });
   }
   for (const table of refilled.filter(({ columns }) => columns.some(({ autoIncrement }) => autoIncrement))) {
     const text = `ALTER TABLE ${quoteIdentifier(table.name)} AUTO_INCREMENT=${await nextId(table)}`;
     define({ text, database: databaseOf(catalog, table), table: table.name, variables: DUMP_SETTINGS });
   }
-  for (const table of refilled.filter((each) => ttlOf(each) !== undefined)) {
+  for (const table of refilled) {
     const database = databaseOf(catalog, table);
-    define({
-      text: ttlStatement({ database, name: table.name }, table),
-      database,
-      table: table.name,
-      variables: DUMP_SETTINGS,
-    });
+    for (const text of extensionStatements({ database, name: table.name }, table, ttlText(table)))
+      define({ text, database, table: table.name, variables: DUMP_SETTINGS });
   }
   // Rows come before the triggers, so that a consumer that applies them as statements does not fire those.
   for (const { id } of [...stored, ...refilled]) add({ kind: 'rows', tableId: id });

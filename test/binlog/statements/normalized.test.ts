@@ -53,6 +53,7 @@ test('clauses that did nothing, or that MySQL does not have, are left out', asyn
   assert.deepEqual(await logOf('DROP INDEX IF EXISTS missing ON t'), []);
   assert.deepEqual(await logOf('ALTER TABLE t LOCK=NONE, DROP IF EXISTS x, ADD IF NOT EXISTS n INT, AUTO_ID_CACHE=1'), [
     'ALTER TABLE t ADD n INT',
+    "ALTER TABLE `d`.`t` COMMENT='' /*T! AUTO_ID_CACHE=1 */",
   ]);
 });
 

@@ -154,7 +154,10 @@ test('what MySQL does not know is not in its texts', async () => {
     eventLines(await server.log([statement])).map((line) => line.replace(/^.*?\] /, ''))[0] ?? '';
   const shown = /^CREATE TABLE `far` \(\\n {2}`a` bigint NOT NULL,\\n {2}PRIMARY KEY \(`a`\)\\n\) ENGINE=InnoDB [^*]*$/;
   assert.match(await told('CREATE TABLE far (a BIGINT PRIMARY KEY CLUSTERED) SHARD_ROW_ID_BITS = 4'), shown);
-  assert.equal(await told('ALTER TABLE far SET TIFLASH REPLICA 1'), '');
+  assert.equal(
+    await told('ALTER TABLE far SET TIFLASH REPLICA 1'),
+    "ALTER TABLE `d`.`far` COMMENT='' /*T! , SET TIFLASH REPLICA 1 */",
+  );
   assert.equal(
     await told("ALTER TABLE far ADD COLUMN IF NOT EXISTS b INT COMMENT 'if exists '"),
     "ALTER TABLE far ADD COLUMN b INT COMMENT 'if exists '",

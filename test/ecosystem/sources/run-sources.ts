@@ -6,6 +6,7 @@
 import { parseArgs } from 'node:util';
 import { type Check, type CheckContext, CONTENT_CHECKS } from './content-checks.ts';
 import { FAULT_CHECKS } from './fault-checks.ts';
+import { MEANING_CHECKS } from './meaning-checks.ts';
 import { ReplicaPair } from './replica-pair.ts';
 import { SOURCES, type SourceName, startShoal, startShoalCluster, startSource } from './servers.ts';
 
@@ -39,7 +40,7 @@ export async function runSources(args: readonly string[]): Promise<number> {
   const replica = await (values.cluster ? startShoalCluster() : startShoal());
   try {
     for (const sourceName of names) {
-      const checks = [...CONTENT_CHECKS, ...FAULT_CHECKS].filter(
+      const checks = [...CONTENT_CHECKS, ...MEANING_CHECKS, ...FAULT_CHECKS].filter(
         ({ name, sources = SOURCES }) =>
           sources.includes(sourceName) &&
           new RegExp(values.only).test(name) &&

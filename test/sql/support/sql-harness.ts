@@ -65,9 +65,9 @@ export class SqlHarness {
   }
 
   /** With `SHOAL_TEST_PREPARED=1`, whatever can be prepared runs as a prepared statement. */
-  async run(sql: string, writer: CapturingWriter): Promise<void> {
+  async run(sql: string | Buffer, writer: CapturingWriter): Promise<void> {
     const { session } = this;
-    const text = Buffer.from(sql, 'utf8');
+    const text = Buffer.from(sql);
     if (!testsPrepare || !canPrepare(text)) return session.query(text, writer);
     const { statementId } = await session.prepare(text);
     try {
@@ -77,7 +77,7 @@ export class SqlHarness {
     }
   }
 
-  async query(sql: string): Promise<SqlResult> {
+  async query(sql: string | Buffer): Promise<SqlResult> {
     const writer = new CapturingWriter();
     await this.run(sql, writer);
     const texts = writer.resultColumns.map((column) => textFunction(column.type));

@@ -1,0 +1,88 @@
+/** A restore from the binlog gives the definitions and rows that the source has. */
+
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { realEnv } from '../../base/index.ts';
+import { tablesOf } from '../binlog/replay/replica.ts';
+import { unpackDirectory } from '../support/packed-directory.ts';
+import { type BackedServer, openBackedServer, run, untilShipped } from './backed-server.ts';
+import { BEFORE_SNAPSHOT, CHANGE_WITH_BYTES, DIFFICULT_CHANGES } from './difficult-changes.ts';
+
+async function open(t: TestContext, digit: number): Promise<BackedServer> {
+  const server = await openBackedServer(realEnv.disk, `${digit}2222222-2222-2222-2222-222222222222`);
+  t.after(() => server[Symbol.asyncDispose]());
+  return server;
+}
+
+test('a binlog backup of version 0.8.0 is restored past its wrongly logged events', async (t) => {
+  const target = await unpackDirectory(
+    join(import.meta.dirname, '..', '..', '..', 'test', 'backup', 'difficult-0.8.0'),
+  );
+  t.after(() => rm(target, { recursive: true }));
+  const server = await open(t, 1);
+  for (const [what, database] of [
+    ['*', 'gâteau'],
+    ['`gâteau` AS partial', 'partial'],
+  ]) {
+    await run(server, `RESTORE DATABASE ${what} FROM '${target}' RESTORED_TS = 'end'`, `USE \`${database}\``);
+    assert.deepEqual(
+      await server.rows(
+        'SELECT id, post, hour, plain.a, b FROM post, vote, visit, plain, keyed, link WHERE up IS NULL',
+      ),
+      ['4 4 1 7 50'],
+    );
+    assert.match(server.backups.records.at(-1)?.message ?? '', /gâteau\.plain with U\+FFFD/);
+  }
+  assert.equal(await server.countKeys('mshoal:replica:'), 0);
+});
+
+const DEFINITIONS = [
+  "CREATE TABLE aged (at TIMESTAMP) PARTITION BY RANGE (UNIX_TIMESTAMP(at)) (PARTITION a VALUES LESS THAN (UNIX_TIMESTAMP('2030-01-01')))",
+  "ALTER TABLE aged ADD PARTITION (PARTITION b VALUES LESS THAN (UNIX_TIMESTAMP('2031-01-01')))",
+  'ALTER TABLE visit ADD CHECK (HOUR(at) = 1)',
+  'CREATE TABLE ordered (id SERIAL) AUTO_ID_CACHE = 1',
+  'ALTER TABLE vote SHARD_ROW_ID_BITS = 2, ADD note TEXT, SET TIFLASH REPLICA 1',
+  'SET innodb_ft_enable_stopword = OFF',
+  'CREATE FULLTEXT INDEX words ON vote (note)',
+  "UPDATE vote SET note = 'about'",
+  'CREATE TABLE back (id SERIAL, note TEXT, FULLTEXT (note)) AUTO_ID_CACHE = 1',
+  "INSERT INTO back VALUES (1, 'about')",
+  'SET innodb_ft_enable_stopword = ON',
+  'DROP TABLE back',
+  'FLASHBACK TABLE back',
+  'CREATE DATABASE reports',
+  'CREATE TABLE reports.sales (a INT)',
+  'ALTER DATABASE reports SET TIFLASH REPLICA 1',
+  'CREATE EVENT yearly ON SCHEDULE EVERY 1 YEAR DO DO 1',
+];
+
+test('bounds, options and bytes in DDL come back from the binlog', async (t) => {
+  const [source, restored] = [await open(t, 1), await open(t, 2)];
+  const target = await mkdtemp(join(tmpdir(), 'shoal-log-replay-'));
+  t.after(() => rm(target, { recursive: true }));
+  await run(
+    source,
+    ...BEFORE_SNAPSHOT,
+    `BACKUP LOGS TO '${target}'`,
+    `BACKUP DATABASE * TO '${target}'`,
+    ...DIFFICULT_CHANGES,
+    ...DEFINITIONS,
+  );
+  await source.sql.query(CHANGE_WITH_BYTES);
+  await source.sql.query(Buffer.from("CREATE FUNCTION f() RETURNS TEXT NO SQL RETURN _latin1'\xe9' '!'", 'latin1'));
+  await untilShipped(source);
+  await run(restored, `RESTORE DATABASE * FROM '${target}' RESTORED_TS = 'end'`, 'USE `gâteau`');
+  assert.deepEqual(await tablesOf(restored.sql), await tablesOf(source.sql));
+  for (const [query, expected] of [
+    ['SELECT HEX(flags), f() FROM plain', '80C3 é!'],
+    ['SELECT GROUP_CONCAT(table_name ORDER BY 1) FROM information_schema.tiflash_replica', 'sales,vote'],
+    ["SELECT COUNT(*) FROM vote WHERE MATCH (note) AGAINST ('about')", '1'],
+    ["SELECT COUNT(*) FROM back WHERE MATCH (note) AGAINST ('about')", '1'],
+    ['SELECT status FROM information_schema.events', 'ENABLED'],
+  ] as const) {
+    assert.deepEqual(await restored.rows(query), [expected], query);
+  }
+});

@@ -1,0 +1,21 @@
+-- A tree whose nodes have children in another table.
+CREATE TABLE post (id INT PRIMARY KEY, answers INT, FOREIGN KEY (answers) REFERENCES post (id) ON DELETE CASCADE);
+CREATE TABLE vote (post INT, FOREIGN KEY (post) REFERENCES post (id) ON DELETE CASCADE);
+INSERT INTO post VALUES (1, NULL), (2, NULL), (3, 2), (4, 3), (5, NULL);
+INSERT INTO vote VALUES (3), (4), (5);
+DELETE FROM post WHERE id < 3;
+
+-- A cycle of two tables, which the cascade leaves through ON UPDATE.
+CREATE TABLE a (id INT PRIMARY KEY, b INT UNIQUE);
+CREATE TABLE b (id INT PRIMARY KEY, a INT, FOREIGN KEY (a) REFERENCES a (id) ON DELETE CASCADE);
+CREATE TABLE c (b INT, FOREIGN KEY (b) REFERENCES a (b) ON UPDATE CASCADE);
+INSERT INTO a VALUES (1, 1), (2, 2);
+INSERT INTO b VALUES (1, 1), (2, 1);
+INSERT INTO c VALUES (2);
+ALTER TABLE a ADD FOREIGN KEY (b) REFERENCES b (id) ON DELETE SET NULL;
+DELETE FROM a WHERE id = 1;
+
+-- MySQL 8.0 would refuse to delete a row that refers to itself.
+CREATE TABLE boss (id INT PRIMARY KEY, boss INT, FOREIGN KEY (boss) REFERENCES boss (id));
+INSERT INTO boss VALUES (1, 1), (2, 2);
+DELETE FROM boss WHERE id = 1;
