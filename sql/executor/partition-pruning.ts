@@ -8,14 +8,14 @@ import { defined } from '../../base/index.ts';
 import {
   type ColumnInfo,
   canonicalInt,
-  DateTime,
+  type DateTime,
   type Datum,
-  decodeKeyDatum,
   type EvaluationContext,
   encodeKeyDatum,
   type FieldType,
   type PartitioningInfo,
   partitionLeaves,
+  SqlError,
   type TableInfo,
   timestampToUtc,
 } from '../../engine/index.ts';
@@ -23,7 +23,7 @@ import { type Chooser, partitionFunction, rangeOf, valueFunction } from '../part
 import type { KeyCondition, PartitionAccess } from '../plan/physical-plan.ts';
 import { compileKeyCondition, type KeySpace } from './key-conditions.ts';
 import { END, type Interval, type KeyTree } from './key-intervals.ts';
-import { MIN_NOT_NULL } from './key-limits.ts';
+import { after, MIN_NOT_NULL } from './key-limits.ts';
 
 /** Returns positions in the table's `partitionLeaves`, in ascending order. */
 export type PartitionChoice = (context: EvaluationContext) => readonly number[];
@@ -67,14 +67,14 @@ function compileChoice(
   const { method } = chooser.rule;
   const byKeys = isDirect && (method === 'range' || method === 'list');
   const types = byKeys ? chooser.types : parts.map(({ type }) => type);
-  const space = (seen: Map<string, Datum> | undefined): KeySpace => ({
+  const space = (seen: SeenValues | undefined): KeySpace => ({
     parts,
     encode: (part, value, zone) => {
       const type = types[part] as FieldType;
       const isStamp = value !== null && parts[part]?.type.name === 'timestamp';
       const stored = isStamp ? timestampToUtc(value as DateTime, zone) : value;
       const key = encodeKeyDatum(stored, type);
-      seen?.set(key, stored);
+      seen?.add(part, key, stored);
       return key;
     },
   });
@@ -85,7 +85,7 @@ function compileChoice(
       return found === undefined ? undefined : partsIn(chooser, keysOf('', found, 0));
     };
   }
-  const seen = new Map<string, Datum>();
+  const seen = new SeenValues();
   const tree = compileKeyCondition(condition, space(seen));
   const walk = new ValueWalk(chooser, columns, count);
   return (context) => {
@@ -146,6 +146,41 @@ const GROWING: ReadonlyMap<string, { readonly mayBeNull: boolean }> = new Map([
   ['unix_timestamp', { mayBeNull: false }],
 ]);
 
+interface Bound {
+  readonly value: Datum;
+  readonly isIncluded: boolean;
+}
+
+/**
+ * The values that the conditions of one execution have encoded. The ends of an interval cannot be decoded, because the
+ * successor of a key need not be the key of a value.
+ */
+class SeenValues {
+  readonly #byKey = new Map<string, Datum>();
+  readonly #bySuccessor = new Map<string, Datum>();
+
+  clear(): void {
+    this.#byKey.clear();
+    this.#bySuccessor.clear();
+  }
+
+  add(part: number, key: string, value: Datum): void {
+    this.#byKey.set(`${part}:${key}`, value);
+    this.#bySuccessor.set(`${part}:${after(key)}`, value);
+  }
+
+  at(part: number, key: string): Datum | undefined {
+    return this.#byKey.get(`${part}:${key}`);
+  }
+
+  /** Returns undefined if that end of the interval is open or NULL. */
+  bound(part: number, interval: Interval, side: 'start' | 'end'): Bound | undefined {
+    const own = this.at(part, interval[side]);
+    const value = own ?? this.#bySuccessor.get(`${part}:${interval[side]}`) ?? null;
+    return value === null ? undefined : { value, isIncluded: (own !== undefined) === (side === 'start') };
+  }
+}
+
 class ValueWalk {
   readonly #chooser: Chooser;
   readonly #columns: readonly ColumnInfo[];
@@ -157,17 +192,14 @@ class ValueWalk {
     this.#count = count;
   }
 
-  /**
-   * Returns the partitions, or undefined if the values are too many or unknown. `seen` maps encoded keys back to their
-   * values.
-   */
-  partsOf(tree: KeyTree, seen: ReadonlyMap<string, Datum>): ReadonlySet<number> | undefined {
+  /** Returns the partitions, or undefined if the values are too many or unknown. */
+  partsOf(tree: KeyTree, seen: SeenValues): ReadonlySet<number> | undefined {
     const found = new Set<number>();
     const row: Datum[] = [];
     let rows = 0;
     const visit = (at: KeyTree | undefined, part: number): boolean => {
       if (part === this.#columns.length) {
-        const chosen = this.#chooser.choose(row);
+        const chosen = this.#choose(row);
         if (chosen >= 0) found.add(chosen);
         return ++rows <= MAX_ROWS && found.size < this.#count;
       }
@@ -175,7 +207,7 @@ class ValueWalk {
       const offset = this.#chooser.offsets[part] as number;
       return at.intervals.every((interval) => {
         const values = this.#valuesOf(interval, part, seen);
-        if (values === undefined) return this.#columns.length === 1 && this.#growing(interval, found);
+        if (values === undefined) return this.#columns.length === 1 && this.#growing(interval, seen, found);
         return values.every((value) => {
           row[offset] = value;
           return visit(interval.next, part + 1);
@@ -185,15 +217,24 @@ class ValueWalk {
     return visit(tree, 0) ? found : undefined;
   }
 
+  /** No stored row has a value for which the partition function fails, for example by overflowing. */
+  #choose(row: readonly Datum[]): number {
+    try {
+      return this.#chooser.choose(row);
+    } catch (error) {
+      if (error instanceof SqlError) return -1;
+      throw error;
+    }
+  }
+
   /** Enumerates an interval's values. Returns undefined if there are too many. */
-  #valuesOf(interval: Interval, part: number, seen: ReadonlyMap<string, Datum>): readonly Datum[] | undefined {
-    const { start, end, isPoint } = interval;
-    const point = isPoint ? seen.get(start) : undefined;
+  #valuesOf(interval: Interval, part: number, seen: SeenValues): readonly Datum[] | undefined {
+    const point = interval.isPoint ? seen.at(part, interval.start) : undefined;
     if (point !== undefined) return [point];
-    const { type } = this.#columns[part] as ColumnInfo;
-    if (type.class !== 'int' || start === '' || start === MIN_NOT_NULL || end === END) return undefined;
-    const first = BigInt(decodeKeyDatum(start, 0, type).value as number | bigint);
-    const length = BigInt(decodeKeyDatum(end, 0, type).value as number | bigint) - first;
+    const [low, high] = [seen.bound(part, interval, 'start'), seen.bound(part, interval, 'end')];
+    if (this.#columns[part]?.type.class !== 'int' || low === undefined || high === undefined) return undefined;
+    const first = BigInt(low.value as number | bigint) + (low.isIncluded ? 0n : 1n);
+    const length = BigInt(high.value as number | bigint) + (high.isIncluded ? 1n : 0n) - first;
     if (length > MAX_WALK) return undefined;
     return Array.from({ length: Number(length) }, (_, i) => canonicalInt(first + BigInt(i)));
   }
@@ -202,7 +243,7 @@ class ValueWalk {
    * Adds the partitions for a date range under a monotonic partition function. Returns false if the function is not
    * one.
    */
-  #growing({ start, end }: Interval, found: Set<number>): boolean {
+  #growing(interval: Interval, seen: SeenValues, found: Set<number>): boolean {
     const { expression, rule, offsets, types } = this.#chooser;
     if (expression?.kind !== 'call' || (rule.method !== 'range' && rule.method !== 'list')) return false;
     const growth = GROWING.get(expression.name);
@@ -210,22 +251,20 @@ class ValueWalk {
     const offset = offsets[0] as number;
     if (growth === undefined || argument?.kind !== 'column' || argument.type.class !== 'datetime') return false;
     const value = valueFunction(expression);
-    const keyOf = (date: Datum): string => {
+    // The function is monotonic only within its domain. It gives NULL or 0 outside, where a bound counts as open.
+    const keyOf = (side: 'start' | 'end'): string | undefined => {
+      const bound = seen.bound(0, interval, side);
+      const date = bound?.value as DateTime | undefined;
+      if (date?.epochDay === undefined) return undefined;
       const row: Datum[] = [];
-      row[offset] = date;
-      return encodeKeyDatum(value(row), types[0] as FieldType);
+      row[offset] = side === 'end' && bound?.isIncluded === false ? (date.plus(0, -1) ?? date) : date;
+      const result = value(row);
+      return result === null || result === 0 ? undefined : encodeKeyDatum(result, types[0] as FieldType);
     };
-    const first = start.length <= 1 ? MIN_NOT_NULL : keyOf(decodeKeyDatum(start, 0, argument.type).value);
-    const last = end === END ? END : keyOf(before(decodeKeyDatum(end, 0, argument.type).value as DateTime)) + END;
-    const ranges = [{ start: first, end: last }];
+    const ranges = [{ start: keyOf('start') ?? MIN_NOT_NULL, end: (keyOf('end') ?? '') + END }];
     const nothing = encodeKeyDatum(null, types[0] as FieldType);
-    if (growth.mayBeNull) ranges.push({ start: nothing, end: MIN_NOT_NULL });
+    if (growth.mayBeNull || interval.start < MIN_NOT_NULL) ranges.push({ start: nothing, end: MIN_NOT_NULL });
     for (const at of partsIn(this.#chooser, ranges)) found.add(at);
     return true;
   }
-}
-
-/** Returns the microsecond before `end`, or `end` itself if there is no such valid time. */
-function before(end: DateTime): DateTime {
-  return DateTime.fromEpochMicros(end.toEpochMicros() - 1) ?? end;
 }
