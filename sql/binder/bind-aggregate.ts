@@ -11,7 +11,7 @@ import {
   sqlErrors,
 } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
-import { columnUids, sameExpression } from '../plan/expressions.ts';
+import { columnUids, isVolatile } from '../plan/expressions.ts';
 import type { AggregateCall, SortItem } from '../plan/logical-plan.ts';
 import { columnReferences, hasAggregate } from './ast-walk.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
@@ -35,10 +35,15 @@ export function bindAggregate(binder: ExpressionBinder, node: ast.AggregateFunct
   const { distinct, separator } = node;
   const options = { distinct, orderBy, ...(separator === undefined ? {} : { separator }) };
   const descriptor = resolveAggregate(node.name, args, options, binder.resolveOptions);
-  const existing = aggregates.calls.find((call) => sameDescriptor(call.descriptor, descriptor));
+  const isShared = descriptor.orderBy.length === 0;
+  // Two items of the select list draw their own random values, but ORDER BY and HAVING may repeat one of them.
+  const mayReuse = isShared && !(binder.clause === 'field list' && args.some(isVolatile));
+  const isSame = (other: AggregateCall): boolean => sameFunction(other.descriptor, descriptor);
+  const existing = mayReuse ? aggregates.shared.find(descriptor.args, isSame) : undefined;
   if (existing !== undefined) return outputOf(existing);
   const call: AggregateCall = { uid: binder.context.nextUid(), descriptor };
   aggregates.calls.push(call);
+  if (isShared) aggregates.shared.add(descriptor.args, call);
   return outputOf(call);
 }
 
@@ -110,16 +115,8 @@ function argumentAt(binder: ExpressionBinder, args: readonly Expression[], item:
   return { expression, descending };
 }
 
-function sameDescriptor(left: AggregateDescriptor, right: AggregateDescriptor): boolean {
-  return (
-    left.name === right.name &&
-    left.distinct === right.distinct &&
-    left.separator === right.separator &&
-    left.orderBy.length === 0 &&
-    right.orderBy.length === 0 &&
-    left.args.length === right.args.length &&
-    left.args.every((arg, i) => sameExpression(arg, right.args[i] as Expression))
-  );
+function sameFunction(left: AggregateDescriptor, right: AggregateDescriptor): boolean {
+  return left.name === right.name && left.distinct === right.distinct && left.separator === right.separator;
 }
 
 function outputOf({ uid, descriptor }: AggregateCall): Expression {

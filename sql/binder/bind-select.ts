@@ -6,7 +6,8 @@
 
 import { type Expression, sqlErrors } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
-import { columnOf, columnUids, conjuncts, rewrite, sameExpression, touches } from '../plan/expressions.ts';
+import { ExpressionIndex } from '../plan/expression-index.ts';
+import { columnOf, columnUids, conjuncts, rewrite, touches } from '../plan/expressions.ts';
 import type { LogicalPlan, PlanColumn, SortItem, WindowPlan } from '../plan/logical-plan.ts';
 import { applyPending, keep, type PendingApply, select } from '../plan/plan-builders.ts';
 import { expressionsOf, mapFrame, mapWindowCall } from '../plan/plan-walk.ts';
@@ -139,7 +140,7 @@ function newStages(node: ast.Select): Stages {
     group: [],
     select: [],
     having: [],
-    aggregates: { calls: [], applies: [] },
+    aggregates: { calls: [], shared: new ExpressionIndex(), applies: [] },
     windows: { windows: [], named },
   };
 }
@@ -147,7 +148,8 @@ function newStages(node: ast.Select): Stages {
 /** Returns whether DISTINCT is redundant because every GROUP BY expression is selected. */
 function isDistinctByGroups(node: ast.Select, items: readonly SelectItem[], groupBy: readonly Expression[]): boolean {
   if (node.groupBy === undefined || node.groupBy.rollup || node.groupBy.sets !== undefined) return false;
-  return groupBy.every((group) => items.some((item) => sameExpression(item.expression, group)));
+  const selected = ExpressionIndex.of(items, (item) => item.expression);
+  return groupBy.every((group) => selected.find([group]) !== undefined);
 }
 
 /* ------------------------------------------------------------------ select list */
@@ -310,6 +312,7 @@ function bindOrderBy(
 ): readonly SortRequest[] {
   const binder = new ExpressionBinder({ ...options, aliases: 'fallback', fixLiterals: true });
   const aliasBinder = new ExpressionBinder({ ...options, aliases: 'first', fixLiterals: true });
+  let positions: ExpressionIndex<number> | undefined;
   return orderBy.map((node, i) => {
     const ordinal = ordinalOf(node.expression);
     if (ordinal !== undefined) {
@@ -322,8 +325,8 @@ function bindOrderBy(
     const item = bindSortItem(isName ? aliasBinder : binder, node);
     const makesGroups = !isAggregated && (options.aggregates?.calls.length ?? 0) > 0;
     if (makesGroups) throw sqlErrors.aggregateOrderNonAggQuery(i + 1);
-    const position = items.findIndex((candidate) => sameExpression(candidate.expression, item.expression));
-    return { item, position: position < 0 ? undefined : position };
+    positions ??= ExpressionIndex.of(items.keys(), (at) => (items[at] as SelectItem).expression);
+    return { item, position: positions.find([item.expression]) };
   });
 }
 

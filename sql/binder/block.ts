@@ -5,6 +5,7 @@
 
 import type { Expression, FieldType } from '../../engine/index.ts';
 import type { AggregateFunction, ColumnReference, LockingClause, WindowSpecification } from '../../parser/index.ts';
+import type { ExpressionIndex } from '../plan/expression-index.ts';
 import type {
   AggregateCall,
   CteDefinition,
@@ -110,6 +111,8 @@ export interface BoundQuery {
 
 export interface AggregateCollector {
   readonly calls: AggregateCall[];
+  /** The calls whose result an equal call may share, by their arguments. */
+  readonly shared: ExpressionIndex<AggregateCall>;
   /** Subqueries inside aggregate arguments. */
   readonly applies: PendingApply[];
 }

@@ -15,6 +15,7 @@ import {
   withAllDigits,
 } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
+import { ExpressionIndex } from '../plan/expression-index.ts';
 import { columnOf, forEachColumn, rewrite, sameExpression, uidsOf } from '../plan/expressions.ts';
 import { determinedColumns } from '../plan/functional-dependency.ts';
 import type { AggregateCall, Aggregation, Expand, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
@@ -62,9 +63,12 @@ function groupPlainly(request: GroupRequest): Grouping {
   const { context, child } = request;
   const groups: Group[] = [];
   const own = uidsOf(child.columns);
+  const known = new ExpressionIndex<Group>();
   for (const expression of request.groupBy) {
-    if (groups.some((group) => sameExpression(group.expression, expression))) continue;
-    groups.push({ expression, output: groupColumn(context, own, expression) });
+    if (known.find([expression]) !== undefined) continue;
+    const group = { expression, output: groupColumn(context, own, expression) };
+    groups.push(group);
+    known.add([expression], group);
   }
   const rewriteOver = rewriter(context, groups, undefined);
   const applies = appliesOver(request.stage.applies, groups);
@@ -101,15 +105,14 @@ function rewriter(
   groups: readonly Group[],
   rolledUp: RolledUp | undefined,
 ): (expression: Expression) => Expression {
+  const index = ExpressionIndex.of(groups, (group) => group.expression);
   const replace = (node: Expression): Expression | undefined => {
     if (node.kind === 'call' && node.name === 'any_value') return node.args[0] && rewrite(node.args[0], replace);
     if (node.kind === 'call' && node.name === 'grouping') return groupingCall(context, groups, rolledUp, node.args);
     // Constants stay constants, except under ROLLUP, where a grouped constant is NULL in super-aggregate rows.
     if (rolledUp === undefined && (node.kind === 'constant' || node.kind === 'parameter')) return node;
     // A group referenced by alias or position is the identical node. Otherwise expressions are compared structurally.
-    const group =
-      groups.find((candidate) => candidate.expression === node) ??
-      groups.find((candidate) => sameExpression(candidate.expression, node));
+    const group = index.find([node], (candidate) => candidate.expression === node) ?? index.find([node]);
     return group === undefined ? undefined : columnOf(group.output);
   };
   return (expression) => {
@@ -130,9 +133,10 @@ function nullableWhereColumnsAre(expression: Expression): Expression {
 function appliesOver(applies: readonly PendingApply[], groups: readonly Group[]): readonly PendingApply[] {
   const computed = groups.filter(({ expression }) => expression.kind === 'call');
   if (computed.length === 0) return applies;
+  const index = ExpressionIndex.of(computed, (group) => group.expression);
   const over = (expression: Expression): Expression =>
     rewrite(expression, (node) => {
-      const group = computed.find((candidate) => sameExpression(candidate.expression, node));
+      const group = index.find([node]);
       return group === undefined ? undefined : columnOf(group.output);
     });
   return applies.map(({ mode, plan, output }) => ({

@@ -9,7 +9,7 @@ export class SelectAliases {
   /** The select list. The items from `#next` on are not bound yet. */
   #coming: readonly ast.SelectItem[] = [];
   #next = 0;
-  /** By lower-case name; several where the name stands for different expressions. */
+  /** By lower-case name; several if more than one item has the name. */
   readonly #named = new Map<string, Expression[]>();
 
   /**
@@ -22,7 +22,7 @@ export class SelectAliases {
     const key = name.toLowerCase();
     const known = this.#named.get(key);
     if (known === undefined) this.#named.set(key, [expression]);
-    else if (!known.some((other) => sameExpression(other, expression))) known.push(expression);
+    else known.push(expression);
   }
 
   /** Records that the items from `next` on are not bound yet. */
@@ -54,6 +54,7 @@ export class SelectAliases {
   find(name: string, clause: ClauseName): Expression | undefined {
     let column: Expression | undefined;
     for (const expression of this.#named.get(name.toLowerCase()) ?? []) {
+      if (column !== undefined && sameExpression(column, expression)) continue;
       if (expression.kind !== 'column' || this.#computed.has(expression)) return expression;
       if (column !== undefined) throw sqlErrors.nonUniq(name, clause);
       column = expression;

@@ -3,12 +3,14 @@
 import {
   type CallExpression,
   type ColumnExpression,
+  type ConstantExpression,
   callsFunction,
   type Expression,
   fieldTypes,
   functionTraits,
   operandsOf,
 } from '../../engine/index.ts';
+import { isSameValue } from '../table/stored-row.ts';
 import type { PlanColumn } from './logical-plan.ts';
 
 export function columnOf(column: PlanColumn): ColumnExpression {
@@ -63,7 +65,7 @@ export function substituteColumns(expression: Expression, byUid: ReadonlyMap<num
   return rewrite(expression, (node) => (node.kind === 'column' ? byUid.get(node.index) : undefined));
 }
 
-/** Structural equality; constants compare by value and type name. */
+/** Returns whether two expressions have the same structure. `expression-index.ts` has the matching hash function. */
 export function sameExpression(left: Expression, right: Expression): boolean {
   if (left === right) return true;
   switch (left.kind) {
@@ -72,10 +74,22 @@ export function sameExpression(left: Expression, right: Expression): boolean {
     case 'parameter':
       return right.kind === 'parameter' && left.index === right.index;
     case 'constant':
-      return right.kind === 'constant' && left.type.name === right.type.name && left.value === right.value;
+      return right.kind === 'constant' && sameConstant(left, right);
     case 'call':
       return right.kind === 'call' && sameCall(left, right);
   }
+}
+
+function sameConstant(left: ConstantExpression, right: ConstantExpression): boolean {
+  return (
+    left.type.name === right.type.name &&
+    left.type.collation === right.type.collation &&
+    left.type.scale === right.type.scale &&
+    left.isHexLiteral === right.isHexLiteral &&
+    left.isBitLiteral === right.isBitLiteral &&
+    left.isBooleanLiteral === right.isBooleanLiteral &&
+    isSameValue(left.value, right.value)
+  );
 }
 
 /** The functions whose type is an argument of the call. */
