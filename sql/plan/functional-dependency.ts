@@ -4,8 +4,9 @@
  */
 
 import type { Expression, TableInfo } from '../../engine/index.ts';
-import { isExecutionConstant, touches } from './expressions.ts';
+import { isExecutionConstant, substituteColumns, touches } from './expressions.ts';
 import { type CteReference, childrenOf, type DataSource, type Join, type LogicalPlan } from './logical-plan.ts';
+import { rejectsNull } from './null-rejection.ts';
 
 /** An upper bound on the number of uids in a statement. */
 const MAX_UIDS = 2 ** 24;
@@ -99,10 +100,11 @@ function closure(dependencies: readonly Dependency[], groupBy: readonly Expressi
   return known;
 }
 
-function collect(plan: LogicalPlan, into: Dependency[]): void {
+/** `filters` are the conditions above `plan` that its rows must satisfy to reach the result. */
+function collect(plan: LogicalPlan, into: Dependency[], filters: readonly Expression[] = []): void {
   switch (plan.kind) {
     case 'data-source':
-      into.push(...keyDependencies(plan));
+      into.push(...keyDependencies(plan, filters));
       break;
     case 'selection':
       for (const condition of plan.conditions) equality(condition, into);
@@ -139,7 +141,25 @@ function collect(plan: LogicalPlan, into: Dependency[]): void {
     default:
       break;
   }
-  for (const child of childrenOf(plan)) collect(child, into);
+  for (const child of childrenOf(plan)) collect(child, into, filtersOn(child, plan, filters));
+}
+
+function filtersOn(child: LogicalPlan, parent: LogicalPlan, above: readonly Expression[]): readonly Expression[] {
+  switch (parent.kind) {
+    case 'selection':
+      return [...above, ...parent.conditions];
+    case 'join':
+      return parent.type === 'inner' || child === parent.right ? [...above, ...parent.conditions] : above;
+    case 'projection': {
+      const renamed = new Map<number, Expression>();
+      parent.expressions.forEach((expression, i) => {
+        if (expression.kind === 'column') renamed.set(parent.columns[i]?.uid ?? -1, expression);
+      });
+      return above.map((condition) => substituteColumns(condition, renamed));
+    }
+    default:
+      return above;
+  }
 }
 
 /** Returns the dependencies of a CTE, renamed to the columns of this reference. */
@@ -162,22 +182,26 @@ function collectUids(expression: Expression, into: number[]): void {
   else if (expression.kind === 'call') for (const arg of expression.args) collectUids(arg, into);
 }
 
-function keyDependencies(source: DataSource): Dependency[] {
+function keyDependencies(source: DataSource, filters: readonly Expression[] = []): Dependency[] {
   const byOffset = new Map(source.offsets.map((offset, i) => [offset, source.columns[i]?.uid as number]));
   const all = source.columns.map((column) => column.uid);
-  return uniqueKeys(source.table).map((offsets) => ({
+  const isNullRejected = (offset: number): boolean =>
+    filters.some((condition) => rejectsNull(condition, new Set([byOffset.get(offset) ?? -1])));
+  return uniqueKeys(source.table, isNullRejected).map((offsets) => ({
     determinants: offsets.map((offset) => byOffset.get(offset) ?? -1),
     determined: all,
   }));
 }
 
-/** Column offsets of the primary key and of unique indexes over NOT NULL columns. */
-export function uniqueKeys(table: TableInfo): number[][] {
+/** Returns the column offsets of the unique keys whose columns are NOT NULL or have their NULLs filtered out. */
+export function uniqueKeys(table: TableInfo, isNullRejected?: (offset: number) => boolean): number[][] {
   return table.indexes
     .filter((index) => index.unique && index.state === 'public')
     .filter((index) => index.columns.every((part) => part.prefixLength < 0))
     .map((index) => index.columns.map((part) => part.columnOffset))
-    .filter((offsets) => offsets.every((offset) => table.columns[offset]?.type.nullable === false));
+    .filter((offsets) =>
+      offsets.every((offset) => table.columns[offset]?.type.nullable === false || isNullRejected?.(offset) === true),
+    );
 }
 
 function equality(condition: Expression, into: Dependency[]): void {

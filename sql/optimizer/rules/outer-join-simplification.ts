@@ -3,7 +3,7 @@
 import type { Expression } from '../../../engine/index.ts';
 import { uidsOf } from '../../plan/expressions.ts';
 import type { LogicalPlan } from '../../plan/logical-plan.ts';
-import { rejectsNull } from './null-rejection.ts';
+import { rejectsNull } from '../../plan/null-rejection.ts';
 
 /** `conditions` must be true for every row of `plan` that counts. */
 export function withoutRejectedNulls(plan: LogicalPlan, conditions: readonly Expression[]): LogicalPlan {

@@ -9,7 +9,6 @@ import {
   columnOf,
   conjuncts,
   connected,
-  coveredBy,
   isNotNull,
   isVolatile,
   sameExpression,
@@ -26,14 +25,15 @@ import type {
   SetOperation,
   WindowPlan,
 } from '../../plan/logical-plan.ts';
+import { rejectsNull } from '../../plan/null-rejection.ts';
 import { fixedSelect, join, select } from '../../plan/plan-builders.ts';
 import { hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
 import { readsOnlyColumns } from '../access-path.ts';
 import { mayRejectAll } from './constant-conditions.ts';
 import { comparisonsOfEqual, contradictionOf } from './equal-values.ts';
 import { impliedBy, withoutDuplicateOrs } from './implied-conditions.ts';
-import { rejectsNull } from './null-rejection.ts';
 import { withoutRejectedNulls } from './outer-join-simplification.ts';
+import { keepsWholeGroups } from './whole-groups.ts';
 
 export function pushDownPredicates(plan: LogicalPlan): LogicalPlan {
   return push(plan, []);
@@ -70,8 +70,13 @@ function pushInto(plan: LogicalPlan, conditions: readonly Expression[]): Logical
     case 'window':
       return pushThroughWindow(plan, conditions);
     case 'sort':
-    case 'distinct': {
       return mapChildren(plan, (child) => push(child, conditions));
+    case 'distinct': {
+      const [movable, fixed] = split(conditions, keepsEqualRows(plan));
+      return select(
+        mapChildren(plan, (child) => push(child, movable)),
+        fixed,
+      );
     }
     case 'set-operation':
       return pushIntoBranches(plan, conditions);
@@ -264,7 +269,10 @@ function pushIntoSemi(plan: Join, conditions: readonly Expression[]): LogicalPla
     candidates,
     (condition) => touches(condition, right) && !touches(condition, left) && !isVolatile(condition),
   );
-  const [toLeft, on] = split(others, (condition) => plan.type === 'semi' && !touches(condition, right));
+  const [toLeft, on] = split(
+    others,
+    (condition) => plan.type === 'semi' && !touches(condition, right) && !isVolatile(condition),
+  );
   const kept = isNullAware && first !== undefined ? [first, ...on] : on;
   const required = plan.type === 'semi' ? on : [];
   const outer = withoutRejectedNulls(plan.left, required);
@@ -289,54 +297,40 @@ function pushThroughAggregation(plan: Aggregation, conditions: readonly Expressi
   const byUid = new Map<number, Expression>();
   plan.groupBy.forEach((expression, i) => {
     const output = plan.columns[i];
-    if (output !== undefined) byUid.set(output.uid, expression);
+    if (output !== undefined && !isVolatile(expression)) byUid.set(output.uid, expression);
   });
   const groups = new Set(byUid.keys());
   const all = uidsOf(plan.columns);
-  const [movable, fixed] = split(
-    conditions,
-    (condition) =>
-      groups.size > 0 &&
-      !isVolatile(condition) &&
-      touches(condition, all) &&
-      onlyOf(condition, all, groups) &&
-      staysSmall(condition, byUid),
-  );
+  const isWhole = keepsWholeGroups(plan.columns.filter(({ uid }) => groups.has(uid)).map(columnOf), all);
+  const isMovable = (condition: Expression): boolean =>
+    touches(condition, groups) && isWhole(condition) && staysSmall(condition, byUid);
+  const [movable, fixed] = split(conditions, isMovable);
   const aggregates = new Set([...all].filter((uid) => !groups.has(uid)));
   const ofGroups = fixed.flatMap((condition) => implied(condition, groups, aggregates));
   const child = push(
     plan.child,
-    [...movable, ...ofGroups.filter((condition) => staysSmall(condition, byUid))].map((condition) =>
-      substituteColumns(condition, byUid),
-    ),
+    [...movable, ...ofGroups.filter(isMovable)].map((condition) => substituteColumns(condition, byUid)),
   );
   return select({ ...plan, child }, fixed);
 }
 
 /** Pushes down conditions on the PARTITION BY expressions, because they keep or drop whole partitions. */
 function pushThroughWindow(plan: WindowPlan, conditions: readonly Expression[]): LogicalPlan {
-  const all = uidsOf(plan.columns);
-  const isPartition = (side: Expression): boolean => plan.partitionBy.some((by) => sameExpression(by, side));
-  const isWhole = (condition: Expression): boolean =>
-    condition.kind === 'call' &&
-    (COMPARISONS.has(condition.name)
-      ? condition.args.every((side) => isPartition(side) || !touches(side, all))
-      : CONNECTIVES.has(condition.name) && condition.args.every(isWhole));
-  const [movable, fixed] = split(conditions, (condition) => isWhole(condition) && !isVolatile(condition));
+  const [movable, fixed] = split(conditions, keepsWholeGroups(plan.partitionBy, uidsOf(plan.columns)));
   return select({ ...plan, child: push(plan.child, movable) }, fixed);
 }
 
-const COMPARISONS: ReadonlySet<string> = new Set(['=', '<=>', '<>', '<', '<=', '>', '>=', 'in', 'is null']);
-const CONNECTIVES: ReadonlySet<string> = new Set(['and', 'or', 'not']);
-
-/** Returns whether every column of the condition that is in `all` is also in `allowed`. Outer columns are ignored. */
-function onlyOf(condition: Expression, all: ReadonlySet<number>, allowed: ReadonlySet<number>): boolean {
-  const forbidden = new Set([...all].filter((uid) => !allowed.has(uid)));
-  return coveredBy(condition, allowed) || !touches(condition, forbidden);
+/** Returns the test for an operator that compares whole rows. */
+function keepsEqualRows({ columns }: LogicalPlan): (condition: Expression) => boolean {
+  return keepsWholeGroups(columns.map(columnOf), uidsOf(columns));
 }
 
 function pushIntoBranches(plan: SetOperation, conditions: readonly Expression[]): LogicalPlan {
-  const [movable, fixed] = split(conditions, (condition) => !isVolatile(condition));
+  const comparesRows = plan.operator !== 'union' || !plan.all;
+  const [movable, fixed] = split(
+    conditions,
+    comparesRows ? keepsEqualRows(plan) : (condition) => !isVolatile(condition),
+  );
   const children = plan.children.map((child) => {
     const byUid = new Map(
       plan.columns.map((column, i) => {

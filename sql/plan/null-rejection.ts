@@ -3,7 +3,7 @@
  * condition can become an inner join.
  */
 
-import type { Expression } from '../../../engine/index.ts';
+import type { Expression } from '../../engine/index.ts';
 
 /** Functions that return NULL if any argument is NULL. */
 const STRICT: ReadonlySet<string> = new Set([
