@@ -36,7 +36,9 @@ export function withoutDuplicateKeys(plan: PhysicalHashJoin): PhysicalHashJoin {
   const places = leftKeys.map((_, k) => k);
   const wanted = places.filter((k) => !places.slice(0, k).some((earlier) => isTwin(earlier, k)));
   const pick = <T>(list: readonly T[]): readonly T[] => wanted.map((k) => list[k]!);
-  return { ...plan, leftKeys: pick(leftKeys), rightKeys: pick(rightKeys), nullSafe: pick(nullSafe) };
+  // NULLs match only if every one of the duplicates lets them.
+  const matchesNull = wanted.map((k) => places.every((other) => nullSafe[other] === true || !isTwin(other, k)));
+  return { ...plan, leftKeys: pick(leftKeys), rightKeys: pick(rightKeys), nullSafe: matchesNull };
 }
 
 /** The state of a hash join whose hash table is built from one of its sides. */
