@@ -190,7 +190,8 @@ function rangeOf(heads: Float64Array): HeadRange {
 function packHeads(heads: Float64Array, { min, max, isWhole }: HeadRange): Float64Array {
   const range = max - min;
   const levels = HEAD_LEVELS - 3;
-  // This is infinite if all heads are equal or nearly so. The rows are then compared individually.
+  // This is infinite if all heads are equal or nearly so, and 0 if their range overflows. The rows are then compared
+  // individually.
   const stretch = levels / range;
   const factor = isWhole ? 1 : Number.isFinite(stretch) ? stretch : 0;
   const packed = newFloat64s(heads.length);
@@ -198,7 +199,7 @@ function packHeads(heads: Float64Array, { min, max, isWhole }: HeadRange): Float
     const head = heads[i]!;
     let level = 0;
     if (head === Number.POSITIVE_INFINITY) level = HEAD_LEVELS - 1;
-    else if (head !== Number.NEGATIVE_INFINITY) level = Math.floor((head - min) * factor) + 1;
+    else if (head !== Number.NEGATIVE_INFINITY) level = factor === 0 ? 1 : Math.floor((head - min) * factor) + 1;
     packed[i] = level * MAX_SORTED_ROWS + i;
   }
   return packed;
