@@ -24,8 +24,11 @@ import { parseJsonText } from '../json/parse-json.ts';
 /** The collation of all strings that JSON functions return. */
 export const jsonTextCollation = defined(findCollation('utf8mb4_bin'), 'utf8mb4_bin exists');
 
-/** A 'document' is JSON or a string to be parsed. A 'value' is any SQL value, converted to a JSON scalar. */
-export type JsonRole = 'document' | 'path' | 'value' | 'text';
+/**
+ * A 'document' is JSON or a string to be parsed. A 'value' is any SQL value, converted to a JSON scalar. A 'key' is
+ * like a 'text', but must not be a binary string.
+ */
+export type JsonRole = 'document' | 'path' | 'value' | 'text' | 'key';
 
 export type JsonArgument = JsonNode | JsonPath | undefined;
 
@@ -79,7 +82,7 @@ export function jsonFunction(spec: JsonFunctionSpec): FunctionDefinition {
       const { type, coercibility } = spec.result(args);
       const converted = args.map((arg, i) => {
         const role = spec.role(i, args.length);
-        const isText = role === 'path' || role === 'text';
+        const isText = role === 'path' || role === 'text' || (role === 'key' && arg.type.class !== 'bytes');
         return isText && arg.type.class !== 'null' ? castToText(arg, jsonTextCollation) : arg;
       });
       return { kind: 'call', name, args: converted, type, coercibility };
@@ -128,7 +131,11 @@ function readerOf(argument: Expression, role: JsonRole, position: number, call: 
     case 'value':
       return jsonNodeOf(argument) as Reader;
     case 'text':
-      return (value) => value as string;
+    case 'key':
+      return (value) => {
+        if (value instanceof Uint8Array) throw sqlErrors.invalidJsonCharset('binary');
+        return value as string;
+      };
   }
 }
 

@@ -51,7 +51,7 @@ const documentThenPaths = (index: number): JsonRole => (index === 0 ? 'document'
 const twoDocumentsThenPath = (index: number): JsonRole => (index < 2 ? 'document' : 'path');
 
 /** Returns the text of a JSON value, with a string unquoted. */
-export function unquotedText(node: JsonNode): string {
+function unquotedText(node: JsonNode): string {
   if (typeof node === 'string') return node;
   if (node === null || typeof node !== 'object') return jsonText(node);
   if (node instanceof Decimal || isJsonArray(node) || isJsonObject(node)) return jsonText(node);

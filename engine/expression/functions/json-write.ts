@@ -25,7 +25,6 @@ import {
   jsonTextCollation,
   refuseNonText,
 } from './json-arguments.ts';
-import { unquotedText } from './json-read.ts';
 
 const JSON_RESULT = (): ResultShape => ({ type: jsonType() });
 
@@ -42,15 +41,15 @@ const jsonObjectFunction: FunctionDefinition = withPairs(
   jsonFunction({
     name: 'json_object',
     minArgs: 0,
-    role: () => 'value',
+    role: (index) => (index % 2 === 0 ? 'key' : 'value'),
     result: JSON_RESULT,
     nullPropagates: false,
     evaluate: (args) => {
       const members: [string, JsonNode][] = [];
       for (let i = 0; i < args.count; i += 2) {
-        const key = args.node(i);
+        const key = args.text(i);
         if (key === undefined) throw sqlErrors.jsonDocumentNullKey();
-        members.push([unquotedText(key), args.node(i + 1) ?? null]);
+        members.push([key, args.node(i + 1) ?? null]);
       }
       return new Json(jsonObject(members));
     },
