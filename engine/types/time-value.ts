@@ -48,6 +48,8 @@ export function parseTime(text: string, cutsFraction = false): ParsedTime | unde
     if (full?.hasTime === true && !full.truncated) {
       return { value: full.value.micros, truncated: false, outOfRange: false };
     }
+    // The year of an invalid datetime must not be read as minutes and seconds.
+    if (full === undefined && /^\d{4}-\d\d?-\d\d?\s+\d/.test(body)) return undefined;
   }
   return parseClock(body, negative, cutsFraction);
 }

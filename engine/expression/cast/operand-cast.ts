@@ -9,7 +9,7 @@
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { DateTime, MICROS_PER_DAY, MICROS_PER_HOUR, MICROS_PER_SECOND } from '../../types/date-time.ts';
-import { dateTimeFromNumber, LENIENT_DATES, parseDateTime } from '../../types/date-time-parse.ts';
+import { dateTimeFromNumber, LENIENT_DATES, lenientDatesIn, parseDateTime } from '../../types/date-time-parse.ts';
 import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
@@ -156,12 +156,10 @@ const fixedYearFunction = castDefinition('fixed year', (call): Converter => {
 function dateFunction(name: string, otherwise: (context: EvaluationContext, text: string) => Datum) {
   const isLiteral = name.endsWith('literal');
   return ofText(name, () => (context, text) => {
-    const cutsFraction = context.sqlMode.timeTruncateFractional;
+    const lenient = { ...lenientDatesIn(context.sqlMode), cutsFraction: context.sqlMode.timeTruncateFractional };
     const { noZeroDate, noZeroInDate } = context.sqlMode;
-    const rules = { ...LENIENT_DATES, cutsFraction, zeroDate: !isLiteral || !noZeroDate, zeroInDate: !noZeroInDate };
-    return parseDateTime(text, rules) === undefined
-      ? otherwise(context, text)
-      : textToDateTime(context, text, { ...LENIENT_DATES, cutsFraction });
+    const rules = { ...lenient, zeroDate: !isLiteral || !noZeroDate, zeroInDate: !noZeroInDate };
+    return parseDateTime(text, rules) === undefined ? otherwise(context, text) : textToDateTime(context, text, lenient);
   });
 }
 
@@ -195,7 +193,7 @@ function placeAmongDates(number: number, isDate: boolean): DateTime {
 function exactDateTime({ sqlMode }: EvaluationContext, value: Decimal): DateTime | undefined {
   const rounded = sqlMode.timeTruncateFractional ? value.truncate(6) : value.round(6);
   const whole = rounded.truncate(0);
-  const date = whole.sign === 0 ? undefined : dateTimeFromNumber(whole.toNumber(), LENIENT_DATES)?.value;
+  const date = whole.sign === 0 ? undefined : dateTimeFromNumber(whole.toNumber(), lenientDatesIn(sqlMode))?.value;
   const micros = Math.abs(Number(rounded.sub(whole).round(6).coefficient));
   return date === undefined || micros === 0 ? date : date.plus(0, micros);
 }
@@ -210,7 +208,7 @@ function dateNumberFunction(name: string, isDate: boolean): FunctionDefinition {
       const number = toReal(context, value) as number;
       if (number === 0) return DateTime.zero;
       const whole = Math.trunc(number);
-      const date = dateTimeFromNumber(whole, LENIENT_DATES)?.value ?? placeAmongDates(number, isDate);
+      const date = dateTimeFromNumber(whole, lenientDatesIn(context.sqlMode))?.value ?? placeAmongDates(number, isDate);
       return number === whole ? date : date.withMicros(date.micros + fractionMicros(context, number, whole));
     };
   });

@@ -6,7 +6,13 @@
 
 import type { Collation } from '../../charset/collation.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { dateTimeFromNumber, LENIENT_DATES, parseDateTime } from '../../types/date-time-parse.ts';
+import {
+  type DateRules,
+  dateTimeFromNumber,
+  LENIENT_DATES,
+  lenientDatesIn,
+  parseDateTime,
+} from '../../types/date-time-parse.ts';
 import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
@@ -55,15 +61,15 @@ const EQUALITIES: ReadonlySet<string> = new Set(['=', '<=>', '<>', ' IN ']);
 /** The common representation in which operands are compared. */
 type Meeting = 'int' | 'real' | 'decimal' | 'text' | 'datetime' | 'time' | 'year' | 'json';
 
-/** With `strict`, a literal that is compared with a date must be a valid date. */
-function meetingOf(left: Expression, right: Expression, strict: boolean): Meeting {
+/** If `required` is given, a literal that is compared with a date must follow these rules. */
+function meetingOf(left: Expression, right: Expression, required?: DateRules): Meeting {
   const a = left.type.class;
   const b = right.type.class;
-  if (a === 'null') return b === 'null' ? 'int' : meetingOf(right, right, strict);
-  if (b === 'null') return meetingOf(left, left, strict);
+  if (a === 'null') return b === 'null' ? 'int' : meetingOf(right, right, required);
+  if (b === 'null') return meetingOf(left, left, required);
   if (a === 'json' || b === 'json') return isNumberJson(left, right) || isNumberJson(right, left) ? 'decimal' : 'json';
   if (isTemporal(a) || isTemporal(b)) {
-    const meeting = temporalMeeting(left, right, strict);
+    const meeting = temporalMeeting(left, right, required);
     if (meeting !== undefined) return meeting;
   }
   if (isTextual(a) && isTextual(b)) return 'text';
@@ -110,7 +116,7 @@ function isYearColumn(expression: Expression): boolean {
   return expression.kind === 'column' && expression.type.name === 'year' && expression.type.zerofill;
 }
 
-function temporalMeeting(left: Expression, right: Expression, strict: boolean): Meeting | undefined {
+function temporalMeeting(left: Expression, right: Expression, required?: DateRules): Meeting | undefined {
   const a = left.type.class;
   const b = right.type.class;
   if (isTemporal(a) && isTemporal(b)) {
@@ -123,7 +129,7 @@ function temporalMeeting(left: Expression, right: Expression, strict: boolean): 
   // A string is read as a time only if it is compared with a column.
   if (meeting === 'time' && temporal.kind !== 'column' && isTextual(other.type.class)) return 'text';
   if (temporal.kind === 'constant' && isNumeric(other.type.class)) return undefined;
-  if (other.kind === 'constant') return constantMeeting(temporal.type, meeting, other, strict);
+  if (other.kind === 'constant') return constantMeeting(temporal.type, meeting, other, required);
   if (isTextual(other.type.class)) return meeting === 'datetime' || isFixed(other) ? meeting : 'text';
   return other.kind === 'parameter' ? meeting : undefined;
 }
@@ -136,18 +142,20 @@ function constantMeeting(
   type: FieldType,
   meeting: 'datetime' | 'time',
   { value }: ConstantExpression,
-  strict: boolean,
+  required?: DateRules,
 ): Meeting | undefined {
   if (value === null) return meeting;
   if (typeof value === 'string') {
     if (meeting === 'time') return parseTime(value)?.truncated === false ? meeting : 'text';
-    if (!strict || parseDateTime(value, LENIENT_DATES) !== undefined) return meeting;
+    if (required === undefined || parseDateTime(value, required) !== undefined) return meeting;
     throw sqlErrors.wrongValue(type.name.toUpperCase(), value);
   }
   if (value instanceof Uint8Array) return meeting === 'time' ? 'text' : meeting;
   const number = value instanceof Decimal ? value.toNumber() : Number(value);
   if (meeting === 'time') return timeFromNumber(number)?.outOfRange === false ? meeting : undefined;
-  return number !== 0 && dateTimeFromNumber(Math.trunc(number), LENIENT_DATES) !== undefined ? meeting : undefined;
+  return number !== 0 && dateTimeFromNumber(Math.trunc(number), required ?? LENIENT_DATES) !== undefined
+    ? meeting
+    : undefined;
 }
 
 interface Encounter {
@@ -199,7 +207,8 @@ function comparable(
     const dates = args.map((arg) => (isYearColumn(arg) ? yearAsDate(arg) : arg));
     return bringTo('datetime', dates, operation, options, strict);
   }
-  return bringTo(besideYear ? 'year' : meetingOf(left, right, strict), args, operation, options, strict);
+  const required = strict ? lenientDatesIn(options.sqlMode) : undefined;
+  return bringTo(besideYear ? 'year' : meetingOf(left, right, required), args, operation, options, strict);
 }
 
 function isFixedValue(expression: Expression): boolean {
@@ -261,10 +270,10 @@ function commonMeeting(args: readonly Expression[], operation: string): Meeting 
   }
   let result: Meeting | undefined;
   for (const other of rest) {
-    const meeting = meetingOf(first, other, false);
+    const meeting = meetingOf(first, other);
     result = result === undefined || result === meeting ? meeting : widen(result, meeting);
   }
-  return result ?? meetingOf(first, first, false);
+  return result ?? meetingOf(first, first);
 }
 
 function widen(left: Meeting, right: Meeting): Meeting {
@@ -416,7 +425,7 @@ function meetsAllAlike(value: Expression, items: readonly Expression[]): boolean
   const meetingWith = (item: Expression): Meeting =>
     isTemporal(value.type.class) || isTemporal(item.type.class)
       ? commonMeeting([value, item], ' IN ')
-      : meetingOf(value, item, false);
+      : meetingOf(value, item);
   const first = meetingWith(items[0]!);
   return items.every((item) => item.type.class === 'null' || meetingWith(item) === first);
 }

@@ -2,7 +2,7 @@
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type DateTime, MICROS_PER_DAY, MICROS_PER_SECOND } from '../../types/date-time.ts';
-import { LENIENT_DATES, parseDateTime } from '../../types/date-time-parse.ts';
+import { lenientDatesIn, parseDateTime } from '../../types/date-time-parse.ts';
 import { canonicalInt, type Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
@@ -114,7 +114,7 @@ function sumBody(
   const intervalOf = (amount: Datum): Interval | undefined => {
     if (isCompositeUnit(unit)) return compositeInterval(unit, amount as string);
     if (unit === 'second') return secondsInterval(amount as Decimal);
-    return simpleInterval(unit, Number(amount));
+    return simpleInterval(unit, amount as number | bigint);
   };
   const add = (context: EvaluationContext, value: DateTime, interval: Interval): DateTime | null => {
     const sum = addInterval(value, interval, sign);
@@ -144,7 +144,8 @@ function sumBody(
         if (interval === undefined || parsed === null) return null;
         const sum = add(context, parsed, interval);
         if (sum === null) return null;
-        const isDate = isDateUnit(unit) && parseDateTime(value as string, LENIENT_DATES)?.hasTime === false;
+        const isDate =
+          isDateUnit(unit) && parseDateTime(value as string, lenientDatesIn(context.sqlMode))?.hasTime === false;
         return isDate ? sum.toDateString() : dateTimeText(sum);
       };
   }

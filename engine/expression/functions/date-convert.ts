@@ -118,6 +118,7 @@ const strToDate = scalar({
   },
 });
 
+/** In January 3001. Fractions are converted separately, because a double cannot hold that many microseconds. */
 const MAX_UNIX_SECONDS = 32_536_771_199;
 
 /** FROM_UNIXTIME(seconds [, format]). */
@@ -149,9 +150,11 @@ const fromUnixTime: FunctionDefinition = {
 };
 
 function fromSeconds(context: EvaluationContext, seconds: Decimal, fsp: number): DateTime | null {
-  const micros = seconds.round(6).mul(Decimal.fromInt(MICROS_PER_SECOND)).toNumber();
-  if (micros < 0 || micros > MAX_UNIX_SECONDS * MICROS_PER_SECOND) return null;
-  return localDateTime(context, micros).firstOccurrence().roundTo(fsp) ?? null;
+  const rounded = seconds.round(6);
+  const whole = rounded.truncate(0);
+  if (rounded.sign < 0 || whole.toNumber() > MAX_UNIX_SECONDS) return null;
+  const local = localDateTime(context, whole.toNumber() * MICROS_PER_SECOND);
+  return local.withMicros(local.micros + Number(rounded.sub(whole).coefficient)).roundTo(fsp) ?? null;
 }
 
 /**
@@ -190,10 +193,11 @@ const unixTimestamp: FunctionDefinition = {
       // An invalid date gives 0.
       const value = (row(input, context) as DateTime | null) ?? DateTime.zero;
       context.usesTimeZone = true;
-      const micros = value.hasZeroPart ? 0 : instantOf(value, context.timeZone);
-      const isOutside = micros < 0 || micros > MAX_UNIX_SECONDS * MICROS_PER_SECOND;
+      const micros = value.hasZeroPart ? 0 : instantOf(value.truncateTo(0), context.timeZone);
+      const isOutside = value.hasZeroPart || micros < 0 || micros > MAX_UNIX_SECONDS * MICROS_PER_SECOND;
       if (call.type.class === 'int') return isOutside ? 0 : Math.floor(micros / MICROS_PER_SECOND);
-      return new Decimal(isOutside ? 0 : micros, 6).truncate(call.type.scale);
+      const exact = Decimal.fromInt(micros / MICROS_PER_SECOND).add(new Decimal(value.microsecond, 6));
+      return (isOutside ? new Decimal(0, 6) : exact).truncate(call.type.scale);
     });
   },
 };
@@ -297,9 +301,11 @@ const convertTz = scalar({
     const from = zoneNamed(context, fromName);
     const to = zoneNamed(context, toName);
     if (from === undefined || to === undefined || value.hasZeroPart) return null;
-    const utc = instantOf(value, from);
+    const utc = instantOf(value.truncateTo(0), from);
     if (utc < MICROS_PER_SECOND || utc > MAX_UNIX_SECONDS * MICROS_PER_SECOND) return value;
-    return DateTime.fromEpochMicros(utc + to.offsetSecondsAt(utc) * MICROS_PER_SECOND) ?? null;
+    return (
+      DateTime.fromEpochMicros(utc + to.offsetSecondsAt(utc) * MICROS_PER_SECOND)?.plus(0, value.microsecond) ?? null
+    );
   },
 });
 

@@ -52,17 +52,24 @@ export function hasMicroseconds(unit: string): boolean {
   return unit.endsWith('microsecond');
 }
 
+/** Whole days are split off exactly, because a double holds the microseconds of only 285 years. */
+function exactInterval(micros: bigint): Interval {
+  const day = BigInt(MICROS_PER_DAY);
+  return { months: 0, days: Number(micros / day), micros: Number(micros % day) };
+}
+
 /** Returns an interval of `amount` whole units. */
-export function simpleInterval(unit: string, amount: number): Interval {
-  if (unit in MONTHS_OF) return { months: amount * MONTHS_OF[unit]!, days: 0, micros: 0 };
-  if (unit in DAYS_OF) return { months: 0, days: amount * DAYS_OF[unit]!, micros: 0 };
-  return { months: 0, days: 0, micros: amount * (MICROS_OF[unit] ?? 0) };
+export function simpleInterval(unit: string, amount: number | bigint): Interval {
+  if (unit in MONTHS_OF) return { months: Number(amount) * MONTHS_OF[unit]!, days: 0, micros: 0 };
+  if (unit in DAYS_OF) return { months: 0, days: Number(amount) * DAYS_OF[unit]!, micros: 0 };
+  const factor = MICROS_OF[unit] ?? 0;
+  const micros = Number(amount) * factor;
+  return Number.isSafeInteger(micros) ? { months: 0, days: 0, micros } : exactInterval(BigInt(amount) * BigInt(factor));
 }
 
 /** Returns an interval of fractional seconds, truncated to microseconds. */
 export function secondsInterval(amount: Decimal): Interval {
-  const micros = amount.mul(Decimal.fromInt(MICROS_PER_SECOND)).truncate(0).toNumber();
-  return { months: 0, days: 0, micros };
+  return simpleInterval('microsecond', amount.mul(Decimal.fromInt(MICROS_PER_SECOND)).truncate(0).coefficient);
 }
 
 /** Parses a string like '1 2:03:04.5'. Missing fields are the leading ones. Returns undefined if there are too many. */
@@ -70,18 +77,17 @@ export function compositeInterval(unit: string, text: string): Interval | undefi
   const factors = COMPOSITE[unit]!;
   const numbers = text.match(/\d+/g) ?? [];
   if (numbers.length > factors.length) return undefined;
-  const sign = /^\s*-/.test(text) ? -1 : 1;
+  const sign = /^\s*-/.test(text) ? -1n : 1n;
   const missing = factors.length - numbers.length;
-  let total = 0;
+  let total = 0n;
   numbers.forEach((digits, i) => {
     const factor = factors[missing + i]!;
     const isFraction = hasMicroseconds(unit) && missing + i === factors.length - 1;
-    total += factor * Number(isFraction ? digits.padEnd(6, '0').slice(0, 6) : digits);
+    // A field beyond the safe integers puts every date out of range.
+    const field = Math.min(Number(isFraction ? digits.padEnd(6, '0').slice(0, 6) : digits), Number.MAX_SAFE_INTEGER);
+    total += sign * BigInt(factor) * BigInt(field);
   });
-  total = sign * total + 0;
-  if (unit === 'year_month') return { months: total, days: 0, micros: 0 };
-  const days = Math.trunc(total / MICROS_PER_DAY);
-  return { months: 0, days, micros: total - days * MICROS_PER_DAY };
+  return unit === 'year_month' ? { months: Number(total), days: 0, micros: 0 } : exactInterval(total);
 }
 
 /** Adds `sign` times the interval to `value`. Returns undefined if the result is out of range. */
