@@ -24,6 +24,7 @@ import type { QueryExpression, Select } from '../../parser/index.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { type PastSchema, pastReaderOf } from '../catalog/past-schema.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
+import type { RuleSettings } from '../optimizer/optimizer-context.ts';
 import { Expansion } from '../plan/expansion-limit.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { type GuardedTable, type Need, needColumn, type ViewNeed } from '../statement/required-privileges.ts';
@@ -184,6 +185,12 @@ export class BindContext {
       ...(environment.isForAllSessions !== true && environment.prepared),
       database: environment.currentDatabase,
     };
+  }
+
+  get ruleSettings(): RuleSettings {
+    const disabled = this.#environment.variable('session', 'shoal_disabled_optimizer_rules').value;
+    const verifies = this.#environment.variable('session', 'shoal_verify_plans').value === 1;
+    return { disabled: String(disabled ?? '').split(','), verifies };
   }
 
   get environment(): PlanEnvironment {

@@ -7,15 +7,12 @@ import { runToCompletion, type Steps } from '../../base/index.ts';
 import type { QueryBody, QueryExpression, Select } from '../../parser/index.ts';
 import { buildPhysical } from '../optimizer/physical-builder.ts';
 import { pushDown } from '../optimizer/push-down.ts';
-import { inlineSharedCtes } from '../optimizer/rules/inline-shared-ctes.ts';
-import { delaySubqueries } from '../optimizer/rules/late-subqueries.ts';
-import { optimize } from '../optimizer/rules/optimize.ts';
-import { unnestScalars } from '../optimizer/rules/unnest-scalar.ts';
+import { optimize, rewriteSubqueries } from '../optimizer/rules/optimize.ts';
 import { checkPlanHeight } from '../plan/expansion-limit.ts';
 import type { CteDefinition, FoundRowsOf, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { firstRow } from '../plan/plan-builders.ts';
-import { ctesOf, hasSideEffects, mapChildren } from '../plan/plan-walk.ts';
+import { mapChildren } from '../plan/plan-walk.ts';
 import { BindContext, type BinderSteps, type InitialSubquery, type PlanEnvironment } from './bind-context.ts';
 import { bindMergedView } from './bind-merged-view.ts';
 import { bindQuery } from './bind-query.ts';
@@ -133,14 +130,7 @@ function* optimizeAndChoose(
   yield;
   trace?.('bound', bound);
   const ordered = fixEvaluationOrder(context.hasStoredCalls ? delayViewCalls(bound, context) : bound, context);
-  const rewrite = (plan: LogicalPlan): LogicalPlan => unnestScalars(inlineSharedCtes(plan, context), context);
-  for (const definition of ctesOf(ordered)) {
-    const { plan } = definition;
-    if (plan !== undefined && !hasSideEffects(plan)) definition.plan = rewrite(plan);
-  }
-  const unnested = rewrite(delaySubqueries(ordered));
-  trace?.('scalar subqueries to joins', unnested);
-  const optimized = optimize(unnested, context, trace);
+  const optimized = optimize(rewriteSubqueries(ordered, context, trace), context, trace);
   yield;
   const chosen = choose(optimized);
   yield;

@@ -2,7 +2,14 @@
 
 import type { Expression, FieldType, ResolveOptions } from '../../engine/index.ts';
 
+export interface RuleSettings {
+  readonly disabled: readonly string[];
+  /** Whether the plan is verified after each rule. */
+  readonly verifies: boolean;
+}
+
 export interface OptimizerContext {
+  readonly ruleSettings: RuleSettings;
   readonly resolveOptions: ResolveOptions;
   readonly rowIdType: FieldType;
   /** Returns an unused column uid. */

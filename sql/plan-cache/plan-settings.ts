@@ -41,7 +41,10 @@ const PLAN_VARIABLES = [
   'end_markers_in_json',
   'optimizer_switch',
   'windowing_use_high_precision',
+  'shoal_copied_rows',
   'shoal_coprocessor',
+  'shoal_disabled_optimizer_rules',
+  'shoal_verify_plans',
   'tidb_isolation_read_engines',
 ] as const;
 

@@ -17,7 +17,7 @@ export interface VariableDefinition {
   readonly default: Datum;
   readonly minimum: bigint | undefined;
   readonly maximum: bigint | undefined;
-  /** The members of an enum in order, or empty if any text is accepted. */
+  /** The members of an enum or set in order, or empty if any text is accepted. */
   readonly members: readonly string[];
 }
 
@@ -50,7 +50,7 @@ function parseLine(line: string, index: number): VariableDefinition {
     default: parseDefault(type, text),
     minimum: isNumber && minimum !== '' ? BigInt(minimum) : undefined,
     maximum: isNumber && maximum !== '' ? BigInt(maximum) : undefined,
-    members: type === 'enum' && minimum !== '' ? minimum.split(',') : [],
+    members: (type === 'enum' || type === 'set') && minimum !== '' ? minimum.split(',') : [],
   };
 }
 

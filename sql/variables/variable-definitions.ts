@@ -7,6 +7,9 @@
  * `!` marks a read-only variable. A default of NULL is SQL NULL. The server fills in values that depend on the machine,
  * such as `server_uuid`, `port` and `version`.
  */
+
+import { OPTIMIZER_RULES } from '../plan/optimizer-rules.ts';
+
 export const VARIABLE_LINES = `
 activate_all_roles_on_login|g|bool|OFF
 admin_address|g|str!|
@@ -56,6 +59,7 @@ binlog_mariadb|g|bool|OFF
 binlog_max_flush_queue_time|g|int|0|0|100000
 binlog_order_commits|g|bool|ON
 binlog_rotate_encryption_master_key_at_startup|g|bool!|OFF
+binlog_replica_selections|g|str|
 binlog_row_event_max_size|g|int!|8192|256|18446744073709551360
 binlog_row_image|b|enum|FULL|MINIMAL,NOBLOB,FULL
 binlog_row_metadata|g|enum|FULL|MINIMAL,FULL
@@ -558,8 +562,11 @@ sha256_password_auto_generate_rsa_keys|g|bool!|ON
 sha256_password_private_key_path|g|str!|private_key.pem
 sha256_password_proxy_users|g|bool|OFF
 sha256_password_public_key_path|g|str!|public_key.pem
+shoal_copied_rows|s|bool|OFF
 shoal_coprocessor|b|enum|AUTO|AUTO,OFF,ON
+shoal_disabled_optimizer_rules|b|set||${OPTIMIZER_RULES.join(',')}
 shoal_strict_compatibility|b|bool|OFF
+shoal_verify_plans|b|bool|OFF
 show_create_table_skip_secondary_engine|s|bool|OFF
 show_create_table_verbosity|b|bool|OFF
 show_gipk_in_create_table_and_information_schema|b|bool|ON

@@ -33,6 +33,7 @@ export function convertForVariable(
       return convertEnum(definition, value);
     case 'str':
     case 'set':
+      if (definition.members.length > 0) return convertSet(definition, value);
       if (value === null || typeof value === 'string') return value;
       throw sqlErrors.wrongTypeForVariable(definition.name);
   }
@@ -70,6 +71,12 @@ function convertReal(definition: VariableDefinition, value: Datum): Datum {
   if (typeof value === 'bigint') return Number(value);
   if (value instanceof Decimal) return value.toNumber();
   throw sqlErrors.wrongTypeForVariable(definition.name);
+}
+
+function convertSet(definition: VariableDefinition, value: Datum): Datum {
+  if (typeof value !== 'string') throw wrongValue(definition, value);
+  const named = new Set(value === '' ? [] : value.split(',').map((word) => convertEnum(definition, word.trim())));
+  return definition.members.filter((member) => named.has(member)).join(',');
 }
 
 function convertEnum(definition: VariableDefinition, value: Datum): Datum {

@@ -4,30 +4,33 @@
  * Selection over Apply operators, which is what the binder produces for WHERE and HAVING.
  */
 
-import type { Expression } from '../../../engine/index.ts';
-import { columnUids, conjuncts, touches, uidsOf } from '../../plan/expressions.ts';
+import { type Expression, fieldTypes } from '../../../engine/index.ts';
+import { columnUids, conjuncts, substituteColumns, touches, uidsOf } from '../../plan/expressions.ts';
 import type { Apply, JoinType, LogicalPlan, Selection } from '../../plan/logical-plan.ts';
 import { join, select } from '../../plan/plan-builders.ts';
-import { expressionsOf, freeUids, mapChildren, nodesOf } from '../../plan/plan-walk.ts';
+import { expressionsOf, freeUids, mapChildren, mapOwnExpressions, nodesOf } from '../../plan/plan-walk.ts';
 import { pruneColumns } from './column-pruning.ts';
 
 export function decorrelate(plan: LogicalPlan): LogicalPlan {
   let readers: ReadonlyMap<number, number> | undefined;
   const hasOneReader = (mark: number): boolean => {
-    readers ??= countReaders(plan);
+    readers ??= countReaders(pruneColumns(plan));
     return readers.get(mark) === 1;
   };
+  const removed = new Map<number, Expression>();
   const visit = (node: LogicalPlan): LogicalPlan => {
     const rebuilt = mapChildren(node, visit);
-    return rebuilt.kind === 'selection' ? decorrelateSelection(rebuilt, hasOneReader) : rebuilt;
+    // An expression whose own result is never used may still name a column that a join has replaced.
+    const valid = removed.size === 0 ? rebuilt : mapOwnExpressions(rebuilt, (own) => substituteColumns(own, removed));
+    return valid.kind === 'selection' ? decorrelateSelection(valid, hasOneReader, removed) : valid;
   };
   return visit(plan);
 }
 
-/** Counts the expressions that read each column, apart from those that column pruning will remove. */
+/** Counts the expressions that read each column. */
 function countReaders(plan: LogicalPlan): ReadonlyMap<number, number> {
   const readers = new Map<number, number>();
-  for (const node of nodesOf(pruneColumns(plan))) {
+  for (const node of nodesOf(plan)) {
     for (const expression of expressionsOf(node))
       for (const uid of columnUids(expression)) readers.set(uid, (readers.get(uid) ?? 0) + 1);
   }
@@ -36,9 +39,13 @@ function countReaders(plan: LogicalPlan): ReadonlyMap<number, number> {
 
 /**
  * Walks the chain of Applies below the Selection from the outermost in. A join has no column for the subquery's result,
- * so the condition must be its only reader.
+ * so the condition must be its only reader. `removed` receives the value of that column in the remaining rows.
  */
-function decorrelateSelection(selection: Selection, hasOneReader: (mark: number) => boolean): LogicalPlan {
+function decorrelateSelection(
+  selection: Selection,
+  hasOneReader: (mark: number) => boolean,
+  removed: Map<number, Expression>,
+): LogicalPlan {
   let conditions: readonly Expression[] = selection.conditions;
   const convert = (plan: LogicalPlan): LogicalPlan => {
     if (plan.kind !== 'apply' || plan.mode.kind === 'scalar' || plan.mode.kind === 'join') return plan;
@@ -51,6 +58,7 @@ function decorrelateSelection(selection: Selection, hasOneReader: (mark: number)
     const joined = toJoin(plan, left, use.negated);
     if (joined === undefined) return kept;
     conditions = conditions.filter((condition) => condition !== use.condition);
+    removed.set(mark, { kind: 'constant', value: use.negated ? 0 : 1, type: fieldTypes.boolean() });
     return joined;
   };
   const child = convert(selection.child);

@@ -2,44 +2,84 @@
 
 import { columnOf } from '../../plan/expressions.ts';
 import type { LogicalPlan } from '../../plan/logical-plan.ts';
+import type { OptimizerRule } from '../../plan/optimizer-rules.ts';
 import { keep } from '../../plan/plan-builders.ts';
-import { mapChildren } from '../../plan/plan-walk.ts';
+import { ctesOf, hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
 import type { OptimizerContext } from '../optimizer-context.ts';
+import { verifyRewrite } from '../plan-verifier.ts';
 import { pruneColumns } from './column-pruning.ts';
 import { decorrelate } from './decorrelate.ts';
 import { aggregateEagerly } from './eager-aggregation.ts';
+import { inlineSharedCtes } from './inline-shared-ctes.ts';
 import { reorderJoins } from './join-reorder.ts';
+import { delaySubqueries } from './late-subqueries.ts';
 import { markNeededGroups } from './needed-groups.ts';
 import { pushDownPredicates } from './predicate-pushdown.ts';
 import { filterSharedCtes } from './shared-cte-filters.ts';
+import { unnestScalars } from './unnest-scalar.ts';
 
 /** Receives the plan after each rule. */
 export type RuleTrace = (rule: string, plan: LogicalPlan) => void;
 
-interface NamedRule {
-  readonly name: string;
-  readonly apply: (plan: LogicalPlan, context: OptimizerContext) => LogicalPlan;
-}
+const RULES: Readonly<Record<OptimizerRule, (plan: LogicalPlan, context: OptimizerContext) => LogicalPlan>> = {
+  late_subqueries: delaySubqueries,
+  inline_shared_ctes: inlineSharedCtes,
+  unnest_scalar_subqueries: unnestScalars,
+  inline_ctes: inlineCtes,
+  decorrelate,
+  predicate_pushdown: pushDownPredicates,
+  join_reorder: reorderJoins,
+  shared_cte_filters: filterSharedCtes,
+  eager_aggregation: aggregateEagerly,
+  column_pruning: pruneColumns,
+  loose_index_scan: markNeededGroups,
+};
 
-const logicalRules: readonly NamedRule[] = [
-  { name: 'inline common table expressions', apply: inlineCtes },
-  { name: 'subqueries to joins', apply: decorrelate },
-  { name: 'predicate pushdown', apply: pushDownPredicates },
-  { name: 'subqueries that conditions now reach', apply: decorrelate },
-  { name: 'join order', apply: reorderJoins },
-  { name: 'predicate pushdown', apply: pushDownPredicates },
-  { name: 'filters of shared common table expressions', apply: filterSharedCtes },
-  { name: 'eager aggregation', apply: aggregateEagerly },
-  { name: 'column pruning', apply: pruneColumns },
-  { name: 'needed groups', apply: markNeededGroups },
+const SUBQUERY_RULES: readonly OptimizerRule[] = ['inline_shared_ctes', 'unnest_scalar_subqueries'];
+
+const MAIN_RULES: readonly OptimizerRule[] = [
+  'inline_ctes',
+  'decorrelate',
+  'predicate_pushdown',
+  // Pushdown brings conditions to further subqueries.
+  'decorrelate',
+  'join_reorder',
+  'predicate_pushdown',
+  'shared_cte_filters',
+  'eager_aggregation',
+  'column_pruning',
+  'loose_index_scan',
 ];
 
-export function optimize(plan: LogicalPlan, context: OptimizerContext, trace?: RuleTrace): LogicalPlan {
-  let optimized = plan;
-  for (const { name, apply } of logicalRules) {
-    optimized = apply(optimized, context);
-    trace?.(name, optimized);
+function applyRules(
+  rules: readonly OptimizerRule[],
+  plan: LogicalPlan,
+  context: OptimizerContext,
+  trace?: RuleTrace,
+): LogicalPlan {
+  const { disabled, verifies } = context.ruleSettings;
+  let current = plan;
+  for (const rule of rules) {
+    if (disabled.includes(rule)) continue;
+    const next = RULES[rule](current, context);
+    if (verifies && next !== current) verifyRewrite(rule, current, next);
+    trace?.(rule, next);
+    current = next;
   }
+  return current;
+}
+
+/** Runs the rules that come before `optimize`, on a statement's plan and on all its common table expressions. */
+export function rewriteSubqueries(plan: LogicalPlan, context: OptimizerContext, trace?: RuleTrace): LogicalPlan {
+  for (const definition of ctesOf(plan)) {
+    const { plan: query } = definition;
+    if (query !== undefined && !hasSideEffects(query)) definition.plan = applyRules(SUBQUERY_RULES, query, context);
+  }
+  return applyRules(['late_subqueries', ...SUBQUERY_RULES], plan, context, trace);
+}
+
+export function optimize(plan: LogicalPlan, context: OptimizerContext, trace?: RuleTrace): LogicalPlan {
+  const optimized = applyRules(MAIN_RULES, plan, context, trace);
   return sameColumns(plan, optimized) ? optimized : keep(optimized, plan.columns);
 }
 

@@ -99,6 +99,6 @@ async function planLines(
 }
 
 function variable(_scope: 'session' | 'global' | undefined, name: string): TypedValue {
-  const value = name === 'div_precision_increment' ? 4 : name === 'group_concat_max_len' ? 1024 : 0;
+  const value = { div_precision_increment: 4, group_concat_max_len: 1024, shoal_verify_plans: 1 }[name] ?? 0;
   return { value, type: fieldTypes.bigint() };
 }

@@ -44,7 +44,7 @@ export async function openColumnarHarness(mode: ColumnsMode): Promise<ColumnarHa
     cluster: store.cluster,
     version: '0.1.0',
     systemTimeZone: 'UTC',
-    variables: mode === 'spilling' ? SPILLING_VARIABLES : {},
+    variables: { shoal_verify_plans: 1, ...(mode === 'spilling' ? SPILLING_VARIABLES : {}) },
     columnar: {
       feed: store.feed,
       ...columnarProgram(mode),

@@ -23,7 +23,7 @@ export interface SqlResult {
 export const SPILLING_VARIABLES = { sort_buffer_size: 1, join_buffer_size: 1, tmp_table_size: 1 };
 export const testsSpill = process.env['SHOAL_TEST_SPILL'] === '1';
 const testsPrepare = process.env['SHOAL_TEST_PREPARED'] === '1';
-const variablesOfTests = testsSpill ? SPILLING_VARIABLES : {};
+const variablesOfTests = { shoal_verify_plans: 1, ...(testsSpill ? SPILLING_VARIABLES : {}) };
 
 export class SqlHarness {
   readonly session: ClientSession;
