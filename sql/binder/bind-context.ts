@@ -66,6 +66,8 @@ export interface PlanEnvironment {
   readonly mayReadPast?: boolean | undefined;
   /** The schema of the tables that a write reads AS OF a timestamp. Its other tables are in `catalog`. */
   readonly past?: PastSchema | undefined;
+  /** The current schema, to which grants refer. It is set if the statement reads an earlier time. */
+  readonly present?: CatalogSnapshot | undefined;
   /** Whether filters, partial aggregates and limits are pushed down to the stores where possible. */
   readonly pushDown?: boolean | undefined;
   /**
@@ -154,6 +156,8 @@ export class BindContext {
   #assignedVariables: Set<string> | undefined;
   #callsStoredFunctions: boolean | undefined;
   readonly #steps: BinderSteps;
+  /** What the session's own account needs, as opposed to the definer of a view. */
+  readonly #sessionNeeds: Need[];
   /** The ids of the stored tables that the statement uses, directly or through views. */
   readonly namedTables = new Set<number>();
   /** The statement changes rows, and so locks those that it reads. */
@@ -175,6 +179,7 @@ export class BindContext {
   constructor(environment: PlanEnvironment, steps: BinderSteps) {
     this.#environment = environment;
     this.#steps = steps;
+    this.#sessionNeeds = environment.needs;
     this.#slot = environment.parameterTypes.length;
     this.resolveOptions = {
       collationConnection: environment.collationConnection,
@@ -207,12 +212,35 @@ export class BindContext {
     const outer = this.#environment;
     const needs: Need[] = [];
     outer.needs.push({ kind: 'view', ...view, needs });
+    // A grant on today's view says nothing about what an earlier definition showed.
+    if (this.#isRedefined(view.database, view.view))
+      this.#sessionNeeds.push({ kind: 'view', ...view, definer: undefined, needs });
     this.#environment = { ...outer, ...settings, needs, catalog: outer.catalog.stored };
     try {
       return bind();
     } finally {
       this.#environment = outer;
     }
+  }
+
+  /** Returns whether a name in a historical read now stands for another view, or was a view only then or is one only now. */
+  #isRedefined(database: string, name: string): boolean {
+    const { catalog, present } = this.#environment;
+    if (present === undefined) return false;
+    const [then, now] = [catalog, present].map((schema) => {
+      const { view, options } = schema.table(database, name) ?? {};
+      return (
+        view &&
+        JSON.stringify([view.select, view.columns, view.definer, view.security, view.collationConnection, options])
+      );
+    });
+    return then !== now;
+  }
+
+  /** A grant on a view does not cover the table that had its name earlier, whose columns or rows the view may be there to hide. */
+  needsReplacedTable(table: GuardedTable | undefined): void {
+    if (table !== undefined && this.#isRedefined(table.database, table.table))
+      this.#sessionNeeds.push({ kind: 'database', database: table.database, privileges: ['SELECT'] });
   }
 
   /** Runs `bind` with the tables and views of an earlier time. */

@@ -150,6 +150,7 @@ function bindTable(context: BindContext, block: Block, reference: ast.BaseTable)
   const relation = { alias, database, guarded: privilegeTargetOf(database, table) };
   const lock = rowLock(alias, block.locking);
   context.needsTable(relation.guarded);
+  if (table.view === undefined) context.needsReplacedTable(relation.guarded);
   if (lock?.kind === 'update') context.needsLock(relation.guarded);
   if (reference.sample !== undefined) {
     const host: CompatibilityHost = {

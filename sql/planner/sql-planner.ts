@@ -167,6 +167,7 @@ export class SqlPlanner implements StatementPlanner {
     return {
       ...kept,
       catalog,
+      present: this.#fixed !== undefined || 'past' in request ? this.catalog.snapshot() : undefined,
       pushDown: this.#wantsPushDown(request),
       figures: (table) => this.#figures(table, values),
     };
@@ -481,7 +482,7 @@ export class SqlPlanner implements StatementPlanner {
 
   /** Throws error 1235. */
   planAt(statement: Statement, source: Uint8Array, request: PlanRequest, schema: CatalogSnapshot): ExecutablePlan {
-    return runToCompletion(this.planInSteps(statement, source, request, schema));
+    return runToCompletion(this.withSchema(schema).planInSteps(statement, source, request, schema));
   }
 
   planBehind(

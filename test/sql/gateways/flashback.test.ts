@@ -79,3 +79,36 @@ test('an account sees and recovers only what it may read and create', async () =
   assert.deepEqual(await run(await a.login('u'), 'FLASHBACK TABLE d.t; SELECT v FROM d.t'), ['1']);
   await close();
 });
+
+test('a grant on a view does not reveal what its name stood for earlier', async () => {
+  const { a, close } = await openTwoGateways();
+  const root = a.session();
+  await run(
+    root,
+    `${TABLE}; CREATE TABLE d.replaced SELECT v FROM d.t; CREATE TABLE d.own (v INT); CREATE USER u; GRANT INSERT ON d.own TO u;
+    CREATE VIEW d.same AS SELECT v FROM d.t; CREATE VIEW d.narrowed AS SELECT v FROM d.t; CREATE VIEW d.above AS SELECT v FROM d.narrowed`,
+  );
+  const [time] = await run(root, 'DO SLEEP(0.1); SET @t = NOW(3); DO SLEEP(0.1); SELECT @t');
+  await run(
+    root,
+    'ALTER VIEW d.narrowed AS SELECT 0 AS v; DROP TABLE d.replaced; CREATE VIEW d.replaced AS SELECT 0 AS v',
+  );
+  for (const name of ['same', 'narrowed', 'above', 'replaced']) await run(root, `GRANT SELECT ON d.${name} TO u`);
+  const asUser = async (script: string) => run(await a.login('u'), script);
+  const read = (name: string): string => `SELECT v FROM d.${name} AS OF TIMESTAMP '${time}'`;
+  assert.deepEqual(await asUser(read('same')), ['1']);
+  for (const [name, errno] of Object.entries({ narrowed: 1356, above: 1356, replaced: 1044 })) {
+    const snapshot = `SET tidb_snapshot = '${time}'`;
+    for (const script of [
+      read(name),
+      `INSERT INTO d.own ${read(name)}`,
+      `PREPARE s FROM 'TABLE d.${name}'; EXECUTE s; ${snapshot}; EXECUTE s`,
+      `${snapshot}; SET @v = (TABLE d.${name})`,
+      `START TRANSACTION READ ONLY AS OF TIMESTAMP '${time}'; TABLE d.${name}`,
+    ])
+      await assert.rejects(asUser(script), { errno }, script);
+  }
+  await run(root, 'GRANT SELECT ON d.t TO u');
+  assert.deepEqual(await asUser(read('above')), ['1']);
+  await close();
+});
