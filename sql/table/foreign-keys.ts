@@ -94,10 +94,7 @@ export class ForeignKeys {
       if (before !== undefined && own.every((offset, i) => isSameValue(before[offset] ?? null, wanted[i] ?? null))) {
         continue;
       }
-      const isOwnParent =
-        parent?.id === this.#table.id &&
-        referenced.every((offset, i) => isSameValue(values[offset] ?? null, wanted[i] ?? null));
-      if (isOwnParent) continue;
+      if (parent?.id === this.#table.id && this.#isOwnParent(session, values, referenced, wanted)) continue;
       if (parent !== undefined && (await this.#hasParent(session, parent, referenced, wanted))) continue;
       const place = [foreignKey.referencedDatabase, foreignKey.referencedTable] as const;
       if (!session.statement.access.seesTable(...place)) throw sqlErrors.noReferencedRow();
@@ -115,15 +112,29 @@ export class ForeignKeys {
       const wanted = own.map((offset) => values[offset] ?? null);
       if (wanted.includes(null)) continue;
       if (parent === undefined) return undefined;
-      const isOwnParent =
-        parent.id === this.#table.id &&
-        referenced.every((offset, i) => isSameValue(values[offset] ?? null, wanted[i] ?? null));
-      if (isOwnParent) continue;
+      if (parent.id === this.#table.id && this.#isOwnParent(session, values, referenced, wanted)) continue;
       const path = searchPath(session, { table: parent, offsets: referenced, wanted });
       if (path?.kind !== 'record') return undefined;
       keys.push(tableCodec(parent).recordKey(path.handle));
     }
     return keys;
+  }
+
+  /** Returns whether a row refers to itself. The keys are compared as the index does, by their collation. */
+  #isOwnParent(
+    session: WriteSession,
+    values: readonly Datum[],
+    offsets: readonly number[],
+    wanted: readonly Datum[],
+  ): boolean {
+    const own = offsets.map((offset) => values[offset] ?? null);
+    if (own.every((value, i) => isSameValue(value, wanted[i] ?? null))) return true;
+    if (own.includes(null) || own.every((value) => typeof value === 'number')) return false;
+    const [ownKey, wantedKey] = [own, wanted].map((key) => {
+      const path = searchPath(session, { table: this.#table, offsets, wanted: key });
+      return path?.kind === 'record' ? path.handle : path?.prefix;
+    });
+    return ownKey !== undefined && ownKey === wantedKey;
   }
 
   async #hasParent(

@@ -6,6 +6,7 @@
 
 import { chain, isPromise, type Key, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { type Datum, type ForeignKeyInfo, type Handle, sqlErrors, type TableInfo } from '../../engine/index.ts';
+import { quoteIdentifier } from '../../parser/index.ts';
 import type { StatementOrder } from '../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
@@ -385,10 +386,22 @@ export class RowChanger {
       if (!fits(this.table, offset, value)) throw rowIsReferenced(session, key);
       after[offset] = value;
     });
-    for (const { offset, value } of this.rules.generated) after[offset] = value(after, session.evaluation, 1);
+    for (const { offset, value } of generatedFrom(this.table, this.rules, key.own))
+      after[offset] = value(after, session.evaluation, 1);
     statistics.updated(this.table.id, 1);
     await this.#replace(session, { table: this.table, row, after, foreignKey, cause, depth, order });
   }
+}
+
+/** Returns the generated columns that may depend on the given ones. The others could change with the time zone. */
+function generatedFrom({ columns }: TableInfo, rules: TableRules, offsets: readonly number[]): TableRules['generated'] {
+  const changed = [...offsets];
+  return rules.generated.filter(({ offset }) => {
+    const text = columns[offset]?.generated?.text.toLowerCase() ?? '';
+    const depends = changed.some((input) => text.includes(quoteIdentifier(columns[input]?.name.toLowerCase() ?? '')));
+    if (depends) changed.push(offset);
+    return depends;
+  });
 }
 
 function firstStep<After extends readonly Datum[] | undefined>(
