@@ -180,7 +180,9 @@ export class ExpressionText {
         return this.#string(node);
       case 'bytes': {
         const charset = node.charset === undefined ? '' : `_${node.charset} `;
-        return `${charset}0x${Buffer.from(node.bytes).toString('hex').toUpperCase() || '00'}`;
+        const digits = Buffer.from(node.bytes).toString('hex');
+        if (digits === '') return `${charset}X''`;
+        return `${charset}0x${charset === '' ? digits : digits.toUpperCase()}`;
       }
       case 'integer':
         return String(node.value);
