@@ -4,7 +4,14 @@
  */
 
 import { mapInSteps, runToCompletion, type Steps } from '../../base/index.ts';
-import { type Expression, type FieldType, type SqlWarning, sqlErrors, type TableInfo } from '../../engine/index.ts';
+import {
+  type ColumnInfo,
+  type Expression,
+  type FieldType,
+  type SqlWarning,
+  sqlErrors,
+  type TableInfo,
+} from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { oneRow, type PendingApply } from '../plan/plan-builders.ts';
@@ -80,6 +87,8 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
   const context = newBindContext(environment);
   context.isWrite = true;
   context.write = node;
+  if (node.onDuplicateKeyUpdate.length > 0 && writesCopiedRows(context))
+    throw sqlErrors.notSupportedYet('ON DUPLICATE KEY UPDATE with shoal_copied_rows');
   const target = insertTarget(context, node, node.columns, node.replace ? 'REPLACE' : 'INSERT');
   const { database, table, named } = target;
   context.mention(table, table.name);
@@ -246,7 +255,7 @@ export function bindLoad(node: ast.LoadData, environment: PlanEnvironment, optio
     // The field for a generated column is ignored.
     sourceItems: offsets.map((offset, index) => {
       const column = table.columns[offset];
-      if (column === undefined || column.generated !== undefined) return undefined;
+      if (column === undefined || !takesValue(context, column)) return undefined;
       return { kind: 'column', index, type: options.fieldType, name: column.name };
     }),
     sets,
@@ -333,10 +342,20 @@ function* bindRows(
   return { rowCount: before + rows.length, plainRows, rows: bound };
 }
 
+/** Returns whether the statement writes rows that another server has stored. See `finishCopiedRow`. */
+export function writesCopiedRows({ environment }: BindContext): boolean {
+  return environment.variable('session', 'shoal_copied_rows').value === 1;
+}
+
+/** A generated column takes only DEFAULT, unless it is stored and the rows are copied. */
+function takesValue(context: BindContext, { generated }: ColumnInfo): boolean {
+  return generated === undefined || (generated.stored && writesCopiedRows(context));
+}
+
 function bindItem(binder: ValueBinder, item: ast.Expression, table: TableInfo, offset: number): InsertItem {
   const column = table.columns[offset];
   const isDefault = item.kind === 'default' && item.column === undefined;
-  if (column?.generated !== undefined && !isDefault) {
+  if (column?.generated !== undefined && isDefault === takesValue(binder.context, column)) {
     throw sqlErrors.nonDefaultValueForGeneratedColumn(column.name, table.name);
   }
   return isDefault ? undefined : valueFor(binder.context, column?.type, binder.bindValue(item));

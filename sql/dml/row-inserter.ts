@@ -20,7 +20,7 @@ import {
   SqlError,
   sqlErrors,
 } from '../../engine/index.ts';
-import type { BoundAssignment, BoundInsert, InsertItem } from '../binder/bind-insert.ts';
+import { type BoundAssignment, type BoundInsert, type InsertItem, writesCopiedRows } from '../binder/bind-insert.ts';
 import { rowBinder } from '../binder/table-expression.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { autoIncrementKey, rowIdKey } from '../catalog/meta-keys.ts';
@@ -39,7 +39,7 @@ import {
 import { type RowChanger, RowChangers } from '../table/row-changer.ts';
 import { checkNulls } from '../table/row-triggers.ts';
 import { isSameRow, type StoredRow } from '../table/stored-row.ts';
-import { RowSkipped, type RowValue } from '../table/table-rules.ts';
+import { finishCopiedRow, RowSkipped, type RowValue } from '../table/table-rules.ts';
 import type { Conflict, NewRow } from '../table/table-writer.ts';
 import type { WriteSession } from '../table/write-session.ts';
 import {
@@ -149,6 +149,8 @@ export class RowInserter {
   readonly #idSource: IdSource | undefined;
   /** The offset of the AUTO_INCREMENT column, or -1 if there is none. */
   readonly #idOffset: number;
+  /** For copied rows, returns whether the statement gives the value of a generated column. */
+  readonly #isSupplied: ((offset: number) => boolean) | undefined;
   readonly #rowIdKey;
   readonly #ascendingKeys: AscendingKeys | undefined;
 
@@ -177,6 +179,9 @@ export class RowInserter {
       offsets
         .filter((offset) => !given.has(offset))
         .map((offset) => ({ offset, value: rules.defaults[offset] as RowValue }));
+    this.#isSupplied = writesCopiedRows(bound.context)
+      ? (offset) => given.has(offset) && table.columns[offset]?.generated?.stored === true
+      : undefined;
     this.#computed = left(rules.computedDefaults);
     this.#required = left(rules.required);
     const { autoIncrement: column } = rules;
@@ -344,7 +349,7 @@ export class RowInserter {
       const values = this.#changer.rules.initial.slice();
       const given = this.#fill(quiet, values, items, feed.input(at, quiet.evaluation) ?? values, number);
       for (const { offset, value } of this.#computed) values[offset] = value(values, quiet.evaluation, number);
-      this.#changer.complete(quiet, values, number);
+      this.#complete(quiet, values, number);
       const id = this.#idOffset < 0 ? null : ids.predict(given, generated + 1);
       if (id === undefined) return undefined;
       const guessed = id === given ? -1 : this.#idOffset;
@@ -499,13 +504,18 @@ export class RowInserter {
   ): ValueOrPromise<DraftRow | undefined> {
     // Checks come first: a row that fails them takes no AUTO_INCREMENT value.
     try {
-      this.#changer.complete(session, values, number);
+      this.#complete(session, values, number);
     } catch (error) {
       if (!(error instanceof RowSkipped)) throw error;
       run.omitted++;
       return undefined;
     }
     return { values, givenId: given };
+  }
+
+  #complete(session: Evaluating, values: Datum[], number: number): void {
+    if (this.#isSupplied === undefined) this.#changer.complete(session, values, number);
+    else finishCopiedRow(this.#changer.rules, values, this.#isSupplied, session.evaluation, number);
   }
 
   #assignIds(run: InsertRun, { values, givenId }: DraftRow): ValueOrPromise<NewRow | undefined> {

@@ -45,6 +45,7 @@ const GUARDED: ReadonlyMap<string, Need> = new Map(
     pseudo_slave_mode: APPLIER,
     pseudo_replica_mode: APPLIER,
     pseudo_thread_id: ADMINISTRATOR,
+    shoal_copied_rows: APPLIER,
     sql_log_bin: ADMINISTRATOR,
     sql_log_off: ADMINISTRATOR,
     sql_require_primary_key: ADMINISTRATOR,
