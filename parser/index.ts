@@ -9,6 +9,7 @@ export { bindingText, digestText, KEYWORD_FUNCTIONS } from './digest.ts';
 export { STREAM_END_MARKER } from './dml-parser.ts';
 export { flashbackTarget } from './flashback-target.ts';
 export { NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.ts';
+export { ListEditor } from './list-editor.ts';
 export { isLeafKind, isLiteralKind } from './literals.ts';
 export { withLowerCaseTableNames } from './lower-case-names.ts';
 export { type LiteralSlots, type Normalized, Normalizer, SLOT } from './normalize.ts';

@@ -121,7 +121,7 @@ export abstract class ReplicationParser extends PlacementParser {
 
   #ruleValue(name: string): () => readonly string[] {
     if (/^REPLICATE_(DO|IGNORE)_DB$/.test(name)) return () => [this.identifier().name];
-    if (/^REPLICATE_WILD_(DO|IGNORE)_TABLE$/.test(name)) return () => [this.stringText()];
+    if (/^REPLICATE_(WILD_(DO|IGNORE)_TABLE|SELECTION)$/.test(name)) return () => [this.stringText()];
     if (/^REPLICATE_(DO|IGNORE)_TABLE$/.test(name)) return () => this.#twoNames('.');
     if (name !== 'REPLICATE_REWRITE_DB') throw this.unexpected();
     return () => {

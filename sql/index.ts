@@ -92,6 +92,18 @@ export { openSql, type SqlLayer, type SqlOptions } from './open-sql.ts';
 export type { AccountCredentials } from './privilege/account-store.ts';
 export type { LogReader } from './replication/binlog-reader.ts';
 export { channelRange } from './replication/channels/channel-records.ts';
+export { selectedText } from './replication/selection/selected-statement.ts';
+export {
+  isInternalAccount,
+  isSystemDatabase,
+  MIGRATION_DATABASE,
+  parseReplicaSelections,
+  type Selection,
+  selectsAccount,
+  selectsDatabase,
+  selectsObject,
+  selectsPrivileges,
+} from './replication/selection/selection.ts';
 export { serverUuid } from './replication/server-uuid.ts';
 export type { Share as ResourceShare } from './resource-groups/share.ts';
 export { makePasswordKey } from './server/auth/authenticator.ts';

@@ -8,6 +8,7 @@ import { EVENT, HEADER_BYTES } from '../format/event-types.ts';
 import { STATUS } from '../format/events.ts';
 import { mariaDbCollation } from '../format/mariadb.ts';
 import { signEvent } from '../format/place-events.ts';
+import { FilteredClient } from './filtered-client.ts';
 
 const TYPE_AT = 4;
 /** Offsets in a QUERY event: the length of the database name, the length of the status variables, and their start. */
@@ -49,9 +50,10 @@ export class MariaDbClient implements DumpClient {
   }
 }
 
-/** Wraps the client in a MariaDbClient if it is MariaDB. */
-export function readerOf({ isMariaDb, checksum }: DumpRequest, client: DumpClient): DumpClient {
-  return isMariaDb === true ? new MariaDbClient(client, checksum === 'CRC32') : client;
+/** Wraps the client in those that rewrite events for it. */
+export function readerOf({ isMariaDb, checksum, filterStatement }: DumpRequest, client: DumpClient): DumpClient {
+  const reader = isMariaDb === true ? new MariaDbClient(client, checksum === 'CRC32') : client;
+  return filterStatement === undefined ? reader : new FilteredClient(reader, filterStatement, checksum !== undefined);
 }
 
 function replaceCollations(bytes: Buffer): void {

@@ -105,6 +105,8 @@ export const replicationErrors = {
     error(13120, 'HY000', `Source command ${command} failed: ${message} (Errno: ${errno})`),
   unreadableSourceEvent: (reason: string) => error(13121, 'HY000', `Relay log read failure: ${reason}`),
   unsupportedSourceEvent: (what: string) => error(13121, 'HY000', `Shoal cannot apply ${what}`),
+  statementLeavesSelection: (inside: string, outside: string) =>
+    error(13121, 'HY000', `The statement involves both ${inside}, which is replicated, and ${outside}, which is not`),
   damagedSourceEvent: (file: string, position: number, reason: string) =>
     error(
       13122,

@@ -77,6 +77,8 @@ export interface BinlogSettings {
   readonly slots?: string | undefined;
   /** The maximum size of the otherwise expired files that one slot may retain. */
   readonly slotMaxBytes?: number | undefined;
+  /** The value of `binlog_replica_selections`. */
+  readonly replicaSelections?: string | undefined;
   readonly sides?: readonly SideLog[] | undefined;
   /** The event format version, which every binlog writer must support. See `EVENT_FORMAT`. */
   readonly eventFormat?: number | undefined;

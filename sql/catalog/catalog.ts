@@ -61,6 +61,7 @@ import {
   KNOWS_PARTITIONS,
   KNOWS_PROGRAMS,
   KNOWS_RANGE_LOCKS,
+  KNOWS_SELECTIONS,
   KNOWS_SHARDED_IDS,
   KNOWS_SPATIAL_ENTRIES,
   KNOWS_STOPWORDS,
@@ -528,6 +529,11 @@ export class Catalog {
   /** Returns whether every gateway supports replication channels. */
   async allKnowChannels(): Promise<boolean> {
     return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_CHANNELS));
+  }
+
+  /** Returns whether every gateway keeps replication inside the selection of a migration. */
+  async allKnowSelections(): Promise<boolean> {
+    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_SELECTIONS));
   }
 
   /** Returns whether every gateway supports AUTO_RANDOM and SHARD_ROW_ID_BITS. An older one would drop them. */

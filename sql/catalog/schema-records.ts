@@ -105,6 +105,8 @@ export const PUBLISHES_NOTICES = 15;
 export const KNOWS_TTL = 16;
 /** From this level on, a gateway moves a replication channel's position when it finishes a replicated DDL job. */
 export const KNOWS_CHANNELS = 16;
+/** From this level on, a gateway obeys REPLICATE_SELECTION and `binlog_replica_selections`. */
+export const KNOWS_SELECTIONS = 18;
 /** From this level on, a gateway records which changes result from foreign key actions. */
 const RECORDS_CASCADES = 18;
 

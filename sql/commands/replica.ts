@@ -25,7 +25,7 @@ import {
   type UntilCondition,
 } from '../replication/channels/channel-records.ts';
 import { gtidsOf } from '../replication/channels/channel-status.ts';
-import { type FilterRules, withRules } from '../replication/channels/replication-filter.ts';
+import { type FilterRules, SELECTION_RULE, withRules } from '../replication/channels/replication-filter.ts';
 import { DEFAULT_SOURCE, withOptions } from '../replication/channels/source-settings.ts';
 import { MAX_CHANNEL_NAME_CHARACTERS, MAX_CHANNELS } from '../replication/limits.ts';
 import type { Answer, Session } from '../session/session.ts';
@@ -135,7 +135,7 @@ async function globalFilter(transaction: Transaction): Promise<FilterRules> {
 
 /** Without FOR CHANNEL, the rules apply to all channels, including later ones. */
 async function changeFilter(
-  { server: { storage } }: Session,
+  { server: { storage, sharedPlanner } }: Session,
   command: Command<'change-filter'>,
   selected: readonly StoredChannel[],
   isGlobal: boolean,
@@ -143,6 +143,9 @@ async function changeFilter(
   const running = selected.find(({ channel }) => channel.applies);
   if (running !== undefined) throw sqlErrors.replicaApplierMustStop(running.channel.name);
   if (!isGlobal && selected.length === 0) throw sqlErrors.badSlave();
+  if (command.rules.some(({ name }) => name === SELECTION_RULE) && !(await sharedPlanner.catalog.allKnowSelections())) {
+    throw sqlErrors.notSupportedYet(`${SELECTION_RULE} before all gateways are upgraded`);
+  }
   if (isGlobal) {
     await inTransaction(storage, async (transaction) => {
       transaction.put(globalFilterKey, encodeRecord(withRules(await globalFilter(transaction), command)));

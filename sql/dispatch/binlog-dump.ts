@@ -10,6 +10,7 @@ import type { Session } from '../session/session.ts';
 import { snapshotTimestamp } from '../session/stale-reads.ts';
 import type { BinaryLog, DumpClient, DumpRequest, LogPosition } from '../statement/binary-log.ts';
 import type { Need } from '../statement/required-privileges.ts';
+import { statementFilterOf } from './replica-selection.ts';
 
 const TO_REGISTER: readonly Need[] = [{ kind: 'everywhere', privileges: ['REPLICATION SLAVE'] }];
 const TO_READ: readonly Need[] = [{ kind: 'global', anyOf: ['REPLICATION SLAVE'] }];
@@ -67,20 +68,23 @@ export function registerReplica(session: Session, replica: ReplicaRegistration):
 
 export async function dumpLog(session: Session, command: DumpCommand, open: () => DumpClient): Promise<void> {
   session.access.check(TO_READ);
-  const { binlog, replicas, gateways } = session.server;
+  const { binlog, replicas, gateways, globals, logSettings } = session.server;
   const client = open();
   if (binlog === undefined) throw sqlErrors.sourceFatalErrorReadingBinlog('Binary log is not open');
   const { serverId, gtids, waits } = command;
+  const identity = { uuid: uuidOf(session), serverId };
+  // Another gateway may have set the replica's selection a moment ago.
+  await logSettings?.refresh();
   const request = {
     ...(await placeOf(session, binlog, command)),
     ...{ gtids, waits },
     checksum: checksumOf(session),
     isMariaDb: session.state.userVariable('mariadb_slave_capability').value !== null,
     heartbeatMs: heartbeatMs(session),
+    filterStatement: statementFilterOf(globals, identity),
   };
   const reader = new LogReader(client, request);
   session.process.reader = reader;
-  const identity = { uuid: uuidOf(session), serverId };
   replicas.startReading(session.process.connectionId, { ...identity, reader });
   // Errors are ignored, because an unreachable gateway cannot keep a dump connection alive.
   gateways?.tellOfReader(identity).catch(() => undefined);

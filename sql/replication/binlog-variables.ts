@@ -22,6 +22,7 @@ import { streamsOf, withMariaDbLog, withStreams } from '../catalog/side-logs.ts'
 import type { BinaryLog, LogPosition } from '../statement/binary-log.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import type { ComputedVariable, GlobalVariables } from '../variables/variable-store.ts';
+import { parseReplicaSelections } from './selection/selection.ts';
 
 /** Thrown when a statement reads the log's state and must first wait until the log has all earlier commits. */
 export class LogBehind extends Error {
@@ -98,6 +99,10 @@ const SETTINGS: Readonly<
     of: ({ slots }) => slots ?? '',
     as: (value) => ({ slots: requireSlots(value).join() }),
   },
+  binlog_replica_selections: {
+    of: ({ replicaSelections }) => replicaSelections ?? '',
+    as: (value) => ({ replicaSelections: requireSelections(String(value ?? '')) }),
+  },
   binlog_streams: {
     of: (settings) => streamsOf(settings).length,
     as: () => ({}),
@@ -126,6 +131,12 @@ function requireSlots(value: Datum | undefined): readonly string[] {
   const names = slotNames(String(value ?? ''));
   if (names === undefined) throw sqlErrors.wrongValueForVariable('binlog_slots', String(value));
   return names;
+}
+
+function requireSelections(text: string): string {
+  if (parseReplicaSelections(text) === undefined)
+    throw sqlErrors.wrongValueForVariable('binlog_replica_selections', text);
+  return text;
 }
 
 export class LogSettings {

@@ -48,6 +48,18 @@ export interface DumpRequest {
   readonly isMariaDb?: boolean | undefined;
   /** The idle time after which a heartbeat is sent, or 0 for no heartbeats. */
   readonly heartbeatMs: number;
+  /** Returns what the client receives of a statement: its `text`, a part of it, or undefined. Throws error 1236. */
+  readonly filterStatement?: ((statement: DumpedStatement) => Buffer | undefined) | undefined;
+}
+
+/** A statement that the binlog has as text, outside a transaction. */
+interface DumpedStatement {
+  readonly text: Buffer;
+  readonly database: string;
+  /** The account that ran it, as USER@HOST. */
+  readonly invoker: string | undefined;
+  readonly clientCollation: number;
+  readonly sqlMode: bigint;
 }
 
 export interface DumpClient {

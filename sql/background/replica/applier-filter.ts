@@ -2,6 +2,7 @@
 
 import type { Statement } from '../../../parser/index.ts';
 import type { CatalogSnapshot } from '../../catalog/catalog-snapshot.ts';
+import type { StatementOrigin } from '../../replication/selection/selected-statement.ts';
 
 export interface LoggedStatement {
   readonly statement: Statement;
@@ -10,6 +11,8 @@ export interface LoggedStatement {
   /** The default database, or the subject of a statement about a database. It is empty if there is none. */
   readonly database: string;
 }
+
+export type SourceSession = Pick<StatementOrigin, 'invoker' | 'sqlMode'>;
 
 export interface SelectedStatement {
   /** In UTF-8. */
@@ -25,7 +28,7 @@ export interface ApplierFilter {
   /** Statements with another default database are left out without being parsed. */
   admitsDatabase(database: string): boolean;
   /** Returns the statements to run in place of a logged one. Only the last of them commits the position. */
-  select(logged: LoggedStatement, schema: CatalogSnapshot): readonly SelectedStatement[];
+  select(logged: LoggedStatement, schema: CatalogSnapshot, session: SourceSession): readonly SelectedStatement[];
 }
 
 export const NO_FILTER: ApplierFilter = {

@@ -3,7 +3,7 @@
 import type { Statement } from '../../../parser/index.ts';
 import type { CatalogSnapshot } from '../../catalog/catalog-snapshot.ts';
 import { changedTables, type ReplicationFilter } from '../../replication/channels/replication-filter.ts';
-import type { ApplierFilter, LoggedStatement, SelectedStatement } from './applier-filter.ts';
+import type { ApplierFilter, LoggedStatement, SelectedStatement, SourceSession } from './applier-filter.ts';
 
 /** Its tables are read-only in Shoal, which keeps accounts, time zones and statistics elsewhere. */
 const SYSTEM_DATABASE = 'mysql';
@@ -33,7 +33,7 @@ export class ChannelFilter implements ApplierFilter {
     return database !== SYSTEM_DATABASE;
   }
 
-  select(logged: LoggedStatement, schema: CatalogSnapshot): readonly SelectedStatement[] {
+  select(logged: LoggedStatement, schema: CatalogSnapshot, session: SourceSession): readonly SelectedStatement[] {
     const { statement, database } = logged;
     if (!this.#rules.admitsStatement(statement, database) || this.#isFilteredProgram(statement, database, schema))
       return [];
@@ -42,7 +42,8 @@ export class ChannelFilter implements ApplierFilter {
       for (const { name } of tables) this.#reportSkipped(name.name);
       return [];
     }
-    return [logged];
+    const text = this.#rules.selectedText(logged.text, { ...session, database });
+    return text === undefined ? [] : [{ text }];
   }
 
   #reportSkipped(table: string): void {

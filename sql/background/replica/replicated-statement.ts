@@ -59,7 +59,7 @@ export class ReplicatedStatement {
     const schema = planner.schema();
     const own = inOwnDialect(original, { ...dialect, source, database, schema, parsing: plans.parsing });
     const { statement } = own;
-    const selected = filter.select(own, schema);
+    const selected = filter.select(own, schema, { invoker: source.invoker, sqlMode: state.sqlMode });
     if (selected.length === 0) return undefined;
     // Temporary tables are not replicated in row format, but their removal may be logged.
     if (statement.kind === 'comment' || (statement.kind === 'drop-table' && statement.temporary)) return undefined;

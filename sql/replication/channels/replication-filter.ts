@@ -1,18 +1,23 @@
 /**
  * Replication filters, evaluated as in "How Servers Evaluate Replication Filtering Rules" of MySQL's manual: databases
- * are rewritten first, then the database rules apply, and then the table rules.
+ * are rewritten first, then the database rules apply, and then the table rules. Shoal's own rule
+ * REPLICATE_SELECTION applies in addition to them.
  */
 
 import { defined } from '../../../base/index.ts';
 import { findCollation, likeMatcher, sqlErrors } from '../../../engine/index.ts';
 import type { ReplicationCommand, Statement, TableName } from '../../../parser/index.ts';
+import { type StatementOrigin, selectedText } from '../selection/selected-statement.ts';
+import { parseSelection, type Selection, selectsObject } from '../selection/selection.ts';
 
 /** The values of each rule, by its name in CHANGE REPLICATION FILTER. */
 export type FilterRules = Readonly<Record<string, readonly (readonly string[])[]>>;
 
+export const SELECTION_RULE = 'REPLICATE_SELECTION';
+
 const BINARY = defined(findCollation('utf8mb4_bin'), 'utf8mb4_bin');
 
-/** Replaces the rules that the statement names. Throws error 3067. */
+/** Replaces the rules that the statement names. Throws errors 1210 and 3067. */
 export function withRules(
   before: FilterRules,
   { rules }: ReplicationCommand & { action: 'change-filter' },
@@ -20,6 +25,8 @@ export function withRules(
   for (const { name, values } of rules) {
     if (name.includes('WILD') && values.some(([pattern]) => !pattern?.includes('.')))
       throw sqlErrors.invalidWildTableFilter();
+    if (name === SELECTION_RULE && values.some(([text = ''], i) => i > 0 || parseSelection(text) === undefined))
+      throw sqlErrors.wrongArguments(name);
   }
   return { ...before, ...Object.fromEntries(rules.map(({ name, values }) => [name, values])) };
 }
@@ -39,6 +46,7 @@ export class ReplicationFilter {
   readonly #ignoredTables: ReadonlySet<string>;
   readonly #doPatterns: readonly ((name: string) => boolean)[];
   readonly #ignoredPatterns: readonly ((name: string) => boolean)[];
+  readonly #selection: Selection | undefined;
 
   constructor(rules: FilterRules) {
     const names = (rule: string): string[] => (rules[`REPLICATE_${rule}`] ?? []).map((value) => value.join('.'));
@@ -53,9 +61,11 @@ export class ReplicationFilter {
     this.#ignoredTables = new Set(names('IGNORE_TABLE'));
     this.#doPatterns = patterns('WILD_DO_TABLE');
     this.#ignoredPatterns = patterns('WILD_IGNORE_TABLE');
+    [this.#selection] = names('SELECTION').map((text) => defined(parseSelection(text), 'a stored selection is valid'));
   }
 
   get hasTableRules(): boolean {
+    if (this.#selection !== undefined) return true;
     return this.#doTables.size + this.#ignoredTables.size + this.#doPatterns.length + this.#ignoredPatterns.length > 0;
   }
 
@@ -64,6 +74,7 @@ export class ReplicationFilter {
   }
 
   admitsRows(database: string, table: string): boolean {
+    if (this.#selection !== undefined && !selectsObject(this.#selection, { database, name: table })) return false;
     return this.admitsDatabase(database) && this.#admitsTables([`${database}.${table}`]);
   }
 
@@ -79,6 +90,11 @@ export class ReplicationFilter {
     if (/user|role|grant|revoke|password/.test(statement.kind)) return this.#admitsTables(['mysql.user']);
     const tables = changedTables(statement).map(({ schema, name }) => `${schema?.name ?? database}.${name.name}`);
     return tables.length === 0 || this.#admitsTables(tables);
+  }
+
+  /** Returns the part of a statement that is inside the selection, if any. Throws error 13121. */
+  selectedText(text: Buffer, origin: StatementOrigin): Buffer | undefined {
+    return this.#selection === undefined ? text : selectedText(this.#selection, text, origin);
   }
 
   /** Returns whether the filter keeps CREATE DATABASE from being applied. */
