@@ -112,8 +112,11 @@ function drawDefault(choices: Choices, column: Column, zone: string): string {
   const now = type.replace(/^(TIMESTAMP|DATETIME)/, 'CURRENT_TIMESTAMP');
   if (now !== type && choices.once(2)) return `${now} ON UPDATE ${now}`;
   if (familyOf(type) === 'members') return "'b'";
+  // MySQL rounds a longer default when it copies the definition.
+  if (familyOf(type) === 'float') return '0.1';
   const value = drawValue(choices, column, zone);
-  return /^(TEXT|BLOB|JSON|GEOMETRY)/.test(type) ? `(${value})` : value;
+  // MySQL 8.0.33 damages an empty hexadecimal literal and an emoji when it stores an expression.
+  return /^(TEXT|BLOB|JSON|GEOMETRY)/.test(type) ? `(${value.replace("X''", "''").replace('😀', '表')})` : value;
 }
 
 export function drawDefinition(choices: Choices, column: Column, zone: string): string {

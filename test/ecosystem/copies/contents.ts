@@ -13,6 +13,9 @@ const INCIDENTAL = / AUTO_INCREMENT=\d+| CHARACTER SET \w+(?= COLLATE)/g;
 /** MySQL shows these members as question marks. The rows are compared with their real text. */
 const EMOJI_MEMBERS = "'👍','👎'";
 
+/** ALTER TABLE makes MySQL convert the literal of the generator's CONCAT to the character set of the column. */
+const CONVERTED_LITERAL = /(?<=,2\),)_\w+[^)]*/g;
+
 async function rowsOf(connection: Connection, sql: string): Promise<RowDataPacket[]> {
   return (await connection.query<RowDataPacket[]>(sql))[0];
 }
@@ -26,32 +29,39 @@ async function tablesOf(connection: Connection, database: string): Promise<reado
 function exactValue({ Field: name, Type: type }: RowDataPacket): string {
   const column = mysql.escapeId(name);
   if (/^(float|double)/.test(type)) return `${column} + 0e0`;
+  if (type.startsWith('timestamp')) return `UNIX_TIMESTAMP(${column})`;
   return /^bit|binary|blob|geometry/.test(type) ? `HEX(${column})` : column;
 }
 
-/** The queries name invisible columns too. They avoid indexes, which may hold values from another time zone. */
+/** The queries name invisible columns too. */
 export async function contentQueries(source: Connection, database: string): Promise<readonly string[]> {
   const queries = [...catalogQueries(database)];
   for (const table of await tablesOf(source, database)) {
     const values = (await rowsOf(source, `SHOW COLUMNS FROM ${table}`)).map(exactValue);
-    queries.push(`SHOW CREATE TABLE ${table}`, `SELECT ${values.join(', ')} FROM ${table} USE INDEX ()`);
+    queries.push(`SHOW CREATE TABLE ${table}`, `SELECT ${values.join(', ')} FROM ${table}`);
   }
   return queries;
 }
 
 export async function readContents(connection: Connection, queries: Iterable<string>): Promise<Portrait> {
   const contents = new Map<string, string>();
-  await connection.query("SET time_zone = '+00:00'");
   for (const sql of queries) {
     const [rows] = await connection.query({ sql, rowsAsArray: true, typeCast: (field) => field.string('utf8') });
     const lines = (rows as (string | null)[][]).map((row) => row.map((value) => value ?? '\\N').join('|'));
-    contents.set(sql, lines.sort().join('\n').replace(INCIDENTAL, '').replaceAll(EMOJI_MEMBERS, "'?','?'"));
+    contents.set(
+      sql,
+      lines
+        .sort()
+        .join('\n')
+        .replace(INCIDENTAL, '')
+        .replace(CONVERTED_LITERAL, '')
+        .replaceAll(EMOJI_MEMBERS, "'?','?'"),
+    );
   }
   return contents;
 }
 
-/** Throws if an index of a Shoal server disagrees with its table. `zone` is that of the session that wrote it. */
-export async function checkIndexes(connection: Connection, database: string, zone: string): Promise<void> {
-  await connection.query('SET time_zone = ?', [zone]);
+/** Throws if an index of a Shoal server disagrees with its table. */
+export async function checkIndexes(connection: Connection, database: string): Promise<void> {
   await connection.query(`ADMIN CHECK TABLE ${(await tablesOf(connection, database)).join(', ')}`);
 }

@@ -106,8 +106,8 @@ export async function copyFromMySql(round: Round, servers: Servers): Promise<voi
   servers.atEnd(stop);
   const replica = await startShoalReplica(servers, port);
   const target = await startForRound(servers);
-  // A snapshot does not say in which zone an index entry was computed, so a migration assumes the default zone.
-  const migrated = round.workloads.filter(({ schema }) => !schema.hasZonedIndexes || schema.zone === round.systemZone);
+  // A snapshot does not say in which zone a virtual value was computed, so a migration assumes the default zone.
+  const migrated = round.workloads.filter(({ schema }) => !schema.hasZonedVirtuals || schema.zone === round.systemZone);
   const exclusions = round.workloads.flatMap((each) =>
     migrated.includes(each) ? [] : ['--exclude', each.schema.database],
   );

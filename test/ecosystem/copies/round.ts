@@ -69,19 +69,19 @@ export class Round {
   /** Reads the contents that the copies must have. */
   readSource(port: number): Promise<void> {
     return this.#forEach('source', port, this.workloads, async (connection, workload) => {
-      const { database, conditions } = workload.schema;
+      const { database } = workload.schema;
       this.#expected.set(workload, await readContents(connection, await contentQueries(connection, database)));
-      if (this.source === 'Shoal') await checkIndexes(connection, database, conditions.timeZone);
+      if (this.source === 'Shoal') await checkIndexes(connection, database);
     });
   }
 
   verify(copy: string, kind: SourceKind, port: number, workloads = this.workloads): Promise<void> {
     return this.#forEach(copy, port, workloads, async (connection, workload) => {
-      const { database, conditions } = workload.schema;
+      const { database } = workload.schema;
       const expected = this.#expected.get(workload);
       if (expected === undefined) throw new Error('the source could not be read');
       compare(expected, await readContents(connection, expected.keys()));
-      if (kind === 'Shoal') await checkIndexes(connection, database, conditions.timeZone);
+      if (kind === 'Shoal') await checkIndexes(connection, database);
     });
   }
 
@@ -92,7 +92,11 @@ export class Round {
     work: (connection: Connection, workload: Workload) => Promise<void>,
   ): Promise<void> {
     return withConnection(port, async (connection) => {
-      for (const workload of workloads) await this.check(copy, () => work(connection, workload), workload);
+      for (const workload of workloads) {
+        // MySQL computes virtual columns in the reader's time zone, and Shoal in the writer's.
+        await connection.query('SET time_zone = ?', [workload.schema.conditions.timeZone]);
+        await this.check(copy, () => work(connection, workload), workload);
+      }
     });
   }
 }

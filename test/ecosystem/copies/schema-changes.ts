@@ -6,6 +6,10 @@ import type { RandomSchema, Step, Table } from './schema.ts';
 
 type Options = readonly (() => Step)[];
 
+/** Matches the ALTER TABLE statements that MySQL does not run in place for every table. */
+const MAY_COPY =
+  /^ALTER TABLE \S+ (?!(DROP|TRUNCATE) PARTITION|(COALESCE|ADD) PARTITION|ALTER |COMMENT |ADD KEY [^(]*\(\w)/;
+
 function alter(table: Table, clause: string, onSuccess: () => void = () => {}): Step {
   return { sql: `ALTER TABLE ${table.name} ${clause}`, onSuccess };
 }
@@ -98,6 +102,7 @@ export function drawSchemaChange(schema: RandomSchema): readonly Step[] {
     ...(table.isPartitioned ? partitionChanges(schema, table) : []),
     ...(table.isParent ? [] : [drop]),
   ])();
+  if (schema.avoids === 'copying ALTER' && MAY_COPY.test(step.sql)) return [];
   const qualified = step.sql.replace(/^(ALTER TABLE|DROP TABLE|TRUNCATE) /, `$1 ${database}.`);
   if (qualified === step.sql || !choices.once(4)) return [step];
   return [{ sql: 'USE mysql' }, { ...step, sql: qualified }, { sql: `USE ${database}` }];

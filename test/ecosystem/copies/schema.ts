@@ -10,6 +10,7 @@ import {
   EQUAL_STRINGS,
   instantLiteral,
   localLiteral,
+  NAMED_ZONES,
 } from '../../fuzz/conditions.ts';
 import { type Column, drawDefinition, drawExpression, drawKeyPart, drawType } from './columns.ts';
 
@@ -45,8 +46,13 @@ export class RandomSchema {
   readonly zone: string;
   /** The few values of `id` and of the references, so that rows meet. */
   readonly ids: readonly string[];
-  /** Whether indexes may have values that depend on the session's time zone. */
-  readonly hasZonedIndexes: boolean;
+  /** Whether indexes and virtual columns may have values that depend on the session's time zone. */
+  readonly hasZonedVirtuals: boolean;
+  /**
+   * When MySQL copies a table for ALTER TABLE, it moves a TIMESTAMP in the session's repeated hour to the first
+   * occurrence. So a schema in a zone with transitions has either second occurrences or such statements.
+   */
+  readonly avoids: 'second occurrences' | 'copying ALTER' | undefined;
   readonly tables: Table[] = [];
   readonly #idType: string;
   #names = 0;
@@ -57,7 +63,10 @@ export class RandomSchema {
     this.conditions = drawConditions(choices, systemZone);
     this.zone = this.conditions.effectiveZone;
     this.database = drawName(choices, `seed${seed}`);
-    this.hasZonedIndexes = this.zone === systemZone || choices.once(5);
+    this.hasZonedVirtuals = this.zone === systemZone || choices.once(5);
+    this.avoids = NAMED_ZONES.includes(this.zone)
+      ? choices.of(['second occurrences', 'copying ALTER'] as const)
+      : undefined;
     [this.#idType, this.ids] = choices.of<readonly [string, readonly string[]]>([
       ['INT', INTEGER_IDS],
       ['INT', [...INTEGER_IDS, '-2147483648']],
@@ -69,6 +78,14 @@ export class RandomSchema {
 
   newName(stem: string): string {
     return drawName(this.choices, `${stem}${++this.#names}`);
+  }
+
+  /** Writes the instants of a statement as local times, if second occurrences are avoided. */
+  withAllowedTimes(sql: string): string {
+    if (this.avoids !== 'second occurrences') return sql;
+    return sql.replace(/'(20[12]\d-[^']+\+00:00)'/g, (_, time: string) =>
+      localLiteral(Date.parse(time) / 1000, this.zone),
+    );
   }
 
   newColumn(): Column {
@@ -112,25 +129,24 @@ export class RandomSchema {
   /** Returns the definition of a generated column, and sometimes that of an index on it. */
   generatedColumn(table: Table): readonly string[] {
     const { choices } = this;
-    const [name, column, isStored] = [this.newName('g'), choices.of([AT, ...table.columns]), choices.once(2)];
+    const [name, column] = [this.newName('g'), choices.of([AT, ...table.columns])];
+    const isStored = choices.once(2) || !this.#mayBeVirtual(column);
     const { sql, type } = drawExpression(choices, column);
     const definition = `${name} ${type} AS (${sql}) ${isStored ? 'STORED' : 'VIRTUAL'}${choices.once(6) ? ' INVISIBLE' : ''}`;
-    return (isStored || this.#mayIndexExpression(column)) && choices.once(2)
-      ? [definition, `KEY (${name})`]
-      : [definition];
+    return choices.once(2) ? [definition, `KEY (${name})`] : [definition];
   }
 
   index(table: Table): string {
     const { choices } = this;
     const column = choices.of([AT, ...table.columns]);
-    const part = this.#mayIndexExpression(column) ? drawKeyPart(choices, column) : column.name;
+    const part = this.#mayBeVirtual(column) ? drawKeyPart(choices, column) : column.name;
     const name = choices.once(2) ? `${this.newName('k')} ` : '';
     return !table.isPartitioned && choices.once(6) ? `UNIQUE KEY ${name}(${part}, n)` : `KEY ${name}(${part})`;
   }
 
   /** A DATE or DATETIME column may become a TIMESTAMP later. */
-  #mayIndexExpression({ type }: Column): boolean {
-    return this.hasZonedIndexes || !/^(DATE|TIMESTAMP)/.test(type);
+  #mayBeVirtual({ type }: Column): boolean {
+    return this.hasZonedVirtuals || !/^(DATE|TIMESTAMP)/.test(type);
   }
 
   /** Returns a CHECK that some valid rows would violate in another time zone. */

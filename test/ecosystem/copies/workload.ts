@@ -100,7 +100,8 @@ export class Workload {
 
   async #run(connection: Connection, steps: readonly (Step | string)[]): Promise<void> {
     for (const step of steps) {
-      const { sql, onSuccess }: Step = typeof step === 'string' ? { sql: step } : step;
+      const { sql: drawn, onSuccess }: Step = typeof step === 'string' ? { sql: step } : step;
+      const sql = this.schema.withAllowedTimes(drawn);
       if (await attempt(connection, sql)) {
         this.accepted.push(sql);
         onSuccess?.();
