@@ -1,14 +1,15 @@
 /** Copies accounts and roles with their password hashes, grants and default roles. */
 
+import { SqlError } from '../../engine/index.ts';
 import { quoteString } from '../../parser/index.ts';
+import { isInternalAccount, parseSqlMode, selectedText, selectsAccount } from '../../sql/index.ts';
 import type { Connection } from './connection.ts';
 import { ERRNO, hasErrno, ServerError, unlessErrno } from './errors.ts';
 import { type Migration, updateState } from './migration.ts';
 import type { Problem } from './schema.ts';
+import { effectiveSelection } from './selection.ts';
 import { replaceInBytes } from './sql-text.ts';
 
-/** The accounts that MySQL and MariaDB use internally. */
-const INTERNAL = /^(mysql\.(sys|session|infoschema)|mariadb\.sys)@localhost$/;
 const ACCOUNT = '`(?:[^`]|``)*`(?:@`(?:[^`]|``)*`)?';
 const DEFAULT_ROLES = new RegExp(` DEFAULT ROLE (${ACCOUNT}(?:,${ACCOUNT})*)`);
 /** MariaDB repeats the password and the limits in the first row of SHOW GRANTS. */
@@ -34,7 +35,7 @@ function quoteAccount(name: string): string {
 
 export async function listAccounts(server: Connection): Promise<readonly string[]> {
   const rows = await server.rows('SELECT User, Host FROM mysql.user ORDER BY 1, 2');
-  return rows.map(([user, host]) => `${user}@${host}`).filter((name) => !INTERNAL.test(name));
+  return rows.map(([user, host]) => `${user}@${host}`).filter((name) => !isInternalAccount(name));
 }
 
 /** Rewrites a row of MariaDB's SHOW GRANTS for MySQL. */
@@ -46,13 +47,13 @@ function portableGrant(text: string): string {
     .replace(/^(SET DEFAULT ROLE .*) FOR /, '$1 TO ');
 }
 
-async function readAccount({ source, isMariaDb }: Migration, name: string): Promise<Account> {
+export async function readAccount(server: Connection, name: string, { isMariaDb = false } = {}): Promise<Account> {
   const account = quoteAccount(name);
-  const grants = (await source.rows(`SHOW GRANTS FOR ${account}`)).map(([grant = '']) => grant);
+  const grants = (await server.rows(`SHOW GRANTS FOR ${account}`)).map(([grant = '']) => grant);
   if (isMariaDb && name.endsWith('@')) {
     return { name, definition: Buffer.from(`CREATE ROLE ${account}`), grants, defaultRoles: undefined };
   }
-  const text = (await source.rawRows(`SHOW CREATE USER ${account}`))[0]?.[0] ?? Buffer.alloc(0);
+  const text = (await server.rawRows(`SHOW CREATE USER ${account}`))[0]?.[0] ?? Buffer.alloc(0);
   const withoutRoles = replaceInBytes(text, DEFAULT_ROLES, '');
   return {
     name,
@@ -66,17 +67,16 @@ async function readAccount({ source, isMariaDb }: Migration, name: string): Prom
 export async function readAccounts(migration: Migration): Promise<readonly Account[]> {
   const { source, progress, state } = migration;
   if (!state.selection.hasAccounts) return [];
-  await unlessErrno(source.run('SET print_identified_with_as_hex = ON'), ERRNO.unknownVariable);
   const accounts: Account[] = [];
   for (const name of await listAccounts(source)) {
-    if (state.selection.excluded.includes(name)) continue;
-    if (state.ownAccounts.includes(name)) {
+    if (!selectsAccount(state.selection, name)) continue;
+    if (!selectsAccount(effectiveSelection(state), name)) {
       progress.warn(
         `account ${name} already exists on the target, and keeps the password and privileges that it has there`,
       );
       continue;
     }
-    const account = await unlessErrno(readAccount(migration, name), ERRNO.noSuchGrant, ERRNO.accountFailed);
+    const account = await unlessErrno(readAccount(source, name, migration), ERRNO.noSuchGrant, ERRNO.accountFailed);
     if (account !== undefined) accounts.push(account);
   }
   for (const row of await secondaryPasswords(source)) {
@@ -130,6 +130,25 @@ async function refusal(target: Connection, statement: string): Promise<string | 
   }
 }
 
+/** Returns the part of a grant that concerns migrated objects and roles. */
+function selectedGrant({ state, progress }: Migration, grant: string): string | undefined {
+  // A partial revoke limits a global privilege, which also covers the target's own databases.
+  if (grant.startsWith('REVOKE')) return grant;
+  const origin = { database: '', invoker: undefined, sqlMode: parseSqlMode('') };
+  try {
+    const selected = selectedText(effectiveSelection(state), Buffer.from(grant), origin)?.toString();
+    if (selected !== grant)
+      progress.warn(
+        `${selected === undefined ? 'not' : 'only partly'} copied: ${grant}: it names something that is not migrated`,
+      );
+    return selected;
+  } catch (error) {
+    if (!(error instanceof SqlError)) throw error;
+    // The target refuses the statement too, and its privileges are then tried one by one.
+    return grant;
+  }
+}
+
 /**
  * Grants privileges and roles, after all objects and accounts exist. A privilege that cannot be granted is a warning. A
  * partial revoke that cannot be copied is a problem, because the account would have more privileges than on the source.
@@ -139,13 +158,13 @@ export async function grantPrivileges(migration: Migration, accounts: readonly A
   const problems: Problem[] = [];
   for (const { name, grants, defaultRoles } of accounts) {
     const roles = defaultRoles === undefined ? [] : [`ALTER USER ${quoteAccount(name)} DEFAULT ROLE ${defaultRoles}`];
-    for (const statement of [...grants, ...roles]) {
+    for (const statement of [...grants, ...roles].flatMap((grant) => selectedGrant(migration, grant) ?? [])) {
       if ((await refusal(target, statement)) === undefined) continue;
       if (statement.startsWith('REVOKE')) {
         problems.push({ excludable: name, text: `account ${name}: Shoal has no partial revokes: ${statement}` });
         continue;
       }
-      for (const single of singleGrants(statement)) {
+      for (const single of singleGrants(statement).flatMap((grant) => selectedGrant(migration, grant) ?? [])) {
         const reason = await refusal(target, single);
         if (reason !== undefined) progress.warn(`not copied: ${single}: ${reason}`);
       }

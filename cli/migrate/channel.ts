@@ -5,11 +5,13 @@ import { quoteString } from '../../parser/index.ts';
 import type { Connection, NamedRow } from './connection.ts';
 import { MigrationError } from './errors.ts';
 import type { Migration } from './migration.ts';
-import { replicationFilter } from './selection.ts';
+import { effectiveSelection } from './selection.ts';
 import { describePosition, type Position } from './snapshot.ts';
 
 export const CHANNEL = 'migrate';
 const FOR_CHANNEL = `FOR CHANNEL '${CHANNEL}'`;
+/** The channel may have table rules from the target's global filter, or from version 0.8 and earlier. */
+const NO_TABLE_RULES = 'REPLICATE_WILD_DO_TABLE = (), REPLICATE_WILD_IGNORE_TABLE = (), REPLICATE_IGNORE_TABLE = ()';
 const POLL_MS = 200;
 /** The channel reconnects by itself. The command reports a source that stays unreachable for this long. */
 const UNREACHABLE_MS = 30_000;
@@ -39,7 +41,8 @@ export async function removeChannel(target: Connection): Promise<void> {
   await target.run(`RESET REPLICA ALL ${FOR_CHANNEL}`);
 }
 
-async function changeSource({ source, target, sourceLogin }: Migration, start: string): Promise<void> {
+/** Gives the stopped channel its source and its selection. */
+async function changeSource({ source, target, sourceLogin, state }: Migration, start: string): Promise<void> {
   const { host, port, user, password = '', sslMode, sslCa, sslCert, sslKey } = sourceLogin;
   const isEncrypted = Boolean((await source.rows("SHOW SESSION STATUS LIKE 'Ssl_cipher'"))[0]?.[1]);
   const texts = { HOST: host, USER: user, PASSWORD: password, SSL_CA: sslCa, SSL_CERT: sslCert, SSL_KEY: sslKey };
@@ -53,6 +56,8 @@ async function changeSource({ source, target, sourceLogin }: Migration, start: s
     start,
   ];
   await target.run(`CHANGE REPLICATION SOURCE TO ${options.join(', ')} ${FOR_CHANNEL}`);
+  const selection = quoteString(JSON.stringify(effectiveSelection(state)));
+  await target.run(`CHANGE REPLICATION FILTER REPLICATE_SELECTION = (${selection}), ${NO_TABLE_RULES} ${FOR_CHANNEL}`);
 }
 
 function filePosition(file: string, offset: number): string {
@@ -61,10 +66,9 @@ function filePosition(file: string, offset: number): string {
 
 /** Creates the stopped channel at the position of the copied snapshot. */
 export async function createChannel(migration: Migration, { file, offset, gtids }: Position): Promise<void> {
-  const { target, state } = migration;
+  const { target } = migration;
   if (gtids) await target.run(`SET GLOBAL gtid_purged = ${quoteString(`+${gtids}`)}`);
   await changeSource(migration, gtids === undefined ? filePosition(file, offset) : 'SOURCE_AUTO_POSITION = 1');
-  await target.run(`CHANGE REPLICATION FILTER ${replicationFilter(state.selection)} ${FOR_CHANNEL}`);
 }
 
 function appliedPosition(status: NamedRow): Pick<Position, 'file' | 'offset'> {
@@ -114,7 +118,8 @@ export async function waitForPosition({ target, progress }: Migration, position:
       const status = await requireStatus(target);
       if (await hasApplied(target, status, position)) return;
       lag = status['Seconds_Behind_Source'];
-      if (status['Replica_IO_Running'] === 'Yes') connectedMs = performance.now();
+      // A channel that is busy with a long transaction may show `Connecting` too, but it has no error.
+      if (Number(status['Last_IO_Errno']) === 0) connectedMs = performance.now();
       const isStopped = status['Replica_SQL_Running'] === 'No' || status['Replica_IO_Running'] === 'No';
       if (isStopped || performance.now() - connectedMs > UNREACHABLE_MS) throw stoppedError(status);
     }

@@ -1,15 +1,16 @@
 /** The checks before anything is copied. They collect all problems, so that the user can solve them at once. */
 
+import { isSystemDatabase, selectsDatabase, selectsObject } from '../../sql/index.ts';
 import { counted } from '../progress.ts';
 import { readAccounts } from './accounts.ts';
 import type { Connection } from './connection.ts';
 import { MigrationError } from './errors.ts';
 import type { Migration } from './migration.ts';
-import { listDatabases, listObjects, type Problem, readSchema, type Schema } from './schema.ts';
-import { isSystemDatabase, selectsDatabase } from './selection.ts';
+import { listDatabases, listObjects, type Problem, problemWith, readSchema, type Schema } from './schema.ts';
 import { plainName } from './sql-text.ts';
 import { createState, dropState } from './state.ts';
 import { createPrograms, createTables, dropDatabases, dropPrograms } from './target-schema.ts';
+import { compareSystemZones, zonedColumns } from './time-zones.ts';
 
 /** Without these privileges, the source would hide some objects without an error. */
 const TO_SEE_ALL = ['SELECT', 'SHOW VIEW', 'TRIGGER', 'EVENT'];
@@ -98,6 +99,29 @@ async function unknownDatabases({ source, state }: Migration): Promise<readonly 
   return unknown.map((name) => ({ text: `the source has no user database named ${name}` }));
 }
 
+/** Finds the foreign keys between a migrated table and one that stays on the source. */
+export async function checkForeignKeys({ source, target, progress, state }: Migration): Promise<readonly Problem[]> {
+  const rows =
+    await source.rows(`SELECT DISTINCT CONSTRAINT_SCHEMA, TABLE_NAME, UNIQUE_CONSTRAINT_SCHEMA, REFERENCED_TABLE_NAME
+    FROM information_schema.REFERENTIAL_CONSTRAINTS`);
+  const problems: Problem[] = [];
+  for (const [database = '', name = '', parentDatabase = '', parentName = ''] of rows) {
+    const child = { kind: 'TABLE', database, name } as const;
+    const parent = { database: parentDatabase, name: parentName };
+    const hasChild = selectsObject(state.selection, child);
+    if (hasChild === selectsObject(state.selection, parent)) continue;
+    const problem = problemWith(child, `its foreign key refers to ${plainName(parent)}, which is not migrated`);
+    if (!hasChild) {
+      progress.warn(
+        `table ${plainName(child)} is not migrated, so the target cannot enforce its foreign key to ${plainName(parent)}`,
+      );
+    } else if ((await listObjects(target, [parentDatabase])).some((object) => object.name === parentName)) {
+      progress.warn(`${problem.text}; replication stops if the target's own table lacks a parent row`);
+    } else problems.push(problem);
+  }
+  return problems;
+}
+
 function describe({ databases, tables, programs }: Schema, accounts: number): string {
   const views = programs.filter(({ kind }) => kind === 'VIEW').length;
   const parts = [counted(databases.length, 'database'), counted(tables.length, 'table'), counted(views, 'view')];
@@ -121,6 +145,13 @@ async function trySchema(migration: Migration): Promise<readonly Problem[]> {
   for (const table of schema.tables.filter(({ isTransactional }) => !isTransactional)) {
     progress.warn(`table ${plainName(table)} is not InnoDB, so its writers wait while it is copied or compared`);
   }
+  for (const table of schema.tables) {
+    for (const { name } of zonedColumns(table)) {
+      progress.warn(
+        `table ${plainName(table)}: Shoal computes the virtual column ${name} in the writer's time zone, not the reader's`,
+      );
+    }
+  }
   await createState(target, state);
   const tables = await createTables(migration, schema);
   return [...schema.unreadable, ...tables, ...(await createPrograms(migration, schema, accounts))];
@@ -137,7 +168,8 @@ export async function runChecks(migration: Migration): Promise<void> {
       text: `the source's account lacks privileges; run GRANT ${missing.join(', ')} ON *.* TO ${account}`,
     });
   }
-  problems.push(...(await checkTarget(migration)));
+  problems.push(...(await checkTarget(migration)), ...(await checkForeignKeys(migration)));
+  await compareSystemZones(migration);
   const mayTry =
     !missing.includes('SELECT') && (await missingPrivileges(migration.target, ['CREATE USER'])).length === 0;
   if (mayTry) {

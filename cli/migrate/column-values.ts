@@ -2,6 +2,7 @@
 
 import { quoteIdentifier } from '../../parser/index.ts';
 import type { Column, Table } from './schema.ts';
+import { zonedColumns } from './time-zones.ts';
 
 /**
  * - `plain`: numbers and times, whose text is exact and ASCII.
@@ -20,15 +21,21 @@ export function kindOf({ type, charset }: Column): ValueKind {
   return charset?.startsWith('utf8') === true ? 'text' : 'bytes';
 }
 
-/** Returns the columns whose values are copied. The target computes the generated ones. */
+/** Returns the columns whose values are copied. The target computes the virtual ones. */
 export function storedColumns({ columns }: Table): readonly Column[] {
-  return columns.filter(({ isGenerated }) => !isGenerated);
+  return columns.filter(({ isVirtual }) => !isVirtual);
 }
 
 export function readExpression(column: Column): string {
   const [name, kind] = [quoteIdentifier(column.name), kindOf(column)];
   if (kind === 'float') return `${name} + 0e0`;
   return kind === 'bits' ? `CAST(${name} AS UNSIGNED)` : name;
+}
+
+/** Like `readExpression`, for a target session in any time zone. A zero TIMESTAMP takes no offset. */
+export function readWithOffset(column: Column): string {
+  const value = readExpression(column);
+  return column.type === 'timestamp' ? `CONCAT(${value}, IF(YEAR(${value}) > 0, '+00:00', ''))` : value;
 }
 
 /** Returns the part of LOAD DATA after the table's name. Fields are separated by tabs and escaped with backslashes. */
@@ -56,14 +63,27 @@ export function literalOf(column: Column, value: Buffer | null): string {
   return kind === 'json' ? `CONVERT(x'${value.toString('hex')}' USING utf8mb4)` : `x'${value.toString('hex')}'`;
 }
 
+/**
+ * Returns the binary exponent and the mantissa of a number as integers. MySQL shortens the text of a DOUBLE inside an
+ * expression. The odd offset keeps rounding errors of the logarithm away from powers of two.
+ */
+function exactFloat(name: string): string {
+  const exponent = `FLOOR(LOG2(GREATEST(ABS(${name} + 0e0), 1e-307)) - 0.4321e0)`;
+  return `CONCAT(CAST(${exponent} AS SIGNED), ':', CAST(${name} / POW(2, ${exponent}) * POW(2, 55) AS SIGNED))`;
+}
+
 /** Returns an expression for a 32-bit hash of a row, which has the same value in MySQL, MariaDB and Shoal. */
-export function rowHash({ columns }: Table): string {
-  const parts = columns.map((column) => {
+export function rowHash(table: Table): string {
+  const zoned = zonedColumns(table);
+  const parts = table.columns.map((column) => {
+    if (zoned.includes(column)) return "''";
     const kind = kindOf(column);
-    const value = readExpression(column);
+    const value = kind === 'float' ? exactFloat(quoteIdentifier(column.name)) : readExpression(column);
     // Strings are hashed separately, which avoids ambiguous separators, mixed character sets and max_allowed_packet.
     const text = kind === 'plain' || kind === 'bits' ? `CONCAT(${value})` : `CRC32(${value})`;
-    return `IFNULL(${text}, 'N')`;
+    // The number of a member says nothing about its text.
+    const member = column.type === 'enum' || column.type === 'set' ? `, CRC32(${quoteIdentifier(column.name)})` : '';
+    return `IFNULL(${text}, 'N')${member}`;
   });
   return `CRC32(CONCAT_WS('#', ${parts.join(', ')}))`;
 }

@@ -7,12 +7,14 @@
 import { defined } from '../../base/index.ts';
 import { counted } from '../progress.ts';
 import { advanceTo, startChannel, stopChannel, waitForPosition } from './channel.ts';
+import { storedColumns } from './column-values.ts';
+import { compareAccounts } from './compare-accounts.ts';
+import { compareDefinitions } from './compare-definitions.ts';
 import type { Connection } from './connection.ts';
 import { MAX_PASSES, tooMuchDdl } from './copy.ts';
 import { ERRNO, MigrationError, unlessErrno } from './errors.ts';
 import type { Migration } from './migration.ts';
-import { listDatabases, listObjects, type ObjectName, type Schema, type Table } from './schema.ts';
-import { selectsDatabase, selectsObject } from './selection.ts';
+import type { Table } from './schema.ts';
 import {
   describePosition,
   openSnapshot,
@@ -35,23 +37,15 @@ interface Comparison {
   readonly differences: string[];
 }
 
-/** Compares the names of all objects. The target must not be applying DDL. */
-async function missingObjects({ target, state }: Migration, schema: Schema): Promise<readonly string[]> {
-  const { selection, ownDatabases, databases } = state;
-  const isMigrated = (name: string): boolean =>
-    selectsDatabase(selection, name) && (databases.includes(name) || !ownDatabases.includes(name));
-  const names = (await listDatabases(target)).map(({ name }) => name).filter(isMigrated);
-  const labels = (objects: readonly ObjectName[]): ReadonlySet<string> =>
-    new Set(objects.map((object) => `${object.kind.toLowerCase()} ${plainName(object)}`));
-  const theirs = labels([...schema.tables, ...schema.programs]);
-  // An event that has run for the last time is dropped on the source without a binlog entry.
-  const ours = labels((await listObjects(target, names)).filter((object) => selectsObject(selection, object)));
-  return [
-    ...[...theirs].filter((label) => !ours.has(label)).map((label) => `${label} is missing on the target`),
-    ...[...ours]
-      .filter((label) => !theirs.has(label) && !label.startsWith('event '))
-      .map((label) => `${label} exists only on the target`),
-  ];
+/** A new copy would not remove such a difference. */
+async function differsOnlyInVirtualColumns(source: Connection, target: Connection, table: Table): Promise<boolean> {
+  const stored = { ...table, columns: storedColumns(table) };
+  if (stored.columns.length === 0 || stored.columns.length === table.columns.length) return false;
+  const [theirs, ours] = await Promise.all([
+    checksum(source, stored),
+    unlessErrno(checksum(target, stored), ...CHANGED),
+  ]);
+  return theirs.rows === ours?.rows && theirs.sum === ours.sum;
 }
 
 /** Records nothing if DDL on the target has prevented the comparison. */
@@ -64,13 +58,19 @@ async function compareTable(
   const [theirs, ours] = await Promise.all([checksum(source, table), unlessErrno(checksum(target, table), ...CHANGED)]);
   if (ours === undefined) return;
   comparison.compared.set(plainName(table), theirs.rows);
-  if (theirs.rows !== ours.rows || theirs.sum !== ours.sum) {
+  if (theirs.rows === ours.rows && theirs.sum === ours.sum) return;
+  if (await differsOnlyInVirtualColumns(source, target, table)) {
+    const remedy = `make them STORED on the source, or add --exclude '${plainName(table)}'`;
+    comparison.differences.push(
+      `table ${plainName(table)}: the target computes other values for its virtual columns; ${remedy}`,
+    );
+  } else {
     const counts = `${counted(theirs.rows, 'row')} on the source and ${ours.rows.toLocaleString('en-US')} on the target`;
     comparison.differences.push(`table ${plainName(table)} has different checksums, with ${counts}`);
   }
 }
 
-/** Opens snapshots of both servers at the same position, and compares their lists of objects. */
+/** Opens snapshots of both servers at the same position, and compares their definitions and accounts. */
 async function openSnapshots(
   migration: Migration,
   comparison: Comparison,
@@ -82,13 +82,15 @@ async function openSnapshots(
   try {
     const wants = (table: Table): boolean => !comparison.compared.has(plainName(table));
     const snapshot = await openSnapshot(migration, {
-      hasAccounts: false,
       wants,
       pins: () => comparison.changed.size > 0,
     });
     await advanceTo(migration, snapshot.position);
     await Promise.all(readers.map(startSnapshotTransaction));
-    comparison.differences.push(...(await missingObjects(migration, snapshot.schema)));
+    comparison.differences.push(
+      ...(await compareDefinitions(migration, snapshot.schema)),
+      ...(await compareAccounts(migration, snapshot.accounts, snapshot.schema)),
+    );
     return { snapshot, readers };
   } finally {
     await stopChannel(target);
@@ -132,5 +134,6 @@ export async function compareServers(migration: Migration): Promise<void> {
     throw new MigrationError([`found ${counted(differences.length, 'difference')}`, ...lines, remedy].join('\n'));
   }
   const rows = [...compared.values()].reduce((sum, count) => sum + count, 0);
+  migration.progress.line(`Definitions ${migration.state.selection.hasAccounts ? 'and accounts ' : ''}are equal`);
   migration.progress.line(`Checksums are equal: ${counted(rows, 'row')} in ${counted(compared.size, 'table')}`);
 }

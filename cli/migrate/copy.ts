@@ -7,7 +7,7 @@
 
 import { defined } from '../../base/index.ts';
 import { counted } from '../progress.ts';
-import { failIfAny } from './checks.ts';
+import { checkForeignKeys, failIfAny } from './checks.ts';
 import { MigrationError } from './errors.ts';
 import type { Migration } from './migration.ts';
 import type { Table } from './schema.ts';
@@ -29,6 +29,7 @@ async function copyTables(migration: Migration, snapshot: Snapshot): Promise<rea
   const { tables, readers } = snapshot;
   const { servers, progress } = migration;
   const writers = await Promise.all(readers.map((_, i) => servers.openWriter(i)));
+  const { time_zone: defaultZone = 'SYSTEM' } = await migration.source.variables('time_zone');
   const startMs = performance.now();
   const seconds = (): number => (performance.now() - startMs) / 1000;
   const estimate = tables.reduce((sum, { estimatedRows }) => sum + estimatedRows, 0);
@@ -42,7 +43,7 @@ async function copyTables(migration: Migration, snapshot: Snapshot): Promise<rea
     const [source, target] = [defined(readers[worker], 'a reader'), defined(writers[worker], 'a writer')];
     const advance = (rows: number): void => void (done.rows += rows);
     const warn = (text: string): void => progress.warn(`table ${plainName(table)}: ${text}`);
-    if (await copyTable({ source, target, table, advance, warn })) done.kept++;
+    if (await copyTable({ source, target, table, defaultZone, advance, warn })) done.kept++;
     done.tables++;
   };
   const changed = await progress.during(status, () => readTables(migration, snapshot, copy));
@@ -63,10 +64,13 @@ async function copyInPasses(migration: Migration): Promise<Position> {
     // A pinned table makes DDL on the source wait, so more tables are pinned only as passes fail.
     const pins = (table: Table): boolean =>
       changed.has(plainName(table)) || known?.has(plainName(table)) === false || (pass > 2 && isSmall(table));
-    const snapshot = await openSnapshot(migration, { hasAccounts: true, wants: () => true, pins });
+    const snapshot = await openSnapshot(migration, { wants: () => true, pins });
     const { schema, accounts, position } = snapshot;
     progress.line(`Copying the snapshot at ${describePosition(position)}`);
-    failIfAny([...schema.unreadable, ...(await createTables(migration, schema))], RESUMABLE);
+    failIfAny(
+      [...schema.unreadable, ...(await checkForeignKeys(migration)), ...(await createTables(migration, schema))],
+      RESUMABLE,
+    );
     const unread = (await copyTables(migration, snapshot)).map(plainName);
     if (unread.length === 0) {
       await raiseCounters(target, schema.tables);

@@ -35,6 +35,7 @@ export async function unlessErrno<Result>(
 }
 
 export const ERRNO = {
+  databaseDenied: 1044,
   badDatabase: 1049,
   unknownColumn: 1054,
   syntax: 1064,

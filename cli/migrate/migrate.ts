@@ -1,5 +1,6 @@
 /** `shoal migrate`: chooses the steps that remain, from the flags and from the state that the target has recorded. */
 
+import type { Selection } from '../../sql/index.ts';
 import { Progress } from '../progress.ts';
 import type { LoginFlags } from '../shell/login-flags.ts';
 import { listAccounts } from './accounts.ts';
@@ -13,7 +14,6 @@ import { MigrationError } from './errors.ts';
 import type { MigrateFlags } from './flags.ts';
 import { type Migration, Servers, updateState } from './migration.ts';
 import { listDatabases } from './schema.ts';
-import type { Selection } from './selection.ts';
 import { parseSourceUrl, type SourceUrl, withPassword } from './source-url.ts';
 import { dropState, loadState, type MigrationState } from './state.ts';
 import { adoptReplicatedObjects } from './target-schema.ts';

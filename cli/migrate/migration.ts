@@ -19,7 +19,15 @@ const SOURCE_WAIT_SECONDS = 60;
  * source does not receive it again when it follows the target.
  */
 const TARGET_SETTINGS = `sql_log_bin = 0, foreign_key_checks = 0, sql_require_primary_key = 0, sql_safe_updates = 0,
-  max_execution_time = 0`;
+  max_execution_time = 0, print_identified_with_as_hex = ON`;
+/** Each of these exists only in some versions of MySQL or MariaDB. */
+const SOURCE_SETTINGS = [
+  'max_execution_time = 0',
+  'max_statement_time = 0',
+  'print_identified_with_as_hex = ON',
+  // The binlog has a generated invisible primary key even if the source hides it.
+  'show_gipk_in_create_table_and_information_schema = ON',
+];
 
 /** Opens and tracks connections, so that all of them are closed when the command ends. */
 export class Servers {
@@ -34,10 +42,7 @@ export class Servers {
   async openSource(login: LoginFlags): Promise<Connection> {
     const connection = this.#track(await Connection.open('source', login));
     await connection.run(`SET lock_wait_timeout = ${SOURCE_WAIT_SECONDS}`);
-    // MySQL and MariaDB have different names for the time limit.
-    for (const name of ['max_execution_time', 'max_statement_time']) {
-      await unlessErrno(connection.run(`SET ${name} = 0`), ERRNO.unknownVariable);
-    }
+    for (const setting of SOURCE_SETTINGS) await unlessErrno(connection.run(`SET ${setting}`), ERRNO.unknownVariable);
     return connection;
   }
 
@@ -48,6 +53,9 @@ export class Servers {
     const address = `${this.#target.host}:${this.#target.port}`;
     if (shoalOnly === undefined)
       throw new MigrationError(`the target ${address} is not a Shoal server; check --host and --port`);
+    if ((await connection.variables('binlog_replica_selections'))['binlog_replica_selections'] === undefined) {
+      throw new MigrationError(`the target ${address} is older than this command; upgrade it, or use its own command`);
+    }
     await connection.run(`SET ${TARGET_SETTINGS}`);
     if (!(await this.#lock(connection, LOCK, LOCK_WAIT_SECONDS))) {
       throw new MigrationError(`another shoal migrate is working on ${address}; wait for it or stop it`);
@@ -68,6 +76,7 @@ export class Servers {
   /** Opens a connection that writes rows. */
   async openWriter(worker: number): Promise<Connection> {
     const connection = await this.openReader();
+    await connection.run('SET shoal_copied_rows = ON');
     // A DELETE that scans a table must not lock all of its rows.
     await connection.run('SET SESSION TRANSACTION ISOLATION LEVEL READ COMMITTED');
     if (await this.#lock(connection, `${LOCK}_${worker}`, WORKER_WAIT_SECONDS)) return connection;

@@ -1,9 +1,9 @@
 /** Reads the definitions of databases, tables, views and stored programs from a server. */
 
 import { quoteString } from '../../parser/index.ts';
+import { type Selection, selectsDatabase, selectsObject } from '../../sql/index.ts';
 import type { Connection } from './connection.ts';
 import { ERRNO, hasErrno, ServerError, unlessErrno } from './errors.ts';
-import { type Selection, selectsDatabase, selectsObject } from './selection.ts';
 import { plainName, type QualifiedName, quoteQualified, replaceInBytes } from './sql-text.ts';
 
 export type ObjectKind = 'TABLE' | 'FUNCTION' | 'PROCEDURE' | 'VIEW' | 'TRIGGER' | 'EVENT';
@@ -22,7 +22,7 @@ export interface Column {
   /** DATA_TYPE in information_schema. */
   readonly type: string;
   readonly charset: string | undefined;
-  readonly isGenerated: boolean;
+  readonly isVirtual: boolean;
 }
 
 export interface Table extends ObjectName {
@@ -124,7 +124,7 @@ async function readColumns(server: Connection, databases: readonly string[]): Pr
   for (const [database = '', table = '', name = '', type = '', charset, extra = ''] of rows) {
     const key = quoteQualified({ database, name: table });
     const columns = tables.get(key) ?? [];
-    columns.push({ name, type: type.toLowerCase(), charset, isGenerated: /(VIRTUAL|STORED) GENERATED/.test(extra) });
+    columns.push({ name, type: type.toLowerCase(), charset, isVirtual: extra.includes('VIRTUAL GENERATED') });
     tables.set(key, columns);
   }
   return tables;
@@ -152,7 +152,7 @@ async function readTableFacts(server: Connection, databases: readonly string[]):
   return facts;
 }
 
-async function readProgram(server: Connection, object: ObjectName): Promise<Program | undefined> {
+export async function readProgram(server: Connection, object: ObjectName): Promise<Program | undefined> {
   const [row = []] = await server.rawRows(`SHOW CREATE ${object.kind} ${quoteQualified(object)}`);
   const shown = SHOWN[object.kind] ?? SHOWN_ROUTINE;
   const definition = row[shown.statement];

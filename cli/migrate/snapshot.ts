@@ -111,7 +111,6 @@ async function openTable(reader: Connection, table: Table): Promise<boolean> {
 }
 
 export interface SnapshotOptions {
-  readonly hasAccounts: boolean;
   /** Which tables will be read. */
   wants(table: Table): boolean;
   /** Which of them are protected against DDL from the start, and read first. */
@@ -131,10 +130,7 @@ export interface Snapshot {
   readonly holder: Connection | undefined;
 }
 
-export async function openSnapshot(
-  migration: Migration,
-  { hasAccounts, wants, pins }: SnapshotOptions,
-): Promise<Snapshot> {
+export async function openSnapshot(migration: Migration, { wants, pins }: SnapshotOptions): Promise<Snapshot> {
   const { servers, sourceLogin, source, state, threads } = migration;
   const readers = await Promise.all(Array.from({ length: threads }, () => servers.openSource(sourceLogin)));
   const { locker, hasBackupLock } = await lockSource(migration);
@@ -143,7 +139,7 @@ export async function openSnapshot(
     const position = await readPosition(locker);
     if (hasBackupLock && !(await hasOtherEngines(source, state.selection))) await locker.run('UNLOCK TABLES');
     const schema = await readSchema(source, state.selection);
-    const accounts = hasAccounts ? await readAccounts(migration) : [];
+    const accounts = await readAccounts(migration);
     const tables = inReadingOrder(schema.tables.filter(wants));
     const holder = await lockTables(
       migration,

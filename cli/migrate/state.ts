@@ -4,10 +4,10 @@
  */
 
 import { quoteString } from '../../parser/index.ts';
+import { MIGRATION_DATABASE, type Selection } from '../../sql/index.ts';
 import type { LoginFlags } from '../shell/login-flags.ts';
 import type { Connection } from './connection.ts';
 import { ERRNO, MigrationError, unlessErrno } from './errors.ts';
-import { type Selection, STATE_DATABASE } from './selection.ts';
 import { type QualifiedName, quoteQualified } from './sql-text.ts';
 
 const FORMAT = 1;
@@ -30,7 +30,7 @@ export interface MigrationState {
 }
 
 export async function loadState(target: Connection): Promise<MigrationState | undefined> {
-  const query = target.rows(`SELECT format, state FROM ${STATE_DATABASE}.migration`);
+  const query = target.rows(`SELECT format, state FROM ${MIGRATION_DATABASE}.migration`);
   const [row] = (await unlessErrno(query, ERRNO.badDatabase, ERRNO.noSuchTable)) ?? [];
   if (row === undefined) return undefined;
   if (Number(row[0]) !== FORMAT)
@@ -39,34 +39,36 @@ export async function loadState(target: Connection): Promise<MigrationState | un
 }
 
 export async function createState(target: Connection, state: MigrationState): Promise<void> {
-  await target.run(`CREATE DATABASE IF NOT EXISTS ${STATE_DATABASE} CHARACTER SET utf8mb4 COLLATE utf8mb4_bin`);
+  await target.run(`CREATE DATABASE IF NOT EXISTS ${MIGRATION_DATABASE} CHARACTER SET utf8mb4 COLLATE utf8mb4_bin`);
   await target.run(
-    `CREATE TABLE IF NOT EXISTS ${STATE_DATABASE}.tables (name VARCHAR(261) PRIMARY KEY, fingerprint CHAR(64))`,
+    `CREATE TABLE IF NOT EXISTS ${MIGRATION_DATABASE}.tables (name VARCHAR(261) PRIMARY KEY, fingerprint CHAR(64))`,
   );
-  await target.run(`CREATE TABLE IF NOT EXISTS ${STATE_DATABASE}.migration (format INT PRIMARY KEY, state LONGTEXT)`);
+  await target.run(
+    `CREATE TABLE IF NOT EXISTS ${MIGRATION_DATABASE}.migration (format INT PRIMARY KEY, state LONGTEXT)`,
+  );
   await saveState(target, state);
 }
 
 export async function saveState(target: Connection, state: MigrationState): Promise<void> {
   await target.run(
-    `REPLACE INTO ${STATE_DATABASE}.migration VALUES (${FORMAT}, ${quoteString(JSON.stringify(state))})`,
+    `REPLACE INTO ${MIGRATION_DATABASE}.migration VALUES (${FORMAT}, ${quoteString(JSON.stringify(state))})`,
   );
 }
 
 export async function dropState(target: Connection): Promise<void> {
-  await target.run(`DROP DATABASE IF EXISTS ${STATE_DATABASE}`);
+  await target.run(`DROP DATABASE IF EXISTS ${MIGRATION_DATABASE}`);
 }
 
 /** Returns, by table name, a hash of the definitions that the table had on both servers when it was created. */
 export async function loadFingerprints(
   target: Connection,
 ): Promise<ReadonlyMap<string | undefined, string | undefined>> {
-  const rows = await target.rows(`SELECT name, fingerprint FROM ${STATE_DATABASE}.tables`);
+  const rows = await target.rows(`SELECT name, fingerprint FROM ${MIGRATION_DATABASE}.tables`);
   return new Map(rows.map(([name, fingerprint]) => [name, fingerprint]));
 }
 
 export async function saveFingerprint(target: Connection, table: QualifiedName, fingerprint: string): Promise<void> {
   await target.run(
-    `REPLACE INTO ${STATE_DATABASE}.tables VALUES (${quoteString(quoteQualified(table))}, '${fingerprint}')`,
+    `REPLACE INTO ${MIGRATION_DATABASE}.tables VALUES (${quoteString(quoteQualified(table))}, '${fingerprint}')`,
   );
 }

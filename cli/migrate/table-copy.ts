@@ -7,13 +7,22 @@
  */
 
 import { Readable } from 'node:stream';
-import { quoteIdentifier } from '../../parser/index.ts';
-import { kindOf, literalOf, loadClauses, readExpression, rowHash, storedColumns } from './column-values.ts';
+import { quoteIdentifier, quoteString } from '../../parser/index.ts';
+import {
+  kindOf,
+  literalOf,
+  loadClauses,
+  readExpression,
+  readWithOffset,
+  rowHash,
+  storedColumns,
+} from './column-values.ts';
 import type { Connection, RawRow, Warning } from './connection.ts';
 import { MigrationError, ServerError } from './errors.ts';
 import { encodeRows } from './load-file.ts';
 import type { Column, Table } from './schema.ts';
 import { plainName, quoteQualified } from './sql-text.ts';
+import { mayDependOnZone } from './time-zones.ts';
 import { isTypedJson, stringPaths, typedJsonExpression } from './typed-json.ts';
 
 const PACKET_BYTES = 256 * 1024;
@@ -30,6 +39,8 @@ export interface TableCopy {
   readonly source: Connection;
   readonly target: Connection;
   readonly table: Table;
+  /** The source's global `time_zone`, in which virtual columns and index expressions are computed. */
+  readonly defaultZone: string;
   /** Reports rows that were sent, or found to be equal. */
   advance(rows: number): void;
   warn(text: string): void;
@@ -46,8 +57,8 @@ async function loadRows(copy: TableCopy, condition: string, isBulk: boolean): Pr
   const { source, target, table } = copy;
   const columns = storedColumns(table);
   const name = quoteQualified(table);
-  // A table that has only generated columns still has rows.
-  const values = columns.map(readExpression).join(', ') || '0';
+  // A table that has only virtual columns still has rows.
+  const values = columns.map(mayDependOnZone(table) ? readWithOffset : readExpression).join(', ') || '0';
   const clauses = columns.length === 0 ? '(@unused)' : loadClauses(columns);
   const batches = source.batches(`SELECT ${values} FROM ${name} WHERE ${condition}`);
   let next = await batches.next();
@@ -93,7 +104,7 @@ async function insertTypedRows(
 ): Promise<Warning | undefined> {
   const columns = storedColumns(copy.table);
   const name = quoteQualified(copy.table);
-  const values = [...columns.map(readExpression), ...json.map(stringPaths)].join(', ');
+  const values = [...columns.map(readWithOffset), ...json.map(stringPaths)].join(', ');
   const insert = `INSERT INTO ${name} (${columns.map((column) => quoteIdentifier(column.name)).join(', ')}) VALUES `;
   let warning: Warning | undefined;
   for await (const rows of copy.source.batches(`SELECT ${values} FROM ${name} WHERE ${condition}`)) {
@@ -110,6 +121,8 @@ async function copyRows(copy: TableCopy, condition: string, isBulk: boolean): Pr
     kindOf(column) === 'json' ? quoteIdentifier(column.name) : [],
   );
   const isTyped = `(${json.map(isTypedJson).join(' OR ')})`;
+  const isZoned = mayDependOnZone(table);
+  if (isZoned) await target.run(`SET time_zone = ${quoteString(copy.defaultZone)}`);
   const warnings =
     json.length === 0
       ? [await loadRows(copy, condition, isBulk)]
@@ -117,6 +130,7 @@ async function copyRows(copy: TableCopy, condition: string, isBulk: boolean): Pr
           await loadRows(copy, `${condition} AND NOT ${isTyped}`, isBulk),
           await insertTypedRows(copy, json, `${condition} AND ${isTyped}`),
         ];
+  if (isZoned) await target.run("SET time_zone = '+00:00'");
   const warning = warnings.find((each) => each !== undefined);
   if (warning === undefined) return;
   // LOAD DATA LOCAL turns errors into warnings. Some are harmless, such as the one for the error value of an ENUM.

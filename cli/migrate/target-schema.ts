@@ -2,9 +2,11 @@
 
 import { createHash } from 'node:crypto';
 import { quoteIdentifier } from '../../parser/index.ts';
+import { selectsDatabase, selectsObject } from '../../sql/index.ts';
 import { type Account, createAccounts, dropAccounts, grantPrivileges, listAccounts } from './accounts.ts';
-import { type Connection, SESSION_SETTINGS } from './connection.ts';
+import { type Connection, SESSION_SETTINGS, type Warning } from './connection.ts';
 import { ERRNO, MigrationError, ServerError } from './errors.ts';
+import { exactDefinition } from './exact-definition.ts';
 import { type Migration, updateState } from './migration.ts';
 import {
   listDatabases,
@@ -17,7 +19,6 @@ import {
   showCreateTable,
   type Table,
 } from './schema.ts';
-import { selectsDatabase, selectsObject } from './selection.ts';
 import { quoteQualified, replaceInBytes } from './sql-text.ts';
 import { loadFingerprints, saveFingerprint } from './state.ts';
 
@@ -25,33 +26,40 @@ const ENABLED_EVENT = /^(.*? ON COMPLETION (?:NOT )?PRESERVE )(?:ENABLE|DISABLE 
 /** MySQL's warnings about deprecated syntax, which say nothing about the copy. */
 const DEPRECATIONS = [1287, 1681, 3719, 3720, 3778, 4095];
 
-/** Runs CREATE for an object. Returns the target's error if it refuses. */
-async function create(
-  { target, progress }: Migration,
-  object: ObjectName,
-  definition: Buffer,
-  settings?: string,
-): Promise<ServerError | undefined> {
+/** Runs CREATE, and returns the target's warnings or its error. An event stays disabled until the cutover. */
+export async function createObject(
+  target: Connection,
+  object: Table | Program,
+): Promise<readonly Warning[] | ServerError> {
+  const { kind, database, definition } = object;
+  const statement = kind === 'EVENT' ? replaceInBytes(definition, ENABLED_EVENT, '$1DISABLE ON SLAVE') : definition;
   try {
-    await target.run(`USE ${quoteIdentifier(object.database)}`);
-    if (settings !== undefined) await target.run(`SET ${settings}`);
-    for (const { errno, message } of (await target.run(definition)).warnings) {
-      if (!DEPRECATIONS.includes(errno)) progress.warn(problemWith(object, message).text);
-    }
-    return undefined;
+    await target.run(`USE ${quoteIdentifier(database)}`);
+    if ('settings' in object) await target.run(`SET ${object.settings}`);
+    return (await target.run(statement)).warnings;
   } catch (error) {
     if (error instanceof ServerError) return error;
     throw error;
   } finally {
-    if (settings !== undefined) await target.run(`SET ${SESSION_SETTINGS}`);
+    if ('settings' in object) await target.run(`SET ${SESSION_SETTINGS}`);
   }
+}
+
+/** Creates an object and reports the warnings. Returns the target's error if it refuses. */
+async function create({ target, progress }: Migration, object: Table | Program): Promise<ServerError | undefined> {
+  const outcome = await createObject(target, object);
+  if (outcome instanceof ServerError) return outcome;
+  for (const { errno, message } of outcome) {
+    if (!DEPRECATIONS.includes(errno)) progress.warn(problemWith(object, message).text);
+  }
+  return undefined;
 }
 
 function refused(object: ObjectName, { reason, errno }: ServerError): Problem {
   return problemWith(object, `${reason} (error ${errno})`);
 }
 
-async function drop(target: Connection, objects: readonly ObjectName[]): Promise<void> {
+export async function dropObjects(target: Connection, objects: readonly ObjectName[]): Promise<void> {
   for (const object of objects.toReversed())
     await target.run(`DROP ${object.kind} IF EXISTS ${quoteQualified(object)}`);
 }
@@ -64,7 +72,7 @@ async function copiedObjects({ target, state }: Migration): Promise<readonly Obj
 /** Drops the migration's accounts, views and stored programs. No trigger may exist while rows are copied. */
 export async function dropPrograms(migration: Migration): Promise<void> {
   const objects = await copiedObjects(migration);
-  await drop(
+  await dropObjects(
     migration.target,
     objects.filter(({ kind }) => kind !== 'TABLE'),
   );
@@ -74,7 +82,11 @@ export async function dropPrograms(migration: Migration): Promise<void> {
 /** Removes what the migration created in the databases, and the databases unless the target had them before. */
 export async function dropDatabases({ target, state }: Migration, names: readonly string[]): Promise<void> {
   for (const name of names) {
-    if (state.ownDatabases.includes(name)) await drop(target, await listObjects(target, [name]));
+    if (state.ownDatabases.includes(name))
+      await dropObjects(
+        target,
+        (await listObjects(target, [name])).filter((object) => selectsObject(state.selection, object)),
+      );
     else await target.run(`DROP DATABASE IF EXISTS ${quoteIdentifier(name)}`);
   }
 }
@@ -146,15 +158,20 @@ export async function createTables(migration: Migration, schema: Schema): Promis
   const { target } = migration;
   const problems = [...(await createDatabases(migration, schema))];
   const fingerprints = await loadFingerprints(target);
-  const missing = new Map(schema.tables.map((table) => [quoteQualified(table), table]));
+  const missing = new Map<string, Table>();
+  for (const table of schema.tables) {
+    const definition = await exactDefinition(migration, table);
+    if (Buffer.isBuffer(definition)) missing.set(quoteQualified(table), { ...table, definition });
+    else problems.push(definition);
+  }
   for (const found of await copiedObjects(migration)) {
     const key = quoteQualified(found);
     const table = missing.get(key);
     if (table !== undefined && fingerprints.get(key) === (await fingerprintOf(target, table))) missing.delete(key);
-    else await drop(target, [found]);
+    else await dropObjects(target, [found]);
   }
   for (const table of missing.values()) {
-    const error = await create(migration, table, table.definition);
+    const error = await create(migration, table);
     if (error === undefined) await saveFingerprint(target, table, await fingerprintOf(target, table));
     else problems.push(refused(table, error));
   }
@@ -175,11 +192,9 @@ async function createInOrder(migration: Migration, programs: readonly Program[])
   for (let pending = programs; ; ) {
     const waiting = new Map<Program, ServerError>();
     for (const program of pending) {
-      const { kind, definition, settings } = program;
-      const statement = kind === 'EVENT' ? replaceInBytes(definition, ENABLED_EVENT, '$1DISABLE ON SLAVE') : definition;
-      const error = await create(migration, program, statement, settings);
+      const error = await create(migration, program);
       if (error === undefined) continue;
-      if (kind === 'VIEW' && error.errno === ERRNO.noSuchTable) waiting.set(program, error);
+      if (program.kind === 'VIEW' && error.errno === ERRNO.noSuchTable) waiting.set(program, error);
       else problems.push(refused(program, error));
     }
     if (waiting.size === pending.length)

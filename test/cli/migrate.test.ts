@@ -2,8 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { waitForPosition } from '../../cli/migrate/channel.ts';
 import { encodeRows } from '../../cli/migrate/load-file.ts';
-import { replicationFilter } from '../../cli/migrate/selection.ts';
+import type { Migration } from '../../cli/migrate/migration.ts';
+import { replicationFilter, unionOf } from '../../cli/migrate/selection.ts';
 import { parseSourceUrl } from '../../cli/migrate/source-url.ts';
 import { typedJsonExpression } from '../../cli/migrate/typed-json.ts';
 
@@ -50,4 +52,31 @@ test('the replication filter matches names literally', () => {
     filter,
     "REPLICATE_WILD_DO_TABLE = ('a\\\\_b.%', 'mysql.%'), REPLICATE_WILD_IGNORE_TABLE = ('sys.%'), REPLICATE_IGNORE_TABLE = (`a_b`.`log`)",
   );
+});
+
+test('the way back of a second migration still includes the first', () => {
+  const first = { databases: ['a'], excluded: ['a.log', 'root@localhost'], hasAccounts: true };
+  const second = { databases: [], excluded: ['a', 'c', 'root@localhost', 'app@%'], hasAccounts: true };
+  assert.deepEqual(unionOf(first, second), {
+    databases: [],
+    excluded: ['a.log', 'root@localhost', 'c'],
+    hasAccounts: true,
+  });
+});
+
+test('a channel that stays disconnected for minutes has failed only if it reports an error', async (t) => {
+  let minutes = 0;
+  t.mock.method(performance, 'now', () => minutes * 60_000);
+  const wait = (errno: number): Promise<void> => {
+    const status = { Channel_Name: 'migrate', Replica_IO_Running: 'Connecting', Last_IO_Errno: errno };
+    const target = { namedRows: async () => [{ ...status, Exec_Source_Log_Pos: ++minutes }] };
+    const progress = { during: (_: unknown, work: () => Promise<void>) => work() };
+    return waitForPosition({ target, progress } as unknown as Migration, {
+      file: '',
+      offset: minutes + 2,
+      gtids: undefined,
+    });
+  };
+  await assert.doesNotReject(wait(0));
+  await assert.rejects(wait(2003), /failed with error 2003/);
 });

@@ -6,7 +6,7 @@ import { run, type Server } from '../dumps/programs.ts';
 import { requireEqual } from './contents.ts';
 import { rowsOf, SOURCE_PASSWORD, type Source, type Target, waitUntil, withServer } from './servers.ts';
 
-function migrate({ port }: Server, ...args: readonly string[]): MigrateProcess {
+export function migrate({ port }: Server, ...args: readonly string[]): MigrateProcess {
   return new MigrateProcess(port, args, SOURCE_PASSWORD);
 }
 

@@ -5,7 +5,10 @@
  */
 
 import { runSources } from '../sources/run-sources.ts';
+import { startShoal } from '../sources/servers.ts';
 import { loadWholeDump, surviveBadInput } from './bad-input.ts';
+import { copyAndCompareExactly } from './exact-copy.ts';
+import { stayInsideSelection } from './partial-move.ts';
 import { type Source, startPlayground, startSingleServer, startSource, type Target } from './servers.ts';
 import { moveEverything } from './whole-move.ts';
 
@@ -37,6 +40,8 @@ function scenario(
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
   dump: scenario(loadWholeDump, startSingleServer),
   'bad-input': scenario(surviveBadInput, startSingleServer, false),
+  partial: scenario(stayInsideSelection, startSingleServer),
+  exact: scenario(copyAndCompareExactly, () => startShoal({ TZ: 'Asia/Kathmandu' })),
   server: scenario(moveEverything, startSingleServer),
   playground: scenario(moveEverything, startPlayground),
   sources: async () => {
