@@ -2,8 +2,8 @@
 
 import {
   DamagedLog,
-  EVENT,
   gtidText,
+  isGtidEvent,
   MAGIC,
   type ReadEvent,
   type ReadGtid,
@@ -80,7 +80,7 @@ export class LogCursor {
         const end = file === to.file ? to.position : reader.bytes;
         for await (const events of eventsOf(reader, begin, end, this.#file)) {
           for (const event of split(events)) {
-            if (event.type === EVENT.gtid && !this.#enter(readGtid(event.body))) return;
+            if (isGtidEvent(event.type) && !this.#enter(readGtid(event.type, event.body))) return;
             yield event;
           }
         }

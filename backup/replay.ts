@@ -4,7 +4,7 @@
  */
 
 import { MAGIC, SourceDecoder } from '../binlog/index.ts';
-import { GtidSet } from '../engine/index.ts';
+import { GtidSet, parseGtid } from '../engine/index.ts';
 import {
   type AppliedLog,
   ApplyFailure,
@@ -60,8 +60,8 @@ export async function copyFor(
 function isBefore({ timeMs, log }: Manifest, until: Moment | undefined): boolean {
   if (until === undefined || until === 'end') return true;
   if ('timeMs' in until) return timeMs <= until.timeMs;
-  const [source = '', number = '0'] = until.gtid.toLowerCase().split(':');
-  return GtidSet.parse(log?.gtids ?? '')?.has(source, BigInt(number)) !== true;
+  const gtid = parseGtid(until.gtid);
+  return gtid === undefined || GtidSet.parse(log?.gtids ?? '')?.has(gtid.source, gtid.number) !== true;
 }
 
 /** Adds the GTIDs of the backup to gtid_purged, so that this server and its replicas treat them as executed. */

@@ -5,7 +5,15 @@ export { useNewestFormat } from './event-format.ts';
 export { LogFiles, type LogFilesOptions } from './files/log-files.ts';
 export { EventBuffer } from './format/event-buffer.ts';
 export { DamagedLog, isBinlogFile, type ReadEvent, readEvents } from './format/event-reader.ts';
-export { CHECKSUM_BYTES, EVENT, EVENT_FLAG, HEADER_BYTES, MAGIC, ROWS_FLAG } from './format/event-types.ts';
+export {
+  CHECKSUM_BYTES,
+  EVENT,
+  EVENT_FLAG,
+  HEADER_BYTES,
+  isGtidEvent,
+  MAGIC,
+  ROWS_FLAG,
+} from './format/event-types.ts';
 export {
   formatDescription,
   type GtidEvent,

@@ -20,7 +20,7 @@ import type { Files } from './files/corruption-scan.ts';
 import { logName, logNumber } from './files/log-names.ts';
 import { stateAtPosition } from './files/lost-checkpoint.ts';
 import { DamagedLog } from './format/event-reader.ts';
-import { EVENT, MAGIC } from './format/event-types.ts';
+import { EVENT, isGtidEvent, MAGIC } from './format/event-types.ts';
 import { LogCopy } from './log-copy.ts';
 
 /** The other binlog nodes of the cluster. */
@@ -87,7 +87,7 @@ function copyInto({ disk, directory, reserveBytes = 0 }: OwnLog, endSecond: numb
   return new LogCopy({
     isEnd: (event) => {
       const type = event[4];
-      return (type === EVENT.gtid || type === EVENT.rotate) && event.readUInt32LE(0) >= endSecond;
+      return (isGtidEvent(type ?? 0) || type === EVENT.rotate) && event.readUInt32LE(0) >= endSecond;
     },
     write: async (name, position, bytes) => {
       if (reserveBytes > 0 && (await disk.freeBytes(directory)) < reserveBytes)

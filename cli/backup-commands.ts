@@ -30,7 +30,7 @@ interface RestoreFlags extends LoginFlags, KeyFlags, ObjectFlags {
 
 const TEMPORARY_CREDENTIALS =
   'shoal: warning: temporary credentials are not stored; when they expire or the server restarts, the binlog backup needs the server to have its own credentials\n';
-const GTID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}:\d+$/i;
+const GTID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}(:\w+)?:\d+$/i;
 
 function positive(text: string): number {
   if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);

@@ -299,7 +299,18 @@ export {
   TEXT_BYTES,
   UNSPECIFIED_SCALE,
 } from './types/field-types.ts';
-export { GtidSet, sourceBytes, sourceText } from './types/gtid-set.ts';
+export {
+  automaticGtidTag,
+  type Gtid,
+  GtidSet,
+  gtidTagBytes,
+  isTaggedSource,
+  parseGtid,
+  readGtidTag,
+  sourceBytes,
+  sourceText,
+  taggedSource,
+} from './types/gtid-set.ts';
 export {
   isJsonArray,
   isJsonObject,

@@ -1,13 +1,19 @@
 /** Assigns GTIDs to transactions, and tracks the GTIDs that clients have set explicitly with GTID_NEXT. */
 
-import { GtidSet, sourceBytes } from '../../engine/index.ts';
+import { type Gtid, GtidSet, isTaggedSource, sourceBytes, taggedSource } from '../../engine/index.ts';
+import type { GtidEvent } from '../format/events.ts';
+import type { LogEntry } from '../translate/log-entry.ts';
+
+export function hasTag(wanted: LogEntry['gtid']): boolean {
+  return wanted !== undefined && ('tag' in wanted || isTaggedSource(wanted.source));
+}
 
 export class GtidSequence {
   readonly #source: string;
   readonly #sourceBytes: Uint8Array;
   /** The next GTID number for this server. All lower numbers are taken. */
   #next: bigint;
-  /** The GTIDs that other servers assigned. */
+  /** The GTIDs that other servers assigned, and those with tags. */
   #foreign: GtidSet;
 
   constructor(source: string, next: bigint, foreign: GtidSet) {
@@ -38,16 +44,20 @@ export class GtidSequence {
    * Returns the GTID for a transaction. If `wanted` is already taken, a new one is assigned, because replicas would
    * skip a duplicate.
    */
-  take(wanted: { readonly source: string; readonly number: bigint } | undefined): {
-    readonly source: Uint8Array;
-    readonly number: bigint;
-  } {
+  take(given: LogEntry['gtid']): Pick<GtidEvent, 'source' | 'tag' | 'number'> {
+    const wanted = given !== undefined && 'tag' in given ? this.#nextWithTag(given.tag) : given;
     if (wanted !== undefined && !this.#isTaken(wanted.source, wanted.number)) {
       this.#foreign = this.#foreign.union(GtidSet.of(wanted.source, wanted.number, wanted.number));
-      return { source: sourceBytes(wanted.source), number: wanted.number };
+      const [uuid = '', tag] = wanted.source.split(':');
+      return { source: sourceBytes(uuid), tag, number: wanted.number };
     }
     while (!this.#foreign.isEmpty && this.#foreign.has(this.#source, this.#next)) this.#next++;
     return { source: this.#sourceBytes, number: this.#next++ };
+  }
+
+  #nextWithTag(tag: string): Gtid {
+    const source = taggedSource(this.#source, tag);
+    return { source, number: this.#foreign.firstUnused(source) };
   }
 
   #isTaken(source: string, number: bigint): boolean {

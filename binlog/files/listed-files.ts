@@ -4,6 +4,7 @@ import type { Disk, Logger } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
 import { DamagedLog, readEvents } from '../format/event-reader.ts';
 import { EVENT, EVENT_FLAG, HEADER_BYTES, MAGIC } from '../format/event-types.ts';
+import { listsTaggedGtid } from '../format/events.ts';
 import type { Checkpoint } from './checkpoint.ts';
 import { logName, logNumber } from './log-names.ts';
 
@@ -14,6 +15,8 @@ export interface ListedFile {
   readonly seconds: number;
   /** The GTIDs of all earlier files, including purged ones. */
   readonly previous: GtidSet;
+  /** Whether the file may hold tagged GTID events. */
+  readonly allowsTags: boolean;
   /** The position of the first transaction. */
   readonly head: number;
   /** The position after the last complete transaction. */
@@ -88,11 +91,13 @@ export async function readHead(disk: Disk, directory: string, number: number): P
 }
 
 /** Returns undefined if `head` does not contain the complete PREVIOUS_GTIDS event. */
-function factsOf(head: Buffer): Pick<ListedFile, 'seconds' | 'previous' | 'head'> | undefined {
+function factsOf(head: Buffer): Omit<ListedFile, 'number' | 'end'> | undefined {
+  let allowsTags = false;
   try {
     for (const event of readEvents(head)) {
       const { type, seconds, body, nextPosition: head } = event;
-      if (type === EVENT.previousGtids) return { seconds, previous: GtidSet.fromBytes(body), head };
+      if (type === EVENT.formatDescription) allowsTags = listsTaggedGtid(body);
+      if (type === EVENT.previousGtids) return { seconds, previous: GtidSet.fromBytes(body), allowsTags, head };
     }
   } catch (error) {
     if (!(error instanceof DamagedLog)) throw error;

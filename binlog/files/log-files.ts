@@ -23,7 +23,7 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
-import { type BinlogSettings, type BinlogStart, DEFAULT_EXPIRY_SECONDS } from '../../sql/index.ts';
+import { type BinlogSettings, type BinlogStart, DEFAULT_EXPIRY_SECONDS, MARIADB_LOG } from '../../sql/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import { MAGIC } from '../format/event-types.ts';
@@ -34,7 +34,7 @@ import type { Checkpoint } from './checkpoint.ts';
 import { Checkpointer } from './checkpointer.ts';
 import { findDamage } from './corruption-scan.ts';
 import { Dependencies } from './dependencies.ts';
-import { GtidSequence } from './gtid-sequence.ts';
+import { GtidSequence, hasTag } from './gtid-sequence.ts';
 import type { ListedFile } from './listed-files.ts';
 import { logName, MAIN_LOG } from './log-names.ts';
 import { beginsWithEvent, LogReader } from './log-reader.ts';
@@ -328,7 +328,10 @@ export class LogFiles {
 
   #putGtid(entry: LogEntry): void {
     const out = this.#out;
-    const { source, number } = this.#gtids.take(entry.gtid);
+    // MariaDB skips MySQL's GTID events, except for the tagged one, which it does not know.
+    const wanted = this.name === MARIADB_LOG && hasTag(entry.gtid) ? undefined : entry.gtid;
+    if (hasTag(wanted) && !this.#last().allowsTags) this.#beginNextFile({ forTags: true });
+    const { source, tag, number } = this.#gtids.take(wanted);
     const seconds = secondsOf(entry.commitTs);
     this.#sequence++;
     out.clear();
@@ -337,6 +340,7 @@ export class LogFiles {
       { seconds, serverId: entry.serverId },
       {
         source,
+        tag,
         number,
         mayHoldStatements: entry.mayHoldStatements,
         sequenceNumber: this.#sequence,
@@ -354,30 +358,36 @@ export class LogFiles {
     placeEvents(this.#tail.put(events), position);
   }
 
-  #beginNextFile(): void {
+  #beginNextFile({ forTags = false } = {}): void {
     const { number } = this.#last();
     const seconds = secondsOf(this.#ts);
     this.#out.clear();
     rotate(this.#out, { seconds, serverId: this.#settings.serverId }, logName(number + 1, this.name));
     this.#put(this.#out.view);
     this.#last().end = this.#tail.position;
-    this.#beginFile(number + 1, seconds);
+    this.#beginFile(number + 1, seconds, forTags);
   }
 
-  #beginFile(number: number, seconds: number): void {
+  /** A binlog keeps the file header of MySQL 8.0 until it has a tagged GTID. */
+  #beginFile(number: number, seconds: number, forTags = false): void {
     const { serverId, serverVersion } = this.#settings;
     const out = this.#out;
     const previous = this.executed;
+    const allowsTags = forTags || previous.hasTags;
     this.#tail.beginFile(number);
     this.#tail.put(MAGIC);
     out.clear();
-    formatDescription(out, { seconds, serverId }, serverVersion, { isInUse: true, isFirst: this.#files.length === 0 });
+    formatDescription(out, { seconds, serverId }, serverVersion, {
+      allowsTags,
+      isInUse: true,
+      isFirst: this.#files.length === 0,
+    });
     previousGtids(out, { seconds, serverId }, previous);
     this.#put(out.view);
     this.#sequence = 0;
     this.#dependencies.beginFile();
     const { position } = this.#tail;
-    this.#files.push({ number, seconds, previous, head: position, end: position });
+    this.#files.push({ number, seconds, previous, allowsTags, head: position, end: position });
   }
 
   #markNow(): void {

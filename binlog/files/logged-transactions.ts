@@ -1,10 +1,10 @@
 /** Scans binlog files for their transactions: GTID, commit timestamp and end position. */
 
 import type { Ts } from '../../base/index.ts';
-import { GtidSet, sourceText } from '../../engine/index.ts';
+import { GtidSet } from '../../engine/index.ts';
 import { readEvents } from '../format/event-reader.ts';
-import { EVENT } from '../format/event-types.ts';
-import { readGtid, readQuery } from '../format/statement-reader.ts';
+import { EVENT, isGtidEvent } from '../format/event-types.ts';
+import { gtidSource, readGtid, readQuery } from '../format/statement-reader.ts';
 import type { LogReader } from './log-reader.ts';
 
 export interface LoggedTransaction {
@@ -23,9 +23,9 @@ export async function visitTransactions(
   let begun: Omit<LoggedTransaction, 'commitTs'> | undefined;
   for (let from = reader.position, events = await reader.next(); events !== undefined; events = await reader.next()) {
     for (const event of readEvents(events, 0)) {
-      if (event.type === EVENT.gtid) {
-        const { source, number, transactionBytes } = readGtid(event.body);
-        begun = { source: sourceText(source), number: BigInt(number), end: from + event.at + transactionBytes };
+      if (isGtidEvent(event.type)) {
+        const gtid = readGtid(event.type, event.body);
+        begun = { source: gtidSource(gtid), number: BigInt(gtid.number), end: from + event.at + gtid.transactionBytes };
       }
       const commitTs = commitOf(event.type, event.body, event.flags);
       if (commitTs === undefined || begun === undefined) continue;

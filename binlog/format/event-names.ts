@@ -15,6 +15,7 @@ const NAMES: Readonly<Record<number, string>> = {
   [EVENT.updateRows]: 'Update_rows',
   [EVENT.deleteRows]: 'Delete_rows',
   [EVENT.gtid]: 'Gtid',
+  [EVENT.taggedGtid]: 'Gtid_tagged_log_event',
   [EVENT.anonymousGtid]: 'Anonymous_Gtid',
   [EVENT.previousGtids]: 'Previous_gtids',
   [EVENT.xaPrepare]: 'XA_prepare',

@@ -79,3 +79,8 @@ export const CHECKSUM_BYTES = 4;
 export const MAGIC = Uint8Array.of(0xfe, 0x62, 0x69, 0x6e);
 /** Positions in event headers have 32 bits and wrap around in larger files. */
 export const POSITION_WRAP = 2 ** 32;
+
+/** Returns whether an event of this type starts a transaction that has a GTID. */
+export function isGtidEvent(type: number): boolean {
+  return type === EVENT.gtid || type === EVENT.taggedGtid;
+}

@@ -6,6 +6,7 @@
 import type { GtidSet } from '../../engine/index.ts';
 import { EventBuffer } from './event-buffer.ts';
 import { EVENT, EVENT_FLAG } from './event-types.ts';
+import { taggedGtidBody } from './tagged-gtid.ts';
 
 const VERSION_BYTES = 50;
 const CRC32 = 1;
@@ -17,6 +18,10 @@ const POST_HEADERS = [
   0, 13, 0, 8, 0, 0, 0, 0, 4, 0, 4, 0, 0, 0, 98, 0, 4, 26, 8, 0, 0, 0, 8, 8, 8, 2, 0, 0, 0, 10, 10, 10, 42, 42, 0, 18,
   52, 0, 10, 40, 0,
 ];
+/** MySQL 8.4 lists one more type, and reads a tagged GTID event only in a file that lists it. */
+const POST_HEADERS_WITH_TAGS = [...POST_HEADERS.with(EVENT.formatDescription - 1, 99), 0];
+/** The offset of the post-header lengths in the body of FORMAT_DESCRIPTION. */
+const POST_HEADERS_AT = 57;
 /** The type code that marks `last_committed` and `sequence_number` as logical timestamps. */
 const LOGICAL_CLOCK = 2;
 const COMMIT_TIME_BYTES = 7;
@@ -36,7 +41,11 @@ export function formatDescription(
   out: EventBuffer,
   { seconds, serverId }: Origin,
   serverVersion: string,
-  { isInUse, isFirst }: { readonly isInUse: boolean; readonly isFirst: boolean },
+  {
+    isInUse,
+    isFirst,
+    allowsTags = false,
+  }: { readonly isInUse: boolean; readonly isFirst: boolean; readonly allowsTags?: boolean },
 ): void {
   out.begin(EVENT.formatDescription, seconds, serverId, isInUse ? EVENT_FLAG.inUse : 0).u16(4);
   const version = Buffer.alloc(VERSION_BYTES);
@@ -45,9 +54,14 @@ export function formatDescription(
     .bytes(version)
     .u32(isFirst ? seconds : 0)
     .u8(19)
-    .bytes(Uint8Array.from(POST_HEADERS))
+    .bytes(Uint8Array.from(allowsTags ? POST_HEADERS_WITH_TAGS : POST_HEADERS))
     .u8(CRC32);
   out.end();
+}
+
+/** Returns whether the body of a FORMAT_DESCRIPTION event lists the tagged GTID event. Its own post-header includes the list. */
+export function listsTaggedGtid(body: Buffer): boolean {
+  return body.readUInt8(POST_HEADERS_AT + EVENT.formatDescription - 1) >= POST_HEADERS_AT + EVENT.taggedGtid;
 }
 
 /** Writes PREVIOUS_GTIDS, the second event of a file, with the GTIDs of all earlier files. */
@@ -59,6 +73,7 @@ export function previousGtids(out: EventBuffer, { seconds, serverId }: Origin, g
 export interface GtidEvent {
   /** The source UUID as 16 bytes. */
   readonly source: Uint8Array;
+  readonly tag?: string | undefined;
   readonly number: number | bigint;
   /** True if the transaction may contain statements, such as DDL, and not only rows. */
   readonly mayHoldStatements: boolean;
@@ -77,6 +92,11 @@ export interface GtidEvent {
 
 /** Writes the GTID event that starts a transaction. */
 export function gtid(out: EventBuffer, { seconds, serverId }: Origin, event: GtidEvent): void {
+  if (event.tag !== undefined) {
+    out.begin(EVENT.taggedGtid, seconds, serverId).bytes(taggedGtidBody(event));
+    out.end();
+    return;
+  }
   out.begin(EVENT.gtid, seconds, serverId).u8(event.mayHoldStatements ? 1 : 0);
   out.bytes(event.source).u64(event.number).u8(LOGICAL_CLOCK);
   out.u64(event.lastCommitted).u64(event.sequenceNumber).le(event.committedMicros, COMMIT_TIME_BYTES);

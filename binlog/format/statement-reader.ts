@@ -1,9 +1,11 @@
 /** Decodes GTID, QUERY and XA_PREPARE events. */
 
 import { ByteReader } from '../../base/index.ts';
-import { sourceText } from '../../engine/index.ts';
+import { sourceText, taggedSource } from '../../engine/index.ts';
+import { EVENT } from './event-types.ts';
 import { ALL_DATABASES, type GtidEvent, type QueryEvent, STATUS, type XaBranch } from './events.ts';
 import { readPacked } from './table-reader.ts';
+import { readTaggedGtid } from './tagged-gtid.ts';
 
 /** A decoded GTID event, which has the length of the whole transaction instead of `followingBytes`. */
 export type ReadGtid = Omit<GtidEvent, 'followingBytes'> & { readonly transactionBytes: number };
@@ -14,7 +16,8 @@ const COLLATION_DATABASE = 8;
 /** This bit in the commit time or the version means that the original server's value follows. */
 const HAS_ORIGINAL = { time: 2 ** 55, version: 2 ** 31 };
 
-export function readGtid(body: Uint8Array): ReadGtid {
+export function readGtid(type: number, body: Uint8Array): ReadGtid {
+  if (type === EVENT.taggedGtid) return readTaggedGtid(body);
   const reader = new ByteReader(body);
   const mayHoldStatements = reader.u8() === 1;
   const source = Uint8Array.from(reader.bytes(16));
@@ -37,11 +40,22 @@ export function readGtid(body: Uint8Array): ReadGtid {
 }
 
 /** Decodes the fields of a GTID event that a replica needs. MySQL 5.7 does not log the commit time. */
-export function readGtidHead(body: Buffer): { source: Buffer; number: bigint; seconds: number | undefined } {
+export function readGtidHead(
+  type: number,
+  body: Buffer,
+): { source: string; number: bigint; seconds: number | undefined } {
+  if (type === EVENT.taggedGtid) {
+    const gtid = readTaggedGtid(body);
+    return { source: gtidSource(gtid), number: BigInt(gtid.number), seconds: gtid.committedMicros / 1_000_000 };
+  }
   const timeAt = 42;
   const hasTime = body.length >= timeAt + COMMIT_TIME_BYTES;
   const micros = hasTime ? body.readUIntLE(timeAt, 6) + (body.readUInt8(timeAt + 6) & 0x7f) * 2 ** 48 : undefined;
-  return { source: body.subarray(1, 17), number: body.readBigUInt64LE(17), seconds: micros && micros / 1_000_000 };
+  return {
+    source: sourceText(body.subarray(1, 17)),
+    number: body.readBigUInt64LE(17),
+    seconds: micros && micros / 1_000_000,
+  };
 }
 
 /** Returns the offset of the statement's text in the body of a QUERY event. */
@@ -156,6 +170,10 @@ function readDatabases(status: ByteReader): readonly string[] | 'all' {
   });
 }
 
-export function gtidText({ source, number }: Pick<ReadGtid, 'source' | 'number'>): string {
-  return `${sourceText(source)}:${number}`;
+export function gtidText(gtid: ReadGtid): string {
+  return `${gtidSource(gtid)}:${gtid.number}`;
+}
+
+export function gtidSource({ source, tag }: ReadGtid): string {
+  return taggedSource(sourceText(source), tag);
 }

@@ -1,7 +1,7 @@
 /** Groups the events that a MySQL, MariaDB or Shoal source sends to a replica into transactions. */
 
 import { ByteReader, LruCache } from '../../base/index.ts';
-import { type SqlError, sourceText, sqlErrors } from '../../engine/index.ts';
+import { type SqlError, sqlErrors } from '../../engine/index.ts';
 import type {
   CatalogDatabase,
   LogPosition,
@@ -197,12 +197,9 @@ export class SourceDecoder implements StreamDecoder {
     if (type === MARIADB_EVENT.gtid) {
       const { isStatement, xid, isVoid } = readMariaDbGtid(body);
       this.#openTransaction(event, { isStatement, xid }, isVoid);
-    } else if (type === EVENT.taggedGtid) {
-      const error = sqlErrors.unsupportedSourceEvent('a transaction with a tagged GTID');
-      this.#openTransaction(event, {}).steps.push({ kind: 'unsupported', error });
     } else {
-      const { source, number, seconds = event.seconds } = readGtidHead(body);
-      const gtid = type === EVENT.gtid ? { source: sourceText(source), number } : undefined;
+      const { source, number, seconds = event.seconds } = readGtidHead(type, body);
+      const gtid = type === EVENT.anonymousGtid ? undefined : { source, number };
       this.#openTransaction(event, { gtid, seconds });
     }
     return undefined;

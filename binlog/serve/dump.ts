@@ -4,14 +4,14 @@
  */
 
 import type { TimerHandle, Timers } from '../../base/index.ts';
-import { type GtidSet, sourceText, sqlErrors } from '../../engine/index.ts';
+import { type GtidSet, sqlErrors } from '../../engine/index.ts';
 import type { DumpClient, DumpRequest } from '../../sql/index.ts';
 import type { LogFiles } from '../files/log-files.ts';
 import { logName } from '../files/log-names.ts';
 import type { LogReader } from '../files/log-reader.ts';
 import { DamagedLog } from '../format/event-reader.ts';
-import { EVENT, HEADER_BYTES, MAGIC, POSITION_WRAP } from '../format/event-types.ts';
-import { readGtid } from '../format/statement-reader.ts';
+import { HEADER_BYTES, isGtidEvent, MAGIC, POSITION_WRAP } from '../format/event-types.ts';
+import { readGtid, readGtidHead } from '../format/statement-reader.ts';
 import type { DumpStart } from './dump-start.ts';
 import {
   announcingNoChecksums,
@@ -136,10 +136,11 @@ export class Dump {
     const { gtids } = request;
     for (let at = 0; at < events.length && !client.isGone; ) {
       const event = events.subarray(at, at + events.readUInt32LE(at + LENGTH_AT));
-      if (gtids !== undefined && event[TYPE_AT] === EVENT.gtid && isKnown(event, gtids)) {
+      const knownBytes = gtids === undefined ? 0 : knownTransactionBytes(event, gtids);
+      if (gtids !== undefined && knownBytes > 0) {
         const known = this.#isFirst ? files.placeWithin(this.#reader.file, gtids) : undefined;
         this.#isFirst = false;
-        at += readGtid(event.subarray(HEADER_BYTES)).transactionBytes;
+        at += knownBytes;
         if (known !== undefined) at = Math.max(at, known - position);
         await this.#skipTo(position + at);
         continue;
@@ -202,7 +203,11 @@ export class Dump {
   }
 }
 
-function isKnown(gtid: Buffer, known: GtidSet): boolean {
-  const source = sourceText(gtid.subarray(HEADER_BYTES + 1, HEADER_BYTES + 17));
-  return known.has(source, gtid.readBigUInt64LE(HEADER_BYTES + 17));
+/** Returns the length of the transaction that the event starts if its GTID is in the set, and otherwise 0. */
+function knownTransactionBytes(event: Buffer, known: GtidSet): number {
+  const type = event.readUInt8(TYPE_AT);
+  if (!isGtidEvent(type)) return 0;
+  const body = event.subarray(HEADER_BYTES);
+  const { source, number } = readGtidHead(type, body);
+  return known.has(source, number) ? readGtid(type, body).transactionBytes : 0;
 }

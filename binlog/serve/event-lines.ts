@@ -1,11 +1,11 @@
 /** Formats the Info column of SHOW BINLOG EVENTS, with MySQL's wording. */
 
-import { GtidSet, sourceText } from '../../engine/index.ts';
+import { GtidSet } from '../../engine/index.ts';
 import type { ReadEvent } from '../format/event-reader.ts';
 import { EVENT, EVENT_FLAG } from '../format/event-types.ts';
 import { branchName } from '../format/events.ts';
 import { tableNumberOf } from '../format/rows-reader.ts';
-import { readGtid, readQuery, readXaPrepare } from '../format/statement-reader.ts';
+import { gtidText, readGtid, readQuery, readXaPrepare } from '../format/statement-reader.ts';
 import { readTableMap } from '../format/table-reader.ts';
 
 /** The names of the flags of rows events, by bit. */
@@ -25,10 +25,9 @@ export function eventInfo({ type, flags, body }: ReadEvent): string {
       return `Server ver: ${body.toString('latin1', 2, 2 + VERSION_BYTES).replace(/\0.*$/s, '')}, Binlog ver: 4`;
     case EVENT.previousGtids:
       return GtidSet.fromBytes(body).toString();
-    case EVENT.gtid: {
-      const { source, number } = readGtid(body);
-      return `SET @@SESSION.GTID_NEXT= '${sourceText(source)}:${number}'`;
-    }
+    case EVENT.gtid:
+    case EVENT.taggedGtid:
+      return `SET @@SESSION.GTID_NEXT= '${gtidText(readGtid(type, body))}'`;
     case EVENT.anonymousGtid:
       return "SET @@SESSION.GTID_NEXT= 'ANONYMOUS'";
     case EVENT.query:

@@ -1,6 +1,7 @@
 /** `LogEntry`, the result of translating one committed transaction: its binlog events, without the GTID event. */
 
 import type { Ts, ValueOrPromise } from '../../base/index.ts';
+import type { Gtid } from '../../engine/index.ts';
 import type { BinlogSettings, BinlogStart } from '../../sql/index.ts';
 
 export interface LogEntry {
@@ -11,8 +12,8 @@ export interface LogEntry {
   readonly commitTs: Ts;
   /** True if the transaction contains statements and not only rows. */
   readonly mayHoldStatements: boolean;
-  /** The GTID from GTID_NEXT, if any. Otherwise, the binlog assigns its own next GTID. */
-  readonly gtid: { readonly source: string; readonly number: bigint } | undefined;
+  /** The GTID from GTID_NEXT, if any. Otherwise, the binlog assigns its own next GTID, with the tag if one is given. */
+  readonly gtid: Gtid | { readonly tag: string } | undefined;
   readonly serverId: number;
   /** The write set, or undefined if a replica must not apply the transaction in parallel with others. */
   readonly writes?: ReadonlySet<string> | undefined;

@@ -7,7 +7,7 @@
  */
 
 import { type Key, physicalMsOf, type Task, type TemporaryFiles, type ValueOrPromise } from '../../base/index.ts';
-import { identityOf, isRecordKey, tableIdOfKey } from '../../engine/index.ts';
+import { automaticGtidTag, identityOf, isRecordKey, parseGtid, tableIdOfKey } from '../../engine/index.ts';
 import type { BatchedTransaction } from '../../sql/index.ts';
 import {
   type BinlogNote,
@@ -659,8 +659,9 @@ class Reading {
 }
 
 function gtidOf(text: string | undefined): LogEntry['gtid'] {
-  const [source = '', number = '0'] = text?.split(':') ?? [];
-  return source === '' ? undefined : { source, number: BigInt(number) };
+  if (text === undefined) return undefined;
+  const tag = automaticGtidTag(text);
+  return tag === undefined ? parseGtid(text) : { tag };
 }
 
 /** The length of `t`, the 8-byte table id and `_r`. */

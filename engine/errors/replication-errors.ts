@@ -35,6 +35,12 @@ export const replicationErrors = {
     ),
   malformedGtidSet: (text: string) => error(1772, 'HY000', `Malformed GTID set specification '${cut(text, 200)}'.`),
   malformedGtidSetEncoding: () => error(1773, 'HY000', 'Malformed GTID set encoding.'),
+  gtidTagDenied: () =>
+    error(
+      6038,
+      'HY000',
+      'Access denied; you need the TRANSACTION_GTID_TAG and at least one of the: SYSTEM_VARIABLES_ADMIN, SESSION_VARIABLES_ADMIN or REPLICATION_APPLIER privilege(s) for this operation',
+    ),
   malformedGtid: (text: string) => error(1774, 'HY000', `Malformed GTID specification '${cut(text, 200)}'.`),
   cannotSetGtidNextToAnonymous: () =>
     error(1782, 'HY000', '@@SESSION.GTID_NEXT cannot be set to ANONYMOUS when @@GLOBAL.GTID_MODE = ON.'),

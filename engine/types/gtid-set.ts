@@ -2,21 +2,32 @@
  * Immutable GTID sets, stored as intervals of transaction numbers for each source UUID. The text form is MySQL's
  * (`3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5:9`), and the binary form is that of PREVIOUS_GTIDS and
  * COM_BINLOG_DUMP_GTID.
+ *
+ * Since MySQL 8.4, a UUID may have tags, each with its own transaction numbers. A source is then written `uuid:tag`.
  */
 
-import { ByteReader, ByteWriter } from '../../base/index.ts';
+import { assert, ByteReader, ByteWriter } from '../../base/index.ts';
 
 /** An inclusive interval of transaction numbers. */
 type Run = readonly [bigint, bigint];
 
 const SOURCE = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
 const NUMBERS = /^(\d{1,19})(?:-(\d{1,19}))?$/;
+const TAG = /^[a-z_][a-z0-9_]{0,31}$/;
+/** In the binary form of a set with tags, the first and the last byte of the number of sources are this marker. */
+const TAGGED_FORM = 1n;
 const SOURCE_BYTES = 16;
 const MAX_NUMBER = 2n ** 63n - 1n;
 
+export interface Gtid {
+  /** `uuid` or `uuid:tag`, in lower case. */
+  readonly source: string;
+  readonly number: bigint;
+}
+
 export class GtidSet {
   /**
-   * Keyed by the text of the source UUID, which sorts like its bytes. Intervals are ascending, and neither overlap nor
+   * Keyed by the text of the source, which sorts like its bytes. Intervals are ascending, and neither overlap nor
    * touch.
    */
   readonly #runs: ReadonlyMap<string, readonly Run[]>;
@@ -34,28 +45,35 @@ export class GtidSet {
   /** Returns undefined if the text is malformed. */
   static parse(text: string): GtidSet | undefined {
     const found = new Map<string, Run[]>();
-    for (const part of text.toLowerCase().replace(/\s+/g, '').split(',')) {
-      if (part === '') continue;
-      const [source = '', ...texts] = part.split(':');
-      const runs = texts.map(parseRun);
-      if (!SOURCE.test(source) || texts.length === 0 || runs.includes(undefined)) return undefined;
-      found.set(source, [...(found.get(source) ?? []), ...(runs as Run[])]);
+    for (const part of text.toLowerCase().split(',')) {
+      if (part.trim() === '') continue;
+      const [first = '', ...items] = part.split(':').map((item) => item.trim());
+      const uuid = first.replace(/\s+/g, '');
+      if (!SOURCE.test(uuid) || items.length === 0) return undefined;
+      let source = uuid;
+      for (const item of items) {
+        const run = parseRun(item.replace(/\s+/g, ''));
+        if (run !== undefined) runsOf(found, source).push(run);
+        else if (TAG.test(item)) source = taggedSource(uuid, item);
+        else return undefined;
+      }
     }
     return GtidSet.#from(found);
   }
 
-  /** Throws AssertionError if the input is truncated. */
+  /** Throws AssertionError if the input is truncated or has an invalid tag. */
   static fromBytes(bytes: Uint8Array): GtidSet {
     const reader = new ByteReader(bytes);
     const found = new Map<string, Run[]>();
-    for (let sources = reader.u64le(); sources > 0n; sources--) {
-      const source = sourceText(reader.bytes(SOURCE_BYTES));
-      const runs: Run[] = found.get(source) ?? [];
+    const header = reader.u64le();
+    const hasTags = header >> 56n === TAGGED_FORM;
+    for (let sources = hasTags ? BigInt.asUintN(48, header >> 8n) : header; sources > 0n; sources--) {
+      const uuid = sourceText(reader.bytes(SOURCE_BYTES));
+      const runs = runsOf(found, taggedSource(uuid, hasTags ? readGtidTag(reader) : ''));
       for (let count = reader.u64le(); count > 0n; count--) {
         const first = reader.u64le();
         runs.push([first, reader.u64le() - 1n]);
       }
-      found.set(source, runs);
     }
     return GtidSet.#from(found);
   }
@@ -68,6 +86,20 @@ export class GtidSet {
 
   get isEmpty(): boolean {
     return this.#runs.size === 0;
+  }
+
+  get hasTags(): boolean {
+    return [...this.#runs.keys()].some(isTaggedSource);
+  }
+
+  withoutTags(): GtidSet {
+    return new GtidSet(new Map([...this.#runs].filter(([source]) => !isTaggedSource(source))));
+  }
+
+  /** Returns the smallest transaction number of `source` that is not in the set. */
+  firstUnused(source: string): bigint {
+    const run = this.#runs.get(source)?.[0];
+    return run?.[0] === 1n ? run[1] + 1n : 1n;
   }
 
   has(source: string, number: bigint): boolean {
@@ -97,18 +129,75 @@ export class GtidSet {
 
   toString(): string {
     const print = ([first, last]: Run): string => (first === last ? `${first}` : `${first}-${last}`);
-    return [...this.#runs].map(([source, runs]) => [source, ...runs.map(print)].join(':')).join(',\n');
+    const byUuid = new Map<string, string>();
+    for (const [source, runs] of this.#runs) {
+      const [uuid = '', ...tag] = source.split(':');
+      byUuid.set(uuid, [byUuid.get(uuid) ?? uuid, ...tag, ...runs.map(print)].join(':'));
+    }
+    return [...byUuid.values()].join(',\n');
   }
 
+  /** A set without tags has the form that MySQL 8.0 reads. */
   toBytes(): Buffer {
     const writer = new ByteWriter();
-    writer.u64le(BigInt(this.#runs.size));
+    const { hasTags } = this;
+    const count = BigInt(this.#runs.size);
+    writer.u64le(hasTags ? (TAGGED_FORM << 56n) | (count << 8n) | TAGGED_FORM : count);
     for (const [source, runs] of this.#runs) {
-      writer.bytes(sourceBytes(source)).u64le(BigInt(runs.length));
+      const [uuid = '', tag = ''] = source.split(':');
+      writer.bytes(sourceBytes(uuid));
+      if (hasTags) writer.bytes(gtidTagBytes(tag));
+      writer.u64le(BigInt(runs.length));
       for (const [first, last] of runs) writer.u64le(first).u64le(last + 1n);
     }
     return writer.toBytes();
   }
+}
+
+/** Parses `uuid:number` or `uuid:tag:number`. Returns undefined for any other text. */
+export function parseGtid(text: string): Gtid | undefined {
+  const [uuid = '', ...tags] = text
+    .toLowerCase()
+    .split(':')
+    .map((item) => item.trim());
+  const digits = tags.pop() ?? '';
+  const number = digits.includes('-') ? undefined : parseRun(digits)?.[0];
+  if (number === undefined || !SOURCE.test(uuid) || tags.length > 1 || !tags.every((tag) => TAG.test(tag)))
+    return undefined;
+  return { source: taggedSource(uuid, tags[0]), number };
+}
+
+/** Returns the tag of `AUTOMATIC:tag`, which is a value of gtid_next, or undefined for any other text. */
+export function automaticGtidTag(text: string): string | undefined {
+  const tag = /^automatic:\s*(\w+)$/.exec(text.trim().toLowerCase())?.[1];
+  return tag !== undefined && TAG.test(tag) ? tag : undefined;
+}
+
+export function taggedSource(uuid: string, tag = ''): string {
+  return tag === '' ? uuid : `${uuid}:${tag}`;
+}
+
+export function isTaggedSource(source: string): boolean {
+  return source.includes(':');
+}
+
+/** A tag follows its length, which is a variable-length integer of one byte: the lowest bit is 0. */
+export function gtidTagBytes(tag: string): Buffer {
+  return Buffer.concat([Buffer.of(tag.length << 1), Buffer.from(tag)]);
+}
+
+export function readGtidTag(reader: ByteReader): string {
+  const tag = Buffer.from(reader.bytes(reader.u8() >> 1))
+    .toString()
+    .toLowerCase();
+  assert(tag === '' || TAG.test(tag), 'a GTID tag is an identifier of at most 32 characters');
+  return tag;
+}
+
+function runsOf(found: Map<string, Run[]>, source: string): Run[] {
+  const runs = found.get(source) ?? [];
+  found.set(source, runs);
+  return runs;
 }
 
 export function sourceBytes(source: string): Buffer {

@@ -96,8 +96,11 @@ export interface BinlogSettings {
  * - 7: one commit may hold several replicated transactions, and replicated DDL keeps its text and server id. Objects
  *   that FLASHBACK or RESTORE brings back are logged with their rows.
  * - 8: cascaded changes are recorded, rows are logged with the time zone on which they depend, and no row image is empty.
+ *   GTIDs may have tags.
  */
 export const EVENT_FORMAT = 8;
+/** From this format on, GTIDs may have tags. */
+export const TAG_FORMAT = 8;
 /** From this format on, every gateway writes `CascadeNote`s, and the log relies on them. */
 export const CASCADE_FORMAT = 8;
 /** From this format on, the log has `ZoneNote`s, the time zone of replicated DDL, and the stopword setting. */

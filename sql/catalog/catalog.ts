@@ -56,6 +56,7 @@ import {
   KNOWS_CHANNELS,
   KNOWS_DIFF_PARTS,
   KNOWS_FLASHBACK,
+  KNOWS_GTID_TAGS,
   KNOWS_LANGUAGES,
   KNOWS_PARTITIONED_REPLICAS,
   KNOWS_PARTITIONS,
@@ -524,6 +525,10 @@ export class Catalog {
   /** Returns whether every gateway maintains the entries of SPATIAL indexes. */
   async allKnowSpatialEntries(): Promise<boolean> {
     return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_SPATIAL_ENTRIES));
+  }
+
+  async allKnowGtidTags(): Promise<boolean> {
+    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_GTID_TAGS));
   }
 
   /** Returns whether every gateway supports replication channels. */

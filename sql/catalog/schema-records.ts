@@ -107,6 +107,8 @@ export const KNOWS_TTL = 16;
 export const KNOWS_CHANNELS = 16;
 /** From this level on, a gateway obeys REPLICATE_SELECTION and `binlog_replica_selections`. */
 export const KNOWS_SELECTIONS = 18;
+/** From this level on, a gateway can read the position of a channel that has tagged GTIDs. */
+export const KNOWS_GTID_TAGS = 18;
 /** From this level on, a gateway records which changes result from foreign key actions. */
 const RECORDS_CASCADES = 18;
 

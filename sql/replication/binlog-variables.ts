@@ -14,6 +14,7 @@ import {
   decodeBinlogSettings,
   encodeBinlogRecord,
   MARIADB_LOG,
+  TAG_FORMAT,
 } from '../catalog/binlog-records.ts';
 import { encodeSlot, newSlot, slotKey, slotNames } from '../catalog/binlog-slots.ts';
 import { inTransaction } from '../catalog/change-keys.ts';
@@ -173,6 +174,17 @@ export class LogSettings {
     for (const [name, { of }] of Object.entries(SETTINGS)) this.#globals.set(requireVariable(name), of(settings));
   }
 
+  /** False while a gateway or a binlog node of an earlier version could not read tagged GTIDs. */
+  get allowsTags(): boolean {
+    return this.#binlog.written.file === '' || this.kinds.eventFormat >= TAG_FORMAT;
+  }
+
+  /** Throws 1235 unless `allowsTags` is true. */
+  requireTags(): void {
+    if (!this.allowsTags)
+      throw sqlErrors.notSupportedYet('tagged GTIDs before all gateways and binlog nodes are upgraded');
+  }
+
   /** Handles SET GLOBAL. Returns false if the variable is not a binlog setting. Throws 1231 for an invalid GTID set. */
   async set(name: string, value: Datum): Promise<boolean> {
     if (name === 'gtid_purged') {
@@ -193,6 +205,7 @@ export class LogSettings {
   async #adopt(text: string): Promise<void> {
     const gtids = GtidSet.parse(text.replace(/^\s*\+/, ''));
     if (gtids === undefined) throw sqlErrors.wrongValueForVariable('gtid_purged', text);
+    if (gtids.hasTags) this.requireTags();
     const added = gtids.minus((await this.#binlog.status()).executed);
     if (added.isEmpty) return;
     await this.#change((settings) => {

@@ -25,7 +25,6 @@ const SESSION_VARIABLES: Readonly<Record<string, string | number>> = {
   lc_time_names: 'en_US',
 };
 const HIDDEN: ChangeNotes = { transaction: { kind: 'transaction', isHidden: true } };
-const GTID = /^[0-9a-f-]{36}:\d+$/i;
 
 /** A snapshot of the session's logged settings. It is replaced when a variable changes. */
 class OwnSession implements LoggedSession {
@@ -94,10 +93,10 @@ export function changeNotesOf(
   const skipsUniqueKeys = variables.getByName('unique_checks') === 0;
   const isOrdinary = rowImage === 'full' && !skipsForeignKeys && !skipsUniqueKeys;
   const session = kinds && new OwnSession(variables, kinds, clientCollation);
-  if (isOrdinary && !GTID.test(gtid)) return { session };
+  if (isOrdinary && !gtid.includes(':')) return { session };
   return {
     session,
-    transaction: GTID.test(gtid) ? { kind: 'transaction', gtid: gtid.toLowerCase() } : undefined,
+    transaction: gtid.includes(':') ? { kind: 'transaction', gtid: gtid.toLowerCase() } : undefined,
     statement: isOrdinary
       ? undefined
       : {

@@ -3,7 +3,8 @@
  * GTID is already in the binlog is skipped. The client must set the variable again after each transaction.
  */
 
-import { GtidSet, sqlErrors } from '../../engine/index.ts';
+import { automaticGtidTag, isTaggedSource, parseGtid, sqlErrors } from '../../engine/index.ts';
+import type { StatementAccess } from '../statement/statement-access.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import type { ServerContext } from './server-context.ts';
 
@@ -13,7 +14,8 @@ const GTID_MODE = requireVariable('gtid_mode');
 type State = 'automatic' | 'owned' | 'known' | 'spent';
 
 interface GtidSession {
-  readonly server: Pick<ServerContext, 'binlog' | 'globals' | 'recentGtids'>;
+  readonly server: Pick<ServerContext, 'binlog' | 'globals' | 'logSettings' | 'recentGtids'>;
+  readonly access: Pick<StatementAccess, 'holdsGlobally'>;
   readonly transaction: { readonly inTransaction: boolean };
   readonly xa: { readonly isPrepared: boolean };
 }
@@ -38,7 +40,7 @@ export class GtidNext {
     return this.#state !== 'known';
   }
 
-  /** Sets the variable and returns its normalized value. Throws errors 1766, 1774, 1782 and 1790. */
+  /** Sets the variable and returns its normalized value. Throws errors 1766, 1774, 1782, 1790 and 6038. */
   set(text: string, session: GtidSession): string {
     if (session.transaction.inTransaction && !session.xa.isPrepared)
       throw sqlErrors.notSettableInTransaction('gtid_next');
@@ -54,11 +56,18 @@ export class GtidNext {
       this.#state = 'automatic';
       return name;
     }
-    const [, source = '', number = ''] = /^([0-9a-f-]{36})\s*:\s*(\d+)$/i.exec(text.trim()) ?? [];
-    const gtid = `${source.toLowerCase()}:${number}`;
-    if (number === '' || BigInt(number) === 0n || GtidSet.parse(gtid) === undefined)
-      throw sqlErrors.malformedGtid(text);
-    const isKnown = session.server.recentGtids.has(gtid) || hasLogged(session, source.toLowerCase(), BigInt(number));
+    const tag = automaticGtidTag(text);
+    if (tag !== undefined) {
+      checkTagAllowed(session);
+      this.#state = 'automatic';
+      return `AUTOMATIC:${tag}`;
+    }
+    const parsed = parseGtid(text);
+    if (parsed === undefined) throw sqlErrors.malformedGtid(text);
+    const { source, number } = parsed;
+    if (isTaggedSource(source)) checkTagAllowed(session);
+    const gtid = `${source}:${number}`;
+    const isKnown = session.server.recentGtids.has(gtid) || hasLogged(session, source, number);
     this.#gtid = gtid;
     this.#state = isKnown ? 'known' : 'owned';
     return gtid;
@@ -72,6 +81,11 @@ export class GtidNext {
   reset(): void {
     this.#state = 'automatic';
   }
+}
+
+function checkTagAllowed({ access, server }: GtidSession): void {
+  if (!access.holdsGlobally('TRANSACTION_GTID_TAG')) throw sqlErrors.gtidTagDenied();
+  server.logSettings?.requireTags();
 }
 
 function hasLogged({ server }: GtidSession, source: string, number: bigint): boolean {

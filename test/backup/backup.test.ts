@@ -194,3 +194,20 @@ test('a backup does not contain the password of a replication channel', async ()
   for (const name of await disk.list(folder)) contents += Buffer.from((await disk.readFile(`${folder}/${name}`)) ?? []);
   assert.deepEqual([contents.includes('copied'), contents.includes('hush')], [true, false]);
 });
+
+test('a restore keeps tagged GTIDs, and can stop at one', async () => {
+  const disk = new MemoryDisk();
+  await using old = await openBackedServer(disk, OLD);
+  await run(
+    old,
+    'CREATE DATABASE d',
+    'CREATE TABLE d.t (n INT)',
+    "BACKUP LOGS TO 'local:///b'",
+    "BACKUP DATABASE * TO 'local:///b'",
+  );
+  await run(old, "SET gtid_next = 'AUTOMATIC:job'", ...[1, 2, 3].map((n) => `INSERT INTO d.t VALUES (${n})`));
+  await untilShipped(old);
+  await using fresh = await openBackedServer(disk, NEW);
+  await run(fresh, `RESTORE DATABASE * FROM 'local:///b' RESTORED_GTID = '${OLD}:job:2'`);
+  assert.match((await fresh.rows('SELECT MAX(n), @@gtid_executed FROM d.t')).join(), /^2 .*:job:1-2/s);
+});

@@ -65,7 +65,7 @@ test('streams have each table once, definitions all of them, and points in commo
   const gtidsIn = (events: readonly ReadEvent[]): readonly string[] =>
     events
       .filter(({ type }) => type === EVENT.gtid)
-      .map(({ body }) => readGtid(body))
+      .map(({ type, body }) => readGtid(type, body))
       .map(({ source, number }) => `${Buffer.from(source).toString('hex')}:${number}`);
   const [first = [], ...others] = streams.map(gtidsIn);
   const common = first.filter((gtid) => others.every((list) => list.includes(gtid)));

@@ -1,6 +1,6 @@
 /** One connection to a channel's source: it logs in, requests the binlog, and decodes the events into a queue. */
 
-import { GtidSet, SqlError, sqlErrors } from '../../../engine/index.ts';
+import { GtidSet, isTaggedSource, SqlError, sqlErrors } from '../../../engine/index.ts';
 import { heartbeatSeconds, type SourceSettings } from '../../replication/channels/source-settings.ts';
 import { requestBinlog, type SourceIdentity } from '../../replication/source/request-binlog.ts';
 import { CLIENT_ERROR, isEof, lost, SourceConnection } from '../../replication/source/source-connection.ts';
@@ -37,6 +37,7 @@ export class Receiver {
   readonly #settings: SourceSettings;
   readonly #connection: SourceConnection;
   #isClosed = false;
+  #allowsTags = false;
 
   constructor(server: ServerContext, settings: SourceSettings, decoder: StreamDecoder) {
     this.#server = server;
@@ -95,6 +96,16 @@ export class Receiver {
     this.clockOffsetMs = env.clock.nowMs() - this.source.seconds * 1000;
   }
 
+  async #requireTags(): Promise<void> {
+    const { logSettings, sharedPlanner } = this.#server;
+    await logSettings?.refresh();
+    this.#allowsTags = logSettings?.allowsTags !== false && (await sharedPlanner.catalog.allKnowGtidTags());
+    if (!this.#allowsTags)
+      throw sqlErrors.replicaFatal(
+        'The source sent a tagged GTID. Upgrade all gateways and binlog nodes, and run START REPLICA.',
+      );
+  }
+
   async #receive(onConnected: () => void): Promise<void> {
     const connection = this.#connection;
     while (!this.#isClosed) {
@@ -105,6 +116,7 @@ export class Receiver {
         onConnected();
       }
       for (const chunk of this.decoder.decode(packet.subarray(1))) {
+        if (!this.#allowsTags && isTaggedSource(chunk.transaction?.gtid?.source ?? '')) await this.#requireTags();
         const gtid = chunk.end && chunk.transaction?.gtid;
         if (gtid !== undefined) this.gtids = this.gtids.union(GtidSet.of(gtid.source, gtid.number, gtid.number));
         const room = this.queue.push(chunk);

@@ -1,7 +1,7 @@
 /** Checks that a source can be followed, registers as its replica, and requests its binlog. */
 
 import { ByteWriter } from '../../../base/index.ts';
-import { type GtidSet, SqlError, sqlErrors } from '../../../engine/index.ts';
+import { GtidSet, SqlError, sqlErrors } from '../../../engine/index.ts';
 import { Command } from '../../server/wire/constants.ts';
 import type { LogPosition } from '../../statement/binary-log.ts';
 import type { SourceConnection } from './source-connection.ts';
@@ -53,11 +53,18 @@ export async function requestBinlog(connection: SourceConnection, request: Binlo
     out.u32le(from.position).u16le(0).u32le(replica.serverId).bytes(Buffer.from(from.file));
     connection.command(Command.BINLOG_DUMP, out.toBytes());
   } else {
-    const gtids = from.toBytes();
+    const gtids = (await readableBy(connection, from)).toBytes();
     out.u16le(THROUGH_GTID).u32le(replica.serverId).u32le(0).u64le(BigInt(FIRST_POSITION));
     connection.command(Command.BINLOG_DUMP_GTID, out.u32le(gtids.length).bytes(gtids).toBytes());
   }
   return source;
+}
+
+/** A source before MySQL 8.4 cannot decode a set with tags. A source that has no tagged GTIDs does not need them. */
+async function readableBy(connection: SourceConnection, gtids: GtidSet): Promise<GtidSet> {
+  if (!gtids.hasTags) return gtids;
+  const [executed] = await connection.query('SELECT @@GLOBAL.gtid_executed');
+  return GtidSet.parse(executed ?? '')?.hasTags === true ? gtids : gtids.withoutTags();
 }
 
 async function checkSource(

@@ -66,3 +66,14 @@ test('what MySQL refuses', async () => {
   assert.equal(await refusal(next(22)), 1766);
   await run('ROLLBACK');
 });
+
+test('a GTID may have a tag, and AUTOMATIC numbers each tag by itself', async () => {
+  await run('TRUNCATE t', next('Fix:7'), 'INSERT INTO t VALUES (1)', next('fix:7'), 'INSERT INTO t VALUES (2)');
+  await run("SET GTID_NEXT = 'automatic:Own'", 'INSERT INTO t VALUES (3)', 'CREATE TABLE tagged (id INT)');
+  await run('SET GTID_NEXT = AUTOMATIC', `SET GLOBAL gtid_purged = '+${SOURCE}:fix:1-2'`);
+  const { rows } = await server.sql.query('SELECT @@GLOBAL.gtid_executed, SUM(id) FROM t');
+  assert.match(rows.join(), /:own:1-2,.*4$/s);
+  assert.match(await executed(), /:20:fix:1-2:7$/);
+  for (const sql of [next('1a:1'), next('a:b:1'), next(':1'), "SET GTID_NEXT = 'AUTOMATIC:'"])
+    assert.equal(await refusal(sql), 1774);
+});

@@ -39,7 +39,7 @@ export function* printLog(file: Buffer): Generator<string, void> {
   const statement: Buffer[] = [];
   for (const { type, at, body, flags, seconds } of readEvents(file, MAGIC.length)) {
     const event = file.subarray(at, at + file.readUInt32LE(at + LENGTH_AT));
-    if (type === EVENT.gtid) yield `SET @@SESSION.GTID_NEXT = '${gtidText(readGtid(body))}'`;
+    if (type === EVENT.gtid) yield `SET @@SESSION.GTID_NEXT = '${gtidText(readGtid(type, body))}'`;
     else if (type === EVENT.formatDescription) yield binlogStatement([event]);
     else if (type === EVENT.xid) yield 'COMMIT';
     else if (type === EVENT.xaPrepare) yield endOfBranch(body);

@@ -64,7 +64,7 @@ function writeAgain(out: EventBuffer, event: ReadEvent, tables: Map<number, Mapp
     return true;
   }
   if (type === EVENT.gtid) {
-    const read = readGtid(body);
+    const read = readGtid(type, body);
     const own = HEADER_BYTES + body.length + CHECKSUM_BYTES;
     gtid(out, event, { ...read, followingBytes: read.transactionBytes - own });
     return true;

@@ -190,6 +190,32 @@ export const CONTENT_CHECKS: readonly Check[] = [
     },
   },
   {
+    name: 'tagged GTIDs, across restarts and back to the source',
+    sources: ['mysql84'],
+    run: async ({ pair, replica, database }) => {
+      const insert = `INSERT INTO ${database}.t VALUES (1)`;
+      await pair.onSource(
+        "SET gtid_next = 'AUTOMATIC:first'",
+        'CREATE TABLE t (n INT)',
+        insert,
+        'SET gtid_next = AUTOMATIC',
+      );
+      await pair.catchUp();
+      await pair.onReplica('STOP REPLICA');
+      // After the purge, the source refuses a replica that does not report its tagged GTIDs.
+      await pair.onSource('FLUSH BINARY LOGS');
+      await pair.onSource(`PURGE BINARY LOGS TO '${(await pair.sourceEnd()).file}'`);
+      await replica.crash();
+      await pair.reconnect();
+      await pair.onSource("SET gtid_next = 'AUTOMATIC:second'", insert, 'SET gtid_next = AUTOMATIC', insert);
+      await pair.onReplica('START REPLICA');
+      await pair.verify(database);
+      const { gtids } = await pair.sourceEnd();
+      assert.deepEqual(await linesOf(pair.replica, `SELECT GTID_SUBTRACT('${gtids}', @@gtid_executed)`), ['[""]']);
+      await followReplica(pair, "SET gtid_next = 'AUTOMATIC:back'", insert, 'SET gtid_next = AUTOMATIC');
+    },
+  },
+  {
     name: 'the source follows its replica afterwards',
     sources: MYSQL,
     run: async ({ pair, database }) => {
@@ -209,20 +235,26 @@ export const CONTENT_CHECKS: readonly Check[] = [
         `SELECT GTID_SUBTRACT(@@gtid_executed, '${before},${gtids}') AS g, GTID_SUBSET('${gtids}', @@gtid_executed) AS complete`,
       );
       assert.deepEqual({ ...extra }, { g: '', complete: 1 });
-      const earlier = (await firstRow(pair.source, `SELECT GTID_SUBTRACT('${before}', @@gtid_executed) AS g`))['g'];
-      await pair.onReplica('STOP REPLICA', `UPDATE ${database}.t SET n = -1`);
-      const after = (await firstRow(pair.replica, 'SELECT @@gtid_executed AS g'))['g'];
-      await pair.onSource(
-        `SET GLOBAL gtid_purged = '+${earlier}'`,
-        `CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = ${pair.replicaPort}, SOURCE_USER = 'root', SOURCE_AUTO_POSITION = 1`,
-        'START REPLICA',
-      );
-      const waiter = await connect(pair.sourcePort);
-      const { timedOut } = await firstRow(waiter, `SELECT WAIT_FOR_EXECUTED_GTID_SET('${after}', 120) AS timedOut`);
-      waiter.destroy();
-      assert.equal(timedOut, 0, JSON.stringify(await firstRow(pair.source, 'SHOW REPLICA STATUS')));
-      await pair.onSource('STOP REPLICA', 'RESET REPLICA ALL');
-      await pair.onReplica('START REPLICA');
+      await followReplica(pair, `UPDATE ${database}.t SET n = -1`);
     },
   },
 ];
+
+/** Makes changes on the replica, and lets the source replicate them from there. */
+async function followReplica(pair: ReplicaPair, ...changes: readonly string[]): Promise<void> {
+  const before = (await firstRow(pair.replica, 'SELECT @@gtid_executed AS g'))['g'];
+  const earlier = (await firstRow(pair.source, `SELECT GTID_SUBTRACT('${before}', @@gtid_executed) AS g`))['g'];
+  await pair.onReplica('STOP REPLICA', ...changes);
+  const after = (await firstRow(pair.replica, 'SELECT @@gtid_executed AS g'))['g'];
+  await pair.onSource(
+    `SET GLOBAL gtid_purged = '+${earlier}'`,
+    `CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = ${pair.replicaPort}, SOURCE_USER = 'root', SOURCE_AUTO_POSITION = 1`,
+    'START REPLICA',
+  );
+  const waiter = await connect(pair.sourcePort);
+  const { timedOut } = await firstRow(waiter, `SELECT WAIT_FOR_EXECUTED_GTID_SET('${after}', 120) AS timedOut`);
+  waiter.destroy();
+  assert.equal(timedOut, 0, JSON.stringify(await firstRow(pair.source, 'SHOW REPLICA STATUS')));
+  await pair.onSource('STOP REPLICA', 'RESET REPLICA ALL');
+  await pair.onReplica('START REPLICA');
+}

@@ -55,7 +55,7 @@ export class Replica {
   #apply(event: ReadEvent): void {
     const { type, body } = event;
     if (type === EVENT.gtid) {
-      const { number } = readGtid(body);
+      const { number } = readGtid(type, body);
       check(number === this.#gtid + 1n, () => `GTID ${number} follows ${this.#gtid}`);
       check(!this.#isInTransaction, () => `GTID ${number} begins inside a transaction`);
       this.#gtid = number;

@@ -185,13 +185,14 @@ test('deciding which rows expire needs the DELETE privilege', async () => {
 });
 
 test('each privilege of MySQL 8.4 allows its statement', async () => {
-  const { name, connection } = await account('ALL ON own.*', 'CREATE USER ON *.*');
+  const { name, connection } = await account('ALL ON own.*', 'CREATE USER, SESSION_VARIABLES_ADMIN ON *.*');
   const other = await account();
   for (const [privilege, sql, errno] of [
     ['FLUSH_PRIVILEGES', 'FLUSH PRIVILEGES', 1227],
     ['OPTIMIZE_LOCAL_TABLE', 'OPTIMIZE LOCAL TABLE d.t', 1142],
     ['SET_ANY_DEFINER', `CREATE DEFINER = ${other.name} VIEW own.lent AS SELECT 1`, 1227],
     ['ALLOW_NONEXISTENT_DEFINER', 'CREATE DEFINER = absent VIEW own.orphan AS SELECT 1', 1227],
+    ['TRANSACTION_GTID_TAG', "SET gtid_next = 'AUTOMATIC:mine'", 6038],
   ] as const) {
     await assert.rejects(connection.query(sql), { errno });
     await root.query(`GRANT ${privilege} ON *.* TO ${name}`);

@@ -1,0 +1,95 @@
+/**
+ * Encodes and decodes the GTID event of MySQL 8.4 for a GTID with a tag. It uses MySQL's serialization format: a version, the size of the
+ * message, the id of the last field that a reader must know, and then each field after its id. Every integer has a variable length.
+ */
+
+import { assert, ByteReader } from '../../base/index.ts';
+import { gtidTagBytes, readGtidTag } from '../../engine/index.ts';
+import { HEADER_BYTES } from './event-types.ts';
+import type { GtidEvent } from './events.ts';
+import type { ReadGtid } from './statement-reader.ts';
+
+const VERSION = 1;
+const CHECKSUM_BYTES = 4;
+const UUID_BYTES = 16;
+const FIELD = {
+  flags: 0,
+  uuid: 1,
+  number: 2,
+  tag: 3,
+  lastCommitted: 4,
+  sequenceNumber: 5,
+  commitTime: 6,
+  transactionLength: 8,
+  serverVersion: 9,
+} as const;
+
+/** The number of low one bits in the first byte is the number of bytes that follow it. */
+function unsigned(given: number | bigint): readonly number[] {
+  const value = BigInt(given);
+  const size = Math.min(9, Math.ceil(value.toString(2).length / 7));
+  const encoded = (value << BigInt(Math.min(size, 8))) | BigInt(2 ** (size - 1) - 1);
+  return Array.from({ length: size }, (_, at) => Number(BigInt.asUintN(8, encoded >> BigInt(8 * at))));
+}
+
+/** The lowest bit is the sign. No field of this event is negative. */
+function signed(value: number | bigint): readonly number[] {
+  return unsigned(BigInt(value) << 1n);
+}
+
+function readUnsigned(reader: ByteReader): bigint {
+  const first = reader.u8();
+  let encoded = BigInt(first);
+  let size = 1;
+  for (; (first >> (size - 1)) & 1; size++) encoded |= BigInt(reader.u8()) << BigInt(8 * size);
+  return encoded >> BigInt(Math.min(size, 8));
+}
+
+export function taggedGtidBody(event: GtidEvent): Uint8Array {
+  const encode = (size: number): readonly number[] => {
+    const fields = [
+      [FIELD.flags, unsigned(Number(event.mayHoldStatements))],
+      [FIELD.uuid, [...event.source].flatMap(unsigned)],
+      [FIELD.number, signed(event.number)],
+      [FIELD.tag, gtidTagBytes(event.tag ?? '')],
+      [FIELD.lastCommitted, signed(event.lastCommitted)],
+      [FIELD.sequenceNumber, signed(event.sequenceNumber)],
+      [FIELD.commitTime, unsigned(event.committedMicros)],
+      [FIELD.transactionLength, unsigned(HEADER_BYTES + size + CHECKSUM_BYTES + event.followingBytes)],
+      [FIELD.serverVersion, unsigned(event.serverVersion)],
+    ] as const;
+    return [...[VERSION, size, 0].flatMap(unsigned), ...fields.flatMap(([id, bytes]) => [...unsigned(id), ...bytes])];
+  };
+  // Two of the integers depend on the size of the body. It only grows from one attempt to the next, by at most their lengths.
+  for (let size = 0; ; ) {
+    const body = encode(size);
+    if (body.length === size) return Uint8Array.from(body);
+    size = body.length;
+  }
+}
+
+/** Throws AssertionError for a damaged event. The optional fields after the server version are not needed. */
+export function readTaggedGtid(body: Uint8Array): ReadGtid {
+  const reader = new ByteReader(body);
+  const integer = (): number => Number(readUnsigned(reader));
+  const field = <T>(id: number, read: () => T): T => {
+    let found = integer();
+    // This skips the optional commit time of the original server.
+    for (; found < id; found = integer()) integer();
+    assert(found === id, 'a tagged GTID event has all of its required fields');
+    return read();
+  };
+  const [version, _size, _lastRequired] = [integer(), integer(), integer()];
+  assert(version === VERSION, 'a tagged GTID event has a known version');
+  return {
+    mayHoldStatements: (field(FIELD.flags, integer) & 1) === 1,
+    source: field(FIELD.uuid, () => Uint8Array.from({ length: UUID_BYTES }, integer)),
+    number: field(FIELD.number, () => readUnsigned(reader)) >> 1n,
+    tag: field(FIELD.tag, () => readGtidTag(reader)),
+    lastCommitted: field(FIELD.lastCommitted, integer) / 2,
+    sequenceNumber: field(FIELD.sequenceNumber, integer) / 2,
+    committedMicros: field(FIELD.commitTime, integer),
+    transactionBytes: field(FIELD.transactionLength, integer),
+    serverVersion: field(FIELD.serverVersion, integer),
+  };
+}
