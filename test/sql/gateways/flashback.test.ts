@@ -86,6 +86,7 @@ test('a grant on a view does not reveal what its name stood for earlier', async 
   await run(
     root,
     `${TABLE}; CREATE TABLE d.replaced SELECT v FROM d.t; CREATE TABLE d.own (v INT); CREATE USER u; GRANT INSERT ON d.own TO u;
+    GRANT CREATE, INSERT ON d.copy TO u;
     CREATE VIEW d.same AS SELECT v FROM d.t; CREATE VIEW d.narrowed AS SELECT v FROM d.t; CREATE VIEW d.above AS SELECT v FROM d.narrowed`,
   );
   const [time] = await run(root, 'DO SLEEP(0.1); SET @t = NOW(3); DO SLEEP(0.1); SELECT @t');
@@ -102,6 +103,7 @@ test('a grant on a view does not reveal what its name stood for earlier', async 
     for (const script of [
       read(name),
       `INSERT INTO d.own ${read(name)}`,
+      `CREATE TABLE d.copy ${read(name)}`,
       `PREPARE s FROM 'TABLE d.${name}'; EXECUTE s; ${snapshot}; EXECUTE s`,
       `${snapshot}; SET @v = (TABLE d.${name})`,
       `START TRANSACTION READ ONLY AS OF TIMESTAMP '${time}'; TABLE d.${name}`,
