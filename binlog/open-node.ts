@@ -13,7 +13,8 @@ const MAX_MEMORY_BYTES = 64 * MEGABYTE;
 
 /** MySQL's defaults, except for full row metadata, which most consumers need. The server id is set separately. */
 const SETTINGS: Omit<BinlogSettings, 'serverId'> = {
-  serverVersion: serverVersion(version),
+  // The events have MySQL 8.0's format whatever clients are told, and replicas do not support a newer source.
+  serverVersion: serverVersion(version, '8.0'),
   maxFileBytes: 1024 * MEGABYTE,
   rowMetadata: 'full',
 };

@@ -22,6 +22,7 @@ const SQL: Flags = {
   '--status-port <port>': 'server.status-port',
   '--helper <mode>': 'helper.mode',
   '--secure-file-priv <dir>': 'server.secure-file-priv',
+  '--mysql-version <version>': 'server.mysql-version',
   '--strict-compatibility': 'server.strict-compatibility',
   ...LOG,
 };

@@ -132,6 +132,17 @@ const server = z.strictObject({
     SQL,
     'The directory that INTO OUTFILE, LOAD DATA and LOAD_FILE() may use: NULL for none, "" for any.',
   ),
+  'mysql-version': key(
+    // TOML and environment variables give a number unless the version is quoted.
+    z
+      .preprocess(
+        (value) => (value === 8 || value === 8.4 ? value.toFixed(1) : value),
+        z.enum(['stored', '8.0', '8.4']),
+      )
+      .default('stored'),
+    SQL,
+    'The MySQL version to announce, 8.0 or 8.4. The database stores the choice, and a new one starts with 8.4.',
+  ),
   'strict-compatibility': key(
     z.boolean().default(false),
     SQL,

@@ -1,13 +1,13 @@
 /** Opens the Arrow Flight SQL endpoint according to the configuration. */
 
 import type { Address, Env, Opened } from '../base/index.ts';
-import { version } from '../base/index.ts';
-import { type SessionFactory, serverVersion, type TlsCredentials } from '../sql/index.ts';
+import type { SessionFactory, TlsCredentials } from '../sql/index.ts';
 import { isLoopback } from './certificates/exposure.ts';
 import type { Config } from './config.ts';
 
 export interface FlightFrontEnd {
   readonly sessions: SessionFactory;
+  readonly version: string;
   newConnectionId(): number;
   certificate(): Promise<TlsCredentials>;
 }
@@ -30,7 +30,6 @@ export async function openFlight(
       ...frontEnd,
       address: { host, port },
       certificate: pair && { cert: Buffer.from(pair.certificate), key: Buffer.from(pair.key) },
-      version: serverVersion(version),
     },
     opened,
   );

@@ -35,7 +35,6 @@ import {
   type ResourceShare,
   type SqlLayer,
   type SqlOptions,
-  serverVersion,
 } from '../sql/index.ts';
 import type { ChangeFeed, ClusterView, Storage } from '../tikv-lite/index.ts';
 import { watchClock } from './clock-watch.ts';
@@ -175,6 +174,7 @@ async function openLayer(
     columnar: columnarSettings(config, directory, log, { feed, copiesDirectory }),
     columnarNodes,
     version,
+    mysqlVersion: config.server['mysql-version'] === 'stored' ? undefined : config.server['mysql-version'],
     systemTimeZone,
     variables: {
       max_connections: maxConnections,
@@ -332,7 +332,7 @@ export async function openSqlFrontEnd(
     host: settings.host,
     port: settings['sql-port'],
     socketPath: socketPathOf(config),
-    version,
+    version: sql.context.version,
     maxConnections: await hardConnectionLimit(env.disk),
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
     tls: certificate,
@@ -384,7 +384,7 @@ export async function openSqlFrontEnd(
         return Dashboard.open({ env, sql, server, address: sqlAddress });
       },
       status: () => ({
-        version: serverVersion(version),
+        version: sql.context.version,
         connections: server.connectionCount,
         ...options.status(),
       }),
@@ -393,6 +393,7 @@ export async function openSqlFrontEnd(
   opened.add(status, (it) => it.close());
   const flight = await openFlight(env, config, opened, {
     sessions: sql.sessions,
+    version: sql.context.version,
     newConnectionId: () => server.newConnectionId(),
     certificate,
   });

@@ -15,6 +15,8 @@ export interface ShoalOptions {
   readonly database?: string;
   /** An IANA name or an offset such as '+02:00'. The default is 'UTC'. */
   readonly timeZone?: string;
+  /** The MySQL version to announce. The database stores the choice, and a new one starts with '8.4'. */
+  readonly mysqlVersion?: '8.0' | '8.4';
   /** The clock of NOW(), in milliseconds. The default is Date.now, even if a test has replaced it. */
   readonly now?: () => number;
   /** Seeds RAND(), UUID() and similar functions, so that they return the same values in every run. */

@@ -21,7 +21,7 @@ import {
 } from '../base/index.ts';
 import { type BinlogNode, endLog, hasLog, openBinlogNode, SessionDecoder, SourceDecoder } from '../binlog/index.ts';
 import type { TimestampOracle } from '../pd/index.ts';
-import { MySqlServer, openSql, type SessionFactory, type SqlLayer } from '../sql/index.ts';
+import { MySqlServer, type MysqlVersion, openSql, type SessionFactory, type SqlLayer } from '../sql/index.ts';
 import {
   type ChangeFeed,
   type ClusterView,
@@ -50,6 +50,7 @@ export interface InstanceOptions {
   readonly random: Random | undefined;
   readonly faults: Faults;
   readonly shortcuts?: boolean | undefined;
+  readonly mysqlVersion?: MysqlVersion | undefined;
 }
 
 export interface Instance {
@@ -194,6 +195,7 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
       openDecoder: () => new SessionDecoder(),
       openSourceDecoder: () => new SourceDecoder(),
       version,
+      mysqlVersion: options.mysqlVersion,
       systemTimeZone: timeZone,
       variables: { port: 0, datadir: `${isStored ? place : NO_DIRECTORY}/`, max_connections: MAX_CONNECTIONS },
       temporaryFiles: temporaryFiles(aside),
@@ -217,7 +219,7 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
   const server: MySqlServer = new MySqlServer(env.sql, sessions, {
     host: '127.0.0.1',
     port: 0,
-    version,
+    version: sql.context.version,
     maxConnections: MAX_CONNECTIONS,
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
   });

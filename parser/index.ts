@@ -31,7 +31,7 @@ export { namesPassword, textForLists, textForLogs } from './secret-text.ts';
 export { type ScriptItem, ScriptSplitter, type SplitOptions, splitScript } from './split-script.ts';
 export { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 export type * from './statement.ts';
-export { statementSource, withoutVersionedComments } from './statement-source.ts';
+export { statementSource, withDecidedComments, withoutVersionedComments } from './statement-source.ts';
 export { nestingTooDeep } from './syntax-error.ts';
 export { plainQuery, plainSelect, queryOf } from './synthetic-query.ts';
 export { withoutSecrets } from './url-secrets.ts';

@@ -10,7 +10,7 @@ import { EXTENSION_WORDS, NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.t
 import { endOfQuoted } from './literal-text.ts';
 import { PlainRows } from './plain-rows.ts';
 import { codeAt } from './source.ts';
-import { type ParserMode, VERSION_COMMENT_LIMIT } from './sql-mode.ts';
+import { DEFAULT_VERSION_ID, type ParserMode } from './sql-mode.ts';
 import { tokenMemory } from './token-memory.ts';
 import { TOKEN, type TokenList } from './tokens.ts';
 
@@ -306,7 +306,7 @@ class Lexer {
       this.#remove(start, start + 3);
       return true;
     }
-    if (Number(this.#source.slice(start + 3, at)) <= VERSION_COMMENT_LIMIT) {
+    if (Number(this.#source.slice(start + 3, at)) <= (this.#mode.versionId ?? DEFAULT_VERSION_ID)) {
       this.#insideVersionComment = true;
       this.#remove(start, at);
       return true;

@@ -9,7 +9,7 @@ import { ExpectedError, textFileBytes } from '../base/index.ts';
 import { SqlError } from '../engine/index.ts';
 import { parse } from './parse.ts';
 import { sourceBytes, sourceOf } from './source.ts';
-import { DEFAULT_PARSER_MODE, VERSION_COMMENT_LIMIT } from './sql-mode.ts';
+import { DEFAULT_PARSER_MODE, MAX_VERSION_ID } from './sql-mode.ts';
 
 export interface ScriptItem {
   /** A `command` is one that `SplitOptions.commandAt` recognized. */
@@ -183,7 +183,7 @@ export class ScriptSplitter {
   /** The content of a versioned comment counts as code, unless it is meant for a newer server or for MariaDB. */
   #openComment(line: string, at: number): number {
     const [start, mariadb, version] = matchAt(COMMENT_START, line, at)!;
-    if (start === '/*' || mariadb === 'M' || Number(version) > VERSION_COMMENT_LIMIT) this.#closer = '*/';
+    if (start === '/*' || mariadb === 'M' || Number(version) > MAX_VERSION_ID) this.#closer = '*/';
     this.#commentLine = this.#line;
     return this.#append(line, at, at + start.length);
   }

@@ -7,7 +7,13 @@ import type { SqlMode } from '../engine/index.ts';
 
 export type ParserMode = Pick<
   SqlMode,
-  'ansiQuotes' | 'pipesAsConcat' | 'noBackslashEscapes' | 'highNotPrecedence' | 'ignoreSpace' | 'realAsFloat'
+  | 'ansiQuotes'
+  | 'pipesAsConcat'
+  | 'noBackslashEscapes'
+  | 'highNotPrecedence'
+  | 'ignoreSpace'
+  | 'realAsFloat'
+  | 'versionId'
 >;
 
 export const DEFAULT_PARSER_MODE: ParserMode = {
@@ -19,5 +25,7 @@ export const DEFAULT_PARSER_MODE: ParserMode = {
   realAsFloat: false,
 };
 
-/** A versioned comment (slash, star, `!NNNNN`) is executed if NNNNN is at most this version of MySQL 8.0. */
-export const VERSION_COMMENT_LIMIT = 80_044;
+/** A versioned comment (slash, star, `!NNNNN`) runs if NNNNN is at most `versionId`, which has this default. */
+export const DEFAULT_VERSION_ID = 80_044;
+/** No server runs a comment with a higher version. */
+export const MAX_VERSION_ID = 80_499;

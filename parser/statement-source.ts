@@ -4,7 +4,7 @@ import type { Span } from './ast.ts';
 import { tokenize, tokenizeNextStatement } from './lexer.ts';
 import { unquoteString } from './literal-text.ts';
 import { decodeSource, isWellFormed, sourceBytes, sourceOf } from './source.ts';
-import type { ParserMode } from './sql-mode.ts';
+import { DEFAULT_VERSION_ID, MAX_VERSION_ID, type ParserMode } from './sql-mode.ts';
 import { sourceText, TOKEN, type TokenList } from './tokens.ts';
 
 /** Tokenizes the whole source, including the statements of a compound body. */
@@ -25,7 +25,32 @@ export function statementSource(bytes: Uint8Array, { start, end }: Span, mode: P
   // The end of a comment that began before the first token is read as two operators.
   const close = starts.find((at, i) => symbols[i] === '*' && symbols[i + 1] === '/' && starts[i + 1] === at + 1);
   if (close !== undefined) source = `${source.slice(0, close)} ${source.slice(close + 2)}`;
-  return decodeKeepingBytes(isInComment ? `${source} */` : source, mode);
+  return decodeKeepingBytes(decideComments(isInComment ? `${source} */` : source, mode), mode);
+}
+
+/**
+ * Whether a comment for MySQL 8.4 runs depends on the announced version. Removes its version if it runs in `mode`, and
+ * the whole comment if not, so that the text means the same on every server.
+ */
+function decideComments(source: string, mode: ParserMode): string {
+  if (!/\/\*!0?80/.test(source)) return source;
+  const { removed } = allTokens(source, mode);
+  let [text, copied] = ['', 0];
+  for (let i = 0; i < removed.length; i += 2) {
+    const part = source.slice(removed[i], removed[i + 1]);
+    const version = Number(/^\/\*!(0?\d{5})/.exec(part)?.[1] ?? 0);
+    if (version <= DEFAULT_VERSION_ID || version > MAX_VERSION_ID) continue;
+    text += source.slice(copied, removed[i]) + (part.endsWith('*/') ? ' ' : '/*! ');
+    copied = removed[i + 1]!;
+  }
+  return text + source.slice(copied);
+}
+
+/** Applies `decideComments` to a statement of another server. Returns the same buffer if nothing changes. */
+export function withDecidedComments(text: Buffer, mode: ParserMode, haveRun: boolean): Buffer {
+  const source = sourceOf(text);
+  const decided = decideComments(source, { ...mode, versionId: haveRun ? MAX_VERSION_ID : DEFAULT_VERSION_ID });
+  return decided === source ? text : Buffer.from(sourceBytes(decided));
 }
 
 /** Returns `text` with the content of its versioned comments as ordinary SQL. */

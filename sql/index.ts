@@ -119,7 +119,7 @@ export { MySqlServer } from './server/mysql-server.ts';
 export { boundBytes, boundText } from './server/protocol/bound-parameters.ts';
 export { QueryStatistics } from './server/query-statistics.ts';
 export { type CertificateRequest, makeCertificate, makeServerCertificate } from './server/server-certificate.ts';
-export { type MySqlServerOptions, serverVersion, type TlsCredentials } from './server/server-options.ts';
+export type { MySqlServerOptions, TlsCredentials } from './server/server-options.ts';
 export type {
   BoundParameter,
   ConnectionControl,
@@ -166,5 +166,6 @@ export type {
   TransactionEnd,
 } from './statement/source-stream.ts';
 export { hasZoneDependentRules } from './table/zone-dependence.ts';
+export { type MysqlVersion, serverVersion, versionIdOf } from './variables/announced-version.ts';
 export { localeNumber } from './variables/locales.ts';
 export { parseSqlMode, sqlModeFromNumber, sqlModeNumber } from './variables/sql-mode.ts';

@@ -65,6 +65,7 @@ function layOut({ server, store, binlog, helper }: Config, stores: number): read
   const labels = Object.entries(server.labels).map(([key, value]) => `${key}=${value}`);
   const gateway = [
     ...['--helper', helper.mode, '--secure-file-priv', server['secure-file-priv']],
+    ...['--mysql-version', server['mysql-version']],
     ...(server['strict-compatibility'] ? ['--strict-compatibility'] : []),
     ...(labels.length === 0 ? [] : ['--labels', labels.join(',')]),
   ];

@@ -148,6 +148,8 @@ export interface SqlMode {
   readonly ignoreSpace: boolean;
   readonly realAsFloat: boolean;
   readonly timeTruncateFractional: boolean;
+  /** The server's version as a number, such as 80407, which decides what versioned comments run. The default is 8.0's. */
+  readonly versionId?: number | undefined;
 }
 
 /** A hierarchical memory tracker. `consume` throws SqlError if its quota or that of an ancestor is exceeded. */

@@ -28,7 +28,6 @@ import { ReplicaList } from '../replication/replica-list.ts';
 import { serverUuid } from '../replication/server-uuid.ts';
 import { GroupStore } from '../resource-groups/group-store.ts';
 import { ResourceControl } from '../resource-groups/resource-control.ts';
-import { serverVersion } from '../server/server-options.ts';
 import type { ColumnarStatus } from '../session/columnar-status.ts';
 import { MAX_TRANSACTION_BYTES } from '../session/limits.ts';
 import type { PlanOffload } from '../session/plan-offload.ts';
@@ -39,6 +38,7 @@ import type { Backups } from '../statement/backups.ts';
 import type { BinaryLog } from '../statement/binary-log.ts';
 import type { EventDecoder } from '../statement/event-decoder.ts';
 import { MemoryAccount } from '../statement/memory-account.ts';
+import { announcedVersion, type MysqlVersion, serverVersion } from '../variables/announced-version.ts';
 import { alsoSetGlobally } from '../variables/global-value.ts';
 import { PersistedVariables, variableOfText } from '../variables/persisted-variables.ts';
 import { findVariable } from '../variables/variable-definition.ts';
@@ -53,8 +53,10 @@ export interface SessionLayerOptions {
   readonly storageClock?: Env['clock'] | undefined;
   /** Other gateways share the storage, so schema changes must be coordinated with them. The default is false. */
   readonly isShared?: boolean | undefined;
-  /** The part of the version string after `8.0.44-Shoal-`. */
+  /** Shoal's own version, with which the version string ends. */
   readonly version: string;
+  /** Changes the MySQL version that the database announces. */
+  readonly mysqlVersion?: MysqlVersion | undefined;
   /** The IANA name of the SYSTEM time zone. */
   readonly systemTimeZone: string;
   /** Server-specific variable values, such as port, server_uuid, hostname, datadir, server_id and max_connections. */
@@ -110,13 +112,15 @@ export async function openServerContext(
   offload?: PlanOffload,
 ): Promise<ServerContext> {
   const { env, storage, binlog } = options;
-  const version = serverVersion(options.version);
+  const uuid = await serverUuid(storage, env.random);
+  const version = serverVersion(options.version, await announcedVersion(storage, options.mysqlVersion));
   const directory = options.variables['datadir'] === undefined ? undefined : String(options.variables['datadir']);
   const fixed = new Map<string, Datum>([
     ['version', version],
+    ['innodb_version', version.replace(/-.*/, '')],
     ['version_comment', 'Shoal'],
     ['system_time_zone', options.systemTimeZone],
-    ['server_uuid', await serverUuid(storage, env.random)],
+    ['server_uuid', uuid],
     ...fixedLogVariables(binlog, options.variables['datadir'] ?? null),
     ...defaultLogFiles(directory),
     ...Object.entries(options.variables),

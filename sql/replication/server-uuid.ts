@@ -3,6 +3,7 @@
 import { keyOf, type Random } from '../../base/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 import { inTransaction } from '../catalog/change-keys.ts';
+import { storeInitialVersion } from '../variables/announced-version.ts';
 
 const KEY = keyOf('mshoal:server-uuid');
 
@@ -15,8 +16,13 @@ export async function serverUuid(storage: Storage, random: Random): Promise<stri
   // Another server that is starting at the same time may have stored one first.
   await inTransaction(storage, async (transaction) => {
     const found = await transaction.get(KEY);
-    if (found === undefined) transaction.put(KEY, Buffer.from(uuid, 'latin1'));
-    else uuid = Buffer.from(found).toString('latin1');
+    if (found !== undefined) {
+      uuid = Buffer.from(found).toString('latin1');
+      return;
+    }
+    transaction.put(KEY, Buffer.from(uuid, 'latin1'));
+    // Only a new database has no UUID.
+    storeInitialVersion(transaction);
   });
   return uuid;
 }

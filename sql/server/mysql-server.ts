@@ -19,7 +19,7 @@ import { sqlErrors } from '../../engine/index.ts';
 import { Authenticator } from './auth/authenticator.ts';
 import { Connection, type ConnectionHost } from './connection.ts';
 import { QueryStatistics } from './query-statistics.ts';
-import { type MySqlServerOptions, serverVersion, type TlsCredentials } from './server-options.ts';
+import type { MySqlServerOptions, TlsCredentials } from './server-options.ts';
 import type { SessionFactory } from './session-port.ts';
 import { TLS_VERSIONS, type TlsVersion } from './tls-versions.ts';
 import { type TlsContext, Transport } from './transport.ts';
@@ -90,7 +90,7 @@ export class MySqlServer {
       timers: env.timers,
       sessions,
       authenticator: new Authenticator(typeof tls === 'function' ? undefined : tls?.key, options.passwordKey),
-      version: serverVersion(options.version),
+      version: options.version,
       secureContext,
       connectTimeoutMs: options.connectTimeoutMs,
       capabilities: CAPABILITIES,

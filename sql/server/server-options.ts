@@ -14,7 +14,7 @@ export interface MySqlServerOptions {
   readonly port: number;
   /** The path of a Unix socket on which the server also listens. As in MySQL, every local user may connect to it. */
   readonly socketPath?: string | undefined;
-  /** Follows `8.0.44-Shoal-` in the version string. */
+  /** The version string of the greeting. */
   readonly version: string;
   /** The process's own connection limit. `SessionFactory.maxConnections` may be lower. */
   readonly maxConnections: number;
@@ -30,9 +30,4 @@ export interface MySqlServerOptions {
    * Called when a command throws something other than a SqlError, which indicates a bug. The client gets error 1105.
    */
   readonly onInternalError?: ((error: unknown, connectionId: number) => void) | undefined;
-}
-
-/** Returns the version string for the greeting and VERSION(). Clients use it to decide which features to use. */
-export function serverVersion(version: string): string {
-  return `8.0.44-Shoal-${version}`;
 }

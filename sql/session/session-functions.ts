@@ -95,7 +95,7 @@ export class SessionFunctionsView implements SessionFunctions {
   }
 
   version(): string {
-    return isMariaDbBinlog(this.#identity) ? this.#server.version.replace(/^8\.0/, '5.7') : this.#server.version;
+    return isMariaDbBinlog(this.#identity) ? this.#server.version.replace(/^8\.\d/, '5.7') : this.#server.version;
   }
 
   userVariable(name: string): TypedValue {

@@ -28,6 +28,7 @@ import type { SessionStateChange } from '../server/session-port.ts';
 import type { ChangeNotes } from '../statement/binlog-metadata.ts';
 import { Diagnostics } from '../statement/diagnostics.ts';
 import { literalCollation } from '../statement/literal-collation.ts';
+import { versionIdOf } from '../variables/announced-version.ts';
 import { parseSqlMode } from '../variables/sql-mode.ts';
 import { timeZoneOf } from '../variables/time-zone.ts';
 import { typedVariable, UNSET_USER_VARIABLE } from '../variables/typed-variable.ts';
@@ -138,7 +139,7 @@ export class SessionState {
     const text = this.variables.getByName('sql_mode') as string;
     if (text !== this.#sqlModeText || text === '') {
       this.#sqlModeText = text;
-      this.sqlMode = parseSqlMode(text);
+      this.sqlMode = parseSqlMode(text, versionIdOf(String(this.variables.getByName('version'))));
     }
     this.timeZone = timeZoneOf(this.variables.getByName('time_zone') as string, this.#systemZone);
     this.collationConnection = literalCollation(this.variables.getByName('collation_connection') as string);

@@ -108,7 +108,7 @@ export function sqlModeWarnings(text: string): readonly SqlError[] {
 }
 
 /** Returns the flags of a canonical list. */
-export function parseSqlMode(text: string): SqlMode {
+export function parseSqlMode(text: string, versionId?: number): SqlMode {
   const modes = new Set(text.split(','));
   return {
     strict: modes.has('STRICT_TRANS_TABLES') || modes.has('STRICT_ALL_TABLES'),
@@ -128,5 +128,6 @@ export function parseSqlMode(text: string): SqlMode {
     ignoreSpace: modes.has('IGNORE_SPACE'),
     realAsFloat: modes.has('REAL_AS_FLOAT'),
     timeTruncateFractional: modes.has('TIME_TRUNCATE_FRACTIONAL'),
+    versionId,
   };
 }

@@ -76,7 +76,7 @@ test('the status port answers metrics, status and health', async () => {
   assert.match(metrics, /^shoal_certificate_expires_seconds\{use="clients"\} [1-9]/m);
   const status = (await (await fetch(`${base}/status`)).json()) as Record<string, unknown>;
   assert.equal(status['connections'], 0);
-  assert.match(String(status['version']), /^8\.0\.\d+-Shoal-/);
+  assert.match(String(status['version']), /^8\.4\.\d+-Shoal-/);
   for (const path of ['health', 'live'])
     assert.deepEqual(await (await fetch(`${base}/${path}`)).json(), { status: 'ok' });
 });

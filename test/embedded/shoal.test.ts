@@ -132,6 +132,21 @@ test('a snapshot file of an earlier version opens', async () => {
   deepEqual((await db.query('SHOW TABLES')).rows.length, 1);
 });
 
+test('a new database announces MySQL 8.4, and an older one 8.0 until that is changed', async () => {
+  const announced = async (db: Shoal) =>
+    (await db.query('SELECT LEFT(VERSION(), 3) AS version, 0 /*!80400 + 1 */ /*!90000 + 2 */ AS ran')).rows;
+  await using fresh = await Shoal.create();
+  deepEqual(await announced(fresh), [{ version: '8.4', ran: 1 }]);
+  const from = await Snapshot.load(
+    join(import.meta.dirname, '..', '..', '..', 'test', 'embedded', 'format-1.snapshot'),
+  );
+  await using old = await Shoal.create({ from });
+  deepEqual(await announced(old), [{ version: '8.0', ran: 0 }]);
+  await using changed = await Shoal.create({ from, mysqlVersion: '8.4' });
+  await using reopened = await Shoal.create({ from: await changed.snapshot() });
+  deepEqual(await announced(reopened), [{ version: '8.4', ran: 1 }]);
+});
+
 test('twenty transactions over a pool of five', async () => {
   const db = await Shoal.create();
   await db.run(ITEMS);

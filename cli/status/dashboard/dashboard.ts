@@ -12,9 +12,9 @@ import { html } from 'hono/html';
 import { HTTPException } from 'hono/http-exception';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { z } from 'zod';
-import { type Address, type Env, version } from '../../../base/index.ts';
+import type { Address, Env } from '../../../base/index.ts';
 import { SqlError } from '../../../engine/index.ts';
-import { type MySqlServer, type SqlLayer, serverVersion } from '../../../sql/index.ts';
+import type { MySqlServer, SqlLayer } from '../../../sql/index.ts';
 import { HISTORY_MS } from '../history/metric-history.ts';
 import { kill, planOf, schemaObjects } from './account-queries.ts';
 import { type Actions, type Jobs, LOGIN_REQUIRED, SESSION_HEADER, TOKEN_HEADER, type Views } from './api.ts';
@@ -167,7 +167,7 @@ export class Dashboard {
       status: async () => ({
         ...(await monitor.status(problem())),
         ...address,
-        version: serverVersion(version),
+        version: sql.context.version,
         nowMs: env.clock.nowMs(),
         token: this.#visitors.token,
       }),

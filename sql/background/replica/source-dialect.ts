@@ -10,6 +10,7 @@ import {
   type Statement,
   type StringLiteral,
   statementSource,
+  withDecidedComments,
   withLowerCaseTableNames,
 } from '../../../parser/index.ts';
 import { nodesOf } from '../../binder/ast-walk.ts';
@@ -30,9 +31,12 @@ export interface Dialect extends Pick<SourceDefaults, 'foldsNames'> {
 /** Early versions logged the internal prefix of a routine's name in GRANT. */
 const ROUTINE_PREFIX = /^(GRANT .* ON (PROCEDURE|FUNCTION) .*`\.`)\0\2\0/s;
 
-/** `text` is in UTF-8. The result has the same buffer if nothing is rewritten. Throws the errors of `parse`. */
-export function inOwnDialect(text: Buffer, dialect: Dialect): LoggedStatement {
+/** `given` is in UTF-8. The result has the same buffer if nothing is rewritten. Throws the errors of `parse`. */
+export function inOwnDialect(given: Buffer, dialect: Dialect): LoggedStatement {
   const { source, database, schema, parsing, foldsNames } = dialect;
+  const mode = parsing.sqlMode ?? DEFAULT_PARSER_MODE;
+  // MySQL logs a versioned comment that it has skipped as an ordinary comment.
+  const text = withDecidedComments(given, mode, source.server.product === 'mysql');
   const parsed = (own: Buffer): LoggedStatement => ({
     text: own,
     statement: parse(own, textOptions(parsing)),
@@ -44,7 +48,6 @@ export function inOwnDialect(text: Buffer, dialect: Dialect): LoggedStatement {
     if (written.includes('\ufffd')) warnOfLostBytes(logged.statement, dialect);
     return logged;
   }
-  const mode = parsing.sqlMode ?? DEFAULT_PARSER_MODE;
   const logged = parsed(foldsNames === true ? withLowerCaseTableNames(text, mode) : text);
   const { statement } = logged;
   if (statement.kind !== 'create-table' && statement.kind !== 'alter-table') return logged;

@@ -269,7 +269,7 @@ export async function startEchoServer(options: Partial<MySqlServerOptions> = {})
   const server = new MySqlServer(realEnv, factory, {
     host: '127.0.0.1',
     port: 0,
-    version: '0.1.0',
+    version: '8.4.7-Shoal-0.1.0',
     maxConnections: 50,
     connectTimeoutMs: 10_000,
     onInternalError: (error) => internalErrors.push(error),

@@ -54,7 +54,7 @@ test("MariaDB's mysqlbinlog meets a version that it reads", async () => {
   const connectAttributes = { program_name: 'mysqlbinlog', _client_name: 'libmariadb' };
   const [versions, others] = [await server.connect({ connectAttributes }), admin];
   assert.match(JSON.stringify(await rowsOf(versions, 'SELECT VERSION()')), /"5\.7\./);
-  assert.match(JSON.stringify(await rowsOf(others, 'SELECT VERSION()')), /"8\.0\./);
+  assert.match(JSON.stringify(await rowsOf(others, 'SELECT VERSION()')), /"8\.4\./);
   await versions.end();
 });
 

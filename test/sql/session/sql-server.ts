@@ -35,7 +35,7 @@ export async function startSqlServer(
   const server = new MySqlServer(realEnv, sql.sessions, {
     host: '127.0.0.1',
     port: 0,
-    version: '0.1.0',
+    version: sql.context.version,
     maxConnections: 100,
     connectTimeoutMs: 10_000,
     onInternalError: (error) => internalErrors.push(error),
