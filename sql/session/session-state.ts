@@ -102,7 +102,7 @@ export class SessionState {
   logsTexts = false;
   /** `last_plan_from_binding`: the last statement with a plan took its hints from a binding. */
   isLastPlanFromBinding = false;
-  readonly #systemZone: TimeZone;
+  readonly systemZone: TimeZone;
   readonly #plans: PlanSharing;
   #database: string | null;
   #sqlModeText = '';
@@ -115,7 +115,7 @@ export class SessionState {
   constructor(variables: SessionVariables, database: string | null, systemZone: TimeZone, plans: PlanSharing) {
     this.variables = variables;
     this.#database = database;
-    this.#systemZone = systemZone;
+    this.systemZone = systemZone;
     this.#plans = plans;
     this.#longVariables = new LongVariables(plans.memory);
     this.timeZone = systemZone;
@@ -141,7 +141,7 @@ export class SessionState {
       this.#sqlModeText = text;
       this.sqlMode = parseSqlMode(text, versionIdOf(String(this.variables.getByName('version'))));
     }
-    this.timeZone = timeZoneOf(this.variables.getByName('time_zone') as string, this.#systemZone);
+    this.timeZone = timeZoneOf(this.variables.getByName('time_zone') as string, this.systemZone);
     this.collationConnection = literalCollation(this.variables.getByName('collation_connection') as string);
     this.charsets = clientCharsets(
       this.variables.getByName('character_set_client') as string,

@@ -332,7 +332,7 @@ export class StatementRun extends Frame implements StatementContext, EvaluationC
   }
 
   findTimeZone(name: string): TimeZone | undefined {
-    return findTimeZone(name);
+    return name.toUpperCase() === 'SYSTEM' ? this.#session.state.systemZone : findTimeZone(name);
   }
 
   get spill(): SpillSpace | undefined {

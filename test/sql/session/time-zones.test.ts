@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findTimeZone } from '../../../engine/index.ts';
 import { timeZoneOf } from '../../../sql/variables/time-zone.ts';
+import { rowsOf, startSqlServer } from './sql-server.ts';
 
 function zone(name: string): NonNullable<ReturnType<typeof findTimeZone>> {
   const found = findTimeZone(name);
@@ -57,4 +58,14 @@ test('every hour of a decade goes to local time and back', () => {
 test('SYSTEM is the zone of the server; an unknown name is error 1298', () => {
   assert.equal(timeZoneOf('SYSTEM', zone('+02:00')).name, '+02:00');
   assert.throws(() => timeZoneOf('Mars/Olympus', zone('+02:00')), { errno: 1298 });
+});
+
+test("SYSTEM in CONVERT_TZ is the server's zone, whatever the session's is", async (t) => {
+  const server = await startSqlServer(undefined, { systemTimeZone: 'Asia/Tokyo' });
+  t.after(() => server.close());
+  const client = await server.connect();
+  await client.query("SET time_zone = '-05:00'");
+  assert.deepEqual(await rowsOf(client, "SELECT HOUR(CONVERT_TZ('2020-01-15 12:00', '+00:00', 'SYSTEM')) h"), [
+    { h: 21 },
+  ]);
 });
