@@ -287,3 +287,5 @@ export function heartbeat(out: EventBuffer, serverId: number, file: string): voi
 
 /** Ends the text of a statement that ran with this setting, for which QUERY events have no status variable. */
 export const STOPWORDS_OFF = ' /* innodb_ft_enable_stopword=OFF */';
+/** Follows the text of a replicated ALTER TABLE whose rows were copied as in MySQL. */
+export const COPIED_AS_MYSQL = ' /* rows copied as in MySQL */';

@@ -17,7 +17,7 @@ import type {
 import { inflateFrom, payloadEvents } from '../format/compressed-events.ts';
 import { DamagedLog, type ReadEvent, readEvent } from '../format/event-reader.ts';
 import { EVENT, EVENT_FLAG, HEADER_BYTES, POSITION_WRAP } from '../format/event-types.ts';
-import { branchName } from '../format/events.ts';
+import { branchName, COPIED_AS_MYSQL } from '../format/events.ts';
 import { fromMariaDbQuery, MARIADB_EVENT, readMariaDbGtid, UNCOMPRESSED_ROWS } from '../format/mariadb-reader.ts';
 import { rowImagesAt, tableNumberOf } from '../format/rows-reader.ts';
 import { queryTextAt, readGtidHead, readQuery, readXaPrepare } from '../format/statement-reader.ts';
@@ -247,6 +247,7 @@ export class SourceDecoder implements StreamDecoder {
       {
         kind: 'statement',
         server: this.server,
+        mayBeMysqlCopy: this.server.product === 'mysql' ? query.timeZone !== undefined : text.includes(COPIED_AS_MYSQL),
         text,
         database,
         usesDatabase: (flags & EVENT_FLAG.suppressUse) === 0,

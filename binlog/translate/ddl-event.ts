@@ -25,7 +25,7 @@ import {
   ZONE_FORMAT,
 } from '../../sql/index.ts';
 import { EVENT_FLAG } from '../format/event-types.ts';
-import { type QueryEvent, STOPWORDS_OFF } from '../format/events.ts';
+import { COPIED_AS_MYSQL, type QueryEvent, STOPWORDS_OFF } from '../format/events.ts';
 import { hasOnlyExtensions, withoutConditions } from './ddl-extensions.ts';
 import { accountOf, definerOf, dropText, filledTableText, type Place, tableText, viewText } from './ddl-text.ts';
 import { type FollowedSchema, hasTransactions, type TableNames } from './followed-schema.ts';
@@ -34,7 +34,7 @@ import { clientCollation, collationId, statusVariablesOf } from './status-variab
 const NO_FOREIGN_KEY_CHECKS = 1 << 26;
 
 /** The parts of a DDL job that describe its statement, regardless of the outcome. */
-export type StatementRecord = Pick<DdlJob, 'query' | 'session' | 'connectionId' | 'database' | 'table'>;
+export type StatementRecord = Pick<DdlJob, 'query' | 'session' | 'connectionId' | 'database' | 'table' | 'logged'>;
 
 /** Returns the record of a statement that has no DDL job. */
 export function recordOf({ text, database = '', variables = {}, connectionId = 0 }: TextNote): StatementRecord {
@@ -117,9 +117,26 @@ export function ddlEvent(
       : {}),
   };
   const formed = isExact ? exactly(event, statement, { job, database, schema }, telling) : event;
-  const indexesStopwords =
-    telling.eventFormat >= ZONE_FORMAT && session['innodb_ft_enable_stopword'] === 0 && addsFullText(statement, formed);
-  return { event: indexesStopwords ? { ...formed, text: formed.text + STOPWORDS_OFF } : formed, renaming: renamed };
+  return {
+    event: telling.eventFormat >= ZONE_FORMAT ? withReplayHints(formed, statement, job) : formed,
+    renaming: renamed,
+  };
+}
+
+/** Adds what a replica or a restore needs for the same result, beyond what MySQL would log. */
+function withReplayHints(
+  event: QueryEvent,
+  statement: Statement | undefined,
+  { session, logged }: StatementRecord,
+): QueryEvent {
+  const isCopied = logged?.copiesAsMysql === true;
+  const indexesStopwords = session['innodb_ft_enable_stopword'] === 0 && addsFullText(statement, event);
+  return {
+    ...(logged?.prefersUtc === true && { timeZone: '+00:00' }),
+    ...event,
+    ...(isCopied && { timeZone: String(session['time_zone']) }),
+    text: event.text + (isCopied ? COPIED_AS_MYSQL : '') + (indexesStopwords ? STOPWORDS_OFF : ''),
+  };
 }
 
 function addsFullText(statement: Statement | undefined, { text }: QueryEvent): boolean {

@@ -31,6 +31,10 @@ export interface LoggedForm {
   readonly hasRows?: boolean | undefined;
   /** The result depends on the session's time zone and on the statement's exact time. */
   readonly usesClock?: boolean | undefined;
+  /** MySQL copies TIMESTAMP values for the statements. In UTC, which has no repeated hour, it keeps them all. */
+  readonly prefersUtc?: boolean | undefined;
+  /** The rows were copied as a MySQL source copied them, and whatever applies this binlog must do the same. */
+  readonly copiesAsMysql?: boolean | undefined;
   /** The sql_mode for the statements, where it is not the session's. */
   readonly sqlMode?: string | undefined;
   /** The account, as `user@host`, that a replica uses for CURRENT_USER. */

@@ -37,6 +37,7 @@ import { addEntries, backfillIndexes, copyInOrder, copyTable } from './backfill.
 import { actionsAfterGeneratedKey } from './compatibility/generated-key.ts';
 import { withInstantChange, withoutInstantChanges } from './compatibility/instant-columns.ts';
 import { type AlteredTable, logAlteredTable, logPartitionChange } from './compatibility/logged-table.ts';
+import { followsMysqlCopy } from './compatibility/mysql-copies.ts';
 import { inspectRows } from './compatibility/row-differences.ts';
 import { checkPartitionsMatchSource } from './compatibility/source-values.ts';
 import { checkAlgorithm, checkedForReplicas } from './compatibility/table-checks.ts';
@@ -103,12 +104,13 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   if (target !== undefined) checkNewName(context, before, target);
   const place = { database, name };
   const skipped = new Set(node.actions.flatMap((action, i) => (draft.skipped.has(action) ? [i] : [])));
+  const applying = { ...context, copiesAsMysql: followsMysqlCopy(context, node, before, after) };
   const log: LogChange = (rows) =>
-    logAlteredTable(context, { place, target: target ?? place, before, after, skipped, rows });
+    logAlteredTable(applying, { place, target: target ?? place, before, after, skipped, rows });
   log();
   if (resumed?.logged !== undefined) context.job?.logAs(resumed.logged);
   const order = resumed === undefined ? requestedOrder(context, node, before, after) : undefined;
-  const rows = await apply(context, database, before, after, log, order).catch(explainLostJob);
+  const rows = await apply(applying, database, before, after, log, order).catch(explainLostJob);
   warnOfDuplicateIndexes(context, database, after, before.indexes);
   if (context.catalog.ids.isOrdered(before) !== context.catalog.ids.isOrdered(after)) forgetAllocators(context, before);
   if (node.actions.some((action) => action.kind === 'options' && startsAutoIncrement(action))) {
@@ -194,13 +196,14 @@ async function apply(
 ): Promise<number> {
   const replace = (schema: SchemaEdit, from: TableInfo, to: TableInfo): void =>
     replaceTable(context, schema, database, from, to);
-  const online = order === undefined ? await onlineChange(context, { before, after, replace }) : undefined;
+  const mustCopy = order !== undefined || context.copiesAsMysql === true;
+  const online = mustCopy ? undefined : await onlineChange(context, { before, after, replace });
   if (online !== undefined) {
     const { job, change, work } = online;
     const rows = await new OnlineJob({ ...context, job }, database, before, change).run(work);
     return change.kind === 'copy' && isCopyInMysql(before, after) ? rows : 0;
   }
-  if (order === undefined && (await mayDropOnline(context, before, after)))
+  if (!mustCopy && (await mayDropOnline(context, before, after)))
     return dropIndexes(context, { before, after, replace });
   const { withoutWriters = (change) => change() } = context;
   return withoutWriters(async () => {
@@ -209,8 +212,7 @@ async function apply(
     const current = currentTable(context, database, before.name);
     if (!isSameTable(current, before)) throw new TableIsChanging(NO_JOB);
     if ((context.job?.logged?.statements.length ?? 0) > 0) log(await inspectRows(context, before));
-    if (order !== undefined || needsCopy(before, after))
-      return copyAltered(context, database, before, after, log, order);
+    if (mustCopy || needsCopy(before, after)) return copyAltered(context, database, before, after, log, order);
     return alterInPlace(context, database, before, after);
   });
 }

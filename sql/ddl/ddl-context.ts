@@ -39,6 +39,8 @@ export interface DdlContext {
   readonly knowsShardedIds?: boolean;
   /** Whether a table can be given a TTL. It requires support on every gateway. */
   readonly knowsTtl?: boolean;
+  /** A replicated ALTER TABLE copies the rows as its source did (`compatibility/mysql-copies.ts`). */
+  readonly copiesAsMysql?: boolean;
   /** Records the statement's DDL job. Absent for temporary tables. */
   readonly job?: JobRecorder | undefined;
   /** Writes the rows of the table that CREATE TABLE defines, before the table is published. IMPORT INTO sets it. */

@@ -5,6 +5,7 @@ import {
   type ColumnInfo,
   columnAssigner,
   converter,
+  DateTime,
   type Datum,
   Decimal,
   defaultCollation,
@@ -22,15 +23,16 @@ import { rowBinder } from '../binder/table-expression.ts';
 import { finishRow, type RowValue, tableRules } from '../table/table-rules.ts';
 import { RowNumbering } from './auto-increment.ts';
 import type { RowMapping } from './backfill.ts';
+import { mysqlCopiesRows } from './compatibility/mysql-copies.ts';
 import {
   convertingAsSource,
   isFromMysql,
   refusalOfDefaults,
   refusalOfNumbering,
 } from './compatibility/source-values.ts';
-import { addedColumns, keptColumns } from './compatibility/table-checks.ts';
+import { keptColumns } from './compatibility/table-checks.ts';
 import type { DdlContext } from './ddl-context.ts';
-import { isCopyInMysql, isVolatileDefault, sameStoredFormat } from './stored-form.ts';
+import { isCopyInMysql, sameStoredFormat } from './stored-form.ts';
 
 export function strictInsert(evaluation: EvaluationContext): EvaluationContext {
   return deriveEvaluation(evaluation, { statementKind: 'insert' });
@@ -43,8 +45,12 @@ export function rowMapping(
   evaluation: EvaluationContext,
 ): { readonly map: RowMapping; readonly numbering: RowNumbering } {
   const rules = tableRules(after, rowBinder(context.environment));
-  const kept = keptGeneratedColumns(before, after, evaluation);
-  const recomputed = { ...rules, generated: rules.generated.filter(({ offset }) => !kept.has(offset)) };
+  // MySQL leaves values alone when it alters a table in place. They may come from another time zone or sql_mode.
+  const isInPlace = context.copiesAsMysql !== true && !mysqlCopiesRows(context, before, after);
+  const unchanged = keptColumns(before, after).filter(([old, column]) => isInPlace && (column.type.nullable || !old.type.nullable));
+  const kept = new Set(unchanged.map(([, { offset }]) => offset));
+  const generated = rules.generated.filter(({ offset }) => !kept.has(offset));
+  const recomputed = { ...rules, generated, checks: isInPlace ? [] : rules.checks };
   const numbering = new RowNumbering(context, before, after);
   const sources = after.columns.map((column) => {
     const old = before.columns.find((candidate) => candidate.id === column.id);
@@ -59,12 +65,13 @@ export function rowMapping(
     };
   });
   const isCopy = isCopyInMysql(before, after);
-  const map: RowMapping = (row, number) => {
+  const map: RowMapping = (stored, number) => {
+    const row = context.copiesAsMysql === true ? stored.map(firstOccurrence) : stored;
     const values: Datum[] = [];
     after.columns.forEach((column, i) => {
       const source = sources[i];
-      if (column.generated !== undefined)
-        values[i] = source !== undefined && kept.has(i) ? (row[source.offset] ?? null) : null;
+      if (source !== undefined && kept.has(i)) values[i] = row[source.offset] ?? null;
+      else if (column.generated !== undefined) values[i] = null;
       else if (column === numbering.column) values[i] = numbering.valueOf(source && (row[source.offset] ?? null));
       else if (source === undefined)
         values[i] = newValue(column, rules.defaults[i] as RowValue, values, evaluation, number);
@@ -91,31 +98,8 @@ export function rowMapping(
   return { map: checked, numbering };
 }
 
-/**
- * Returns the offsets of the STORED columns whose values stay, as they do when MySQL alters a table in place. Computing
- * them again would change those that were computed in another time zone.
- */
-function keptGeneratedColumns(
-  before: TableInfo,
-  after: TableInfo,
-  { sqlMode }: EvaluationContext,
-): ReadonlySet<number> {
-  const columns = keptColumns(before, after);
-  const hasKey = ({ indexes }: TableInfo): boolean => indexes.some(({ primary }) => primary);
-  const isCopy =
-    isCopyInMysql(before, after) ||
-    after.checks.length > before.checks.length ||
-    (hasKey(before) && !hasKey(after)) ||
-    addedColumns(before, after).some(isVolatileDefault) ||
-    columns.some(
-      ([old, column]) =>
-        old.generated?.text !== column.generated?.text ||
-        (old.type.nullable && !column.type.nullable && !sqlMode.strict),
-    );
-  const stored = columns.filter(
-    ([old, column]) => old.generated?.stored === true && old.type.nullable === column.type.nullable,
-  );
-  return new Set(isCopy ? [] : stored.map(([, { offset }]) => offset));
+function firstOccurrence(value: Datum): Datum {
+  return value instanceof DateTime ? value.withRepeatSeconds(0) : value;
 }
 
 /**

@@ -43,6 +43,8 @@ export interface SourceDefaults {
 export interface SourceStatement {
   readonly kind: 'statement';
   readonly server: SourceServer;
+  /** MySQL ran the statement and used its time zone, as it does when it copies TIMESTAMP values. */
+  readonly mayBeMysqlCopy?: boolean | undefined;
   /** In the character set that `settings` names. */
   readonly text: Buffer;
   readonly database: string;

@@ -291,6 +291,7 @@ export class Applier {
         serverId: transaction.serverId,
         after: position.stored,
         isRestore,
+        mayBeMysqlCopy: source.mayBeMysqlCopy,
         isFromShoal: source.server.product === 'shoal',
       };
       await statement.run(step, whole && gtidText(transaction));

@@ -19,6 +19,7 @@ import { keepGeneratedKeyFirst } from './generated-key.ts';
 import { columnsOf, constraintsOf, optionsOf, partitionsOf } from './ignored-clauses.ts';
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
 import { changedExtensions, extensionStatements, extensionsOf, replicasText } from './logged-extensions.ts';
+import { hasTimestamps, mysqlCopiesRows } from './mysql-copies.ts';
 import { checksOldDates, dependsOnClock, fillsRowsDifferently, hasUnsafeDefault } from './row-differences.ts';
 
 /** Actions that mean nothing to MySQL, or that it refuses where Shoal ignores them. */
@@ -240,8 +241,8 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
     return;
   }
   editor.omit('lock');
-  if (node.kind !== 'alter-table' || node.algorithm !== 'instant' || !mayBeInstant(node, before, after))
-    editor.omit('algorithm');
+  const isInstant = node.kind === 'alter-table' && node.algorithm === 'instant' && mayBeInstant(node, before, after);
+  if (!isInstant && context.copiesAsMysql !== true) editor.omit('algorithm');
   const following: string[] = [];
   if (node.kind === 'alter-table') {
     const logged = { ...node, actions: actions.filter((action, i) => !isUnlogged(action, i)) };
@@ -262,8 +263,11 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   const mayHaveZeros = rows !== 'none' && rows !== 'without-zero-dates';
   const mayRefuseZeros = context.statement.evaluation.sqlMode.strict && checksOldDates(before, after, mayHaveZeros);
   const sqlMode = mayRefuseZeros ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined;
-  const isAsWritten = !editor.isEdited && !hasRows && !usesClock && sqlMode === undefined;
-  job.logAs(isAsWritten ? undefined : { statements, hasRows, usesClock, sqlMode });
+  const { copiesAsMysql } = context;
+  const prefersUtc = rows !== 'none' && hasTimestamps(before) && mysqlCopiesRows(context, before, after);
+  const isAsWritten =
+    !editor.isEdited && !prefersUtc && copiesAsMysql !== true && !hasRows && !usesClock && sqlMode === undefined;
+  job.logAs(isAsWritten ? undefined : { statements, hasRows, usesClock, prefersUtc, copiesAsMysql, sqlMode });
 }
 
 /** New foreign keys that name no columns of their parent get them only when the change is committed. */

@@ -73,6 +73,20 @@ export const MEANING_CHECKS: readonly Check[] = [
     UPDATE t SET n = 1; ALTER TABLE t ADD v INT AS (id + 1); ALTER TABLE t MODIFY n INT NOT NULL`,
   ),
   same(
+    'a copy of the table in a zone with a repeated hour',
+    `INSERT INTO mysql.time_zone VALUES (9001, 'N'); INSERT INTO mysql.time_zone_name VALUES ('Europe/Oslo', 9001);
+    INSERT INTO mysql.time_zone_transition_type VALUES (9001, 0, 3600, 0, 'CET'), (9001, 1, 7200, 1, 'CEST');
+    INSERT INTO mysql.time_zone_transition VALUES (9001, 1743296400, 1), (9001, 1761440400, 0);
+    CREATE TABLE copied (n INT, at TIMESTAMP NULL, h INT AS (HOUR(at)) STORED); CREATE TABLE kept LIKE copied;
+    INSERT INTO copied (at) VALUES ('2025-10-26 01:30'); INSERT INTO kept (at) VALUES ('2025-10-26 01:30');
+    SET time_zone = 'Europe/Oslo'; ALTER TABLE copied MODIFY n BIGINT; ALTER TABLE kept ADD m INT, ADD KEY (at)`,
+  ),
+  same(
+    'a change in place, which checks no old value again',
+    `SET time_zone = '+02:00'; CREATE TABLE t (zero DATE NOT NULL, at TIMESTAMP NULL, n INT, CHECK (HOUR(at) = 9));
+    INSERT IGNORE INTO t VALUES (0, '2030-01-01 09:00', 1); ALTER TABLE t ADD KEY ((n + 1))`,
+  ),
+  same(
     'BLACKHOLE and system tables',
     `CREATE TABLE t (a INT) ENGINE=BLACKHOLE; INSERT INTO t VALUES (1);
     UPDATE mysql.user SET max_updates = max_updates + 1 WHERE user = 'mysql.sys'; TRUNCATE mysql.time_zone_leap_second`,
