@@ -26,6 +26,7 @@ export {
   EXACT_FORMAT,
   encodeBinlogNote,
   encodeBinlogRecord,
+  GENERATED_KEY_FORMAT,
   isBinlogImage,
   MARIADB_LOG,
   type PlacedNote,
@@ -76,6 +77,7 @@ export { ColumnarNode } from './columnar/nodes/columnar-node.ts';
 export type { NodeLinks, PartRequest } from './columnar/nodes/node-links.ts';
 export { withColumnarNodeList } from './columnar/nodes/node-list.ts';
 export type { NodeStatus } from './columnar/nodes/node-status.ts';
+export { generatedKeyOf } from './ddl/compatibility/generated-key.ts';
 export { showCreateTable } from './ddl/show-create.ts';
 export { OWN_TABLES } from './ddl/statement-job.ts';
 export type { ClientSession } from './dispatch/client-session.ts';

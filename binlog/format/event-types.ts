@@ -68,6 +68,8 @@ export const MAP_FLAG = {
    * The statement's rows are related to others by foreign keys, so a replica must apply all earlier transactions first.
    */
   nearForeignKey: 0x0002,
+  /** The table has a generated invisible primary key. Without the flag, a MySQL replica takes its key for an extra column. */
+  generatedKey: 0x0004,
 } as const;
 
 /** timestamp u32, type u8, server id u32, length u32, next position u32, flags u16. */

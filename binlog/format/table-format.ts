@@ -22,6 +22,7 @@ export interface PrimaryKeyPart {
 }
 
 export interface TableFormat {
+  readonly hasGeneratedKey?: boolean;
   readonly database: string;
   readonly name: string;
   readonly columns: readonly EventColumn[];

@@ -17,7 +17,11 @@ export function tableMap(
 ): void {
   const { columns } = table;
   out.begin(EVENT.tableMap, seconds, serverId).le(tableNumber, 6);
-  out.u16(MAP_FLAG.lengthsAreExact | (table.isNearForeignKey ? MAP_FLAG.nearForeignKey : 0));
+  out.u16(
+    MAP_FLAG.lengthsAreExact |
+      (table.isNearForeignKey ? MAP_FLAG.nearForeignKey : 0) |
+      (table.hasGeneratedKey === true ? MAP_FLAG.generatedKey : 0),
+  );
   writeName(out, table.database);
   writeName(out, table.name);
   out.packed(columns.length);

@@ -11,6 +11,8 @@ import {
   decodeDatabase,
   decodeTable,
   definitionOf,
+  GENERATED_KEY_FORMAT,
+  generatedKeyOf,
   REPLICA_FORMAT,
   type SchemaKey,
 } from '../../sql/index.ts';
@@ -104,7 +106,8 @@ export class FollowedTable {
     if (map === undefined) {
       const out = new EventBuffer(256);
       const key = isReplaced ? uniqueKey.map((column) => ({ column, prefix: 0 })) : primaryKey;
-      tableMap(out, NOWHERE, this.number, { ...this.format, primaryKey: key }, metadata);
+      const hasGeneratedKey = this.#schema.flagsGeneratedKeys && generatedKeyOf(this.info) !== undefined;
+      tableMap(out, NOWHERE, this.number, { ...this.format, primaryKey: key, hasGeneratedKey }, metadata);
       map = Buffer.from(out.view);
       maps[metadata] = map;
     }
@@ -188,7 +191,7 @@ export class FollowedSchema {
   /** If true, tables are described with MariaDB's types. */
   readonly isForMariaDb: boolean;
 
-  #hasJsonDefaults = true;
+  #eventFormat = REPLICA_FORMAT;
 
   constructor(databases: Iterable<CatalogDatabase>, isForMariaDb = false) {
     this.isForMariaDb = isForMariaDb;
@@ -199,13 +202,17 @@ export class FollowedSchema {
   }
 
   get hasJsonDefaults(): boolean {
-    return this.#hasJsonDefaults;
+    return this.#eventFormat >= REPLICA_FORMAT;
+  }
+
+  get flagsGeneratedKeys(): boolean {
+    return this.#eventFormat >= GENERATED_KEY_FORMAT && !this.isForMariaDb;
   }
 
   /** Sets the event format for the tables that are looked up from now on. */
   useFormat(eventFormat: number): void {
-    if (this.#hasJsonDefaults === eventFormat >= REPLICA_FORMAT) return;
-    this.#hasJsonDefaults = eventFormat >= REPLICA_FORMAT;
+    if (this.#eventFormat === eventFormat) return;
+    this.#eventFormat = eventFormat;
     for (const known of this.#tables.values()) known.followed = undefined;
   }
 

@@ -103,6 +103,8 @@ export const EVENT_FORMAT = 8;
 export const TAG_FORMAT = 8;
 /** From this format on, every gateway writes `CascadeNote`s, and the log relies on them. */
 export const CASCADE_FORMAT = 8;
+/** From this format on, a TABLE_MAP says whether its table has a generated invisible primary key. */
+export const GENERATED_KEY_FORMAT = 8;
 /** From this format on, the log has `ZoneNote`s, the time zone of replicated DDL, and the stopword setting. */
 export const ZONE_FORMAT = 8;
 /** From this format on, the log covers the commits of replication channels. */

@@ -47,7 +47,9 @@ export function rowMapping(
   const rules = tableRules(after, rowBinder(context.environment));
   // MySQL leaves values alone when it alters a table in place. They may come from another time zone or sql_mode.
   const isInPlace = context.copiesAsMysql !== true && !mysqlCopiesRows(context, before, after);
-  const unchanged = keptColumns(before, after).filter(([old, column]) => isInPlace && (column.type.nullable || !old.type.nullable));
+  const unchanged = keptColumns(before, after).filter(
+    ([old, column]) => isInPlace && (column.type.nullable || !old.type.nullable),
+  );
   const kept = new Set(unchanged.map(([, { offset }]) => offset));
   const generated = rules.generated.filter(({ offset }) => !kept.has(offset));
   const recomputed = { ...rules, generated, checks: isInPlace ? [] : rules.checks };

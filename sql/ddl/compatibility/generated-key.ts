@@ -1,23 +1,17 @@
 /** MySQL's generated invisible primary key stays a table's first column, so FIRST means the position after it. */
 
-import type { TableInfo } from '../../../engine/index.ts';
+import type { ColumnInfo, TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 
 const NAME = 'my_row_id';
 
 /** Like MySQL, this recognizes the key by its definition, so that a loaded dump behaves like the original. */
-function hasGeneratedKey({ columns: [first], indexes }: TableInfo): boolean {
-  const isKey = indexes.some(
-    ({ primary, columns }) => primary && columns.length === 1 && columns[0]?.columnOffset === 0,
-  );
-  return (
-    isKey &&
-    first?.name.toLowerCase() === NAME &&
-    first.invisible &&
-    first.autoIncrement &&
-    first.type.name === 'bigint' &&
-    first.type.unsigned
-  );
+export function generatedKeyOf({ columns, indexes }: TableInfo): ColumnInfo | undefined {
+  const [part, ...others] = indexes.find(({ primary }) => primary)?.columns ?? [];
+  const column = part && others.length === 0 ? columns[part.columnOffset] : undefined;
+  const isGenerated =
+    column?.name.toLowerCase() === NAME && column.invisible && column.autoIncrement && column.type.name === 'bigint';
+  return isGenerated ? column : undefined;
 }
 
 /** Returns the FIRST clauses that must not displace the key. */
@@ -28,7 +22,7 @@ function displacingPositions({ actions }: ddl.AlterTable, table: TableInfo): rea
     (action.kind === 'drop-column' && isKey(action.name)) ||
     (action.kind === 'modify-column' && isKey(action.column.name)) ||
     ((action.kind === 'change-column' || action.kind === 'rename-column') && isKey(action.from));
-  if (!hasGeneratedKey(table) || actions.some(changesKey)) return [];
+  if (generatedKeyOf(table)?.offset !== 0 || actions.some(changesKey)) return [];
   return actions.flatMap((action) =>
     'position' in action && action.position?.kind === 'first' ? [action.position] : [],
   );
