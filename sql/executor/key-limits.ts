@@ -130,6 +130,11 @@ export function evaluateBound(
   const value = bound.value(NO_ROW, context);
   if (value === null) return null;
   if (typeof value === 'string' && isPadded(column) && CONTROL.test(value)) return { kind: unbounded };
+  // Beyond 2^53, several integers convert to the same double, so the range is widened to include them all.
+  if (column.class === 'int' && bound.type.class === 'real' && Math.abs(value as number) > Number.MAX_SAFE_INTEGER) {
+    const margin = Math.abs(value as number) * Number.EPSILON;
+    return keyBound((value as number) + (unbounded === 'below' ? -margin : margin), bound.type, column);
+  }
   return keyBound(value, bound.type, column);
 }
 

@@ -132,6 +132,15 @@ class FactReader {
     switch (operator) {
       case '=':
       case '<=>':
+        // A DOUBLE of another table can equal several BIGINT values, so it needs a range. See `evaluateBound`.
+        if (
+          value.kind === 'column' &&
+          value.type.class === 'real' &&
+          bareColumn(column)?.column.type.name === 'bigint'
+        ) {
+          if (operator === '<=>') return undefined;
+          return this.#fact(column, [value], (part) => ({ kind: 'bounds', part, low: bound, high: bound }));
+        }
         return this.#points(column, [value], operator === '<=>');
       case '<>':
         return this.#fact(column, [value], (part) => ({ kind: 'others', part, values: [value] }));
