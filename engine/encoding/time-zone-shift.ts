@@ -15,6 +15,15 @@ export function localTimeAt(utcMicros: number, zone: TimeZone): DateTime | undef
   return local?.withRepeatSeconds(zone.repeatSecondsAt(utcMicros));
 }
 
+/**
+ * Converts a time that was written with an offset to the zone. The fraction is carried separately, because a double
+ * cannot hold the microseconds of distant years.
+ */
+export function fromOffset(value: DateTime, offsetSeconds: number, zone: TimeZone): DateTime | undefined {
+  const local = localTimeAt(value.truncateTo(0).toEpochMicros() - offsetSeconds * MICROS_PER_SECOND, zone);
+  return local && new DateTime(local.date, local.micros + value.microsecond, local.repeatSeconds);
+}
+
 /** Returns the microseconds since the epoch. The local time must not have a zero part. */
 export function instantOf(local: DateTime, zone: TimeZone): number {
   const micros = local.toEpochMicros();

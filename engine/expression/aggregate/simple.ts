@@ -1,5 +1,6 @@
 /** The accumulators for MIN, MAX, ANY_VALUE, the bitwise aggregates, variance and standard deviation. */
 
+import { sqlErrors } from '../../errors/sql-errors.ts';
 import { canonicalInt, type Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
@@ -194,6 +195,7 @@ export class Variance implements Accumulator {
     const degrees = this.#sample ? count - 1 : count;
     if (degrees <= 0) return null;
     const variance = this.#squares[group]! / degrees;
+    if (!Number.isFinite(variance)) throw sqlErrors.dataOutOfRange('DOUBLE', this.#root ? 'std()' : 'variance()');
     return this.#root ? Math.sqrt(variance) : variance;
   }
 }

@@ -1,6 +1,6 @@
 /** Assignment to DATE, DATETIME, TIMESTAMP and TIME columns, with MySQL's validation, rounding and warnings. */
 
-import { instantOf, isSkipped, localTimeAt } from '../../encoding/time-zone-shift.ts';
+import { fromOffset, instantOf, isSkipped, localTimeAt } from '../../encoding/time-zone-shift.ts';
 import type { SqlError } from '../../errors/sql-error.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { DateTime, MICROS_PER_SECOND, roundMicros, truncateMicros } from '../../types/date-time.ts';
@@ -95,7 +95,8 @@ function fromText(text: string, finish: Finish, site: Site): Datum {
     return DateTime.zero;
   }
   let { value } = parsed;
-  if (parsed.offsetSeconds !== undefined) value = shiftToSession(value, parsed.offsetSeconds, site.context);
+  if (parsed.offsetSeconds !== undefined)
+    value = fromOffset(value, parsed.offsetSeconds, site.context.timeZone) ?? value;
   if (parsed.truncated) reportFault('truncated', text, site);
   return finish(value, () => text, site);
 }
@@ -103,11 +104,6 @@ function fromText(text: string, finish: Finish, site: Site): Datum {
 /** Returns whether a rejected string is well formed but not a valid calendar date. */
 function isNearlyDate(text: string): boolean {
   return /^0+$/.test(text) || parseDateTime(text, { ...LENIENT_DATES, invalidDates: true }) !== undefined;
-}
-
-function shiftToSession(value: DateTime, offsetSeconds: number, context: EvaluationContext): DateTime {
-  const utcMicros = value.toEpochMicros() - offsetSeconds * MICROS_PER_SECOND;
-  return localTimeAt(utcMicros, context.timeZone) ?? value;
 }
 
 function fromNumber(number: Decimal, text: string, finish: Finish, site: Site): Datum {

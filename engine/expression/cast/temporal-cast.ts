@@ -1,8 +1,8 @@
 /** Casts from every type class to DATE, DATETIME, TIME and YEAR. An invalid value becomes NULL with warning 1292. */
 
-import { localTimeAt } from '../../encoding/time-zone-shift.ts';
+import { fromOffset, localTimeAt } from '../../encoding/time-zone-shift.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { DateTime, MICROS_PER_SECOND } from '../../types/date-time.ts';
+import { DateTime } from '../../types/date-time.ts';
 import { type DateRules, dateTimeFromNumber, LENIENT_DATES, parseDateTime } from '../../types/date-time-parse.ts';
 import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
@@ -110,9 +110,11 @@ function toDateTime(from: FieldType, to: FieldType): Converter {
 }
 
 function numberToDateTime(context: EvaluationContext, number: number, micros: number, text: string): DateTime | null {
-  const parsed = dateTimeFromNumber(number, dateRules(context))?.value;
+  const parsed = dateTimeFromNumber(number, dateRules(context));
   if (parsed === undefined) return incorrect(context, 'datetime', text);
-  return micros === 0 ? parsed : (parsed.plus(0, micros) ?? null);
+  // A number without a time of day has no fraction of a second either.
+  const { value, hasTime } = parsed;
+  return micros > 0 && (hasTime || value.isZero) ? value.withMicros(value.micros + micros) : value;
 }
 
 /** Splits off the fraction as microseconds. It is rounded half up, or truncated under TIME_TRUNCATE_FRACTIONAL. */
@@ -145,7 +147,8 @@ export function textToDateTime(
 const OFFSET = /\d[+-]\d\d:\d\d\s*$/;
 
 function inSessionZone(context: EvaluationContext, value: DateTime, offsetSeconds: number): DateTime {
-  return localDateTime(context, value.toEpochMicros() - offsetSeconds * MICROS_PER_SECOND);
+  context.usesTimeZone = true;
+  return fromOffset(value, offsetSeconds, context.timeZone) ?? DateTime.zero;
 }
 
 export function timeConverter(from: FieldType, _to: FieldType): Converter {
