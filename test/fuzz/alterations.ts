@@ -1,20 +1,20 @@
 /** Generates random ALTER TABLE statements for a table that has rows. The `id` column is never changed. */
 
 import type { Choices } from './choices.ts';
-import { type Column, randomColumn, type Table, valueFor } from './tables.ts';
+import { type Column, type ColumnOptions, randomColumn, type Table, valueFor } from './tables.ts';
 
 export class Alterations {
   readonly #choices: Choices;
-  readonly #oddness: number;
+  readonly #options: ColumnOptions;
   readonly #table: Table;
   readonly #columns: Column[];
   /** Columns that the statement has not named yet. */
   #unnamed: Column[] = [];
   #names = 0;
 
-  constructor(choices: Choices, oddness: number, table: Table) {
+  constructor(choices: Choices, options: ColumnOptions, table: Table) {
     this.#choices = choices;
-    this.#oddness = oddness;
+    this.#options = options;
     this.#table = table;
     this.#columns = table.columns.filter(({ name }) => name !== 'id');
   }
@@ -53,7 +53,7 @@ export class Alterations {
 
   #definition(name: string): string {
     const choices = this.#choices;
-    const column = randomColumn(name, choices, this.#oddness);
+    const column = randomColumn(name, choices, this.#options);
     this.#columns.push(column);
     const usual = choices.once(4) ? ` DEFAULT ${this.#default(column)}` : '';
     const place = choices.once(6) ? choices.of([' FIRST', ' AFTER id']) : '';

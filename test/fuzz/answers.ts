@@ -148,10 +148,13 @@ export function isSameValue(left: string | null, right: string | null): boolean 
   return left.match(NUMBER)?.every((number, i) => isClose(number, others[i] ?? '')) === true;
 }
 
-function rowText(row: readonly (string | null)[]): string {
-  return row
-    .map((value) => (value === null ? 'NULL' : `'${Buffer.from(value, 'latin1').toString('utf8')}'`))
-    .join(', ');
+/** Decodes a value of a row as UTF-8. */
+export function decoded(value: string): string {
+  return Buffer.from(value, 'latin1').toString('utf8');
+}
+
+export function rowText(row: readonly (string | null)[]): string {
+  return row.map((value) => (value === null ? 'NULL' : `'${decoded(value)}'`)).join(', ');
 }
 
 export function sortedRows(rows: readonly Row[]): readonly Row[] {

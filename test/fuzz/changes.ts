@@ -1,7 +1,7 @@
 /** Generates random DML statements whose outcome does not depend on the query plan. */
 
 import type { Choices } from './choices.ts';
-import type { Expressions } from './expressions.ts';
+import type { Expressions, Scope } from './expressions.ts';
 import { clause, list, type Piece, piece } from './piece.ts';
 import { scopeColumns, type Table, valueFor } from './tables.ts';
 
@@ -14,8 +14,16 @@ export class Changes {
   readonly #choices: Choices;
   readonly #expressions: Expressions;
   readonly #tables: readonly Table[];
+  readonly #condition: (scope: Scope) => Piece;
 
-  constructor(choices: Choices, expressions: Expressions, tables: readonly Table[]) {
+  /** `condition` generates the WHERE clauses. */
+  constructor(
+    choices: Choices,
+    expressions: Expressions,
+    tables: readonly Table[],
+    condition = (scope: Scope): Piece => expressions.of('condition', scope, 2),
+  ) {
+    this.#condition = condition;
     this.#choices = choices;
     this.#expressions = expressions;
     this.#tables = tables;
@@ -44,7 +52,7 @@ export class Changes {
         ...columns.flatMap((column, i) => [
           i === 0 ? '' : ', ',
           column.name === 'id'
-            ? String(choices.between(1, 60))
+            ? String(table.nextId())
             : choices.once(4)
               ? this.#expressions.of(column.kind, { columns: [] }, 1)
               : piece(column.kind, valueFor(column, choices)),
@@ -101,7 +109,7 @@ export class Changes {
   }
 
   #where(table: Table): Piece {
-    return clause(' WHERE ', this.#expressions.of('condition', { columns: scopeColumns(table, table.name) }, 2));
+    return clause(' WHERE ', this.#condition({ columns: scopeColumns(table, table.name) }));
   }
 
   #limit(): Piece | string {

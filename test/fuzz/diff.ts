@@ -5,22 +5,33 @@
  */
 
 import { Alterations } from './alterations.ts';
-import { type Answer, type Difference, differences, isInternalError, type Server, type Servers } from './answers.ts';
+import {
+  type Answer,
+  type Difference,
+  decoded,
+  differences,
+  isInternalError,
+  type Server,
+  type Servers,
+} from './answers.ts';
 import { Changes } from './changes.ts';
 import { Choices } from './choices.ts';
+import { drawCollation, drawConditions, drawName, setStatement, systemZoneOf } from './conditions.ts';
 import { type Evidence, evaluateSubexpressions } from './evidence.ts';
 import { explanation } from './explained.ts';
 import { Expressions } from './expressions.ts';
 import { largeQuery, largeTables } from './large-tables.ts';
-import { type Piece, print, smaller } from './piece.ts';
+import { type Piece, print, shrink } from './piece.ts';
 import { Queries } from './queries.ts';
-import { randomTable, type Table } from './tables.ts';
+import { type ColumnOptions, randomTable, type Table } from './tables.ts';
 
 export interface Finding {
   readonly sql: string;
   readonly difference: Difference;
   /** The definitions of the tables that the statement names. */
   readonly definitions: readonly string[];
+  /** The statements that set the round's conditions. */
+  readonly conditions: string;
   /** The same seed and round find it again. */
   readonly round: number;
   /** The kind of known difference that it is, if any. */
@@ -46,8 +57,9 @@ const ALTERATIONS_PER_TABLE = 8;
 const LARGE_ROUND_INTERVAL = 16;
 const ANALYSES_PER_LARGE_ROUND = 4;
 const QUERIES_PER_ANALYSIS = 10;
-const MAX_SHRINKING_STEPS = 300;
-const DATABASE = 'fuzz';
+const OTHER_DATABASE = 'fuzz_other';
+/** Matches the name of a table, except as an alias or as the qualifier of a column. */
+const TABLE_NAME = /(?<!\br\d )\br\d\b(?!\.)/g;
 
 interface Statement {
   readonly sql: Piece;
@@ -63,6 +75,9 @@ export class Differ {
   readonly #oddness: number;
   readonly #report: (finding: Finding) => void;
   #round = 0;
+  #conditions = '';
+  /** What precedes the name of a table. It is empty if the tables are in the current database. */
+  #qualifier = '';
   /** By table name. */
   #definitions: ReadonlyMap<string, string> = new Map();
   /** The first internal error since the last statement was counted, even if only a shrunk statement or a subexpression raised it. */
@@ -75,7 +90,13 @@ export class Differ {
       ask: async (sql) => this.#watch(sql, await ours.ask(sql)),
       run: async (sql) => this.#watch(sql, await ours.run(sql)),
     };
-    this.#servers = { ours: watched, theirs };
+    const qualified = (sql: string): string => sql.replace(TABLE_NAME, `${this.#qualifier}$&`);
+    const qualifying = (server: Server): Server => ({
+      ...server,
+      ask: (sql) => server.ask(qualified(sql)),
+      run: (sql) => server.run(qualified(sql)),
+    });
+    this.#servers = { ours: qualifying(watched), theirs: qualifying(theirs) };
     this.#oddness = oddness;
     this.#report = report;
   }
@@ -83,14 +104,29 @@ export class Differ {
   async round(seed: number, round: number, isOver: () => boolean): Promise<void> {
     this.#round = round;
     const choices = new Choices(seed * 1_000_003 + round);
-    for (const sql of [`DROP DATABASE IF EXISTS ${DATABASE}`, `CREATE DATABASE ${DATABASE}`, `USE ${DATABASE}`])
-      await this.#run(sql);
+    const conditions = drawConditions(choices, systemZoneOf(seed));
+    const database = drawName(choices, 'fuzz');
+    const current = choices.once(3) ? OTHER_DATABASE : database;
+    const statements = [
+      setStatement(conditions),
+      `DROP DATABASE IF EXISTS ${database}`,
+      `CREATE DATABASE ${database} COLLATE ${drawCollation(choices)}`,
+      `CREATE DATABASE IF NOT EXISTS ${current}`,
+      `USE ${current}`,
+    ];
+    this.#conditions = statements.join('; ');
+    this.#qualifier = current === database ? '' : `${database}.`;
+    for (const sql of statements) {
+      const refusal = (await this.#run(sql)).find(({ error }) => error !== undefined);
+      if (refusal !== undefined) throw new Error(`${sql}: ${refusal.error}`);
+    }
+    const options = { oddness: this.#oddness, zone: conditions.effectiveZone };
     const isLarge = round % LARGE_ROUND_INTERVAL === LARGE_ROUND_INTERVAL / 2;
-    await (isLarge ? this.#largeRound(choices, isOver) : this.#smallRound(choices, isOver));
+    await (isLarge ? this.#largeRound(choices, isOver) : this.#smallRound(choices, options, isOver));
   }
 
-  async #smallRound(choices: Choices, isOver: () => boolean): Promise<void> {
-    const tables = choices.some(choices.between(1, 3), (i) => randomTable(`r${i + 1}`, choices, this.#oddness));
+  async #smallRound(choices: Choices, options: ColumnOptions, isOver: () => boolean): Promise<void> {
+    const tables = choices.some(choices.between(1, 3), (i) => randomTable(`r${i + 1}`, choices, options));
     this.#definitions = new Map(tables.map(({ name, definition }) => [name, definition]));
     if (!(await this.#setUp([...this.#definitions.values()]))) return;
     const expressions = new Expressions(choices, this.#oddness);
@@ -102,7 +138,7 @@ export class Differ {
         change === undefined ? queries.next() : { sql: change.sql, isOrdered: true, changed: change.table },
       );
     }
-    for (const table of tables) await this.#alter(table, new Alterations(choices, this.#oddness, table), isOver);
+    for (const table of tables) await this.#alter(table, new Alterations(choices, options, table), isOver);
   }
 
   async #largeRound(choices: Choices, isOver: () => boolean): Promise<void> {
@@ -136,7 +172,7 @@ export class Differ {
     let [definitions, rows] = [await look(), await read()];
     for (let i = 0; i < ALTERATIONS_PER_TABLE && !isOver(); i++) {
       const sql = alterations.next(rows[1].columns.map((column) => column.replace(/:.*/, '')));
-      const before = definitions[1].rows[0]?.[1]?.replace(/\s+/g, ' ') ?? '';
+      const before = decoded(definitions[1].rows[0]?.[1] ?? '').replace(/\s+/g, ' ');
       const answers = await this.#ask(sql);
       [definitions, rows] = [await look(), await read()];
       const effects = [...differences(...definitions, true), ...differences(...rows, true)];
@@ -178,6 +214,7 @@ export class Differ {
       sql,
       difference,
       definitions,
+      conditions: this.#conditions,
       round: this.#round,
       excuse: explanation(sql, difference, definitions.join('\n')),
     };
@@ -195,8 +232,9 @@ export class Differ {
       sql,
       difference,
       definitions,
+      conditions: this.#conditions,
       round: this.#round,
-      excuse: explanation(sql, difference, definitions.join('\n'), { subexpressions, isShrunk }),
+      excuse: explanation(sql, difference, [this.#conditions, ...definitions].join('\n'), { subexpressions, isShrunk }),
     };
   }
 
@@ -225,24 +263,13 @@ export class Differ {
   }
 
   /** Replaces parts by simpler ones while the servers still differ in the same way. */
-  async #shrink(
-    statement: Statement,
-    first: Difference,
-  ): Promise<{ readonly sql: Piece; readonly difference: Difference }> {
-    let [sql, difference, steps] = [statement.sql, first, 0];
-    for (let isSmaller = true; isSmaller; ) {
-      isSmaller = false;
-      for (const candidate of smaller(sql)) {
-        if (++steps > MAX_SHRINKING_STEPS) return { sql, difference };
-        const { found } = await this.#differ(statement, candidate, 'ROLLBACK');
-        const still = found.find((other) => isAlike(other, first));
-        // Shrinking must not turn an unknown difference into one that is excused at first sight.
-        if (still === undefined || this.#finding(print(candidate), still).excuse !== undefined) continue;
-        [sql, difference, isSmaller] = [candidate, still, true];
-        break;
-      }
-    }
-    return { sql, difference };
+  #shrink(statement: Statement, first: Difference): Promise<{ readonly sql: Piece; readonly difference: Difference }> {
+    return shrink(statement.sql, first, async (candidate) => {
+      const { found } = await this.#differ(statement, candidate, 'ROLLBACK');
+      const still = found.find((other) => isAlike(other, first));
+      // Shrinking must not turn an unknown difference into one that is excused at first sight.
+      return still === undefined || this.#finding(print(candidate), still).excuse !== undefined ? undefined : still;
+    });
   }
 
   /** A change is only kept if the servers agree on it, so that it can be repeated and one difference does not lead to others. */

@@ -30,7 +30,9 @@ const NO_EXPRESSIONS: ReadonlySet<Piece['kind']> = new Set(['clause', 'list', 'o
 
 /** Returns the declared type of a column in a CREATE TABLE statement, in upper case and without attributes other than UNSIGNED. */
 export function declaredType(definition: string, column: string): string | undefined {
-  const type = new RegExp(`[(,] ?\`?${column}\`? (\\w+(?:\\([^)]*\\))?(?: unsigned)?)`, 'i').exec(definition)?.[1];
+  const type = new RegExp(`[(,] ?[\`"]?${column}[\`"]? (\\w+(?:\\([^)]*\\))?(?: unsigned)?)`, 'i').exec(
+    definition,
+  )?.[1];
   return type?.toUpperCase();
 }
 
@@ -81,7 +83,7 @@ export async function evaluateSubexpressions(
     const order = outer.length === 0 ? '' : ` ORDER BY ${outer.map((alias) => `${alias}.id`).join(', ')}`;
     const probe = `SELECT ${sql} AS v${from}${order}`;
     const [ours, theirs] = await Promise.all([servers.ours.ask(probe), servers.theirs.ask(probe)]);
-    const [, alias, column] = /^(\w+)\.([a-z]\w*)$/.exec(sql) ?? [];
+    const [, alias, column] = /^(\w+)\.([a-z][\w\p{L}]*)$/u.exec(sql) ?? [];
     const declared = alias && column && declaredType(definitions.get(tableOf(alias)) ?? '', column);
     const type = declared ?? theirs.types[0] ?? 'UNKNOWN';
     const subexpression = {

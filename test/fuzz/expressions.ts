@@ -2,13 +2,16 @@
 
 import type { Choices } from './choices.ts';
 import { clause, type Kind, list, type Piece, piece } from './piece.ts';
-import { AGGREGATES, TEMPLATES, UNITS, WINDOWS } from './templates.ts';
+import { FULL_VOCABULARY, TEMPLATES, UNITS, type Vocabulary } from './templates.ts';
 
 export type ValueKind = keyof typeof TEMPLATES;
 
 export interface ScopeColumn {
   readonly sql: string;
   readonly kind: ValueKind;
+  readonly type: string;
+  /** Literals that fit the type, and that the column's rows are likely to have. */
+  readonly boundaries: readonly string[];
 }
 
 /** What an expression may name. */
@@ -72,7 +75,10 @@ export class Expressions {
   /** One in this many constants or operands is an unusual one. */
   readonly #oddness: number;
 
-  constructor(choices: Choices, oddness: number) {
+  readonly #vocabulary: Vocabulary;
+
+  constructor(choices: Choices, oddness: number, vocabulary: Vocabulary = FULL_VOCABULARY) {
+    this.#vocabulary = vocabulary;
     this.#choices = choices;
     this.#oddness = oddness;
   }
@@ -85,17 +91,17 @@ export class Expressions {
     const choices = this.#choices;
     if (depth <= 0) return this.leaf(kind, scope);
     if (choices.once(12) && scope.subquery !== undefined) return this.#subquery(kind, scope);
-    return this.#fill(kind, choices.of(TEMPLATES[kind]), scope, depth);
+    return this.#fill(kind, choices.of(this.#vocabulary.scalars[kind]), scope, depth);
   }
 
   aggregate(scope: Scope, depth: number): Piece {
     const kind = this.#choices.of(['number', 'number', 'number', 'text', 'moment'] as const);
-    return this.#fill(kind, this.#choices.of(AGGREGATES[kind]), scope, depth);
+    return this.#fill(kind, this.#choices.of(this.#vocabulary.aggregates[kind]), scope, depth);
   }
 
   window(scope: Scope, depth: number): Piece {
     const kind = this.#choices.of(['number', 'number', 'text'] as const);
-    return this.#fill(kind, this.#choices.of(WINDOWS[kind]), scope, depth);
+    return this.#fill(kind, this.#choices.of(this.#vocabulary.windows[kind]), scope, depth);
   }
 
   leaf(kind: ValueKind, scope: Scope): Piece {

@@ -3,6 +3,7 @@
  *
  *   npm run fuzz -- diff [--minutes 10 | --statements N] [--seed 1] [--round N] [--first] [--oddness 400] [--excused] [--mysql URL]
  *                        [--columns]      reads columnar replicas
+ *   npm run fuzz -- equivalence [--minutes 10 | --statements N] [--seed 1] [--round N] [--first] [--shoal URL]      needs no MySQL
  *   npm run fuzz -- plans [--statements 1500] [--seed 1] [--mysql URL] [--shoal URL [--loaded]]      compares rows examined
  *   npm run fuzz -- planted [--mysql URL]      checks that the fuzzer finds the faults in `planted.ts`
  */
@@ -13,7 +14,10 @@ import { parseArgs } from 'node:util';
 import { Shoal } from '../../embedded/index.ts';
 import { startMySql } from '../support/mysql-server.ts';
 import { openServer, type Servers } from './answers.ts';
+import { NAMED_ZONES, systemZoneOf } from './conditions.ts';
 import { Differ, type Finding } from './diff.ts';
+import { Equivalence } from './equivalence/equivalence.ts';
+import { openVariants } from './equivalence/variants.ts';
 import { openOverColumns } from './over-columns.ts';
 import { comparePlans } from './plans/compare.ts';
 import { PLANTED } from './planted.ts';
@@ -42,24 +46,23 @@ const DEFAULT_PLAN_STATEMENTS = 1500;
 /** The exit code of a run that found a difference. Node exits with 1 if the fuzzer itself fails. */
 const FOUND_DIFFERENCES = 2;
 
-function print({ sql, difference: { aspect, ours, theirs }, definitions, round, excuse }: Finding): void {
+const systemTimeZone = systemZoneOf(Number(values.seed));
+
+function print({ sql, difference: { aspect, ours, theirs }, definitions, conditions, round, excuse }: Finding): void {
   console.log(`${aspect}, round ${round}${excuse === undefined ? '' : `, excused as ${excuse}`}`);
   console.log(`  ${sql}\n  Shoal: ${ours}\n  MySQL: ${theirs}`);
-  for (const definition of definitions) console.log(`  ${definition}`);
+  for (const definition of [conditions, ...definitions]) console.log(`  ${definition}`);
 }
 
 async function withServers<T>(mysql: string, run: (servers: Servers) => Promise<T>): Promise<T> {
-  await using shoal = await Shoal.create();
+  await using shoal = await Shoal.create({ timeZone: systemTimeZone });
   const url = values.shoal ?? (await shoal.listen()).url;
   const ours = await (values.columns ? openOverColumns : openServer)('Shoal', url);
   return await run({ ours, theirs: await openServer('MySQL', mysql) });
 }
 
-async function compare(servers: Servers): Promise<number> {
-  const differ = new Differ(servers, Number(values.oddness), (finding) => {
-    if (finding.excuse === undefined || values.excused) print(finding);
-  });
-  const { progress } = differ;
+async function runRounds(test: Differ | Equivalence): Promise<void> {
+  const { progress } = test;
   // A run with a number of statements does them all, however slow the machine is.
   const minutes = Number(
     values.minutes ?? (values.statements === undefined ? DEFAULT_MINUTES : Number.POSITIVE_INFINITY),
@@ -69,9 +72,29 @@ async function compare(servers: Servers): Promise<number> {
   const isOver = (): boolean =>
     performance.now() > endMs || progress.statements >= most || (values.first && progress.failed > 0);
   for (let round = Number(values.round ?? 0); !isOver(); round++) {
-    await differ.round(Number(values.seed), round, isOver);
+    await test.round(Number(values.seed), round, isOver);
     if (values.round !== undefined) break;
   }
+}
+
+async function compareVariants(): Promise<number> {
+  await using shoal = await Shoal.create({ timeZone: systemTimeZone });
+  const test = new Equivalence(await openVariants(values.shoal ?? (await shoal.listen()).url), console.log);
+  await runRounds(test);
+  const { statements, refused, empty, failed } = test.progress;
+  console.log(
+    `${statements} statements with seed ${values.seed} in ${systemTimeZone}: ${refused} refused, ${empty} without rows`,
+  );
+  console.log(`${Math.max(0, statements - failed)} passed, ${failed} failed`);
+  return failed;
+}
+
+async function compare(servers: Servers): Promise<number> {
+  const differ = new Differ(servers, Number(values.oddness), (finding) => {
+    if (finding.excuse === undefined || values.excused) print(finding);
+  });
+  await runRounds(differ);
+  const { progress } = differ;
   const kinds = [...progress.excused].sort(([, a], [, b]) => b - a);
   for (const [kind, times] of kinds) console.log(`excused ${times}: ${kind}`);
   const excused = kinds.reduce((sum, [, times]) => sum + times, 0);
@@ -101,8 +124,9 @@ function missedPlants(mysql: string): number {
 
 const OPTIONS = ['--innodb-autoinc-lock-mode=0', '--performance-schema=OFF'];
 
+if (positionals[0] === 'equivalence') process.exit((await compareVariants()) === 0 ? 0 : FOUND_DIFFERENCES);
 // The server stops when this process exits.
-const mysql = values.mysql ?? (await startMySql(OPTIONS)).url;
+const mysql = values.mysql ?? (await startMySql(OPTIONS, { systemTimeZone, timeZones: NAMED_ZONES })).url;
 if (positionals[0] === 'plans') {
   const statements = Number(values.statements ?? DEFAULT_PLAN_STATEMENTS);
   const run = { seed: Number(values.seed), statements, isLoaded: values.loaded };

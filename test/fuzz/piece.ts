@@ -8,6 +8,8 @@ export interface Piece {
   readonly parts: readonly (string | Piece)[];
   /** The separator of the parts. Shrinking may remove all parts but one. */
   readonly between?: string;
+  /** Set for a literal that a placeholder can replace. It draws another literal for the same place. */
+  readonly redraw?: () => string;
 }
 
 export function piece(kind: Kind, ...parts: readonly (string | Piece)[]): Piece {
@@ -22,6 +24,21 @@ export function list(parts: readonly Piece[], between = ', '): Piece {
 /** Returns an optional part, which shrinking may remove. */
 export function clause(...parts: readonly (string | Piece)[]): Piece {
   return { kind: 'clause', parts };
+}
+
+export function parameter(redraw: () => string): Piece {
+  return { kind: 'other', parts: [redraw()], redraw };
+}
+
+/** Replaces the literals that `parameter` made, from left to right. */
+export function mapParameters(whole: Piece, map: (literal: string, redraw: () => string) => string): Piece {
+  if (whole.redraw !== undefined) return { ...whole, parts: [map(print(whole), whole.redraw)] };
+  return { ...whole, parts: whole.parts.map((part) => (typeof part === 'string' ? part : mapParameters(part, map))) };
+}
+
+/** Builds a piece from a template literal. */
+export function sql(texts: TemplateStringsArray, ...values: readonly (string | Piece)[]): Piece {
+  return piece('other', ...texts.flatMap((text, i) => [text, values[i] ?? '']));
 }
 
 export function print({ parts, between = '' }: Piece): string {
@@ -40,8 +57,31 @@ const SIMPLEST: Readonly<Record<Kind, readonly string[]>> = {
   other: [],
 };
 
+const MAX_SHRINKING_STEPS = 300;
+
+/** Replaces parts by simpler ones for as long as `test` still returns a difference. */
+export async function shrink<T>(
+  whole: Piece,
+  first: T,
+  test: (candidate: Piece) => Promise<T | undefined>,
+): Promise<{ readonly sql: Piece; readonly difference: T }> {
+  let smallest = { sql: whole, difference: first };
+  let steps = 0;
+  for (let isSmaller = true; isSmaller; ) {
+    isSmaller = false;
+    for (const candidate of smaller(smallest.sql)) {
+      if (++steps > MAX_SHRINKING_STEPS) return smallest;
+      const difference = await test(candidate);
+      if (difference === undefined) continue;
+      [smallest, isSmaller] = [{ sql: candidate, difference }, true];
+      break;
+    }
+  }
+  return smallest;
+}
+
 /** Smaller trees, the much smaller ones first. */
-export function* smaller(whole: Piece): Generator<Piece> {
+function* smaller(whole: Piece): Generator<Piece> {
   const { kind, parts, between } = whole;
   const text = print(whole);
   for (const simple of SIMPLEST[kind]) if (simple.length < text.length) yield piece(kind, simple);

@@ -11,7 +11,7 @@ export interface Query {
   readonly isOrdered: boolean;
 }
 
-interface Source {
+export interface Source {
   readonly sql: Piece;
   readonly columns: readonly ScopeColumn[];
   readonly keys: readonly string[];

@@ -1,6 +1,7 @@
 /** Generates random tables with columns of all types, indexes, defaults, generated columns and rows. */
 
 import type { Choices } from './choices.ts';
+import { drawBoundary, drawName } from './conditions.ts';
 import { CONSTANTS, type ScopeColumn, type ValueKind } from './expressions.ts';
 
 export interface Column {
@@ -8,12 +9,22 @@ export interface Column {
   readonly kind: ValueKind;
   readonly type: string;
   readonly isGenerated: boolean;
+  /** A few boundary values of the type. Rows and conditions both draw from them, so that they meet. */
+  readonly boundaries: readonly string[];
 }
 
 export interface Table {
   readonly name: string;
   readonly columns: readonly Column[];
-  readonly definition: string;
+  /** Returns the `id` of a row to insert. */
+  readonly nextId: () => number;
+}
+
+export interface ColumnOptions {
+  /** One column in so many has a type that few use. */
+  readonly oddness: number;
+  /** Temporal values lie near the transitions of this time zone. */
+  readonly zone: string;
 }
 
 const TYPES: readonly (readonly [ValueKind, string])[] = [
@@ -71,19 +82,34 @@ function definitionOf(column: Column, choices: Choices): string {
   return `${column.name} ${column.type}${nullable}${needsDefault ? ' DEFAULT NULL' : ''}`;
 }
 
-/** One column in `oddness` has a type that few use. */
-export function randomColumn(name: string, choices: Choices, oddness: number): Column {
-  const [kind, type] = choices.of(choices.once(oddness) ? ODD_TYPES : TYPES);
-  return { name, kind, type, isGenerated: false };
+const BOUNDARIES_PER_COLUMN = 8;
+
+export function columnOfType(
+  name: string,
+  [kind, type]: readonly [ValueKind, string],
+  choices: Choices,
+  zone: string,
+): Column {
+  const boundaries = choices.some(BOUNDARIES_PER_COLUMN, () => drawBoundary(choices, type, zone) ?? []).flat();
+  return { name, kind, type, isGenerated: false, boundaries };
 }
 
-export function randomTable(name: string, choices: Choices, oddness: number): Table {
-  const columns: Column[] = [{ name: 'id', kind: 'number', type: 'INT', isGenerated: false }];
-  for (let i = 1; i <= choices.between(3, 9); i++) columns.push(randomColumn(`c${i}`, choices, oddness));
+export function randomColumn(name: string, choices: Choices, { oddness, zone }: ColumnOptions): Column {
+  return columnOfType(name, choices.of(choices.once(oddness) ? ODD_TYPES : TYPES), choices, zone);
+}
+
+export function randomTable(
+  name: string,
+  choices: Choices,
+  options: ColumnOptions,
+): Table & { readonly definition: string } {
+  const columns: Column[] = [{ name: 'id', kind: 'number', type: 'INT', isGenerated: false, boundaries: [] }];
+  for (let i = 1; i <= choices.between(3, 9); i++)
+    columns.push(randomColumn(drawName(choices, `c${i}`), choices, options));
   if (choices.once(3)) {
     const [kind, type, value] = choices.of(GENERATED);
     const store = choices.of(['VIRTUAL', 'STORED']);
-    columns.push({ name: 'g', kind, type: `${type} AS (${value}) ${store}`, isGenerated: true });
+    columns.push({ name: 'g', kind, type: `${type} AS (${value}) ${store}`, isGenerated: true, boundaries: [] });
   }
   const lines = columns.map((column, i) => (i === 0 ? 'id INT PRIMARY KEY' : definitionOf(column, choices)));
   const indexed = columns.filter(({ name: column, type }) => column !== 'id' && !NO_KEY.test(type));
@@ -91,12 +117,18 @@ export function randomTable(name: string, choices: Choices, oddness: number): Ta
     const parts = [...new Set(choices.some(choices.between(1, 2), () => choices.of(indexed).name))];
     lines.push(`KEY k${i} (${parts.map((part) => (choices.once(5) ? `${part} DESC` : part)).join(', ')})`);
   }
-  return { name, columns, definition: `CREATE TABLE ${name} (${lines.join(', ')})` };
+  return {
+    name,
+    columns,
+    nextId: () => choices.between(1, 60),
+    definition: `CREATE TABLE ${name} (${lines.join(', ')})`,
+  };
 }
 
 /** A literal that mostly fits. */
-export function valueFor({ kind, type }: Column, choices: Choices): string {
+export function valueFor({ kind, type, boundaries }: Column, choices: Choices): string {
   if (choices.once(8)) return 'NULL';
+  if (boundaries.length > 0 && choices.once(type.startsWith('TIMESTAMP') ? 2 : 5)) return choices.of(boundaries);
   if (type.startsWith('ENUM')) return choices.of(["'a'", "'b'", "'Zebra'", '1', "'q'"]);
   if (type.startsWith('SET')) return choices.of(["''", "'x'", "'y,z'", '5', "'x,z'"]);
   if (type === 'YEAR') return choices.of(['2020', '1999', '70', "'21'"]);
@@ -107,5 +139,5 @@ export function valueFor({ kind, type }: Column, choices: Choices): string {
 }
 
 export function scopeColumns({ columns }: Table, alias: string): ScopeColumn[] {
-  return columns.map(({ name, kind }) => ({ sql: `${alias}.${name}`, kind }));
+  return columns.map(({ name, kind, type, boundaries }) => ({ sql: `${alias}.${name}`, kind, type, boundaries }));
 }

@@ -52,7 +52,7 @@ const CONDITIONS = `
 :s LIKE :s|:s LIKE 'a%'|:s NOT LIKE '%b_'|:s REGEXP '^[a-c]'|REGEXP_LIKE(:s, 'B', 'c')|JSON_VALID(:s)|JSON_CONTAINS(:j, :j)|JSON_CONTAINS_PATH(:j, 'one', '$.a')|JSON_OVERLAPS(:j, :j)|:n MEMBER OF(:j)
 `;
 
-function words(text: string): readonly string[] {
+export function words(text: string): readonly string[] {
   return text
     .trim()
     .split(/\n|(?<!\\)\|/)
@@ -73,7 +73,7 @@ export const AGGREGATES: Readonly<Record<'number' | 'text' | 'moment', readonly 
     'COUNT(*)|COUNT(:x)|COUNT(DISTINCT :x)|COUNT(DISTINCT :n, :s)|SUM(:n)|SUM(DISTINCT :n)|AVG(:n)|MIN(:n)|MAX(:n)|BIT_AND(:n)|BIT_OR(:n)|BIT_XOR(:n)|MAX(:n) - MIN(:n)|SUM(:c)|STD(:i)|VAR_SAMP(:n)',
   ),
   text: words(
-    "MIN(:s)|MAX(:s)|GROUP_CONCAT(:n ORDER BY 1)|GROUP_CONCAT(DISTINCT LOWER(:s) ORDER BY 1 DESC)|GROUP_CONCAT(LOWER(:s) ORDER BY 1 SEPARATOR '-')|MAX(:x)",
+    "MIN(:s)|MAX(:s)|GROUP_CONCAT(:n ORDER BY 1)|GROUP_CONCAT(DISTINCT LOWER(:s) ORDER BY 1 DESC)|GROUP_CONCAT(CONVERT(:s USING utf8mb4) COLLATE utf8mb4_0900_bin ORDER BY 1 SEPARATOR '-')|MAX(:x)",
   ),
   moment: words('MIN(:d)|MAX(:d)'),
 };
@@ -89,3 +89,12 @@ export const WINDOWS: Readonly<Record<'number' | 'text', readonly string[]>> = {
 };
 
 export const UNITS = ['DAY', 'MONTH', 'YEAR', 'HOUR', 'MINUTE', 'SECOND', 'WEEK', 'QUARTER', 'MICROSECOND'] as const;
+
+/** The templates that a generator draws from. */
+export interface Vocabulary {
+  readonly scalars: typeof TEMPLATES;
+  readonly aggregates: typeof AGGREGATES;
+  readonly windows: typeof WINDOWS;
+}
+
+export const FULL_VOCABULARY: Vocabulary = { scalars: TEMPLATES, aggregates: AGGREGATES, windows: WINDOWS };

@@ -39,12 +39,13 @@ export async function runRandomChanges(
   database: string,
 ): Promise<void> {
   const choices = new Choices(seed);
-  const table = randomTable('r1', choices, ODDNESS);
+  const options = { oddness: ODDNESS, zone: choices.of(ZONES) };
+  const table = randomTable('r1', choices, options);
   const changes = new Changes(choices, new Expressions(choices, ODDNESS), [table]);
-  const alterations = new Alterations(choices, ODDNESS, table);
+  const alterations = new Alterations(choices, options, table);
   const connection = await connect(sourcePort);
   const definitions = [
-    `SET shoal_strict_compatibility = ON, time_zone = '${choices.of(ZONES)}'${choices.once(2) ? ", sql_mode = ''" : ''}`,
+    `SET shoal_strict_compatibility = ON, time_zone = '${options.zone}'${choices.once(2) ? ", sql_mode = ''" : ''}`,
     table.definition,
   ];
   const change = async (count: number): Promise<void> => {

@@ -1,11 +1,11 @@
 /** Known differences of ALTER TABLE. */
 
 import { declaredType } from '../evidence.ts';
-import { type Case, type Excuse, numberOf } from './excuse.ts';
+import { type Case, type Excuse, messagesIn, numberOf, withoutLevel } from './excuse.ts';
 
 /** Returns the old and the new type of each column that the statement redefines. */
 function typeChanges({ sql, tables }: Case): readonly (readonly [from: string, to: string])[] {
-  return [...sql.matchAll(/(?:MODIFY (\w+)|CHANGE (\w+) \w+) (\w+)/g)].map(([, modified, changed, to = '']) => [
+  return [...sql.matchAll(/(?:MODIFY (\S+)|CHANGE (\S+) \w+) (\w+)/g)].map(([, modified, changed, to = '']) => [
     declaredType(tables, modified ?? changed ?? '') ?? '',
     to,
   ]);
@@ -56,7 +56,7 @@ export const ALTERATION_EXCUSES: readonly Excuse[] = [
       bothRefuse(found) &&
       CONVERSION_ERRORS.has(numberOf(found.ours)) &&
       CONVERSION_ERRORS.has(numberOf(found.theirs)) &&
-      typeChanges(found).some(([from]) => /^(JSON|DECIMAL)/.test(from)),
+      typeChanges(found).some(([from]) => /^(JSON|DECIMAL|DOUBLE|FLOAT)/.test(from)),
   ),
   excuse('alter-zero-date', ({ sql, ours, theirs }) => {
     const isAboutZero = (error: string): boolean => /^1292 Incorrect date(time)? value: '0000-00-00/.test(error);
@@ -66,14 +66,35 @@ export const ALTERATION_EXCUSES: readonly Excuse[] = [
   excuse('alter-temporal-to-year', (found) =>
     typeChanges(found).some(([from, to]) => /^(TIME|DATE)/.test(from) && to === 'YEAR'),
   ),
+  excuse('alter-number-to-temporal', (found) => {
+    const { aspect, ours, theirs } = found;
+    const isZeroInMySql =
+      aspect === 'rows'
+        ? /'(0000-00-00|00:00:00)/.test(theirs)
+        : aspect === 'warnings' &&
+          theirs !== 'none' &&
+          [ours, theirs].flatMap(messagesIn).every((one) => /^126[45] /.test(one));
+    return (
+      isZeroInMySql &&
+      typeChanges(found).some(([from, to]) => /^(\w*INT|DECIMAL|DOUBLE|FLOAT)/.test(from) && /^(TIME|DATE)/.test(to))
+    );
+  }),
+  excuse(
+    'alter-ansi-quotes',
+    ({ aspect, ours, theirs }) =>
+      aspect === 'rows' && ours.includes('CREATE TABLE "') && ours === theirs.replaceAll('`', '"'),
+  ),
   excuse(
     'alter-decimal-message',
-    ({ ours, theirs }) => [1067, 1366].includes(numberOf(ours)) && /^1366 Incorrect decimal/i.test(theirs),
+    ({ ours, theirs }) =>
+      [1067, 1366].includes(numberOf(withoutLevel(ours))) && /^1366 Incorrect decimal/i.test(withoutLevel(theirs)),
   ),
   excuse(
     'alter-prefix-of-number',
     ({ sql, ours, tables }) =>
       numberOf(ours) === 1089 &&
-      [...sql.matchAll(/(\w+)\(2\)/g)].some(([, column = '']) => /^SMALLINT/.test(declaredType(tables, column) ?? '')),
+      [...sql.matchAll(/([^ (]+)\(2\)/g)].some(([, column = '']) =>
+        /^SMALLINT/.test(declaredType(tables, column) ?? ''),
+      ),
   ),
 ];

@@ -129,7 +129,7 @@ const RULES: readonly MessageRule[] = [
   {
     kind: 'null-json-into-not-null',
     covers: (message, side, { tables, theirs }) => {
-      const column = (side === 'ours' ? /^1048 Column '(\w+)'/ : /^1265 Data truncated for column '(\w+)'/).exec(
+      const column = (side === 'ours' ? /^1048 Column '(.+?)'/ : /^1265 Data truncated for column '(.+?)'/).exec(
         message,
       )?.[1];
       return (
@@ -166,7 +166,7 @@ const RULES: readonly MessageRule[] = [
     covers: (message, side, found) => {
       const withoutExpression = (text: string): string =>
         text.replace(
-          /^(1690 .* in|1264 .* for column(?= 'cast| '\w+\()|3156 .* from column|1267 .* for operation|1292 Truncated incorrect \w+ value:(?= '.*(?:\\x|[^ -~]|\d{4}:|(?:8[3-9]|9\d)\d:))) .*/is,
+          /^(1690 .* in|1264 .* for column(?= 'cast| '\w+\()|3156 .* from column|1267 .* for operation|1292 Truncated incorrect \S+ value:(?= '.*(?:\\x|[^ -~]|\d{4}:|(?:8[3-9]|9\d)\d:))) .*/is,
           '$1',
         );
       const others = messagesIn(found[side === 'ours' ? 'theirs' : 'ours']);

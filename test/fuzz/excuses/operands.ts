@@ -3,7 +3,7 @@
  * already differ on a subexpression alone, then the excuse has to fit the innermost such subexpression.
  */
 
-import { differences } from '../answers.ts';
+import { decoded, differences } from '../answers.ts';
 import type { Subexpression } from '../evidence.ts';
 import type { Case, Excuse } from './excuse.ts';
 
@@ -180,7 +180,15 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
       sql.includes(' UNION ') &&
       (aspect === 'error'
         ? ours === 'no error' && /^12(67|71) .*'UNION'/.test(theirs)
-        : aspect === 'rows' && is('binary')(suspect) && /latin1/.test(sql + tables) && /[^ -~]/.test(ours + theirs)),
+        : aspect === 'rows' &&
+          is('binary')(suspect) &&
+          /latin1|utf16/.test(sql + tables) &&
+          /[^ -~]/.test(ours + theirs)),
+  ),
+  excuse(
+    'quote-of-null-in-utf16',
+    // These are the four bytes of NULL, read as UTF-16.
+    ({ shape, theirs }) => shape === 'QUOTE(?)' && theirs.rows.some(([value]) => decoded(value ?? '') === '乕䱌'),
   ),
   excuse(
     'logarithm-of-null',
@@ -253,7 +261,7 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     ({ shape, operands: [operand] }, { sql }) =>
       /^M(IN|AX)\(/.test(shape) &&
       /^(ENUM|SET)/.test(operand?.type ?? '') &&
-      / HAVING |^SELECT M(IN|AX)\(\w+\.\w+\) FROM \w+ \w+$/.test(sql),
+      / HAVING |^SELECT M(IN|AX)\(\w+\.\S+\) FROM \w+ \w+$/.test(sql),
   ),
   excuse(
     'date-subquery-as-time',
@@ -269,7 +277,7 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
   excuse(
     'fraction-beyond-bigint',
     ({ shape, operands }) =>
-      /^(HEX|BIN|OCT|MAKETIME|CHAR|BIT_\w+)\(|^~|[&|^]|<<|>>/.test(shape) &&
+      /^(HEX|BIN|OCT|MAKETIME|CHAR|BIT_\w+|ADDDATE|SUBDATE)\(|^~|[&|^]|<<|>>/.test(shape) &&
       operands.some((one) => is('fraction')(one) && valuesOf(one).some((value) => Math.abs(Number(value)) >= 9.2e18)),
   ),
   excuse('rounding-of-last-digit', ({ shape, operands: [operand], ours, theirs }) => {

@@ -61,8 +61,9 @@ const MISSING = 'select count(*) from information_schema.tiflash_replica where a
 const PATIENCE_MS = 60_000;
 
 /** Creates a columnar replica of every table and waits until all are available. `ask` needs its own session. */
-export async function copyAllTables(ask: Ask): Promise<void> {
+export async function copyAllTables(ask: Ask, onlyDatabase?: string): Promise<void> {
   for (const [schema, table] of await ask(NAKED)) {
+    if (onlyDatabase !== undefined && schema !== onlyDatabase) continue;
     await ask(`alter table \`${schema}\`.\`${table}\` set tiflash replica 1`);
   }
   const endMs = realEnv.clock.monotonicMs() + PATIENCE_MS;

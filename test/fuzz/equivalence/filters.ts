@@ -1,0 +1,61 @@
+/** Generates the comparisons of columns with values from which index ranges and partition pruning are derived. */
+
+import type { Choices } from '../choices.ts';
+import { boundaryValues, drawInstant, localLiteral } from '../conditions.ts';
+import type { ScopeColumn } from '../expressions.ts';
+import { list, type Piece, parameter, piece, sql } from '../piece.ts';
+
+const OPERATORS = ['=', '=', '<', '<=', '>', '>=', '<>', '<=>'];
+const NUMBERS = [...boundaryValues('BIGINT'), '18446744073709551615', '0.5', '12.34', '255.5', '1e1', '-0e0'];
+const MOMENTS = [...boundaryValues('DATE'), ...boundaryValues('DATETIME(6)'), "'2020-02-29'"];
+const PATTERNS = ["'a%'", "'Malm_'", "'malmo%'", "'s%'", "'ß%'", "'a'", "'a %'", "'%'", "'ÿ%'"];
+
+export function isComparable({ boundaries }: ScopeColumn): boolean {
+  return boundaries.length > 0;
+}
+
+/** The conditions raise no warnings, which a strict mode would turn into errors for the rows that a plan happens to read. */
+export class Filters {
+  readonly #choices: Choices;
+  readonly #zone: string;
+
+  constructor(choices: Choices, zone: string) {
+    this.#choices = choices;
+    this.#zone = zone;
+  }
+
+  over(columns: readonly ScopeColumn[], depth = this.#choices.between(0, 2)): Piece {
+    const choices = this.#choices;
+    const column = choices.of(columns.filter(isComparable));
+    if (depth === 0 || choices.once(4)) return piece('condition', this.#comparison(column));
+    const within = choices.once(3) ? [column] : columns;
+    const parts = list(
+      choices.some(2, () => this.over(within, depth - 1)),
+      choices.of([' AND ', ' OR ', ' OR ']),
+    );
+    return piece('condition', choices.once(8) ? 'NOT (' : '(', parts, ')');
+  }
+
+  #comparison(column: ScopeColumn): Piece {
+    const choices = this.#choices;
+    const value = (): Piece => parameter(() => this.#value(column));
+    const not = choices.once(4) ? 'NOT ' : '';
+    if (choices.once(10)) return sql`${column.sql} IS ${not}NULL`;
+    if (choices.once(6)) return sql`${column.sql} ${not}IN (${list(choices.some(3, value))})`;
+    if (choices.once(5)) return sql`${column.sql} ${not}BETWEEN ${value()} AND ${value()}`;
+    if (column.kind === 'text' && choices.once(4))
+      return sql`${column.sql} ${not}LIKE ${parameter(() => choices.of(PATTERNS))}`;
+    return sql`${column.sql} ${choices.of(OPERATORS)} ${value()}`;
+  }
+
+  /** Most values occur in the column. The others may lie outside its type. */
+  #value({ kind, type, boundaries }: ScopeColumn): string {
+    const choices = this.#choices;
+    if (choices.once(30)) return 'NULL';
+    if (kind === 'number' && type !== 'YEAR' && choices.once(3))
+      return choices.once(2) ? choices.of(NUMBERS) : String(choices.between(-2, 20));
+    if (kind === 'moment' && choices.once(2))
+      return choices.once(2) ? choices.of(MOMENTS) : localLiteral(drawInstant(choices, this.#zone), this.#zone);
+    return choices.of(boundaries);
+  }
+}
