@@ -15,7 +15,11 @@ import { addedColumns, keptColumns } from './table-checks.ts';
 /** Extends `isCopyInMysql`, which looks only at types and partitions, by MySQL's other reasons for a copy. */
 export function mysqlCopiesRows(context: DdlContext, before: TableInfo, after: TableInfo): boolean {
   const hasKey = ({ indexes }: TableInfo): boolean => indexes.some(({ primary }) => primary);
-  const isChecked = (text: string): boolean => before.checks.some((old) => old.enforced && old.text === text);
+  // A check with the same text is new if one of its columns is replaced.
+  const oldNames = new Set(before.columns.map(({ name }) => name.toLowerCase()));
+  const replacesColumn = addedColumns(before, after).some(({ name }) => oldNames.has(name.toLowerCase()));
+  const isChecked = (text: string): boolean =>
+    !replacesColumn && before.checks.some((old) => old.enforced && old.text === text);
   const hasLongLength = ({ type }: ColumnInfo): boolean => type.length * type.charset.maxBytes > 255;
   const isRewritten = ([old, column]: readonly [ColumnInfo, ColumnInfo]): boolean =>
     old.generated?.text !== column.generated?.text ||
