@@ -116,7 +116,7 @@ function isBehind(to: ShippedTo, { file, position }: LogPlace): boolean {
   return to.file < file || (to.file === file && to.position < position);
 }
 
-export type ReplayOptions = Pick<AppliedLog, 'filter' | 'checkInterrupted' | 'warn'>;
+export type ReplayOptions = Pick<AppliedLog, 'filter' | 'dividesTransactions' | 'checkInterrupted' | 'warn'>;
 
 /** Throws BackupError on failure. The transactions before the failure remain applied. */
 export async function replayLog(sql: SqlLayer, log: LogToReplay, options: ReplayOptions): Promise<void> {

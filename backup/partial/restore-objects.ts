@@ -64,6 +64,7 @@ export async function restoreObjects(place: RestorePlace, restore: ObjectRestore
     restore.report('replaying the binary log');
     await applyBackedUpLog(sql, log, {
       filter: neededTablesFilter(needed),
+      dividesTransactions: true,
       checkInterrupted: () => restore.checkInterrupted(),
       warn: restore.warn,
     });

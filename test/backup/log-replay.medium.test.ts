@@ -39,6 +39,18 @@ test('a binlog backup of version 0.8.0 is restored past its wrongly logged event
   assert.equal(await server.countKeys('mshoal:replica:'), 0);
 });
 
+test('a partial restore applies a transaction that arrives in several chunks', async (t) => {
+  const server = await open(t, 1);
+  const target = await mkdtemp(join(tmpdir(), 'shoal-log-replay-'));
+  t.after(() => rm(target, { recursive: true }));
+  await run(server, `BACKUP LOGS TO '${target}'`, `BACKUP DATABASE * TO '${target}'`, 'CREATE DATABASE d', 'USE d');
+  await run(server, "CREATE TABLE t AS SELECT REPEAT(column_0, 300000) AS a FROM (VALUES ROW('x'), ROW('y')) AS v");
+  await run(server, "XA START 'x'", 'INSERT INTO t TABLE t', "XA END 'x'", "XA PREPARE 'x'", "XA ROLLBACK 'x'");
+  await untilShipped(server);
+  await run(server, `RESTORE TABLE t AS copy FROM '${target}' RESTORED_TS = 'end'`);
+  assert.deepEqual(await server.rows('SELECT COUNT(*), SUM(LENGTH(a)) FROM copy'), ['2 600000']);
+});
+
 const DEFINITIONS = [
   "CREATE TABLE aged (at TIMESTAMP) PARTITION BY RANGE (UNIX_TIMESTAMP(at)) (PARTITION a VALUES LESS THAN (UNIX_TIMESTAMP('2030-01-01')))",
   "ALTER TABLE aged ADD PARTITION (PARTITION b VALUES LESS THAN (UNIX_TIMESTAMP('2031-01-01')))",

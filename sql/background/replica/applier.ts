@@ -36,6 +36,8 @@ export interface ApplierOptions extends PositionRules, ApplierSessionOptions {
   readonly input: { readonly queue: ChunkQueue; readonly decoder: StreamDecoder };
   readonly filter: ApplierFilter;
   readonly progress: ReplicaProgress;
+  /** Large transactions commit in parts, which keeps them within the limits. Nothing may read the data meanwhile. */
+  readonly dividesTransactions?: boolean | undefined;
   readonly delay?: ApplierDelay | undefined;
   warn(message: string): void;
   /** Called between transactions. Its error ends the run. */
@@ -220,7 +222,7 @@ export class Applier {
   async #applyChunks(session: ApplierSession, transaction: SourceTransaction): Promise<void> {
     const { queue } = this.#options.input;
     const treatment = this.#position.treatmentOf(transaction);
-    const run = { session, transaction, statements: 0 };
+    const run = { session, transaction, statements: 0, hasSavepoint: false };
     const { xid } = transaction;
     if (xid !== undefined && treatment !== 'ignore') await session.beginPrepared(xid);
     for (let chunk = await queue.peek(); chunk !== undefined && !this.#isStopped; chunk = await queue.peek()) {
@@ -228,7 +230,10 @@ export class Applier {
       const { steps, end } = chunk;
       const before = this.#position;
       if (treatment === 'apply') await this.#applySteps(run, steps, end);
-      if (end === undefined) continue;
+      if (end === undefined) {
+        if (this.#options.dividesTransactions === true && !run.hasSavepoint) await session.session.transaction.commit();
+        continue;
+      }
       // A statement that took effect has committed the position itself.
       if (transaction.isStatement && this.#position !== before) return;
       if (end.outcome === 'rollback') await session.rollback();
@@ -249,6 +254,7 @@ export class Applier {
       if (step.kind === 'rows') await this.#applyRows(session, rowsOf(steps.slice(at, next)), transaction.xid);
       else if (step.kind === 'xa-end') await this.#endXa(session, step.xid, step.commits);
       else if (isSavepoint(step)) {
+        run.hasSavepoint = true;
         await session.begin();
         await resultOf(session.client, withBackticks(step.text.toString()));
       } else await this.#applyStatement(run, step, end);
@@ -311,6 +317,7 @@ interface TransactionRun {
   readonly transaction: SourceTransaction;
   /** The number of DDL statements seen so far. */
   statements: number;
+  hasSavepoint: boolean;
 }
 
 function isBatchable(chunk: SourceChunk): chunk is WholeChunk {

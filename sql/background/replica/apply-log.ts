@@ -8,11 +8,11 @@ import type { SqlSessionFactory } from '../../dispatch/session-factory.ts';
 import { preparedRange } from '../../replication/channels/channel-records.ts';
 import type { ServerContext } from '../../session/server-context.ts';
 import type { StreamDecoder } from '../../statement/source-stream.ts';
-import { Applier } from './applier.ts';
+import { Applier, type ApplierOptions } from './applier.ts';
 import { type ApplierFilter, NO_FILTER } from './applier-filter.ts';
 import { ChunkQueue } from './chunk-queue.ts';
 
-export interface AppliedLog {
+export interface AppliedLog extends Pick<ApplierOptions, 'dividesTransactions'> {
   /** Whole events, starting with a format description. */
   readonly events: AsyncIterable<{ readonly bytes: Buffer }>;
   readonly decoder: StreamDecoder;
@@ -38,6 +38,7 @@ export async function applyLog(server: ServerContext, sessions: SqlSessionFactor
     ...{ server, sessions, filter, progress, warn, checkInterrupted },
     channel: CHANNEL,
     isRestore: true,
+    dividesTransactions: log.dividesTransactions,
     input: { queue, decoder },
     until: undefined,
     ignoredServerIds: [],
