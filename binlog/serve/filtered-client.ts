@@ -7,7 +7,7 @@
 import { sqlErrors } from '../../engine/index.ts';
 import type { DumpClient, DumpRequest } from '../../sql/index.ts';
 import { readEvent } from '../format/event-reader.ts';
-import { EVENT } from '../format/event-types.ts';
+import { EVENT, isGtidEvent } from '../format/event-types.ts';
 import { signEvent } from '../format/place-events.ts';
 import { queryTextAt, readQuery } from '../format/statement-reader.ts';
 
@@ -42,8 +42,8 @@ export class FilteredClient implements DumpClient {
   }
 
   send(event: Uint8Array): Promise<void> | undefined {
-    const type = event[TYPE_AT];
-    if (type === EVENT.gtid) this.#isAfterGtid = true;
+    const type = event[TYPE_AT] as number;
+    if (isGtidEvent(type)) this.#isAfterGtid = true;
     if (type !== EVENT.query || !this.#isAfterGtid) return this.#client.send(event);
     this.#isAfterGtid = false;
     return this.#client.send(this.#filtered(Buffer.from(event)));
