@@ -5,6 +5,7 @@
 
 import { type Datum, fieldTypes, sqlErrors } from '../../../engine/index.ts';
 import type { ShowLimit, ShowTarget } from '../../../parser/index.ts';
+import { listedDynamicPrivileges } from '../../privilege/privilege-names.ts';
 import { PRIVILEGE_ROWS } from '../../privilege/privilege-rows.ts';
 import type { Answer, Session } from '../../session/session.ts';
 import type { ResultColumn } from '../../statement/result.ts';
@@ -47,6 +48,11 @@ const EMPTY: ReadonlyMap<ShowTarget['kind'], readonly ResultColumn[]> = new Map<
   ['function code', numbered(texts('Pos', 'Instruction'), 'Pos')],
 ]);
 
+function privilegeRows({ state }: Session): readonly (readonly string[])[] {
+  const dynamic = listedDynamicPrivileges(String(state.variables.getByName('version')));
+  return [...PRIVILEGE_ROWS, ...dynamic.map((name) => [name, 'Server Admin', ''])];
+}
+
 export function showFixed(session: Session, what: ShowTarget, answer: Answer): void {
   const empty = EMPTY.get(what.kind);
   if (empty !== undefined) {
@@ -67,7 +73,7 @@ export function showFixed(session: Session, what: ShowTarget, answer: Answer): v
       showCount(session, '@@session.error_count', session.state.errorCount, answer);
       return;
     case 'privileges':
-      answerRows(session, texts('Privilege', 'Context', 'Comment'), PRIVILEGE_ROWS, answer);
+      answerRows(session, texts('Privilege', 'Context', 'Comment'), privilegeRows(session), answer);
       return;
     case 'engine':
       answerRows(session, texts('Type', 'Name', 'Status'), [[what.engine, '', '']], answer);

@@ -214,3 +214,8 @@ test('an administrator from MySQL 8.0 can grant the privileges of 8.4, and revok
   const connection = await server.connect({ user: name });
   await assert.rejects(connection.query(`CREATE DEFINER = ${old.name} VIEW own.refused AS SELECT 1`), { errno: 1227 });
 });
+
+test('SHOW PRIVILEGES lists the dynamic privileges, which a migration then compares', async () => {
+  const names = (await rowsOf(root, 'SHOW PRIVILEGES')).map((row) => row['Privilege']);
+  assert.ok(names.includes('BACKUP_ADMIN'));
+});
