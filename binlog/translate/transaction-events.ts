@@ -184,6 +184,7 @@ export class TransactionEvents {
     if (this.timeZone !== undefined) this.#logTimeZone(order, this.timeZone);
     const number = statementOf(order);
     if (this.#statement?.number !== number) this.#beginStatement(number, order);
+    if (change.isCascaded === true && this.#inferred === undefined) this.#flagFirstEvent(order);
     const kind = change.before === undefined ? 'write' : change.after === undefined ? 'delete' : 'update';
     const { rowImage: image = 'full', written } = this.#statement?.settings ?? ORDINARY;
     if (image === 'full') this.#wholeRow(table, kind, change);
@@ -212,6 +213,17 @@ export class TransactionEvents {
       statement.cascaded ??= new Set();
       statement.cascaded.add(table);
     } else rootOf(statement, table, kind);
+  }
+
+  /**
+   * MySQL 8.0 obeys only the flags of a statement's first rows event, so that one needs the flag of a later cascade too.
+   * If it has left the buffer, the statement continues as a new one.
+   */
+  #flagFirstEvent(order: number): void {
+    const { number, mapped, mapsEnd, place, cascaded } = this.#statement as OpenStatement;
+    if (mapped === undefined || cascaded !== undefined) return;
+    if (place === undefined) this.#out.flag(mapsEnd + ROWS_FLAGS_AT, ROWS_FLAG.noForeignKeyChecks);
+    else this.#beginStatement(number, order);
   }
 
   #wholeRow(table: FollowedTable, kind: ChangeKind, change: StoredChange): void {

@@ -19,3 +19,11 @@ DELETE FROM a WHERE id = 1;
 CREATE TABLE boss (id INT PRIMARY KEY, boss INT, FOREIGN KEY (boss) REFERENCES boss (id));
 INSERT INTO boss VALUES (1, 1), (2, 2);
 DELETE FROM boss WHERE id = 1;
+
+-- The first rows of a statement have no children. The second statement is too large to be buffered.
+CREATE TABLE owner (id INT PRIMARY KEY, note MEDIUMTEXT);
+CREATE TABLE pet (owner INT, FOREIGN KEY (owner) REFERENCES owner (id) ON UPDATE CASCADE);
+INSERT INTO owner VALUES (1, ''), (2, ''), (3, ''), (4, '');
+INSERT INTO pet VALUES (4);
+UPDATE owner SET id = id + 10;
+UPDATE owner SET id = id + 10, note = REPEAT('x', 1100000);
