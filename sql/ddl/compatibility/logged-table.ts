@@ -236,7 +236,7 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   if (actions.length === 0 ? skipped.size > 0 : actions.every(isCovered)) {
     job.logAs({
       statements: extensions,
-      sqlMode: checksOldDates(before, after, false) ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined,
+      sqlMode: checksOldDates(context, before, after, false) ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined,
     });
     return;
   }
@@ -261,7 +261,8 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   const text = editor.isEdited ? editor.toString() : job.query;
   const statements = [...(hasRows ? [`TRUNCATE TABLE ${nameText(place)}`] : []), text, ...following, ...extensions];
   const mayHaveZeros = rows !== 'none' && rows !== 'without-zero-dates';
-  const mayRefuseZeros = context.statement.evaluation.sqlMode.strict && checksOldDates(before, after, mayHaveZeros);
+  const mayRefuseZeros =
+    context.statement.evaluation.sqlMode.strict && checksOldDates(context, before, after, mayHaveZeros);
   const sqlMode = mayRefuseZeros ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined;
   const { copiesAsMysql } = context;
   const prefersUtc = rows !== 'none' && hasTimestamps(before) && mysqlCopiesRows(context, before, after);

@@ -5,7 +5,8 @@ import { tableCodec } from '../../table/table-codec.ts';
 import { eachPage, scanRecords } from '../../table/table-scan.ts';
 import { hasZoneDependentRules } from '../../table/zone-dependence.ts';
 import type { DdlContext } from '../ddl-context.ts';
-import { isCopyInMysql, isVolatileDefault, sameStoredFormat } from '../stored-form.ts';
+import { isVolatileDefault, sameStoredFormat } from '../stored-form.ts';
+import { mysqlCopiesRows } from './mysql-copies.ts';
 import { addedColumns, keptColumns } from './table-checks.ts';
 
 /** Functions whose results are random or depend on the server. */
@@ -91,14 +92,22 @@ export function dependsOnClock(before: TableInfo, after: TableInfo): boolean {
  * Whether MySQL may refuse the change for zero dates that were there before and that Shoal leaves alone. MySQL checks every
  * default in each ALTER TABLE, and every value when it copies the table.
  */
-export function checksOldDates(before: TableInfo, after: TableInfo, mayHaveZeros: boolean): boolean {
+export function checksOldDates(
+  context: DdlContext,
+  before: TableInfo,
+  after: TableInfo,
+  mayHaveZeros: boolean,
+): boolean {
   const dates = keptColumns(before, after).filter(([, { type }]) => type.class === 'datetime');
   const hasZeroDefault = dates.some(
     ([, { default: given }]) => given.kind === 'value' && given.value instanceof DateTime && given.value.hasZeroPart,
   );
-  const addsConstraint =
-    after.foreignKeys.length > before.foreignKeys.length || after.checks.length > before.checks.length;
-  return hasZeroDefault || (mayHaveZeros && dates.length > 0 && (addsConstraint || isCopyInMysql(before, after)));
+  // Some CHECKs make MySQL copy the table even for RENAME COLUMN.
+  const mayCopy =
+    after.checks.length > 0 ||
+    after.foreignKeys.length > before.foreignKeys.length ||
+    mysqlCopiesRows(context, before, after);
+  return hasZeroDefault || (mayHaveZeros && dates.length > 0 && mayCopy);
 }
 
 const MAX_INSPECTED_ROWS = 1000;

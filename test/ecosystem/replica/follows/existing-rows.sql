@@ -69,3 +69,9 @@ SET sql_mode = DEFAULT;
 ALTER TABLE a ADD n INT;
 CREATE INDEX i ON a (n);
 ALTER TABLE b MODIFY n BIGINT;
+
+-- MySQL copies a table with this CHECK to rename a column, and checks its dates then.
+SET sql_mode = DEFAULT;
+CREATE TABLE checked_dates (a INT, b INT, at TIMESTAMP NOT NULL, CHECK (HOUR(at) <> 3));
+INSERT IGNORE INTO checked_dates VALUES (1, 1, 0);
+ALTER TABLE checked_dates RENAME COLUMN a TO c;
