@@ -253,7 +253,10 @@ class EventApplier {
       if (image[offset] !== undefined) continue;
       values[offset] = (rules.defaults[offset] as RowValue)(values, session.evaluation, number);
     }
-    finishCopiedRow(rules, values, (offset) => image[offset] !== undefined, session.evaluation, number);
+    // MySQL may log NULL for a virtual column that has a value when it is read.
+    const isSupplied = (offset: number): boolean =>
+      image[offset] !== undefined && (image[offset] !== null || table.columns[offset]?.generated?.stored === true);
+    finishCopiedRow(rules, values, isSupplied, session.evaluation, number);
     const encode = (rowId: bigint): NewRow =>
       writer.encode(session, {
         handle: writer.codec.handle(values, shardedRowId(table, rowId, session.transaction.startTs), session.zone),

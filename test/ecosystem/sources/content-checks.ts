@@ -216,6 +216,18 @@ export const CONTENT_CHECKS: readonly Check[] = [
     },
   },
   {
+    name: 'a virtual column that the source logs as NULL is computed',
+    sources: MYSQL,
+    run: async ({ pair, database }) => {
+      await pair.onSource(
+        'CREATE TABLE t (n INT, j JSON NOT NULL, size INT AS (JSON_LENGTH(j)), KEY (size))',
+        'CREATE TRIGGER counts BEFORE INSERT ON t FOR EACH ROW SET NEW.n = 1',
+        'INSERT IGNORE INTO t () VALUES ()',
+      );
+      await pair.verify(database);
+    },
+  },
+  {
     name: 'the source follows its replica afterwards',
     sources: MYSQL,
     run: async ({ pair, database }) => {
