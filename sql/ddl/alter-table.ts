@@ -28,6 +28,7 @@ import { refuseMerged } from '../catalog/merged-tables.ts';
 import { autoIncrementKey, rowIdKey, tableKey } from '../catalog/meta-keys.ts';
 import { beginCopy, endCopy } from '../catalog/unfinished-changes.ts';
 import { withNewRanges } from '../partition/new-ranges.ts';
+import { promotedKey } from '../table/promoted-key.ts';
 import { type RowValue, tableRules } from '../table/table-rules.ts';
 import { scanRecords } from '../table/table-scan.ts';
 import { applyActions } from './alter-actions.ts';
@@ -40,7 +41,7 @@ import { type AlteredTable, logAlteredTable, logPartitionChange } from './compat
 import { followsMysqlCopy } from './compatibility/mysql-copies.ts';
 import { inspectRows } from './compatibility/row-differences.ts';
 import { checkPartitionsMatchSource } from './compatibility/source-values.ts';
-import { checkAlgorithm, checkedForReplicas } from './compatibility/table-checks.ts';
+import { addedColumns, checkAlgorithm, checkedForReplicas } from './compatibility/table-checks.ts';
 import { changeSchema, type DdlContext, databaseFor, qualify } from './ddl-context.ts';
 import { exchangePartition } from './exchange-partition.ts';
 import { checkExistingRows } from './existing-rows.ts';
@@ -60,7 +61,6 @@ import {
   checkColumns,
   checkPromotedKey,
   checkRequiredKey,
-  promotedKey,
 } from './table-definition.ts';
 import { TableDraft } from './table-draft.ts';
 import { checkNewName, forgetAllocators, renameTables } from './table-statements.ts';
@@ -136,6 +136,7 @@ async function checkAltered(
   checkPartitionedChange(before, after);
   await checkPartitionedReplica(context, before, after);
   await checkZeroDates(context, before, after);
+  await checkNewGeometries(context, before, after);
 }
 
 /** Updates the form in which the statement is written to the binlog. */
@@ -231,6 +232,16 @@ async function checkZeroDates(context: DdlContext, before: TableInfo, after: Tab
   const { type, name } = column;
   const shown = type.name === 'date' ? DateTime.zero.toDateString() : DateTime.zero.toString(type.scale);
   throw sqlErrors.incorrectTemporalForColumn(type.name === 'date' ? 'date' : 'datetime', shown, name, 1);
+}
+
+/** A new NOT NULL spatial column without a default has no valid value for existing rows. Throws 1138. */
+async function checkNewGeometries(context: DdlContext, before: TableInfo, after: TableInfo): Promise<void> {
+  const lacksValue = addedColumns(before, after).some(
+    ({ type, generated, default: given }) =>
+      type.geometry !== undefined && !type.nullable && generated === undefined && given.kind === 'none',
+  );
+  if (lacksValue && context.statement.replicatedStep === undefined && !(await isEmpty(context, before)))
+    throw sqlErrors.invalidUseOfNull();
 }
 
 async function isEmpty(context: DdlContext, table: TableInfo): Promise<boolean> {

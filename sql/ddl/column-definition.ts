@@ -222,6 +222,17 @@ export function defaultValue(
     const strict = strictForDefault(context.statement.evaluation, type);
     if (type.class === 'enum' || type.class === 'set') refuseNumber(name, type, datum);
     const stored = convertForStore(datum, bound.type, { name, type }, strict);
+    // Only a date with a zero part may become the zero TIMESTAMP. Earlier versions have logged others too.
+    if (
+      type.name === 'timestamp' &&
+      stored instanceof DateTime &&
+      stored.isZero &&
+      context.statement.replicatedStep === undefined
+    ) {
+      const wider = { ...type, name: 'datetime' } as const;
+      const given = convertForStore(datum, bound.type, { name, type: wider }, strictForDefault(strict, wider));
+      if (given instanceof DateTime && !given.hasZeroPart) throw sqlErrors.invalidDefault(name);
+    }
     if (type.name !== 'timestamp' || !(stored instanceof DateTime) || stored.hasZeroPart)
       return { kind: 'value', value: stored };
     return { kind: 'value', value: stored, utc: timestampToUtc(stored, strict.timeZone) };

@@ -17,9 +17,9 @@ import {
 import type * as ddl from '../../parser/index.ts';
 import type { Reader, Scanner } from '../../tikv-lite/index.ts';
 import { warnOfIgnored } from '../statement/compatibility.ts';
+import { promotedKey } from '../table/promoted-key.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import type { DdlContext } from './ddl-context.ts';
-import { promotedKey } from './table-definition.ts';
 
 const PAGE_ROWS = 512;
 

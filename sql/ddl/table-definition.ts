@@ -9,7 +9,6 @@ import {
   type Collation,
   type ColumnInfo,
   type ForeignKeyInfo,
-  type IndexColumn,
   type IndexInfo,
   sqlErrors,
   type TableInfo,
@@ -18,6 +17,7 @@ import type * as ddl from '../../parser/index.ts';
 import { parseExpression } from '../../parser/index.ts';
 import { expressionText } from '../binder/expression-text.ts';
 import { bindRowExpression, bindRowText } from '../binder/table-expression.ts';
+import { hasPrefix, type Keyed, promotedKey } from '../table/promoted-key.ts';
 import { type BuiltColumn, buildColumn, checkName } from './column-definition.ts';
 import { ConstraintNames } from './constraint-names.ts';
 import { type DdlContext, nowSeconds } from './ddl-context.ts';
@@ -181,22 +181,6 @@ export function sortIndexes(indexes: readonly IndexInfo[], columns: readonly Col
   const virtual = (index: IndexInfo): number =>
     Number(index.columns.some((part) => columns[part.columnOffset]?.generated?.stored === false));
   return indexes.toSorted((left, right) => rank(left) - rank(right) || virtual(left) - virtual(right));
-}
-
-function hasPrefix({ columns }: IndexInfo): boolean {
-  return columns.some(({ prefixLength }) => prefixLength >= 0);
-}
-
-type Keyed = Pick<TableInfo, 'columns' | 'indexes'>;
-
-/**
- * Returns the index that MySQL promotes to primary key if there is none: the first unique index on full NOT NULL
- * columns.
- */
-export function promotedKey({ columns, indexes }: Keyed): IndexInfo | undefined {
-  if (indexes.some(({ primary }) => primary)) return undefined;
-  const isNeverNull = ({ columnOffset }: IndexColumn): boolean => columns[columnOffset]?.type.nullable === false;
-  return indexes.find((index) => index.unique && !hasPrefix(index) && index.columns.every(isNeverNull));
 }
 
 export function checkPromotedKey(table: Keyed): void {

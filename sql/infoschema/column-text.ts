@@ -8,7 +8,6 @@ import {
   type TableInfo,
   unitBytes,
 } from '../../engine/index.ts';
-import { promotedKey } from '../ddl/table-definition.ts';
 import {
   bitBytes,
   dateTimeText,
@@ -18,6 +17,7 @@ import {
   setText,
   timeText,
 } from '../server/protocol/value-text.ts';
+import { promotedKey } from '../table/promoted-key.ts';
 
 function fraction(type: FieldType): string {
   return type.scale > 0 ? `(${type.scale})` : '';

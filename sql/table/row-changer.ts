@@ -15,8 +15,9 @@ import { autoIncrementKey } from '../catalog/meta-keys.ts';
 import { counterOf } from '../catalog/sharded-ids.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
 import { type ChildKey, ForeignKeys, rowIsReferenced } from './foreign-keys.ts';
+import { promotedKey } from './promoted-key.ts';
 import { checkNulls, RowTriggers } from './row-triggers.ts';
-import { isSameRow, type StoredRow } from './stored-row.ts';
+import { isSameRow, isSameValue, type StoredRow } from './stored-row.ts';
 import { finishRow, previewGenerated, type RowBinder, type TableRules, tableRules } from './table-rules.ts';
 import { type NewRow, TableWriter } from './table-writer.ts';
 import { type ViewCondition, withViewChecks } from './view-check.ts';
@@ -256,8 +257,9 @@ export class RowChanger {
     const { row, foreignKey } = step;
     await this.#changeChildren(session, step);
     const change = await this.writer.claimChange(session, row, after);
-    // A row whose handle changes is new to all its indexes, so MySQL checks all its parents again.
-    const known = after.handle === row.handle ? row.values : undefined;
+    // A row whose clustered key changes is new to all its indexes, so MySQL checks all its parents again.
+    const known =
+      after.handle === row.handle && keepsClusteredKey(this.table, row.values, after.values) ? row.values : undefined;
     await this.foreignKeys.checkParents(session, after.values, known, foreignKey);
     session.takeOrder(step.order);
     this.writer.replace(session, change);
@@ -402,6 +404,13 @@ function generatedFrom({ columns }: TableInfo, rules: TableRules, offsets: reado
     if (depends) changed.push(offset);
     return depends;
   });
+}
+
+/** The key by which InnoDB would order the table need not be its handle here. */
+function keepsClusteredKey(table: TableInfo, before: readonly Datum[], after: readonly Datum[]): boolean {
+  if (table.pkIsHandle) return true;
+  const key = table.indexes.find(({ primary }) => primary) ?? promotedKey(table);
+  return key?.columns.every(({ columnOffset: at }) => isSameValue(before[at] ?? null, after[at] ?? null)) ?? true;
 }
 
 function firstStep<After extends readonly Datum[] | undefined>(

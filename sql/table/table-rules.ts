@@ -187,7 +187,9 @@ function defaultOf(column: ColumnInfo, fromText: (text: string, column: ColumnIn
   if (hasImplicitDefault(column)) return () => implicit;
   return (_row, context) => {
     const error = sqlErrors.noDefaultForField(column.name);
-    if (context.sqlMode.strict && !context.ignoreErrors) throw error;
+    // The implicit default of a spatial column would not be a geometry.
+    if ((context.sqlMode.strict && !context.ignoreErrors) || (column.type.geometry !== undefined && implicit !== null))
+      throw error;
     context.warn({ level: 'Warning', errno: error.errno, message: error.message });
     return implicit;
   };

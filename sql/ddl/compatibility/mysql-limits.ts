@@ -12,8 +12,8 @@ import {
   sqlErrors,
   type TableInfo,
 } from '../../../engine/index.ts';
+import { promotedKey } from '../../table/promoted-key.ts';
 import { isLongString } from '../index-definition.ts';
-import { promotedKey } from '../table-definition.ts';
 import { engineOf, rowFormatOf } from '../table-options.ts';
 
 const MAX_ROW_BYTES = 65_535;
