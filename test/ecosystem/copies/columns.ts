@@ -70,7 +70,8 @@ const EXPRESSIONS: Readonly<Partial<Record<Family, readonly (readonly [sql: stri
   text: [
     ['LOWER(LEFT(#, 3))', 'VARCHAR(8)'],
     ['LENGTH(#)', 'INT'],
-    ["CONCAT(LEFT(#, 2), 'é')", 'VARCHAR(8)'],
+    // Without CONVERT, MySQL rewrites the literal in the column's character set, and may damage it.
+    ["CONCAT(CONVERT(LEFT(#, 2) USING utf8mb4), 'é')", 'VARCHAR(8)'],
   ],
   bytes: [['CRC32(#)', 'BIGINT']],
   json: [

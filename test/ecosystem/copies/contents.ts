@@ -10,11 +10,10 @@ import { catalogQueries } from '../replica/attached-replica.ts';
  */
 const INCIDENTAL = / AUTO_INCREMENT=\d+| CHARACTER SET \w+(?= COLLATE)/g;
 
-/** MySQL shows these members as question marks. The rows are compared with their real text. */
-const EMOJI_MEMBERS = "'👍','👎'";
-
-/** ALTER TABLE makes MySQL convert the literal of the generator's CONCAT to the character set of the column. */
-const CONVERTED_LITERAL = /(?<=,2\),)_\w+[^)]*/g;
+/** MySQL shows an emoji as `?` in a member, and in hexadecimal in a default. The rows have the real text. */
+function withUniformEmoji(text: string): string {
+  return text.replaceAll("'👍','👎'", "'?','?'").replace(/DEFAULT 0x(F09F9880|D83DDE00)/g, "DEFAULT '😀'");
+}
 
 async function rowsOf(connection: Connection, sql: string): Promise<RowDataPacket[]> {
   return (await connection.query<RowDataPacket[]>(sql))[0];
@@ -48,15 +47,7 @@ export async function readContents(connection: Connection, queries: Iterable<str
   for (const sql of queries) {
     const [rows] = await connection.query({ sql, rowsAsArray: true, typeCast: (field) => field.string('utf8') });
     const lines = (rows as (string | null)[][]).map((row) => row.map((value) => value ?? '\\N').join('|'));
-    contents.set(
-      sql,
-      lines
-        .sort()
-        .join('\n')
-        .replace(INCIDENTAL, '')
-        .replace(CONVERTED_LITERAL, '')
-        .replaceAll(EMOJI_MEMBERS, "'?','?'"),
-    );
+    contents.set(sql, withUniformEmoji(lines.sort().join('\n').replace(INCIDENTAL, '')));
   }
   return contents;
 }

@@ -49,7 +49,10 @@ function tableChanges(schema: RandomSchema, table: Table): Options {
     () => alter(table, `ADD ${schema.index(table)}`),
     () => alter(table, `ADD ${schema.check()}`),
     () => alter(table, choices.of(['DROP PRIMARY KEY', 'ADD PRIMARY KEY (id, at, n)', 'FORCE', "COMMENT 'größe'"])),
-    () => alter(table, `CONVERT TO CHARACTER SET ${choices.of(['utf8mb4', 'latin1'])}`),
+    // MySQL garbles members that are not ASCII when it converts a table.
+    ...(table.columns.some(({ type }) => /^(ENUM|SET)/.test(type))
+      ? []
+      : [() => alter(table, `CONVERT TO CHARACTER SET ${choices.of(['utf8mb4', 'latin1'])}`)]),
     () => ({ sql: `ALTER DATABASE ${database} COLLATE ${drawCollation(choices)}` }),
     () => ({ sql: `RENAME TABLE ${table.name} TO ${name}`, onSuccess: () => (table.name = name) }),
     () => ({ sql: `CREATE TABLE ${name} LIKE ${table.name}`, onSuccess: addCopy }),

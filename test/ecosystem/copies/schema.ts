@@ -49,10 +49,10 @@ export class RandomSchema {
   /** Whether indexes and virtual columns may have values that depend on the session's time zone. */
   readonly hasZonedVirtuals: boolean;
   /**
-   * When MySQL copies a table for ALTER TABLE, it moves a TIMESTAMP in the session's repeated hour to the first
-   * occurrence. So a schema in a zone with transitions has either second occurrences or such statements.
+   * When MySQL copies a table for ALTER TABLE, it may move a TIMESTAMP in the session's repeated hour to the other
+   * occurrence. So a schema in a zone with transitions has either repeated times or such statements.
    */
-  readonly avoids: 'second occurrences' | 'copying ALTER' | undefined;
+  readonly avoids: 'repeated times' | 'copying ALTER' | undefined;
   readonly tables: Table[] = [];
   readonly #idType: string;
   #names = 0;
@@ -65,7 +65,7 @@ export class RandomSchema {
     this.database = drawName(choices, `seed${seed}`);
     this.hasZonedVirtuals = this.zone === systemZone || choices.once(5);
     this.avoids = NAMED_ZONES.includes(this.zone)
-      ? choices.of(['second occurrences', 'copying ALTER'] as const)
+      ? choices.of(['repeated times', 'copying ALTER'] as const)
       : undefined;
     [this.#idType, this.ids] = choices.of<readonly [string, readonly string[]]>([
       ['INT', INTEGER_IDS],
@@ -80,12 +80,9 @@ export class RandomSchema {
     return drawName(this.choices, `${stem}${++this.#names}`);
   }
 
-  /** Writes the instants of a statement as local times, if second occurrences are avoided. */
+  /** Moves the times of a statement from the transitions to July, if repeated times are avoided. */
   withAllowedTimes(sql: string): string {
-    if (this.avoids !== 'second occurrences') return sql;
-    return sql.replace(/'(20[12]\d-[^']+\+00:00)'/g, (_, time: string) =>
-      localLiteral(Date.parse(time) / 1000, this.zone),
-    );
+    return this.avoids === 'repeated times' ? sql.replace(/'(201\d|202[45])-\d\d-(?=\d\d )/g, "'$1-07-") : sql;
   }
 
   newColumn(): Column {
@@ -130,8 +127,9 @@ export class RandomSchema {
   generatedColumn(table: Table): readonly string[] {
     const { choices } = this;
     const [name, column] = [this.newName('g'), choices.of([AT, ...table.columns])];
-    const isStored = choices.once(2) || !this.#mayBeVirtual(column);
     const { sql, type } = drawExpression(choices, column);
+    // MySQL computes a virtual column under the reader's sql_mode, which decides what a zero date is cast to.
+    const isStored = choices.once(2) || !this.#mayBeVirtual(column) || type === 'DATE';
     const definition = `${name} ${type} AS (${sql}) ${isStored ? 'STORED' : 'VIRTUAL'}${choices.once(6) ? ' INVISIBLE' : ''}`;
     return choices.once(2) ? [definition, `KEY (${name})`] : [definition];
   }

@@ -21,6 +21,7 @@ const LATER_CHANGES = `INSERT INTO moods (e, s) VALUES ('🙁', '🎉'); INSERT 
   CREATE VIEW totals AS SELECT p.id, COUNT(*) n, SUM(IF(v BETWEEN 1 AND 2, -v, 0)) s FROM parted p LEFT JOIN ticks USING (id)
     WHERE note NOT LIKE 'é%' OR NOT v IN (SELECT a FROM keyless) AND v != 3 GROUP BY 1 HAVING n > 0 ORDER BY 2 DESC;
   create trigger edges.early before insert on edges.ticks for each row precedes second_by_name set @a = 1;
+  CREATE TABLE western (a CHAR(2), b CHAR(3) AS (CONCAT(a, 'é'))) CHARSET latin1; ALTER TABLE western ADD c INT;
   CREATE USER admin; GRANT ALL ON *.* TO admin WITH GRANT OPTION; GRANT ALL ON edges.* TO admin`;
 const QUERIES = [
   'SELECT e, s, DEFAULT(f) + 0e0 FROM moods ORDER BY e',
