@@ -4,7 +4,7 @@
  */
 
 import type { Expression, MemoryTracker } from '../../../../engine/index.ts';
-import { sameExpression } from '../../../plan/expressions.ts';
+import { isVolatile, sameExpression } from '../../../plan/expressions.ts';
 import type { KernelWriter } from '../kernel.ts';
 import type { ComputedColumn } from '../pipeline/buffers.ts';
 import { isNull, type Term, type TermWriter } from '../term.ts';
@@ -23,9 +23,10 @@ export class ByExpressions {
   readonly #entries: { readonly purpose: string; readonly args: readonly Expression[]; readonly value: unknown }[] = [];
 
   get<T>(purpose: string, args: readonly Expression[], make: () => T): T {
-    // The argument of a DISTINCT aggregate is rounded, which only its type shows.
+    // The argument of a DISTINCT aggregate is rounded, which only its type shows. Two calls of RAND() only look alike.
     const isSame = (own: readonly Expression[]): boolean =>
       own.length === args.length &&
+      own.every((arg, at) => arg === args[at] || !isVolatile(arg)) &&
       own.every((arg, at) => sameExpression(arg, args[at]!) && arg.type.computedScale === args[at]!.type.computedScale);
     const known = this.#entries.find((entry) => entry.purpose === purpose && isSame(entry.args));
     if (known !== undefined) return known.value as T;
