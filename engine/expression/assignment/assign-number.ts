@@ -183,7 +183,12 @@ export function assignDecimal(from: FieldType, to: FieldType, isHexLiteral: bool
     };
   }
   const exact = exactNumber(from);
-  return (value, site) => fit(exact(value, site), site);
+  return (value, site) => {
+    const number = exact(value, site);
+    // A tiny double has become zero before it is rounded to the column's scale.
+    if (from.class === 'real' && value !== 0 && number.sign === 0) noteTruncation(site);
+    return fit(number, site);
+  };
 }
 
 export function assignReal(from: FieldType, to: FieldType, isHexLiteral: boolean): Assignment {

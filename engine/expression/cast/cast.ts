@@ -13,7 +13,7 @@ import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { Json } from '../../types/json.ts';
 import { lift1 } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
-import { reportTruncated } from '../diagnostics.ts';
+import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
@@ -120,7 +120,11 @@ function toInt(source: Expression, unsigned: boolean): Converter {
     case 'datetime':
       return from.name === 'date'
         ? (_context, value) => (value as DateTime).toDateNumber()
-        : (_context, value) => ((value as DateTime).roundTo(0) ?? (value as DateTime)).toNumber();
+        : (context, value) => {
+            const rounded = (value as DateTime).roundTo(0);
+            if (rounded === undefined) reportDataError(context, sqlErrors.datetimeFunctionOverflow('datetime'));
+            return (rounded ?? (value as DateTime)).toNumber();
+          };
     case 'time':
       return (_context, value) => {
         const number = timeNumber(roundMicros(value as number, 0));

@@ -151,6 +151,13 @@ function sumBody(
   }
 }
 
+/** Returns null if the sum is out of range, with a warning, or if the date has zero parts. */
+export function plusTime(context: EvaluationContext, value: DateTime, micros: number): DateTime | null {
+  const sum = value.plus(0, micros);
+  if (sum === undefined && !value.hasZeroPart) reportDataError(context, sqlErrors.datetimeFunctionOverflow('add_time'));
+  return sum ?? null;
+}
+
 /** Formats a datetime with six fraction digits, or with none if the fraction is zero. */
 function dateTimeText(value: DateTime): string {
   return value.toString(value.microsecond === 0 ? 0 : 6);
@@ -292,7 +299,7 @@ function timeSum(name: string, sign: 1 | -1): FunctionDefinition {
         const value = temporalOf(context, x);
         if (value === null) return null;
         const sum =
-          typeof value === 'number' ? clamped(context, value + sign * micros) : (value.plus(0, sign * micros) ?? null);
+          typeof value === 'number' ? clamped(context, value + sign * micros) : plusTime(context, value, sign * micros);
         if (sum === null || call.type.class !== 'string') return sum;
         if (typeof sum !== 'number') return dateTimeText(sum);
         return timeText(sum, sum % MICROS_PER_SECOND === 0 ? 0 : 6);

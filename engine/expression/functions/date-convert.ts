@@ -34,6 +34,7 @@ import {
 import { scalar } from '../scalar.ts';
 import { formatDateTime, formatTime } from '../temporal/format.ts';
 import { dateTimeOfFields, formatKind, microsOfFields, parseWithFormat } from '../temporal/str-to-date.ts';
+import { plusTime } from './date-arithmetic.ts';
 
 /** The maximum output length of each format specifier. */
 const MARK_LENGTHS: Readonly<Record<string, number>> = {
@@ -274,7 +275,7 @@ const timestamp = scalar({
   result: ({ originals }) => withNullable(datetimeType(Math.max(...originals.map(fractionOf))), true),
   bind: (call) => (context: EvaluationContext, value: DateTime, micros?: number) => {
     if (isRefusedZero(context, value, call.args[0]!.type)) return null;
-    return micros === undefined ? value : (value.plus(0, micros) ?? null);
+    return micros === undefined ? value : plusTime(context, value, micros);
   },
 });
 

@@ -302,7 +302,10 @@ const jsonSearch = jsonFunction({
  * The strings of a document compare as binary, unless the pattern is less coercible than a literal and imposes its
  * collation.
  */
-function searchCollation(pattern: Expression): Collation {
+function searchCollation(converted: Expression): Collation {
+  // A pattern in another character set has been cast to that of JSON.
+  const isCast = converted.kind === 'call' && converted.name === 'cast' && converted.coercibility === undefined;
+  const pattern = isCast && converted.args[0]?.type.class === 'string' ? converted.args[0] : converted;
   return coercibilityOf(pattern) < 4 ? pattern.type.collation : binaryCollation;
 }
 
