@@ -72,6 +72,8 @@ export class Equivalence {
     await this.#require(this.#reference, settings);
     for (const twin of this.#twins) await this.#require(twin, twinSettings, 'SET shoal_verify_plans = ON');
     const inserts = tables.map((table) => insertRows(table, choices.of([5, 20, 20, 30, 50]), choices));
+    // The rows are written in another zone than the one in which they are read, indexed and changed.
+    const load = ["SET time_zone = '+00:00'", ...inserts, conditions];
     const create = async (variant: Variant, layout: () => Layout): Promise<void> => {
       const { database } = variant;
       const definitions = tables.map((table) => drawDefinition(table, layout(), choices, zone));
@@ -79,7 +81,7 @@ export class Equivalence {
       const after = definitions.flatMap(({ later }) => later);
       if (after.length > 0 && choices.once(2)) after.push(`ANALYZE TABLE ${tables.map(({ name }) => name).join(', ')}`);
       this.#setUp = [twinSettings, ...before, ...after];
-      await this.#require(variant, `DROP DATABASE IF EXISTS ${database}`, ...before, ...inserts, ...after);
+      await this.#require(variant, `DROP DATABASE IF EXISTS ${database}`, ...before, ...load, ...after);
     };
     await create(this.#reference, () => ({ hasIndexes: false, hasPartitions: false }));
     await create(this.#twins[0], () => ({ hasIndexes: !choices.once(5), hasPartitions: choices.once(2) }));

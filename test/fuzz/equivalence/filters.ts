@@ -7,7 +7,13 @@ import { list, type Piece, parameter, piece, sql } from '../piece.ts';
 
 const OPERATORS = ['=', '=', '<', '<=', '>', '>=', '<>', '<=>'];
 const NUMBERS = [...boundaryValues('BIGINT'), '18446744073709551615', '0.5', '12.34', '255.5', '1e1', '-0e0'];
-const MOMENTS = [...boundaryValues('DATE'), ...boundaryValues('DATETIME(6)'), "'2020-02-29'"];
+const MOMENTS = [
+  "'9999-12-31 23:59:59'",
+  "'2999-12-31'",
+  ...boundaryValues('DATE'),
+  ...boundaryValues('DATETIME(6)'),
+  "'2020-02-29'",
+];
 const PATTERNS = ["'a%'", "'Malm_'", "'malmo%'", "'s%'", "'ß%'", "'a'", "'a %'", "'%'", "'ÿ%'"];
 
 export function isComparable({ boundaries }: ScopeColumn): boolean {
@@ -18,15 +24,20 @@ export function isComparable({ boundaries }: ScopeColumn): boolean {
 export class Filters {
   readonly #choices: Choices;
   readonly #zone: string;
+  readonly #preferred: readonly string[];
 
-  constructor(choices: Choices, zone: string) {
+  /** Columns with the `preferred` names are compared more often than others. */
+  constructor(choices: Choices, zone: string, preferred: readonly string[]) {
+    this.#preferred = preferred;
     this.#choices = choices;
     this.#zone = zone;
   }
 
   over(columns: readonly ScopeColumn[], depth = this.#choices.between(0, 2)): Piece {
     const choices = this.#choices;
-    const column = choices.of(columns.filter(isComparable));
+    const comparable = columns.filter(isComparable);
+    const preferred = comparable.filter((one) => this.#preferred.some((name) => one.sql.endsWith(`.${name}`)));
+    const column = choices.of([...comparable, ...preferred, ...preferred]);
     if (depth === 0 || choices.once(4)) return piece('condition', this.#comparison(column));
     const within = choices.once(3) ? [column] : columns;
     const parts = list(

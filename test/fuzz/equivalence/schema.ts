@@ -6,11 +6,13 @@ import type { ValueKind } from '../expressions.ts';
 import { type Column, columnOfType, randomColumn, type Table, valueFor } from '../tables.ts';
 
 export interface LogicalTable extends Table {
+  /** The column that partitions the table and precedes `id` in its unique key, in the layouts that have those. */
+  readonly leading: Column;
   /**
-   * If present, every layout has a unique key on this column and `id`. Such a key changes results in two cases: on `id`
-   * alone, where inserts then repeat ids, and on a TIMESTAMP, whose equalities then compare instants.
+   * Whether every layout has that key. It changes results in two cases: on `id` alone, where inserts then repeat ids,
+   * and on a TIMESTAMP, whose equalities then compare instants.
    */
-  readonly keyColumn: Column | undefined;
+  readonly needsKey: boolean;
   /** The default collation of the columns. */
   readonly collation: string;
   readonly notNull: ReadonlySet<Column>;
@@ -51,13 +53,18 @@ export function drawTable(name: string, collation: string, choices: Choices, zon
   const id: Column = { name: 'id', kind: 'number', type: 'INT', isGenerated: false, boundaries: ids };
   const type = `INT AS (id % 7) ${choices.of(['VIRTUAL', 'STORED'])}`;
   const generated: Column = { name: 'g', kind: 'number', type, isGenerated: true, boundaries: ['0', '1', '3', '6'] };
-  const repeatsIds = choices.once(3);
+  const repeatsIds = choices.once(4);
+  const keyable = [id, ...stored].filter((column) => !/TEXT|BLOB|JSON/.test(column.type));
+  const leading = repeatsIds
+    ? id
+    : choices.of(choices.once(3) ? keyable.filter(({ kind }) => kind === 'moment') : keyable);
   let lastId = firstId;
   return {
     name,
     columns: [id, ...stored, ...(choices.once(3) ? [generated] : [])],
     collation,
-    keyColumn: repeatsIds ? id : stored.find((column) => isTimestamp(column) && choices.once(4)),
+    leading,
+    needsKey: repeatsIds || (isTimestamp(leading) && choices.once(2)),
     notNull: new Set([id, ...stored.filter(({ kind }) => kind !== 'json' && choices.once(3))]),
     nextId: () => (repeatsIds ? firstId + choices.below(ID_RANGE) : lastId++),
   };
@@ -80,12 +87,10 @@ export function drawDefinition(
   choices: Choices,
   zone: string,
 ): { readonly create: string; readonly later: readonly string[] } {
-  const { name, columns, notNull, keyColumn } = table;
+  const { name, columns, notNull, leading, needsKey } = table;
   const lines = columns.map((column) => `${column.name} ${column.type} ${notNull.has(column) ? 'NOT NULL' : 'NULL'}`);
-  // Every unique key has to include the partitioning column.
-  const leading = keyColumn ?? choices.of(columns.filter(({ type }) => !/TEXT|BLOB|JSON| AS /.test(type)));
   const key = [...new Set([leading.name, 'id'])].join(', ');
-  if (keyColumn !== undefined || (hasIndexes && !isTimestamp(leading) && !choices.once(4)))
+  if (needsKey || (hasIndexes && !isTimestamp(leading) && !choices.once(4)))
     lines.push(`${notNull.has(leading) ? 'PRIMARY' : 'UNIQUE'} KEY (${key})`);
   const indexes = choices.some(hasIndexes ? 4 : 0, () => drawIndex(table, choices));
   const partitioning = hasPartitions ? ` PARTITION BY ${drawPartitioning(leading, choices, zone)}` : '';

@@ -52,7 +52,11 @@ export class Workload {
     this.#tables = tables;
     this.#expressions = new Expressions(choices, NEVER_ODD, DETERMINED_VOCABULARY);
     this.#fallible = new Expressions(choices, ODDNESS);
-    this.#filters = new Filters(choices, zone);
+    this.#filters = new Filters(
+      choices,
+      zone,
+      tables.map(({ leading }) => leading.name),
+    );
     this.#queries = new Queries(choices, this.#expressions, tables);
     this.#changes = new Changes(choices, this.#fallible, tables, ({ columns }) => this.#filters.over(columns));
   }
@@ -94,7 +98,7 @@ export class Workload {
       () => this.#rows(this.#table()),
       () => this.#rows(this.#source()),
       () => this.#rows(this.#source()),
-      () => this.#groups(),
+      () => (choices.once(8) ? this.#groupsOfLargeJoin() : this.#groups()),
       () => this.#groupsByExpression(),
       () => this.#filteredGroups(),
       () => this.#sharedCte(),
@@ -141,6 +145,16 @@ export class Workload {
     return {
       sql: sql`SELECT ${items}, ${aggregates} FROM ${from} GROUP BY ${keys.map((key) => key.sql).join(', ')}${rollup}`,
     };
+  }
+
+  /** Eager aggregation needs thousands of joined rows that are grouped by a string. */
+  #groupsOfLargeJoin(): Statement {
+    const [facts, middle, names] = [this.#table(), this.#table(), this.#table()];
+    const integer = ({ columns }: Source): string => columns[1]?.sql ?? '';
+    const key = names.columns[2]?.sql ?? '';
+    const aggregates = ['COUNT', 'SUM', 'AVG', 'MIN'].map((name) => `${name}(${integer(facts)})`).join(', ');
+    const from = sql`${facts.sql} STRAIGHT_JOIN ${middle.sql} ON t1.id <> t2.id STRAIGHT_JOIN ${names.sql} ON ${integer(middle)} <> ${integer(names)}`;
+    return { sql: sql`SELECT ${canonicalText(key)}, ${aggregates} FROM ${from} GROUP BY ${key}` };
   }
 
   /** The expression is written out each time, so the binder has to recognize it. */

@@ -53,9 +53,9 @@ export const ALTERATION_EXCUSES: readonly Excuse[] = [
   excuse(
     'alter-conversion-error',
     (found) =>
-      bothRefuse(found) &&
-      CONVERSION_ERRORS.has(numberOf(found.ours)) &&
-      CONVERSION_ERRORS.has(numberOf(found.theirs)) &&
+      (bothRefuse(found) || found.aspect === 'warnings') &&
+      CONVERSION_ERRORS.has(numberOf(withoutLevel(found.ours))) &&
+      CONVERSION_ERRORS.has(numberOf(withoutLevel(found.theirs))) &&
       typeChanges(found).some(([from]) => /^(JSON|DECIMAL|DOUBLE|FLOAT)/.test(from)),
   ),
   excuse('alter-zero-date', ({ sql, ours, theirs }) => {
@@ -73,10 +73,12 @@ export const ALTERATION_EXCUSES: readonly Excuse[] = [
         ? /'(0000-00-00|00:00:00)/.test(theirs)
         : aspect === 'warnings' &&
           theirs !== 'none' &&
-          [ours, theirs].flatMap(messagesIn).every((one) => /^126[45] /.test(one));
+          [ours, theirs].flatMap(messagesIn).every((one) => /^12(64|65|92) /.test(one));
     return (
       isZeroInMySql &&
-      typeChanges(found).some(([from, to]) => /^(\w*INT|DECIMAL|DOUBLE|FLOAT)/.test(from) && /^(TIME|DATE)/.test(to))
+      typeChanges(found).some(
+        ([from, to]) => /^(\w*INT|YEAR|DECIMAL|DOUBLE|FLOAT)/.test(from) && /^(TIME|DATE)/.test(to),
+      )
     );
   }),
   excuse(

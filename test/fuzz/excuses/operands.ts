@@ -175,6 +175,13 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
       operands.some((one) => one.sql.startsWith('(SELECT') && valuesOf(one).length === 0),
   ),
   excuse(
+    'group-concat-of-null-subquery',
+    ({ shape, operands }, { ours }) =>
+      shape.startsWith('GROUP_CONCAT(') &&
+      ours === 'NULL' &&
+      operands.some((one) => one.sql.startsWith('(SELECT') && valuesOf(one).length === 0),
+  ),
+  excuse(
     'union-of-character-sets',
     (suspect, { sql, tables, aspect, ours, theirs }) =>
       sql.includes(' UNION ') &&
@@ -189,6 +196,12 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     'quote-of-null-in-utf16',
     // These are the four bytes of NULL, read as UTF-16.
     ({ shape, theirs }) => shape === 'QUOTE(?)' && theirs.rows.some(([value]) => decoded(value ?? '') === '乕䱌'),
+  ),
+  excuse(
+    'unsigned-interval',
+    ({ shape, operands }) =>
+      /INTERVAL \? |^(ADDDATE|SUBDATE|TIMESTAMPADD)\(/.test(shape) &&
+      operands.some((one) => is('integer')(one) && valuesOf(one).some((value) => Number(value) >= 2 ** 63)),
   ),
   excuse(
     'logarithm-of-null',
