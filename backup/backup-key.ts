@@ -5,7 +5,7 @@
 
 import { createCipheriv, createDecipheriv, hkdfSync } from 'node:crypto';
 import { isAbsolute } from 'node:path';
-import { DiskError, type Env, type Random } from '../base/index.ts';
+import { DiskError, type Env, type Random, reportIfBug } from '../base/index.ts';
 import { BackupError } from './target.ts';
 
 const CIPHER = 'aes-256-gcm';
@@ -42,7 +42,8 @@ export class FileCipher {
     try {
       decipher.final();
       return plain;
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       return undefined;
     }
   }

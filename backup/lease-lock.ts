@@ -7,7 +7,7 @@
  * a file that stops changing belongs to a dead process.
  */
 
-import { type Env, pause, type TimerHandle } from '../base/index.ts';
+import { type Env, pause, reportIfBug, type TimerHandle } from '../base/index.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
 export type LeaseEnv = Pick<Env, 'clock' | 'timers' | 'random'>;
@@ -51,7 +51,7 @@ export class LeaseLock {
       await lock.#write();
     } catch (error) {
       // A lease that cannot be removed expires.
-      await files.remove(lock.#name).catch(() => undefined);
+      await files.remove(lock.#name).catch(reportIfBug);
       throw error;
     }
     lock.#renewLater();

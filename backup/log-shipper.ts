@@ -5,7 +5,15 @@
  * keep their names and byte offsets, so uploading a chunk twice is harmless.
  */
 
-import { composeTs, type Env, type KvPair, type Logger, PeriodicTask, physicalMsOf } from '../base/index.ts';
+import {
+  composeTs,
+  type Env,
+  type KvPair,
+  type Logger,
+  PeriodicTask,
+  physicalMsOf,
+  reportIfBug,
+} from '../base/index.ts';
 import { LogCopy, MAGIC } from '../binlog/index.ts';
 import {
   type BinaryLog,
@@ -215,7 +223,7 @@ class Shipping {
   async close(): Promise<void> {
     this.copy.leave();
     await this.#ended;
-    await this.copy.flush().catch(() => undefined);
+    await this.copy.flush().catch(reportIfBug);
   }
 }
 
@@ -259,7 +267,7 @@ export class LogShipper {
   async close(): Promise<void> {
     this.#rounds.close();
     await this.#rounds.untilIdle();
-    await this.#shipping?.round().catch(() => undefined);
+    await this.#shipping?.round().catch(reportIfBug);
     await this.#leave();
   }
 

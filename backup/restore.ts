@@ -3,8 +3,16 @@
  * so the data becomes visible atomically.
  */
 
-import type { Key } from '../base/index.ts';
-import { assert, type KeyRange, type KvPair, type TableId, type Timers, yieldNow } from '../base/index.ts';
+import {
+  assert,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  reportIfBug,
+  type TableId,
+  type Timers,
+  yieldNow,
+} from '../base/index.ts';
 import { tablePrefix } from '../engine/index.ts';
 import {
   isSchemaKey,
@@ -75,7 +83,7 @@ export async function restoreCopy(
     if (!(await restoreSchema(sql.catalog, schema))) throw notEmpty('a database was created during the restore');
   } catch (error) {
     // After a transaction error the schema may have been committed, so the rows must stay.
-    if (!(error instanceof TransactionError)) await storage.destroyRange(rows).catch(() => undefined);
+    if (!(error instanceof TransactionError)) await storage.destroyRange(rows).catch(reportIfBug);
     throw error;
   }
   await sql.reload();

@@ -6,7 +6,17 @@
  * long as that snapshot has not been garbage collected.
  */
 
-import { type Clock, type KeyRange, MIN_KEY, pause, physicalMsOf, Task, type Timers, type Ts } from '../base/index.ts';
+import {
+  type Clock,
+  type KeyRange,
+  MIN_KEY,
+  pause,
+  physicalMsOf,
+  reportIfBug,
+  Task,
+  type Timers,
+  type Ts,
+} from '../base/index.ts';
 import { PdError } from '../pd/index.ts';
 import {
   type BinaryLog,
@@ -287,7 +297,7 @@ class Copying {
       await writeIndex(this.#target, name, index);
       return index;
     } catch (error) {
-      await writer.abandon().catch(() => undefined);
+      await writer.abandon().catch(reportIfBug);
       throw error;
     }
   }

@@ -3,6 +3,8 @@
  * promise. `ValueOrPromise` lets one interface serve both, without the cost of an await on the local path.
  */
 
+import { reportIfBug } from './bugs.ts';
+
 export type ValueOrPromise<T> = T | Promise<T>;
 
 export function isPromise<T>(value: ValueOrPromise<T>): value is Promise<T> {
@@ -19,7 +21,7 @@ export function chain<T, U>(value: ValueOrPromise<T>, next: (value: T) => ValueO
  * rejection.
  */
 export function optional<T>(value: ValueOrPromise<T>): ValueOrPromise<T> {
-  if (value instanceof Promise) value.catch(() => undefined);
+  if (value instanceof Promise) value.catch(reportIfBug);
   return value;
 }
 

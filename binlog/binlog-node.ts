@@ -3,7 +3,7 @@
  * full disk, are logged and retried. They never affect the store or its writers.
  */
 
-import { assert, NO_TS, type PeriodicTask, pause, type Timers, type Ts, within } from '../base/index.ts';
+import { assert, NO_TS, type PeriodicTask, pause, reportIfBug, type Timers, type Ts, within } from '../base/index.ts';
 import { GtidSet, SqlError, sqlErrors } from '../engine/index.ts';
 import {
   BINLOG_HISTORY_LOST,
@@ -84,11 +84,7 @@ export class BinlogNode implements BinaryLog {
     await beginLog(options);
     if (options.others === undefined) await useNewestFormat(options.storage);
     const node = new BinlogNode(options);
-    await within(
-      options.env.timers,
-      OPENING_MS,
-      node.#opening.catch(() => undefined),
-    );
+    await within(options.env.timers, OPENING_MS, node.#opening.catch(reportIfBug));
     return node;
   }
 
@@ -97,7 +93,7 @@ export class BinlogNode implements BinaryLog {
     this.#forgetting.close();
     await this.#forgetting.untilIdle();
     this.#endPause?.();
-    const running = await this.#opening.catch(() => undefined);
+    const running = await this.#opening.catch(reportIfBug);
     await running?.pipeline.close();
     await this.#running;
     await this.#sides.close();
@@ -253,7 +249,7 @@ export class BinlogNode implements BinaryLog {
       const { pipeline } = await opening;
       const isOver = pipeline.isClosed || error instanceof ChangesGone;
       if (!isOver || this.#isClosed) throw error;
-      await pipeline.ended.catch(() => undefined);
+      await pipeline.ended.catch(reportIfBug);
       while (this.#opening === opening && !this.#isClosed) await pause(this.#options.env.timers, LOOK_MS);
       return this.#ask(question);
     }

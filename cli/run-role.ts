@@ -4,7 +4,15 @@
  */
 
 import { isatty } from 'node:tty';
-import { type Address, createLogger, type Env, type Logger, realEnv } from '../base/index.ts';
+import {
+  type Address,
+  createLogger,
+  type Env,
+  type Logger,
+  RECOVERED_BUG,
+  realEnv,
+  reportBugsTo,
+} from '../base/index.ts';
 import type { Config } from './config.ts';
 import { whenNpmIsGone } from './started-by-npm.ts';
 import type { OpenTracer } from './tracing/open-tracer.ts';
@@ -114,6 +122,7 @@ async function expulsionOf({ expelled }: RunningRole, log: Logger): Promise<stri
  */
 export async function runRole(open: OpenRole, config: Config, options: RunOptions): Promise<void> {
   const log = createLogger({ level: config.log.level });
+  reportBugsTo((err) => log.error({ err }, RECOVERED_BUG));
   // Ignore write errors: the reader of standard output may have exited, or its disk may be full.
   process.stdout.on('error', () => undefined);
   const stopped = untilStopped(options.endsWithInput);

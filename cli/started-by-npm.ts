@@ -7,6 +7,7 @@
  */
 
 import { readFileSync } from 'node:fs';
+import { reportIfBug } from '../base/index.ts';
 
 const POLL_MS = 250;
 /** Matches `a & b` but not `a && b`: a command that the shell runs in the background. */
@@ -26,7 +27,8 @@ function processInfo(pid: number): ProcessInfo | undefined {
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
     const [state = '', parent = ''] = fields;
     return 'ZX'.includes(state) ? undefined : { pid, parent: Number(parent), startedAt: fields[19] ?? '' };
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return undefined;
   }
 }
@@ -34,7 +36,8 @@ function processInfo(pid: number): ProcessInfo | undefined {
 function argumentsOf(pid: number): readonly string[] {
   try {
     return readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0');
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return [];
   }
 }

@@ -5,7 +5,7 @@
 
 import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
-import { type Clock, ConfigError, type Disk } from '../base/index.ts';
+import { type Clock, ConfigError, type Disk, reportIfBug } from '../base/index.ts';
 import { makePasswordKey, makeServerCertificate, type TlsCredentials } from '../sql/index.ts';
 
 const KEY_FILE = 'server-key.pem';
@@ -23,7 +23,8 @@ async function readText(disk: Disk, path: string): Promise<string | undefined> {
 function belongTogether(key: string, certificate: string): boolean {
   try {
     return new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key));
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return false;
   }
 }
@@ -33,7 +34,8 @@ async function authorityIn(disk: Disk, path: string): Promise<string | undefined
   try {
     if (authority !== undefined) new X509Certificate(authority);
     return authority;
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     throw new ConfigError(
       `${path} is not a PEM certificate; replace it, or remove it to stop asking clients for certificates`,
     );
@@ -43,7 +45,8 @@ async function authorityIn(disk: Disk, path: string): Promise<string | undefined
 function isPasswordKey(key: string): boolean {
   try {
     return createPrivateKey(key).asymmetricKeyType === 'rsa';
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return false;
   }
 }

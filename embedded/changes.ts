@@ -4,7 +4,7 @@
  */
 
 import { join } from 'node:path';
-import { realEnv, TemporaryFiles, type Ts } from '../base/index.ts';
+import { realEnv, reportIfBug, TemporaryFiles, type Ts } from '../base/index.ts';
 import {
   type CommittedTransaction,
   type DefinitionChange,
@@ -111,7 +111,7 @@ export async function* changesOf(
       changes: (changes) => {
         const newest = changes.reduce((most, { commitTs }) => (commitTs > most ? commitTs : most), after);
         // Ask the feed to advance the resolved ts now instead of at its next interval.
-        void Promise.resolve().then(() => subscription.reach(newest).catch(() => undefined));
+        void Promise.resolve().then(() => subscription.reach(newest).catch(reportIfBug));
         return merge.add(changes);
       },
       resolved: (ts) => {

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { DiskError, pause, realEnv, version } from '../base/index.ts';
+import { DiskError, pause, realEnv, recoverWith, reportIfBug, version } from '../base/index.ts';
 import type { CallSite } from './call-site.ts';
 import { unfakedTimers } from './environment.ts';
 import { Snapshot } from './snapshot.ts';
@@ -82,7 +82,7 @@ async function make(recipe: Recipe, path: string): Promise<Snapshot> {
 
 /** Returns undefined if there is no snapshot that this version can read. */
 async function load(path: string): Promise<Snapshot | undefined> {
-  return existsSync(path) ? Snapshot.load(path).catch(() => undefined) : undefined;
+  return existsSync(path) ? Snapshot.load(path).catch(reportIfBug) : undefined;
 }
 
 /** Returns undefined while another process is running the same setup. */
@@ -107,7 +107,7 @@ async function nameOf({ identity, callers = [], files }: Recipe): Promise<string
   const add = (part: string | Uint8Array): void => void hash.update(`${part.length}:`).update(part);
   add(identity);
   // Code that was evaluated from a string has no file.
-  for (const { path } of callers) add(await readFile(path).catch(() => ''));
+  for (const { path } of callers) add(await readFile(path).catch(recoverWith(() => '')));
   for (const path of filesOf(files)) {
     add(path);
     add(await readFile(path));
@@ -120,7 +120,7 @@ async function forgetOld(directory: string): Promise<void> {
   const aged = await Promise.all(
     names.map(async (name) => ({
       name,
-      usedMs: (await stat(join(directory, name)).catch(() => undefined))?.mtimeMs ?? 0,
+      usedMs: (await stat(join(directory, name)).catch(reportIfBug))?.mtimeMs ?? 0,
     })),
   );
   const old = aged.sort((a, b) => b.usedMs - a.usedMs).slice(MAX_KEPT);

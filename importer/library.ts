@@ -2,6 +2,7 @@
 
 import { fileURLToPath } from 'node:url';
 import { type ConnectionOptions, createConnection } from 'mysql2/promise';
+import { recoverWith } from '../base/index.ts';
 import type { ImportOptions, ImportResult } from './api.ts';
 import { type ImportSource, importFile } from './index.ts';
 
@@ -39,6 +40,6 @@ export async function importForLibrary(
       propertyOf,
     );
   } finally {
-    await driver.end().catch(() => driver.destroy());
+    await driver.end().catch(recoverWith(() => driver.destroy()));
   }
 }

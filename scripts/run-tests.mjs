@@ -12,6 +12,7 @@ const root = join(import.meta.dirname, '..');
 const tests = join(root, 'dist', 'test');
 const shared = join(root, 'dist', 'test-processes');
 const sourcePositions = pathToFileURL(join(import.meta.dirname, 'source-positions.mjs')).href;
+const failOnBugs = pathToFileURL(join(import.meta.dirname, 'fail-on-bugs.mjs')).href;
 /**
  * Files named `*.medium.test.ts` (several seconds, run by CI) and `*.slow.test.ts` run with `--medium` and `--slow`, or
  * if a word matches them. Files named `*.external.test.ts` need data that is not in the repository, and run only with
@@ -101,6 +102,8 @@ const result = spawnSync(
     ...(isSlow ? [] : FOR_SHORT_TESTS),
     '--import',
     sourcePositions,
+    '--import',
+    failOnBugs,
     '--test',
     '--test-concurrency=2',
     `--test-timeout=${LIMIT_MS}`,

@@ -7,7 +7,7 @@
  */
 
 import { join } from 'node:path';
-import { type Disk, DiskError, type Network } from '../../base/index.ts';
+import { type Disk, DiskError, type Network, reportIfBug } from '../../base/index.ts';
 import { BackupError } from '../target.ts';
 import { amazonUrl, type S3Credentials, type Variables } from './s3-location.ts';
 import { textIn } from './s3-xml.ts';
@@ -128,7 +128,8 @@ async function fromContainer({ disk, network, variables }: SourceOptions): Promi
   let fields: Readonly<Record<string, unknown>>;
   try {
     fields = { ...JSON.parse(text) };
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     // The parser's message would quote the response, which may hold secrets.
     return noCredentialsFrom(source);
   }

@@ -1,5 +1,6 @@
 /** Reads a file that is stored as one or more S3 objects, with range requests and read-ahead for sequential access. */
 
+import { reportIfBug } from '../../base/index.ts';
 import { BackupError, type TargetReader } from '../target.ts';
 import type { S3Client } from './s3-client.ts';
 
@@ -61,7 +62,7 @@ export class S3Reader implements TargetReader {
 
   #window(number: number): Promise<Buffer> {
     const window = this.#fetch(number);
-    if ((number + 1) * WINDOW_BYTES < this.bytes) this.#fetch(number + 1).catch(() => undefined);
+    if ((number + 1) * WINDOW_BYTES < this.bytes) this.#fetch(number + 1).catch(reportIfBug);
     for (const other of this.#windows.keys()) if (other < number || other > number + 1) this.#windows.delete(other);
     return window;
   }

@@ -4,6 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
+import { reportIfBug } from '../../base/index.ts';
 import { BackupError, type TargetWriter } from '../target.ts';
 import type { Digests, S3Client } from './s3-client.ts';
 import { abortUpload, listParts, listUploads, type Upload, type UploadedPart } from './s3-objects.ts';
@@ -94,7 +95,7 @@ export class S3Writer implements TargetWriter {
     this.#part = undefined;
     this.#sending = this.#send(part);
     // The next await of `#sending` reports a failure.
-    this.#sending.catch(() => undefined);
+    this.#sending.catch(reportIfBug);
   }
 
   async #send(part: Part): Promise<void> {
@@ -165,6 +166,6 @@ export class S3Writer implements TargetWriter {
 
   /** Keeps the uploaded parts for a later attempt. They are removed together with their folder. */
   async abandon(): Promise<void> {
-    await this.#sending.catch(() => undefined);
+    await this.#sending.catch(reportIfBug);
   }
 }

@@ -3,6 +3,7 @@
  * the end of one to the start of the next. `Timers.coalesce` may shorten it. A failed round does not stop later ones.
  */
 
+import { reportIfBug } from '../bugs.ts';
 import { isPromise, type ValueOrPromise } from '../value-or-promise.ts';
 import type { TimerHandle, Timers } from './env.ts';
 
@@ -80,6 +81,7 @@ export class PeriodicTask {
     this.#underWay = round.then(
       () => this.start(),
       (error: unknown) => {
+        reportIfBug(error);
         this.#options.failed?.(error);
         this.start();
       },

@@ -5,6 +5,7 @@
  */
 
 import { connect, type Server, type Socket } from 'node:net';
+import { reportIfBug } from '../bugs.ts';
 import type { Timers } from '../env/env.ts';
 import type { ClientSecurity } from './client-security.ts';
 import { ALIVE, DirectStream, frameOf, HEADER_BYTES, OPEN } from './direct-stream.ts';
@@ -46,7 +47,7 @@ export async function openDirect(
   if (port === undefined) return undefined;
   const plain = connect({ host, port: Number(port) }).on('error', () => undefined);
   const timeout = timers.after(HANDSHAKE_TIMEOUT_MS, () => plain.destroy());
-  const socket = await security.secure(plain).catch(() => undefined);
+  const socket = await security.secure(plain).catch(reportIfBug);
   socket?.write(frameOf(OPEN, Buffer.from(path)));
   const answer = socket && (await readBytes(socket, HEADER_BYTES));
   timeout.cancel();

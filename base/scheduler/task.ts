@@ -3,6 +3,7 @@
  * scheduler after each. It can be killed or can time out.
  */
 
+import { reportIfBug } from '../bugs.ts';
 import type { Env, Timers } from '../env/env.ts';
 import { pause } from '../env/pauses.ts';
 import type { SchedulingGroup } from './fair-queue.ts';
@@ -121,7 +122,8 @@ export function isKilled(owner: TaskOwner): boolean {
   try {
     owner.checkKilled?.();
     return false;
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return true;
   }
 }

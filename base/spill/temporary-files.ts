@@ -5,6 +5,7 @@
  */
 
 import { assert, defined } from '../assert.ts';
+import { reportIfBug } from '../bugs.ts';
 import { type Disk, DiskError, type DiskFile } from '../env/env.ts';
 import type { ValueOrPromise } from '../value-or-promise.ts';
 
@@ -83,7 +84,7 @@ export class TemporaryFiles {
       throw error;
     }
     const file = await this.#disk.open(path, { create: true });
-    await this.#disk.remove(path).catch(() => undefined);
+    await this.#disk.remove(path).catch(reportIfBug);
     return file;
   }
 

@@ -5,7 +5,7 @@
  */
 
 import { crc32 } from 'node:zlib';
-import type { Disk, Ts } from '../../base/index.ts';
+import { type Disk, reportIfBug, type Ts } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
 import type { BinlogSettings } from '../../sql/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
@@ -78,7 +78,8 @@ function parsed(text: string, path: string): Stored {
   let stored: Stored;
   try {
     stored = JSON.parse(text) as Stored;
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     throw new DamagedLog(`${path} cannot be read`);
   }
   if (stored.format >= 2 && stored.checksum !== checksumOf(stored))

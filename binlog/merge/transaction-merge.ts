@@ -9,6 +9,7 @@
 import {
   GcFriendlyMap,
   Heap,
+  reportIfBug,
   SortedRuns,
   type TemporaryFiles,
   type Ts,
@@ -139,10 +140,7 @@ export class TransactionMerge {
   /** Serializes access to the spill files, because one transaction may be read while others are being spilled. */
   #onDisk<R>(work: () => ValueOrPromise<R>): Promise<R> {
     const done = this.#diskWork.then(work);
-    this.#diskWork = done.then(
-      () => undefined,
-      () => undefined,
-    );
+    this.#diskWork = done.then(() => undefined, reportIfBug);
     return done;
   }
 

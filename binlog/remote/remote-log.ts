@@ -10,6 +10,7 @@ import {
   type Logger,
   type PeriodicTask,
   pause,
+  reportIfBug,
   type Timers,
   type Ts,
 } from '../../base/index.ts';
@@ -248,7 +249,8 @@ export class RemoteLog implements BinaryLog {
         await channel.ready(CONNECT);
         this.#node = { address, channel, service: channel.client(binlogpb.BinaryLogDefinition) };
         return this.#node;
-      } catch {
+      } catch (error) {
+        reportIfBug(error);
         channel.close();
       }
     }

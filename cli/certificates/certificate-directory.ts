@@ -7,7 +7,7 @@ import { createPrivateKey, randomUUID, X509Certificate } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { isIP } from 'node:net';
 import { join } from 'node:path';
-import { ConfigError } from '../../base/index.ts';
+import { ConfigError, reportIfBug } from '../../base/index.ts';
 import { type CertificateRequest, makeCertificate } from '../../sql/index.ts';
 
 export const AUTHORITY = 'ca';
@@ -42,8 +42,9 @@ function readPair(directory: string, name: string, remedy: string): Pair {
   const pair = { certificate: readFileSync(paths.certificate, 'utf8'), key: readFileSync(paths.key, 'utf8') };
   try {
     if (new X509Certificate(pair.certificate).checkPrivateKey(createPrivateKey(pair.key))) return pair;
-  } catch {
+  } catch (error) {
     // The error below also covers files that cannot be parsed.
+    reportIfBug(error);
   }
   throw new ConfigError(`${paths.certificate} and ${paths.key} are damaged or do not match`);
 }

@@ -2,7 +2,7 @@
 
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { createSecureContext } from 'node:tls';
-import { ConfigError, type Env, type Logger, type Opened, PeriodicTask } from '../../base/index.ts';
+import { ConfigError, type Env, type Logger, type Opened, PeriodicTask, reportIfBug } from '../../base/index.ts';
 import { type RpcCertificates, RpcSecurity, type TlsFailure, validityProblem } from '../../base/rpc/index.ts';
 import type { Config } from '../config.ts';
 
@@ -30,7 +30,8 @@ async function readCertificates({ disk, clock }: Env, settings: Settings): Promi
     const pem = Buffer.from(bytes);
     try {
       parse(pem);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       throw invalid(name, `is not ${kind} in PEM format`);
     }
     return pem;

@@ -4,7 +4,7 @@
  */
 
 import { createInterface } from 'node:readline/promises';
-import { ConfigError, pause, realEnv } from '../../base/index.ts';
+import { ConfigError, pause, realEnv, recoverWith } from '../../base/index.ts';
 import { type Loss, type LossAnswer, type PdAdmin, PdError, type RecoveryRecord } from '../../pd/index.ts';
 import { tableText } from '../shell/table-text.ts';
 
@@ -83,7 +83,7 @@ async function watch(driver: PdAdmin, say: (text: string) => void): Promise<Reco
   let told = 0;
   for (;;) {
     // Errors are ignored, because PD may be electing a new leader.
-    const record = await driver.ask({ kind: 'recovery' }).catch(() => null);
+    const record = await driver.ask({ kind: 'recovery' }).catch(recoverWith(() => null));
     for (const { atMs, text } of record?.steps ?? []) {
       if (atMs <= told) continue;
       told = atMs;

@@ -3,7 +3,7 @@
  * these reports for the dashboard and the CLUSTER_* tables of information_schema.
  */
 
-import type { Clock, Logger } from '../../base/index.ts';
+import { type Clock, type Logger, recoverWith, reportIfBug } from '../../base/index.ts';
 import { GrpcChannel, type GrpcServer, memberinfo, pdpb, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
 import { binlogAddresses } from '../../binlog/remote/index.ts';
 import type { GrpcPdClient } from '../../pd/rpc/index.ts';
@@ -55,8 +55,9 @@ async function drivers({ endpoints, clock, security }: MemberLinks): Promise<rea
         type: 'pd',
         instance: (clientUrls[0] ?? '').replace(/^https?:\/\//, ''),
       }));
-    } catch {
+    } catch (error) {
       // Try the next endpoint.
+      reportIfBug(error);
     } finally {
       channel.close();
     }
@@ -73,7 +74,7 @@ async function stores({ pd }: MemberLinks): Promise<readonly Place[]> {
 async function columnarNodes({ pd, storage }: MemberLinks): Promise<readonly Place[]> {
   const nodes = await withColumnarNodeList(pd, storage)
     .ask({ kind: 'columnar-nodes' })
-    .catch(() => []);
+    .catch(recoverWith(() => []));
   return nodes.map(({ address }) => ({ type: 'tiflash', instance: address }));
 }
 

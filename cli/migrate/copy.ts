@@ -5,7 +5,7 @@
  * pass starts with a new snapshot and verifies every table against it, so the result never mixes snapshots.
  */
 
-import { defined } from '../../base/index.ts';
+import { defined, reportIfBug } from '../../base/index.ts';
 import { counted } from '../progress.ts';
 import { checkForeignKeys, failIfAny } from './checks.ts';
 import { MigrationError } from './errors.ts';
@@ -92,7 +92,7 @@ export async function copySnapshot(migration: Migration): Promise<Position> {
   const restore = (): Promise<unknown> => target.run('SET GLOBAL local_infile = OFF');
   const position = await copyInPasses(migration).catch(async (error: unknown) => {
     // The first error is the one to report. If the target is gone, its restart resets the variable.
-    await restore().catch(() => {});
+    await restore().catch(reportIfBug);
     throw error;
   });
   await restore();

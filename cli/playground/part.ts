@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { createInterface, type Interface } from 'node:readline';
 import type { Readable } from 'node:stream';
 import { isatty } from 'node:tty';
-import { readableLine } from '../../base/index.ts';
+import { readableLine, reportIfBug } from '../../base/index.ts';
 import type { PlannedProcess } from './layout.ts';
 
 /** How a process exited, such as `signal SIGKILL` or `exit code 1`. */
@@ -30,7 +30,8 @@ function logText(line: string): string {
   if (!line.startsWith('{') || !isatty(2)) return line;
   try {
     return readableLine(line).trimEnd();
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return line;
   }
 }

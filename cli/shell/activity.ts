@@ -1,6 +1,7 @@
 /** Describes what the shell is doing, for the progress line. */
 
 import { setTimeout } from 'node:timers/promises';
+import { reportIfBug } from '../../base/index.ts';
 import { counted, progressBar } from '../progress.ts';
 import type { LocalFile } from './local-files.ts';
 import type { ServerSession } from './server-session.ts';
@@ -63,8 +64,9 @@ export class Activity {
           await setTimeout(POLL_MS, undefined, { signal });
         }
       });
-    } catch {
+    } catch (error) {
       // The job has ended, or a second connection is not possible. Only the percentage is then missing.
+      reportIfBug(error);
     } finally {
       this.#job = undefined;
     }

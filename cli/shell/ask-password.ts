@@ -3,6 +3,7 @@
 import { openSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { ReadStream } from 'node:tty';
+import { reportIfBug } from '../../base/index.ts';
 
 const INTERRUPTED = 130;
 
@@ -28,7 +29,8 @@ export async function askPassword(): Promise<string | undefined> {
 function openTerminal(): ReadStream | undefined {
   try {
     return new ReadStream(openSync(process.platform === 'win32' ? '\\\\.\\CONIN$' : '/dev/tty', 'r+'));
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return undefined;
   }
 }

@@ -3,6 +3,7 @@
 import type { Readable } from 'node:stream';
 import type { Connection as CoreConnection, ResultSetHeader } from 'mysql2';
 import type { Connection } from 'mysql2/promise';
+import { recoverWith } from '../../base/index.ts';
 import { quoteIdentifier } from '../../parser/index.ts';
 import { logIn } from './log-in.ts';
 import type { LoginFlags } from './login-flags.ts';
@@ -196,7 +197,7 @@ export class ServerSession {
           : [];
       });
     } finally {
-      await connection.end().catch(() => connection.destroy());
+      await connection.end().catch(recoverWith(() => connection.destroy()));
     }
   }
 

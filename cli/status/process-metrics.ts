@@ -1,18 +1,18 @@
 /** Prometheus metrics that every process exports: free disk space and certificate expiry. */
 
 import { X509Certificate } from 'node:crypto';
-import type { Disk, Metrics } from '../../base/index.ts';
+import { type Disk, type Metrics, recoverWith } from '../../base/index.ts';
 import { exportMetric } from './metric-definitions.ts';
 
 export function registerDisk(metrics: Metrics, disk: Disk, directory: string): void {
   exportMetric(metrics, 'shoal_disk_free_bytes', () =>
     // If even this call fails, other alerts will report the disk.
-    disk.freeBytes(directory).catch(() => Number.NaN),
+    disk.freeBytes(directory).catch(recoverWith(() => Number.NaN)),
   );
   exportMetric(
     metrics,
     'shoal_disk_capacity_bytes',
-    () => disk.totalBytes?.(directory).catch(() => Number.NaN) ?? Number.NaN,
+    () => disk.totalBytes?.(directory).catch(recoverWith(() => Number.NaN)) ?? Number.NaN,
   );
 }
 

@@ -6,7 +6,7 @@
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import type { Address, Metrics } from '../../base/index.ts';
+import { type Address, type Metrics, reportIfBug } from '../../base/index.ts';
 import type { Dashboard } from './dashboard/dashboard.ts';
 
 export interface StatusSource {
@@ -55,7 +55,7 @@ export function startStatusServer({ host, port }: Address, source: StatusSource)
       server.closeAllConnections();
     });
     // A failure to load the routes has been reported already.
-    await (await loaded?.catch(() => undefined))?.close();
+    await (await loaded?.catch(reportIfBug))?.close();
   };
   return new Promise((resolve, reject) => {
     server.once('error', reject).listen({ host, port }, () => {

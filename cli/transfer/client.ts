@@ -1,6 +1,7 @@
 /** What `shoal import` and `shoal export` share: the login, the handling of signals, and the report of a failure. */
 
 import type { Connection } from 'mysql2/promise';
+import { reportIfBug } from '../../base/index.ts';
 import { logIn } from '../shell/log-in.ts';
 import type { LoginFlags } from '../shell/login-flags.ts';
 
@@ -29,7 +30,7 @@ export async function withConnection(
     connection.on('error', () => {});
     for (const signal of SIGNALS) process.once(signal, interrupt);
     await work(connection, interruption.signal);
-    await connection.end().catch(() => undefined);
+    await connection.end().catch(reportIfBug);
     return 0;
   } catch (error) {
     const { aborted, reason } = interruption.signal;

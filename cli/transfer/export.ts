@@ -5,6 +5,7 @@ import { rename, rm, stat } from 'node:fs/promises';
 import { extname } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import type { Connection as CoreConnection, FieldPacket } from 'mysql2';
+import { reportIfBug } from '../../base/index.ts';
 import { counted, Progress } from '../progress.ts';
 import type { LoginFlags } from '../shell/login-flags.ts';
 import { queryEvents, type RawRow } from '../shell/query-events.ts';
@@ -43,7 +44,7 @@ async function write(
   { overwrite }: ExportFlags,
 ): Promise<void> {
   if (file === '-') return pipeline(chunks, process.stdout, { end: false });
-  const existing = await stat(file).catch(() => undefined);
+  const existing = await stat(file).catch(reportIfBug);
   if (existing?.isFile() === false) return pipeline(chunks, createWriteStream(file));
   if (existing !== undefined && overwrite !== true)
     throw new Error(`${file} already exists; replace it with --overwrite`);
@@ -66,7 +67,7 @@ export function runExport(source: string, file: string, flags: ExportFlags): Pro
     connection.on('error', (error) => lost.abort(error));
     await driver.query('SET sql_select_limit = 18446744073709551615, net_write_timeout = 3600');
     // A query runs in the default database too, if that exists.
-    if (flags.database === undefined) await driver.query(`USE ${DEFAULT_DATABASE}`).catch(() => undefined);
+    if (flags.database === undefined) await driver.query(`USE ${DEFAULT_DATABASE}`).catch(reportIfBug);
     const { sql, fields } = await selectionOf(driver, source, {
       database: flags.database ?? DEFAULT_DATABASE,
       isParquet: format === 'parquet',

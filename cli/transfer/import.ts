@@ -5,6 +5,7 @@ import { mkdtemp, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { reportIfBug } from '../../base/index.ts';
 import type { ImportOptions, ImportProgress, ImportResult } from '../../importer/api.ts';
 import { type ImportSource, importFile, OPTION_NAMES } from '../../importer/index.ts';
 import { counted, Progress, progressBar } from '../progress.ts';
@@ -30,7 +31,7 @@ async function withSource<T>(
   work: (source: ImportSource) => Promise<T>,
 ): Promise<T> {
   const isInput = path === '-' || path === '/dev/stdin';
-  if (!isInput && (await stat(path).catch(() => undefined))?.isFIFO() !== true) return work({ path });
+  if (!isInput && (await stat(path).catch(reportIfBug))?.isFIFO() !== true) return work({ path });
   const directory = await mkdtemp(join(tmpdir(), 'shoal-import-'));
   try {
     const copy = join(directory, 'input');

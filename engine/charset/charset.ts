@@ -13,8 +13,10 @@ const SURROGATE_PAIRS = /[\ud800-\udbff][\udc00-\udfff]/g;
 function decodeUtf8(bytes: Uint8Array): string | undefined {
   try {
     return decoder.decode(bytes);
-  } catch {
-    return undefined;
+  } catch (error) {
+    // TextDecoder reports invalid bytes in this way.
+    if (error instanceof TypeError) return undefined;
+    throw error;
   }
 }
 

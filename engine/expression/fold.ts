@@ -1,9 +1,11 @@
 /** Constant folding: calls whose arguments are all constants become constants. */
 
+import { isBug } from '../../base/index.ts';
 import { convertsQuietly, isBeyondBigint } from './cast/cast.ts';
 import { coercibilityOf } from './collation-aggregation.ts';
 import { compileExpression } from './compile.ts';
 import { NO_ROW } from './compiled-node.ts';
+import { deriveEvaluation } from './derived-evaluation.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { CallExpression, Expression } from './expression.ts';
 import { functionTraits } from './registry.ts';
@@ -25,15 +27,17 @@ export function foldConstants(expression: Expression, context: EvaluationContext
   if (functionTraits(call.name).volatility !== 'immutable' || !args.every((arg) => arg.kind === 'constant'))
     return call;
   let warned = false;
-  const quiet: EvaluationContext = Object.create(context, {
-    warn: { value: () => (warned = true) },
-    warnError: { value: () => (warned = true) },
+  const quiet = deriveEvaluation(context, {
+    hear: () => {
+      warned = true;
+    },
   });
   try {
     const value = compileExpression(call).evaluateRow(NO_ROW, quiet);
     if (warned) return call;
     return { kind: 'constant', value, type: call.type, coercibility: coercibilityOf(call) };
-  } catch {
+  } catch (error) {
+    if (isBug(error)) throw error;
     return call;
   }
 }

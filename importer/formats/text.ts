@@ -77,8 +77,10 @@ function unicodeDecoding(encoding: string): Decode {
   return (bytes) => {
     try {
       return decoder.decode(bytes, { stream: bytes !== undefined });
-    } catch {
-      return undefined;
+    } catch (error) {
+      // TextDecoder reports invalid bytes in this way.
+      if (error instanceof TypeError) return undefined;
+      throw error;
     }
   };
 }

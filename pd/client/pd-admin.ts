@@ -3,6 +3,7 @@
  * SQL statements and system tables all use this API.
  */
 
+import { reportIfBug } from '../../base/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { PeerRole, RegionEpoch, StoreDescriptor } from '../protocol/meta.ts';
 import type { RecoveryRecord } from '../protocol/recovery-record.ts';
@@ -327,7 +328,8 @@ export function parseQuestion(json: string): AdminQuestion {
   let value: unknown;
   try {
     value = JSON.parse(json);
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     value = undefined;
   }
   if (isOneOf(QUESTION_FIELDS, value)) return value as AdminQuestion;

@@ -10,7 +10,7 @@
  */
 
 import { crc32 } from 'node:zlib';
-import { type Disk, DiskError, type DiskFile } from '../../base/index.ts';
+import { type Disk, DiskError, type DiskFile, reportIfBug } from '../../base/index.ts';
 import { encodeMessage, pdmemberpb } from '../../base/rpc/index.ts';
 import type { Entry, HardState, Snapshot } from '../../raft/index.ts';
 import { entryFromProto, entryToProto, snapshotFromProto, snapshotToProto } from './eraft-message.ts';
@@ -79,7 +79,7 @@ export class Journal {
     const file = await this.#disk.open(path, { create: true });
     try {
       // Preallocate the file, so that later appends need no free disk space.
-      if ((await file.size()) < fullBytes) await file.allocate(fullBytes).catch(() => undefined);
+      if ((await file.size()) < fullBytes) await file.allocate(fullBytes).catch(reportIfBug);
       await file.writeDurably(0, [header, record]);
       await this.#disk.syncDirectory(this.#directory);
     } catch (error) {

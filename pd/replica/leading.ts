@@ -3,7 +3,7 @@
  * through Raft, and are valid only for one Raft term.
  */
 
-import type { Clock, Ts, ValueOrPromise } from '../../base/index.ts';
+import { type Clock, reportIfBug, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { BoundedOracle } from '../server/bounded-oracle.ts';
 import type { DurableState, StateKeeper } from '../state/durable-state.ts';
 import { notLeading, type Replica } from './replica.ts';
@@ -46,7 +46,7 @@ export class SharedState implements StateKeeper {
       this.#state = next;
       return next;
     });
-    this.#tail = turn.catch(() => undefined);
+    this.#tail = turn.catch(reportIfBug);
     return turn;
   }
 }

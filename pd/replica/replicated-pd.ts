@@ -5,7 +5,7 @@
  * cached list of regions, and updates that list from region heartbeats.
  */
 
-import { type Env, type Logger, PeriodicTask } from '../../base/index.ts';
+import { type Env, type Logger, PeriodicTask, reportIfBug } from '../../base/index.ts';
 import type { Message } from '../../raft/index.ts';
 import { unheardInfo } from '../cluster/region-info.ts';
 import { RegionTree } from '../cluster/region-tree.ts';
@@ -280,15 +280,15 @@ export class ReplicatedPd {
     this.#look();
     if (this.driver === undefined) return;
     const [learner] = this.#replica.readyLearners;
-    if (learner !== undefined) await this.#replica.changeMember('AddNode', learner, {}).catch(() => undefined);
+    if (learner !== undefined) await this.#replica.changeMember('AddNode', learner, {}).catch(reportIfBug);
     const { members } = this;
     for (const memberId of this.#replica.activeMembers) {
       const isNew = !hasStarted(this.#replica.map, memberId) && members.some((one) => one.memberId === memberId);
-      if (isNew) await this.#replica.write(startedMember(memberId)).catch(() => undefined);
+      if (isNew) await this.#replica.write(startedMember(memberId)).catch(reportIfBug);
     }
     const self = members.find(({ memberId }) => memberId === this.self.memberId);
     if (self === undefined || self.address === this.#address) return;
     const { memberId, name } = self;
-    await this.#replica.write(newMember({ memberId, name, address: this.#address })).catch(() => undefined);
+    await this.#replica.write(newMember({ memberId, name, address: this.#address })).catch(reportIfBug);
   }
 }

@@ -6,6 +6,7 @@ import {
   keyToBytes,
   type PeerId,
   type RegionId,
+  recoverWith,
   type StoreId,
   type Ts,
 } from '../../base/index.ts';
@@ -64,7 +65,7 @@ export class GrpcPdClient implements PdClient {
       isThere: () =>
         this.isBootstrapped().then(
           () => true,
-          () => false,
+          recoverWith(() => false),
         ),
       timers,
       header: this.#header,

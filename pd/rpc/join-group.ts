@@ -1,6 +1,6 @@
 /** Adds a new PD member to an existing group (`--join`), using etcd's MemberAdd call. */
 
-import { type Clock, type Logger, pause, type Timers } from '../../base/index.ts';
+import { type Clock, type Logger, pause, reportIfBug, type Timers } from '../../base/index.ts';
 import { etcdserverpb, GrpcChannel, type RpcSecurity, rpcErrorOf } from '../../base/rpc/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { Member } from '../replica/member.ts';
@@ -62,7 +62,8 @@ export async function isKnownMember(
       const cluster = channel.client(etcdserverpb.ClusterDefinition);
       const { members } = await cluster.memberList({ linearizable: false }, { timeoutMs: LOOK_TIMEOUT_MS });
       return members.some(({ ID, clientURLs }) => ID === BigInt(self.memberId) && clientURLs.length > 0);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       return false;
     } finally {
       channel.close();

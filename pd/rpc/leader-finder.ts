@@ -4,7 +4,7 @@
  * single PD there is no discovery, and a failed call is not retried here.
  */
 
-import { type Clock, type Logger, pause, type Timers, within } from '../../base/index.ts';
+import { type Clock, type Logger, pause, reportIfBug, type Timers, within } from '../../base/index.ts';
 import {
   type CallOptions,
   GrpcChannel,
@@ -203,7 +203,7 @@ export class LeaderFinder {
       this.#found = resolve;
     });
     while (!this.#isFound && !this.#isClosed) {
-      for (const address of this.#addresses) this.#ask(this.#link(address), ASK_TIMEOUT_MS).catch(() => undefined);
+      for (const address of this.#addresses) this.#ask(this.#link(address), ASK_TIMEOUT_MS).catch(reportIfBug);
       await within(this.#options.timers, ASK_EVERY_MS, found);
     }
   }

@@ -3,7 +3,7 @@
  * are strings. A stored setting overrides the startup configuration.
  */
 
-import type { StoreId } from '../../base/index.ts';
+import { reportIfBug, type StoreId } from '../../base/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from './config.ts';
 
@@ -139,8 +139,9 @@ export function scheduleWith(config: ScheduleConfig, settings: Settings): Schedu
   for (const [name, text] of Object.entries(settings)) {
     try {
       changed = { ...changed, ...SETTINGS[name]?.read(text) };
-    } catch {
+    } catch (error) {
       // Another version accepted this value. Using the default is better than failing to start PD.
+      reportIfBug(error);
     }
   }
   return changed;

@@ -4,7 +4,7 @@
  * the background, before the current one is reached.
  */
 
-import type { Clock, Ts, ValueOrPromise } from '../../base/index.ts';
+import { type Clock, reportIfBug, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { TimestampOracle } from '../client/timestamp-oracle.ts';
 import { TimestampState } from '../cluster/tso.ts';
 
@@ -28,7 +28,7 @@ export class BoundedOracle implements TimestampOracle {
   }
 
   async close(): Promise<void> {
-    await this.#saving?.catch(() => undefined);
+    await this.#saving?.catch(reportIfBug);
     await this.#keeper.close();
   }
 
@@ -43,7 +43,7 @@ export class BoundedOracle implements TimestampOracle {
     if (ts === undefined) return this.extend().then(() => this.getTsBatch(count));
     if (this.#saving === undefined && this.#state.wantedBoundMs(nowMs) !== undefined) {
       // A failure is ignored here. The call that exhausts the bound saves it again and reports the error.
-      this.extend().catch(() => undefined);
+      this.extend().catch(reportIfBug);
     }
     return ts;
   }

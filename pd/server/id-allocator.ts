@@ -3,6 +3,7 @@
  * its ids are used.
  */
 
+import { reportIfBug } from '../../base/index.ts';
 import type { StateKeeper } from '../state/durable-state.ts';
 
 const WINDOW = 1000;
@@ -52,7 +53,7 @@ export class IdAllocator {
     if (this.#isReserving) return;
     this.#isReserving = true;
     this.#raiseBound(this.#next + WINDOW)
-      .catch(() => undefined)
+      .catch(reportIfBug)
       .finally(() => {
         this.#isReserving = false;
       });

@@ -7,7 +7,7 @@
  */
 
 import { crc32 } from 'node:zlib';
-import { type Disk, DiskError, MAX_TS, NO_TS, type StoreId, type Ts } from '../../base/index.ts';
+import { type Disk, DiskError, MAX_TS, NO_TS, reportIfBug, type StoreId, type Ts } from '../../base/index.ts';
 import type { FullGcState } from '../cluster/gc.ts';
 import type { Region, StoreDescriptor } from '../protocol/meta.ts';
 import type { RecoveryRecord } from '../protocol/recovery-record.ts';
@@ -211,7 +211,7 @@ export class StateFile implements StateKeeper {
       this.#state = next;
       return next;
     });
-    this.#tail = turn.catch(() => undefined);
+    this.#tail = turn.catch(reportIfBug);
     return turn;
   }
 }

@@ -11,6 +11,8 @@ import {
   MIN_KEY,
   type PeerId,
   type RegionId,
+  recoverWith,
+  reportIfBug,
   type StoreId,
   type TimerHandle,
   type Timers,
@@ -65,7 +67,8 @@ export class RegionFile {
     let records: readonly RegionRecord[];
     try {
       records = JSON.parse(Buffer.from(bytes).toString()) as readonly RegionRecord[];
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       return;
     }
     for (const record of records) this.#putRecord(record);
@@ -93,9 +96,11 @@ export class RegionFile {
   /** Saves the regions, and schedules another save if the write fails or they changed in the meantime. */
   async #save(): Promise<void> {
     if (this.#isClosed) return;
-    await this.#write().catch(() => {
-      this.#isChanged = true;
-    });
+    await this.#write().catch(
+      recoverWith(() => {
+        this.#isChanged = true;
+      }),
+    );
     this.#isSaving = false;
     if (this.#isChanged) this.changed();
   }

@@ -4,7 +4,7 @@
  * on its jobs in turn, each for a short time slice, so that a large table does not delay the others.
  */
 
-import { type Logger, PeriodicTask, pause, Task } from '../../base/index.ts';
+import { type Logger, PeriodicTask, pause, reportIfBug, Task } from '../../base/index.ts';
 import { identityOf, SqlError, type TableInfo } from '../../engine/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';
 import { type Catalog, NO_JOB } from '../catalog/catalog.ts';
@@ -103,7 +103,7 @@ export class TtlScheduler {
   async close(): Promise<void> {
     this.#rounds.close();
     this.#session?.kill('query');
-    await this.#round?.catch(() => undefined);
+    await this.#round?.catch(reportIfBug);
   }
 
   /** Gives each table whose job is due or running one time slice. Returns undefined if there is nothing to do. */

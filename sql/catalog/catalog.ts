@@ -11,6 +11,7 @@ import {
   type KeyRange,
   NO_TS,
   pause,
+  reportIfBug,
   type Timers,
   type Ts,
   type ValueOrPromise,
@@ -630,7 +631,7 @@ export class Catalog {
    */
   change<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobRecorder): Promise<T> {
     const turn = this.#lastChange.then(() => this.#changeWithRetry(edit, note));
-    this.#lastChange = turn.catch(() => undefined);
+    this.#lastChange = turn.catch(reportIfBug);
     return this.#sync === undefined ? turn : this.#published(turn, this.#sync);
   }
 

@@ -11,6 +11,7 @@ import {
   keyFromBytes,
   keyToBytes,
   physicalMsOf,
+  reportIfBug,
   type Ts,
 } from '../../base/index.ts';
 import type { Storage, Transaction } from '../../tikv-lite/index.ts';
@@ -50,7 +51,7 @@ export class DiscardedRanges {
     // After a failure the record remains, so the next GC round retries.
     this.#unregister = storage.garbage?.afterRound(async (safePoint) => {
       const collecting = this.collect(earlierTs(safePoint, STALE_SCHEMA_MS));
-      this.#collecting = collecting.catch(() => undefined);
+      this.#collecting = collecting.catch(reportIfBug);
       await collecting;
     });
   }

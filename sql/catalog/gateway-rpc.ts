@@ -7,7 +7,7 @@
  * registration.
  */
 
-import { type Env, type Key, type KeyRange, keyOf, pause, prefixRange } from '../../base/index.ts';
+import { type Env, type Key, type KeyRange, keyOf, pause, prefixRange, reportIfBug } from '../../base/index.ts';
 import type { Storage, Transaction } from '../../tikv-lite/index.ts';
 import { smallTransaction } from './small-transaction.ts';
 
@@ -110,7 +110,7 @@ export class GatewayRpc {
       this.#answering.add(question.id);
       // After a failure, the caller times out or the next poll finds the request again.
       void this.#reply(question)
-        .catch(() => undefined)
+        .catch(reportIfBug)
         .finally(() => this.#answering.delete(question.id));
     }
   }

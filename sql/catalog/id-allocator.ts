@@ -12,8 +12,7 @@
  * insert order instead of ranges (`ordered-ids.ts`).
  */
 
-import type { Key, ValueOrPromise } from '../../base/index.ts';
-import { chain } from '../../base/index.ts';
+import { chain, type Key, reportIfBug, type ValueOrPromise } from '../../base/index.ts';
 import type { Datum, TableInfo } from '../../engine/index.ts';
 import type { Storage, Transaction } from '../../tikv-lite/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
@@ -201,7 +200,7 @@ export class IdAllocator implements StatementIds, RangeOwner {
     const range = this.#ranges.get(key);
     if (range === undefined) return { first: 1n, last: 0n };
     // The statement that is reserving reports a failure.
-    await range.reserving?.catch(() => undefined);
+    await range.reserving?.catch(reportIfBug);
     if (range.next <= id && id <= range.last) {
       range.next = id + range.skipped > range.last ? range.last + 1n : id + range.skipped;
       if (range.skipped < MAX_STEP) range.skipped *= SKIP_GROWTH;

@@ -4,7 +4,7 @@
  * immutable KV record, and a transaction's changes carry only its number (`Transaction.beginStatement`).
  */
 
-import { type Key, type KeyRange, keyOf, prefixRange } from '../../base/index.ts';
+import { type Key, type KeyRange, keyOf, prefixRange, reportIfBug } from '../../base/index.ts';
 import { MAX_SESSION_KIND, type Reader, type Storage } from '../../tikv-lite/index.ts';
 import { inTransaction } from './change-keys.ts';
 
@@ -102,6 +102,6 @@ export class SessionKinds {
       });
       if (number <= MAX_SESSION_KIND) kind.number = number;
     };
-    this.#numbering = this.#numbering.then(numbered).catch(() => undefined);
+    this.#numbering = this.#numbering.then(numbered).catch(reportIfBug);
   }
 }

@@ -7,7 +7,16 @@
  * The binlog writer pins the versions that it has not read yet.
  */
 
-import { defined, type Key, type KvPair, NO_TS, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';
+import {
+  defined,
+  type Key,
+  type KvPair,
+  NO_TS,
+  reportIfBug,
+  type TimerHandle,
+  type Timers,
+  type Ts,
+} from '../../base/index.ts';
 import type { DatabaseInfo, TableInfo } from '../../engine/index.ts';
 import { MAX_REMOTE_VALUE_BYTES, type Reader, type Storage, type Transaction } from '../../tikv-lite/index.ts';
 import type { CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
@@ -202,12 +211,9 @@ export class SchemaHistory {
     const times = [...this.#times];
     if (times.length === 0) return;
     const changes = times.map(([version, time]) => ({ key: schemaTimeKey(version), value: encodeCounter(time) }));
-    await changeKeys(this.#storage, changes).then(
-      () => {
-        for (const [version] of times) this.#times.delete(version);
-      },
-      () => undefined,
-    );
+    await changeKeys(this.#storage, changes).then(() => {
+      for (const [version] of times) this.#times.delete(version);
+    }, reportIfBug);
   }
 
   /** Resolves when nothing is left to write. */

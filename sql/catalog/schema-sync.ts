@@ -21,6 +21,8 @@ import {
   PeriodicTask,
   pause,
   physicalMsOf,
+  recoverWith,
+  reportIfBug,
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
@@ -230,7 +232,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     const deadlineMs = this.#env.clock.monotonicMs() + RENEWAL_WAIT_MS;
     while (!this.covers(ts)) {
       if (this.#isClosed || this.#env.clock.monotonicMs() > deadlineMs) throw this.#renewalFailed();
-      await this.#look(ts).catch(() => pause(this.#env.timers, RENEWAL_RETRY_MS));
+      await this.#look(ts).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
     }
   }
 
@@ -315,7 +317,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
       this.#running--;
       this.#held.delete(claimId);
       // If this fails, a later poll deletes the claim.
-      await this.#unclaim(tableIds, claimId).catch(() => undefined);
+      await this.#unclaim(tableIds, claimId).catch(reportIfBug);
     }
   }
 
@@ -332,7 +334,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     if (this.#isClosed) return;
     await this.#look()
       .then(() => this.#transact((transaction) => transaction.put(claimNewsKey, Buffer.from(`${name} ended`))))
-      .catch(() => undefined);
+      .catch(reportIfBug);
   }
 
   async heedless(): Promise<readonly string[]> {
@@ -386,7 +388,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     for (const key of [...this.#madeWay.keys()]) this.#takeBack(key);
     this.#foreignLocks.giveAllBack();
     // If this fails, other gateways wait until the lease expires.
-    await this.#removeGateway(this.gatewayId, { onlyExpired: false }).catch(() => undefined);
+    await this.#removeGateway(this.gatewayId, { onlyExpired: false }).catch(reportIfBug);
   }
 
   // ---- the lease ------------------------------------------------------------------------------------------------------
@@ -403,7 +405,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     while (!registration.allows(commitTs)) {
       if (this.#isClosed) throw locksLost();
       if (this.#env.clock.monotonicMs() > deadlineMs) throw this.#renewalFailed();
-      await this.#look(commitTs).catch(() => pause(this.#env.timers, RENEWAL_RETRY_MS));
+      await this.#look(commitTs).catch(recoverWith(() => pause(this.#env.timers, RENEWAL_RETRY_MS)));
     }
   }
 
@@ -419,7 +421,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   /** Polls the records of other gateways and updates this gateway's own. Polls run serially. */
   #look(leaseBeyond?: Ts): Promise<void> {
     const looked = this.#turn.then(() => this.#lookNow(leaseBeyond));
-    this.#turn = looked.catch(() => this.#looks.wake(LOOK_MS));
+    this.#turn = looked.catch(recoverWith(() => this.#looks.wake(LOOK_MS)));
     return looked;
   }
 

@@ -4,7 +4,7 @@
  * stored in the cluster and included in the binlog backup.
  */
 
-import { type Clock, composeTs, type Key, keyOf, type Ts } from '../../base/index.ts';
+import { type Clock, composeTs, type Key, keyOf, reportIfBug, type Ts } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import { CATCH_UP_SHARE } from '../../pd/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
@@ -73,7 +73,7 @@ export class ClockHistory {
   async observe(): Promise<void> {
     const sample = await this.skew.sample();
     const recorded = this.#observing.then(() => this.#record(sample));
-    this.#observing = recorded.catch(() => undefined);
+    this.#observing = recorded.catch(reportIfBug);
     await recorded;
   }
 

@@ -11,7 +11,7 @@
  * its locks and closes the connections that held them, as happens when a MySQL server goes down.
  */
 
-import { type Env, type Key, keyOf, pause, type Ts } from '../../base/index.ts';
+import { type Env, type Key, keyOf, pause, recoverWith, reportIfBug, type Ts } from '../../base/index.ts';
 import { type Reader, type Storage, TransactionError } from '../../tikv-lite/index.ts';
 import { decodeGateway, gatewayKey } from '../catalog/schema-records.ts';
 import type { SchemaSync } from '../catalog/schema-sync.ts';
@@ -205,7 +205,8 @@ export class ClusterLocks {
     if (!this.#held.delete(name)) return;
     try {
       await this.#remove(name);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       void this.#removeLater(name);
     }
   }
@@ -217,7 +218,7 @@ export class ClusterLocks {
       await pause(env.timers, RETRY_MS);
       const isRemoved = await this.#remove(name).then(
         () => true,
-        () => false,
+        recoverWith(() => false),
       );
       if (isRemoved) return;
     }

@@ -4,7 +4,7 @@
  * a zero bit.
  */
 
-import { type Clock, type Timers, within } from '../../base/index.ts';
+import { type Clock, reportIfBug, type Timers, within } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { SchemaSync } from '../catalog/schema-sync.ts';
 import { MAX_SENT_SLOW_STATEMENTS } from '../monitoring/limits.ts';
@@ -197,13 +197,10 @@ export class GatewayGroup {
       if (!Array.isArray(list)) throw new Error('the gateway did not return its global variables');
       return list as (readonly [name: string, value: string])[];
     });
-    const taken = Promise.any(answers).then(
-      (values) => {
-        // A value that was received or set in the meantime is newer.
-        for (const [name, value] of values) if (!this.#globals.has(name)) this.#take(name, value);
-      },
-      () => undefined,
-    );
+    const taken = Promise.any(answers).then((values) => {
+      // A value that was received or set in the meantime is newer.
+      for (const [name, value] of values) if (!this.#globals.has(name)) this.#take(name, value);
+    }, reportIfBug);
     await within(timers, START_MS, taken);
   }
 

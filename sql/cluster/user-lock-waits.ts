@@ -4,7 +4,7 @@
  * and their waits. These transactions conflict with each other, so exactly one member of a cycle finds it.
  */
 
-import { type Env, keyOf, pause } from '../../base/index.ts';
+import { type Env, keyOf, pause, recoverWith, reportIfBug } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { Reader, Storage } from '../../tikv-lite/index.ts';
 import { gatewayKey } from '../catalog/schema-records.ts';
@@ -53,7 +53,7 @@ export class UserLockWaits {
   }
 
   #tryWrite(): Promise<boolean> {
-    return this.#write(undefined).catch(() => false);
+    return this.#write(undefined).catch(recoverWith(() => false));
   }
 
   async #retry(): Promise<void> {
@@ -68,7 +68,7 @@ export class UserLockWaits {
   /** Returns false, and leaves `added` out, if it closes a cycle. */
   #write(added: Wait | undefined): Promise<boolean> {
     const written = this.#writing.then(() => this.#writeNow(added));
-    this.#writing = written.catch(() => undefined);
+    this.#writing = written.catch(reportIfBug);
     return written;
   }
 

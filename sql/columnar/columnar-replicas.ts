@@ -8,6 +8,8 @@ import {
   type Env,
   PeriodicTask,
   type Processes,
+  recoverWith,
+  reportIfBug,
   type TemporaryFiles,
   type TimerHandle,
   type Ts,
@@ -147,8 +149,9 @@ export class ColumnarReplicas implements ColumnarStatus {
         if (id === undefined || this.#keepsFiles(id) || this.#resumes(id)) continue;
         await disk.remove(join(directory, name));
       }
-    } catch {
+    } catch (error) {
       // The directory does not exist yet, or the files could not be removed. Both are harmless.
+      reportIfBug(error);
     }
   }
 
@@ -311,7 +314,7 @@ export class ColumnarReplicas implements ColumnarStatus {
       String(this.#settings.threads ?? 0),
     );
     void process.ending.then(() => {
-      this.#env.disk.remove(directory).catch(() => undefined);
+      this.#env.disk.remove(directory).catch(reportIfBug);
       void this.#removeOldFiles();
     });
     const host = new HelperHost(this.#env, process, new ReadProxy(this.#env), (_, queries, error) => {
@@ -411,7 +414,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     }
     const reached = Promise.all(copies.map(async (copy) => copy?.reach(ts))).then(
       () => true,
-      () => false,
+      recoverWith(() => false),
     );
     const { clock, timers } = this.#env;
     const endMs = clock.monotonicMs() + limitMs;

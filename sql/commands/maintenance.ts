@@ -3,6 +3,7 @@
  * files of their own.
  */
 
+import { reportIfBug } from '../../base/index.ts';
 import { type Datum, sqlErrors } from '../../engine/index.ts';
 import type { FlushStatement, KillStatement, ResetStatement, TableMaintenance, TableName } from '../../parser/index.ts';
 import type { Process } from '../monitoring/process-list.ts';
@@ -156,7 +157,8 @@ async function exists(session: Session, table: TableName): Promise<boolean> {
   try {
     session.planner.fieldList(table.schema?.name ?? session.state.database, table.name.name);
     return true;
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return false;
   }
 }

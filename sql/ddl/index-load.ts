@@ -10,7 +10,15 @@
  * - An entry that the bulk write rejects is checked and written in a separate transaction.
  */
 
-import { type Key, type KeyRange, type KvPair, nextKey, readBinary, type ValueOrPromise } from '../../base/index.ts';
+import {
+  type Key,
+  type KeyRange,
+  type KvPair,
+  nextKey,
+  readBinary,
+  reportIfBug,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import {
   appendIntHandles,
   type Batch,
@@ -131,7 +139,7 @@ class WindowLoader {
       await this.#writeSorted(rows, bulk);
       const isCommitted = committed(bulk.commit());
       // The caller may fail for another reason before it awaits this.
-      isCommitted.catch(() => undefined);
+      isCommitted.catch(reportIfBug);
       const next = rows.rest;
       return { range: { start: range.start, end: next ?? range.end }, rows: rows.count, next, isCommitted };
     } catch (error) {
@@ -351,7 +359,7 @@ class EntryWriter {
 
   async #send(written: Promise<void>): Promise<void> {
     // A failure is reported when the promise is awaited later.
-    written.catch(() => undefined);
+    written.catch(reportIfBug);
     this.#underWay.push(written);
     if (this.#underWay.length >= MAX_UNDER_WAY) await this.#underWay.shift();
     await this.#load.reached?.(this.#rows);

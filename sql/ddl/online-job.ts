@@ -3,7 +3,7 @@
  * gateway can resume an orphaned job. A job that fails or is cancelled is rolled back completely.
  */
 
-import type { KeyRange, TableId } from '../../base/index.ts';
+import { type KeyRange, reportIfBug, type TableId } from '../../base/index.ts';
 import { indexRange, type SchemaState, SqlError, sqlErrors, type TableInfo, tableRange } from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import type { Catalog, SchemaEdit } from '../catalog/catalog.ts';
@@ -92,7 +92,8 @@ export class OnlineJob {
     if (job.job === undefined) return;
     try {
       await takeBack(this.#catalog, job, cause);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       // Another gateway may resume the abandoned job and complete it, so the client must not be told that it failed.
       this.#catalog.abandoned.add(job.job.id);
       throw new JobLost(`job ${job.job.id} could not be rolled back (${errorOf(cause).message})`);

@@ -3,6 +3,7 @@
  * passes further options in user variables, such as @source_heartbeat_period.
  */
 
+import { reportIfBug } from '../../base/index.ts';
 import { type Datum, SqlError, sqlErrors } from '../../engine/index.ts';
 import { LogReader } from '../replication/binlog-reader.ts';
 import type { DumpCommand, ReplicaRegistration } from '../server/session-port.ts';
@@ -87,7 +88,7 @@ export async function dumpLog(session: Session, command: DumpCommand, open: () =
   session.process.reader = reader;
   replicas.startReading(session.process.connectionId, { ...identity, reader });
   // Errors are ignored, because an unreachable gateway cannot keep a dump connection alive.
-  gateways?.tellOfReader(identity).catch(() => undefined);
+  gateways?.tellOfReader(identity).catch(reportIfBug);
   try {
     await reader.read(binlog);
   } finally {

@@ -4,7 +4,15 @@
  * stores, a bounded number of groups is prefetched, starting after the first group.
  */
 
-import { chain, isPromise, type Key, type KeyRange, nextKey, type ValueOrPromise } from '../../base/index.ts';
+import {
+  chain,
+  isPromise,
+  type Key,
+  type KeyRange,
+  nextKey,
+  reportIfBug,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import {
   type Batch,
   type Datum,
@@ -83,7 +91,7 @@ export class LookupOperator implements Operator {
     while (this.#ahead.length < this.#maxAhead && !this.#isAtEnd) {
       const group = this.#nextGroup();
       // The error is reported when the group is awaited.
-      if (isPromise(group)) group.catch(() => undefined);
+      if (isPromise(group)) group.catch(reportIfBug);
       this.#ahead.push(group);
     }
   }

@@ -4,7 +4,15 @@
  * key order. A scan with a lock of its own uses `ScanOperator` instead.
  */
 
-import { chain, isPromise, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
+import {
+  chain,
+  isPromise,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  reportIfBug,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import { type Batch, emptyVectors, type FieldType, type Operator } from '../../engine/index.ts';
 import type { Scanner } from '../../tikv-lite/index.ts';
 import type { PhysicalScan } from '../plan/physical-plan.ts';
@@ -152,7 +160,7 @@ export class RangesOperator implements Operator {
     const scanner = this.#context.reader.scan(range, { reverse: this.#scan.plan.reverse, limit: wanted });
     const page = scanner.next(wanted);
     // The error is reported when the page is awaited.
-    if (isPromise(page)) page.catch(() => undefined);
+    if (isPromise(page)) page.catch(reportIfBug);
     return { scanner, page };
   }
 

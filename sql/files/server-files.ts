@@ -9,6 +9,7 @@ import {
   OutsideFileError,
   type OutsideFiles,
   type RandomAccessFile,
+  reportIfBug,
   type SourceFile,
 } from '../../base/index.ts';
 import { type FileContents, type SqlError, sqlErrors } from '../../engine/index.ts';
@@ -69,7 +70,8 @@ export class ServerFiles {
     const path = await this.#allowed(name);
     try {
       await this.#files.describe(path);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       return path;
     }
     throw sqlErrors.fileExists(name);
@@ -90,7 +92,7 @@ export class ServerFiles {
     // The system resolves `..` after following links, and `resolve` before.
     if (name.split(/[\\/]/).includes('..')) return false;
     for (let path = resolve(name); ; path = dirname(path)) {
-      const real = await this.#files.realPath(path).catch(() => undefined);
+      const real = await this.#files.realPath(path).catch(reportIfBug);
       if (real !== undefined) return `${real}${sep}`.startsWith(this.#folder);
       if (path === dirname(path)) return false;
     }
@@ -147,8 +149,9 @@ export class ServerFiles {
   async #realPath(path: string): Promise<string | undefined> {
     try {
       return await this.#files.realPath(path);
-    } catch {
-      const folder = await this.#files.realPath(dirname(path)).catch(() => undefined);
+    } catch (error) {
+      reportIfBug(error);
+      const folder = await this.#files.realPath(dirname(path)).catch(reportIfBug);
       return folder && join(folder, basename(path));
     }
   }

@@ -1,5 +1,6 @@
 /** Encodes and decodes the protobuf `Any` messages inside Flight SQL commands, tickets and actions. */
 
+import { reportIfBug } from '../../base/index.ts';
 import { encodeMessage, flightSql, type MessageType, RpcError } from '../../base/rpc/index.ts';
 
 const PREFIX = 'type.googleapis.com/arrow.flight.protocol.sql.';
@@ -15,7 +16,8 @@ export function commandIn(bytes: Uint8Array): Command {
   let any: flightSql.Any;
   try {
     any = flightSql.Any.decode(bytes);
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     throw new RpcError('invalid-argument', 'the command is not a Flight SQL command');
   }
   const name = any.typeUrl.slice(any.typeUrl.lastIndexOf('.') + 1);

@@ -1,6 +1,6 @@
 /** A SQL session whose results are fetched by later gRPC calls. Its statements run serially. */
 
-import type { ValueOrPromise } from '../../base/index.ts';
+import { reportIfBug, type ValueOrPromise } from '../../base/index.ts';
 import type { BoundParameter, PreparedStatementInfo, ResultWriter, SqlSession } from '../server/session-port.ts';
 import { QueryResult } from './query-result.ts';
 
@@ -77,7 +77,7 @@ export class FlightSession {
         }
       }
     });
-    this.#last = done.catch(() => undefined);
+    this.#last = done.catch(reportIfBug);
     return done;
   }
 

@@ -1,6 +1,7 @@
 /** Serves Flight SQL's metadata commands about the catalog and the server. The command itself is the ticket. */
 
 import type { Schema } from 'apache-arrow';
+import { reportIfBug } from '../../base/index.ts';
 import { flightSql } from '../../base/rpc/index.ts';
 import type { Batch, Datum } from '../../engine/index.ts';
 import type { Arrow } from './arrow-columns.ts';
@@ -67,7 +68,8 @@ async function schemaOfTable(arrow: Arrow, session: FlightSession, table: string
     const { statementId, columns } = await session.prepare(`SELECT * FROM ${table}`);
     await session.closeStatement(statementId);
     return schemaMessage(arrow, schemaOf(arrow, columns));
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     // The table is an invalid view, or has columns that the caller may not read.
     return schemaMessage(arrow, schemaOf(arrow, []));
   }

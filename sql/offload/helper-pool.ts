@@ -3,7 +3,7 @@
  * when they die, and stop when idle.
  */
 
-import { type Env, PeriodicTask, type Processes } from '../../base/index.ts';
+import { type Env, PeriodicTask, type Processes, reportIfBug } from '../../base/index.ts';
 import type { SqlError } from '../../engine/index.ts';
 import { HelperHost } from './helper-host.ts';
 import type { HostedQuery } from './hosted-query.ts';
@@ -72,7 +72,7 @@ export class HelperPool {
     const process = processes.start(script, heapMegabytes, directory);
     // A dead helper cannot remove its spill files. If this removal fails too, the server removes them at its next
     // start.
-    void process.ending.then(() => this.#env.disk.remove(directory).catch(() => undefined));
+    void process.ending.then(() => this.#env.disk.remove(directory).catch(reportIfBug));
     const host = new HelperHost(this.#env, process, this.#desk, (...ending) => this.#ended(...ending));
     this.#hosts.add(host);
     if (this.#idle === undefined) {

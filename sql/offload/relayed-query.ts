@@ -3,7 +3,7 @@
  * from that process.
  */
 
-import type { ValueOrPromise } from '../../base/index.ts';
+import { reportIfBug, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type FieldType, type Operator, sqlErrors } from '../../engine/index.ts';
 import type { EncodedRows } from '../server/session-port.ts';
 import type { RunningSession, StatementRun } from '../session/statement-run.ts';
@@ -127,7 +127,7 @@ export class RelayedQuery implements Operator, HostedQuery {
   startAgain(host: QueryHost): void {
     this.#hasStartedAgain = true;
     // The results of these reads are no longer needed.
-    this.#reads.close().catch(() => undefined);
+    this.#reads.close().catch(reportIfBug);
     this.openCalls.clear();
     this.#host = host;
     host.start(this);

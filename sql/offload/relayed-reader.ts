@@ -3,7 +3,7 @@
  * performs it in the session's transaction.
  */
 
-import { chain, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
+import { chain, type Key, type KeyRange, type KvPair, reportIfBug, type ValueOrPromise } from '../../base/index.ts';
 import type { Batch, PackedRows } from '../../engine/index.ts';
 import type { DagSelect, DagStream, Reader, Scanner, ScanOptions } from '../../tikv-lite/index.ts';
 import { FIRST_PAGE_PAIRS, MAX_KEYS_PER_CALL, MAX_PAGE_PAIRS, PAGE_BYTES } from './limits.ts';
@@ -68,7 +68,7 @@ class RelayedRows implements DagStream {
   close(): void {
     const isOpen = this.#first === undefined && !this.#isOver;
     this.#isOver = true;
-    if (isOpen) this.#call({ kind: 'end', scan: this.#stream }).catch(() => undefined);
+    if (isOpen) this.#call({ kind: 'end', scan: this.#stream }).catch(reportIfBug);
   }
 }
 
@@ -124,7 +124,7 @@ class RelayedScanner implements Scanner {
     this.#pagePairs = Math.min(MAX_PAGE_PAIRS, this.#pagePairs * 4, fitting);
     this.#ahead = this.#ask(Math.min(this.#pagePairs, this.#wanted));
     // The error is reported when the page is awaited.
-    this.#ahead.catch(() => undefined);
+    this.#ahead.catch(reportIfBug);
   }
 
   #ask(maxPairs: number): Promise<Buffer> {
@@ -153,6 +153,6 @@ class RelayedScanner implements Scanner {
     this.#isOver = true;
     this.#bytes = undefined;
     this.#page = [];
-    if (isOpen) this.#call({ kind: 'end', scan: this.#scan }).catch(() => undefined);
+    if (isOpen) this.#call({ kind: 'end', scan: this.#scan }).catch(reportIfBug);
   }
 }

@@ -5,7 +5,7 @@
  * so that it merges their regions soon.
  */
 
-import { type Env, PeriodicTask, type TableId } from '../../base/index.ts';
+import { type Env, PeriodicTask, reportIfBug, type TableId } from '../../base/index.ts';
 import { identityOf, sqlErrors, storedIds, type TableInfo } from '../../engine/index.ts';
 import { type PdAdmin, PdError, type RuleGroupJson } from '../../pd/index.ts';
 import type { Catalog, PlacementHook, SchemaEdit } from '../catalog/catalog.ts';
@@ -68,7 +68,7 @@ export class PlacementSync implements PlacementHook {
   #reportDropped(ids: readonly TableId[]): void {
     for (let at = 0; at < ids.length; at += MAX_REPORTED_RANGES) {
       const ranges = ids.slice(at, at + MAX_REPORTED_RANGES).map(hexRangeOf);
-      this.#driver?.ask({ kind: 'ranges-dropped', ranges }).catch(() => undefined);
+      this.#driver?.ask({ kind: 'ranges-dropped', ranges }).catch(reportIfBug);
     }
   }
 

@@ -4,7 +4,7 @@
  * false and statements bypass it.
  */
 
-import { type Env, PeriodicTask } from '../../base/index.ts';
+import { type Env, PeriodicTask, reportIfBug } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { GroupStore, RunawayWatch } from './group-store.ts';
 import { MAX_RUNAWAY_QUERIES } from './limits.ts';
@@ -165,7 +165,7 @@ export class ResourceControl {
       if (process.runningMs < limit.elapsedMs) continue;
       this.#limited.delete(process);
       this.#remember(limit.of, process, 'identify', limit.action);
-      if (limit.watch !== undefined) void this.#watch(limit, process).catch(() => undefined);
+      if (limit.watch !== undefined) void this.#watch(limit, process).catch(reportIfBug);
       this.#act(limit.action, limit.group, limit.of, process);
     }
   }

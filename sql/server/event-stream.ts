@@ -3,7 +3,7 @@
  * event-loop iteration are written together.
  */
 
-import { isPromise, type Timers, type ValueOrPromise } from '../../base/index.ts';
+import { isPromise, recoverWith, reportIfBug, type Timers, type ValueOrPromise } from '../../base/index.ts';
 import type { DumpClient } from '../statement/binary-log.ts';
 import { STREAM_FLUSH_BYTES } from './limits.ts';
 import type { PacketBuffer } from './wire/packet-buffer.ts';
@@ -66,13 +66,12 @@ export class EventStream implements DumpClient {
     try {
       const done = this.#output.flush();
       if (!isPromise(done)) return;
-      const behind = done
-        .catch(() => this.end())
-        .then(() => {
-          if (this.#behind === behind) this.#behind = undefined;
-        });
+      const behind = done.catch(recoverWith(() => this.end())).then(() => {
+        if (this.#behind === behind) this.#behind = undefined;
+      });
       this.#behind = behind;
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       this.end();
     }
   }

@@ -7,7 +7,7 @@ import { X509Certificate } from 'node:crypto';
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type SecureContext, type SecureContextOptions, TLSSocket } from 'node:tls';
-import { acceptTlsByRelay, readDirectly, runtime, writeDirectly } from '../../base/index.ts';
+import { acceptTlsByRelay, readDirectly, recoverWith, runtime, writeDirectly } from '../../base/index.ts';
 import type { ClientCertificate } from './auth/admission.ts';
 
 export interface TlsContext {
@@ -139,7 +139,9 @@ export class Transport {
     this.#asksForCertificate = requestCert;
     if (runtime === 'bun') {
       const relayed = { ...options, requestCert, rejectUnauthorized: false };
-      acceptTlsByRelay(plain, rest, relayed, (secure) => this.#continueOn(secure)).catch(() => this.destroy());
+      acceptTlsByRelay(plain, rest, relayed, (secure) => this.#continueOn(secure)).catch(
+        recoverWith(() => this.destroy()),
+      );
       return;
     }
     if (rest.length > 0) plain.unshift(rest);

@@ -2,6 +2,7 @@
 
 import { createCipheriv, createDecipheriv, hkdfSync, pbkdf2Sync } from 'node:crypto';
 import { deflateSync, inflateSync } from 'node:zlib';
+import { reportIfBug } from '../../base/index.ts';
 import type { CipherRequest, HostCodecs, KeyDerivation } from '../../engine/index.ts';
 
 /** Returns OpenSSL's name for the mode. Full-block CFB has no bit count in its name. */
@@ -24,7 +25,8 @@ class NodeCodecs implements HostCodecs {
     const decipher = createDecipheriv(algorithmOf(request), request.key, request.vector ?? null);
     try {
       return Buffer.concat([decipher.update(bytes), decipher.final()]);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       return undefined;
     }
   }
@@ -43,7 +45,8 @@ class NodeCodecs implements HostCodecs {
   inflate(bytes: Uint8Array, maxLength: number): Uint8Array | undefined {
     try {
       return inflateSync(bytes, { maxOutputLength: Math.max(maxLength, 1) });
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       return undefined;
     }
   }

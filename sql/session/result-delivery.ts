@@ -3,7 +3,7 @@
  * operator waits, the client applies backpressure or the statement must yield, and then continues asynchronously.
  */
 
-import { isPromise, type ValueOrPromise } from '../../base/index.ts';
+import { isPromise, reportIfBug, type ValueOrPromise } from '../../base/index.ts';
 import type { Batch, Operator } from '../../engine/index.ts';
 
 export type BatchSink = (batch: Batch) => ValueOrPromise<void>;
@@ -82,8 +82,9 @@ function closeAndThrow(source: Operator, error: unknown): Promise<never> {
 function closeQuietly(source: Operator): ValueOrPromise<void> {
   try {
     const closed = source.close();
-    return isPromise(closed) ? closed.catch(() => undefined) : undefined;
-  } catch {
+    return isPromise(closed) ? closed.catch(reportIfBug) : undefined;
+  } catch (error) {
+    reportIfBug(error);
     return undefined;
   }
 }

@@ -19,6 +19,7 @@ import {
   nextKey,
   type PeriodicTask,
   physicalMsOf,
+  reportIfBug,
   type Ts,
 } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
@@ -172,7 +173,7 @@ export class XaTransactions {
   /** Releases the XID of a transaction that ends without being prepared durably. If that fails, recovery does it. */
   async forget(branch: Branch): Promise<void> {
     if (!this.#remove(branch) || this.#options.gateways === undefined) return;
-    await this.#change(branch.xid, (found) => (found?.id === branch.id ? undefined : found)).catch(() => undefined);
+    await this.#change(branch.xid, (found) => (found?.id === branch.id ? undefined : found)).catch(reportIfBug);
   }
 
   #newRecord({ id, xid }: Branch, { startTs }: Transaction): XaRecord {
@@ -212,7 +213,7 @@ export class XaTransactions {
     } catch (error) {
       this.#remove(branch);
       // If the record is not settled now, recovery does it.
-      await this.#settled(branch.xid).catch(() => undefined);
+      await this.#settled(branch.xid).catch(reportIfBug);
       transaction?.endPrepared?.(false);
       throw error;
     }
@@ -257,7 +258,7 @@ export class XaTransactions {
       const commitTs = await this.#applyToPrimary(record);
       if (own !== undefined) this.#ended(own, record.state === 'committing');
       // The outcome is final and visible. If the rest fails, recovery repeats it.
-      await this.#cleanUp(record, commitTs).catch(() => undefined);
+      await this.#cleanUp(record, commitTs).catch(reportIfBug);
       if (record.state === 'committing' && record.locks !== undefined && commitTs === NO_TS)
         throw sqlErrors.xaRbrollback();
       return record;

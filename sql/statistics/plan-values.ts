@@ -4,6 +4,7 @@
  * estimates and the tables have not changed much.
  */
 
+import { reportIfBug } from '../../base/index.ts';
 import {
   compileExpression,
   type Datum,
@@ -79,7 +80,8 @@ export class StatementValues implements PlanValues {
         this.#compiled.set(expression, value);
       }
       return value(NO_ROW, this.#evaluation);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       return undefined;
     }
   }

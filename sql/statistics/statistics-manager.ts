@@ -4,14 +4,15 @@
  * and other gateways see them. A single server without writes does no work here.
  */
 
-import type { Ts } from '../../base/index.ts';
 import {
   defined,
   type Env,
   type Priority,
   pause,
+  reportIfBug,
   Task,
   type TimerHandle,
+  type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { type Datum, identityOf, isOrderedIndex, type SqlMode, type TableInfo } from '../../engine/index.ts';
@@ -187,17 +188,15 @@ export class StatisticsManager {
     let value: ValueOrPromise<Uint8Array | undefined>;
     try {
       value = this.#options.catalog.storage.getLatest(collectedKey(identity));
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       return undefined;
     }
     if (value instanceof Promise) {
-      value.then(
-        (late) => {
-          this.#keep(table, late);
-          this.#epoch++;
-        },
-        () => undefined,
-      );
+      value.then((late) => {
+        this.#keep(table, late);
+        this.#epoch++;
+      }, reportIfBug);
       return undefined;
     }
     return this.#keep(table, value);
@@ -368,7 +367,8 @@ export class StatisticsManager {
     this.#isWanted = false;
     try {
       await this.#round();
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       this.#isWanted = true;
     }
     this.#isAtWork = false;
@@ -557,7 +557,7 @@ export class StatisticsManager {
     this.#options.catalog.statistics.onChange = undefined;
     await this.#work;
     // If this fails, the tables are counted again after the next start.
-    await this.#writeCounts(false).catch(() => undefined);
+    await this.#writeCounts(false).catch(reportIfBug);
   }
 }
 

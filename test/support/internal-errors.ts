@@ -9,6 +9,7 @@
 import { mkdtempSync, openSync, readSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { RECOVERED_BUG } from '../../base/bugs.ts';
 
 const INTERNAL_ERROR = 'a command failed unexpectedly';
 const COPY_INTERVAL_MS = 200;
@@ -20,7 +21,7 @@ let partialLine = '';
 
 /** Records the internal errors among lines of a server's log. */
 export function noteInternalErrors(text: string): void {
-  found.push(...text.split('\n').filter((line) => line.includes(INTERNAL_ERROR)));
+  found.push(...text.split('\n').filter((line) => line.includes(INTERNAL_ERROR) || line.includes(RECOVERED_BUG)));
 }
 
 /** Returns the file descriptor to use as a server's standard error. */

@@ -1,6 +1,13 @@
 /** The dependencies that all parts of the transaction client share. */
 
-import type { Clock, InterruptibleWaits, Random, Timers, ValueOrPromise } from '../../base/index.ts';
+import {
+  type Clock,
+  type InterruptibleWaits,
+  type Random,
+  reportIfBug,
+  type Timers,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
 import type { ActiveReads } from './active-reads.ts';
 import { BackOff } from './back-off.ts';
@@ -64,7 +71,7 @@ export class BackgroundWork {
    * locks are resolved later.
    */
   run(work: () => Promise<unknown>): ValueOrPromise<unknown> {
-    const running = work().catch(() => undefined);
+    const running = work().catch(reportIfBug);
     if (this.#running.size >= MAX_BACKGROUND) return running;
     this.#running.add(running);
     void running.finally(() => this.#running.delete(running));

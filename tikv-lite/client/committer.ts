@@ -11,12 +11,14 @@
  * If that write fails too, the outcome is 'undetermined'.
  */
 
-import type { KvPair } from '../../base/index.ts';
 import {
   isPromise,
   type Key,
+  type KvPair,
   MAX_TS,
   NO_TS,
+  recoverWith,
+  reportIfBug,
   type Ts,
   type ValueOrPromise,
   within,
@@ -406,7 +408,7 @@ class Committer implements HeartBeatSender {
     }
     const committed = minCommitTs === undefined ? await this.#commitPrimary() : { commitTs: minCommitTs };
     const { background, router, timers } = this.#context;
-    const finished = this.#commitAll(committed.commitTs).catch(() => undefined);
+    const finished = this.#commitAll(committed.commitTs).catch(reportIfBug);
     await background.run(() => finished);
     if (this.#many !== undefined && !router.isRemote) await within(timers, SECONDARIES_WAIT_MS, finished);
     return committed;
@@ -590,8 +592,9 @@ class Committer implements HeartBeatSender {
     try {
       // An interrupted statement does not wait for the rollback.
       await (this.#isInterrupted ? this.#context.background.run(() => this.#undo()) : this.#undo());
-    } catch {
+    } catch (error) {
       // The next transaction that meets the locks resolves them.
+      reportIfBug(error);
     }
     const isSettled = error instanceof TransactionError && error.kind === 'undetermined';
     throw isSettled ? new TransactionError('unavailable', error.message) : error;
@@ -615,9 +618,11 @@ class Committer implements HeartBeatSender {
       } catch (error) {
         if (!isRetryable(error)) throw undetermined(cause);
         if (region !== undefined) this.#context.router.failed(region, error);
-        await waitAfter(error, backOff).catch(() => {
-          throw undetermined(cause);
-        });
+        await waitAfter(error, backOff).catch(
+          recoverWith(() => {
+            throw undetermined(cause);
+          }),
+        );
       }
     }
   }

@@ -5,7 +5,7 @@
  * request continues on the regions that now hold its remaining ranges.
  */
 
-import { chain, isPromise, type KeyRange, type ValueOrPromise } from '../../base/index.ts';
+import { chain, isPromise, type KeyRange, reportIfBug, type ValueOrPromise } from '../../base/index.ts';
 import type { Batch, SqlWarning } from '../../engine/index.ts';
 import { type DagRequest, reducesRows } from '../coprocessor/dag.ts';
 import {
@@ -94,7 +94,7 @@ export class RegionDagStream implements DagStream {
     if (!isPromise(page)) return this.#take(task, page);
     const ahead = this.#askAhead();
     // The prefetch may fail before the page arrives, or after the page has failed too.
-    ahead.catch(() => undefined);
+    ahead.catch(reportIfBug);
     return page.then(async (late) => {
       await ahead;
       return this.#take(task, late);
@@ -113,7 +113,7 @@ export class RegionDagStream implements DagStream {
     for (const task of this.#tasks.slice(1, this.#concurrency)) {
       if (task.ahead !== undefined) continue;
       const page = Promise.resolve(this.#ask(task));
-      page.catch(() => undefined);
+      page.catch(reportIfBug);
       task.ahead = page;
     }
   }

@@ -1,6 +1,6 @@
 /** Classifies region errors and key errors as retryable or fatal, and converts them to TransactionError. */
 
-import { type Key, physicalMsOf } from '../../base/index.ts';
+import { type Key, physicalMsOf, recoverWith } from '../../base/index.ts';
 import { PdError } from '../../pd/index.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
@@ -57,7 +57,7 @@ export function waitAfter(error: RetryableError, backOff: BackOff): Promise<void
 export function mayTryAgain(error: RetryableError, backOff: BackOff): Promise<boolean> {
   return waitAfter(error, backOff).then(
     () => true,
-    () => false,
+    recoverWith(() => false),
   );
 }
 

@@ -22,6 +22,7 @@ import {
   MIN_KEY,
   NO_TS,
   PeriodicTask,
+  reportIfBug,
   type Timers,
   type Ts,
   yieldNow,
@@ -144,7 +145,7 @@ export class GarbageCollector implements GarbageCollection {
   async collect(safePoint: Ts): Promise<number> {
     while (this.#round !== undefined) await this.#round;
     const round = this.#collect(safePoint);
-    this.#round = round.catch(() => undefined);
+    this.#round = round.catch(reportIfBug);
     let removed: number;
     try {
       removed = await round;
@@ -168,7 +169,7 @@ export class GarbageCollector implements GarbageCollection {
     if (authority === undefined) {
       this.#bound.advance(wanted);
       // A full disk must not stop the round that frees it.
-      await this.#options?.recordSafePoint?.(wanted).catch(() => undefined);
+      await this.#options?.recordSafePoint?.(wanted).catch(reportIfBug);
       if (!(await this.#settleAll(wanted))) return 0;
       this.#collectedTs = wanted;
       let removed = 0;

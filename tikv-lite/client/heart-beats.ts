@@ -2,7 +2,15 @@
  * Transaction heartbeats, which extend the lock TTL of pessimistic transactions and large commits. All share one timer.
  */
 
-import { GcFriendlySet, type Key, physicalMsOf, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';
+import {
+  GcFriendlySet,
+  type Key,
+  physicalMsOf,
+  reportIfBug,
+  type TimerHandle,
+  type Timers,
+  type Ts,
+} from '../../base/index.ts';
 import { MAX_CLEAN_UP_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { forEachRegion } from './region-groups.ts';
@@ -56,7 +64,7 @@ export class HeartBeats {
     this.#timer = undefined;
     const broke = this.#tellAlive();
     if (++this.#ticks % TICKS_PER_BEAT === 0 || broke) {
-      for (const member of this.#members) member.heartBeat().catch(() => undefined);
+      for (const member of this.#members) member.heartBeat().catch(reportIfBug);
     }
     if (this.#members.size > 0) this.#timer = this.#timers.after(TELL_MS, () => this.#tick());
   }

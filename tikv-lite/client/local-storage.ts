@@ -1,6 +1,6 @@
 /** `Storage` over the regions of this process. */
 
-import { type Clock, NO_TS, type Timers, type Ts } from '../../base/index.ts';
+import { type Clock, NO_TS, recoverWith, type Timers, type Ts } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { LockTable } from '../txn/lock-table.ts';
@@ -42,7 +42,7 @@ export async function openStorage(options: StorageOptions): Promise<LocalStorage
   if (gc !== undefined) {
     const defaults = { ...DEFAULT_RETENTION, ...gc, floorTs: NO_TS };
     // The default is the shortest life time, so it is safe to assume when the setting cannot be read.
-    const retention = await readRetention(storage, gc).catch(() => defaults);
+    const retention = await readRetention(storage, gc).catch(recoverWith(() => defaults));
     garbage.advance(mayBeCollected(retention, await oracle.getTs()));
   }
   return storage;

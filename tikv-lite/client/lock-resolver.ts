@@ -13,6 +13,7 @@ import {
   MAX_TS,
   NO_TS,
   type Random,
+  reportIfBug,
   type Timers,
   type Ts,
   type ValueOrPromise,
@@ -110,7 +111,7 @@ export class LockResolver {
     const behind = [...this.#prepared.entries.values()].filter(({ minCommitTs }) => minCommitTs <= readTs);
     // A failure is left to the read that meets that transaction.
     await inParallel(behind, PUSHED_AT_ONCE, async (primary) => {
-      const resolution = await this.#ask(primary, readTs, false).catch(() => undefined);
+      const resolution = await this.#ask(primary, readTs, false).catch(reportIfBug);
       if (resolution !== 'bypass') this.#prepared.delete(primary.startTs);
     });
     return isKnown();

@@ -4,7 +4,7 @@
  * transaction keeps its place in the store's queue between these requests, and gives it up with a last one that does not wait.
  */
 
-import { isPromise, type Key, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { isPromise, type Key, NO_TS, reportIfBug, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
 import { isExpired } from '../mvcc/lock.ts';
 import type { Failed, RegionService } from '../txn/region-service.ts';
@@ -135,7 +135,8 @@ export class LockWaiter {
     try {
       this.#checkInterrupted?.();
       return false;
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       return true;
     }
   }

@@ -10,7 +10,7 @@
  * rollbacks to an earlier mark.
  */
 
-import { DiskError, type Key, type KeyRange } from '../../base/index.ts';
+import { DiskError, type Key, type KeyRange, reportIfBug } from '../../base/index.ts';
 import { endOf, type KeyTree, newKeyTree } from '../kv/key-tree.ts';
 import type { StatementOrder } from '../mvcc/statement-order.ts';
 import { PackedWrites } from './packed-writes.ts';
@@ -248,7 +248,7 @@ export class Membuffer {
   }
 
   #dropPacked(): void {
-    void this.#packed?.close().catch(() => {});
+    void this.#packed?.close().catch(reportIfBug);
     this.#packed = undefined;
   }
 

@@ -11,6 +11,7 @@ import {
   type KeyRange,
   NO_TS,
   nextKey,
+  reportIfBug,
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
@@ -213,7 +214,7 @@ export class RangeLocks {
     const release = (region: RegionService, range: KeyRange): ValueOrPromise<void> =>
       region.releaseRanges({ startTs: start.startTs, commitTs, range, expires });
     if (!expires && this.#releaseHere(release)) return undefined;
-    return this.#inAskedRegions(release).catch(() => undefined);
+    return this.#inAskedRegions(release).catch(reportIfBug);
   }
 
   /** Returns whether all locks could be released without waiting. */
@@ -230,7 +231,7 @@ export class RangeLocks {
     await inParallel([...this.#asked.values()], PARALLEL_REGIONS, (range) =>
       forEachRangeBatch(context, [{ range }], newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS), (region, [part]) =>
         step(region, part!.range),
-      ).catch(() => undefined),
+      ).catch(reportIfBug),
     );
   }
 }

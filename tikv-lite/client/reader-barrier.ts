@@ -6,7 +6,7 @@
  * begins between two renewals of the barrier is therefore already protected.
  */
 
-import { PeriodicTask, type Timers, type Ts, within } from '../../base/index.ts';
+import { PeriodicTask, reportIfBug, type Timers, type Ts, within } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 
 /** A process that died, or cannot reach PD, holds garbage collection back for this many renewals. */
@@ -51,7 +51,7 @@ export class ReaderBarrier {
     const { pd, timers, name } = this.#options;
     this.#renewals.close();
     if (this.#ts === undefined) return;
-    const released = pd.setGcBarrier(name, this.#ts, 1).catch(() => undefined);
+    const released = pd.setGcBarrier(name, this.#ts, 1).catch(reportIfBug);
     await within(timers, RELEASE_TIMEOUT_MS, released);
   }
 }

@@ -11,6 +11,7 @@ import {
   type KvPair,
   MAX_TS,
   optional,
+  reportIfBug,
   type TableId,
   Task,
   type Ts,
@@ -501,10 +502,11 @@ class SnapshotScanner implements Scanner {
     if (this.#rest === undefined) return;
     try {
       const page = this.#snapshot.page(this.#rest, limit, this.#reverse);
-      if (isPromise(page)) page.catch(() => undefined);
+      if (isPromise(page)) page.catch(reportIfBug);
       this.#ahead = { page, limit };
-    } catch {
+    } catch (error) {
       // The caller gets the error when it requests the page itself.
+      reportIfBug(error);
     }
   }
 
@@ -564,7 +566,7 @@ class RemoteScanner implements Scanner {
         this.#pageSize = Math.min(MAX_REMOTE_PAGE, this.#pageSize * 2);
         this.#ahead = this.#ask(maxPairs);
         // The error surfaces when the page is consumed.
-        this.#ahead?.catch(() => undefined);
+        this.#ahead?.catch(reportIfBug);
       }
     }
     return this.#take(maxPairs);

@@ -12,6 +12,7 @@ import {
   type KvPair,
   MAX_TS,
   NO_TS,
+  reportIfBug,
   type TableId,
   type Ts,
   type ValueOrPromise,
@@ -826,7 +827,8 @@ function releaseHere(context: ClientContext, startTs: Ts, key: Key): ValueOrProm
   try {
     const released = chain(context.router.locate(key), (region) => dropLocks(region, startTs, [key]));
     return isPromise(released) ? released.catch(again) : undefined;
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return again();
   }
 }
@@ -839,8 +841,9 @@ async function releaseSlowly(context: ClientContext, startTs: Ts, keys: readonly
   const backOff = newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS);
   try {
     await forEachRegion(context, keys, backOff, (region, group) => dropLocks(region, startTs, group));
-  } catch {
+  } catch (error) {
     // The locks will expire.
+    reportIfBug(error);
   }
 }
 

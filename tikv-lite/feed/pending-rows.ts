@@ -15,6 +15,7 @@ import {
   type Key,
   NO_TS,
   type RecordOrder,
+  reportIfBug,
   SortedRuns,
   type TemporaryFiles,
   type Timers,
@@ -242,11 +243,10 @@ export class PendingTransaction {
     const spilled = this.#spilled;
     if (spilled === undefined) return;
     // A failed write has been reported by `spill`, and a file that cannot be removed is deleted at the next start.
-    const ignore = (): void => undefined;
     this.#writing
-      .catch(ignore)
+      .catch(reportIfBug)
       .then(() => spilled.close())
-      .catch(ignore);
+      .catch(reportIfBug);
   }
 
   async *#merged(spilled: SortedRuns<Prewrite>): AsyncGenerator<Prewrite> {

@@ -7,6 +7,7 @@ import {
   assert,
   isPromise,
   type Key,
+  reportIfBug,
   SpillFile,
   type TemporaryFiles,
   type Timers,
@@ -63,7 +64,7 @@ export class PrewrittenChanges {
 
   close(): void {
     // A file that cannot be removed is deleted at the next start.
-    Promise.resolve(this.#file.close()).catch(() => undefined);
+    Promise.resolve(this.#file.close()).catch(reportIfBug);
   }
 }
 

@@ -16,6 +16,7 @@ import {
   NO_TS,
   physicalMsOf,
   type RegionId,
+  recoverWith,
   type TimerHandle,
   type Timers,
   type Ts,
@@ -255,7 +256,7 @@ export class RegionFeeds implements RegionObserver {
     else
       fresh.then(
         (ts) => this.#advanceTo(ts),
-        () => this.#askLater(RETRY_MS),
+        recoverWith(() => this.#askLater(RETRY_MS)),
       );
   }
 
@@ -360,7 +361,7 @@ export class RegionFeeds implements RegionObserver {
     if (confirmed !== undefined) {
       confirmed.then(
         () => this.#join(joining),
-        () => this.#refuse(stream, request, refusal(replica, request)),
+        recoverWith(() => this.#refuse(stream, request, refusal(replica, request))),
       );
       return;
     }

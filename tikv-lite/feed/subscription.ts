@@ -9,6 +9,8 @@ import {
   type KeyRange,
   MAX_TS,
   type RegionId,
+  recoverWith,
+  reportIfBug,
   type StoreId,
   type TimerHandle,
   type Timers,
@@ -205,7 +207,8 @@ export class Subscription implements FeedSubscription {
   async #safePoint(): Promise<Ts | undefined> {
     try {
       return await this.#stores.gcSafePoint();
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       return undefined;
     }
   }
@@ -214,7 +217,7 @@ export class Subscription implements FeedSubscription {
   async #placeTogether(parts: readonly SubscribedRange[]): Promise<void> {
     const whole = { start: (parts[0] as SubscribedRange).range.start, end: parts.at(-1)?.range.end };
     const found = this.#stores.regionsIn(whole);
-    const regions = isPromise(found) ? await found.catch(() => []) : found;
+    const regions = isPromise(found) ? await found.catch(recoverWith(() => [])) : found;
     if (this.#end !== undefined) return;
     for (const part of parts) this.#unregistered.delete(part);
     let { start } = whole;

@@ -7,7 +7,7 @@
  *   that data. This code syncs SSTables incrementally while they are written.
  */
 
-import { type Disk, DiskError, type DiskFile, PeriodicTask, type Timers } from '../../base/index.ts';
+import { type Disk, DiskError, type DiskFile, PeriodicTask, reportIfBug, type Timers } from '../../base/index.ts';
 
 export interface DeferredUnlinkOptions {
   readonly directory: string;
@@ -92,7 +92,7 @@ export class DeferredUnlink {
     for (const [name, { file }] of this.#held) {
       if (kept.includes(name)) continue;
       this.#held.delete(name);
-      await file.close().catch(() => undefined);
+      await file.close().catch(reportIfBug);
     }
   }
 

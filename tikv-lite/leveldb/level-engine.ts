@@ -22,6 +22,7 @@ import {
   keyToBytes,
   loadInstalled,
   nextKey,
+  reportIfBug,
   scratchKeyBytes,
   type TimerHandle,
   type ValueOrPromise,
@@ -332,7 +333,7 @@ export class LevelEngine implements KvEngine {
       if (this.state === 'closed') throw this.#refusal();
       return await this.#scanDisk(range, limit, false, overlay, snapshot);
     } finally {
-      snapshot.close().catch(() => {});
+      snapshot.close().catch(reportIfBug);
       this.#endScan();
     }
   }
@@ -388,7 +389,7 @@ export class LevelEngine implements KvEngine {
       scan: (range, limit, reverse) =>
         limit <= 0 ? [] : this.#scanDisk(range, limit, reverse, writes.collect(range, limit, reverse), snapshot),
       release: () => {
-        snapshot.close().catch(() => {});
+        snapshot.close().catch(reportIfBug);
       },
     };
   }
@@ -439,7 +440,8 @@ export class LevelEngine implements KvEngine {
       await this.#reopen();
       await this.flush();
       return true;
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       return false;
     }
   }
@@ -489,7 +491,7 @@ export class LevelEngine implements KvEngine {
 
   async close(): Promise<void> {
     if (this.#state === 'closed') return;
-    if (this.#state === 'open') await this.#writtenSoFar().catch(() => {});
+    if (this.#state === 'open') await this.#writtenSoFar().catch(reportIfBug);
     this.#compaction?.cancel();
     await this.#guard.scrub.close();
     this.#state = 'closed';
@@ -530,7 +532,7 @@ export class LevelEngine implements KvEngine {
     const work = this.#exclusive.shift();
     if (work !== undefined) {
       this.#isExclusive = true;
-      this.#runExclusive(work).catch(() => {});
+      this.#runExclusive(work).catch(reportIfBug);
       return;
     }
     if (this.#queue.waiting === undefined) return;
@@ -611,8 +613,9 @@ export class LevelEngine implements KvEngine {
     await this.#files.close();
     try {
       await this.#database.close();
-    } catch {
+    } catch (error) {
       // A database in background error may fail to close; opening tells whether its files are usable.
+      reportIfBug(error);
     }
     try {
       await this.#guard.release();

@@ -4,7 +4,7 @@
  * until it is full. Reads check all groups, newest first.
  */
 
-import { defined, type Key, type KeyRange, nextKey } from '../../base/index.ts';
+import { defined, type Key, type KeyRange, nextKey, reportIfBug } from '../../base/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { livePair, mergePending, type PendingPair } from '../kv/merge-scan.ts';
 import { keyCountOf } from '../kv/sorted-batch.ts';
@@ -30,7 +30,7 @@ export class Generation {
       this.resolve = resolve;
       this.reject = reject;
     });
-    this.done.catch(() => {});
+    this.done.catch(reportIfBug);
   }
 }
 

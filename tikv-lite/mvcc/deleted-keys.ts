@@ -13,6 +13,7 @@ import {
   type KvPair,
   NO_TS,
   nextKey,
+  recoverWith,
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { PLACES } from '../kv/entries.ts';
@@ -54,7 +55,7 @@ export function beyondDeleted(
   const limit = steps === 0 ? FIRST_STEP : STEP;
   const scanned = kv.scan(range, limit, reverse);
   const survey = kv.tombstones?.survey(range, reverse);
-  if (isPromise(scanned)) scanned.catch(() => survey?.end());
+  if (isPromise(scanned)) scanned.catch(recoverWith(() => survey?.end()));
   return chain(scanned, (records) => {
     let since = NO_TS;
     let pairs = 0;

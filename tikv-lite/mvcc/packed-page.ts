@@ -1,6 +1,6 @@
 /** Snapshot scans that return many rows packed into one buffer: the bulk counterpart of `read.ts`. */
 
-import { chain, isPromise, type Key, type KeyRange, type ValueOrPromise } from '../../base/index.ts';
+import { chain, isPromise, type Key, type KeyRange, recoverWith, type ValueOrPromise } from '../../base/index.ts';
 import { PLACES } from '../kv/entries.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import type { PackedPage, PackedPairs } from '../kv/packed-pairs.ts';
@@ -29,7 +29,7 @@ export function readPackedPage(
   const scanned = kv.scanPacked?.(unknown, limit);
   if (scanned === undefined) return undefined;
   const survey = kv.tombstones?.survey(unknown, false);
-  if (isPromise(scanned)) scanned.catch(() => survey?.end());
+  if (isPromise(scanned)) scanned.catch(recoverWith(() => survey?.end()));
   return chain(scanned, (page) => {
     survey?.end(page && deletedInFront(page, at));
     return page && committedRows(kv, page, range, at);

@@ -4,6 +4,7 @@
  * and the resulting log truncations in one Raft log write, and deletes the log segments that are no longer needed.
  */
 
+import { reportIfBug } from '../../base/index.ts';
 import { checkpointItems, type RegionCheckpoint } from './checkpoint.ts';
 import type { CompletedCheckpoint } from './checkpoint-scope.ts';
 import type { LogItem } from './log/log-items.ts';
@@ -50,11 +51,11 @@ export class Checkpointer {
 
   /** Resolves when no checkpoint is running or queued. */
   async settled(): Promise<void> {
-    while (this.isRunning) await (this.#queued ?? this.#running)?.catch(() => {});
+    while (this.isRunning) await (this.#queued ?? this.#running)?.catch(reportIfBug);
   }
 
   async #after(previous: Promise<void> | undefined): Promise<void> {
-    await previous?.catch(() => {});
+    await previous?.catch(reportIfBug);
     this.#queued = undefined;
     this.#running = this.#make();
     try {

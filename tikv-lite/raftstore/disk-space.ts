@@ -3,7 +3,7 @@
  * and the engine has recovered.
  */
 
-import type { Env } from '../../base/index.ts';
+import { type Env, recoverWith } from '../../base/index.ts';
 import type { KvEngine, KvEngineState } from '../kv/kv-engine.ts';
 import type { RegionCommand } from './command-codec.ts';
 import { MAX_ENTRY_BYTES, MIN_FREE_DISK_BYTES, SPACE_CHECK_MS } from './limits.ts';
@@ -68,7 +68,7 @@ export class DiskSpace {
   async #check(): Promise<void> {
     if (this.#host.isOver()) return;
     const { env, directory, engine, log } = this.#host;
-    const free = await env.disk.freeBytes(directory).catch(() => Number.POSITIVE_INFINITY);
+    const free = await env.disk.freeBytes(directory).catch(recoverWith(() => Number.POSITIVE_INFINITY));
     // The engine still has to store what the Raft log holds, and an SSTable is written before its WAL is freed.
     const isLow = free < MIN_FREE_DISK_BYTES + log.usedBytes;
     this.#lowSpaceMessage = isLow ? `only ${free} bytes are free below ${directory}` : undefined;

@@ -16,6 +16,7 @@ import {
   MIN_KEY,
   type PeerId,
   type RegionId,
+  reportIfBug,
   type StoreId,
 } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
@@ -173,7 +174,7 @@ async function openEngine(env: Env, options: StoreOptions): Promise<KvEngine> {
   const cached = new CachedEngine(engine, { cachedRange: DATA_FAMILY, quotaBytes: cacheBytes, rewrittenBy });
   await cached.scan(DATA_FAMILY, WARM_PAIRS, false);
   // Finding the greatest key is slow after many deletions, so do not wait. Until then, reads go to the engine.
-  cached.watchNewKeys().catch(() => {});
+  cached.watchNewKeys().catch(reportIfBug);
   return cached;
 }
 
@@ -224,7 +225,8 @@ export async function readStoreIdentity(disk: Disk, directory: string): Promise<
   let identity: StoredIdentity;
   try {
     identity = JSON.parse(Buffer.from(contents).toString()) as StoredIdentity;
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     throw new StoreError('corrupt', `${path} cannot be read as the identity of a store`);
   }
   if (identity.format > STORE_FORMAT_VERSION) {

@@ -10,7 +10,7 @@
  * rejects everything but reads.
  */
 
-import type { Env, Logger, StoreId } from '../../base/index.ts';
+import { type Env, type Logger, reportIfBug, type StoreId } from '../../base/index.ts';
 import type { Entry, Message, Ready, Snapshot } from '../../raft/index.ts';
 import type { KvEngine, WriteOperation } from '../kv/kv-engine.ts';
 import type { GroupPart } from './checkpointer.ts';
@@ -477,10 +477,7 @@ export class StoreLoop<P extends LoopPeer> {
   /** Admission waits for the spare log segment that is being prepared. */
   #waitForRoom(): void {
     this.#host.log.prepareSpare();
-    this.#host.log.settled().then(
-      () => this.schedule(),
-      () => {},
-    );
+    this.#host.log.settled().then(() => this.schedule(), reportIfBug);
   }
 
   /** Sends a replica's messages to the stores of their recipients. */

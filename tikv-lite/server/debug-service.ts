@@ -3,7 +3,7 @@
  * it has seen, even if the rest of the cluster is down. That information is enough to rebuild a lost PD.
  */
 
-import { type Timers, within } from '../../base/index.ts';
+import { recoverWith, type Timers, within } from '../../base/index.ts';
 import { debugpb, type GrpcServer } from '../../base/rpc/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import type { StoreNode } from './store-node.ts';
@@ -24,7 +24,7 @@ export function addDebugService(server: GrpcServer, { node, pd, address, timers 
   server.add(debugpb.DebugDefinition, {
     getClusterInfo: () => ({ clusterId: BigInt(store.clusterId) }),
     getStoreInfo: async () => {
-      const answered = pd.isBootstrapped().catch(() => false);
+      const answered = pd.isBootstrapped().catch(recoverWith(() => false));
       const ids = store.regions.flatMap(({ region }) => [
         region.regionId,
         ...region.peers.flatMap(({ peerId, storeId }) => [peerId, storeId]),

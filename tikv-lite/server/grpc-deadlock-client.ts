@@ -4,7 +4,7 @@
  * no cycle.
  */
 
-import { keyFromBytes, keyToBytes, type StoreId, type Ts } from '../../base/index.ts';
+import { keyFromBytes, keyToBytes, recoverWith, reportIfBug, type StoreId, type Ts } from '../../base/index.ts';
 import { deadlock, GrpcChannel, type GrpcServer, type MessageStream, RpcError } from '../../base/rpc/index.ts';
 import type { DeadlockClient, DeadlockRequest, WaitForEdge } from '../txn/deadlock-service.ts';
 import type { LockWait } from '../txn/lock-waits.ts';
@@ -42,10 +42,7 @@ export class GrpcDeadlockClient implements DeadlockClient {
   close(): void {
     this.#isClosed = true;
     for (const conversation of this.#conversations.values()) {
-      conversation.then(
-        ({ channel }) => channel.close(),
-        () => undefined,
-      );
+      conversation.then(({ channel }) => channel.close(), reportIfBug);
     }
     this.#conversations.clear();
   }
@@ -55,7 +52,7 @@ export class GrpcDeadlockClient implements DeadlockClient {
     if (conversation === undefined) {
       conversation = this.#open(storeId);
       this.#conversations.set(storeId, conversation);
-      conversation.catch(() => this.#conversations.delete(storeId));
+      conversation.catch(recoverWith(() => this.#conversations.delete(storeId)));
     }
     return conversation;
   }

@@ -13,6 +13,7 @@ import {
   type PeerId,
   pause,
   type RegionId,
+  reportIfBug,
   type StoreId,
   type Timers,
 } from '../../base/index.ts';
@@ -79,7 +80,8 @@ async function readRecord(disk: Disk, path: string): Promise<JoinRecord | undefi
   if (bytes === undefined) return undefined;
   try {
     return JSON.parse(Buffer.from(bytes).toString()) as JoinRecord;
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     throw new StoreError('corrupt', `${path} cannot be read: it is not valid JSON`);
   }
 }

@@ -1,6 +1,6 @@
 /** Finds out from PD whether all stores of the cluster accept large Raft entries. */
 
-import type { Clock } from '../../base/index.ts';
+import { type Clock, reportIfBug } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import { HAS_LARGE_VALUES, StoreFeatures } from '../client/store-features.ts';
 import type { LargeEntrySupport } from '../raftstore/large-entries.ts';
@@ -15,7 +15,7 @@ export function largeEntrySupport(clock: Clock, pd: Pick<PdClient, 'getAllStores
   let isAsking = false;
   const ask = async (): Promise<void> => {
     isAsking = true;
-    const isSupported = await features.allHave(HAS_LARGE_VALUES).catch(() => undefined);
+    const isSupported = await features.allHave(HAS_LARGE_VALUES).catch(reportIfBug);
     if (isSupported === false) refusedUntilMs = clock.monotonicMs() + REFUSAL_MS;
     isAsking = false;
   };

@@ -3,6 +3,7 @@
  * the next heartbeat. Orders run in the background, while heartbeats continue at a higher rate.
  */
 
+import { reportIfBug } from '../../base/index.ts';
 import type { Inventory, RecoveryOrders } from '../../pd/index.ts';
 
 export interface RecoveryWorkerOptions {
@@ -51,6 +52,6 @@ export class RecoveryWorker {
         this.#isBusy = false;
         this.#options.done();
       })
-      .catch(() => undefined);
+      .catch(reportIfBug);
   }
 }

@@ -1,6 +1,14 @@
 /** Resolves store ids to network addresses through PD. */
 
-import { type Clock, type Logger, type StoreId, type Timers, type Tracer, within } from '../../base/index.ts';
+import {
+  type Clock,
+  type Logger,
+  recoverWith,
+  type StoreId,
+  type Timers,
+  type Tracer,
+  within,
+} from '../../base/index.ts';
 import type { RpcSecurity } from '../../base/rpc/index.ts';
 import { type PdClient, PdError } from '../../pd/index.ts';
 import { ADDRESS_LOOKUP_TIMEOUT_MS } from './limits.ts';
@@ -51,7 +59,7 @@ export class StoreAddress {
       (found) => {
         if (found !== undefined && found !== former) this.#moved();
       },
-      () => this.#moved(),
+      recoverWith(() => this.#moved()),
     );
     return former;
   }

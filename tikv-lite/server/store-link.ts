@@ -3,7 +3,7 @@
  * connection, so that a slow snapshot never delays a heartbeat. The address is resolved again for each new connection.
  */
 
-import type { StoreId } from '../../base/index.ts';
+import { reportIfBug, type StoreId } from '../../base/index.ts';
 import { GrpcChannel, type MessageStream, type raft_serverpb, tikvpb } from '../../base/rpc/index.ts';
 import { entriesSize } from '../../raft/index.ts';
 import type { OutgoingSnapshot, RegionMessage } from '../raftstore/transport.ts';
@@ -68,7 +68,7 @@ export class StoreLink {
     try {
       const { stream, response } = channel.client(tikvpb.TikvDefinition).snapshot({ timeoutMs: SNAPSHOT_TIMEOUT_MS });
       const answered = response.then(() => true);
-      answered.catch(() => undefined);
+      answered.catch(reportIfBug);
       let drained = (): void => undefined;
       stream.onDrain(() => drained());
       const send = async (chunk: raft_serverpb.SnapshotChunk): Promise<void> => {

@@ -15,6 +15,7 @@ import {
   MIN_KEY,
   type PeerId,
   pause,
+  reportIfBug,
   type StoreId,
   type Ts,
 } from '../../base/index.ts';
@@ -160,7 +161,7 @@ export async function openStoreNode(env: Env, options: StoreNodeOptions): Promis
     new ResolvedTsWorker({ storeId, store, host, safe, oracle: pd, client, timers, intervalMs, logger, proved });
   feeds.start(store, resolved && { safe, prove: (regionIds) => resolved.prove(regionIds) });
   const registered = register(env.disk, options.directory, { store, worker, checker });
-  registered.catch(() => undefined);
+  registered.catch(reportIfBug);
   const [servedFeeds = feeds] = tikvFeeds;
   return new OpenStoreNode(env, {
     store,
@@ -353,5 +354,5 @@ function heirOf({ region, peer }: RegionKv, attempt: number): PeerId | undefined
 
 /** If the transfer fails, the region holds an election later. */
 async function transfer(admin: RegionAdmin, heir: PeerId): Promise<void> {
-  await admin.transferLeader(heir).catch(() => undefined);
+  await admin.transferLeader(heir).catch(reportIfBug);
 }

@@ -7,7 +7,7 @@
  * transaction that could have continued.
  */
 
-import type { Key, StoreId, TimerHandle, Timers, Ts } from '../../base/index.ts';
+import { type Key, reportIfBug, type StoreId, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';
 import type { DeadlockDetector } from './deadlock.ts';
 
 /** A transaction waits for another on a key. */
@@ -86,16 +86,13 @@ export class DeadlockService {
 
   /** Reports a local wait to the detector. `found` is called if it closes a cycle. */
   waits(edge: WaitForEdge, found: (waitChain: readonly Ts[]) => void): void {
-    this.#ask({ kind: 'detect', edge }).then(
-      (waitChain) => {
-        if (waitChain !== undefined) found(waitChain);
-      },
-      () => undefined,
-    );
+    this.#ask({ kind: 'detect', edge }).then((waitChain) => {
+      if (waitChain !== undefined) found(waitChain);
+    }, reportIfBug);
   }
 
   done(edge: WaitForEdge): void {
-    this.#ask({ kind: 'done', edge }).catch(() => undefined);
+    this.#ask({ kind: 'done', edge }).catch(reportIfBug);
   }
 
   close(): void {

@@ -3,7 +3,7 @@
  * row that is locked, too large, or in a region that another store leads is left out.
  */
 
-import type { Key, KvPair } from '../../base/index.ts';
+import { type Key, type KvPair, reportIfBug } from '../../base/index.ts';
 import { type EntryLayout, handleOfEntry, recordKey, tableIdOfKey } from '../../engine/index.ts';
 import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
 import type { KvService } from './kv-service.ts';
@@ -46,7 +46,8 @@ function recordKeyOf(layout: EntryLayout, { key, value }: KvPair): Key | undefin
   try {
     const tableId = tableIdOfKey(key);
     return tableId === undefined ? undefined : recordKey(tableId, handleOfEntry(layout, key, value));
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return undefined;
   }
 }

@@ -11,6 +11,7 @@ import {
   type KeyRange,
   type KvPair,
   nextKey,
+  reportIfBug,
   type TimerHandle,
   type Timers,
   type Ts,
@@ -69,7 +70,7 @@ export class RangeLockLifetime {
 
   /** Like `release`, without waiting. If the records stay, the leader that loads them lets them expire. */
   drop(holder: RangeHolder): void {
-    this.release(holder)?.catch(() => undefined);
+    this.release(holder)?.catch(reportIfBug);
   }
 
   /** Writes all locks of remote clients to the Raft log, in place of the records of earlier handovers. */

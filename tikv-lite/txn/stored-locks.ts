@@ -10,7 +10,15 @@
  * column family finds the new start, or finds that no lock is left.
  */
 
-import { isPromise, type Key, type KeyRange, type KvPair, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import {
+  isPromise,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  reportIfBug,
+  type Ts,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import { endOf, rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { familyRange, LOCK_FAMILY, lockKey, plainUserKey } from '../mvcc/keys.ts';
@@ -174,8 +182,9 @@ export class StoredLocks {
         this.#shortensAgain = false;
         for (const stretch of [...this.#stretches.values()]) await this.#shortenOne(stretch, read, range());
       }
-    } catch {
+    } catch (error) {
       // This store no longer leads the region.
+      reportIfBug(error);
     } finally {
       this.#isShortening = false;
     }

@@ -6,6 +6,7 @@
 
 import { writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
+import { reportIfBug } from '../../bugs.ts';
 import { partOf } from '../../codec/bytes.ts';
 
 interface Handle {
@@ -49,7 +50,8 @@ export function writeDirectly(socket: Socket, bytes: Uint8Array, length: number)
   if (fd < 0 || !socket.writable || socket.writableLength > 0) return 0;
   try {
     return writeSync(fd, bytes, 0, length);
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return 0;
   }
 }

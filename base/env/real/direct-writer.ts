@@ -4,6 +4,7 @@
  */
 
 import { constants, promises as fs } from 'node:fs';
+import { reportIfBug } from '../../bugs.ts';
 
 /** The alignment that O_DIRECT requires of offsets, lengths and memory addresses. */
 const PAGE_BYTES = 4096;
@@ -38,7 +39,8 @@ export class DirectWriter {
     try {
       const stage = idleStages.pop() ?? newStage();
       return new DirectWriter(await fs.open(path, constants.O_WRONLY | constants.O_DIRECT), stage);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       return undefined;
     }
   }
@@ -71,7 +73,7 @@ export class DirectWriter {
   /** Writes all complete pages. Returns false on failure, and the pages then remain in `rest`. */
   async writePages(): Promise<boolean> {
     const length = this.#staged - (this.#staged % PAGE_BYTES);
-    const written = await this.#handle.write(this.#stage, 0, length, this.#at).catch(() => undefined);
+    const written = await this.#handle.write(this.#stage, 0, length, this.#at).catch(reportIfBug);
     if (written?.bytesWritten !== length) return false;
     this.#stage.copyWithin(0, length, this.#staged);
     this.#at += length;

@@ -8,13 +8,15 @@ import { createRequire } from 'node:module';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { runInThisContext } from 'node:vm';
+import { reportIfBug } from '../../bugs.ts';
 import { build } from '../../version.ts';
 
 /** Returns undefined if `find` throws, which means that nothing is at the place where it looks. */
 function attempt<T>(find: () => T): T | undefined {
   try {
     return find();
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return undefined;
   }
 }

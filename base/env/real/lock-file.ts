@@ -12,6 +12,7 @@
 
 import { closeSync, promises as fs, fstatSync, openSync, writeFileSync } from 'node:fs';
 import { isMainThread, threadId } from 'node:worker_threads';
+import { recoverWith, reportIfBug } from '../../bugs.ts';
 import { DiskError } from '../env.ts';
 import { systemCodeOf } from './system-code.ts';
 
@@ -27,7 +28,7 @@ interface Holder {
  * there is no /proc.
  */
 async function statusOf(pid: number): Promise<{ readonly startedAt: string; readonly hasEnded: boolean }> {
-  const stat = await fs.readFile(`/proc/${pid}/stat`, 'latin1').catch(() => '');
+  const stat = await fs.readFile(`/proc/${pid}/stat`, 'latin1').catch(recoverWith(() => ''));
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   // A zombie keeps its id until its parent reaps it, which the init process of a container may never do.
   return { startedAt: fields[19] ?? '', hasEnded: fields[0] === 'Z' && fields[17] === '1' };
@@ -47,7 +48,8 @@ async function readHolder(path: string): Promise<Holder | undefined> {
     const [pid = '', startedAt = '', descriptor] = (await fs.readFile(path, 'utf8')).trim().split(' ');
     if (!/^\d+$/.test(pid)) return undefined;
     return { pid: Number(pid), startedAt, descriptor: descriptor === undefined ? undefined : Number(descriptor) };
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return undefined;
   }
 }
@@ -59,7 +61,8 @@ const heldHere = new Set<string>();
 async function isOpenIn(pid: number, descriptor: number, path: string): Promise<boolean> {
   try {
     if (pid !== process.pid) await fs.readdir(`/proc/${pid}/fd`);
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return true;
   }
   try {

@@ -5,6 +5,7 @@ import { readFileSync, readlinkSync } from 'node:fs';
 import { cpus, hostname, tmpdir, totalmem } from 'node:os';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
+import { reportIfBug } from '../../bugs.ts';
 import type { Host } from '../env.ts';
 import { YOUNG_BYTES } from '../heap-headroom.ts';
 import { runtime } from './runtime.ts';
@@ -45,8 +46,9 @@ function processSpaceId(): string {
   const hash = createHash('sha256').update(hostname());
   try {
     hash.update(readFileSync('/proc/sys/kernel/random/boot_id')).update(readlinkSync('/proc/self/ns/pid'));
-  } catch {
+  } catch (error) {
     // Other systems have only the host name.
+    reportIfBug(error);
   }
   return hash.digest('hex').slice(0, 16);
 }

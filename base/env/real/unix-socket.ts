@@ -2,6 +2,7 @@
 
 import { promises as fs } from 'node:fs';
 import { connect, type ListenOptions, type Server } from 'node:net';
+import { reportIfBug } from '../../bugs.ts';
 import { ExpectedError } from '../../expected-error.ts';
 import { systemCodeOf } from './system-code.ts';
 
@@ -16,7 +17,7 @@ const REASONS: Readonly<Record<string, string>> = {
 
 /** A server that was killed leaves its socket file behind, and that file refuses connections. */
 async function isAbandoned(path: string): Promise<boolean> {
-  const stats = await fs.lstat(path).catch(() => undefined);
+  const stats = await fs.lstat(path).catch(reportIfBug);
   if (stats?.isSocket() !== true) return false;
   return new Promise((resolve) => {
     const probe = connect(path, () => {

@@ -1,6 +1,7 @@
 /** Completes the word at the cursor. The tokens before it decide whether a keyword, a table or a column is expected. */
 
 import { readdir } from 'node:fs/promises';
+import { recoverWith } from '../../../base/index.ts';
 import { functionNames } from '../../../engine/index.ts';
 import { quoteIdentifier } from '../../../parser/index.ts';
 import { COMMAND_NAMES, unquoted } from '../client-commands.ts';
@@ -152,7 +153,7 @@ async function completePath(path: string, cursor: number): Promise<Completion> {
   const name = /[^/\\]*$/.exec(path)![0];
   const entries = await readdir(withHome(path.slice(0, path.length - name.length)) || '.', {
     withFileTypes: true,
-  }).catch(() => []);
+  }).catch(recoverWith(() => []));
   const found = entries.filter((entry) => entry.name.startsWith(name) && (name !== '' || !entry.name.startsWith('.')));
   return {
     start: cursor - name.length,

@@ -4,6 +4,7 @@
  */
 
 import { readFileSync, writeFileSync } from 'node:fs';
+import { reportIfBug } from '../../../base/index.ts';
 import { namesPassword, withoutSecrets } from '../../../parser/index.ts';
 
 const MAX_ENTRIES = 1000;
@@ -35,8 +36,9 @@ export class History {
     const lines = withNewest(entry, this.#read()).map((each) => `${each.replaceAll('\n', '\r')}\n`);
     try {
       writeFileSync(this.#path, lines.join(''), { mode: 0o600 });
-    } catch {
+    } catch (error) {
       // If the home directory is not writable, only the history is lost.
+      reportIfBug(error);
     }
   }
 
@@ -44,7 +46,8 @@ export class History {
     try {
       const lines = readFileSync(this.#path, 'utf8').split('\n', MAX_ENTRIES);
       return lines.filter((line) => line !== '').map((line) => line.replaceAll('\r', '\n'));
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       return [];
     }
   }

@@ -1,6 +1,6 @@
 /** Reads the names for completion on demand and caches them. It uses a second connection, so the session is unaffected. */
 
-import { LruCache } from '../../../base/index.ts';
+import { LruCache, recoverWith } from '../../../base/index.ts';
 import { quoteIdentifier } from '../../../parser/index.ts';
 import { literalOf, type ServerSession } from '../server-session.ts';
 
@@ -74,7 +74,9 @@ export class SchemaNames implements Names {
     let list = this.#lists.get(sql);
     if (list === undefined || performance.now() - list.readMs > MAX_AGE_MS) {
       const read = this.#session.aside((rows) => rows(sql));
-      const names = read.then((rows) => rows.slice(0, MAX_NAMES).map(([name = '']) => name)).catch(() => []);
+      const names = read
+        .then((rows) => rows.slice(0, MAX_NAMES).map(([name = '']) => name))
+        .catch(recoverWith(() => []));
       this.#lists.set(sql, (list = { names, readMs: performance.now() }));
     }
     return Promise.race([list.names, new Promise<[]>((resolve) => setTimeout(resolve, WAIT_MS, []).unref())]);

@@ -1,6 +1,6 @@
 /** The views that come from all processes of the cluster: its status, its graphs and its heat map. */
 
-import type { Env } from '../../../base/index.ts';
+import { type Env, reportIfBug } from '../../../base/index.ts';
 import { type MemberReport, type SqlLayer, tablesById } from '../../../sql/index.ts';
 import { systemRows } from '../gateway-topics.ts';
 import type { HeatRound } from '../history/heat-history.ts';
@@ -56,7 +56,7 @@ export class ClusterMonitor {
 
   /** While the cluster does not respond, the graphs end at the last samples that were collected. */
   async history(spanMs: number): Promise<History> {
-    await this.#status.get().catch(() => undefined);
+    await this.#status.get().catch(reportIfBug);
     const members = this.#samples.members.map(({ type, instance, entries }) => {
       const role = roleOf(type, this.#isCluster);
       return { name: `${role} ${instance}`, hasData: role !== 'gateway' && role !== 'pd', samples: entries };

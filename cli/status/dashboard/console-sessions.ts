@@ -5,7 +5,7 @@
 
 import { randomBytes } from 'node:crypto';
 import { HTTPException } from 'hono/http-exception';
-import { type Env, PeriodicTask } from '../../../base/index.ts';
+import { type Env, PeriodicTask, reportIfBug } from '../../../base/index.ts';
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import { type Admission, type ClientSession, isStillAdmitted, type SqlSessionFactory } from '../../../sql/index.ts';
 import type { QueryOutcome } from './api.ts';
@@ -60,7 +60,7 @@ export class ConsoleSession {
     if (this.#running !== undefined)
       throw new HTTPException(409, { message: 'The previous statement is still running.' });
     const outcome = this.#run(sql);
-    this.#running = outcome.catch(() => undefined);
+    this.#running = outcome.catch(reportIfBug);
     try {
       return await outcome;
     } finally {

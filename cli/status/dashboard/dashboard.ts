@@ -12,7 +12,7 @@ import { html } from 'hono/html';
 import { HTTPException } from 'hono/http-exception';
 import type { ContentfulStatusCode } from 'hono/utils/http-status';
 import { z } from 'zod';
-import type { Address, Env } from '../../../base/index.ts';
+import { type Address, type Env, reportIfBug } from '../../../base/index.ts';
 import { SqlError } from '../../../engine/index.ts';
 import type { MySqlServer, SqlLayer } from '../../../sql/index.ts';
 import { HISTORY_MS } from '../history/metric-history.ts';
@@ -192,7 +192,7 @@ export class Dashboard {
   #actions(): { readonly [Name in keyof Actions]: Handler<Actions[Name][1]> } {
     const consoles = this.#consoles;
     const body = async <Shape extends z.ZodRawShape>({ req }: Context, shape: Shape) => {
-      const { data } = z.object(shape).safeParse(await req.json().catch(() => undefined));
+      const { data } = z.object(shape).safeParse(await req.json().catch(reportIfBug));
       if (data === undefined) throw new HTTPException(400, { message: 'The body of the request is invalid.' });
       return data;
     };

@@ -4,6 +4,7 @@
  * ignored.
  */
 
+import { reportIfBug } from '../../../base/index.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { Decimal } from '../../types/decimal.ts';
 import { isJsonArray, isJsonObject, type JsonArray, type JsonNode, type JsonObject } from '../../types/json.ts';
@@ -280,7 +281,8 @@ function ownSchema(key: string, { schema, at }: Place): Place | undefined {
 function regexOf(pattern: string): Regex | undefined {
   try {
     return new Regex(pattern, FLAGS);
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return undefined;
   }
 }

@@ -3,6 +3,7 @@
  * character and cached.
  */
 
+import { reportIfBug } from '../../../base/index.ts';
 import { caseVariants } from './case-folding.ts';
 
 export type Membership = (codePoint: number) => boolean;
@@ -97,8 +98,9 @@ export function property(name: string): Membership | undefined {
   for (const form of forms) {
     try {
       return matching(new RegExp(`\\p{${form}}`, 'u'));
-    } catch {
+    } catch (error) {
       // This spelling is not a Unicode property, so try the next.
+      reportIfBug(error);
     }
   }
   return undefined;

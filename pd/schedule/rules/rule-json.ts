@@ -1,6 +1,6 @@
 /** Parses and formats placement rules in the JSON format of TiKV's PD, which is used both for input and for storage. */
 
-import { type Key, keyFromBytes, keyToBytes } from '../../../base/index.ts';
+import { type Key, keyFromBytes, keyToBytes, reportIfBug } from '../../../base/index.ts';
 import { PdError } from '../../protocol/messages.ts';
 import {
   CONSTRAINT_OPERATORS,
@@ -162,7 +162,8 @@ export function groupsOfRecord(groups: readonly unknown[]): RuleGroups {
       try {
         const group = groupOf(value);
         return [[group.id, group] as const];
-      } catch {
+      } catch (error) {
+        reportIfBug(error);
         // Another version accepted this group. Skipping it is better than failing to start PD.
         return [];
       }

@@ -3,7 +3,7 @@
  * fails. So every failure, of the connection or of the cluster, is recovered from in the same way as a crash.
  */
 
-import { type Logger, within } from '../../../base/index.ts';
+import { type Logger, recoverWith, within } from '../../../base/index.ts';
 import { GtidSet, type SqlError, sqlErrors } from '../../../engine/index.ts';
 import { hasReplicatedJob } from '../../catalog/job-list.ts';
 import { readProgress } from '../../catalog/replica-progress.ts';
@@ -113,7 +113,9 @@ export class ChannelRun {
 
   /** A statement without a job may be waiting for a lock. It is fenced, so it could not commit anyway. */
   async #interruptUnlessAtWork(applier: Applier): Promise<void> {
-    const isAtWork = await hasReplicatedJob(this.#options.server.storage, this.#channel.name).catch(() => true);
+    const isAtWork = await hasReplicatedJob(this.#options.server.storage, this.#channel.name).catch(
+      recoverWith(() => true),
+    );
     if (!isAtWork) applier.interruptStatement();
   }
 
@@ -131,7 +133,7 @@ export class ChannelRun {
         await this.#attempt();
       } catch (error) {
         // If the failure cannot be recorded, the next attempt meets it again.
-        if (!this.#isStopped) await this.#applierFailed(error).catch(() => this.#sleep(RETRY_MS));
+        if (!this.#isStopped) await this.#applierFailed(error).catch(recoverWith(() => this.#sleep(RETRY_MS)));
       }
     }
   }

@@ -4,7 +4,7 @@
  * former owner.
  */
 
-import { PeriodicTask } from '../../../base/index.ts';
+import { PeriodicTask, reportIfBug } from '../../../base/index.ts';
 import { LOST_NOTICE_MS, notifiedTask } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../../catalog/catalog.ts';
 import { inTransaction } from '../../catalog/change-keys.ts';
@@ -89,7 +89,7 @@ export class ChannelRunner implements LocalChannels {
   /** Rounds run one at a time, whether a timer or a statement asks for them. */
   #round(): Promise<void> {
     const round = this.#lastRound.then(() => (this.#rounds.isClosed ? undefined : this.#reconcile()));
-    this.#lastRound = round.catch(() => undefined);
+    this.#lastRound = round.catch(reportIfBug);
     return round;
   }
 

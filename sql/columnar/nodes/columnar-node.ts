@@ -5,7 +5,7 @@
 
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import type { Env, PeriodicTask, TemporaryFiles } from '../../../base/index.ts';
+import { type Env, type PeriodicTask, reportIfBug, type TemporaryFiles } from '../../../base/index.ts';
 import type { PdAdmin } from '../../../pd/index.ts';
 import { COLUMNAR_NODES_TOPIC } from '../../../pd/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
@@ -99,8 +99,9 @@ export class ColumnarNode {
       for (const name of await env.disk.list(directory)) {
         if (name !== place) await env.disk.remove(join(directory, name));
       }
-    } catch {
+    } catch (error) {
       // The directory does not exist yet, or the files could not be removed. Both are harmless.
+      reportIfBug(error);
     }
   }
 
@@ -166,7 +167,8 @@ function isRepeated({ query }: PartRequest): boolean {
   try {
     const body = Buffer.from(query.buffer, query.byteOffset, query.length);
     return unpack<Task>(body.subarray(4 + body.readUInt32LE(0))).spread?.part?.isRepeated === true;
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return false;
   }
 }

@@ -3,7 +3,7 @@
  * them.
  */
 
-import type { Env, PeriodicTask } from '../../../base/index.ts';
+import { type Env, type PeriodicTask, reportIfBug } from '../../../base/index.ts';
 import type { PdAdmin } from '../../../pd/index.ts';
 import { COLUMNAR_NODES_TOPIC } from '../../../pd/index.ts';
 import { LOST_NOTICE_MS, notifiedTask } from '../../../tikv-lite/index.ts';
@@ -63,11 +63,12 @@ export class ColumnarNodes {
     let nodes: readonly string[];
     try {
       nodes = (await driver.ask({ kind: 'columnar-nodes' })).map(({ address }) => address);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       // PD is unreachable, or is of an earlier version without columnar nodes.
       nodes = this.#nodes;
     }
-    const statuses = await Promise.all(nodes.map((address) => links.status(address).catch(() => undefined)));
+    const statuses = await Promise.all(nodes.map((address) => links.status(address).catch(reportIfBug)));
     const hadNodes = this.isThere;
     this.#nodes = nodes;
     this.#statuses = statuses.map((status) => (status !== undefined && this.#fits(status) ? status : undefined));

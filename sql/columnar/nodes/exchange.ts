@@ -1,5 +1,6 @@
 /** The exchange operator. It runs a plan fragment on all columnar nodes and returns their rows in arrival order. */
 
+import { reportIfBug } from '../../../base/index.ts';
 import type { Batch, FieldType, Operator } from '../../../engine/index.ts';
 import type { ExecutionContext, OperatorFactory } from '../../executor/execution-context.ts';
 import type { NodeCalls } from '../../offload/helper.ts';
@@ -143,7 +144,7 @@ class Exchange implements Operator {
   }
 
   close(): void {
-    for (const part of this.#open) this.#place.nodes.call({ kind: 'end-part', part }).catch(() => undefined);
+    for (const part of this.#open) this.#place.nodes.call({ kind: 'end-part', part }).catch(reportIfBug);
     this.#open.clear();
     this.#arrived.length = 0;
     this.#failure = undefined;

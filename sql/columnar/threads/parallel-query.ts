@@ -1,6 +1,6 @@
 /** Runs the operators of one statement on several threads, where that pays, and gathers their rows. */
 
-import { PeriodicTask, type TableId } from '../../../base/index.ts';
+import { PeriodicTask, reportIfBug, type TableId } from '../../../base/index.ts';
 import { type EvaluationContext, SqlError, type SqlWarning } from '../../../engine/index.ts';
 import { type ReplicaView, sharedMemory } from '../../../tikv-lite/index.ts';
 import { compileLimit } from '../../executor/compile-plan.ts';
@@ -66,7 +66,7 @@ export class ParallelQuery implements Parallelism {
     const parallel = this.#planner.planFor(plan);
     if (parallel === undefined) return undefined;
     // If the system refuses another thread, the query uses those that exist.
-    const starting = pool.start(threads).catch(() => undefined);
+    const starting = pool.start(threads).catch(reportIfBug);
     if (isEager) await starting;
     return pool.idle(1).length === 0 ? undefined : this.#runFragment(parallel, threads, run);
   }

@@ -1,5 +1,6 @@
 /** Translates the rows of MySQL's and MariaDB's grant tables, as a dump has them, into account statements. */
 
+import { reportIfBug } from '../../../base/index.ts';
 import { quoteIdentifier, quoteString } from '../../../parser/index.ts';
 import { accountName } from '../../privilege/account-store.ts';
 
@@ -123,7 +124,8 @@ function passwordClauses(row: DumpedRow, { Password_locking: locking }: UserAttr
 function objectIn(json: string): object {
   try {
     return Object(JSON.parse(json));
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return {};
   }
 }

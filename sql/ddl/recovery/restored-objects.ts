@@ -4,7 +4,7 @@
  * that `UnfinishedChanges` deletes their rows if this process dies.
  */
 
-import { defined } from '../../../base/index.ts';
+import { defined, reportIfBug } from '../../../base/index.ts';
 import { type DatabaseInfo, identityOf, sqlErrors, type TableInfo, tableRanges } from '../../../engine/index.ts';
 import { quoteIdentifier } from '../../../parser/index.ts';
 import { BackedUpSchema, type Selection, select } from '../../catalog/backed-up-schema.ts';
@@ -134,7 +134,7 @@ export class ObjectRestore {
       } catch (error) {
         // This discards the copies only if they are still unfinished, so it is safe after a commit of unknown outcome.
         // If it fails too, a later round of `UnfinishedChanges` does it.
-        await catalog.unfinished.settle(owner).catch(() => undefined);
+        await catalog.unfinished.settle(owner).catch(reportIfBug);
         throw error;
       }
     });

@@ -1,6 +1,14 @@
 /** Keeps the last deadlock whose victim was a connection of this server. */
 
-import { type Env, type Key, type Logger, type Ts, type ValueOrPromise, within } from '../../../base/index.ts';
+import {
+  type Env,
+  type Key,
+  type Logger,
+  recoverWith,
+  type Ts,
+  type ValueOrPromise,
+  within,
+} from '../../../base/index.ts';
 import type { GlobalVariables } from '../../variables/variable-store.ts';
 import type { ProcessList } from '../process-list.ts';
 import { type TransactionReport, transactionReports } from './transaction-reports.ts';
@@ -52,11 +60,7 @@ export class DeadlockLog {
     const deadlock = { atMs: env.clock.nowMicros() / 1000, cycle, victim: String(victim), key, reports };
     const others = reports.length < cycle.length && this.#mayAsk() ? elsewhere(cycle) : undefined;
     if (others === undefined) return this.#keep(deadlock);
-    const answered = within(
-      env.timers,
-      INQUIRY_TIMEOUT_MS,
-      others.catch(() => []),
-    );
+    const answered = within(env.timers, INQUIRY_TIMEOUT_MS, others.catch(recoverWith(() => [])));
     return answered.then((more) => this.#keep({ ...deadlock, reports: [...reports, ...(more ?? [])] }));
   }
 

@@ -1,6 +1,6 @@
 /** Describes a lock in InnoDB's terms: its table, index and mode, and the values of its key or range. */
 
-import { type Key, keyToBytes } from '../../../base/index.ts';
+import { type Key, keyToBytes, reportIfBug } from '../../../base/index.ts';
 import {
   decodeIntHandle,
   decodeKeyPart,
@@ -128,7 +128,8 @@ class KeyTexts {
         else texts.push(type.class === 'string' ? `'${value}'` : textFunction(type)(value));
         at = end;
       }
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       // The bound of a range need not be a valid key.
       return undefined;
     }

@@ -3,7 +3,7 @@
  * the disk: if the buffer is full or a write fails, entries are dropped and counted.
  */
 
-import type { Disk, DiskFile } from '../../../base/index.ts';
+import { type Disk, type DiskFile, recoverWith, reportIfBug } from '../../../base/index.ts';
 import { MAX_UNWRITTEN_LOG_BYTES } from '../limits.ts';
 
 const LINE_FEED = 0x0a;
@@ -58,7 +58,8 @@ export class LogFile {
       this.#unwrittenBytes = 0;
       try {
         await this.#put(entries);
-      } catch {
+      } catch (error) {
+        reportIfBug(error);
         this.lost += entries.length;
         await this.#close();
       }
@@ -98,7 +99,7 @@ export class LogFile {
   async #close(): Promise<void> {
     const file = this.#file;
     this.#file = undefined;
-    await file?.close().catch(() => undefined);
+    await file?.close().catch(reportIfBug);
   }
 
   async #rotate(path: string): Promise<void> {
@@ -140,7 +141,8 @@ export class LogFile {
     await this.settle();
     await this.#close();
     const path = this.#options.path();
-    for (const number of await this.#files(path).catch(() => [])) await this.#disk.remove(`${path}.${number}`);
+    for (const number of await this.#files(path).catch(recoverWith(() => [])))
+      await this.#disk.remove(`${path}.${number}`);
     if ((await this.#disk.readFile(path)) !== undefined) await this.#disk.remove(path);
   }
 
@@ -148,7 +150,10 @@ export class LogFile {
   async lines(maxBytes: number): Promise<string[]> {
     await this.settle();
     const path = this.#options.path();
-    const paths = [path, ...(await this.#files(path).catch(() => [])).map((number) => `${path}.${number}`)];
+    const paths = [
+      path,
+      ...(await this.#files(path).catch(recoverWith(() => []))).map((number) => `${path}.${number}`),
+    ];
     const pieces: string[][] = [];
     let left = maxBytes;
     for (const each of paths) {
@@ -166,14 +171,15 @@ export class LogFile {
     return (await this.lines(maxBytes)).flatMap((line) => {
       try {
         return [JSON.parse(line) as Entry];
-      } catch {
+      } catch (error) {
+        reportIfBug(error);
         return [];
       }
     });
   }
 
   async #end(path: string, maxBytes: number): Promise<{ readonly text: string; readonly isCut: boolean }> {
-    const file = await this.#disk.open(path, { create: false }).catch(() => undefined);
+    const file = await this.#disk.open(path, { create: false }).catch(reportIfBug);
     if (file === undefined) return { text: '', isCut: false };
     try {
       const size = await file.size();

@@ -1,7 +1,7 @@
 /** Logs in to a source, with TLS if it is configured, and with mysql_native_password or caching_sha2_password. */
 
 import { constants, hash, publicEncrypt } from 'node:crypto';
-import { ByteWriter, type Disk, type TlsClientOptions } from '../../../base/index.ts';
+import { ByteWriter, type Disk, reportIfBug, type TlsClientOptions } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { Capability } from '../../server/wire/constants.ts';
 import { PayloadReader } from '../../server/wire/payload-reader.ts';
@@ -129,7 +129,8 @@ async function publicKey(connection: SourceConnection, disk: Disk, settings: Sou
 function encrypted(password: Buffer, { nonce }: Challenge, key: Buffer): Buffer {
   try {
     return publicEncrypt({ key, padding: constants.RSA_PKCS1_OAEP_PADDING }, xor(password, nonce));
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     throw sqlErrors.sourceConnection(CLIENT_ERROR.login, "The source's public key is not a usable RSA key");
   }
 }
@@ -160,7 +161,8 @@ async function readPem(disk: Disk, path: string, errno: number): Promise<Buffer 
     } finally {
       await file.close();
     }
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     throw sqlErrors.sourceConnection(errno, `Unable to read '${path}' on the server that runs the channel`);
   }
 }

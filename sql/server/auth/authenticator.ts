@@ -15,6 +15,7 @@ import {
   privateDecrypt,
 } from 'node:crypto';
 import { promisify } from 'node:util';
+import { reportIfBug } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { AccountCredentials } from '../../privilege/account-store.ts';
 import { MAX_CACHED_DIGESTS } from '../limits.ts';
@@ -173,7 +174,8 @@ export class Authenticator {
       const masked = privateDecrypt({ key, padding: constants.RSA_PKCS1_OAEP_PADDING }, packet);
       for (let i = 0; i < masked.length; i++) masked[i] = (masked[i] as number) ^ (nonce[i % nonce.length] as number);
       return withoutNul(masked);
-    } catch {
+    } catch (error) {
+      reportIfBug(error);
       return undefined;
     }
   }

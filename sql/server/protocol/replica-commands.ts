@@ -3,6 +3,7 @@
  * COM_BINLOG_DUMP_GTID.
  */
 
+import { reportIfBug } from '../../../base/index.ts';
 import { GtidSet, sqlErrors } from '../../../engine/index.ts';
 import { MAX_FILE_NAME_BYTES, MAX_REPLICA_HOST_BYTES, MAX_REPLICA_PASSWORD_BYTES } from '../limits.ts';
 import type { DumpCommand, ReplicaRegistration } from '../session-port.ts';
@@ -64,7 +65,8 @@ function waits(flags: number, serverId: number): boolean {
 function readGtids(bytes: Buffer): GtidSet {
   try {
     return GtidSet.fromBytes(bytes);
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     throw sqlErrors.malformedGtidSetEncoding();
   }
 }

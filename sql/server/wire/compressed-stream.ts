@@ -5,6 +5,7 @@
  */
 
 import { deflateSync, inflateSync } from 'node:zlib';
+import { reportIfBug } from '../../../base/index.ts';
 import { MAX_FRAME_PAYLOAD } from '../limits.ts';
 import { MalformedPacketError } from './payload-reader.ts';
 
@@ -62,7 +63,8 @@ function decodeFrame(body: Buffer, plainLength: number): Buffer {
   let plain: Buffer;
   try {
     plain = inflateSync(body, { maxOutputLength: plainLength });
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     throw new MalformedPacketError('compressed frame cannot be decompressed');
   }
   if (plain.length !== plainLength)

@@ -150,8 +150,8 @@ describe('columnar copies of tables', () => {
   });
 
   it('tells what its steps did, and what it left out', async () => {
-    await client.query('create table event (id int primary key, at int)');
-    const rows = Array.from({ length: 20_000 }, (_, i) => `(${i},${i >> 2})`);
+    await client.query('create table event (id int primary key, at int, day date)');
+    const rows = Array.from({ length: 20_000 }, (_, i) => `(${i},${i >> 2},'${2000 + (i >> 10)}-01-01')`);
     await client.query(`insert into event values ${rows.join(',')}`);
     await client.query('alter table event set tiflash replica 1');
     await untilAvailable(client);
@@ -166,6 +166,7 @@ describe('columnar copies of tables', () => {
         '',
       ].join('\n'),
     );
+    assert.match(await analyzed("select sum(at) from event where day >= '2019-01-01'"), /skipped=2\/3 packs/);
     await client.query('create table moment (at int)');
     await client.query('insert into moment values (4500), (3), (null)');
     await client.query('alter table moment set tiflash replica 1');

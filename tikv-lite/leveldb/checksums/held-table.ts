@@ -1,6 +1,6 @@
 /** An SSTable that is held open to verify its blocks. It stays readable after a compaction has deleted its file. */
 
-import { type DiskFile, type Timers, yieldNow } from '../../../base/index.ts';
+import { type DiskFile, reportIfBug, type Timers, yieldNow } from '../../../base/index.ts';
 import { type Block, DamagedTableError, problemOf, TRAILER_BYTES, verifyBlock } from '../sstable/sstable.ts';
 import { BlockMap, type ReadBytes } from './block-map.ts';
 
@@ -117,7 +117,7 @@ export class HeldTable {
   close(): Promise<void> {
     this.#isClosed = true;
     this.#budget.bytes += this.#map?.sizeBytes ?? 0;
-    return this.#file.close().catch(() => undefined);
+    return this.#file.close().catch(reportIfBug);
   }
 
   #verifyMetadata(block: Block): void {

@@ -13,6 +13,8 @@ import {
   DiskError,
   type DiskFile,
   LruCache,
+  recoverWith,
+  reportIfBug,
   type TimerHandle,
   type Timers,
   yieldNow,
@@ -73,7 +75,7 @@ export class LevelFiles {
   readonly #segments = new Segments(SEGMENTS_BYTES);
   /** An LRU cache of open tables, by file number. */
   readonly #tables = new LruCache<number, Promise<Table>>(MAX_OPEN_TABLES, {
-    onEvict: (table) => void closed(table).catch(() => {}),
+    onEvict: (table) => void closed(table).catch(reportIfBug),
   });
   #logs = new Map<string, OpenLog>();
   #idle: TimerHandle | undefined;
@@ -121,7 +123,7 @@ export class LevelFiles {
     this.#idleTimes = this.#isUsed ? 0 : this.#idleTimes + 1;
     this.#isUsed = false;
     if (this.#idleTimes > IDLE_TIMES) {
-      this.close().catch(() => {});
+      this.close().catch(reportIfBug);
       return;
     }
     if (this.#idleTimes === 1) {
@@ -193,7 +195,7 @@ export class LevelFiles {
       }),
     );
     this.#tables.set(number, table);
-    table.catch(() => this.#tables.entries.get(number) === table && this.#tables.delete(number));
+    table.catch(recoverWith(() => this.#tables.entries.get(number) === table && this.#tables.delete(number)));
     return table;
   }
 }
@@ -208,8 +210,5 @@ async function openIfThere(disk: Pick<Disk, 'open'>, path: string): Promise<Disk
 }
 
 async function closed(table: Promise<Table>): Promise<void> {
-  await table.then(
-    (open) => open.close(),
-    () => {},
-  );
+  await table.then((open) => open.close(), reportIfBug);
 }

@@ -3,7 +3,7 @@
  * it has applied an entry of its own term, because only then has it applied everything that earlier leaders committed.
  */
 
-import type { PeerId, StoreId } from '../../../base/index.ts';
+import { type PeerId, reportIfBug, type StoreId } from '../../../base/index.ts';
 import type { EntryId, RawNode } from '../../../raft/index.ts';
 import { HANDOVER_MS } from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
@@ -92,7 +92,7 @@ export class Leadership<R extends LeadingReplica> {
     const candidates = inReach.length > 0 ? inReach : others;
     const any = candidates[this.#host.randomBelow(Math.max(1, candidates.length))];
     const to = candidates.find(({ storeId }) => storeId === preferred) ?? any;
-    if (to !== undefined) this.#handOver(to.peerId).catch(() => {});
+    if (to !== undefined) this.#handOver(to.peerId).catch(reportIfBug);
   }
 
   /** Gives observers a limited time to persist what exists only in the leader's memory, such as pessimistic locks. */

@@ -1,6 +1,6 @@
 /** The proposals that one peer makes during a region merge. The rules are in `../merging.ts`, and the effects in `applier.ts`. */
 
-import type { RegionId } from '../../../base/index.ts';
+import { type RegionId, reportIfBug } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
 import type { Entry, RawNode } from '../../../raft/index.ts';
 import type { AdminCommand } from '../admin-codec.ts';
@@ -93,7 +93,7 @@ export class PeerMerge {
     this.#isProposing = true;
     this.#replica.proposals
       .change(command)
-      .catch(() => {})
+      .catch(reportIfBug)
       .finally(() => {
         this.#isProposing = false;
       });

@@ -11,7 +11,7 @@
  * waiting for a higher index than necessary is still correct.
  */
 
-import { MAX_TS, NO_TS, type Ts } from '../../../base/index.ts';
+import { MAX_TS, NO_TS, reportIfBug, type Ts } from '../../../base/index.ts';
 import { type Message, newMessage, type RawNode } from '../../../raft/index.ts';
 import type { KvReader } from '../../kv/kv-engine.ts';
 import {
@@ -213,12 +213,9 @@ export class ReadIndex<R extends ReadingReplica> {
     }
     this.#asked++;
     preparing
-      .then(
-        () => {
-          if (this.#node.isLeader && this.#node.term === term && this.#replica.isServing) answer();
-        },
-        () => undefined,
-      )
+      .then(() => {
+        if (this.#node.isLeader && this.#node.term === term && this.#replica.isServing) answer();
+      }, reportIfBug)
       .finally(() => {
         this.#asked--;
       });

@@ -3,7 +3,7 @@
  * and the receiver rejects all other snapshots of the region while it waits.
  */
 
-import { type Timers, within } from '../../../base/index.ts';
+import { reportIfBug, type Timers, within } from '../../../base/index.ts';
 import { SNAPSHOT_STALL_MS } from '../limits.ts';
 
 /** Yields the chunks, and throws if the next one takes longer than `SNAPSHOT_STALL_MS`. */
@@ -18,6 +18,6 @@ export async function* withIdleTimeout(chunks: AsyncIterable<Uint8Array>, timers
     }
   } finally {
     // Do not await this: it would not resolve while a read is still waiting for the sender.
-    iterator.return?.().catch(() => {});
+    iterator.return?.().catch(reportIfBug);
   }
 }

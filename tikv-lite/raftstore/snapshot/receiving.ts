@@ -11,7 +11,14 @@
  * 5. The replica resumes normal work. Once the next checkpoint has recorded that, the file is deleted.
  */
 
-import type { KeyRange, Logger, RegionId, Timers } from '../../../base/index.ts';
+import {
+  type KeyRange,
+  type Logger,
+  type RegionId,
+  recoverWith,
+  reportIfBug,
+  type Timers,
+} from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
 import type { Snapshot } from '../../../raft/index.ts';
 import type { KvEngine } from '../../kv/kv-engine.ts';
@@ -112,14 +119,14 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     if (this.#preparing.has(peer.regionId)) return false;
     this.#preparing.add(peer.regionId);
     const prepared = isFree
-      ? this.#host.makeCheckpoint().catch(() => this.#host.pause(RETRY_MS))
+      ? this.#host.makeCheckpoint().catch(recoverWith(() => this.#host.pause(RETRY_MS)))
       : this.#host.pause(RETRY_MS);
     prepared
       .finally(() => {
         this.#preparing.delete(peer.regionId);
         this.#host.wake(peer);
       })
-      .catch(() => {});
+      .catch(reportIfBug);
     return false;
   }
 
@@ -143,7 +150,7 @@ export class SnapshotReceiver<P extends ReceivingPeer> {
     const arrival = this.#arrived.get(peer.regionId);
     if (arrival === undefined) return;
     this.#arrived.delete(peer.regionId);
-    if (!arrival.hasBegun) this.#host.staging.discard(arrival.point).catch(() => {});
+    if (!arrival.hasBegun) this.#host.staging.discard(arrival.point).catch(reportIfBug);
   }
 
   get hasArrivals(): boolean {

@@ -4,7 +4,7 @@
  * installation.
  */
 
-import { assert, type Disk, type DiskFile, type KvPair, type RegionId } from '../../../base/index.ts';
+import { assert, type Disk, type DiskFile, type KvPair, type RegionId, reportIfBug } from '../../../base/index.ts';
 import { BLOCK_HEADER_BYTES, ContentsVerifier, pairsOf, readBlockHeader } from './format.ts';
 
 export interface SnapshotPoint {
@@ -51,7 +51,7 @@ export class StagingArea {
       await this.#disk.rename(partPath, this.#pathOf(point));
       await this.#disk.syncDirectory(this.#directory);
     } catch (error) {
-      await this.#disk.remove(partPath).catch(() => {});
+      await this.#disk.remove(partPath).catch(reportIfBug);
       throw error;
     }
   }
@@ -74,7 +74,7 @@ export class StagingArea {
   }
 
   async discard(point: SnapshotPoint): Promise<void> {
-    await this.#disk.remove(this.#pathOf(point)).catch(() => {});
+    await this.#disk.remove(this.#pathOf(point)).catch(reportIfBug);
   }
 
   #pathOf(point: SnapshotPoint): string {

@@ -3,6 +3,7 @@
  * one column is memoized, so it runs about once for each distinct value or dictionary entry.
  */
 
+import { reportIfBug } from '../../../../base/index.ts';
 import {
   type CompiledExpression,
   computedScaleOf,
@@ -271,8 +272,9 @@ function withNeighbours(
     tried[part] = 1;
     try {
       compute(part << NEIGHBOURS_BITS, Math.min(size, (part + 1) << NEIGHBOURS_BITS));
-    } catch {
+    } catch (error) {
       // The error is raised again if the failing value is actually requested.
+      reportIfBug(error);
     }
     const known = memory[at]!;
     return known === unknown ? one(number) : known;
