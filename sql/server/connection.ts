@@ -108,7 +108,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     this.#busy = true;
     this.#authenticate().then(
       () => this.#commandDone(),
-      (error) => this.#fail(error),
+      (error) => this.#commandFailed(error),
     );
   }
 
@@ -360,7 +360,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     done
       .catch((error: unknown) => this.#answerError(error))
       .then(() => this.#commandDone())
-      .catch((error: unknown) => this.#fail(error));
+      .catch((error: unknown) => this.#commandFailed(error));
   }
 
   /** Records the query's latency. A pipelined query that follows is timed from now. */
@@ -384,6 +384,11 @@ export class Connection implements TransportListener, ResponseOutput, Connection
       return;
     }
     this.#pump();
+  }
+
+  #commandFailed(error: unknown): void {
+    this.#busy = false;
+    this.#fail(error);
   }
 
   #answerError(error: unknown): void {
@@ -556,8 +561,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   /** Sends the error and closes. */
   #fail(error: unknown, at?: SplitResult): void {
     if (this.#phase === 'closed' || this.#phase === 'closing') {
-      this.#busy = false;
-      this.#closeSession();
+      if (!this.#busy) this.#closeSession();
       return;
     }
     if (at !== undefined) this.out.sequence = (at.sequence + 1) & 0xff;
