@@ -58,8 +58,8 @@ binlog_gtid_simple_recovery|g|bool!|ON
 binlog_mariadb|g|bool|OFF
 binlog_max_flush_queue_time|g|int|0|0|100000
 binlog_order_commits|g|bool|ON
-binlog_rotate_encryption_master_key_at_startup|g|bool!|OFF
 binlog_replica_selections|g|str|
+binlog_rotate_encryption_master_key_at_startup|g|bool!|OFF
 binlog_row_event_max_size|g|int!|8192|256|18446744073709551360
 binlog_row_image|b|enum|FULL|MINIMAL,NOBLOB,FULL
 binlog_row_metadata|g|enum|FULL|MINIMAL,FULL

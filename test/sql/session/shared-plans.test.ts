@@ -49,6 +49,8 @@ describe('plans of several sessions', () => {
       assert.equal(await value(other, way, sql), '2.33333333');
       assert.equal(await value(one, way, sql), '2.3333');
       await other.query('SET div_precision_increment = DEFAULT');
+      // As in MySQL, a statement keeps the precision with which it was prepared.
+      other.unprepare(sql);
       assert.equal(await value(other, way, sql), '2.3333');
     });
 
