@@ -25,3 +25,10 @@ export function defined<T>(value: T | undefined | null, message: string): T {
   if (value === undefined || value === null) throw new AssertionError(message);
   return value;
 }
+
+/** A resource was used after it was closed. Work that has been abandoned, such as a prefetch, may end in this way. */
+export class ClosedError extends AssertionError {}
+
+export function assertOpen(isOpen: boolean, message: string): void {
+  if (!isOpen) throw new ClosedError(message);
+}

@@ -3,7 +3,7 @@
  * recovery still happens, because an exception from there would only hide the first failure or end the process.
  */
 
-import { AssertionError } from './assert.ts';
+import { AssertionError, ClosedError } from './assert.ts';
 
 export const RECOVERED_BUG = 'recovered from an internal error; please report it';
 /** Each message is reported once. Beyond this number, they are forgotten and may be reported again. */
@@ -20,6 +20,7 @@ export function reportBugsTo(listener: (error: Error) => void): void {
 
 /** Node's TypeErrors for bad data and failed requests have a code or a cause, which those of the language lack. */
 export function isBug(error: unknown): error is Error {
+  if (error instanceof ClosedError) return false;
   if (!(error instanceof TypeError)) return error instanceof AssertionError || error instanceof ReferenceError;
   return 'code' in error ? error.code === 'ERR_INVALID_ARG_TYPE' : error.cause === undefined;
 }
@@ -30,6 +31,11 @@ export function reportIfBug(error: unknown): undefined {
   if (reported.size >= MAX_REMEMBERED) reported.clear();
   reported.add(error.message);
   report(error);
+}
+
+/** Like `reportIfBug` after decoding bytes that may be invalid, for which the decoders throw AssertionError. */
+export function reportIfDecoderBug(error: unknown): undefined {
+  if (!(error instanceof AssertionError)) reportIfBug(error);
 }
 
 /** Returns a rejection handler that does not depend on the error. */

@@ -1,7 +1,7 @@
 /** The public exports of `base`. */
 
-export { AssertionError, assert, assertNever, defined } from './assert.ts';
-export { isBug, RECOVERED_BUG, recoverWith, reportBugsTo, reportIfBug } from './bugs.ts';
+export { AssertionError, assert, assertNever, assertOpen, defined } from './assert.ts';
+export { isBug, RECOVERED_BUG, recoverWith, reportBugsTo, reportIfBug, reportIfDecoderBug } from './bugs.ts';
 export { ByteReader } from './codec/byte-reader.ts';
 export { ByteWriter } from './codec/byte-writer.ts';
 export { bufferOver, copyBytes, partOf, readBinary, readUtf8, viewOf, writeBinary, writeUtf8 } from './codec/bytes.ts';

@@ -4,7 +4,7 @@
  */
 
 import { createReadStream } from 'node:fs';
-import { LruCache, reportIfBug, runtime, unavailableInBrowser } from '../base/index.ts';
+import { LruCache, runtime, unavailableInBrowser } from '../base/index.ts';
 import type { TimeZone } from '../engine/index.ts';
 import { splitScript } from '../parser/index.ts';
 import { type ConnectionControl, hasNoBackslashEscapes, type ResultWriter, type SqlSession } from '../sql/index.ts';
@@ -131,7 +131,7 @@ export class Connection extends Statements implements Session {
       if (this.#isClosed) throw new Error('the connection is closed');
       return work();
     });
-    this.#last = done.catch(reportIfBug);
+    this.#last = Promise.allSettled([done]);
     return done;
   }
 

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { DiskError, pause, realEnv, recoverWith, reportIfBug, version } from '../base/index.ts';
+import { DiskError, pause, realEnv, recoverWith, reportIfBug, reportIfDecoderBug, version } from '../base/index.ts';
 import type { CallSite } from './call-site.ts';
 import { unfakedTimers } from './environment.ts';
 import { Snapshot } from './snapshot.ts';
@@ -82,7 +82,7 @@ async function make(recipe: Recipe, path: string): Promise<Snapshot> {
 
 /** Returns undefined if there is no snapshot that this version can read. */
 async function load(path: string): Promise<Snapshot | undefined> {
-  return existsSync(path) ? Snapshot.load(path).catch(reportIfBug) : undefined;
+  return existsSync(path) ? Snapshot.load(path).catch(reportIfDecoderBug) : undefined;
 }
 
 /** Returns undefined while another process is running the same setup. */

@@ -1,7 +1,7 @@
 /** `Shoal`, the embedded database that an application holds. It wraps an instance, which `reset` replaces. */
 
 import type { Duplex } from 'node:stream';
-import { reportIfBug, runtime, SeededRandom, unavailableInBrowser } from '../base/index.ts';
+import { runtime, SeededRandom, unavailableInBrowser } from '../base/index.ts';
 import { findTimeZone, type TimeZone } from '../engine/index.ts';
 import type { ImportOptions, ImportResult } from '../importer/api.ts';
 import { quoteIdentifier } from '../sql/index.ts';
@@ -133,7 +133,7 @@ export class Shoal extends Statements implements AsyncDisposable {
   changes(options: ChangesOptions = {}): AsyncIterable<Change> {
     const instance = this.#instance;
     const place = this.#open(() => startOf(instance, options));
-    place.catch(reportIfBug);
+    void Promise.allSettled([place]);
     const { zone } = this.#settings;
     const closed = this.#ended;
     return {

@@ -123,6 +123,8 @@ for (const layer of [...Object.keys(TOP_LEVEL_IMPORTS), 'test', 'bench']) {
     if (layer in TOP_LEVEL_IMPORTS) imports.set(path, imported);
     const lines = text.split('\n').length;
     if (lines > MAX_LINES) problems.push(`${path}: ${lines} lines; split a file above ${MAX_LINES}`);
+    if (layer in TOP_LEVEL_IMPORTS && /\bcatch \{|\.catch\(\s*\(\) =>/.test(code))
+      problems.push(`${path}: a catch must examine its error, or pass it to reportIfBug or recoverWith`);
     if (isWithin(path, adapters)) continue;
     if (!isWithin(path, IO_ADAPTERS)) checkInputOutput(path, code);
     for (const [pattern, name] of impure) {

@@ -4,7 +4,7 @@
  * its process, and therefore has no header, version or checksum.
  */
 
-import { assert, defined } from '../assert.ts';
+import { assertOpen, defined } from '../assert.ts';
 import { chain, isPromise, type ValueOrPromise } from '../value-or-promise.ts';
 import type { TemporaryFile, TemporaryFiles } from './temporary-files.ts';
 
@@ -33,7 +33,7 @@ export class SpillFile {
 
   /** Never waits, so the caller must check `whenWritten` regularly. The bytes must not be changed afterwards. */
   append(bytes: Uint8Array, memoryBytes = bytes.length): SpillBlock {
-    assert(!this.#isClosed, 'the spill file is closed');
+    assertOpen(!this.#isClosed, 'the spill file is closed');
     this.#file ??= this.#files.create();
     return { offset: this.#access((file) => file.append(bytes)), length: bytes.length, memoryBytes };
   }

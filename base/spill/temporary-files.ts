@@ -4,7 +4,7 @@
  * the next start. Nothing is ever synced.
  */
 
-import { assert, defined } from '../assert.ts';
+import { assert, assertOpen, defined } from '../assert.ts';
 import { reportIfBug } from '../bugs.ts';
 import { type Disk, DiskError, type DiskFile } from '../env/env.ts';
 import type { ValueOrPromise } from '../value-or-promise.ts';
@@ -225,7 +225,7 @@ export class TemporaryFile {
 
   #requireOpen(): void {
     if (this.#failure !== undefined) throw this.#failure;
-    assert(!this.#isClosed, 'the temporary file is closed');
+    assertOpen(!this.#isClosed, 'the temporary file is closed');
   }
 
   #passBuffer(): void {

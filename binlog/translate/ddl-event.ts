@@ -3,7 +3,7 @@
  * meaning depends. Like MySQL, it regenerates some statements so that their text is self-contained.
  */
 
-import type { Ts } from '../../base/index.ts';
+import { reportIfBug, type Ts } from '../../base/index.ts';
 import {
   type AlterTable,
   type ColumnDefinition,
@@ -219,7 +219,8 @@ function charsetOf(session: StatementRecord['session'], text: string): string {
 function readStatement(text: string, sqlMode: string): Statement | undefined {
   try {
     return parse(text, { sqlMode: parseSqlMode(sqlMode) });
-  } catch {
+  } catch (error) {
+    reportIfBug(error);
     return undefined;
   }
 }

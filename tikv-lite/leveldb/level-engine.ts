@@ -12,7 +12,7 @@
 
 import type { ClassicLevel } from 'classic-level';
 import {
-  assert,
+  assertOpen,
   type Clock,
   DiskError,
   type Key,
@@ -633,7 +633,7 @@ export class LevelEngine implements KvEngine {
     overlay: readonly PendingPair[],
     snapshot: Snapshot | undefined,
   ): Promise<readonly KvPair[]> {
-    assert(this.#state !== 'reopening' && this.#state !== 'closed', `scan on an engine that is ${this.#state}`);
+    assertOpen(this.#state !== 'reopening' && this.#state !== 'closed', `scan on an engine that is ${this.#state}`);
     const wanted = Math.min(limit + overlay.length, MAX_SCAN_PAIRS);
     const iterator = this.#database.iterator<Buffer, Buffer>({
       gte: keyToBytes(range.start),

@@ -3,7 +3,7 @@
  * row that is locked, too large, or in a region that another store leads is left out.
  */
 
-import { type Key, type KvPair, reportIfBug } from '../../base/index.ts';
+import { type Key, type KvPair, reportIfDecoderBug } from '../../base/index.ts';
 import { type EntryLayout, handleOfEntry, recordKey, tableIdOfKey } from '../../engine/index.ts';
 import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
 import type { KvService } from './kv-service.ts';
@@ -47,7 +47,7 @@ function recordKeyOf(layout: EntryLayout, { key, value }: KvPair): Key | undefin
     const tableId = tableIdOfKey(key);
     return tableId === undefined ? undefined : recordKey(tableId, handleOfEntry(layout, key, value));
   } catch (error) {
-    reportIfBug(error);
+    reportIfDecoderBug(error);
     return undefined;
   }
 }

@@ -7,7 +7,7 @@
  */
 
 import { basename, join } from 'node:path';
-import { type Disk, reportIfBug } from '../../../base/index.ts';
+import { type Disk, reportIfDecoderBug } from '../../../base/index.ts';
 import type { SavedTable, SegmentFile } from '../../../tikv-lite/index.ts';
 import { decodeManifest, encodeManifest, filesIn } from './manifest.ts';
 
@@ -67,7 +67,7 @@ export class ReplicaFiles {
    */
   read(): Promise<SavedTable | undefined> {
     return this.#enqueue(async () => {
-      const saved = await this.#readManifest().catch(reportIfBug);
+      const saved = await this.#readManifest().catch(reportIfDecoderBug);
       this.#listed = new Set(saved && filesIn(saved).map(({ path }) => path!));
       for (const path of this.#listed)
         this.#lastNumber = Math.max(this.#lastNumber, Number.parseInt(basename(path), 10));

@@ -1,7 +1,7 @@
 /** The replicas of the replica process, and the commands with which the server creates, feeds and drops them. */
 
 import { join } from 'node:path';
-import { type Env, reportIfBug, type TableId, type Ts, type ValueOrPromise } from '../../../base/index.ts';
+import { type Env, reportIfDecoderBug, type TableId, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import type { TableInfo } from '../../../engine/index.ts';
 import { BLOCK_ROWS, decodeChanges, type ReplicaView, type SavedTable } from '../../../tikv-lite/index.ts';
 import { unpack } from '../../offload/packing.ts';
@@ -186,7 +186,7 @@ export class ReplicaSet {
       const replica = new Replica(number, table, saved, files, this.#context);
       return this.memory.hasRoomForRestored(replica) ? replica : undefined;
     } catch (error) {
-      reportIfBug(error);
+      reportIfDecoderBug(error);
       // A dictionary is damaged, or a column has changed its type. The replica is rebuilt from the row store.
       return undefined;
     }

@@ -1,6 +1,6 @@
 /** Describes a lock in InnoDB's terms: its table, index and mode, and the values of its key or range. */
 
-import { type Key, keyToBytes, reportIfBug } from '../../../base/index.ts';
+import { type Key, keyToBytes, reportIfDecoderBug } from '../../../base/index.ts';
 import {
   decodeIntHandle,
   decodeKeyPart,
@@ -129,7 +129,7 @@ class KeyTexts {
         at = end;
       }
     } catch (error) {
-      reportIfBug(error);
+      reportIfDecoderBug(error);
       // The bound of a range need not be a valid key.
       return undefined;
     }

@@ -3,7 +3,7 @@
  * COM_BINLOG_DUMP_GTID.
  */
 
-import { reportIfBug } from '../../../base/index.ts';
+import { reportIfDecoderBug } from '../../../base/index.ts';
 import { GtidSet, sqlErrors } from '../../../engine/index.ts';
 import { MAX_FILE_NAME_BYTES, MAX_REPLICA_HOST_BYTES, MAX_REPLICA_PASSWORD_BYTES } from '../limits.ts';
 import type { DumpCommand, ReplicaRegistration } from '../session-port.ts';
@@ -66,7 +66,7 @@ function readGtids(bytes: Buffer): GtidSet {
   try {
     return GtidSet.fromBytes(bytes);
   } catch (error) {
-    reportIfBug(error);
+    reportIfDecoderBug(error);
     throw sqlErrors.malformedGtidSetEncoding();
   }
 }

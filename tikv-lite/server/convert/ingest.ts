@@ -3,7 +3,7 @@
  * pair would cost more CPU than storing the pair.
  */
 
-import { ByteReader, ByteWriter, type KvPair, reportIfBug, type Ts } from '../../../base/index.ts';
+import { ByteReader, ByteWriter, type KvPair, reportIfDecoderBug, type Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
 import type { IngestRequest } from '../../mvcc/commands/ingest.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
@@ -28,7 +28,7 @@ export function ingestFromProto({ pairs: packed, asOf, areDistinct }: kvrpcpb.In
     for (const reader = new ByteReader(packed); !reader.atEnd; )
       pairs.push({ key: reader.key(), value: reader.sizedBytes() });
   } catch (error) {
-    reportIfBug(error);
+    reportIfDecoderBug(error);
     return 'the pairs are truncated';
   }
   if (pairs.length === 0) return 'there are no pairs';
