@@ -72,12 +72,21 @@ export function convertingAsSource(
 /** The collations in which PARTITION BY KEY hashes strings differently from MySQL. */
 const HASHED_DIFFERENTLY = /^(utf32|gb18030)_|^(utf8mb[34]|ucs2|utf16)_(?!bin|general|unicode_ci|0900|tolower)/;
 
-/** Throws if the action removes the rows of a partition, and that partition has other rows on the source. */
+function emptiedPartitions(action: ddl.AlterTableAction): readonly ddl.Identifier[] {
+  if (action.kind === 'exchange-partition') return [action.partition];
+  return action.kind === 'truncate-partition' && action.partitions !== 'all' ? action.partitions : [];
+}
+
+/** Throws if the action removes the rows of a partition or subpartition that has other rows on the source. */
 export function checkPartitionsMatchSource(context: DdlContext, table: TableInfo, action: ddl.AlterTableAction): void {
-  const removesRows =
-    action.kind === 'exchange-partition' || (action.kind === 'truncate-partition' && action.partitions !== 'all');
-  if (!isFromMysql(context) || !removesRows || table.partitioning?.method !== 'key') return;
-  const columns = partitionFunction(table).offsets.map((offset) => table.columns[offset]);
+  if (!isFromMysql(context) || table.partitioning === undefined) return;
+  const names = emptiedPartitions(action).map(({ name }) => name.toLowerCase());
+  if (names.length === 0) return;
+  const { partitioning, partitions, subpartitions } = partitionFunction(table);
+  const whole = new Set(partitioning.partitions.map(({ name }) => name.toLowerCase()));
+  const level = names.every((name) => whole.has(name)) ? partitions : subpartitions;
+  if (level?.rule.method !== 'key') return;
+  const columns = level.offsets.map((offset) => table.columns[offset]);
   const column = columns.find(
     (each) => each?.type.class === 'string' && HASHED_DIFFERENTLY.test(each.type.collation.name),
   );

@@ -35,6 +35,11 @@ function stops(name: string, script: string, reason: RegExp): Check {
   };
 }
 
+const SWEDISH_TABLE = 'CREATE TABLE t (n INT, s CHAR(2) COLLATE utf8mb4_swedish_ci)';
+const KEY_SUBPARTITIONS = `PARTITION BY LIST (n) SUBPARTITION BY KEY (s) SUBPARTITIONS 2
+  (PARTITION p0 VALUES IN (0), PARTITION p1 VALUES IN (1))`;
+const FILL = "INSERT INTO t VALUES (0, 'a'), (0, 'å'), (0, 'z'), (1, 'b'), (1, 'ö')";
+
 export const MEANING_CHECKS: readonly Check[] = [
   same(
     'foreign keys that the source ignores',
@@ -90,6 +95,22 @@ export const MEANING_CHECKS: readonly Check[] = [
     'BLACKHOLE and system tables',
     `CREATE TABLE t (a INT) ENGINE=BLACKHOLE; INSERT INTO t VALUES (1);
     UPDATE mysql.user SET max_updates = max_updates + 1 WHERE user = 'mysql.sys'; TRUNCATE mysql.time_zone_leap_second`,
+  ),
+  same(
+    'the truncation of KEY partitions that have the same rows',
+    `${SWEDISH_TABLE} ${KEY_SUBPARTITIONS}; ${FILL}; CREATE TABLE u (s CHAR(2)) PARTITION BY KEY (s) PARTITIONS 2;
+    INSERT INTO u SELECT s FROM t; ALTER TABLE t TRUNCATE PARTITION p0; ALTER TABLE u TRUNCATE PARTITION p0`,
+  ),
+  stops(
+    'the exchange of a KEY partition that has other rows',
+    `${SWEDISH_TABLE} PARTITION BY KEY (s) PARTITIONS 2; ${FILL}; CREATE TABLE u LIKE t;
+    ALTER TABLE u REMOVE PARTITIONING; ALTER TABLE t EXCHANGE PARTITION p0 WITH TABLE u`,
+    /utf8mb4_swedish_ci to other partitions/,
+  ),
+  stops(
+    'the truncation of a KEY subpartition that has other rows',
+    `${SWEDISH_TABLE} ${KEY_SUBPARTITIONS}; ${FILL}; ALTER TABLE t TRUNCATE PARTITION p0sp0`,
+    /utf8mb4_swedish_ci to other partitions/,
   ),
   stops(
     'a conversion that differs',
