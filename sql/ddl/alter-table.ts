@@ -411,7 +411,8 @@ async function copyAltered(
       : copyInOrder(storage, before, after, mapping.map, timeZone, keys));
     if (mapping.numbering.hasGenerated) log('numbered');
     // The copy has already evaluated all CHECK constraints.
-    await checkExistingRows(context, database, { ...before, checks: after.checks }, after);
+    // The mapping has evaluated the checks, so only new foreign keys remain.
+    await checkExistingRows(context, database, { ...after, foreignKeys: before.foreignKeys }, after);
     await changeSchema(context, async (schema) => {
       replaceUnchanged(context, schema, database, before, after);
       endCopy(schema, ...copyIds);

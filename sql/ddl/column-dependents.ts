@@ -51,3 +51,13 @@ export function checkNoDependents(table: TableInfo, column: ColumnInfo, isDroppe
     }
   }
 }
+
+/** Returns the enforced checks that existing rows have not passed. The same text is a new check if a name in it now means another column. */
+export function unverifiedChecks(before: TableInfo, after: TableInfo): TableInfo['checks'] {
+  const idOf = ({ columns }: TableInfo, name: string): number | undefined =>
+    columns.find((column) => column.name.toLowerCase() === name)?.id;
+  const isVerified = ({ name, text }: TableInfo['checks'][number]): boolean =>
+    before.checks.some((old) => old.enforced && old.name === name && old.text === text) &&
+    [...columnsOfText(text)].every((column) => idOf(before, column) === idOf(after, column));
+  return after.checks.filter((check) => check.enforced && !isVerified(check));
+}

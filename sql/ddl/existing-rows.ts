@@ -14,6 +14,7 @@ import { rowBinder } from '../binder/table-expression.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import { tableRules } from '../table/table-rules.ts';
 import { eachPage, scanRecords } from '../table/table-scan.ts';
+import { unverifiedChecks } from './column-dependents.ts';
 import type { DdlContext } from './ddl-context.ts';
 import { findIndex, foreignKeyChecks } from './reference-check.ts';
 
@@ -54,8 +55,7 @@ type RowTest = (row: readonly Datum[], reader: Reader) => Promise<void> | undefi
 
 function newChecks(context: DdlContext, before: TableInfo, table: TableInfo): RowTest[] {
   const { evaluation } = context.statement;
-  const old = new Set(before.checks.filter(({ enforced }) => enforced).map(({ name, text }) => `${name}\0${text}`));
-  const added = new Set(table.checks.filter(({ name, text }) => !old.has(`${name}\0${text}`)).map(({ name }) => name));
+  const added = new Set(unverifiedChecks(before, table).map(({ name }) => name));
   const { checks } = tableRules(table, rowBinder(context.environment));
   return checks
     .filter(({ name }) => added.has(name))

@@ -6,6 +6,7 @@
 import type { ColumnInfo, TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { hasZoneDependentRules } from '../../table/zone-dependence.ts';
+import { unverifiedChecks } from '../column-dependents.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { foreignKeyChecks } from '../reference-check.ts';
 import { isCopyInMysql, isVolatileDefault } from '../stored-form.ts';
@@ -15,11 +16,6 @@ import { addedColumns, keptColumns } from './table-checks.ts';
 /** Extends `isCopyInMysql`, which looks only at types and partitions, by MySQL's other reasons for a copy. */
 export function mysqlCopiesRows(context: DdlContext, before: TableInfo, after: TableInfo): boolean {
   const hasKey = ({ indexes }: TableInfo): boolean => indexes.some(({ primary }) => primary);
-  // A check with the same text is new if one of its columns is replaced.
-  const oldNames = new Set(before.columns.map(({ name }) => name.toLowerCase()));
-  const replacesColumn = addedColumns(before, after).some(({ name }) => oldNames.has(name.toLowerCase()));
-  const isChecked = (text: string): boolean =>
-    !replacesColumn && before.checks.some((old) => old.enforced && old.text === text);
   const hasLongLength = ({ type }: ColumnInfo): boolean => type.length * type.charset.maxBytes > 255;
   const isRewritten = ([old, column]: readonly [ColumnInfo, ColumnInfo]): boolean =>
     old.generated?.text !== column.generated?.text ||
@@ -30,7 +26,7 @@ export function mysqlCopiesRows(context: DdlContext, before: TableInfo, after: T
   return (
     isCopyInMysql(before, after) ||
     engineOf(before) !== engineOf(after) ||
-    after.checks.some(({ enforced, text }) => enforced && !isChecked(text)) ||
+    unverifiedChecks(before, after).length > 0 ||
     (after.foreignKeys.length > before.foreignKeys.length && foreignKeyChecks(context)) ||
     (hasKey(before) && !hasKey(after)) ||
     addedColumns(before, after).some(isVolatileDefault) ||
