@@ -23,7 +23,13 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
-import { type BinlogSettings, type BinlogStart, DEFAULT_EXPIRY_SECONDS, MARIADB_LOG } from '../../sql/index.ts';
+import {
+  type BinlogSettings,
+  type BinlogStart,
+  DEFAULT_EXPIRY_SECONDS,
+  MARIADB_LOG,
+  versionIdOf,
+} from '../../sql/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import { MAGIC } from '../format/event-types.ts';
@@ -122,7 +128,7 @@ export class LogFiles {
     this.#syncSecond = checkpoint.syncSecond ?? 0;
     this.#dependencies = new Dependencies(checkpoint.sequence, checkpoint.dependencies);
     this.#settings = checkpoint.settings;
-    this.#version = versionNumber(checkpoint.settings.serverVersion);
+    this.#version = versionIdOf(checkpoint.settings.serverVersion);
     this.#gtids = new GtidSequence(options.start.uuid, checkpoint.nextNumber, checkpoint.foreign);
     this.#tail = new LogTail(
       { ...options, reserveBytes: options.reserveBytes ?? 0 },
@@ -213,7 +219,7 @@ export class LogFiles {
     if (settings === this.#settings) return;
     if (settings.adopted !== this.#settings.adopted) this.#gtids.adopt(adoptedBy(settings));
     this.#settings = settings;
-    this.#version = versionNumber(settings.serverVersion);
+    this.#version = versionIdOf(settings.serverVersion);
     this.#options.used?.(settings);
   }
 
@@ -604,10 +610,4 @@ function emptyCheckpoint({ start, startTs, settings }: LogFilesOptions): Checkpo
 
 function secondsOf(ts: Ts): number {
   return Math.floor(physicalMsOf(ts) / 1000);
-}
-
-/** Converts a version such as `8.0.44-…` to 80044. */
-function versionNumber(version: string): number {
-  const [major = 0, minor = 0, patch = 0] = version.split(/[.-]/, 3).map(Number);
-  return major * 10_000 + minor * 100 + patch;
 }

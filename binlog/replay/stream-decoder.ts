@@ -2,17 +2,18 @@
 
 import { ByteReader, LruCache } from '../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../engine/index.ts';
-import type {
-  CatalogDatabase,
-  LogPosition,
-  ReplayedRows,
-  SourceChunk,
-  SourceDefaults,
-  SourceServer,
-  SourceStep,
-  SourceTransaction,
-  StreamDecoder,
-  TransactionEnd,
+import {
+  type CatalogDatabase,
+  type LogPosition,
+  type ReplayedRows,
+  type SourceChunk,
+  type SourceDefaults,
+  type SourceServer,
+  type SourceStep,
+  type SourceTransaction,
+  type StreamDecoder,
+  type TransactionEnd,
+  versionIdOf,
 } from '../../sql/index.ts';
 import { inflateFrom, payloadEvents } from '../format/compressed-events.ts';
 import { DamagedLog, type ReadEvent, readEvent } from '../format/event-reader.ts';
@@ -60,9 +61,8 @@ interface OpenTransaction {
 }
 
 function serverOf(versionText: string, known: SourceDefaults): SourceServer {
-  const [major = 0, minor = 0, patch = 0] = versionText.split(/\D/, 3).map(Number);
   const product = versionText.includes('MariaDB') ? 'mariadb' : versionText.includes('Shoal') ? 'shoal' : 'mysql';
-  return { product: known.product ?? product, version: major * 10_000 + minor * 100 + patch };
+  return { product: known.product ?? product, version: versionIdOf(versionText) };
 }
 
 export class SourceDecoder implements StreamDecoder {
