@@ -18,6 +18,7 @@ import { accountName } from '../../privilege/account-store.ts';
 import { type GrantLevel, levelOf, routineOf } from '../../privilege/grants.ts';
 import {
   ALL,
+  DEFINER_PRIVILEGES,
   GLOBAL_PRIVILEGES,
   isDynamicPrivilege,
   isForeignPrivilege,
@@ -51,7 +52,8 @@ export function accountText(session: Session, statement: AccountStatement, sourc
   const text = statementSource(source, statement, sqlMode);
   // A privilege that gets comments may already be in one, and comments do not nest.
   const getsComments =
-    statement.kind === 'revoke' && statement.privileges.some(({ name }) => MYSQL_84_PRIVILEGES.has(name.toUpperCase()));
+    statement.kind === 'revoke' &&
+    statement.privileges.some(({ name }) => revokedPrivilege(name.toUpperCase()).includes('/*'));
   return editedText(session, getsComments ? withoutVersionedComments(text, sqlMode) : text);
 }
 
@@ -64,7 +66,7 @@ function editedText(session: Session, text: string): string {
   const { statement } = editor;
   for (const privilege of statement.kind === 'revoke' ? statement.privileges : []) {
     const name = privilege.name.toUpperCase();
-    if (loggedPrivilege(name) !== name) editor.replace(privilege, loggedPrivilege(name));
+    if (revokedPrivilege(name) !== name) editor.replace(privilege, revokedPrivilege(name));
   }
   return editor.isEdited ? editor.toString() : text;
 }
@@ -73,6 +75,11 @@ function editedText(session: Session, text: string): string {
 function loggedPrivilege(name: string): string {
   if (MYSQL_84_PRIVILEGES.has(name)) return `USAGE /*!80400 , ${name} */ /*T! , ${name} */`;
   return isForeignPrivilege(name) ? 'USAGE' : name;
+}
+
+/** Revoking SET_USER_ID revokes its successors too. MySQL 8.4 has only those, and ignores the old name in REVOKE. */
+function revokedPrivilege(name: string): string {
+  return name === 'SET_USER_ID' ? `${name} /*!80400 , ${DEFINER_PRIVILEGES.join(', ')} */` : loggedPrivilege(name);
 }
 
 /** On a replica that sees only USAGE, the clause would give the account the grant option for its static privileges. */

@@ -80,6 +80,12 @@ test('privileges that MySQL 8.0 does not know are left out', async () => {
   );
 });
 
+test('REVOKE SET_USER_ID names its successors for MySQL 8.4', async () => {
+  const logged = 'REVOKE SET_USER_ID /*!80400 , SET_ANY_DEFINER, ALLOW_NONEXISTENT_DEFINER */ ON *.* FROM u';
+  assert.deepEqual(await logOf('REVOKE SET_USER_ID ON *.* FROM u'), [logged]);
+  assert.deepEqual(await logOf('/*!80000 REVOKE SET_USER_ID ON *.* FROM u */'), [logged]);
+});
+
 test('values that a replica cannot compute follow as rows', async () => {
   assert.deepEqual(await logOf('ALTER TABLE t ADD u CHAR(36) DEFAULT (UUID())'), [
     'TRUNCATE TABLE `d`.`t`',
