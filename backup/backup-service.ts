@@ -139,7 +139,7 @@ export class BackupService implements Backups {
       const { until, objects } = options;
       const manifest = await copyFor(target, options, objects);
       const log = until && (await logAfter(target, manifest, until));
-      const warnings = this.#warningsOf(target);
+      const warnings = this.#warningsOf(target, options);
       await restoreObjects(this.#place, {
         ...progressOf(options, record),
         target,
@@ -191,7 +191,7 @@ export class BackupService implements Backups {
     const adopted = manifest.log?.gtids ?? '';
     if (this.#options.binlog !== undefined && adopted !== '') await adoptGtids(sql, adopted);
     if (log !== undefined) {
-      const warnings = this.#warningsOf(target);
+      const warnings = this.#warningsOf(target, options);
       record.message = 'replaying the binary log';
       try {
         await replayLog(sql, log, { checkInterrupted: () => options.checkInterrupted(), warn: warnings.add });
@@ -203,12 +203,13 @@ export class BackupService implements Backups {
     return manifest;
   }
 
-  /** All warnings of a restore are logged, and SHOW RESTORES keeps the first. */
-  #warningsOf({ url }: BackupTarget): { add(message: string): void; first(): string } {
+  /** All warnings of a restore go to the client and the log, and SHOW RESTORES keeps the first. */
+  #warningsOf({ url }: BackupTarget, options: RestoreOptions): { add(message: string): void; first(): string } {
     let first = '';
     return {
       add: (message) => {
         first ||= message;
+        options.warn?.(message);
         this.#options.logger.warn({ target: url }, message);
       },
       first: () => first,

@@ -125,7 +125,7 @@ export function addBackupCommands(program: Command, portOf: (text: string) => nu
       const option = until === undefined ? '' : ` ${name} = ${quote(until)}`;
       const { urlFor } = await import('./backup-targets.ts');
       const restore = `RESTORE ${objectsText(server)} FROM ${quote(urlFor(server, target))}${backup}${option}${keyOption(server)}`;
-      await ask(server, objects.length === 0 ? [restore] : [restore, 'SHOW WARNINGS']);
+      await ask(server, objects.length === 0 && until === undefined ? [restore] : [restore, 'SHOW WARNINGS']);
     });
 
   program

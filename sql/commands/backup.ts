@@ -95,7 +95,9 @@ export async function runBackup(session: Session, statement: BackupStatement, an
       const until = await untilOf(session, options);
       const backupTs = options.get('backup_ts');
       const backupMs = backupTs === undefined ? undefined : (await momentOf(session, String(backupTs))).timeMs;
-      const restore = { ...common, concurrency, until, backupMs };
+      const warn = (message: string): void =>
+        session.state.warn({ level: 'Warning', errno: sqlErrors.recoveredDifferently(message).errno, message });
+      const restore = { ...common, concurrency, until, backupMs, warn };
       const done = await told(
         () => (objects === undefined ? backups.restore(restore) : restoreItems(session, backups, restore, items)),
         sqlErrors.restoreFailed,

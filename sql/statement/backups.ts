@@ -47,6 +47,8 @@ export interface RestoreOptions
     | undefined;
   /** Selects the newest backup up to this time, instead of the newest of all. */
   readonly backupMs?: number | undefined;
+  /** Reports a change in the binlog that is not restored exactly. */
+  warn?(message: string): void;
 }
 
 /** A table in a backup, and the same definition with the ids under which it is restored. */

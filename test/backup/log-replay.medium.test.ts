@@ -51,6 +51,23 @@ test('a partial restore applies a transaction that arrives in several chunks', a
   assert.deepEqual(await server.rows('SELECT COUNT(*), SUM(LENGTH(a)) FROM copy'), ['2 600000']);
 });
 
+test('a restore point between the phases of an XA transaction rolls it back with a warning', async (t) => {
+  const [source, restored] = [await open(t, 1), await open(t, 2)];
+  const target = await mkdtemp(join(tmpdir(), 'shoal-log-replay-'));
+  t.after(() => rm(target, { recursive: true }));
+  await run(source, `BACKUP LOGS TO '${target}'`, `BACKUP DATABASE * TO '${target}'`);
+  await run(source, 'CREATE DATABASE d', 'CREATE TABLE d.t (a INT)');
+  await run(source, "XA START 'x'", 'INSERT INTO d.t VALUES (1)', "XA END 'x'", "XA PREPARE 'x'", "XA COMMIT 'x'");
+  await untilShipped(source);
+  const [, uuid, last] = /(\S+):1-(\d+)/.exec((await source.rows('SHOW MASTER STATUS')).join()) ?? [];
+  await run(restored, `RESTORE DATABASE * FROM '${target}' RESTORED_GTID = '${uuid}:${Number(last) - 1}'`);
+  assert.match((await restored.rows('SHOW WARNINGS')).join(), /XA transaction x'78',x'',1 is only prepared/);
+  assert.deepEqual([await restored.rows('TABLE d.t'), await restored.rows('XA RECOVER')], [[], []]);
+  assert.equal(await restored.countKeys('mshoal:replica:'), 0);
+  await run(restored, `RESTORE TABLE d.t AS committed FROM '${target}' RESTORED_GTID = '${uuid}:${last}'`);
+  assert.deepEqual([await restored.rows('SHOW WARNINGS'), await restored.rows('TABLE d.committed')], [[], ['1']]);
+});
+
 const DEFINITIONS = [
   "CREATE TABLE aged (at TIMESTAMP) PARTITION BY RANGE (UNIX_TIMESTAMP(at)) (PARTITION a VALUES LESS THAN (UNIX_TIMESTAMP('2030-01-01')))",
   "ALTER TABLE aged ADD PARTITION (PARTITION b VALUES LESS THAN (UNIX_TIMESTAMP('2031-01-01')))",

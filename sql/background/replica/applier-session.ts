@@ -3,7 +3,7 @@
  * the channel has been stopped or taken over.
  */
 
-import { type Key, prefixRange } from '../../../base/index.ts';
+import { type Key, type KeyRange, type KvPair, prefixRange } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
 import { writeBinlogNote } from '../../catalog/binlog-records.ts';
@@ -11,7 +11,7 @@ import { decodeProgress, movedTo, progressKey, putProgress } from '../../catalog
 import type { ClientSession } from '../../dispatch/client-session.ts';
 import { NO_CLIENT, resultOf } from '../../dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../../dispatch/session-factory.ts';
-import { preparedPrefix } from '../../replication/channels/channel-records.ts';
+import { preparedPrefix, preparedRange } from '../../replication/channels/channel-records.ts';
 import { OWN_CONNECTION } from '../../session/limits.ts';
 import type { Session } from '../../session/session.ts';
 import type { BatchedTransaction } from '../../statement/binlog-metadata.ts';
@@ -156,23 +156,45 @@ export class ApplierSession {
   async takePrepared(xid: string, apply: (events: readonly StoredEvent[]) => Promise<void>): Promise<boolean> {
     const transaction = await this.begin();
     const zoneAt = this.#xaPrefix(xid).length + NUMBER_DIGITS;
-    let range = prefixRange(this.#xaPrefix(xid));
-    for (let isFirst = true; ; isFirst = false) {
-      const scanner = transaction.scan(range, { limit: PREPARED_PAGE });
-      const page = await Promise.resolve(scanner.next(PREPARED_PAGE)).finally(() => scanner.close());
-      const last = page.at(-1);
-      if (last === undefined) return !isFirst;
+    let isKnown = false;
+    for await (const page of preparedPages(transaction, prefixRange(this.#xaPrefix(xid)))) {
+      isKnown = true;
       const events = page.map(({ key, value }) => ({
         bytes: value.subarray(1),
         timeZone: key.slice(zoneAt) || undefined,
       }));
       await apply(events.filter(({ bytes }) => bytes.length > 0));
       for (const { key } of page) transaction.delete(key);
-      range = { ...range, start: `${last.key}\0` as Key };
     }
+    return isKnown;
   }
 
   async close(): Promise<void> {
     await this.client.close();
+  }
+}
+
+/** Deletes the stored events of a channel's XA transactions, and returns the ids of these transactions. */
+export async function discardPrepared(transaction: Transaction, channel: string): Promise<readonly string[]> {
+  const xidAt = preparedPrefix(channel).length;
+  const xids = new Set<string>();
+  for await (const page of preparedPages(transaction, preparedRange(channel))) {
+    for (const { key } of page) {
+      xids.add(key.slice(xidAt, key.indexOf('\0', xidAt)));
+      transaction.delete(key);
+    }
+  }
+  return [...xids];
+}
+
+/** Each page has a scan of its own, so the caller may write in between. */
+async function* preparedPages(transaction: Transaction, range: KeyRange): AsyncGenerator<readonly KvPair[], void> {
+  for (let { start } = range; ; ) {
+    const scanner = transaction.scan({ ...range, start }, { limit: PREPARED_PAGE });
+    const page = await Promise.resolve(scanner.next(PREPARED_PAGE)).finally(() => scanner.close());
+    const last = page.at(-1);
+    if (last === undefined) return;
+    yield page;
+    start = `${last.key}\0` as Key;
   }
 }

@@ -1,15 +1,15 @@
 /** Runs the applier over the events of a backed-up binlog, for a point-in-time restore. */
 
+import { Task } from '../../../base/index.ts';
 import { GtidSet } from '../../../engine/index.ts';
 import { inTransaction } from '../../catalog/change-keys.ts';
 import { progressKey, putProgress } from '../../catalog/replica-progress.ts';
-import { scanAll } from '../../catalog/schema-loader.ts';
 import type { SqlSessionFactory } from '../../dispatch/session-factory.ts';
-import { preparedRange } from '../../replication/channels/channel-records.ts';
 import type { ServerContext } from '../../session/server-context.ts';
 import type { StreamDecoder } from '../../statement/source-stream.ts';
 import { Applier, type ApplierOptions } from './applier.ts';
 import { type ApplierFilter, NO_FILTER } from './applier-filter.ts';
+import { discardPrepared } from './applier-session.ts';
 import { ChunkQueue } from './chunk-queue.ts';
 
 export interface AppliedLog extends Pick<ApplierOptions, 'dividesTransactions'> {
@@ -27,7 +27,7 @@ const CHANNEL = 'RESTORE';
 
 /**
  * Throws ApplyFailure, or the error of `log`. The transactions before a failure remain applied. An XA transaction whose
- * commit is not among the events is discarded.
+ * commit is not among the events is discarded with a warning.
  */
 export async function applyLog(server: ServerContext, sessions: SqlSessionFactory, log: AppliedLog): Promise<void> {
   const { storage, binlog } = server;
@@ -45,20 +45,27 @@ export async function applyLog(server: ServerContext, sessions: SqlSessionFactor
     executed: (await binlog?.status())?.executed ?? GtidSet.empty,
   });
   await inTransaction(storage, async (transaction) => putProgress(transaction, CHANNEL, progress));
+  const task = new Task(server.env, { priority: 'low' });
   const outcomes = await Promise.allSettled(
-    [applier.run(), fill(queue, log)].map((work) => work.finally(() => queue.end())),
+    [applier.run(), fill(queue, log, task)].map((work) => work.finally(() => queue.end())),
   );
+  let discarded: readonly string[] = [];
   await inTransaction(storage, async (transaction) => {
     transaction.delete(progressKey(CHANNEL));
-    for (const { key } of await scanAll(transaction, preparedRange(CHANNEL))) transaction.delete(key);
+    discarded = await discardPrepared(transaction, CHANNEL);
   });
   for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
+  for (const xid of discarded)
+    warn(
+      `the XA transaction ${xid} is only prepared at the restore point, so it was rolled back; the next GTID has its outcome`,
+    );
 }
 
-async function fill(queue: ChunkQueue, { events, decoder, checkInterrupted }: AppliedLog): Promise<void> {
+async function fill(queue: ChunkQueue, { events, decoder, checkInterrupted }: AppliedLog, task: Task): Promise<void> {
   for await (const { bytes } of events) {
     checkInterrupted();
     for (const chunk of decoder.decode(bytes)) await queue.push(chunk);
     if (queue.hasEnded) return;
+    await task.yieldIfDue();
   }
 }
