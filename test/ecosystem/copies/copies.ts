@@ -14,8 +14,9 @@ import { type Replica, type Round, withConnection } from './round.ts';
 export interface Servers {
   /** Starts an empty Shoal server or cluster in the system time zone of the round. */
   startShoal(): Promise<TestServer>;
-  /** Registers work for the end of the round. */
+  /** Registers work for `stopAll`, which also runs at the end of the round. */
   atEnd(cleanUp: () => unknown): void;
+  stopAll(): Promise<void>;
 }
 
 function zonesOf({ systemZone }: Round): MySqlSettings {
@@ -61,7 +62,10 @@ async function verifyRestore(round: Round, servers: Servers, name: string, state
 
 export async function copyFromShoal(round: Round, servers: Servers): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'shoal-copies-'));
-  servers.atEnd(() => rm(folder, { recursive: true, force: true }));
+  await replicateAndRestore(round, servers, folder).finally(() => rm(folder, { recursive: true, force: true }));
+}
+
+async function replicateAndRestore(round: Round, servers: Servers, folder: string): Promise<void> {
   const [early, late] = ['early', 'late'].map((name) => `'local://${join(folder, name)}'`);
   const port = await startForRound(servers);
   const shoal = await startShoalReplica(servers, port);
@@ -79,6 +83,7 @@ export async function copyFromShoal(round: Round, servers: Servers): Promise<voi
   await round.verify('MySQL replica', 'MySQL', mySql.port);
 
   await waitForLogBackup(port);
+  await servers.stopAll();
   const databases = round.workloads.map(({ schema }) => schema.database).join(', ');
   await verifyRestore(
     round,

@@ -23,14 +23,18 @@ function positiveInteger(name: string, text: string): number {
 
 async function runRound(round: Round, isCluster: boolean): Promise<void> {
   const cleanUps: (() => unknown)[] = [];
+  const stopAll = async (): Promise<void> => {
+    for (const cleanUp of cleanUps.splice(0)) await cleanUp();
+  };
   const copy = round.source === 'Shoal' ? copyFromShoal : copyFromMySql;
   await round.check('round', () =>
     copy(round, {
       startShoal: () => (isCluster ? startShoalCluster : startShoal)({ TZ: round.systemZone }),
       atEnd: (cleanUp) => cleanUps.unshift(cleanUp),
+      stopAll,
     }),
   );
-  for (const cleanUp of cleanUps) await cleanUp();
+  await stopAll();
 }
 
 /** Prints the faults with their reproductions, and returns the seeds that they concern. */

@@ -154,9 +154,11 @@ export class RandomSchema {
 
   partitioning(): string {
     const { choices, zone } = this;
-    const range = (bound: string): string =>
-      `(PARTITION p0 VALUES LESS THAN (${bound}), PARTITION p1 VALUES LESS THAN (MAXVALUE))`;
-    const byTime = `RANGE (UNIX_TIMESTAMP(at)) ${range(`UNIX_TIMESTAMP(${localLiteral(drawInstant(choices, zone), zone)})`)}`;
+    const range = (limit: string): string =>
+      `(PARTITION p0 VALUES LESS THAN (${limit}), PARTITION p1 VALUES LESS THAN (MAXVALUE))`;
+    // The bound is no repeated time, because MySQL's SYSTEM zone may resolve one to either occurrence.
+    const bound = drawInstant(choices, zone) - 3 * 3600;
+    const byTime = `RANGE (UNIX_TIMESTAMP(at)) ${range(`UNIX_TIMESTAMP(${localLiteral(bound, zone)})`)}`;
     return `PARTITION BY ${choices.of([
       byTime,
       byTime,

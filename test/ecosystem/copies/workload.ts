@@ -40,7 +40,9 @@ export class Workload {
     this.schema = new RandomSchema(seed, systemZone);
     const { choices, conditions } = this.schema;
     const image = choices.of(['FULL', 'FULL', 'MINIMAL', 'NOBLOB']);
-    this.#settings = `${setStatement(conditions)}, binlog_row_image = '${image}', ${choices.of(SOURCE_SETTINGS[source])}`;
+    // MySQL logs the definitions that it generates with backslash escapes, even in a mode that has none.
+    const sqlMode = conditions.sqlMode.filter((mode) => source !== 'MySQL' || mode !== 'NO_BACKSLASH_ESCAPES');
+    this.#settings = `${setStatement({ ...conditions, sqlMode })}, binlog_row_image = '${image}', ${choices.of(SOURCE_SETTINGS[source])}`;
   }
 
   /** Creates and fills the database. This part reaches a restore or a migration through the snapshot. */
