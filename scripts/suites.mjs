@@ -99,7 +99,7 @@ export const MORE = [
   { name: 'fuzz-plans', command: npmRun('fuzz', 'plans', '--seed', '1'), minutes: 20, installs: true },
   { name: 'fuzz-planted', command: npmRun('fuzz', 'planted'), minutes: 20, installs: true },
   {
-    ...ecosystem('migrate', 'dump', 'bad-input', 'partial', 'exact', 'server', 'playground'),
+    ...ecosystem('migrate', 'dump', 'bad-input', 'partial', 'exact', 'mariadb', 'server', 'playground'),
     minutes: 30,
     alone: true,
   },

@@ -1,5 +1,6 @@
 /** Compares the migrated accounts: their passwords, options, privileges and roles. No message shows a password hash. */
 
+import { quoteIdentifier } from '../../parser/index.ts';
 import { selectsAccount, selectsPrivileges } from '../../sql/index.ts';
 import { type Account, listAccounts, readAccount } from './accounts.ts';
 import type { Connection } from './connection.ts';
@@ -82,9 +83,11 @@ function differencesOf(
     const text = definition.toString('latin1');
     return isMariaDb ? text.match(PORTABLE_CLAUSES)?.sort().join() : text.replace(FURTHER_FACTORS, '');
   };
+  const grantee = ` TO ${quoteIdentifier(theirs.name.slice(0, theirs.name.lastIndexOf('@')))}`;
   const rightsOf = ({ grants, defaultRoles }: Account): ReadonlySet<string> =>
     new Set([
-      ...grants.flatMap((grant) => rightsIn(grant, grantable)),
+      // MariaDB also lists the grants of the roles that a role has.
+      ...grants.filter((grant) => grant.includes(grantee)).flatMap((grant) => rightsIn(grant, grantable)),
       ...(isMariaDb ? [] : rolesIn(defaultRoles, grantable).map((role) => `the default role ${role}`)),
     ]);
   const [expected, found] = [rightsOf(theirs), rightsOf(ours)];

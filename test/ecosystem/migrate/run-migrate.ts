@@ -8,6 +8,7 @@ import { runSources } from '../sources/run-sources.ts';
 import { startShoal } from '../sources/servers.ts';
 import { loadWholeDump, surviveBadInput } from './bad-input.ts';
 import { copyAndCompareExactly } from './exact-copy.ts';
+import { moveFromMariaDb } from './mariadb-move.ts';
 import { stayInsideSelection } from './partial-move.ts';
 import { type Source, startPlayground, startSingleServer, startSource, type Target } from './servers.ts';
 import { moveEverything } from './whole-move.ts';
@@ -44,6 +45,7 @@ const SCENARIOS: Readonly<Record<string, Scenario>> = {
   exact: scenario(copyAndCompareExactly, () => startShoal({ TZ: 'Asia/Kathmandu' })),
   server: scenario(moveEverything, startSingleServer),
   playground: scenario(moveEverything, startPlayground),
+  mariadb: moveFromMariaDb,
   sources: async () => {
     if ((await runSources(['--source', 'mysql9,mariadb,shoal'])) !== 0)
       throw new Error('replication from another source failed');
