@@ -70,7 +70,8 @@ export class SpillFile {
   }
 
   #access<T>(action: (file: TemporaryFile) => T): T {
-    const file = defined(this.#file, 'the spill file is empty or closed');
+    assertOpen(!this.#isClosed, 'the spill file is closed');
+    const file = defined(this.#file, 'the spill file is empty');
     try {
       return action(file);
     } catch (error) {
