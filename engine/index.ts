@@ -109,7 +109,7 @@ export { converter } from './expression/cast/cast.ts';
 export { resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';
 export { castTo } from './expression/cast/implicit-cast.ts';
 export { textFunction, timeText } from './expression/cast/text-of.ts';
-export { localTimeOperand, timestampBound } from './expression/cast/timestamp-comparison.ts';
+export { asLocalTime, localTimeOperand, timestampBound } from './expression/cast/timestamp-comparison.ts';
 export { coercibilityOf } from './expression/collation-aggregation.ts';
 export { type Comparator, comparatorOf, nullsFirst, sortComparatorOf } from './expression/compare.ts';
 export {

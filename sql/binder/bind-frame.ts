@@ -3,7 +3,14 @@
  * of its start bound, as in BETWEEN CURRENT ROW AND 1 PRECEDING.
  */
 
-import { Decimal, type Expression, type FieldType, resolveRangeBound, sqlErrors } from '../../engine/index.ts';
+import {
+  asLocalTime,
+  Decimal,
+  type Expression,
+  type FieldType,
+  resolveRangeBound,
+  sqlErrors,
+} from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { isExecutionConstant } from '../plan/expressions.ts';
 import type { FrameBound, SortItem, WindowFrame } from '../plan/logical-plan.ts';
@@ -34,6 +41,13 @@ export function bindFrame(
     };
   };
   return { unit, start: bound(start), end: bound(end) };
+}
+
+/** Returns the window's sort key. Intervals are added to local times, so a frame with one must be sorted by those. */
+export function frameKey(binder: ExpressionBinder, frame: ast.WindowFrame | undefined, key: Expression): Expression {
+  if (frame?.unit !== 'range' || binder.resolveOptions.hasFixedTimeZone === true) return key;
+  const hasOffset = [frame.start, frame.end].some((end) => end?.kind === 'preceding' || end?.kind === 'following');
+  return hasOffset ? asLocalTime(key) : key;
 }
 
 const PLACES: Readonly<Record<ast.FrameBound['kind'], number>> = {

@@ -13,7 +13,7 @@ import type { SortItem } from '../plan/logical-plan.ts';
 import { hasWindowCall } from './ast-walk.ts';
 import { bindSortItem } from './bind-aggregate.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
-import { bindFrame } from './bind-frame.ts';
+import { bindFrame, frameKey } from './bind-frame.ts';
 import type { PendingWindow, WindowCollector } from './block.ts';
 
 /** For each function, the position of the argument that counts rows. A literal there must be an integer. */
@@ -106,7 +106,10 @@ function findWindow(
   const partitionBy = specification.partitionBy.map((item) => roundedToDeclaredScale(binder.bind(item)));
   const orderBy = specification.orderBy
     .map((item) => bindSortItem(binder, item))
-    .map((item) => ({ ...item, expression: roundedToDeclaredScale(item.expression) }));
+    .map((item) => ({
+      ...item,
+      expression: frameKey(binder, specification.frame, roundedToDeclaredScale(item.expression)),
+    }));
   const frame = specification.frame === undefined ? undefined : bindFrame(binder, name, specification.frame, orderBy);
   for (const window of windows.windows) {
     if (

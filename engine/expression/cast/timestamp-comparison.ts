@@ -29,7 +29,12 @@ export function inOneTimeScale(args: Expression[], isEquality: boolean): Express
   if (args.every(isTimestamp) || !args.some(isTimestamp)) return args;
   if (isEquality && args.some((arg) => arg.kind === 'column' && arg.isUniqueTimestamp === true))
     return args.map((arg) => (isTimestamp(arg) ? arg : castNode(arg, fieldTypes.timestamp(6))));
-  return args.map((arg) => (isTimestamp(arg) ? castNode(arg, datetimeType(arg.type.scale)) : arg));
+  return args.map(asLocalTime);
+}
+
+/** Casts a TIMESTAMP to DATETIME, and leaves other expressions as they are. */
+export function asLocalTime(node: Expression): Expression {
+  return isTimestamp(node) ? castNode(node, datetimeType(node.type.scale)) : node;
 }
 
 /** If the expression is a TIMESTAMP that a comparison reads as a local time, returns that TIMESTAMP. */

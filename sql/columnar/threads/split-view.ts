@@ -64,7 +64,7 @@ export function columnIdAt({ table, offsets }: PhysicalScan, at: number): Column
 /** Returns an upper bound of the distinct values in a scan's column, or 0 if `hashedView` cannot split by it. */
 export function valuesIn({ table, offsets }: PhysicalScan, at: number, { blocks }: TableView): number {
   const column = table.columns[offsets[at]!];
-  // Different TIMESTAMP values can be equal in the session's time zone.
+  // A TIMESTAMP is stored in UTC, so its numbers differ from those of an equal DATETIME.
   if (column === undefined || column.type.name === 'timestamp') return 0;
   if (!['int', 'decimal', 'datetime', 'string'].includes(column.type.class)) return 0;
   let [least, greatest, rows] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, 0];
