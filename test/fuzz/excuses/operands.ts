@@ -193,7 +193,7 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
           /[^ -~]/.test(ours + theirs)),
   ),
   excuse(
-    'quote-of-null-in-utf16',
+    'quote-of-wide-null',
     // These are the four bytes of NULL, read as UTF-16.
     ({ shape, theirs }) => shape === 'QUOTE(?)' && theirs.rows.some(([value]) => decoded(value ?? '') === '乕䱌'),
   ),
