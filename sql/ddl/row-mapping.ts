@@ -61,9 +61,11 @@ export function rowMapping(
     const assign = isFromMysql(context)
       ? convertingAsSource(old.type, column, own, () => assignerByText(old.type, column))
       : own;
+    // A source has accepted its own values, whether or not it has copied the table.
+    const isValid = column.type.nullable || context.statement.replicatedStep !== undefined;
     return {
       offset: old.offset,
-      assign: sameStoredFormat(old.type, column.type) && column.type.nullable ? undefined : assign,
+      assign: sameStoredFormat(old.type, column.type) && isValid ? undefined : assign,
     };
   });
   const isCopy = isCopyInMysql(before, after);
