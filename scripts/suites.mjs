@@ -103,6 +103,11 @@ export const MORE = [
     minutes: 30,
     alone: true,
   },
+  ...['clients', 'cdc', 'replica', 'dumps'].map((name) => ({
+    ...ecosystem(name),
+    name: `${name}-as-8.0`,
+    env: { SHOAL_SERVER_MYSQL_VERSION: '8.0' },
+  })),
   ecosystem('apps'),
   { ...ecosystem('tpcds'), minutes: 30 },
   { ...ecosystem('replica', '--cluster', '--only', 'flashback'), name: 'replica-cluster' },

@@ -10,6 +10,7 @@ import { rowBinder } from '../binder/table-expression.ts';
 import { compilePlan } from '../executor/compile-plan.ts';
 import { countReads, type ExecutionContext, locksOf, type OperatorFactory } from '../executor/execution-context.ts';
 import { type CompiledInitialSubquery, compileInitial, openWriting } from '../executor/initial-subqueries.ts';
+import { readsWholeTable } from '../executor/select-plan.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import { forEachLockingAhead, lockChildren, MIN_ROWS_AHEAD, mayLockAhead } from '../table/lock-ahead.ts';
 import { RowChangers } from '../table/row-changer.ts';
@@ -25,6 +26,7 @@ export { bindDeleteStatement as bindDelete } from '../binder/bind-write.ts';
 const NO_COLUMNS: ReadonlySet<number> = new Set();
 
 export class DeletePlan {
+  readonly readsWholeTable: boolean;
   readonly #bound: BoundWrite;
   readonly #catalogOf: CatalogOf;
   readonly #source: OperatorFactory;
@@ -34,6 +36,7 @@ export class DeletePlan {
   readonly #removesWhileReading: boolean;
 
   constructor(bound: BoundWrite, catalogOf: CatalogOf) {
+    this.readsWholeTable = readsWholeTable(bound.plan.plan);
     const { environment } = bound.context;
     const changers = new RowChangers(environment.catalog, catalogOf, rowBinder(environment));
     this.#bound = bound;

@@ -36,7 +36,7 @@ export interface GuardedWriteOptions {
   /** Tables that its queries read FOR UPDATE or FOR SHARE. */
   readonly lockingReads?: GuardedTables;
   readonly locksReads?: ExecutablePlan['locksReads'];
-  readonly plan: Pick<ExecutablePlan, 'execute'>;
+  readonly plan: Pick<ExecutablePlan, 'execute' | 'readsWholeTable'>;
 }
 
 export interface ReachedTable extends WrittenTable {
@@ -75,6 +75,7 @@ export class GuardedWrite implements ExecutablePlan {
   /** The tables to lock. Temporary tables are excluded, because they have no other writers. */
   readonly #tables: GuardedTables;
   readonly writesOwnOnly: boolean;
+  readonly readsWholeTable: boolean | undefined;
   readonly locksReads: ExecutablePlan['locksReads'];
   readonly namedTables: ReadonlySet<number>;
 
@@ -83,6 +84,7 @@ export class GuardedWrite implements ExecutablePlan {
     this.cacheable = options.cacheable;
     this.fixedSlots = options.fixedSlots;
     this.needs = options.needs;
+    this.readsWholeTable = options.plan.readsWholeTable;
     this.namedTables = options.namedTables;
     this.locksReads = options.locksReads ?? 'always';
     const written = reachedTables(options.snapshot, options.targets).filter(({ table }) => !isTemporaryTable(table));

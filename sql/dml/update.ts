@@ -20,6 +20,7 @@ import {
 import { type CompiledInitialSubquery, compileInitial, openWriting } from '../executor/initial-subqueries.ts';
 import { predictLeading, withoutWarnings } from '../executor/prediction.ts';
 import { type EvaluateForRow, RowSubqueries } from '../executor/row-subqueries.ts';
+import { readsWholeTable } from '../executor/select-plan.ts';
 import { positionsOf } from '../optimizer/resolve.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import { forEachLockingAhead, keysOfChange, MIN_ROWS_AHEAD, mayLockAhead } from '../table/lock-ahead.ts';
@@ -49,6 +50,7 @@ interface Target {
 }
 
 export class UpdatePlan {
+  readonly readsWholeTable: boolean;
   readonly #bound: BoundUpdate;
   readonly #source: OperatorFactory;
   readonly #initial: readonly CompiledInitialSubquery[];
@@ -63,6 +65,7 @@ export class UpdatePlan {
   readonly #changesWhileReading: boolean;
 
   constructor(bound: BoundUpdate, catalogOf: CatalogOf) {
+    this.readsWholeTable = readsWholeTable(bound.plan.plan);
     const { environment } = bound.context;
     const changers = new RowChangers(environment.catalog, catalogOf, rowBinder(environment));
     this.#bound = bound;

@@ -103,10 +103,12 @@ function isOneRow(plan: PhysicalPlan): boolean {
 }
 
 /** Returns whether the plan has a full table scan that no index, key range or LIMIT shortens. */
-function readsWholeTable(plan: PhysicalPlan): boolean {
+export function readsWholeTable(plan: PhysicalPlan): boolean {
   if (plan.kind === 'limit' && isEveryRow(plan.child)) return false;
   const scan = plan.kind === 'reader' ? plan.scan : plan;
   if (scan.kind !== 'scan') return physicalChildren(plan).some(readsWholeTable);
+  // As in MySQL, reading in the order of the primary key counts as using that index.
+  if (scan.providesOrder === true) return false;
   return scan.index === undefined && scan.givenBy === undefined && !findsRecords(scan) && !isRestricted(scan.ranges);
 }
 

@@ -50,6 +50,7 @@ export function buildPath(
     covering: path.covering,
     reverse: order.length > 0 && providesOrder(plan, path, order) === 'reverse',
     conditions: rows.all(path.residual),
+    ...(order.length > 0 && { providesOrder: true }),
     ...(expectedRows === undefined ? {} : { expectedRows }),
     ...(across && { partitionOrder: across === 'sequence' ? across : rows.order(leadingColumns(order, columns)) }),
     ...(ordersByUnsignedSuffix(plan, path, order) ? { ordersUnsignedHandles: true } : {}),

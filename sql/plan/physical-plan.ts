@@ -210,6 +210,8 @@ export interface PhysicalScan extends PhysicalBase, TableAccess {
    * sort items, which are output columns, all partitions are read at once and merged.
    */
   readonly partitionOrder?: 'sequence' | readonly SortItem[] | undefined;
+  /** The plan relies on the key order instead of sorting. */
+  readonly providesOrder?: true;
   /** Entries with equal index columns must come in the order of their BIGINT UNSIGNED handles. */
   readonly ordersUnsignedHandles?: boolean | undefined;
   /** Read from the columnar replica, in any order, if it is available. Otherwise the row store is used. */

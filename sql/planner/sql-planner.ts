@@ -180,7 +180,7 @@ export class SqlPlanner implements StatementPlanner {
   /** `readsSnapshot` is for the statements that InnoDB lets read without locks under READ COMMITTED. */
   #guard(
     context: BindContext,
-    plan: Pick<ExecutablePlan, 'execute'>,
+    plan: Pick<ExecutablePlan, 'execute' | 'readsWholeTable'>,
     targets: readonly WrittenTable[],
     readsSnapshot = false,
   ): ExecutablePlan {

@@ -187,7 +187,7 @@ export interface ExecutablePlan {
   readonly maxExecutionTimeMs?: number | undefined;
   /** A query with a LIMIT of its own. */
   readonly hasLimit?: boolean | undefined;
-  /** A query that reads all rows of a table without an index. */
+  /** A query, UPDATE or DELETE that reads all rows of a table without an index. */
   readonly readsWholeTable?: boolean | undefined;
   /** The query returns one row without a table. It does so even if it timed out while sleeping. */
   readonly isOneRow?: boolean | undefined;
