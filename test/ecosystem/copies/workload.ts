@@ -13,6 +13,7 @@ const MAX_REFUSED_TABLES = 50;
 const STEPS_BEFORE_SNAPSHOT = 6;
 const STEPS_AFTER_SNAPSHOT = 24;
 const STEPS_PER_DDL = 5;
+const EMOJI_MEMBERS = "'👍','👎'";
 
 export type SourceKind = 'Shoal' | 'MySQL';
 
@@ -33,10 +34,12 @@ export class Workload {
   /** The statements that the source has accepted. */
   readonly accepted: string[] = [];
   refused = 0;
+  readonly #source: SourceKind;
   readonly #settings: string;
 
   constructor(seed: number, systemZone: string, source: SourceKind) {
     this.seed = seed;
+    this.#source = source;
     this.schema = new RandomSchema(seed, systemZone);
     const { choices, conditions } = this.schema;
     const image = choices.of(['FULL', 'FULL', 'MINIMAL', 'NOBLOB']);
@@ -100,11 +103,18 @@ export class Workload {
     }
   }
 
+  /** When MySQL generates the CREATE TABLE that it logs, it writes `?` for each emoji in an ENUM. No replica can follow. */
+  #isLoggedWithoutEmoji(sql: string): boolean {
+    if (this.#source !== 'MySQL' || !sql.startsWith('CREATE TABLE')) return false;
+    if (sql.includes(' SELECT ')) return this.accepted.some((earlier) => earlier.includes(EMOJI_MEMBERS));
+    return this.#settings.includes('sql_generate_invisible_primary_key') && sql.includes(EMOJI_MEMBERS);
+  }
+
   async #run(connection: Connection, steps: readonly (Step | string)[]): Promise<void> {
     for (const step of steps) {
       const { sql: drawn, onSuccess }: Step = typeof step === 'string' ? { sql: step } : step;
       const sql = this.schema.withAllowedTimes(drawn);
-      if (await attempt(connection, sql)) {
+      if (!this.#isLoggedWithoutEmoji(sql) && (await attempt(connection, sql))) {
         this.accepted.push(sql);
         onSuccess?.();
       } else this.refused++;
