@@ -138,7 +138,11 @@ export class Target {
   async #killLoad(): Promise<string> {
     try {
       const second = await this.#connection.connect();
-      await second.query(`KILL QUERY ${this.#connection.driver.threadId}`).finally(() => second.end());
+      try {
+        await second.query(`KILL QUERY ${this.#connection.driver.threadId}`);
+      } finally {
+        await second.end();
+      }
       return 'the server was already committing it';
     } catch (error) {
       return (error as Error).message;

@@ -62,7 +62,11 @@ async function verifyRestore(round: Round, servers: Servers, name: string, state
 
 export async function copyFromShoal(round: Round, servers: Servers): Promise<void> {
   const folder = await mkdtemp(join(tmpdir(), 'shoal-copies-'));
-  await replicateAndRestore(round, servers, folder).finally(() => rm(folder, { recursive: true, force: true }));
+  try {
+    await replicateAndRestore(round, servers, folder);
+  } finally {
+    await rm(folder, { recursive: true, force: true });
+  }
 }
 
 async function replicateAndRestore(round: Round, servers: Servers, folder: string): Promise<void> {

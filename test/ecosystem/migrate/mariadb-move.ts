@@ -42,7 +42,11 @@ export async function moveFromMariaDb(): Promise<void> {
   const source = await startSource('mariadb');
   try {
     const { port, stop } = await startShoal();
-    await withServer(source.port, (from) => withServer(port, (to) => move(from, to))).finally(stop);
+    try {
+      await withServer(source.port, (from) => withServer(port, (to) => move(from, to)));
+    } finally {
+      await stop();
+    }
   } finally {
     await source.stop();
   }
