@@ -88,7 +88,7 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   const isReplicated = context.statement.replicatedStep !== undefined;
   const actions = isReplicated ? node.actions : actionsAfterGeneratedKey(node, before);
   applyActions({ context: { ...context, hasSpatialEntries }, database }, draft, actions);
-  const expiring = withAlteredTtl(context, before, draft.finish(), node.actions);
+  const expiring = withAlteredTtl(context, before, draft.finish(context), node.actions);
   if (resumed === undefined) checkExpiryPrivilege(context, database, before, expiring);
   const sharded = await withAlteredSharding(context, before, expiring, node.actions);
   const partitioned = await withPartitioning(context, sharded, node.actions);

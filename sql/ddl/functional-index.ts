@@ -93,6 +93,13 @@ export function refreshedExpression(
   return isSame ? column : { ...column, type };
 }
 
+/** Whether MySQL declares the column nullable. Shoal declares every hidden column so, whatever its expression. */
+export function isNullableInMysql(context: DdlContext, column: ColumnInfo, columns: readonly ColumnInfo[]): boolean {
+  if (column.isIndexExpression !== true || column.elementType !== undefined) return column.type.nullable;
+  const named = columns.filter((other) => other.isIndexExpression !== true);
+  return bindRowExpression(parseExpression(column.generated?.text ?? ''), '', named, context.environment).type.nullable;
+}
+
 function expressionType(context: DdlContext, expression: Expression, columns: readonly ColumnInfo[]): FieldType {
   const { type } = bindRowExpression(expression, '', columns, context.environment);
   if (type.class === 'json') throw sqlErrors.functionalIndexOnJsonOrGeometry();

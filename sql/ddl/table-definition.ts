@@ -23,7 +23,7 @@ import { ConstraintNames } from './constraint-names.ts';
 import { type DdlContext, nowSeconds } from './ddl-context.ts';
 import { checkExpression } from './expression-rules.ts';
 import { buildForeignKey, foreignKeyRequest, impliedIndex, withoutRedundant } from './foreign-key.ts';
-import { expressionColumn } from './functional-index.ts';
+import { expressionColumn, isNullableInMysql } from './functional-index.ts';
 import { buildIndex, type IndexedTable, type IndexRequest } from './index-definition.ts';
 import { readOptions } from './table-options.ts';
 
@@ -54,7 +54,7 @@ export function buildTable(
     primaryParts.has(column.name.toLowerCase()) ? withNotNull(column, definition) : column,
   );
   checkColumns(columns);
-  const indexes = sortIndexes(buildIndexes(context, definition, built, columns), columns);
+  const indexes = sortIndexes(context, buildIndexes(context, definition, built, columns), columns);
   const table: TableInfo = {
     id: place.id as TableId,
     databaseId: place.databaseId,
@@ -170,12 +170,19 @@ export function ownPart(column: ColumnInfo): ddl.KeyPart {
  * Sorts indexes in MySQL's order: primary, unique NOT NULL, other unique, non-unique, full-text. Among unique indexes
  * of one group, prefix indexes come last. Remaining ties put indexes on virtual columns last.
  */
-export function sortIndexes(indexes: readonly IndexInfo[], columns: readonly ColumnInfo[]): IndexInfo[] {
+export function sortIndexes(
+  context: DdlContext,
+  indexes: readonly IndexInfo[],
+  columns: readonly ColumnInfo[],
+): IndexInfo[] {
   const rank = (index: IndexInfo): number => {
     if (index.primary) return 0;
     if (index.kind === 'fulltext') return 6;
     if (!index.unique) return 5;
-    const mayBeNull = index.columns.some((part) => columns[part.columnOffset]?.type.nullable === true);
+    const mayBeNull = index.columns.some(({ columnOffset }) => {
+      const column = columns[columnOffset];
+      return column !== undefined && isNullableInMysql(context, column, columns);
+    });
     return (mayBeNull ? 3 : 1) + (hasPrefix(index) ? 1 : 0);
   };
   const virtual = (index: IndexInfo): number =>

@@ -14,6 +14,7 @@ import {
   type TableInfo,
 } from '../../engine/index.ts';
 import type { ColumnPosition } from '../../parser/index.ts';
+import type { DdlContext } from './ddl-context.ts';
 import { matchesImplicitPart } from './foreign-key.ts';
 import { type IndexRequest, isLongString } from './index-definition.ts';
 import { handleKind, sortIndexes } from './table-definition.ts';
@@ -166,7 +167,7 @@ export class TableDraft {
   }
 
   /** Returns the new table definition, with final ids and offsets. */
-  finish(): TableInfo {
+  finish(context: DdlContext): TableInfo {
     const columns = this.numbered();
     const offsets = new Map(columns.map((column) => [column.id as number, column.offset]));
     const indexes = this.indexes.map(
@@ -182,7 +183,7 @@ export class TableDraft {
     return {
       ...this.table,
       columns,
-      indexes: sortIndexes(indexes, columns),
+      indexes: sortIndexes(context, indexes, columns),
       foreignKeys: this.foreignKeys,
       checks: this.checks,
       ...handleKind(columns, indexes),
