@@ -62,8 +62,9 @@ INSERT INTO schools VALUES (3, 'west'), (4, 'east');
 COMMIT;
 UPDATE schools SET id = id + 1 WHERE id > 2 ORDER BY id DESC;
 
--- TiDB's clauses for sharded ids reach the binlog in comments.
-CREATE TABLE scattered (id BIGINT PRIMARY KEY AUTO_RANDOM(5, 54), v INT) PRE_SPLIT_REGIONS = 1;
+-- TiDB's clauses for sharded ids reach the binlog in comments. The logged definition names the table's collation, so
+-- it must be one that MariaDB has.
+CREATE TABLE scattered (id BIGINT PRIMARY KEY AUTO_RANDOM(5, 54), v INT) COLLATE utf8mb4_bin PRE_SPLIT_REGIONS = 1;
 INSERT INTO scattered (v) VALUES (1), (2);
 ALTER TABLE scattered MODIFY id BIGINT NOT NULL AUTO_RANDOM(6, 54);
 INSERT INTO scattered (v) VALUES (3);
