@@ -20,6 +20,7 @@ import type {
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { CallExpression, Expression } from './expression.ts';
 import type { FunctionTraits } from './function-traits.ts';
+import { withNullable } from './result-types.ts';
 import { binaryStringOf, bytesOfBinaryString } from './text/binary-string.ts';
 
 export interface ScalarSpec<K extends readonly ArgumentKind[]> {
@@ -37,6 +38,15 @@ export interface ScalarSpec<K extends readonly ArgumentKind[]> {
 export interface BoundScalarSpec<K extends readonly ArgumentKind[]> extends Omit<ScalarSpec<K>, 'evaluate'> {
   /** For bodies that depend on argument types or the result's scale or collation. */
   readonly bind: (call: CallExpression) => ScalarBody<K>;
+}
+
+/** The result rule of a function that returns NULL only if an argument is NULL. */
+export function nullableWithArguments(type: ResultShape['type']): ResultRule {
+  return ({ args }) =>
+    withNullable(
+      type,
+      args.some((arg) => arg.type.nullable),
+    );
 }
 
 type AnyBody = (context: EvaluationContext, ...values: never[]) => Datum;

@@ -26,7 +26,7 @@ import {
   wholeType,
   withNullable,
 } from '../result-types.ts';
-import { scalar } from '../scalar.ts';
+import { nullableWithArguments, scalar } from '../scalar.ts';
 import { castNumeric, checkedInt, checkedReal } from './arithmetic.ts';
 import { numericClassOf, precisionOf } from './arithmetic-types.ts';
 import { constantNumber } from './constant-number.ts';
@@ -401,7 +401,7 @@ const crc32 = scalar({
   name: 'crc32',
   traits: IMMUTABLE,
   args: ['bytes'],
-  result: bigintType(true, 10),
+  result: nullableWithArguments(bigintType(true, 10)),
   evaluate: (_context, bytes) => {
     let value = 0xffffffff;
     for (const byte of bytes) value = CRC_TABLE[(value ^ byte) & 255]! ^ (value >>> 8);

@@ -16,7 +16,7 @@ import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Expression } from '../expression.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { bigintType, stringType, textLength, UNKNOWN_LENGTH, withNullable } from '../result-types.ts';
-import { scalar, variadic, variadicWithNulls } from '../scalar.ts';
+import { nullableWithArguments, scalar, variadic, variadicWithNulls } from '../scalar.ts';
 import { binaryStringOf } from '../text/binary-string.ts';
 import {
   codePointLength,
@@ -104,7 +104,7 @@ function byteLength(name: string, factor: number): FunctionDefinition {
     name,
     traits: IMMUTABLE,
     args: ['bytes'],
-    result: LENGTH,
+    result: nullableWithArguments(LENGTH),
     evaluate: (_context, bytes) => bytes.length * factor,
   });
 }
@@ -114,7 +114,7 @@ function characterLength(name: string): FunctionDefinition {
     name,
     traits: IMMUTABLE,
     args: ['text'],
-    result: LENGTH,
+    result: nullableWithArguments(LENGTH),
     evaluate: (_context, text) => codePointLength(text),
   });
 }
@@ -408,7 +408,7 @@ const findInList = compared(
     name: 'find_in_set',
     traits: IMMUTABLE,
     args: ['text', 'text'],
-    result: PLACE,
+    result: nullableWithArguments(PLACE),
     bind: (call) => {
       const collation = comparisonCollation(call);
       return (_context, needle, list) => {
@@ -477,7 +477,7 @@ const strcmp = scalar({
   name: 'strcmp',
   traits: IMMUTABLE,
   args: ['text', 'text'],
-  result: bigintType(false, 2),
+  result: nullableWithArguments(bigintType(false, 2)),
   bind: (call) => {
     const collation = comparisonCollation(call);
     return (_context, left, right) => Math.sign(collation.compare(left, right));

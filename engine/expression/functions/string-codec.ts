@@ -31,7 +31,7 @@ import {
   textLength,
   withNullable,
 } from '../result-types.ts';
-import { scalar, variadicWithNulls } from '../scalar.ts';
+import { nullableWithArguments, scalar, variadicWithNulls } from '../scalar.ts';
 import { binaryStringOf, bytesOfBinaryString } from '../text/binary-string.ts';
 import { codePointLength } from '../text/code-points.ts';
 import { ENGLISH_MARKS, type NumberMarks, numberMarksIn, withMarks } from '../text/number-marks.ts';
@@ -143,7 +143,7 @@ const asciiFunction = scalar({
   name: 'ascii',
   traits: IMMUTABLE,
   args: ['bytes'],
-  result: bigintType(false, 3),
+  result: nullableWithArguments(bigintType(false, 3)),
   evaluate: (_context, bytes) => bytes[0] ?? 0,
 });
 
