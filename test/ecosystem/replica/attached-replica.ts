@@ -105,6 +105,26 @@ export class AttachedReplica {
     }
   }
 
+  /**
+   * Waits like `verify`. In a table without a primary key, MySQL's hash scan applies the rows of an event in index order,
+   * which can violate a unique key. The replica then applies them in the order of the log, as docs/binlog.md advises.
+   */
+  async catchUpInLogOrder(): Promise<void> {
+    try {
+      await this.#catchUp();
+    } catch (error) {
+      if (!/Update_rows event .* Duplicate entry/s.test(String(error))) throw error;
+      await this.#replica.query('STOP REPLICA SQL_THREAD');
+      await this.#replica.query("SET GLOBAL slave_rows_search_algorithms = 'INDEX_SCAN,TABLE_SCAN'");
+      await this.#replica.query('START REPLICA SQL_THREAD');
+      try {
+        await this.#catchUp();
+      } finally {
+        await this.#replica.query('SET GLOBAL slave_rows_search_algorithms = DEFAULT');
+      }
+    }
+  }
+
   async stop(): Promise<void> {
     this.#source.destroy();
     this.#replica.destroy();
