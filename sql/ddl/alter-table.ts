@@ -39,7 +39,7 @@ import { actionsAfterGeneratedKey } from './compatibility/generated-key.ts';
 import { withInstantChange, withoutInstantChanges } from './compatibility/instant-columns.ts';
 import { type AlteredTable, logAlteredTable, logPartitionChange } from './compatibility/logged-table.ts';
 import { followsMysqlCopy } from './compatibility/mysql-copies.ts';
-import { inspectRows } from './compatibility/row-differences.ts';
+import { checkGeneratedFromZeroDates, inspectRows } from './compatibility/row-differences.ts';
 import { checkPartitionsMatchSource } from './compatibility/source-values.ts';
 import { addedColumns, checkAlgorithm, checkedForReplicas } from './compatibility/table-checks.ts';
 import { changeSchema, type DdlContext, databaseFor, qualify } from './ddl-context.ts';
@@ -94,7 +94,10 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   const partitioned = await withPartitioning(context, sharded, node.actions);
   const drafted = withInstantChange(before, withOriginDefaults(context, before, partitioned));
   await checkAltered(context, node, before, drafted);
-  if (resumed === undefined && !isReplicated) checkAlgorithm(node, before, drafted);
+  if (resumed === undefined && !isReplicated) {
+    checkAlgorithm(node, before, drafted);
+    await checkGeneratedFromZeroDates(context, before, drafted);
+  }
   const checked = checkedForReplicas(context, database, drafted, before);
   const enablesKeys = node.actions.length === 1 && node.actions[0]?.kind === 'enable-keys';
   const after = enablesKeys && hasSpatialEntries ? withSpatialEntries(checked) : checked;

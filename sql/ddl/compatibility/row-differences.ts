@@ -1,6 +1,15 @@
 /** Decides whether a MySQL replica that runs an ALTER TABLE computes the same values for existing rows as Shoal does. */
 
-import { type ColumnInfo, DateTime, type FieldType, type TableInfo } from '../../../engine/index.ts';
+import {
+  type ColumnInfo,
+  DateTime,
+  type Datum,
+  type FieldType,
+  sqlErrors,
+  type TableInfo,
+} from '../../../engine/index.ts';
+import { quoteIdentifier } from '../../../parser/index.ts';
+import { reportUnreplicable } from '../../statement/compatibility.ts';
 import { tableCodec } from '../../table/table-codec.ts';
 import { eachPage, scanRecords } from '../../table/table-scan.ts';
 import { hasZoneDependentRules } from '../../table/zone-dependence.ts';
@@ -99,15 +108,49 @@ export function checksOldDates(
   mayHaveZeros: boolean,
 ): boolean {
   const dates = keptColumns(before, after).filter(([, { type }]) => type.class === 'datetime');
-  const hasZeroDefault = dates.some(
-    ([, { default: given }]) => given.kind === 'value' && given.value instanceof DateTime && given.value.hasZeroPart,
-  );
-  // Some CHECKs make MySQL copy the table even for RENAME COLUMN.
-  const mayCopy =
+  const hasZeroDefault = dates.some(([, { default: given }]) => given.kind === 'value' && isZeroDate(given.value));
+  return hasZeroDefault || (mayHaveZeros && dates.length > 0 && mysqlMayCopy(context, before, after));
+}
+
+function mysqlMayCopy(context: DdlContext, before: TableInfo, after: TableInfo): boolean {
+  const movesColumns = before.columns.some(({ id }, offset) => after.columns[offset]?.id !== id);
+  return (
+    // Some CHECKs make MySQL copy the table even for RENAME COLUMN.
     after.checks.length > 0 ||
     after.foreignKeys.length > before.foreignKeys.length ||
-    mysqlCopiesRows(context, before, after);
-  return hasZeroDefault || (mayHaveZeros && dates.length > 0 && mayCopy);
+    (movesColumns && before.columns.some(({ generated }) => generated !== undefined)) ||
+    mysqlCopiesRows(context, before, after)
+  );
+}
+
+/**
+ * A replica can copy zero dates only in a lenient sql_mode, in which it may generate other values from them. Reports such a
+ * change with the error that MySQL raises for it.
+ */
+export async function checkGeneratedFromZeroDates(
+  context: DdlContext,
+  before: TableInfo,
+  after: TableInfo,
+): Promise<void> {
+  const { statement, job } = context;
+  const { strict, noZeroDate } = statement.evaluation.sqlMode;
+  if (job === undefined || !strict || !noZeroDate || !mysqlMayCopy(context, before, after)) return;
+  const expressions = after.columns.map(({ generated }) => generated?.text.toLowerCase() ?? '').join();
+  for (const [old, { name }] of keptColumns(before, after)) {
+    if (old.type.class !== 'datetime' || !expressions.includes(quoteIdentifier(name.toLowerCase()))) continue;
+    const rows = await firstDates(context, before, [old]);
+    const position = rows.findIndex((row) => row.some(isZeroDate));
+    const value = rows[position]?.find(isZeroDate);
+    if (value === undefined) continue;
+    const [kind, shown] =
+      old.type.name === 'date' ? ['date', value.toDateString()] : ['datetime', value.toString(old.type.scale)];
+    reportUnreplicable(statement, sqlErrors.incorrectTemporalForColumn(kind, shown, name, position + 1));
+    return;
+  }
+}
+
+function isZeroDate(value: Datum): value is DateTime {
+  return value instanceof DateTime && value.hasZeroPart;
 }
 
 const MAX_INSPECTED_ROWS = 1000;
@@ -117,22 +160,26 @@ const MAX_INSPECTED_ROWS = 1000;
  * writers.
  */
 export async function inspectRows(
-  { catalog: { storage }, statement }: DdlContext,
+  context: DdlContext,
   table: TableInfo,
 ): Promise<'none' | 'without-zero-dates' | undefined> {
+  const rows = await firstDates(context, table, table.columns);
+  if (rows.length === 0) return 'none';
+  return rows.length >= MAX_INSPECTED_ROWS || rows.flat().some(isZeroDate) ? undefined : 'without-zero-dates';
+}
+
+/** Reads those of the columns that hold dates from the first rows of the table. */
+async function firstDates(
+  { catalog: { storage }, statement: { evaluation } }: DdlContext,
+  table: TableInfo,
+  columns: readonly ColumnInfo[],
+): Promise<readonly (readonly Datum[])[]> {
   const codec = tableCodec(table);
-  const decoder = codec.decoder(
-    table.columns.flatMap(({ type, offset }) => (type.class === 'datetime' ? [offset] : [])),
-  );
+  const decoder = codec.decoder(columns.flatMap(({ type, offset }) => (type.class === 'datetime' ? [offset] : [])));
   const scanner = scanRecords(storage.snapshot(await storage.currentTs()), table, { limit: MAX_INSPECTED_ROWS });
-  let count = 0;
-  let hasZeros = false;
-  await eachPage(scanner, statement.evaluation, (page) => {
-    count += page.length;
-    hasZeros ||= page
-      .flatMap(({ key, value }) => decoder.decode(codec.handleOf(key), value, statement.evaluation.timeZone))
-      .some((value) => value instanceof DateTime && value.hasZeroPart);
+  const rows: (readonly Datum[])[] = [];
+  await eachPage(scanner, evaluation, (page) => {
+    for (const { key, value } of page) rows.push(decoder.decode(codec.handleOf(key), value, evaluation.timeZone));
   });
-  if (count === 0) return 'none';
-  return hasZeros || count >= MAX_INSPECTED_ROWS ? undefined : 'without-zero-dates';
+  return rows;
 }

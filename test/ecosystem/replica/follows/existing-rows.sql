@@ -75,3 +75,9 @@ SET sql_mode = DEFAULT;
 CREATE TABLE checked_dates (a INT, b INT, at TIMESTAMP NOT NULL, CHECK (HOUR(at) <> 3));
 INSERT IGNORE INTO checked_dates VALUES (1, 1, 0);
 ALTER TABLE checked_dates RENAME COLUMN a TO c;
+
+-- MySQL copies a table to drop an indexed column that precedes a virtual one, and checks its dates then.
+SET sql_mode = DEFAULT;
+CREATE TABLE shifted (id INT PRIMARY KEY, at TIMESTAMP NOT NULL, a INT, b INT, s INT AS (b) STORED, v INT AS (b / 4), KEY (a));
+INSERT IGNORE INTO shifted (id, at) VALUES (1, 0);
+ALTER TABLE shifted DROP a;
