@@ -33,7 +33,12 @@ test('the table is whole: sorted, typed, every default in its own range', () => 
       assert.ok(BigInt(value as number) >= minimum, name);
       if (maximum !== undefined && maximum > 0n) assert.ok(BigInt(value as number) <= maximum, name);
     }
-    if (definition.members.length > 0) assert.ok(definition.members.includes(value as string), name);
+    const chosen = type === 'set' ? String(value).split(',').filter(Boolean) : [String(value)];
+    if (definition.members.length > 0)
+      assert.ok(
+        chosen.every((member) => definition.members.includes(member)),
+        name,
+      );
   }
 });
 
