@@ -25,7 +25,7 @@ function isolation(name, ...args) {
 
 export const CI = [
   { name: 'unit', command: ['npm', 'test'], minutes: 10, alone: true },
-  { name: 'medium', command: unitTests('--medium'), minutes: 10, alone: true },
+  { name: 'medium', command: unitTests('--medium'), minutes: 15, alone: true },
   { name: 'check', command: npmRun('check'), minutes: 5, alone: true },
   ecosystem('cdc', 'mysql-gtid', 'debezium', 'canal'),
   corpus('cluster', { SHOAL_TEST_STORE: 'cluster' }),

@@ -1,6 +1,6 @@
 /**
  * Privilege cases for every kind of statement: the exact privileges that MySQL 8.0 requires, and its error without
- * them. `statements.test.ts` and `contexts.slow.test.ts` run them on Shoal, and `against.ts` on a MySQL server.
+ * them. `statements.medium.test.ts` and `contexts.slow.test.ts` run them on Shoal, and `against.ts` on a MySQL server.
  *
  * The account is `u@localhost`. The fixture has the table `d.t (a INT PRIMARY KEY, b INT)`, a similar table `d.s`, the
  * view `d.v` of both columns of `d.t`, the account `other@localhost` and the role `part`.

@@ -1,4 +1,4 @@
-"""Made the files beside this one, with pandas 3.1 and pyarrow 27. Their rows stand in ../parquet.test.ts."""
+"""Made the files beside this one, with pandas 3.1 and pyarrow 27. Their rows stand in ../parquet.medium.test.ts."""
 
 import datetime as dt
 import decimal
