@@ -234,7 +234,8 @@ export class RowInserter {
   begin(session: WriteSession, before = 0): InsertRun {
     const { table, offsets, replace, namesColumns } = this.#bound;
     const given = [...offsets, ...this.#sets.map(({ offset }) => offset), ...this.#updatedOffsets];
-    session.gives(table, namesColumns ? new Set(given) : undefined, true);
+    const isComplete = namesColumns && !this.#changer.triggers.hasBefore('INSERT');
+    session.gives(table, isComplete ? new Set(given) : undefined, true);
     if (replace && !this.#changer.isWithoutChildren(session)) session.replaces();
     return new InsertRun(session, new InsertIds(session.statement, this.#statementIdSource(session)), before);
   }

@@ -97,6 +97,8 @@ export class WriteSession {
   gives(table: TableInfo, offsets: Iterable<number> | undefined, inserts = false): void {
     const note = this.statement.changeNotes;
     if (note?.statement?.rowImage === undefined || note.session?.tellsWrites !== true) return;
+    // Triggers and functions share this statement's record, and may assign other columns.
+    if (this.statement.outermost?.lockedTables !== undefined) return;
     const about = this.#about ?? note.statement;
     const ids = offsets === undefined ? 'all' : Array.from(offsets, (offset) => table.columns[offset]?.id ?? 0);
     this.#about = { ...about, ...(inserts ? { inserts } : {}), given: { ...about.given, [table.id]: ids } };

@@ -36,3 +36,17 @@ CREATE ROLE helping;
 GRANT helping TO CURRENT_USER;
 REVOKE helping FROM CURRENT_USER();
 DROP ROLE helping;
+
+-- Minimal row images contain the columns that a trigger sets.
+CREATE TABLE t (id INT PRIMARY KEY, n INT);
+CREATE TRIGGER filling BEFORE INSERT ON t FOR EACH ROW SET NEW.n = 7;
+SET binlog_row_image = MINIMAL;
+INSERT INTO t (id) VALUES (1);
+
+-- Minimal row images of triggers that insert different columns into one table.
+CREATE TABLE t (id INT PRIMARY KEY);
+CREATE TABLE audit (a INT, b INT);
+CREATE TRIGGER one BEFORE INSERT ON t FOR EACH ROW INSERT INTO audit (a) VALUES (1);
+CREATE TRIGGER two AFTER INSERT ON t FOR EACH ROW INSERT INTO audit (b) VALUES (2);
+SET binlog_row_image = MINIMAL;
+INSERT INTO t (id) VALUES (1);
