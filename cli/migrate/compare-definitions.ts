@@ -57,9 +57,12 @@ function labelOf(object: ObjectName): string {
 function partsOf(object: SchemaObject): readonly string[] {
   const text = object.definition.toString('latin1');
   if (!('settings' in object)) {
+    // A column may repeat the table's collation or not, depending on how it was defined.
+    const collation = /^\) .*? COLLATE=(\w+)/m.exec(text)?.[1];
     const lines = text
       .replace(INTRODUCED, asUtf8)
       .replace(NOT_COMPARED, '')
+      .replace(/ COLLATE (\w+)/g, (clause, name: string) => (name === collation ? '' : clause))
       .replace(FOUR_BYTE_CHARACTER, '?')
       .split('\n')
       .slice(1);

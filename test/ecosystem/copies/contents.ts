@@ -15,6 +15,12 @@ function withUniformEmoji(text: string): string {
   return text.replaceAll("'👍','👎'", "'?','?'").replace(/DEFAULT 0x(F09F9880|D83DDE00)/g, "DEFAULT '😀'");
 }
 
+/** A column that was created from a dump repeats the table's collation where the original may not. */
+function withoutRepeatedCollation(text: string): string {
+  const collation = /^\) .*? COLLATE=(\w+)/m.exec(text)?.[1];
+  return collation === undefined ? text : text.replaceAll(` COLLATE ${collation}`, '');
+}
+
 async function rowsOf(connection: Connection, sql: string): Promise<RowDataPacket[]> {
   return (await connection.query<RowDataPacket[]>(sql))[0];
 }
@@ -47,7 +53,7 @@ export async function readContents(connection: Connection, queries: Iterable<str
   for (const sql of queries) {
     const [rows] = await connection.query({ sql, rowsAsArray: true, typeCast: (field) => field.string('utf8') });
     const lines = (rows as (string | null)[][]).map((row) => row.map((value) => value ?? '\\N').join('|'));
-    contents.set(sql, withUniformEmoji(lines.sort().join('\n').replace(INCIDENTAL, '')));
+    contents.set(sql, withUniformEmoji(withoutRepeatedCollation(lines.sort().join('\n').replace(INCIDENTAL, ''))));
   }
   return contents;
 }
