@@ -567,12 +567,16 @@ class Reading {
   }
 
   /** Adds the job's normalized statements, each as a separate transaction. */
-  #addStatements(job: DdlJob, { statements, hasRows, usesClock, sqlMode, invoker }: LoggedForm): void {
+  #addStatements(
+    job: DdlJob,
+    { statements, hasRows, usesClock, skipsForeignKeys, sqlMode, invoker }: LoggedForm,
+  ): void {
     const session = {
       ...job.session,
       ...(sqlMode === undefined ? {} : { sql_mode: sqlMode }),
       // Rows of other tables may refer to the table while it is empty.
       ...(hasRows === true ? { foreign_key_checks: 0 } : {}),
+      ...(skipsForeignKeys === true && this.#format >= ZONE_FORMAT ? { foreign_key_checks: 0 } : {}),
     };
     for (const text of statements) {
       const record = { ...job, query: text, session };

@@ -35,6 +35,8 @@ export interface LoggedForm {
   readonly prefersUtc?: boolean | undefined;
   /** The rows were copied as a MySQL source copied them, and whatever applies this binlog must do the same. */
   readonly copiesAsMysql?: boolean | undefined;
+  /** MySQL accepts the statements only with foreign_key_checks off. */
+  readonly skipsForeignKeys?: boolean | undefined;
   /** The sql_mode for the statements, where it is not the session's. */
   readonly sqlMode?: string | undefined;
   /** The account, as `user@host`, that a replica uses for CURRENT_USER. */

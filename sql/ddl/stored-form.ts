@@ -61,7 +61,7 @@ function mayMoveRows(before: TableInfo, after: TableInfo): boolean {
   });
 }
 
-function isSameType(old: FieldType, next: FieldType | undefined): boolean {
+export function isSameType(old: FieldType, next: FieldType | undefined): boolean {
   return old.name === next?.name && old.length === next.length && old.collation === next.collation;
 }
 

@@ -19,7 +19,7 @@ import { keepGeneratedKeyFirst } from './generated-key.ts';
 import { columnsOf, constraintsOf, optionsOf, partitionsOf } from './ignored-clauses.ts';
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
 import { changedExtensions, extensionStatements, extensionsOf, replicasText } from './logged-extensions.ts';
-import { hasTimestamps, mysqlCopiesRows } from './mysql-copies.ts';
+import { copiesForeignKeyColumn, hasTimestamps, mysqlCopiesRows } from './mysql-copies.ts';
 import { checksOldDates, dependsOnClock, fillsRowsDifferently, hasUnsafeDefault } from './row-differences.ts';
 
 /** Actions that mean nothing to MySQL, or that it refuses where Shoal ignores them. */
@@ -266,9 +266,18 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
   const sqlMode = mayRefuseZeros ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined;
   const { copiesAsMysql } = context;
   const prefersUtc = rows !== 'none' && hasTimestamps(before) && mysqlCopiesRows(context, before, after);
+  const skipsForeignKeys = copiesForeignKeyColumn(context, place.database, before, after);
   const isAsWritten =
-    !editor.isEdited && !prefersUtc && copiesAsMysql !== true && !hasRows && !usesClock && sqlMode === undefined;
-  job.logAs(isAsWritten ? undefined : { statements, hasRows, usesClock, prefersUtc, copiesAsMysql, sqlMode });
+    !editor.isEdited &&
+    !skipsForeignKeys &&
+    !prefersUtc &&
+    copiesAsMysql !== true &&
+    !hasRows &&
+    !usesClock &&
+    sqlMode === undefined;
+  job.logAs(
+    isAsWritten ? undefined : { statements, hasRows, usesClock, prefersUtc, copiesAsMysql, skipsForeignKeys, sqlMode },
+  );
 }
 
 /** New foreign keys that name no columns of their parent get them only when the change is committed. */

@@ -9,7 +9,7 @@ import { hasZoneDependentRules } from '../../table/zone-dependence.ts';
 import { unverifiedChecks } from '../column-dependents.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { foreignKeyChecks } from '../reference-check.ts';
-import { isCopyInMysql, isVolatileDefault } from '../stored-form.ts';
+import { isCopyInMysql, isSameType, isVolatileDefault } from '../stored-form.ts';
 import { engineOf } from '../table-options.ts';
 import { addedColumns, keptColumns } from './table-checks.ts';
 
@@ -31,6 +31,27 @@ export function mysqlCopiesRows(context: DdlContext, before: TableInfo, after: T
     (hasKey(before) && !hasKey(after)) ||
     addedColumns(before, after).some(isVolatileDefault) ||
     keptColumns(before, after).some(isRewritten)
+  );
+}
+
+/** With foreign key checks on, MySQL refuses a copy that changes the type of a column of a foreign key (1832, 1833). */
+export function copiesForeignKeyColumn(
+  context: DdlContext,
+  database: string,
+  before: TableInfo,
+  after: TableInfo,
+): boolean {
+  if (!foreignKeyChecks(context) || !mysqlCopiesRows(context, before, after)) return false;
+  const referenced = context.catalog
+    .snapshot()
+    .referencing(database, before.name)
+    .flatMap(({ table }) => table.foreignKeys)
+    .flatMap((key) => (key.referencedTable === before.name ? key.referencedColumns : []));
+  const names = [...referenced, ...before.foreignKeys.flatMap(({ columns }) => columns)].map((name) =>
+    name.toLowerCase(),
+  );
+  return keptColumns(before, after).some(
+    ([old, { type }]) => names.includes(old.name.toLowerCase()) && !isSameType(old.type, type),
   );
 }
 

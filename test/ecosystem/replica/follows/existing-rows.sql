@@ -81,3 +81,12 @@ SET sql_mode = DEFAULT;
 CREATE TABLE shifted (id INT PRIMARY KEY, at TIMESTAMP NOT NULL, a INT, b INT, s INT AS (b) STORED, v INT AS (b / 4), KEY (a));
 INSERT IGNORE INTO shifted (id, at) VALUES (1, 0);
 ALTER TABLE shifted DROP a;
+
+-- Changes to the types of foreign key columns, which MySQL accepts only without foreign key checks.
+CREATE TABLE tree (id VARCHAR(8) PRIMARY KEY, up VARCHAR(8), FOREIGN KEY (up) REFERENCES tree (id));
+INSERT INTO tree VALUES ('é', NULL), ('a', 'é');
+ALTER TABLE tree CONVERT TO CHARACTER SET latin1;
+CREATE TABLE parent (id VARCHAR(8) PRIMARY KEY);
+CREATE TABLE child (id VARCHAR(8), FOREIGN KEY (id) REFERENCES parent (id));
+ALTER TABLE parent MODIFY id VARCHAR(200);
+ALTER TABLE child MODIFY id VARCHAR(200);
