@@ -30,7 +30,7 @@ import type { StatementContext, StatementOutcome } from '../statement/statement-
 import { mayLockAhead } from '../table/lock-ahead.ts';
 import { findRows, placeImage, type RowFinder, replicatedColumns } from '../table/replayed-rows.ts';
 import type { RowChanger, RowChangers, WrittenTable } from '../table/row-changer.ts';
-import type { RowImage } from '../table/stored-row.ts';
+import type { RowImage, StoredRow } from '../table/stored-row.ts';
 import { finishCopiedRow, type RowValue } from '../table/table-rules.ts';
 import type { NewRow } from '../table/table-writer.ts';
 import { WriteSession } from '../table/write-session.ts';
@@ -174,13 +174,20 @@ class EventApplier {
     );
   }
 
+  /** The cascade of an earlier row may have changed this row after the event's rows were searched for. */
+  async #findCascaded(image: RowImage): Promise<StoredRow | undefined> {
+    const changer = this.#changer;
+    if (changer.table.foreignKeys.length === 0 || changer.isWithoutChildren(this.#session)) return undefined;
+    return (await findRows(this.#session, changer.writer, [image])).find(image);
+  }
+
   async #changeOne(
     finder: RowFinder,
     { before, after, patches = [] }: PlacedRow,
     stored: readonly number[],
   ): Promise<void> {
     const session = this.#session;
-    const row = await finder.find(before as RowImage);
+    const row = (await finder.find(before as RowImage)) ?? (await this.#findCascaded(before as RowImage));
     if (row === undefined) {
       if (this.#settings.isIdempotent) return;
       throw sqlErrors.keyNotFound(this.#changer.table.name);

@@ -152,6 +152,11 @@ export const CONTENT_CHECKS: readonly Check[] = [
     ...["XA START 'a'", 'INSERT INTO t VALUES (5)', "XA END 'a'", "XA PREPARE 'a'", "XA ROLLBACK 'a'"],
     ...["XA START 'b', 'c', 7", 'INSERT INTO t VALUES (6)', "XA END 'b', 'c', 7", "XA COMMIT 'b', 'c', 7 ONE PHASE"],
   ]),
+  script('a cascade that changes a later row of the same event, without a primary key', [
+    'CREATE TABLE t (id INT UNIQUE, up INT, FOREIGN KEY (up) REFERENCES t (id) ON DELETE SET NULL)',
+    'INSERT INTO t VALUES (1, NULL), (2, 1), (3, 2)',
+    'DELETE FROM t ORDER BY id LIMIT 2',
+  ]),
   {
     name: 'triggers, cascades and events',
     run: async ({ pair, database }) => {
