@@ -542,6 +542,13 @@ class Reading {
     if (this.#hasToldJob) return true;
     const logged = this.#loggedForm(job);
     const table = this.#parts.schema.tableNamed(job.database, job.table);
+    // A replica computes the generated columns of the rows, and sql_mode affects their values.
+    if (
+      this.#format >= ZONE_FORMAT &&
+      logged?.hasRows === true &&
+      table?.columns.some(({ generated }) => generated !== undefined)
+    )
+      this.#session = this.#parts.sessions.partsOf({ sql_mode: String(job.session['sql_mode']) });
     if (this.#format >= ZONE_FORMAT && table !== undefined && hasZoneDependentRules(table)) {
       this.#timeZone = String(job.session['time_zone']);
       this.events.timeZone = this.#timeZone;

@@ -90,3 +90,9 @@ CREATE TABLE parent (id VARCHAR(8) PRIMARY KEY);
 CREATE TABLE child (id VARCHAR(8), FOREIGN KEY (id) REFERENCES parent (id));
 ALTER TABLE parent MODIFY id VARCHAR(200);
 ALTER TABLE child MODIFY id VARCHAR(200);
+
+-- Rows that are logged again keep the generated values of a lenient session.
+SET sql_mode = '';
+CREATE TABLE t (b BIT(64), at TIMESTAMP NOT NULL, day DATE AS (CAST(at AS DATE)) STORED);
+INSERT INTO t (b, at) VALUES (1, 0);
+ALTER TABLE t MODIFY b BIT(1);
