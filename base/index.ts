@@ -78,6 +78,18 @@ export type { Thread, ThreadPort, ThreadStart, Threads } from './env/threads.ts'
 export { type SpanOptions, TRACE_PARENT_BYTES, type Tracer, traceParentOf } from './env/trace.ts';
 export { unavailableInBrowser } from './env/unavailable.ts';
 export { ExpectedError } from './expected-error.ts';
+export {
+  type ActiveFeatures,
+  BASELINE_FEATURE_VERSION,
+  commonVersion,
+  FEATURES,
+  type Feature,
+  featuresAt,
+  hasFeature,
+  NEWEST_FEATURE_VERSION,
+  type ProcessVersion,
+  whyTooNew,
+} from './feature-versions.ts';
 export { GcFriendlyMap, GcFriendlySet } from './gc-friendly-map.ts';
 export type {
   ColumnId,

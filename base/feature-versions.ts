@@ -1,0 +1,101 @@
+/**
+ * The ordered table of feature versions, after the format major versions of Pebble.
+ *
+ * A feature is anything that a process of an earlier release would misread or damage: a kind of record, a Raft command,
+ * a message. Every process announces the newest version that it supports. A cluster has one active version, which is
+ * raised only when all of its processes support the new one, and is never lowered. A process that does not support the
+ * active version refuses to open the data or to join the cluster.
+ *
+ * To add a feature, append it with the next number. Check that it is active before writing or sending it, and accept it
+ * at all times, because processes learn of a new active version at different moments.
+ */
+
+export const FEATURES = {
+  /** The intermediate schema states of an index that is built online. */
+  'online-indexes': 1,
+  /** The change log of a table that is copied online. */
+  'online-copies': 2,
+  /** Gateways enforce each other's LOCK TABLES and server-wide locks. */
+  'shared-locks': 3,
+  'stored-programs': 4,
+  'fulltext-entries': 5,
+  partitions: 6,
+  /** Index keys are in the order of language-specific collations. */
+  'language-collations': 7,
+  'multi-valued-indexes': 8,
+  'split-schema-diffs': 9,
+  /** A gateway skips a reserved AUTO_INCREMENT value when another gateway asks it to. */
+  'skipped-ids': 10,
+  /** Prepared XA transactions keep their locks when their gateway dies, and DDL waits for them. */
+  'durable-xa': 11,
+  'stopword-entries': 12,
+  'range-locks': 13,
+  'spatial-entries': 14,
+  /** A store reads several ranges in one request. */
+  'multi-range-scans': 14,
+  /** Stores replicate values above 6 MiB. */
+  'large-values': 15,
+  /** Stores serve the command `ingest`. */
+  ingest: 15,
+  /** AUTO_RANDOM, SHARD_ROW_ID_BITS and PRE_SPLIT_REGIONS. */
+  'sharded-ids': 15,
+  /** Gateways publish change notices, so that the others need not poll. */
+  'change-notices': 15,
+  /** Gateways on TiKV commit the order records that the binlog needs. */
+  'order-records': 15,
+  flashback: 16,
+  'row-expiry': 16,
+  'replication-channels': 16,
+  'partitioned-columnar-replicas': 17,
+  /** REPLICATE_SELECTION and `binlog_replica_selections`. */
+  'replication-selections': 18,
+  'tagged-gtids': 18,
+  /** Gateways record which changes result from foreign key actions, and the binlog has event format 8. */
+  'recorded-cascades': 18,
+  /** The active version is stored in the cluster and in every data directory. */
+  'stored-feature-version': 19,
+} as const;
+
+export type Feature = keyof typeof FEATURES;
+
+/** The version that this release announces. */
+export const NEWEST_FEATURE_VERSION: number = Math.max(...Object.values(FEATURES));
+
+/**
+ * The version of Shoal 0.8.0, the last release that stored none. Data without a stored version may use every feature up
+ * to this one, so each of those is active whenever the running processes support it.
+ */
+export const BASELINE_FEATURE_VERSION = 17;
+
+export interface ActiveFeatures {
+  has(feature: Feature): boolean;
+}
+
+/** A process of a cluster, and the newest feature version that it supports. */
+export interface ProcessVersion {
+  /** The role and the address or id, for messages. */
+  readonly process: string;
+  readonly version: number;
+}
+
+export function hasFeature(version: number, feature: Feature): boolean {
+  return version >= FEATURES[feature];
+}
+
+export function featuresAt(version: number): ActiveFeatures {
+  return { has: (feature) => hasFeature(version, feature) };
+}
+
+/** Returns the newest version that this process and all of `others` support. */
+export function commonVersion(others: readonly ProcessVersion[]): number {
+  return others.reduce((lowest, { version }) => Math.min(lowest, version), NEWEST_FEATURE_VERSION);
+}
+
+/** Returns why this release must refuse `subject`, which has the active version `version`, or undefined if it need not. */
+export function whyTooNew(subject: string, version: number | undefined): string | undefined {
+  if (version === undefined || version <= NEWEST_FEATURE_VERSION) return undefined;
+  return (
+    `${subject} has feature version ${version}, but this release of Shoal supports only versions up to ` +
+    `${NEWEST_FEATURE_VERSION}; start a newer release`
+  );
+}
