@@ -15,6 +15,7 @@ export type {
   SafePointAnswer,
   SchedulerAnswer,
   StoreAnswer,
+  StoreTroubleAnswer,
 } from './client/pd-admin.ts';
 export { COLUMNAR_NODES_TOPIC, FLOW_KINDS, longPollMsOf, type NoticeCursor, REGION_FAULTS } from './client/pd-admin.ts';
 export type { PdClient } from './client/pd-client.ts';
@@ -48,6 +49,14 @@ export {
 } from './protocol/meta.ts';
 export type { Inventory, RecoveryOrders, ReplicaReport } from './protocol/recovery-orders.ts';
 export type { Loss, LostRegion, RecoveryRecord } from './protocol/recovery-record.ts';
+export {
+  findTrouble,
+  type ReplicaId,
+  STORE_TROUBLES,
+  type StoreTrouble,
+  type StoreTroubleKind,
+  worstFirst,
+} from './protocol/store-trouble.ts';
 export type { LossAnswer } from './recovery/recovery.ts';
 export { DEFAULT_SCHEDULE, SCHEDULERS, type ScheduleConfig } from './schedule/config.ts';
 export type { Reason } from './schedule/explain-region.ts';

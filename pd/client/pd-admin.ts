@@ -7,6 +7,7 @@ import { reportIfBug } from '../../base/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { PeerRole, RegionEpoch, StoreDescriptor } from '../protocol/meta.ts';
 import type { RecoveryRecord } from '../protocol/recovery-record.ts';
+import type { StoreTrouble } from '../protocol/store-trouble.ts';
 import type { LossAnswer } from '../recovery/recovery.ts';
 import type { Reason } from '../schedule/explain-region.ts';
 import type { OperatorRecord } from '../schedule/operator-controller.ts';
@@ -123,6 +124,15 @@ export interface StoreAnswer
   /** Null until PD has received a heartbeat from the store. */
   readonly capacityBytes: number | null;
   readonly availableBytes: number | null;
+  /** The worst first. Earlier versions of PD send neither this field nor `syncMs`. */
+  readonly troubles?: readonly StoreTroubleAnswer[];
+  /** The median duration of the store's recent Raft log syncs, or null if it has reported none. */
+  readonly syncMs?: number | null;
+}
+
+export interface StoreTroubleAnswer extends StoreTrouble {
+  /** How long this PD leader has known of the trouble. */
+  readonly forMs: number;
 }
 
 export interface RegionAnswer {

@@ -49,6 +49,21 @@ export class StoreReports {
     return brokenAtMs !== undefined && nowMs - brokenAtMs >= RECONNECT_MS;
   }
 
+  /**
+   * Returns the stores that cannot reach PD according to other stores. A report counts for `validMs`, and only until PD
+   * hears from the store itself.
+   */
+  reportedWithoutPd(nowMs: number, validMs: number): ReadonlySet<StoreId> {
+    const found = new Set<StoreId>();
+    for (const { heartbeat, heardAtMs } of this.#reports.values()) {
+      if (heartbeat?.storesWithoutPd === undefined || nowMs - heardAtMs >= validMs) continue;
+      for (const storeId of heartbeat.storesWithoutPd) {
+        if ((this.#reports.get(storeId)?.heardAtMs ?? heardAtMs) <= heardAtMs) found.add(storeId);
+      }
+    }
+    return found;
+  }
+
   /** Returns the milliseconds since the store's last heartbeat. */
   silentMs(storeId: StoreId, nowMs: number): number {
     return Math.max(0, nowMs - this.expect(storeId, nowMs).heardAtMs);

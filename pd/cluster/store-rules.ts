@@ -23,14 +23,14 @@ export function clusterVersion(stores: Stores): StoreVersion | undefined {
 /**
  * Registers a starting store. A known store keeps its state, such as 'offline'.
  *
- * A new store replaces any other store with the same address, which becomes a tombstone; `checkReplaced` throws if that
- * is not allowed. A known store that moved to the address with its data replaces nothing, because addresses may be
- * reassigned while the whole cluster is stopped.
+ * If another store has the address, `checkDisplaced` throws unless it may be taken. A new store then replaces the other
+ * one, which becomes a tombstone. A known store that moved to the address with its data replaces nothing, because
+ * addresses may be reassigned while stores are stopped. The other store keeps its stale address until it registers again.
  */
 export function withStore(
   stores: Stores,
   store: StoreDescriptor,
-  checkReplaced: (former: StoreDescriptor) => void,
+  checkDisplaced: (former: StoreDescriptor) => void,
 ): Stores {
   const { storeId, address } = store;
   if (storeId === 0) throw new PdError('invalid-value', 'store id 0 is not valid');
@@ -47,15 +47,18 @@ export function withStore(
     );
   }
   const next = new Map(stores);
-  for (const other of stores.values()) {
-    if (other.storeId === storeId || other.state === 'tombstone' || other.address !== address) continue;
-    if (known !== undefined) {
-      throw new PdError('invalid-value', `store ${other.storeId} has the address ${address} already`);
-    }
-    checkReplaced(other);
-    next.set(other.storeId, { ...other, state: 'tombstone' });
+  const holder = holderOf(stores, address);
+  if (holder !== undefined && holder.storeId !== storeId) {
+    checkDisplaced(holder);
+    if (known === undefined) next.set(holder.storeId, { ...holder, state: 'tombstone' });
   }
   return next.set(storeId, { ...store, state: known?.state ?? 'up' });
+}
+
+/** Returns the store that started last at an address. */
+function holderOf(stores: Stores, address: string): StoreDescriptor | undefined {
+  const there = [...stores.values()].filter((store) => store.state !== 'tombstone' && store.address === address);
+  return there.sort((a, b) => b.startedAtMs - a.startedAtMs)[0];
 }
 
 /**

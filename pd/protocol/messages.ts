@@ -5,6 +5,7 @@
 
 import type { Key, PeerId, RegionId, StoreId, Ts } from '../../base/index.ts';
 import type { PeerDescriptor, Region, RegionEpoch } from './meta.ts';
+import type { StoreTrouble } from './store-trouble.ts';
 
 export interface RegionWithLeader {
   readonly region: Region;
@@ -72,7 +73,7 @@ export interface StoreFlow {
   readonly regions: readonly RegionFlow[];
 }
 
-/** The report that a store sends every ten seconds. */
+/** The report that a store sends every ten seconds, and whenever a trouble begins or ends. */
 export interface StoreHeartbeat {
   readonly storeId: StoreId;
   readonly capacityBytes: number;
@@ -88,6 +89,12 @@ export interface StoreHeartbeat {
   readonly slowScore?: number;
   /** Absent if the store does not measure its traffic. */
   readonly flow?: StoreFlow | undefined;
+  /** Absent if the store has none. */
+  readonly troubles?: readonly StoreTrouble[] | undefined;
+  /** The median duration of the store's recent Raft log syncs. Absent if it has measured none. */
+  readonly syncMs?: number | undefined;
+  /** The stores that have told this one that they cannot reach PD. Absent if there are none. */
+  readonly storesWithoutPd?: readonly StoreId[] | undefined;
 }
 
 export type PeerChangeKind = 'add-voter' | 'add-learner' | 'remove';

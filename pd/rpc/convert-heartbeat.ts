@@ -6,6 +6,7 @@ import {
   keyFromBytes,
   keyToBytes,
   logicalOf,
+  type PeerId,
   physicalMsOf,
   type RegionId,
   type StoreId,
@@ -22,6 +23,7 @@ import type {
   StoreFlow,
   StoreHeartbeat,
 } from '../protocol/messages.ts';
+import { STORE_TROUBLES, type StoreTrouble } from '../protocol/store-trouble.ts';
 import { peerFromProto, peerToProto, regionFromProto, regionToProto } from './metapb.ts';
 
 const CHANGES: Readonly<Record<PeerChangeKind, eraftpb.ConfChangeType>> = {
@@ -30,6 +32,7 @@ const CHANGES: Readonly<Record<PeerChangeKind, eraftpb.ConfChangeType>> = {
   remove: eraftpb.ConfChangeType.RemoveNode,
 };
 const MS_PER_SECOND = 1000;
+const MICROS_PER_MS = 1000;
 
 export function timestampToProto(ts: Ts): pdpb.Timestamp {
   return { physical: BigInt(physicalMsOf(ts)), logical: BigInt(logicalOf(ts)), suffixBits: 0 };
@@ -103,6 +106,28 @@ export function storeHeartbeatToProto(heartbeat: StoreHeartbeat): pdpb.StoreStat
     isBusy: heartbeat.isBusy,
     slowScore: BigInt(Math.floor(heartbeat.slowScore ?? 1)),
     ...(heartbeat.flow === undefined ? {} : flowToProto(heartbeat.flow)),
+    troubles: heartbeat.troubles?.map(troubleToProto) ?? [],
+    syncMicros: BigInt(Math.ceil((heartbeat.syncMs ?? 0) * MICROS_PER_MS)),
+    storesWithoutPd: heartbeat.storesWithoutPd?.map(BigInt) ?? [],
+  });
+}
+
+function troubleToProto({ kind, reason, replicas = [] }: StoreTrouble): pdpb.StoreTrouble {
+  return {
+    kind,
+    reason,
+    replicas: replicas.map(({ regionId, peerId }) => ({ regionId: BigInt(regionId), peerId: BigInt(peerId) })),
+  };
+}
+
+function troublesFromProto(troubles: readonly pdpb.StoreTrouble[]): readonly StoreTrouble[] {
+  return troubles.flatMap((trouble) => {
+    const kind = STORE_TROUBLES.find((known) => known === trouble.kind);
+    const replicas = trouble.replicas.map(({ regionId, peerId }) => ({
+      regionId: Number(regionId) as RegionId,
+      peerId: Number(peerId) as PeerId,
+    }));
+    return kind === undefined ? [] : [{ kind, reason: trouble.reason, ...(replicas.length > 0 && { replicas }) }];
   });
 }
 
@@ -187,6 +212,11 @@ export function storeHeartbeatFromProto(stats: pdpb.StoreStats): StoreHeartbeat 
     isBusy: stats.isBusy,
     slowScore: Math.max(1, Number(stats.slowScore)),
     flow: flowFromProto(stats),
+    ...(stats.troubles.length > 0 && { troubles: troublesFromProto(stats.troubles) }),
+    ...(stats.syncMicros > 0n && { syncMs: Number(stats.syncMicros) / MICROS_PER_MS }),
+    ...(stats.storesWithoutPd.length > 0 && {
+      storesWithoutPd: stats.storesWithoutPd.map((storeId) => Number(storeId) as StoreId),
+    }),
   };
 }
 

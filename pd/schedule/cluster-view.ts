@@ -16,6 +16,8 @@ export interface StoreView {
   readonly silentMs: number;
   /** True if the store's connection broke and it did not reconnect promptly. */
   readonly isCutOff?: boolean | undefined;
+  /** True if another store has reported that this one cannot reach PD. */
+  readonly isReportedWithoutPd?: boolean | undefined;
 }
 
 export interface ClusterView {
@@ -75,16 +77,25 @@ export function mayLead(view: ClusterView, store: StoreView): boolean {
 }
 
 /** The reason why a store receives no leaders. */
-export type LeaderRefusal = 'not-serving' | 'slow' | 'evicted' | 'busy';
+export type LeaderRefusal = 'not-serving' | 'troubled' | 'slow' | 'evicted' | 'busy';
 
 export function refusalToLead(view: ClusterView, store: StoreView): LeaderRefusal | undefined {
   if (!isServing(view, store)) return 'not-serving';
+  if (isTroubled(store)) return 'troubled';
   if (store.store.storeId === view.slowStore) return 'slow';
   if (view.config.evictLeaderStores.includes(store.store.storeId)) return 'evicted';
   return store.heartbeat?.isBusy === true ? 'busy' : undefined;
 }
 
-/** Returns whether a store is up: neither unreachable nor being drained. */
+/**
+ * Returns whether a store has a trouble that affects all its regions. Such a store hands over its leaders by itself, and
+ * receives no new leaders or peers.
+ */
+export function isTroubled({ heartbeat, isReportedWithoutPd }: StoreView): boolean {
+  return isReportedWithoutPd === true || heartbeat?.troubles?.some(({ kind }) => kind !== 'diverged') === true;
+}
+
+/** Returns whether a store is up: not unreachable, failed or being drained. */
 export function isServing({ config }: ClusterView, store: StoreView): boolean {
   return conditionOf(store, config) === 'up';
 }

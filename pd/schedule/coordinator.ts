@@ -8,6 +8,7 @@ import type { KeyRange } from '../../base/index.ts';
 import { type Key, LruCache, MIN_KEY, type RegionId, type StoreId } from '../../base/index.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { RegionInstruction } from '../protocol/messages.ts';
+import { checkDivergedReplicas } from './checkers/diverged-replica-checker.ts';
 import { checkJointState } from './checkers/joint-state-checker.ts';
 import { checkDroppedMerge, checkMerge, type RecentSplits } from './checkers/merge-checker.ts';
 import { checkRuleBoundaries } from './checkers/rule-boundary-checker.ts';
@@ -204,7 +205,8 @@ export class Coordinator {
       return;
     }
     if (operators.count('replica') < config.replicaScheduleLimit) {
-      const plan = checkRuleBoundaries(view, info) ?? checkRules(view, info, operators);
+      const plan =
+        checkDivergedReplicas(view, info) ?? checkRuleBoundaries(view, info) ?? checkRules(view, info, operators);
       if (plan !== undefined) {
         operators.add(plan, view);
         return;

@@ -5,6 +5,7 @@
 
 import type { PeerId } from '../../base/index.ts';
 import { peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
+import { checkDivergedReplicas } from './checkers/diverged-replica-checker.ts';
 import { checkJointState } from './checkers/joint-state-checker.ts';
 import { isSmall, type MergeObstacle, obstacleToMerge } from './checkers/merge-checker.ts';
 import { checkRuleBoundaries } from './checkers/rule-boundary-checker.ts';
@@ -29,6 +30,8 @@ import { isMovable } from './schedulers/balance-region.ts';
 import { type PeerRefusal, refusalToTakePeer, Scores } from './scores.ts';
 import { durationText } from './settings.ts';
 import { describeStep } from './step.ts';
+import { failureOf } from './store-condition.ts';
+import { troublesOf } from './store-troubles.ts';
 
 export interface Reason {
   readonly about: 'operator' | 'replicas' | 'merge' | 'leader' | 'balance' | 'heat' | 'store';
@@ -98,6 +101,7 @@ function whyNothing(view: ClusterView, info: RegionInfo): Reason | undefined {
 function storeText(view: ClusterView, storeId: number): string {
   const store = [...view.stores.values()].find((one) => one.store.storeId === storeId);
   if (store === undefined) return `store ${storeId} (gone)`;
+  if (failureOf(store) !== undefined) return `store ${storeId} (failed)`;
   return isServing(view, store) ? `store ${storeId}` : `store ${storeId} (silent for ${durationText(store.silentMs)})`;
 }
 
@@ -109,7 +113,11 @@ const NO_ID = 0 as PeerId;
 export function explainReplicas({ view, operators }: Asked, info: RegionInfo): readonly Reason[] {
   const { config } = view;
   const dry = { ...view, takePeerId: () => NO_ID };
-  const plan = checkJointState(info) ?? checkRuleBoundaries(view, info) ?? checkRules(dry, info, operators);
+  const plan =
+    checkJointState(info) ??
+    checkDivergedReplicas(view, info) ??
+    checkRuleBoundaries(view, info) ??
+    checkRules(dry, info, operators);
   if (plan !== undefined) {
     if (operators.count('replica') < config.replicaScheduleLimit) return [planned(plan)];
     const text = `${plan.description} waits: replica-schedule-limit lets ${config.replicaScheduleLimit} run at a time`;
@@ -193,11 +201,16 @@ function noPlace(
   return { about: 'replicas', verdict: 'forbidden', text: `${what}: ${refusals.join('; ')}` };
 }
 
-export function refusalText({ config }: ClusterView, { store, silentMs }: StoreView, refusal: PeerRefusal): string {
+export function refusalText(view: ClusterView, seen: StoreView, refusal: PeerRefusal): string {
+  const { config } = view;
   switch (refusal) {
     case 'not-serving':
-      if (store.state === 'offline') return 'is being emptied';
-      return `has been silent for ${durationText(silentMs)}`;
+      if (seen.store.state === 'offline') return 'is being emptied';
+      return failureOf(seen) === undefined ? `has been silent for ${durationText(seen.silentMs)}` : 'has failed';
+    case 'troubled':
+      return `is in trouble (${troublesOf(view, seen)
+        .map(({ kind }) => kind)
+        .join(', ')})`;
     case 'pending-peers':
       return `has max-pending-peer-count (${config.maxPendingPeerCount}) replicas that lag behind`;
     case 'busy':

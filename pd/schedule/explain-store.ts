@@ -8,7 +8,8 @@ import { heatOfStore } from './explain-hot-region.ts';
 import { type Asked, explainReplicas, type Reason, refusalText } from './explain-region.ts';
 import { refusalToTakePeer } from './scores.ts';
 import { durationText } from './settings.ts';
-import { conditionOf } from './store-condition.ts';
+import { conditionOf, failureOf } from './store-condition.ts';
+import { troublesOf } from './store-troubles.ts';
 
 /** The number of reasons listed for the blocked regions of a down or offline store. */
 const SHOWN_REGIONS = 3;
@@ -16,6 +17,7 @@ const SHOWN_REGIONS = 3;
 export function explainStore(asked: Asked, store: StoreView): readonly Reason[] {
   return [
     conditionReason(asked, store),
+    ...troubleReasons(asked, store),
     ...obstacles(asked, store),
     peerReason(asked, store),
     leaderReason(asked, store),
@@ -39,17 +41,21 @@ function conditionReason({ view }: Asked, store: StoreView): Reason {
       const text = `has been silent for ${silent}; its ${replicas} are rebuilt elsewhere after max-store-down-time (${limit}), in ${rest}`;
       return { about, verdict: 'waiting', text };
     }
-    case 'down':
-      return {
-        about,
-        verdict: 'under-way',
-        text: `is down: silent for ${silent}; ${replicas} to rebuild elsewhere`,
-      };
+    case 'down': {
+      const why = failureOf(store) === undefined ? `silent for ${silent}` : 'it has failed';
+      return { about, verdict: 'under-way', text: `is down: ${why}; ${replicas} to rebuild elsewhere` };
+    }
     case 'offline':
       return { about, verdict: 'under-way', text: `is being emptied: ${replicas} to go` };
     case 'tombstone':
       return { about, verdict: 'fine', text: 'is permanently removed' };
   }
+}
+
+function troubleReasons({ view }: Asked, store: StoreView): readonly Reason[] {
+  return troublesOf(view, store)
+    .filter(({ kind }) => kind !== 'unreachable')
+    .map(({ kind, reason }) => ({ about: 'store', verdict: 'forbidden', text: `${kind}: ${reason}` }));
 }
 
 function obstacles(asked: Asked, store: StoreView): readonly Reason[] {
@@ -77,6 +83,7 @@ function peerReason({ view, operators }: Asked, store: StoreView): Reason {
 
 const LEADER_REFUSALS: Readonly<Record<LeaderRefusal, string>> = {
   'not-serving': 'it is not up',
+  troubled: 'it is in trouble',
   slow: 'its disk is slow (slow-store-score)',
   evicted: 'an administrator evicted its leaders (evict-leader-stores)',
   busy: 'it is overloaded',

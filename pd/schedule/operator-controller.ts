@@ -9,7 +9,7 @@ import type { RegionInfo } from '../cluster/region-info.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
 import type { RegionInstruction } from '../protocol/messages.ts';
 import { compareEpochs } from '../protocol/meta.ts';
-import type { ClusterView } from './cluster-view.ts';
+import { type ClusterView, isTroubled } from './cluster-view.ts';
 import type { ScheduleConfig } from './config.ts';
 import { Influences } from './influences.ts';
 import {
@@ -231,13 +231,13 @@ function hasLostTarget({ step, plan }: Operator, regions: RegionTree): boolean {
 }
 
 /**
- * Returns whether the current step waits for an unreachable store, which would block the operator that the region needs
- * instead.
+ * Returns whether the current step waits for an unreachable or troubled store, which would block the operator that the
+ * region needs instead.
  */
 function waitsForLostStore({ step }: Operator, { stores, config }: ClusterView): boolean {
   if (step?.kind !== 'add-learner' && step?.kind !== 'transfer-leader') return false;
   const store = stores.get(step.kind === 'add-learner' ? step.peer.storeId : step.to);
-  return store === undefined || store.silentMs >= config.storeDisconnectedMs;
+  return store === undefined || store.silentMs >= config.storeDisconnectedMs || isTroubled(store);
 }
 
 function isLate(operator: Operator, config: ScheduleConfig, nowMs: number): boolean {

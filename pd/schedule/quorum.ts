@@ -4,6 +4,7 @@ import type { StoreId } from '../../base/index.ts';
 import { isFutureVoter, isJoint } from '../cluster/region-info.ts';
 import type { PeerDescriptor, Region } from '../protocol/meta.ts';
 import type { ClusterView } from './cluster-view.ts';
+import { failureOf, isSilent } from './store-condition.ts';
 
 type IsThere = (storeId: StoreId) => boolean;
 
@@ -21,10 +22,10 @@ function isMajority(voters: readonly PeerDescriptor[], isThere: IsThere): boolea
   return 2 * voters.filter(({ storeId }) => isThere(storeId)).length > voters.length;
 }
 
-/** Returns whether a store is unknown, removed or unreachable, regardless of its administrative state. */
+/** Returns whether a store is unknown, removed, unreachable or failed, regardless of its administrative state. */
 export function isMissing({ stores, config }: Pick<ClusterView, 'stores' | 'config'>, storeId: StoreId): boolean {
   const store = stores.get(storeId);
-  return store === undefined || store.isCutOff === true || store.silentMs >= config.storeDisconnectedMs;
+  return store === undefined || isSilent(store, config) || failureOf(store) !== undefined;
 }
 
 /**

@@ -5,7 +5,7 @@
 import type { StoreId } from '../../base/index.ts';
 import type { StoreHeartbeat } from '../protocol/messages.ts';
 import type { ClusterView, StoreView } from './cluster-view.ts';
-import { isServing } from './cluster-view.ts';
+import { isServing, isTroubled } from './cluster-view.ts';
 import type { ScheduleConfig } from './config.ts';
 import type { OperatorController } from './operator-controller.ts';
 
@@ -64,7 +64,14 @@ export class Scores {
 }
 
 /** The reason why a store receives no new peer. */
-export type PeerRefusal = 'not-serving' | 'pending-peers' | 'busy' | 'snapshots' | 'low-space' | 'store-limit';
+export type PeerRefusal =
+  | 'not-serving'
+  | 'troubled'
+  | 'pending-peers'
+  | 'busy'
+  | 'snapshots'
+  | 'low-space'
+  | 'store-limit';
 
 export function canTakePeer(view: ClusterView, store: StoreView, operators: OperatorController): boolean {
   return refusalToTakePeer(view, store, operators) === undefined;
@@ -79,6 +86,7 @@ export function refusalToTakePeer(
   const { config, regions } = view;
   const { storeId } = store.store;
   if (!isServing(view, store)) return 'not-serving';
+  if (isTroubled(store)) return 'troubled';
   if (regions.loadOf(storeId).pendingCount >= config.maxPendingPeerCount) return 'pending-peers';
   const { heartbeat } = store;
   if (heartbeat !== undefined) {

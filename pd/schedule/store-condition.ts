@@ -1,12 +1,14 @@
 /** Derives the displayed state of a store, as TiKV's PD names it, from its administrative state and its heartbeats. */
 
+import type { StoreHeartbeat } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
+import { findTrouble } from '../protocol/store-trouble.ts';
 import type { ScheduleConfig } from './config.ts';
 
 /**
- * A 'disconnected' store has missed heartbeats and receives nothing new. A 'down' store has been unreachable for so
- * long that its replicas are rebuilt elsewhere. An 'offline' store is being drained. A 'tombstone' store is permanently
- * removed.
+ * A 'disconnected' store has missed heartbeats and receives nothing new. A 'down' store has failed, or has been
+ * unreachable for so long that its replicas are rebuilt elsewhere. An 'offline' store is being drained. A 'tombstone'
+ * store is permanently removed.
  */
 export type StoreCondition = 'up' | 'disconnected' | 'down' | 'offline' | 'tombstone';
 
@@ -14,6 +16,7 @@ export const STORE_CONDITIONS: readonly StoreCondition[] = ['up', 'disconnected'
 
 export interface HeardStore {
   readonly store: Pick<StoreDescriptor, 'state'>;
+  readonly heartbeat?: StoreHeartbeat | undefined;
   /** The milliseconds since the store's last heartbeat. */
   readonly silentMs: number;
   /** True if the store's connection broke and it did not reconnect promptly. */
@@ -21,10 +24,20 @@ export interface HeardStore {
 }
 
 export function conditionOf(
-  { store, silentMs, isCutOff }: HeardStore,
+  heard: HeardStore,
   config: Pick<ScheduleConfig, 'maxStoreDownMs' | 'storeDisconnectedMs'>,
 ): StoreCondition {
-  if (store.state !== 'up') return store.state;
-  if (silentMs >= config.maxStoreDownMs) return 'down';
-  return isCutOff === true || silentMs >= config.storeDisconnectedMs ? 'disconnected' : 'up';
+  if (heard.store.state !== 'up') return heard.store.state;
+  if (heard.silentMs >= config.maxStoreDownMs || failureOf(heard) !== undefined) return 'down';
+  return isSilent(heard, config) ? 'disconnected' : 'up';
+}
+
+/** Returns whether PD has lost contact with the store. */
+export function isSilent(heard: HeardStore, config: Pick<ScheduleConfig, 'storeDisconnectedMs'>): boolean {
+  return heard.isCutOff === true || heard.silentMs >= config.storeDisconnectedMs;
+}
+
+/** Returns the reason if the store's last heartbeat said that it has failed. */
+export function failureOf({ heartbeat }: Pick<HeardStore, 'heartbeat'>): string | undefined {
+  return findTrouble(heartbeat?.troubles, 'failed')?.reason;
 }

@@ -1,7 +1,7 @@
 /**
- * Decides whether a new, empty store may replace an old store that has the same address. This is allowed only if the
- * old store is unreachable and every region has a quorum without it. The old store then becomes a tombstone, and its
- * replicas are rebuilt.
+ * Decides whether a store may register at the address of another. A known store may once the other is unreachable or
+ * is moving itself. A new, empty store replaces the other one, which is allowed only if that is unreachable and every
+ * region has a quorum without it. The old store then becomes a tombstone, and its replicas are rebuilt.
  */
 
 import type { StoreId } from '../../base/index.ts';
@@ -10,33 +10,70 @@ import { PdError } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
 import { type ClusterView, isServing } from './cluster-view.ts';
 import { durationText } from './settings.ts';
+import { isSilent } from './store-condition.ts';
 
 /** Allows for a heartbeat of the former store that was in flight when the new store first registered. */
 const UNDERWAY_MS = 1000;
 const SHOWN_REGIONS = 3;
+/** The maximum number of waiting stores. If it is reached, all waits restart. */
+const MAX_CLAIMS = 1000;
 
-/**
- * Throws PdError 'unavailable' while it is too early to know whether the former store is lost, and 'invalid-value' if
- * it is alive or needed for a quorum. `askedMs` is how long the new store has been trying to register.
- */
-export function checkReplacement(view: ClusterView, former: StoreDescriptor, askedMs: number): void {
-  const { storeId, address } = former;
+interface Claim {
+  readonly address: string;
+  /** When the store first tried to register at the address. */
+  readonly sinceMs: number;
+}
+
+/** Tracks the stores that wait to register at the address of another store. */
+export class AddressClaims {
+  readonly #claims = new Map<StoreId, Claim>();
+
+  /**
+   * Throws PdError 'unavailable' while it is too early to know whether the former store has left the address, and
+   * 'invalid-value' if it is running there, or if a new store would replace it although it is needed for a quorum.
+   */
+  check(view: ClusterView, former: StoreDescriptor, { storeId, address }: StoreDescriptor): void {
+    if (this.#claims.size >= MAX_CLAIMS) this.#claims.clear();
+    const earlier = this.#claims.get(storeId);
+    const claim = earlier?.address === address ? earlier : { address, sinceMs: view.nowMs };
+    this.#claims.set(storeId, claim);
+    const isKnown = view.stores.has(storeId);
+    if (isKnown && this.#isMoving(view, former)) return;
+    checkSilent(view, former, view.nowMs - claim.sinceMs);
+    if (!isKnown) checkUnneeded(view, former);
+  }
+
+  /** Forgets the claim of a store that has registered. */
+  settle(storeId: StoreId): void {
+    this.#claims.delete(storeId);
+  }
+
+  /** Returns whether a store has claimed another address since its last heartbeat, as when two stores swap theirs. */
+  #isMoving({ stores, nowMs }: ClusterView, { storeId, address }: StoreDescriptor): boolean {
+    const claim = this.#claims.get(storeId);
+    if (claim === undefined || claim.address === address) return false;
+    return nowMs - claim.sinceMs <= (stores.get(storeId)?.silentMs ?? 0);
+  }
+}
+
+/** `askedMs` is how long the other store has been trying to register. */
+function checkSilent(view: ClusterView, { storeId, address }: StoreDescriptor, askedMs: number): void {
   const known = view.stores.get(storeId);
-  const silentMs = known?.silentMs ?? Number.POSITIVE_INFINITY;
-  const isSilent = silentMs >= view.config.storeDisconnectedMs || known?.isCutOff === true;
-  if (!isSilent && silentMs + UNDERWAY_MS < askedMs) {
+  if (known === undefined || isSilent(known, view.config)) return;
+  if (known.silentMs + UNDERWAY_MS < askedMs) {
     throw new PdError(
       'invalid-value',
       `store ${storeId} is running at ${address}; give the new store a different address`,
     );
   }
-  if (!isSilent) {
-    const waitText = durationText(view.config.storeDisconnectedMs);
-    throw new PdError(
-      'unavailable',
-      `store ${storeId} was recently running at ${address}; the new store can replace it after ${waitText} without a heartbeat`,
-    );
-  }
+  const waitText = durationText(view.config.storeDisconnectedMs);
+  throw new PdError(
+    'unavailable',
+    `store ${storeId} was recently running at ${address}; another store can take the address after ${waitText} without a heartbeat`,
+  );
+}
+
+function checkUnneeded(view: ClusterView, { storeId, address }: StoreDescriptor): void {
   const needed = regionsThatNeed(view, storeId);
   if (needed.length === 0) return;
   const shown = needed.slice(0, SHOWN_REGIONS).join(', ');

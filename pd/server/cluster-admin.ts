@@ -37,12 +37,14 @@ import { columnarNodes, withColumnarNode, withoutColumnarNode } from './columnar
 import { hotRegions, hotStores } from './hot-region-admin.ts';
 import type { NoticeBoard } from './notice-board.ts';
 import { placementStates, rangeOfHex, ruleChangeOf, rulesAfter, shownRules } from './rule-admin.ts';
+import type { TroubleLog } from './trouble-log.ts';
 
 /** The parts of PlacementDriver that the administration API uses. */
 export interface AdminHost {
   readonly coordinator: Coordinator;
   readonly recovery: Recovery;
   readonly notices: NoticeBoard;
+  readonly troubles: TroubleLog;
   readonly state: DurableState;
   view(): ClusterView;
   /** Returns all stores, including tombstones. */
@@ -219,6 +221,8 @@ export class ClusterAdmin implements PdAdmin {
         pendingPeerCount: load.pendingCount,
         capacityBytes: seen?.heartbeat?.capacityBytes ?? null,
         availableBytes: seen?.heartbeat?.availableBytes ?? null,
+        troubles: seen === undefined ? [] : this.#driver.troubles.of(view, seen),
+        syncMs: seen?.heartbeat?.syncMs ?? null,
       };
     });
   }

@@ -58,9 +58,10 @@ import type { ClusterView, StoreView } from '../schedule/cluster-view.ts';
 import { DEFAULT_SCHEDULE, type ScheduleConfig } from '../schedule/config.ts';
 import { Coordinator } from '../schedule/coordinator.ts';
 import type { OperatorRecord } from '../schedule/operator-controller.ts';
+import { isMissing } from '../schedule/quorum.ts';
 import { type Settings, scheduleWith } from '../schedule/settings.ts';
 import { conditionOf, type StoreCondition } from '../schedule/store-condition.ts';
-import { checkReplacement } from '../schedule/store-replacement.ts';
+import { AddressClaims } from '../schedule/store-replacement.ts';
 import { type DurableState, newClusterState, StateFile, type StateKeeper } from '../state/durable-state.ts';
 import { RegionFile } from '../state/region-file.ts';
 import { BarrierClock } from './barrier-clock.ts';
@@ -70,6 +71,7 @@ import { IdAllocator } from './id-allocator.ts';
 import { LocalOracle } from './local-oracle.ts';
 import { NoticeBoard } from './notice-board.ts';
 import { RuleView } from './rule-view.ts';
+import { TroubleLog } from './trouble-log.ts';
 
 export interface PlacementDriverOptions {
   readonly env: Env;
@@ -113,8 +115,6 @@ const CLUSTER_ID_BITS = 47;
 const IDS_PER_SECOND = 1000;
 const TICK_MS = 500;
 const FEED_MS = 50;
-/** The maximum number of new stores waiting to replace another. If it is reached, all waits restart. */
-const MAX_CLAIMS = 1000;
 const SPLIT_WAIT_MS = 20_000;
 const SPLIT_POLL_MS = 50;
 const MAX_SPLIT_POLL_MS = 400;
@@ -139,8 +139,8 @@ export class PlacementDriver {
   #lastSchedule: { readonly settings: Settings; readonly config: ScheduleConfig } | undefined;
   /** The state of each store at the last tick. */
   #conditions: ReadonlyMap<StoreId, StoreCondition> = new Map();
-  /** For each new store at the address of an existing one, the time when it first tried to register. */
-  readonly #claims = new Map<StoreId, number>();
+  readonly #troubles: TroubleLog;
+  readonly #claims = new AddressClaims();
   readonly admin: ClusterAdmin;
   readonly recovery: Recovery;
   readonly #coordinator = new Coordinator();
@@ -165,6 +165,7 @@ export class PlacementDriver {
     this.#startSchedule = { ...DEFAULT_SCHEDULE, ...schedule };
     this.recovery = this.#newRecovery();
     this.#notices = new NoticeBoard(env);
+    this.#troubles = new TroubleLog(logger);
     this.admin = this.#newAdmin();
     this.clusterId = state.state.clusterId;
     this.#ticks = new PeriodicTask({ timers: env.timers, intervalMs: TICK_MS, round: () => this.#tick() });
@@ -234,7 +235,7 @@ export class PlacementDriver {
     this.#ids.skipTo(store.storeId + 1);
     const started = { ...store, lastHeartbeatMs: 0 };
     const change = (state: DurableState): DurableState => {
-      const stores = withStore(state.stores, started, (former) => this.#checkReplaced(former, store.storeId));
+      const stores = withStore(state.stores, started, (former) => this.#checkDisplaced(former, store));
       return { ...state, stores };
     };
     await durably(() =>
@@ -248,7 +249,7 @@ export class PlacementDriver {
         );
       }),
     );
-    this.#claims.delete(store.storeId);
+    this.#claims.settle(store.storeId);
     this.#reports.expect(store.storeId, this.#nowMs);
   }
 
@@ -565,6 +566,7 @@ export class PlacementDriver {
       coordinator: this.#coordinator,
       recovery: this.recovery,
       notices: this.#notices,
+      troubles: this.#troubles,
       get state() {
         return state();
       },
@@ -583,15 +585,14 @@ export class PlacementDriver {
     return new ClusterAdmin(driver, (count) => durably(() => this.#ids.prepare(count)));
   }
 
-  /** Throws PdError unless the store that had the new store's address is lost. */
-  #checkReplaced(former: StoreDescriptor, newcomer: StoreId): void {
-    if (this.#claims.size >= MAX_CLAIMS) this.#claims.clear();
-    const sinceMs = this.#claims.get(newcomer) ?? this.#nowMs;
-    this.#claims.set(newcomer, sinceMs);
-    checkReplacement(this.#view(), former, this.#nowMs - sinceMs);
+  /** Throws PdError unless `claimant` may take the address of `former`. */
+  #checkDisplaced(former: StoreDescriptor, claimant: StoreDescriptor): void {
+    this.#claims.check(this.#view(), former, claimant);
     this.#logger?.warn(
-      { storeId: former.storeId, newcomer },
-      'replacing a lost store with a new store that has the same address',
+      { storeId: former.storeId, newcomer: claimant.storeId, address: former.address },
+      this.#state.stores.has(claimant.storeId)
+        ? 'a store has moved to the address of a disconnected store'
+        : 'replacing a lost store with a new store that has the same address',
     );
   }
 
@@ -621,9 +622,11 @@ export class PlacementDriver {
   #tick(): void {
     if (!this.isBootstrapped) return;
     this.#logStoreChanges();
+    const view = this.#view();
+    this.#troubles.update(view);
     this.recovery.tick();
     if (this.recovery.isRunning) return;
-    for (const instruction of this.#coordinator.tick(this.#view())) this.#send(instruction);
+    for (const instruction of this.#coordinator.tick(view)) this.#send(instruction);
     this.#buryEmptyStores();
   }
 
@@ -635,12 +638,14 @@ export class PlacementDriver {
   #view(): ClusterView {
     const nowMs = this.#nowMs;
     const stores = new Map<StoreId, StoreView>();
+    const withoutPd = this.#reports.reportedWithoutPd(nowMs, this.#schedule.storeDisconnectedMs);
     for (const store of this.#state.stores.values()) {
       if (store.state === 'tombstone') continue;
       const { storeId } = store;
       const { heartbeat } = this.#reports.expect(storeId, nowMs);
       const isCutOff = this.#reports.isCutOff(storeId, nowMs);
-      stores.set(storeId, { store, heartbeat, silentMs: this.#reports.silentMs(storeId, nowMs), isCutOff });
+      const silentMs = this.#reports.silentMs(storeId, nowMs);
+      stores.set(storeId, { store, heartbeat, silentMs, isCutOff, isReportedWithoutPd: withoutPd.has(storeId) });
     }
     return {
       config: this.#schedule,
@@ -669,11 +674,10 @@ export class PlacementDriver {
     }
   }
 
-  /** Returns whether a reachable store still reports regions. It learns last that its peers were removed. */
+  /** Returns whether a working store still reports regions. It learns last that its peers were removed. */
   #stillReportsRegions(storeId: StoreId): boolean {
     const { heartbeat } = this.#reports.expect(storeId, this.#nowMs);
-    const isSilent = this.#reports.silentMs(storeId, this.#nowMs) >= this.#schedule.storeDisconnectedMs;
-    return !isSilent && !this.#reports.isCutOff(storeId, this.#nowMs) && (heartbeat?.regionCount ?? 0) > 0;
+    return !isMissing(this.#view(), storeId) && (heartbeat?.regionCount ?? 0) > 0;
   }
 
   #checkBootstrapped(): void {

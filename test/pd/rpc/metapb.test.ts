@@ -57,6 +57,12 @@ test('a heartbeat of a store, with what is read and written there', () => {
     receivingSnapshots: 2,
     isBusy: true,
     slowScore: 7,
+    troubles: [
+      { kind: 'disk-full', reason: 'only 10 bytes are free' },
+      { kind: 'diverged', reason: 'the hashes differ', replicas: [{ regionId: 7 as RegionId, peerId: 8 as PeerId }] },
+    ],
+    syncMs: 1.5,
+    storesWithoutPd: [4 as StoreId],
     flow: { intervalMs: 10_000, total, regions: [{ regionId: 7 as RegionId, ...total }] },
   };
   const decoded = (one: StoreHeartbeat): StoreHeartbeat =>

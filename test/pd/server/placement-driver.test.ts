@@ -101,7 +101,7 @@ test('a store joins unless it is too old, nameless, gone for good, or at the add
   await assert.rejects(joins(aStore(4, { version: 'new' })), rejectsWith('invalid-value'));
   await assert.rejects(joins(aStore(0)), rejectsWith('invalid-value'));
   await assert.rejects(joins(aStore(4, { address: 'store-2:20160' })), rejectsWith('unavailable'), 'not yet');
-  await assert.rejects(joins(aStore(3, { address: 'store-2:20160' })), rejectsWith('invalid-value'));
+  await assert.rejects(joins(aStore(3, { address: 'store-2:20160' })), rejectsWith('unavailable'), 'not yet');
   const heartbeat = {
     storeId: 9 as StoreId,
     capacityBytes: 1,

@@ -6,7 +6,7 @@
 
 import assert from 'node:assert/strict';
 import type { Env, Key, PeerId, RegionId, StoreId } from '../../../base/index.ts';
-import type { Flow, RegionFlow, StoreFlow } from '../../../pd/index.ts';
+import type { Flow, RegionFlow, StoreFlow, StoreHeartbeat } from '../../../pd/index.ts';
 import {
   LocalPdClient,
   type PeerChange,
@@ -40,6 +40,8 @@ export class SyntheticCluster {
   #nextId = 50_000_000;
   /** The slow scores of stores with a slow disk. */
   readonly slowScores = new Map<number, number>();
+  /** Fields that the heartbeats of a store have in addition. */
+  readonly reports = new Map<number, Partial<StoreHeartbeat>>();
   /** Returns a region's traffic in the ten seconds between two store heartbeats. */
   flowOf: ((region: Region) => RegionFlow) | undefined;
   instructions = 0;
@@ -154,6 +156,7 @@ export class SyntheticCluster {
         isBusy: false,
         slowScore: this.slowScores.get(id) ?? 1,
         flow: this.#flowOn(id),
+        ...this.reports.get(id),
       });
     }
     for (const one of this.#regions.values()) this.#tell(one);
