@@ -11,6 +11,9 @@ import type { Routes, StatusSource } from './status-server.ts';
  */
 const HEALTH_LIMIT_MS = 2_000;
 
+/** Stands in for the Host header, which the HTTP/1.0 health checks of HAProxy do not have. */
+const UNNAMED_HOST = 'unnamed.invalid';
+
 async function problemOf(source: StatusSource): Promise<string | undefined> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<string>((resolve) => {
@@ -40,5 +43,5 @@ export async function openRoutes(source: StatusSource): Promise<Routes> {
   const dashboard = await source.dashboard?.();
   if (dashboard !== undefined) dashboard.mount(app, () => problemOf(source));
   else app.get('/', async (context) => processPage(context, source.role, await problemOf(source)));
-  return { handle: getRequestListener(app.fetch), close: async () => dashboard?.close() };
+  return { handle: getRequestListener(app.fetch, { hostname: UNNAMED_HOST }), close: async () => dashboard?.close() };
 }

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, statfs } from 'node:fs/promises';
 import { get } from 'node:http';
+import { connect } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { text } from 'node:stream/consumers';
 import { after, before, test } from 'node:test';
 import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
 import { type ServerProcess, startServer } from '../../support/server-process.ts';
@@ -99,6 +101,16 @@ test('other loopback addresses, which sidecar proxies use, need an account', {
     );
   });
   assert.equal(status, 401);
+});
+
+test('a request without a Host header passes the health check, but is no local browser', async () => {
+  const request = (path: string): Promise<string> => {
+    const socket = connect({ host: '127.0.0.1', port: server.statusPort });
+    socket.write(`GET ${path} HTTP/1.0\r\n\r\n`);
+    return text(socket);
+  };
+  assert.match(await request('/health'), /^HTTP\/1.1 200/);
+  assert.match(await request('/api/status'), /^HTTP\/1.1 401/);
 });
 
 test('once root has a password, this machine needs an account too', async () => {
