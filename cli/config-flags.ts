@@ -20,6 +20,7 @@ const SQL: Flags = {
   '--sql-port <port>': 'server.sql-port',
   '--socket <path>': 'server.socket',
   '--status-port <port>': 'server.status-port',
+  '--proxy-protocol-networks <network,…>': 'proxy-protocol.networks',
   '--helper <mode>': 'helper.mode',
   '--secure-file-priv <dir>': 'server.secure-file-priv',
   '--mysql-version <version>': 'server.mysql-version',

@@ -155,6 +155,25 @@ const server = z.strictObject({
   ),
 });
 
+const network = z.union(
+  [z.literal('*'), z.ipv4(), z.ipv6(), z.cidrv4(), z.cidrv6()],
+  'expected an IP address, a network such as 10.0.0.0/24, or *',
+);
+
+const proxyProtocol = z.strictObject({
+  networks: key(
+    z.preprocess(parseList, z.array(network)).default([]),
+    SQL,
+    'The addresses or CIDR networks of the load balancers that send PROXY protocol headers to the MySQL port. They can claim any client address, so list nothing else. `*` means all addresses.',
+  ),
+  'header-timeout-s': key(seconds.default(5), SQL, 'How long a load balancer may take to send the whole header.'),
+  fallbackable: key(
+    z.boolean().default(false),
+    SQL,
+    'Also accept connections without a header from these networks, as direct clients.',
+  ),
+});
+
 const pd = z.strictObject({
   addr: key(
     address.default('127.0.0.1:2379'),
@@ -391,6 +410,7 @@ const trace = z.strictObject({
 
 export const configSchema = z.strictObject({
   server: server.default(server.parse({})),
+  'proxy-protocol': proxyProtocol.default(proxyProtocol.parse({})),
   pd: pd.default(pd.parse({})),
   store: store.default(store.parse({})),
   security: security.default(security.parse({})),

@@ -31,6 +31,7 @@ import {
   MySqlServer,
   type Offload,
   openSql,
+  type ProxyProtocolOptions,
   QueryStatistics,
   type ResourceShare,
   type SqlLayer,
@@ -104,11 +105,17 @@ const MAX_ALLOWED_PACKET = 64 * MEGABYTE;
 const RESERVED_DISK_BYTES = 128 * MEGABYTE;
 
 /** The configuration sections that a gateway and a single-process server use. */
-const GATEWAY_TABLES = ['server', 'limits', 'helper', 'security', 'log'] as const;
-const SERVER_TABLES = ['server', 'limits', 'helper', 'pd', 'store', 'binlog', 'log'] as const;
+const GATEWAY_TABLES = ['server', 'proxy-protocol', 'limits', 'helper', 'security', 'log'] as const;
+const SERVER_TABLES = ['server', 'proxy-protocol', 'limits', 'helper', 'pd', 'store', 'binlog', 'log'] as const;
 
 function socketPathOf({ server }: Config): string | undefined {
   return server.socket === '' ? undefined : resolve(server.socket);
+}
+
+function proxyProtocolOf({ 'proxy-protocol': settings }: Config): ProxyProtocolOptions | undefined {
+  const { networks, fallbackable, 'header-timeout-s': timeoutSeconds } = settings;
+  if (networks.length === 0) return undefined;
+  return { networks, isHeaderOptional: fallbackable, headerTimeoutMs: timeoutSeconds * SECOND_MS };
 }
 
 function alone(own: () => OwnMember): ClusterMembers {
@@ -335,6 +342,7 @@ export async function openSqlFrontEnd(
     version: sql.context.version,
     maxConnections: await hardConnectionLimit(env.disk),
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
+    proxyProtocol: proxyProtocolOf(config),
     tls: certificate,
     passwordKey: () => passwordKeyIn(keys, settings['data-dir']),
     onInternalError: (error, connectionId) => log.error({ err: error, connectionId }, 'a command failed unexpectedly'),

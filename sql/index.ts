@@ -121,7 +121,7 @@ export { MySqlServer } from './server/mysql-server.ts';
 export { boundBytes, boundText } from './server/protocol/bound-parameters.ts';
 export { QueryStatistics } from './server/query-statistics.ts';
 export { type CertificateRequest, makeCertificate, makeServerCertificate } from './server/server-certificate.ts';
-export type { MySqlServerOptions, TlsCredentials } from './server/server-options.ts';
+export type { MySqlServerOptions, ProxyProtocolOptions, TlsCredentials } from './server/server-options.ts';
 export type {
   BoundParameter,
   ConnectionControl,

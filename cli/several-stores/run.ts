@@ -30,7 +30,8 @@ const STATUS_OFFSET = 50;
 const PORTS = 100;
 const MAX_PORT = 65_535;
 
-function layOut({ server, store, binlog, helper }: Config, stores: number): readonly PlannedProcess[] {
+function layOut(config: Config, stores: number): readonly PlannedProcess[] {
+  const { server, store, binlog, helper, 'proxy-protocol': proxies } = config;
   const { 'sql-port': base, 'data-dir': directory } = server;
   if (base + PORTS - 1 > MAX_PORT)
     throw new ConfigError(`--sql-port ${base}: several stores need ${PORTS} consecutive ports up to ${MAX_PORT}`);
@@ -67,6 +68,7 @@ function layOut({ server, store, binlog, helper }: Config, stores: number): read
     ...['--helper', helper.mode, '--secure-file-priv', server['secure-file-priv']],
     ...['--mysql-version', server['mysql-version']],
     ...(server['strict-compatibility'] ? ['--strict-compatibility'] : []),
+    ...(proxies.networks.length === 0 ? [] : ['--proxy-protocol-networks', proxies.networks.join(',')]),
     ...(labels.length === 0 ? [] : ['--labels', labels.join(',')]),
   ];
   return [

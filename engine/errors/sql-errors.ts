@@ -186,6 +186,12 @@ export const sqlErrors = {
     ),
   wrongOuterJoin: () => error(1120, '42000', 'Cross dependency found in OUTER JOIN; examine your ON conditions'),
   functionNotDefined: (name: string) => error(1128, 'HY000', `Function '${name}' is not defined`),
+  proxyHeaderNotAccepted: (peer: string) =>
+    error(1130, 'HY000', `Proxy header is not accepted from ${peer}, which is not in proxy-protocol.networks`),
+  proxyHeaderRequired: (peer: string) =>
+    error(1130, 'HY000', `A proxy header is required from ${peer}, which is in proxy-protocol.networks`),
+  proxyHeaderInvalid: (peer: string, reason: string) =>
+    error(1130, 'HY000', `The proxy header from ${peer} is invalid: ${reason}`),
   hostNotPrivileged: (host: string) =>
     error(1130, 'HY000', `Host '${host}' is not allowed to connect to this MySQL server`),
   passwordNoMatch: () => error(1133, '42000', "Can't find any matching row in the user table"),

@@ -6,13 +6,14 @@
  * affect only this connection.
  */
 
-import type { Clock, Random, Timers, ValueOrPromise } from '../../base/index.ts';
+import { type Clock, defined, type Random, type Timers, type ValueOrPromise } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import { nestingTooDeep } from '../../parser/index.ts';
 import type { DumpClient } from '../statement/binary-log.ts';
 import { admit, checkTransport } from './auth/admission.ts';
 import type { AuthenticationExchange, Authenticator } from './auth/authenticator.ts';
 import { DEFAULT_PLUGIN } from './auth/authenticator.ts';
+import { ClientOrigin, type TrustedProxies } from './client-origin.ts';
 import { CommandDispatcher } from './command-dispatcher.ts';
 import { EventStream } from './event-stream.ts';
 import {
@@ -53,6 +54,7 @@ export interface ConnectionHost {
   readonly version: string;
   readonly secureContext: ((versions: readonly TlsVersion[]) => ValueOrPromise<TlsContext>) | undefined;
   readonly connectTimeoutMs: number;
+  readonly proxies: TrustedProxies | undefined;
   /** Without SSL, which is added for each connection that may use TLS. */
   readonly capabilities: number;
   readonly figures: QueryStatistics;
@@ -63,6 +65,9 @@ export interface ConnectionHost {
   closed(connection: Connection): void;
 }
 
+/** The sequence number of the server's reply to the handshake response. */
+const LOGIN_REPLY_SEQUENCE = 2;
+
 type Phase = 'handshake' | 'command' | 'closing' | 'closed';
 
 export class Connection implements TransportListener, ResponseOutput, ConnectionControl {
@@ -71,6 +76,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   capabilities = 0;
   readonly #host: ConnectionHost;
   #transport: Transport | undefined;
+  #origin: ClientOrigin | undefined;
   #splitter = new PacketSplitter(MAX_HANDSHAKE_PACKET_BYTES);
   #compression: CompressedStream | undefined;
   readonly #writer: PacketResultWriter;
@@ -105,6 +111,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   /** Greets the client. */
   start(transport: Transport): void {
     this.#transport = transport;
+    this.#origin = new ClientOrigin(transport.remoteAddress, this.#host.proxies, this.#lastActivityMs);
     this.#busy = true;
     this.#authenticate().then(
       () => this.#commandDone(),
@@ -164,7 +171,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
 
   /** Authenticates the account, opens its session, replacing any previous one, and sends OK. Throws SqlError. */
   async #logIn(response: HandshakeResponse, nonce: Buffer): Promise<void> {
-    const host = clientHost(this.#transport?.remoteAddress ?? '');
+    const { host } = defined(this.#origin, 'the connection has started');
     try {
       await this.#openSession(response, nonce, host);
     } catch (error) {
@@ -259,7 +266,8 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     this.#lastActivityMs = this.#host.clock.monotonicMs();
     if (this.#stream !== undefined) return;
     try {
-      if (this.#compression === undefined) this.#splitter.push(chunk);
+      if (this.#phase === 'handshake') this.#pushHandshakeBytes(chunk);
+      else if (this.#compression === undefined) this.#splitter.push(chunk);
       else for (const inner of this.#compression.decode(chunk)) this.#splitter.push(inner);
     } catch (error) {
       this.#fail(error);
@@ -270,6 +278,17 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     if (!isWanted && !this.#paused && this.#splitter.bufferedBytes > MAX_BUFFERED_INPUT_BYTES) {
       this.#paused = true;
       this.#transport?.pause();
+    }
+  }
+
+  #pushHandshakeBytes(chunk: Buffer): void {
+    try {
+      const bytes = defined(this.#origin, 'the connection has started').take(chunk);
+      if (bytes.length > 0) this.#splitter.push(bytes);
+    } catch (error) {
+      // The client reads the error after it has responded to the greeting.
+      this.out.sequence = LOGIN_REPLY_SEQUENCE;
+      throw error;
     }
   }
 
@@ -535,7 +554,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   checkTimeouts(nowMs: number): void {
     const idleMs = nowMs - this.#lastActivityMs;
     if (this.#phase === 'handshake') {
-      if (idleMs > this.#host.connectTimeoutMs) this.destroy();
+      if (idleMs > this.#host.connectTimeoutMs || this.#origin?.isOverdue(nowMs) === true) this.destroy();
       return;
     }
     if (this.#drainSinceMs > 0) {
@@ -613,10 +632,4 @@ export class Connection implements TransportListener, ResponseOutput, Connection
       this.#host.internalError(error, this.connectionId);
     }
   }
-}
-
-/** Returns the client's host name. Loopback is 'localhost', as in MySQL, and an IPv4-mapped address is plain IPv4. */
-function clientHost(address: string): string {
-  const plain = address.startsWith('::ffff:') ? address.slice(7) : address;
-  return plain === '127.0.0.1' || plain === '::1' ? 'localhost' : plain;
 }

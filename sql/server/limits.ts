@@ -6,6 +6,9 @@ export const MAX_FRAME_PAYLOAD = 0xff_ffff;
 /** The maximum packet size before authentication. A longer packet closes the connection with 1153. */
 export const MAX_HANDSHAKE_PACKET_BYTES = 64 * 1024;
 
+/** The maximum size of a PROXY protocol header of version 2. A longer one closes the connection with 1130. */
+export const MAX_PROXY_HEADER_BYTES = 4096;
+
 /** The largest value of max_allowed_packet. A longer packet closes the connection without a response. */
 export const MAX_PACKET_BYTES = 1024 * 1024 * 1024;
 

@@ -17,6 +17,7 @@ import {
 } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import { Authenticator } from './auth/authenticator.ts';
+import { TrustedProxies } from './client-origin.ts';
 import { Connection, type ConnectionHost } from './connection.ts';
 import { QueryStatistics } from './query-statistics.ts';
 import type { MySqlServerOptions, TlsCredentials } from './server-options.ts';
@@ -82,7 +83,7 @@ export class MySqlServer {
       intervalMs: TIMEOUT_CHECK_MS,
       round: () => this.#checkTimeouts(),
     });
-    const { tls } = options;
+    const { tls, proxyProtocol } = options;
     const secureContext = tls && secureContextOf(tls);
     this.#host = {
       clock: env.clock,
@@ -93,6 +94,7 @@ export class MySqlServer {
       version: options.version,
       secureContext,
       connectTimeoutMs: options.connectTimeoutMs,
+      proxies: proxyProtocol && new TrustedProxies(proxyProtocol),
       capabilities: CAPABILITIES,
       figures: this.figures,
       statistics: () => this.#statistics(),

@@ -8,6 +8,14 @@ export interface TlsCredentials {
   readonly authority?: string | undefined;
 }
 
+export interface ProxyProtocolOptions {
+  /** The proxies that may name a client's address: IP addresses, CIDR networks, or `*` for all. */
+  readonly networks: readonly string[];
+  /** Whether a client in these networks may also connect directly, without a header. */
+  readonly isHeaderOptional: boolean;
+  readonly headerTimeoutMs: number;
+}
+
 export interface MySqlServerOptions {
   readonly host: string;
   /** 0 lets the system choose. */
@@ -19,6 +27,8 @@ export interface MySqlServerOptions {
   /** The process's own connection limit. `SessionFactory.maxConnections` may be lower. */
   readonly maxConnections: number;
   readonly connectTimeoutMs: number;
+  /** If absent, every PROXY protocol header is refused. */
+  readonly proxyProtocol?: ProxyProtocolOptions | undefined;
   /** If absent, TLS is not offered. A function is called for each client that requests TLS, until a call succeeds. */
   readonly tls?: TlsCredentials | (() => Promise<TlsCredentials>) | undefined;
   /**

@@ -35,11 +35,9 @@ export interface TransportListener {
   onClose(): void;
 }
 
-/** The address reported for an in-process stream and a Unix socket. */
-const LOOPBACK = '127.0.0.1';
-
 export class Transport {
-  readonly remoteAddress: string;
+  /** Undefined for an in-process stream and a Unix socket. */
+  readonly remoteAddress: string | undefined;
   readonly isUnixSocket: boolean;
   #socket: Duplex;
   /** The same socket, while it is an unencrypted OS socket. */
@@ -53,7 +51,6 @@ export class Transport {
     this.isUnixSocket = isUnixSocket;
     this.#socket = socket;
     this.#listener = listener;
-    this.remoteAddress = LOOPBACK;
     if (socket instanceof Socket && !isUnixSocket) {
       this.remoteAddress = socket.remoteAddress ?? '';
       socket.setNoDelay(true);

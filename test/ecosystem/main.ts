@@ -13,6 +13,7 @@
  * - `flight`: Arrow Flight SQL clients
  * - `s3`: backups to an object store
  * - `tpch`, `tpcds`: the results of analytical queries compared with DuckDB
+ * - `haproxy`: gateways behind a load balancer
  * - `alerts`: the alert rules in Prometheus
  * - `kubernetes`: the manifests
  *
@@ -31,6 +32,7 @@ import { runClients } from './clients/run-clients.ts';
 import { runCopies } from './copies/run-copies.ts';
 import { runDumps } from './dumps/run-dumps.ts';
 import { runFlight } from './flight/run-flight.ts';
+import { runHaproxy } from './haproxy/run-haproxy.ts';
 import { runKubernetes } from './kubernetes/run-kubernetes.ts';
 import { runMigrate } from './migrate/run-migrate.ts';
 import { runOrm } from './orm/run-orm.ts';
@@ -107,6 +109,7 @@ const others: Readonly<Record<string, (args: readonly string[]) => Promise<numbe
   s3: runS3,
   tpcds: runTpcds,
   tpch: runTpch,
+  haproxy: runHaproxy,
   alerts: runAlerts,
   kubernetes: runKubernetes,
 };
