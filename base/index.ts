@@ -91,6 +91,7 @@ export {
   whyTooNew,
 } from './feature-versions.ts';
 export { GcFriendlyMap, GcFriendlySet } from './gc-friendly-map.ts';
+export { Hysteresis } from './hysteresis.ts';
 export type {
   ColumnId,
   DatabaseId,
@@ -134,6 +135,7 @@ export {
   yieldNow,
   yieldToSockets,
 } from './scheduler/task.ts';
+export { isMuchSlower, SLOW_DISK_ONSET_MS, SyncLatency, typicalOf } from './slow-disk.ts';
 export { SoftMap } from './soft-map.ts';
 export { cooperativeSort } from './sort/cooperative-sort.ts';
 export { ExternalSort } from './sort/external-sort.ts';

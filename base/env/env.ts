@@ -44,6 +44,8 @@ export interface Clock {
   nowMicros(): number;
   /** Returns a monotonic time in fractional milliseconds. Only differences are meaningful. */
   monotonicMs(): number;
+  /** Returns the total time for which the event loop has waited for events. Absent where running code takes no time. */
+  idleMs?(): number;
 }
 
 export interface TimerHandle {

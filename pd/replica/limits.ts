@@ -37,3 +37,12 @@ export const WRITE_RETRY_MS = 200;
 export const MAX_WAITING_CHANGES = 10_000;
 /** The maximum size of a group. Every change waits for a majority of the members. */
 export const MAX_MEMBERS = 9;
+
+/** A member with less free disk space hands the leadership to one that has more. */
+export const MIN_FREE_DISK_BYTES = 16 << 20;
+/** Another member's health report is ignored after this time. */
+export const HEALTH_REPORT_VALID_MS = 3000;
+/** The minimum interval between two attempts of an unfit leader to hand over. */
+export const EVACUATE_AGAIN_MS = 3000;
+/** The ticks for which an unfit member does not campaign, so that another one wins. */
+export const UNFIT_ELECTION_TICKS = 2 * ELECTION_TICKS;

@@ -31,6 +31,7 @@ import {
   BUSY_REQUESTS_PER_TICK,
   ELECTION_SPREAD_TICKS,
   ELECTION_TICKS,
+  EVACUATE_AGAIN_MS,
   HEARTBEAT_TICKS,
   IDLE_HEARTBEAT_TICKS,
   KEPT_ENTRIES,
@@ -38,13 +39,16 @@ import {
   MAX_TICKS_AT_ONCE,
   MAX_WAITING_CHANGES,
   TICK_MS,
+  UNFIT_ELECTION_TICKS,
   WRITE_RETRY_MS,
 } from './limits.ts';
+import { MemberHealth, type MemberReport } from './member-health.ts';
 import { applyChange, decodeMap, encodeChange, encodeMap, type MapChange, type SharedMap } from './shared-map.ts';
 
 /** Messages may be lost, duplicated or delayed. */
 export interface MemberTransport {
-  send(messages: readonly Message[]): void;
+  /** `health` goes to the receivers along with the messages. */
+  send(messages: readonly Message[], health: MemberReport): void;
   /** Called when a message arrives from a member, which shows that the member is reachable. */
   heard?(memberId: number): void;
 }
@@ -73,6 +77,7 @@ const MAX_DOUBLINGS = 4;
 
 export class Replica {
   readonly memberId: number;
+  readonly health: MemberHealth;
   readonly #options: ReplicaOptions;
   readonly #storage = new MemoryStorage();
   readonly #node: RawNode;
@@ -98,6 +103,10 @@ export class Replica {
   /** The ticks until a candidate repeats its vote requests, and the number of attempts so far. */
   #askingTicks = 0;
   #questions = 0;
+  /** The ticks since the leader was last heard in which this member was not allowed to campaign. */
+  #deferredTicks = 0;
+  #evacuatedAtMs = Number.NEGATIVE_INFINITY;
+  #isProbeDue = false;
   #isRunning = false;
   #running: Promise<void> = Promise.resolve();
   #isClosed = false;
@@ -106,6 +115,7 @@ export class Replica {
     const { clock, random, rounds } = options;
     this.memberId = options.memberId;
     this.#options = options;
+    this.health = new MemberHealth(clock, options.logger);
     this.#hardState = restore(this.#storage, rounds);
     const { index, confState, data } = this.#storage.snapshot();
     this.#applied = index;
@@ -136,7 +146,7 @@ export class Replica {
   /** Switches to a fresh journal file and starts the member. Rejects with DiskError. */
   static async start(options: ReplicaOptions): Promise<Replica> {
     const replica = new Replica(options);
-    await options.journal.begin(replica.#everything());
+    await replica.#timed(() => options.journal.begin(replica.#everything()));
     replica.#tick();
     return replica;
   }
@@ -221,8 +231,10 @@ export class Replica {
     );
   }
 
-  receive(messages: readonly Message[]): void {
+  /** `health` is the sender's report. Earlier versions send none. */
+  receive(messages: readonly Message[], health?: MemberReport): void {
     if (this.#isClosed) return;
+    if (health !== undefined && messages[0] !== undefined) this.health.heard(messages[0].from, health);
     const nowMs = this.#options.clock.monotonicMs();
     const mayVote = nowMs >= this.#votesFromMs;
     const { transport } = this.#options;
@@ -244,6 +256,7 @@ export class Replica {
   /** A follower's timer fires only if the leader falls silent. */
   #heardLeader(nowMs: number): void {
     this.#tickedAtMs = nowMs;
+    this.#deferredTicks = 0;
     this.#tickAfter(MAX_LATE_TICKS);
   }
 
@@ -254,9 +267,26 @@ export class Replica {
     this.#timer = this.#options.timers.after(ticks * TICK_MS, () => this.#tick());
   }
 
+  /** Judges the member's disk, and hands over the leadership if another member is fitter. Call it at least once a second. */
+  checkHealth(freeBytes: number): void {
+    this.health.update(freeBytes);
+    this.#isProbeDue = this.health.needsProbe;
+    this.#run();
+    const nowMs = this.#options.clock.monotonicMs();
+    if (!this.#node.isLeader || nowMs - this.#evacuatedAtMs < EVACUATE_AGAIN_MS) return;
+    const heir = this.#confState.voters.find((id) => this.health.isFitter(id) && this.#keepsUp(id));
+    if (heir === undefined) return;
+    this.#evacuatedAtMs = nowMs;
+    void this.handOver(heir);
+  }
+
+  #keepsUp(memberId: number): boolean {
+    return this.#node.status().progress.get(memberId)?.state === 'StateReplicate';
+  }
+
   /**
-   * Transfers the leadership to `memberId`, by default to the most up-to-date voter. Resolves when the transfer has
-   * completed or timed out.
+   * Transfers the leadership to `memberId`, by default to the most up-to-date of the fit voters. Resolves when the
+   * transfer has completed or timed out.
    */
   async handOver(memberId?: number): Promise<void> {
     if (!this.#node.isLeader || this.#isAlone) return;
@@ -265,7 +295,7 @@ export class Replica {
       (id) => id !== this.memberId && progress.get(id)?.recentActive === true,
     );
     others.sort((a, b) => (progress.get(b)?.match ?? 0) - (progress.get(a)?.match ?? 0));
-    const to = memberId ?? others[0];
+    const to = memberId ?? others.find((id) => this.health.worseTroubleOf(id) === undefined) ?? others[0];
     if (to === undefined || to === this.memberId) return;
     this.#lease.handOver();
     this.#tickAfter(1);
@@ -297,7 +327,8 @@ export class Replica {
     if (this.#isAlone && !this.#node.isLeader) this.#node.campaign();
     for (let due = this.#timerTicks > 1 ? this.#skipTicks() : this.#dueTicks(MAX_TICKS_AT_ONCE); due > 0; due--) {
       this.#lease.tick();
-      this.#node.tick();
+      if (this.#defersElection()) this.#node.tickQuiesced();
+      else this.#node.tick();
     }
     this.#askAgain();
     const isIdle = this.#requests < BUSY_REQUESTS_PER_TICK * this.#timerTicks;
@@ -305,6 +336,12 @@ export class Replica {
     const isSteady = this.leads && this.#waiters.size === 0;
     this.#tickAfter(isSteady ? (isIdle ? IDLE_HEARTBEAT_TICKS : HEARTBEAT_TICKS) : 1);
     this.#run();
+  }
+
+  /** An unfit member campaigns late, so that it wins only if no other can. It votes as usual meanwhile. */
+  #defersElection(): boolean {
+    if (this.health.report.trouble === undefined || this.#node.isLeader) return false;
+    return this.#deferredTicks++ < UNFIT_ELECTION_TICKS;
   }
 
   /**
@@ -371,7 +408,7 @@ export class Replica {
 
   /** Starts processing Raft's `Ready` batches, unless that is already running. */
   #run(): void {
-    if (this.#isRunning || this.#isClosed || !this.#node.hasReady()) return;
+    if (this.#isRunning || this.#isClosed || !(this.#isProbeDue || this.#node.hasReady())) return;
     this.#isRunning = true;
     this.#running = this.#rounds().finally(() => {
       this.#isRunning = false;
@@ -392,6 +429,11 @@ export class Replica {
       this.#changed();
       if (this.#options.journal.isFull) await this.#beginAnew();
     }
+    if (!this.#isProbeDue) return;
+    this.#isProbeDue = false;
+    // This record changes nothing, and only measures a sync.
+    await this.#untilWritten(() => this.#options.journal.append({ hardState: this.#hardState, entries: [] }));
+    if (this.#options.journal.isFull) await this.#beginAnew();
   }
 
   /**
@@ -399,7 +441,7 @@ export class Replica {
    */
   #send(messages: readonly Message[]): void {
     if (messages.length === 0) return;
-    this.#options.transport.send(messages);
+    this.#options.transport.send(messages, this.health.report);
     for (const { type, to } of messages) if (type === 'MsgSnap') this.#node.reportSnapshot(to, 'finished');
   }
 
@@ -454,7 +496,7 @@ export class Replica {
   async #untilWritten(write: () => Promise<void>): Promise<boolean> {
     for (let tries = 0; !this.#isClosed; tries++) {
       try {
-        await write();
+        await this.#timed(write);
         return true;
       } catch (error) {
         if (tries === 0) this.#options.logger?.error({ err: error }, 'failed to write the PD journal; will retry');
@@ -462,6 +504,15 @@ export class Replica {
       }
     }
     return false;
+  }
+
+  async #timed(write: () => Promise<void>): Promise<void> {
+    this.health.latency.begin();
+    try {
+      await write();
+    } finally {
+      this.health.latency.end();
+    }
   }
 
   #apply({ snapshot, committedEntries, readStates }: Ready): void {

@@ -5,7 +5,7 @@
  * cached list of regions, and updates that list from region heartbeats.
  */
 
-import { type Env, type Logger, PeriodicTask, reportIfBug } from '../../base/index.ts';
+import { type Env, type Logger, PeriodicTask, recoverWith, reportIfBug } from '../../base/index.ts';
 import type { Message } from '../../raft/index.ts';
 import { unheardInfo } from '../cluster/region-info.ts';
 import { RegionTree } from '../cluster/region-tree.ts';
@@ -17,6 +17,7 @@ import { RegionFile } from '../state/region-file.ts';
 import { LeaderOracle, SharedState } from './leading.ts';
 import { MAX_MEMBERS } from './limits.ts';
 import { type Member, newMemberId } from './member.ts';
+import type { MemberReport } from './member-health.ts';
 import { type MemberInit, openMember } from './open-member.ts';
 import { type MemberTransport, notLeading, Replica } from './replica.ts';
 import {
@@ -54,6 +55,7 @@ export interface MemberState extends Member {
 /** Keeps cluster ids within the safe integer range. */
 const ID_BITS = 47;
 const LOOK_MS = 500;
+const HEALTH_CHECK_MS = 1000;
 
 export class ReplicatedPd {
   readonly self: Member;
@@ -62,6 +64,10 @@ export class ReplicatedPd {
   /** The sender addresses of received messages, for members that are not in this member's log yet. */
   readonly #heardAt: Map<number, string>;
   readonly #looks: PeriodicTask;
+  readonly #healthChecks: PeriodicTask;
+  /** The free disk space when it was last measured. */
+  #freeBytes = Number.POSITIVE_INFINITY;
+  #isMeasuringSpace = false;
   readonly #listeners: ((driver: PlacementDriver | undefined) => void)[] = [];
   #driver: PlacementDriver | undefined;
   /** The term of the running or starting PlacementDriver, or 0. */
@@ -80,6 +86,9 @@ export class ReplicatedPd {
     replica.onChange(() => this.#look());
     this.#looks = new PeriodicTask({ timers: options.env.timers, intervalMs: LOOK_MS, round: () => this.#mind() });
     this.#looks.start();
+    const { timers } = options.env;
+    this.#healthChecks = new PeriodicTask({ timers, intervalMs: HEALTH_CHECK_MS, round: () => this.#checkHealth() });
+    this.#healthChecks.start();
     this.#look();
   }
 
@@ -116,10 +125,10 @@ export class ReplicatedPd {
   }
 
   /** Handles Raft messages from the member at `address`. */
-  receive(messages: readonly Message[], address: string): void {
+  receive(messages: readonly Message[], address: string, health?: MemberReport): void {
     const [first] = messages;
     if (first !== undefined) this.#heardAt.set(first.from, address);
-    this.#replica.receive(messages);
+    this.#replica.receive(messages, health);
   }
 
   /** Sets this member's address. The change is replicated when this member is the leader. */
@@ -195,11 +204,17 @@ export class ReplicatedPd {
     this.#options.logger?.info(member, 'removed a PD member');
   }
 
-  /** Tries to transfer the leadership. Rejects with PdError 'invalid-value' if `memberId` is not a voter. */
+  /** Tries to transfer the leadership. Rejects with PdError 'invalid-value' if `memberId` is not a fit voter. */
   async handOver(memberId?: number): Promise<void> {
     const isFit = ({ memberId: id, isLearner }: MemberState): boolean => id === memberId && !isLearner;
     if (memberId !== undefined && !this.members.some(isFit))
       throw new PdError('invalid-value', `cannot transfer the PD leadership: no voting member has the id ${memberId}`);
+    const trouble = memberId === undefined ? undefined : this.#replica.health.worseTroubleOf(memberId);
+    if (trouble !== undefined)
+      throw new PdError(
+        'invalid-value',
+        `cannot transfer the PD leadership: member ${memberId} is unfit to lead (${trouble})`,
+      );
     await this.#replica.handOver(memberId);
   }
 
@@ -209,9 +224,25 @@ export class ReplicatedPd {
     this.#isClosed = true;
     await this.#replica.handOver();
     this.#looks.close();
+    this.#healthChecks.close();
     this.#end();
     await this.#ending;
     await this.#replica.close();
+  }
+
+  /** Does not wait for the disk, which may be the problem. */
+  #checkHealth(): void {
+    if (this.#replica.members.voters.length < 2) return;
+    this.#replica.checkHealth(this.#freeBytes);
+    void this.#measureSpace();
+  }
+
+  async #measureSpace(): Promise<void> {
+    if (this.#isMeasuringSpace) return;
+    this.#isMeasuringSpace = true;
+    const { env, directory } = this.#options;
+    this.#freeBytes = await env.disk.freeBytes(directory).catch(recoverWith(() => this.#freeBytes));
+    this.#isMeasuringSpace = false;
   }
 
   #look(): void {

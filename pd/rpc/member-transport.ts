@@ -6,6 +6,7 @@ import type { Clock, Logger, Timers } from '../../base/index.ts';
 import { GrpcChannel, type MessageStream, pdmemberpb, type RpcSecurity } from '../../base/rpc/index.ts';
 import type { Message } from '../../raft/index.ts';
 import { messageToProto } from '../replica/eraft-message.ts';
+import type { MemberReport } from '../replica/member-health.ts';
 import type { MemberTransport } from '../replica/replica.ts';
 
 export interface MemberTransportOptions {
@@ -36,7 +37,7 @@ export class GrpcMemberTransport implements MemberTransport {
     this.#options = options;
   }
 
-  send(messages: readonly Message[]): void {
+  send(messages: readonly Message[], health: MemberReport): void {
     if (this.#isClosed) return;
     for (const to of new Set(messages.map((message) => message.to))) {
       const address = this.#options.addressOf(to);
@@ -47,7 +48,10 @@ export class GrpcMemberTransport implements MemberTransport {
         link = new MemberLink(address, this.#options);
         this.#links.set(to, link);
       }
-      link.send(messages.filter((message) => message.to === to));
+      link.send(
+        messages.filter((message) => message.to === to),
+        health,
+      );
     }
   }
 
@@ -89,12 +93,13 @@ class MemberLink {
     return this.#failures > 1;
   }
 
-  send(messages: readonly Message[]): void {
+  send(messages: readonly Message[], { trouble, syncMs }: MemberReport): void {
     if (this.#isPaused) return;
     const stream = (this.#stream ??= this.#connect());
     if (stream.unsentMessages >= MAX_UNSENT) return;
     const { clusterId, address } = this.#options;
-    stream.send({ clusterId: clusterId(), address, messages: messages.map(messageToProto) });
+    const health = { trouble: trouble ?? '', syncMs: syncMs ?? -1 };
+    stream.send({ clusterId: clusterId(), address, health, messages: messages.map(messageToProto) });
   }
 
   close(): void {

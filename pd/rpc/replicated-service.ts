@@ -19,6 +19,7 @@ import {
 import { PdError } from '../protocol/messages.ts';
 import { messageFromProto } from '../replica/eraft-message.ts';
 import { addressOfUrl } from '../replica/member.ts';
+import { MEMBER_TROUBLES } from '../replica/member-health.ts';
 import type { ReplicatedPd } from '../replica/replicated-pd.ts';
 import { stateInMap } from '../replica/shared-state.ts';
 import { LeadingService } from './leading-service.ts';
@@ -85,7 +86,7 @@ function groupOf(member: ReplicatedPd): Group {
 }
 
 function takeMessages(member: ReplicatedPd, stream: MessageStream<pdmemberpb.Messages, never>): void {
-  stream.onMessage(({ clusterId, messages, address }) => {
+  stream.onMessage(({ clusterId, messages, address, health }) => {
     const own = member.clusterId;
     if (own !== undefined && clusterId !== 0n && clusterId !== own) {
       stream.cancel(new RpcError('failed-precondition', `this is a member of cluster ${own}, not ${clusterId}`));
@@ -104,6 +105,10 @@ function takeMessages(member: ReplicatedPd, stream: MessageStream<pdmemberpb.Mes
     member.receive(
       messages.flatMap((message) => messageFromProto(message) ?? []),
       address,
+      health && {
+        trouble: MEMBER_TROUBLES.find((known) => known === health.trouble),
+        syncMs: health.syncMs < 0 ? undefined : health.syncMs,
+      },
     );
   });
   stream.onEnd(() => stream.cancel(new RpcError('cancelled', 'the sending PD member closed the stream')));

@@ -15,6 +15,7 @@ import { planLocks, runLocks } from './locks/run.ts';
 import { LOCK_MARKS } from './locks/workload.ts';
 import { planOneStore, runOneStore } from './one-store/run.ts';
 import { OPERATION_MARKS, planOperations, runOperations } from './operations/run.ts';
+import { PARTIAL_FAULTS, planPartial, runPartial } from './partial/run.ts';
 import { planReplicated, runReplicated } from './replicated/run.ts';
 import type { Outcome } from './support/outcome.ts';
 import type { RunPlan } from './support/plan.ts';
@@ -79,6 +80,7 @@ export const SCENARIOS: readonly Scenario[] = [
     marks: [...LOCK_MARKS, ...RANGE_MARKS, ...REGION_MARKS],
   },
   { name: 'history', seconds: 40, plan: planHistory, run: (plan) => runHistory(plan), marks: HISTORY_MARKS },
+  { name: 'partial', plan: planPartial, run: runPartial, marks: PARTIAL_FAULTS },
   { name: 'regions', plan: planCluster, run: (plan) => runRegions(plan), marks: REGION_MARKS },
   {
     name: 'cluster',

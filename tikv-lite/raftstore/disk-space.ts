@@ -1,6 +1,6 @@
 /**
- * Detects a full disk. Free space is checked periodically while proposals arrive, and until a full disk has space again
- * and the engine has recovered.
+ * Detects a full disk. Free space is checked periodically while proposals arrive or the store is in a cluster, and until
+ * a full disk has space again and the engine has recovered.
  */
 
 import { type Env, recoverWith } from '../../base/index.ts';

@@ -134,6 +134,21 @@ export const DOWN_AFTER_MS = 10_000;
 /** The longest that a leader waits for its observers before it transfers leadership. */
 export const HANDOVER_MS = 1000;
 
+/** A neighbour's health report is ignored after this time. One is sent every second. */
+export const HEALTH_REPORT_VALID_MS = 3000;
+/** How long a store lacks PD, while a neighbour has it, before it gives up its leaders. It outlasts outdated reports. */
+export const NO_PD_ONSET_MS = 3500;
+/** The leaders that an unfit store hands over per second. The others follow in the next second. */
+export const MAX_EVACUATED_LEADERS = 2048;
+/** The minimum interval between two attempts of an unfit store to hand over the same region. */
+export const EVACUATE_AGAIN_MS = 2500;
+/** An unfit store hands over only to stores that it has heard within this time. */
+export const MAX_HEIR_SILENCE_MS = 2000;
+/** The additional ticks that a replica on an unfit store waits before it campaigns, so that another one wins. */
+export const UNFIT_ELECTION_TICKS = ELECTION_TICKS;
+/** The reason of a trouble is cut off at this length. */
+export const MAX_REASON_LENGTH = 500;
+
 /** The number of idle ticks after which a leader proposes hibernation. */
 export const HIBERNATE_TICKS = 3 * ELECTION_TICKS;
 /** How often a sleeping follower asks the others whether it is still a member. */

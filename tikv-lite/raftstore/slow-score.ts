@@ -10,7 +10,7 @@ export const SLOW_WRITE_MS = 500;
 const FULL_SHARE = 0.1;
 const RECOVERY_MS = 5 * 60_000;
 const LEAST = 1;
-const MOST = 100;
+export const MAX_SLOW_SCORE = 100;
 
 export class SlowScore {
   #value = LEAST;
@@ -38,9 +38,9 @@ export class SlowScore {
     const slow = this.#slowWrites + (isStuck ? 1 : 0);
     const writes = this.#writes + (isStuck ? 1 : 0);
     const passedMs = nowMs - this.#roundBeganMs;
-    if (slow === 0) this.#value -= (passedMs * MOST) / RECOVERY_MS;
+    if (slow === 0) this.#value -= (passedMs * MAX_SLOW_SCORE) / RECOVERY_MS;
     else this.#value *= 1 + Math.min(1, slow / writes / FULL_SHARE);
-    this.#value = Math.min(MOST, Math.max(LEAST, this.#value));
+    this.#value = Math.min(MAX_SLOW_SCORE, Math.max(LEAST, this.#value));
     this.#writes = 0;
     this.#slowWrites = 0;
     this.#roundBeganMs = nowMs;

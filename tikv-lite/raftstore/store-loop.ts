@@ -7,7 +7,7 @@
  *
  * A write is acknowledged as soon as it is in the Raft log and visible to reads. The engine need not have persisted it,
  * because recovery replays the log. After a broken invariant or a failed log write, the loop stops and the store
- * rejects everything but reads.
+ * rejects everything but reads of regions that have no other replica.
  */
 
 import { type Env, type Logger, reportIfBug, type StoreId } from '../../base/index.ts';
@@ -27,12 +27,14 @@ import type { Peer } from './peer/peer.ts';
 import { PendingItems, withNewest } from './pending-items.ts';
 import type { ReceivingPeer, SnapshotReceiver } from './snapshot/receiving.ts';
 import type { SendingPeer, SnapshotSender } from './snapshot/sending.ts';
+import { StoreError } from './store-error.ts';
+import type { StoreHealth } from './store-health.ts';
 import { noTransport, type RegionMessage, type StoreTransport } from './transport.ts';
 import { WriteBackpressure } from './write-backpressure.ts';
 
 export type LoopPeer = SendingPeer &
   ReceivingPeer &
-  Pick<Peer, 'peer' | 'region' | 'published' | 'proposals' | 'applier' | 'abandon'>;
+  Pick<Peer, 'peer' | 'region' | 'published' | 'proposals' | 'applier' | 'abandon' | 'resign'>;
 
 /** What the loop needs of its store. */
 export interface LoopHost<P extends LoopPeer> {
@@ -43,6 +45,7 @@ export interface LoopHost<P extends LoopPeer> {
   readonly transport: StoreTransport;
   readonly logger: Logger | undefined;
   readonly flow: FlowControl;
+  readonly health: StoreHealth;
   /** Called for each Raft message to another store. */
   sendingTo(storeId: StoreId): void;
   sender(): SnapshotSender<P>;
@@ -129,6 +132,11 @@ export class StoreLoop<P extends LoopPeer> {
   /** Why the disk takes no writes; undefined when it does. */
   get spaceProblem(): string | undefined {
     return this.#space.problem;
+  }
+
+  /** Schedules a check of the free disk space. */
+  watchSpace(): void {
+    this.#space.watch();
   }
 
   get isWriting(): boolean {
@@ -239,10 +247,8 @@ export class StoreLoop<P extends LoopPeer> {
     try {
       step();
     } catch (error) {
-      this.#fail(
-        `the store's loop stopped: ${error instanceof Error ? (error.stack ?? error.message) : String(error)}`,
-        error,
-      );
+      const detail = error instanceof Error ? (error.stack ?? error.message) : String(error);
+      this.#fail(error instanceof StoreError ? error.message : `the store's loop stopped: ${detail}`, error);
     }
   }
 
@@ -375,11 +381,13 @@ export class StoreLoop<P extends LoopPeer> {
   #write(items: readonly LogItem[], rounds: readonly Round<P>[], parts: readonly GroupPart[]): void {
     this.#isWriting = true;
     this.#host.flow.logWriteBegins();
+    this.#host.health.latency.begin();
     this.logWrites++;
     this.#host.log.write(items).then(
       () => {
         this.#isWriting = false;
         this.#host.flow.logWriteEnded();
+        this.#host.health.latency.end();
         this.guard(() => {
           for (const part of parts) part.written();
           this.#written(rounds);
@@ -435,7 +443,8 @@ export class StoreLoop<P extends LoopPeer> {
       const outgoing = { regionId, epoch, range: region.range, from: peer.peer, to, message };
       if (message.type === 'MsgSnap') this.#host.sender().dispatch(peer, outgoing);
       else {
-        into.push(outgoing);
+        const health = this.#host.health.takeReportFor(to.storeId);
+        into.push(health === undefined ? outgoing : { ...outgoing, health });
         this.#host.sendingTo(to.storeId);
       }
     }
@@ -519,6 +528,9 @@ export class StoreLoop<P extends LoopPeer> {
     this.#cause = error instanceof Error ? error : new Error(message);
     this.#host.logger?.fatal({ error: message }, 'the store failed');
     this.#abandon(message);
+    this.#host.env.timers.nextTurn(() => {
+      for (const peer of this.#host.peers()) peer.resign();
+    });
     this.#announceIdle();
   }
 

@@ -21,7 +21,7 @@ import {
   type Tracer,
 } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
-import type { EntryId, Message, Snapshot } from '../../raft/index.ts';
+import { type EntryId, entriesSize, type Message, type Snapshot } from '../../raft/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import type { RegionCheckpoint } from './checkpoint.ts';
 import {
@@ -42,6 +42,7 @@ import {
   MAX_CACHED_LARGE_BYTES,
   MAX_CACHED_LOG_BYTES,
   MAX_ENTRY_BYTES,
+  MAX_EVACUATED_LEADERS,
   MAX_HELD_MESSAGES,
   MAX_LOG_SEGMENTS,
   MERGE_TRANSFER_TICKS,
@@ -66,6 +67,7 @@ import type { StagingArea } from './snapshot/staging.ts';
 import type { CheckedRegion } from './split-checker.ts';
 import { StaleReplicas } from './stale-replicas.ts';
 import { StoreError } from './store-error.ts';
+import { type HealthObservation, StoreHealth } from './store-health.ts';
 import { StoreLoop } from './store-loop.ts';
 import type { RegionMessage, StoreTransport } from './transport.ts';
 import { StoreRecovery } from './unsafe-recovery.ts';
@@ -122,6 +124,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
   /** Messages held for replicas that a split is about to create. The oldest are dropped first. */
   #held: RegionMessage[] = [];
   readonly flow: FlowControl;
+  readonly health: StoreHealth;
   readonly #loop: StoreLoop<Peer>;
   readonly #checkpointer = new Checkpointer(this);
   readonly #sender: SnapshotSender<Peer>;
@@ -141,6 +144,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     this.#log = parts.log;
     const { maxProposalBytes } = parts;
     this.flow = new FlowControl({ monotonicMs: () => this.monotonicMs(), log: parts.log, maxProposalBytes });
+    this.health = this.#newHealth();
     this.#clock = this.#newClock();
     this.#stale = this.#newStaleReplicas();
     this.#destruction = this.#newDestruction();
@@ -158,6 +162,16 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     for (const replica of parts.replicas) this.#revive(replica);
     this.#destruction.clearUnclaimed();
     this.#loop.schedule();
+  }
+
+  #newHealth(): StoreHealth {
+    return new StoreHealth({
+      clock: this.#parts.env.clock,
+      logger: this.#parts.logger,
+      failure: () => this.failure,
+      spaceProblem: () => this.#loop.spaceProblem,
+      hasReplica: ({ regionId, peerId }) => this.#peers.get(regionId)?.peerId === peerId,
+    });
   }
 
   #newClock(): ReplicaClock<Peer> {
@@ -203,6 +217,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     return new StoreLoop<Peer>({
       ...this.#parts,
       flow: this.flow,
+      health: this.health,
       sendingTo: (storeId) => this.#clock.sent(storeId),
       sender: () => this.#sender,
       receiver: () => this.#receiver,
@@ -334,6 +349,29 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     };
   }
 
+  /** Judges the health of the store, and hands over its leaders if it is unfit. Call it once a second. */
+  checkHealth(observation: HealthObservation): void {
+    this.health.update(observation);
+    if (this.#isOver()) return;
+    this.#loop.watchSpace();
+    if (observation.judgesDisk && this.health.needsProbe) this.#probeDisk();
+    if (this.health.leaderTrouble === undefined) return;
+    let evacuated = 0;
+    for (const peer of this.#peers.inKeyOrder) {
+      if (peer.leadership.evacuate() && ++evacuated >= MAX_EVACUATED_LEADERS) return;
+    }
+  }
+
+  /** Writes a hard state again, which changes nothing but measures a sync. */
+  #probeDisk(): void {
+    if (this.#loop.spaceProblem !== undefined) return;
+    const items = (): readonly LogItem[] =>
+      this.#peers.inKeyOrder
+        .slice(0, 1)
+        .map(({ regionId }) => ({ kind: 'hard-state', regionId, hardState: this.#log.region(regionId).hardState }));
+    this.#loop.writePart({ items, written: () => undefined, failed: () => undefined });
+  }
+
   /** Messages from other stores. */
   receive(messages: readonly RegionMessage[]): void {
     if (this.#isOver()) return;
@@ -347,6 +385,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     const { regionId, to } = message;
     if (to.storeId !== this.storeId) return;
     this.#clock.heard(message.from.storeId);
+    if (message.health !== undefined) this.health.heard(message.from.storeId, message.health);
     const resident = this.#peers.get(regionId);
     const tombstone = this.#destruction.tombstones.entries.get(regionId);
     const verdict = routeMessage(message, {
@@ -400,9 +439,17 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     const { from, message } = arrived;
     peer.published.cache.meet(from, peer.region.peers);
     this.#clock.heed(peer, arrived);
-    if (message === undefined || !this.flow.takesEntries(message)) return;
+    if (message === undefined || this.#lacksRoomFor(message) || !this.flow.takesEntries(message)) return;
     peer.raft.step(message);
     this.#loop.attend(peer);
+  }
+
+  /** A follower with a full disk drops the entries that do not fit into its log, because a failed write would stop it. */
+  #lacksRoomFor({ type, entries }: Message): boolean {
+    if (type !== 'MsgApp' || this.#log.spareFailure === undefined) return false;
+    return (
+      entries.some(({ data }) => data.length > 0) && entriesSize(entries) + this.flow.arrivedBytes > this.#log.roomBytes
+    );
   }
 
   /** Creates an uninitialized replica, to which its leader will send a snapshot. */
@@ -683,7 +730,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     return false;
   }
 
-  refusal(entryBytes: number, load: ProposalLoad, command: RegionCommand): Refusal | undefined {
+  refusal(region: Region, entryBytes: number, load: ProposalLoad, command: RegionCommand): Refusal | undefined {
     const { failure } = this.#loop;
     if (failure !== undefined) return { kind: 'store-failed', message: failure };
     if (this.#isClosed) return { kind: 'store-failed', message: 'the store is closing' };
@@ -691,10 +738,12 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     const ordinaryBytes = Math.min(MAX_ENTRY_BYTES, this.#log.maxEntryBytes);
     const tooLarge = refusalBySize(entryBytes, ordinaryBytes, this.#parts.largeEntries);
     if (tooLarge !== undefined) return tooLarge;
-    const full = this.#loop.spaceProblem;
+    const full = this.#loop.spaceProblem ?? this.health.fullFollowersProblem(region);
     const isHelp = makesRoom(command, this.engine.state) && entryBytes <= this.#log.roomBytes / 8;
-    if (full !== undefined && !isHelp) return { kind: 'disk-full', message: full };
-    return this.flow.refusal(entryBytes, load);
+    if (full === undefined || isHelp) return this.flow.refusal(entryBytes, load);
+    if (!this.health.hasMajorityWithSpace(region)) return { kind: 'disk-full', message: full };
+    // The client retries while another replica takes over.
+    return { kind: 'server-is-busy', message: full, details: { backOffMs: TICK_MS } };
   }
 
   untilRoomForMany(): Promise<void> | undefined {

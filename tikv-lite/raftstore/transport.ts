@@ -19,6 +19,19 @@ export type PeerSignal =
   | 'wake-up'
   | 'want-rollback-merge';
 
+/** The troubles that make a store unfit to lead, the mildest first. */
+export const LEADER_TROUBLES = ['disk-slow', 'no-pd', 'disk-full', 'failed'] as const;
+export type LeaderTrouble = (typeof LEADER_TROUBLES)[number];
+
+/** What a store tells its neighbours about itself (`store-health.ts`). */
+export interface HealthReport {
+  /** Its worst trouble. It outlasts its cause by some seconds, unlike the other fields. */
+  readonly trouble: LeaderTrouble | undefined;
+  readonly hasPd: boolean;
+  readonly isFull: boolean;
+  readonly syncMs: number | undefined;
+}
+
 export interface RegionMessage {
   readonly regionId: RegionId;
   /** The sender's epoch. */
@@ -36,6 +49,8 @@ export interface RegionMessage {
   readonly members?: readonly PeerDescriptor[] | undefined;
   /** With 'check-stale-peer-response' and 'tombstone': the last entry that the sender's replica applied. */
   readonly committed?: EntryId | undefined;
+  /** The health of the sender's store. About one message per second has it. */
+  readonly health?: HealthReport | undefined;
 }
 
 /** A message without a raft message. */

@@ -1,6 +1,7 @@
 /**
- * The PD worker of a store. It sends a store heartbeat every ten seconds, and a region heartbeat once a minute and
- * whenever a region's epoch, leadership or follower health changes. It executes PD's operators and gets ids for splits.
+ * The PD worker of a store. It sends a store heartbeat every ten seconds and whenever a trouble begins or ends. It sends
+ * a region heartbeat once a minute and whenever a region's epoch, leadership or follower health changes. It executes PD's
+ * operators and gets ids for splits.
  *
  * Any of this may fail and is simply repeated: heartbeats are periodic, PD resends an operator until a heartbeat shows
  * it done, and the split checker asks again.
@@ -29,6 +30,7 @@ import {
   type StoreHeartbeat,
 } from '../../pd/index.ts';
 import { type RegionAdmin, RegionError, type RegionKv, type RegionObserver } from '../raftstore/region-kv.ts';
+import type { StoreHealth } from '../raftstore/store-health.ts';
 import { retryUntilPdResponds } from './join-cluster.ts';
 import { RecoveryWorker } from './recovery-worker.ts';
 import { splitInSteps } from './split-in-steps.ts';
@@ -39,6 +41,7 @@ export interface ReportedStore {
   readonly storeId: StoreId;
   readonly regions: readonly RegionKv[];
   region(regionId: RegionId): RegionAdmin | undefined;
+  readonly health?: Pick<StoreHealth, 'troubles' | 'syncMs' | 'neighboursWithoutPd'>;
   /** Executes unsafe recovery orders. */
   readonly recovery: { carryOut(orders: RecoveryOrders): Promise<Inventory> };
 }
@@ -74,6 +77,8 @@ export class PdWorker implements RegionObserver {
   readonly #rounds: PeriodicTask;
   #ticks = 0;
   #isReporting = false;
+  /** The troubles in the last store heartbeat, as `#troubleSummary` gives them. */
+  #reportedTroubles = '';
   /** Led regions whose next heartbeat goes out at once. */
   readonly #changed = new Set<RegionId>();
   /** The regions with an operator in progress. */
@@ -94,7 +99,10 @@ export class PdWorker implements RegionObserver {
     this.#pd.onInstruction((instruction) => {
       void this.#obey(instruction);
     });
-    this.#pd.onReconnect(() => this.#tellAll());
+    this.#pd.onReconnect(() => {
+      this.#reportedTroubles = '';
+      this.#tellAll();
+    });
   }
 
   /** Registers the store, waiting for PD if necessary, and starts the heartbeats. Rejects with PdError. */
@@ -172,8 +180,16 @@ export class PdWorker implements RegionObserver {
   #tick(): void {
     this.#ticks++;
     const isAlert = this.#recovery.tick();
-    if (isAlert || this.#ticks % TICKS_PER_STORE_HEARTBEAT === 0) void this.#tellOfStore();
+    const hasNews = this.#troubleSummary() !== this.#reportedTroubles;
+    if (isAlert || hasNews || this.#ticks % TICKS_PER_STORE_HEARTBEAT === 0) void this.#tellOfStore();
     this.#tellOfShare();
+  }
+
+  /** Returns a string that changes whenever PD must be informed at once. It is empty if there is no trouble. */
+  #troubleSummary(): string {
+    const { troubles = [], neighboursWithoutPd = [] } = this.#store?.health ?? {};
+    const own = troubles.flatMap(({ kind, replicas = [] }) => [kind, ...replicas.map(({ peerId }) => peerId)]);
+    return [...own, ...neighboursWithoutPd].join();
   }
 
   /** Reports a share of the regions at each tick, which spreads the heartbeats over the interval. */
@@ -216,12 +232,17 @@ export class PdWorker implements RegionObserver {
       const figures = await this.#options.figures();
       const leaderCount = store.regions.reduce((count, { isLeader }) => count + (isLeader ? 1 : 0), 0);
       const admins = store.regions.flatMap(({ regionId }) => store.region(regionId) ?? []);
+      const { troubles = [], neighboursWithoutPd = [], syncMs } = store.health ?? {};
+      this.#reportedTroubles = this.#troubleSummary();
       const heartbeat = {
         storeId: store.storeId,
         regionCount: store.regions.length,
         leaderCount,
         flow: this.#flow.take(admins),
         ...figures,
+        ...(troubles.length > 0 && { troubles }),
+        ...(syncMs !== undefined && { syncMs }),
+        ...(neighboursWithoutPd.length > 0 && { storesWithoutPd: neighboursWithoutPd }),
       };
       const { inventory } = this.#recovery;
       await this.#registered(async () => {

@@ -15,6 +15,7 @@ import {
   MIN_KEY,
   type PeerId,
   pause,
+  recoverWith,
   reportIfBug,
   type StoreId,
   type Ts,
@@ -30,7 +31,7 @@ import type { RegionAdmin, RegionKv, RegionObserver } from '../raftstore/region-
 import { SplitChecker, type SplitLimits } from '../raftstore/split-checker.ts';
 import type { Store } from '../raftstore/store.ts';
 import { StoreError } from '../raftstore/store-error.ts';
-import type { StoreTransport } from '../raftstore/transport.ts';
+import { noTransport, type StoreTransport } from '../raftstore/transport.ts';
 import type { DeadlockClient } from '../txn/deadlock-service.ts';
 import { GcWorker } from '../txn/gc-worker.ts';
 import type { LeaderCheckClient } from '../txn/leader-check.ts';
@@ -40,6 +41,7 @@ import { ResolvedTsWorker } from '../txn/resolved-ts-worker.ts';
 import { SafeTimestamps } from '../txn/safe-timestamps.ts';
 import { StoreKvService } from '../txn/store-kv-service.ts';
 import { WriteQuota } from '../txn/write-quota.ts';
+import { HealthMonitor } from './health-monitor.ts';
 import { joinCluster, joined } from './join-cluster.ts';
 import { largeEntrySupport } from './large-entry-support.ts';
 import { PdWorker, type StoreUsage } from './pd-worker.ts';
@@ -160,6 +162,7 @@ export async function openStoreNode(env: Env, options: StoreNodeOptions): Promis
     client &&
     new ResolvedTsWorker({ storeId, store, host, safe, oracle: pd, client, timers, intervalMs, logger, proved });
   feeds.start(store, resolved && { safe, prove: (regionIds) => resolved.prove(regionIds) });
+  const monitor = options.transport === noTransport ? undefined : new HealthMonitor({ store, pd, timers });
   const registered = register(env.disk, options.directory, { store, worker, checker });
   registered.catch(reportIfBug);
   const [servedFeeds = feeds] = tikvFeeds;
@@ -174,6 +177,7 @@ export async function openStoreNode(env: Env, options: StoreNodeOptions): Promis
     checker,
     collector,
     resolved,
+    monitor,
     registered,
   });
 }
@@ -250,10 +254,12 @@ function open(
 }
 
 async function figuresOf(env: Env, directory: string, store: Store | undefined): Promise<StoreUsage> {
-  const availableBytes = await env.disk.freeBytes(directory);
+  // A store whose disk has failed must still be able to report that.
+  const availableBytes = await env.disk.freeBytes(directory).catch(recoverWith(() => 0));
   const usedBytes = store?.statistics.logBytes ?? 0;
   return {
-    capacityBytes: (await env.disk.totalBytes?.(directory)) ?? availableBytes + usedBytes,
+    capacityBytes:
+      (await env.disk.totalBytes?.(directory).catch(recoverWith(() => undefined))) ?? availableBytes + usedBytes,
     availableBytes,
     usedBytes,
     sendingSnapshots: 0,
@@ -274,6 +280,7 @@ interface NodeParts {
   readonly feeds: RegionFeeds;
   readonly servedFeeds: StoreNode['servedFeeds'];
   readonly resolved: ResolvedTsWorker | undefined;
+  readonly monitor: HealthMonitor | undefined;
   readonly registered: Promise<void>;
 }
 
@@ -290,6 +297,7 @@ class OpenStoreNode implements StoreNode {
   readonly #checker: SplitChecker;
   readonly #collector: GcWorker;
   readonly #resolved: ResolvedTsWorker | undefined;
+  readonly #monitor: HealthMonitor | undefined;
 
   constructor(env: Env, parts: NodeParts) {
     const { store, host, kv, safe, feeds, worker, checker, collector, resolved, registered } = parts;
@@ -297,6 +305,7 @@ class OpenStoreNode implements StoreNode {
     this.#checker = checker;
     this.#collector = collector;
     this.#resolved = resolved;
+    this.#monitor = parts.monitor;
     this.safe = safe;
     this.feeds = feeds;
     this.servedFeeds = parts.servedFeeds;
@@ -336,6 +345,7 @@ class OpenStoreNode implements StoreNode {
   async close(): Promise<void> {
     this.#collector.close();
     this.#resolved?.close();
+    this.#monitor?.close();
     this.servedFeeds.close();
     this.feeds.close();
     this.#checker.close();

@@ -82,13 +82,21 @@ export class StoreKvService implements KvService {
     const call = region[method] as unknown as (
       ...values: RegionArguments<M>
     ) => RegionReply<M> | Promise<RegionReply<M>>;
-    const reply =
-      method === 'prewrite' || method === 'flush'
-        ? await this.#writes.run(kv.regionId, sizeOfMutations((args as RegionArguments<'prewrite' | 'flush'>)[0]), () =>
-            call.apply(region, args),
-          )
-        : await call.apply(region, args);
-    return pageOf(method, args, reply);
+    try {
+      const reply =
+        method === 'prewrite' || method === 'flush'
+          ? await this.#writes.run(
+              kv.regionId,
+              sizeOfMutations((args as RegionArguments<'prewrite' | 'flush'>)[0]),
+              () => call.apply(region, args),
+            )
+          : await call.apply(region, args);
+      return pageOf(method, args, reply);
+    } catch (error) {
+      const hasFailed = error instanceof RegionError && error.kind === 'store-failed';
+      // The outcome is unknown, as after a leader change, so the client may repeat the command on the next leader.
+      throw hasFailed && kv.region.peers.length > 1 ? refused('stale-command', kv, error.message) : error;
+    }
   }
 
   /**

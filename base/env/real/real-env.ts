@@ -8,6 +8,8 @@ import { realHost } from './real-host.ts';
 import { realNetwork } from './real-network.ts';
 import { wallClock } from './wall-clock.ts';
 
+const idleMs = (): number => performance.nodeTiming?.idleTime ?? 0;
+
 const realClock: Clock = {
   nowMs: () => Date.now(),
   nowMicros: wallClock(
@@ -15,6 +17,7 @@ const realClock: Clock = {
     () => performance.now(),
   ),
   monotonicMs: () => performance.now(),
+  idleMs,
 };
 
 const nodeTimers: LoopTimers = {
@@ -49,7 +52,7 @@ const realRandom: Random = {
 /** The environment of a running server. */
 export const realEnv: Env = {
   clock: realClock,
-  timers: { ...withScheduler(realClock, nodeTimers, () => performance.nodeTiming?.idleTime ?? 0), coalesce },
+  timers: { ...withScheduler(realClock, nodeTimers, idleMs), coalesce },
   random: realRandom,
   disk: realDisk,
   network: realNetwork,

@@ -2,6 +2,7 @@
 
 import { defined } from '../../../base/index.ts';
 import { LocalPdClient, type PdClient, PlacementDriver } from '../../../pd/index.ts';
+import type { ReplicatedPd } from '../../../pd/rpc/index.ts';
 import type { TimestampOrder } from '../check/timestamps.ts';
 import { type DriverComponents, DriverProcess, SOUND_DRIVER } from '../drivers/driver-process.ts';
 import type { SimulatedWorld } from '../env/index.ts';
@@ -18,6 +19,8 @@ export interface PdMachine {
   readonly host: Host;
   /** While it leads; one that is alone always does. */
   readonly driver: PlacementDriver | undefined;
+  /** Only the members of a group have one, while they are up. */
+  readonly member?: ReplicatedPd | undefined;
   /** Changes each time this member becomes the leader. */
   readonly reign: number;
   boot(): Promise<void>;

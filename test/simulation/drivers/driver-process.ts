@@ -87,7 +87,7 @@ export class DriverProcess {
       schedule: schedule?.(),
       beginning: isFirst ? { kind: 'group', members } : { kind: 'join', join: () => join(this) },
       connect: (addressOf) => ({
-        send: (messages) => {
+        send: (messages, health) => {
           if (host.life !== life) return;
           for (const to of new Set(messages.map((message) => message.to))) {
             const target = processAt(addressOf(to) ?? '');
@@ -96,7 +96,7 @@ export class DriverProcess {
               .filter((message) => message.to === to)
               .map((message) => asReceived(components.sent(message)));
             for (const { type, term, index } of own) traced(`${name} ${target.host.name} ${type} ${term}:${index}`);
-            fabric.sendAll(host, target.host, own, (arrived) => target.member?.receive(arrived, this.address));
+            fabric.sendAll(host, target.host, own, (arrived) => target.member?.receive(arrived, this.address, health));
           }
         },
       }),

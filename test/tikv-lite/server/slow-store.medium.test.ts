@@ -1,4 +1,4 @@
-/** Tests that a store reports its slow disk to PD, which then moves its leaders elsewhere. */
+/** Tests that a store with a slow disk gives up its leaders, and reports its slow score to PD. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -69,9 +69,9 @@ test('the leaders of a store whose disk has become slow are moved away while it 
   assert.equal(leaderStore(), slow);
 
   machine.disk.slowdown = 1000;
-  assert.ok(await world.run(5 * MINUTE_MS, () => leaderStore() !== slow), 'somebody else leads');
+  assert.ok(await world.run(10_000, () => leaderStore() !== slow), 'another store leads');
+  assert.ok(await world.run(5 * MINUTE_MS, () => (driver.storeReport(slow)?.slowScore ?? 0) >= 80));
   assert.ok(node.store.flow.slowScore >= 80, `a score of ${node.store.flow.slowScore}`);
-  assert.ok((driver.storeReport(slow)?.slowScore ?? 0) >= 80);
   const before = written;
   await world.run(10_000);
   assert.ok(written > before + 20, 'writes go on');

@@ -5,9 +5,10 @@
 
 import { type PeerId, reportIfBug, type StoreId } from '../../../base/index.ts';
 import type { EntryId, RawNode } from '../../../raft/index.ts';
-import { HANDOVER_MS } from '../limits.ts';
+import { EVACUATE_AGAIN_MS, HANDOVER_MS, MAX_HEIR_SILENCE_MS } from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import type { RegionAdmin, RegionObserver } from '../region-kv.ts';
+import type { StoreHealth } from '../store-health.ts';
 import { LeaderLease } from './leader-lease.ts';
 import type { PeerErrors } from './peer-errors.ts';
 import type { PeerRegion } from './peer-region.ts';
@@ -20,7 +21,9 @@ export interface LeadingReplica extends RegionAdmin {
 
 export interface LeadershipHost<R> {
   readonly observers: readonly RegionObserver[];
+  readonly health: Pick<StoreHealth, 'fitterStores' | 'worseTroubleOf'>;
   wake(replica: R): void;
+  silenceOf(storeId: StoreId): number;
   monotonicMs(): number;
   randomBelow(bound: number): number;
   pause(ms: number): Promise<void>;
@@ -33,6 +36,7 @@ export class Leadership<R extends LeadingReplica> {
   readonly #node: RawNode;
   readonly #log: RegionLog;
   #isServing = false;
+  #evacuatedAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(replica: R, host: LeadershipHost<R>, node: RawNode, log: RegionLog) {
     this.#replica = replica;
@@ -76,7 +80,29 @@ export class Leadership<R extends LeadingReplica> {
     if (!isLeader) return Promise.reject(errors.notLeader());
     if (target === undefined || target.role === 'learner' || target.role === 'demoting-voter')
       return Promise.reject(errors.refuse('invalid-change', `peer ${to} cannot lead`));
-    return to === published.own.peerId ? Promise.resolve() : this.#handOver(to);
+    if (to === published.own.peerId) return Promise.resolve();
+    const trouble = this.#host.health.worseTroubleOf(target.storeId);
+    if (trouble === undefined) return this.#handOver(to);
+    return Promise.reject(errors.refuse('invalid-change', `store ${target.storeId} is unfit to lead (${trouble})`));
+  }
+
+  /** Hands the leadership to a voter that keeps up and whose store is fitter to lead. Returns false if it does not. */
+  evacuate(): boolean {
+    const nowMs = this.#host.monotonicMs();
+    if (!this.#replica.isLeader || nowMs - this.#evacuatedAtMs < EVACUATE_AGAIN_MS) return false;
+    const { progress, id, leadTransferee } = this.#node.status();
+    if (leadTransferee !== 0) return false;
+    const able = this.#replica.region.peers.filter(({ peerId, storeId, role }) => {
+      const isReplicating = progress.get(peerId)?.state === 'StateReplicate';
+      return role === 'voter' && peerId !== id && isReplicating && this.#host.silenceOf(storeId) < MAX_HEIR_SILENCE_MS;
+    });
+    const stores = this.#host.health.fitterStores(able.map(({ storeId }) => storeId));
+    const heirs = able.filter(({ storeId }) => stores.includes(storeId));
+    const heir = heirs.length === 0 ? undefined : heirs[this.#host.randomBelow(heirs.length)];
+    if (heir === undefined) return false;
+    this.#evacuatedAtMs = nowMs;
+    this.#handOver(heir.peerId).catch(reportIfBug);
+    return true;
   }
 
   /**

@@ -10,6 +10,7 @@ import type { RegionLog } from '../log/region-log.ts';
 import type { MergeState } from '../merging.ts';
 import type { ApplyState } from '../region.ts';
 import type { RegionErrorKind, RegionObserver } from '../region-kv.ts';
+import type { StoreHealth } from '../store-health.ts';
 
 /** What a peer needs of the store it lives in. */
 export interface PeerHost<P> {
@@ -17,9 +18,10 @@ export interface PeerHost<P> {
   readonly reader: KvReader;
   readonly observers: readonly RegionObserver[];
   readonly flow: FlowControl;
+  readonly health: StoreHealth;
   readonly tracer?: Tracer | undefined;
   /** Returns the reason why the store rejects a proposal from a region with `load` in flight, or undefined. */
-  refusal(entryBytes: number, load: ProposalLoad, command: RegionCommand): Refusal | undefined;
+  refusal(region: Region, entryBytes: number, load: ProposalLoad, command: RegionCommand): Refusal | undefined;
   /** See `RegionKv.untilRoomForMany`. */
   untilRoomForMany(): Promise<void> | undefined;
   /** Returns the reason why the store rejects reads, if it does. */

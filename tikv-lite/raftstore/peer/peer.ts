@@ -55,6 +55,7 @@ export class Peer implements RegionAdmin {
   /** The commit index when the peer was created or restarted. */
   readonly #firstCommit: number;
   #isRemoved = false;
+  #hasResigned = false;
 
   constructor(host: PeerHost<Peer>, birth: PeerInitialState) {
     const { own, region, log, applied, installedVersion = 0, isNewborn } = birth;
@@ -126,11 +127,11 @@ export class Peer implements RegionAdmin {
   }
 
   get leader(): PeerDescriptor | undefined {
-    return this.published.member(this.#node.lead);
+    return this.#hasResigned ? undefined : this.published.member(this.#node.lead);
   }
 
   get isLeader(): boolean {
-    return this.#node.isLeader && !this.#isRemoved;
+    return this.#node.isLeader && !this.#isRemoved && !this.#hasResigned;
   }
 
   get hasLease(): boolean {
@@ -292,6 +293,14 @@ export class Peer implements RegionAdmin {
     this.proposals.abandon('store-failed', message);
     this.#readIndex.abandon('read-index-not-ready', message);
     this.leadership.lease.settle(false);
+  }
+
+  /** Stops claiming to be or to know the leader, because the store has failed. Clients then try the other replicas. */
+  resign(): void {
+    if (this.published.isSoleVoter) return;
+    this.#hasResigned = true;
+    this.leadership.lease.revoke();
+    this.leadership.stopServing();
   }
 
   #wokeUp(): void {

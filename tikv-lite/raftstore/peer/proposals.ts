@@ -47,7 +47,7 @@ export interface ProposingReplica {
 export interface ProposalHost<R> {
   readonly flow: FlowControl;
   /** Returns the reason why the store rejects a proposal from a region with `load` in flight, or undefined. */
-  refusal(entryBytes: number, load: ProposalLoad, command: RegionCommand): Refusal | undefined;
+  refusal(region: Region, entryBytes: number, load: ProposalLoad, command: RegionCommand): Refusal | undefined;
   wake(replica: R): void;
 }
 
@@ -128,7 +128,7 @@ export class Proposals<R extends ProposingReplica> {
 
   #enqueue(data: Uint8Array, command: RegionCommand, onApplied: (() => void) | undefined): Promise<void> {
     const replica = this.#replica;
-    const refusal = this.#host.refusal(data.length, this.#underWay, command);
+    const refusal = this.#host.refusal(replica.region, data.length, this.#underWay, command);
     if (refusal !== undefined)
       return Promise.reject(replica.errors.refuse(refusal.kind, refusal.message, refusal.details));
     if (replica.isRemoved) return Promise.reject(replica.errors.refuse('region-not-found', 'the replica was removed'));

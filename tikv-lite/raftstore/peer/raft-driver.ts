@@ -6,8 +6,10 @@
 
 import type { PeerId, StoreId } from '../../../base/index.ts';
 import type { EntryId, HardState, Message, RawNode, Ready } from '../../../raft/index.ts';
-import { ALIVE_MS, ELECTION_TICKS, LEASE_MS } from '../limits.ts';
+import { ALIVE_MS, ELECTION_TICKS, LEASE_MS, UNFIT_ELECTION_TICKS } from '../limits.ts';
 import type { RegionAdmin, RegionObserver } from '../region-kv.ts';
+import { StoreError } from '../store-error.ts';
+import type { StoreHealth } from '../store-health.ts';
 import { ElectionClock } from './election-clock.ts';
 import { LEASE_ROUND, type LeaderLease } from './leader-lease.ts';
 import type { PeerRegion } from './peer-region.ts';
@@ -27,6 +29,7 @@ export interface DrivenReplica extends RegionAdmin {
 
 export interface RaftDriverHost<R> {
   readonly observers: readonly RegionObserver[];
+  readonly health: Pick<StoreHealth, 'leaderTrouble'>;
   wake(replica: R): void;
   monotonicMs(): number;
   attentiveMs(): number;
@@ -53,6 +56,8 @@ export class RaftDriver<R extends DrivenReplica> {
   readonly #votesFromMs: number;
   /** A change of only the commit index is not worth a log write; it goes with the next one. */
   #unwrittenHardState: HardState | undefined;
+  /** The ticks since the leader was last heard in which this peer was not allowed to campaign. */
+  #deferredTicks = 0;
 
   constructor(replica: R, host: RaftDriverHost<R>, parts: RaftDriverParts) {
     this.#replica = replica;
@@ -80,9 +85,18 @@ export class RaftDriver<R extends DrivenReplica> {
     }
     if (sleep.isQuietLeader && lease.isFresh) return;
     if (this.#node.isLeader && !published.isSoleVoter) lease.tick();
-    for (let due = this.#dueTicks(); due > 0; due--) this.#node.tick();
+    for (let due = this.#dueTicks(); due > 0; due--) {
+      if (this.#defersElection()) this.#node.tickQuiesced();
+      else this.#node.tick();
+    }
     if (this.#elections.asksAgain(this.#node.isPreCandidate)) this.#node.campaign();
     if (lease.isHandedOver && this.#node.leadTransferee === 0) this.#node.standAgain();
+  }
+
+  /** A peer on an unfit store campaigns late, so that it wins only if no other can. It votes as usual meanwhile. */
+  #defersElection(): boolean {
+    if (this.#host.health.leaderTrouble === undefined || this.#node.isLeader) return false;
+    return this.#deferredTicks++ < ELECTION_TICKS + UNFIT_ELECTION_TICKS;
   }
 
   /** The leader's store has been silent for an election timeout while this peer hibernated. That time counts towards an election. */
@@ -101,6 +115,7 @@ export class RaftDriver<R extends DrivenReplica> {
     }
     if (replica.forceLeader.isLost(message.from)) return;
     if (bringsEntries(message) && (replica.isInstalling || node.hasPendingSnapshot)) return;
+    if (message.type === 'MsgHeartbeat' && message.term >= node.term) this.#checkLogIsWhole(message.commit);
     if (!isHeartbeat(message) || message.term > node.term) replica.stir();
     const from = message.from as PeerId;
     if (node.isLeader) replica.statistics.heardFrom(from);
@@ -110,7 +125,21 @@ export class RaftDriver<R extends DrivenReplica> {
       for (const observer of this.#host.observers) observer.recovered?.(replica);
     if (message.from !== node.lead) return;
     replica.sleep.heardLeader();
-    if (message.term === node.term && isFromLeader(message)) this.#elections.heardLeader(this.#host.attentiveMs());
+    if (message.term !== node.term || !isFromLeader(message)) return;
+    this.#elections.heardLeader(this.#host.attentiveMs());
+    this.#deferredTicks = 0;
+  }
+
+  /** A heartbeat's commit index is at most what this peer has acknowledged. Throws StoreError if the log is shorter. */
+  #checkLogIsWhole(commit: number): void {
+    const { lastIndex } = this.#node;
+    if (commit <= lastIndex) return;
+    throw new StoreError(
+      'corrupt',
+      `the Raft log of region ${this.#replica.regionId} ends at entry ${lastIndex}, but this store has acknowledged entry ` +
+        `${commit}: its data directory is an old copy, or its disk has lost writes. Stop the store and start it with an ` +
+        'empty directory',
+    );
   }
 
   get hasReady(): boolean {

@@ -1,6 +1,6 @@
 /**
- * Converts messages between stores to and from raft_serverpb.RaftMessage, with eraftpb inside. Only the fields of
- * TiKV's messages are sent. Nothing is lost, because messages to a node's own storage threads never leave it.
+ * Converts messages between stores to and from raft_serverpb.RaftMessage, with eraftpb inside. Of a Raft message,
+ * only TiKV's fields are sent. Nothing is lost, because messages to a node's own storage threads never leave it.
  */
 
 import { keyToBytes, type RegionId } from '../../../base/index.ts';
@@ -19,7 +19,7 @@ import {
   regionToProto,
 } from '../../../pd/rpc/index.ts';
 import type { EntryId } from '../../../raft/index.ts';
-import type { PeerSignal, RegionMessage } from '../../raftstore/transport.ts';
+import { type HealthReport, LEADER_TROUBLES, type PeerSignal, type RegionMessage } from '../../raftstore/transport.ts';
 
 const WIRE_SIGNALS = {
   'wake-up': raft_serverpb.ExtraMessageType.MsgRegionWakeUp,
@@ -51,6 +51,7 @@ export function regionMessageToProto(message: RegionMessage): raft_serverpb.Raft
         ? undefined
         : raft_serverpb.ExtraMessage.create({ type: WIRE_SIGNALS[signal], checkPeers: members.map(peerToProto) }),
     extraCtx: message.committed === undefined ? NO_BYTES : committedToBytes(message.committed),
+    health: message.health && healthToProto(message.health),
   };
 }
 
@@ -72,6 +73,20 @@ export function regionMessageFromProto(message: raft_serverpb.RaftMessage): Regi
     ...((signal === 'check-stale-peer-response' || signal === 'tombstone') && {
       committed: committedFromBytes(message.extraCtx),
     }),
+    ...(message.health && { health: healthFromProto(message.health) }),
+  };
+}
+
+function healthToProto({ trouble, hasPd, isFull, syncMs }: HealthReport): raft_serverpb.HealthReport {
+  return { trouble: trouble ?? '', hasPd, isFull, syncMs: syncMs ?? -1 };
+}
+
+function healthFromProto({ trouble, hasPd, isFull, syncMs }: raft_serverpb.HealthReport): HealthReport {
+  return {
+    trouble: LEADER_TROUBLES.find((known) => known === trouble),
+    hasPd,
+    isFull,
+    syncMs: syncMs < 0 ? undefined : syncMs,
   };
 }
 

@@ -1,0 +1,93 @@
+/**
+ * Judges whether the disk of a PD member makes it unfit to lead, and which other members are fitter. Members attach a
+ * report to their Raft messages. A disk that fails needs no judgement, because its member stops sending messages.
+ */
+
+import {
+  type Clock,
+  Hysteresis,
+  isMuchSlower,
+  type Logger,
+  SLOW_DISK_ONSET_MS,
+  SyncLatency,
+} from '../../base/index.ts';
+import { HEALTH_REPORT_VALID_MS, MIN_FREE_DISK_BYTES } from './limits.ts';
+
+/** The mildest first. The journal is preallocated, so a member with a full disk still serves until its state grows. */
+export const MEMBER_TROUBLES = ['disk-full', 'disk-slow'] as const;
+export type MemberTrouble = (typeof MEMBER_TROUBLES)[number];
+
+export interface MemberReport {
+  readonly trouble: MemberTrouble | undefined;
+  /** The median duration of the member's recent journal syncs. */
+  readonly syncMs: number | undefined;
+}
+
+export class MemberHealth {
+  readonly latency: SyncLatency;
+  readonly #clock: Clock;
+  readonly #logger: Logger | undefined;
+  readonly #others = new Map<number, MemberReport & { readonly heardAtMs: number }>();
+  readonly #isFull = new Hysteresis(0);
+  readonly #isSlow = new Hysteresis(SLOW_DISK_ONSET_MS);
+  #report: MemberReport = { trouble: undefined, syncMs: undefined };
+
+  constructor(clock: Clock, logger: Logger | undefined) {
+    this.#clock = clock;
+    this.#logger = logger;
+    this.latency = new SyncLatency(clock);
+  }
+
+  /** This member's health as of the last `update`. */
+  get report(): MemberReport {
+    return this.#report;
+  }
+
+  /** Whether the journal should be synced only to measure the disk. */
+  get needsProbe(): boolean {
+    return this.latency.needsProbe(this.#otherSyncsMs());
+  }
+
+  heard(memberId: number, report: MemberReport): void {
+    this.#others.set(memberId, { ...report, heardAtMs: this.#clock.monotonicMs() });
+  }
+
+  /** Judges this member anew. Call it at least once a second. */
+  update(freeBytes: number): void {
+    const nowMs = this.#clock.monotonicMs();
+    for (const [memberId, { heardAtMs }] of this.#others) {
+      if (nowMs - heardAtMs >= HEALTH_REPORT_VALID_MS) this.#others.delete(memberId);
+    }
+    const isFull = this.#isFull.observe(freeBytes < MIN_FREE_DISK_BYTES, nowMs);
+    const isSlow = this.#isSlow.observe(this.latency.isSlow(this.#otherSyncsMs()), nowMs);
+    const former = this.#report.trouble;
+    const trouble = isSlow ? 'disk-slow' : isFull ? 'disk-full' : undefined;
+    this.#report = { trouble, syncMs: this.latency.medianMs };
+    if (trouble === former) return;
+    if (trouble === undefined) this.#logger?.info({ trouble: former }, 'this PD member has recovered');
+    else
+      this.#logger?.warn({ ...this.#report, freeBytes }, 'this PD member is unfit to lead; a healthier one takes over');
+  }
+
+  /** Returns the trouble of another member if it is worse than this one's. */
+  worseTroubleOf(memberId: number): MemberTrouble | undefined {
+    const trouble = this.#others.get(memberId)?.trouble;
+    return severityOf(trouble) > severityOf(this.#report.trouble) ? trouble : undefined;
+  }
+
+  /** Returns whether another member is known to be fitter to lead than this one. */
+  isFitter(memberId: number): boolean {
+    const other = this.#others.get(memberId);
+    const { trouble, syncMs } = this.#report;
+    if (other === undefined || severityOf(other.trouble) >= severityOf(trouble)) return false;
+    return trouble !== 'disk-slow' || isMuchSlower(syncMs, other.syncMs);
+  }
+
+  #otherSyncsMs(): readonly number[] {
+    return [...this.#others.values()].flatMap(({ syncMs }) => syncMs ?? []);
+  }
+}
+
+function severityOf(trouble: MemberTrouble | undefined): number {
+  return trouble === undefined ? 0 : 1 + MEMBER_TROUBLES.indexOf(trouble);
+}

@@ -1,0 +1,228 @@
+/**
+ * The health of this store and of its neighbours, the stores with which it exchanges Raft messages. It decides which of
+ * them are fit to lead. Once a second, each store attaches a report to a message to each neighbour, so this works
+ * without PD.
+ *
+ * A slow disk and a missing PD count as troubles only in comparison with the neighbours. Leadership moves only to a
+ * store with a lesser trouble or none, so it stays where it is when all stores have the same one.
+ */
+
+import {
+  type Clock,
+  Hysteresis,
+  isMuchSlower,
+  type Logger,
+  SLOW_DISK_ONSET_MS,
+  type StoreId,
+  SyncLatency,
+  typicalOf,
+} from '../../base/index.ts';
+import type { Region, ReplicaId, StoreTrouble } from '../../pd/index.ts';
+import { HEALTH_REPORT_VALID_MS, MAX_REASON_LENGTH, NO_PD_ONSET_MS } from './limits.ts';
+import { type HealthReport, LEADER_TROUBLES, type LeaderTrouble } from './transport.ts';
+
+export interface HealthHost {
+  readonly clock: Clock;
+  readonly logger: Logger | undefined;
+  failure(): Error | undefined;
+  /** Returns why the disk takes no writes, if it does not. */
+  spaceProblem(): string | undefined;
+  hasReplica(replica: ReplicaId): boolean;
+}
+
+/** What the store's health monitor has found out. */
+export interface HealthObservation {
+  readonly hasPd: boolean;
+  /** False if an administrator has turned off the eviction of slow stores. */
+  readonly judgesDisk: boolean;
+}
+
+interface Neighbour extends HealthReport {
+  readonly heardAtMs: number;
+}
+
+export class StoreHealth {
+  readonly latency: SyncLatency;
+  readonly #host: HealthHost;
+  readonly #neighbours = new Map<StoreId, Neighbour>();
+  readonly #isFull = new Hysteresis(0);
+  readonly #lacksPd = new Hysteresis(NO_PD_ONSET_MS);
+  readonly #isSlow = new Hysteresis(SLOW_DISK_ONSET_MS);
+  #fullReason = '';
+  #slowReason = '';
+  #diverged: { readonly reason: string; readonly replicas: readonly ReplicaId[] } = {
+    reason: '',
+    replicas: [],
+  };
+  #report: HealthReport | undefined;
+  /** The neighbours that have been sent the current report. */
+  readonly #informed = new Set<StoreId>();
+  #logged: readonly StoreTrouble[] = [];
+  #hasFullNeighbour = false;
+
+  constructor(host: HealthHost) {
+    this.#host = host;
+    this.latency = new SyncLatency(host.clock);
+  }
+
+  /** The current troubles of this store, the worst first. */
+  get troubles(): readonly StoreTrouble[] {
+    const troubles: StoreTrouble[] = [];
+    const failure = this.#host.failure();
+    if (failure !== undefined) troubles.push({ kind: 'failed', reason: firstLineOf(failure.message) });
+    const replicas = this.#diverged.replicas.filter((replica) => this.#host.hasReplica(replica));
+    if (replicas.length > 0) troubles.push({ kind: 'diverged', reason: this.#diverged.reason, replicas });
+    if (failure !== undefined) return troubles;
+    const full = this.#host.spaceProblem() ?? (this.#isFull.isOn ? this.#fullReason : undefined);
+    if (full !== undefined) troubles.push({ kind: 'disk-full', reason: full });
+    if (this.#lacksPd.isOn) troubles.push({ kind: 'no-pd', reason: 'it reaches other stores, but not PD' });
+    if (this.#isSlow.isOn) troubles.push({ kind: 'disk-slow', reason: this.#slowReason });
+    return troubles;
+  }
+
+  /** The worst trouble that makes this store unfit to lead, as of the last `update`. */
+  get leaderTrouble(): LeaderTrouble | undefined {
+    return this.#report?.trouble;
+  }
+
+  /** The median duration of the recent Raft log syncs. */
+  get syncMs(): number | undefined {
+    return this.latency.medianMs;
+  }
+
+  /** Whether the disk should be synced only to measure it. */
+  get needsProbe(): boolean {
+    return this.latency.needsProbe(this.#neighbourSyncsMs());
+  }
+
+  get neighboursWithoutPd(): readonly StoreId[] {
+    return [...this.#neighbours.keys()].filter((storeId) => {
+      const neighbour = this.#neighbour(storeId);
+      return neighbour?.trouble === 'no-pd' && !neighbour.hasPd;
+    });
+  }
+
+  /** Replaces the list of replicas that differ from the majority of their region. PD has them rebuilt. */
+  setDiverged(replicas: readonly ReplicaId[], reason: string): void {
+    this.#diverged = { replicas, reason: firstLineOf(reason) };
+  }
+
+  /** Judges this store anew. Call it once a second. */
+  update({ hasPd, judgesDisk }: HealthObservation): void {
+    const nowMs = this.#host.clock.monotonicMs();
+    for (const storeId of this.#neighbours.keys()) {
+      if (this.#neighbour(storeId) === undefined) this.#neighbours.delete(storeId);
+    }
+    const neighbours = [...this.#neighbours.values()];
+    this.#hasFullNeighbour = neighbours.some(({ isFull }) => isFull);
+    const full = this.#host.spaceProblem();
+    this.#fullReason = full ?? this.#fullReason;
+    this.#isFull.observe(full !== undefined, nowMs);
+    this.#lacksPd.observe(!hasPd && neighbours.some((neighbour) => neighbour.hasPd), nowMs);
+    const { syncMs } = this;
+    const othersMs = this.#neighbourSyncsMs();
+    const isSlow = judgesDisk && this.latency.isSlow(othersMs);
+    if (isSlow) {
+      const [own, typical] = [syncMs, typicalOf(othersMs)].map((ms = 0) => Math.ceil(ms));
+      this.#slowReason = `a sync of the Raft log takes ${own} ms, and ${typical} ms on the other stores`;
+    }
+    this.#isSlow.observe(isSlow, nowMs);
+    const { troubles } = this;
+    const trouble = LEADER_TROUBLES.findLast((kind) => troubles.some((one) => one.kind === kind));
+    this.#report = { trouble, hasPd, isFull: full !== undefined, syncMs };
+    this.#informed.clear();
+    this.#log(troubles);
+  }
+
+  /** Returns the report to attach to a message, unless the receiving store has been sent it already. */
+  takeReportFor(storeId: StoreId): HealthReport | undefined {
+    if (this.#report === undefined || this.#informed.has(storeId)) return undefined;
+    this.#informed.add(storeId);
+    return this.#report;
+  }
+
+  heard(storeId: StoreId, report: HealthReport): void {
+    this.#neighbours.set(storeId, { ...report, heardAtMs: this.#host.clock.monotonicMs() });
+    this.#hasFullNeighbour ||= report.isFull;
+  }
+
+  /** Returns the trouble of a neighbour if it is worse than this store's, so that it must not be given a leader. */
+  worseTroubleOf(storeId: StoreId): LeaderTrouble | undefined {
+    const trouble = this.#neighbour(storeId)?.trouble;
+    return severityOf(trouble) > severityOf(this.leaderTrouble) ? trouble : undefined;
+  }
+
+  /**
+   * Returns those of `stores` that are fitter to lead than this one, and among themselves equally fit. A store of an
+   * earlier version sends no reports. It is preferred only to a store that cannot write at all.
+   */
+  fitterStores(stores: readonly StoreId[]): readonly StoreId[] {
+    const own = this.leaderTrouble;
+    const severity = (storeId: StoreId): number => severityOf(this.#neighbour(storeId)?.trouble);
+    const fitter = stores.filter((storeId) => {
+      const neighbour = this.#neighbour(storeId);
+      if (severity(storeId) >= severityOf(own)) return false;
+      if (own === 'disk-slow') return neighbour?.hasPd === true && isMuchSlower(this.syncMs, neighbour.syncMs);
+      return own !== 'no-pd' || (neighbour?.hasPd === true && this.#report?.hasPd === false);
+    });
+    const least = Math.min(...fitter.map(severity));
+    return fitter.filter((storeId) => severity(storeId) === least);
+  }
+
+  /** Returns whether a majority of the region's voters is known to have disk space, so that another can take over. */
+  hasMajorityWithSpace(region: Region): boolean {
+    const voters = votersOf(region);
+    const roomy = voters.filter((storeId) => {
+      const neighbour = this.#neighbour(storeId);
+      return neighbour !== undefined && severityOf(neighbour.trouble) < severityOf('disk-full');
+    });
+    return 2 * roomy.length > voters.length;
+  }
+
+  /** Returns why the region must refuse writes if the other voters with a full disk leave it no majority. */
+  fullFollowersProblem(region: Region): string | undefined {
+    if (!this.#hasFullNeighbour) return undefined;
+    const voters = votersOf(region);
+    const full = voters.filter((storeId) => this.#neighbour(storeId)?.isFull === true);
+    if (2 * full.length < voters.length) return undefined;
+    return `region ${region.regionId} has no majority with disk space: the disk is full on store ${full.join(' and store ')}`;
+  }
+
+  /** Returns the neighbour's report, unless it is outdated. */
+  #neighbour(storeId: StoreId): Neighbour | undefined {
+    const neighbour = this.#neighbours.get(storeId);
+    const isValid = neighbour && this.#host.clock.monotonicMs() - neighbour.heardAtMs < HEALTH_REPORT_VALID_MS;
+    return isValid ? neighbour : undefined;
+  }
+
+  #neighbourSyncsMs(): readonly number[] {
+    return [...this.#neighbours.keys()].flatMap((storeId) => this.#neighbour(storeId)?.syncMs ?? []);
+  }
+
+  /** Failures and diverged replicas are logged where they are found. */
+  #log(current: readonly StoreTrouble[]): void {
+    const { logger, failure } = this.#host;
+    if (failure() !== undefined) return;
+    const troubles = current.filter(({ kind }) => kind !== 'diverged');
+    for (const { kind, reason } of troubles) {
+      if (!this.#logged.some((one) => one.kind === kind))
+        logger?.warn({ trouble: kind, reason }, 'the store is unfit to lead; healthier stores take over its regions');
+    }
+    for (const { kind } of this.#logged) {
+      if (!troubles.some((one) => one.kind === kind)) logger?.info({ trouble: kind }, 'the store has recovered');
+    }
+    this.#logged = troubles;
+  }
+}
+
+function severityOf(trouble: LeaderTrouble | undefined): number {
+  return trouble === undefined ? 0 : 1 + LEADER_TROUBLES.indexOf(trouble);
+}
+
+function votersOf({ peers }: Region): readonly StoreId[] {
+  return peers.filter(({ role }) => role !== 'learner').map(({ storeId }) => storeId);
+}
+
+function firstLineOf(text: string): string {
+  return text.slice(0, MAX_REASON_LENGTH).split('\n', 1)[0] ?? '';
+}

@@ -1,0 +1,66 @@
+/** Checks the health of a cluster store once a second. It finds out whether PD responds, and lets the store judge itself. */
+
+import { isPromise, PeriodicTask, reportIfBug, type Timers } from '../../base/index.ts';
+import type { PdClient } from '../../pd/index.ts';
+import { MAX_SLOW_SCORE } from '../raftstore/slow-score.ts';
+import type { Store } from '../raftstore/store.ts';
+
+export interface HealthMonitorOptions {
+  readonly store: Pick<Store, 'health' | 'checkHealth'>;
+  readonly pd: Pick<PdClient, 'getTs' | 'ask'>;
+  readonly timers: Timers;
+}
+
+const INTERVAL_MS = 1000;
+
+export class HealthMonitor {
+  readonly #options: HealthMonitorOptions;
+  readonly #rounds: PeriodicTask;
+  #isAskingForTs = false;
+  /** Whether PD has returned a timestamp since the last round. */
+  #hasPd = true;
+  #isAskingForSettings = false;
+  #judgesDisk = true;
+
+  constructor(options: HealthMonitorOptions) {
+    this.#options = options;
+    this.#rounds = new PeriodicTask({ timers: options.timers, intervalMs: INTERVAL_MS, round: () => this.#round() });
+    this.#rounds.start();
+  }
+
+  close(): void {
+    this.#rounds.close();
+  }
+
+  #round(): void {
+    const { store } = this.#options;
+    if (store.health.needsProbe || !this.#judgesDisk) void this.#askForSettings();
+    store.checkHealth({ hasPd: this.#hasPd, judgesDisk: this.#judgesDisk });
+    this.#hasPd = false;
+    void this.#askForTs();
+  }
+
+  /** A timestamp is what a new leader needs from PD before it can serve. */
+  async #askForTs(): Promise<void> {
+    if (this.#isAskingForTs) return;
+    this.#isAskingForTs = true;
+    try {
+      const ts = this.#options.pd.getTs();
+      if (isPromise(ts)) await ts;
+      this.#hasPd = true;
+    } catch (error) {
+      reportIfBug(error);
+    } finally {
+      this.#isAskingForTs = false;
+    }
+  }
+
+  /** A `slow-store-score` that no store can reach turns off the eviction of slow stores. */
+  async #askForSettings(): Promise<void> {
+    if (this.#isAskingForSettings) return;
+    this.#isAskingForSettings = true;
+    const settings = await this.#options.pd.ask({ kind: 'settings' }).catch(reportIfBug);
+    this.#isAskingForSettings = false;
+    if (settings) this.#judgesDisk = !(Number(settings['slow-store-score']) > MAX_SLOW_SCORE);
+  }
+}
