@@ -11,6 +11,7 @@ import { DirectStreamsDefinition, openDirect } from './direct-handshake.ts';
 import { DirectStream } from './direct-stream.ts';
 import { deserializerOf, serializerOf } from './grpc-server.ts';
 import { type GrpcCall, GrpcStream } from './grpc-stream.ts';
+import { identityHeaders, type RpcIdentity } from './identity.ts';
 import {
   CLIENT_KEEPALIVE_TIME_MS,
   CLIENT_KEEPALIVE_TIMEOUT_MS,
@@ -42,6 +43,8 @@ export interface GrpcChannelOptions {
   readonly security?: RpcSecurity | undefined;
   /** The caller has its own heartbeats or timeouts to detect a dead peer, so keepalive pings can be rare. */
   readonly isWatched?: boolean | undefined;
+  /** The cluster and the store that the server must be. Any other refuses the calls with 'failed-precondition'. */
+  readonly expects?: RpcIdentity | undefined;
 }
 
 type Message = object;
@@ -51,11 +54,13 @@ export class GrpcChannel {
   readonly #clock: Clock;
   readonly #client: Client;
   readonly #security: ClientSecurity;
+  readonly #identityHeaders: Readonly<Record<string, string>>;
   readonly #directCalls = new Set<DeferredStream<unknown, unknown>>();
 
   constructor(options: GrpcChannelOptions) {
     this.address = options.address;
     this.#clock = options.clock;
+    this.#identityHeaders = identityHeaders(options.expects ?? {});
     this.#security = new ClientSecurity(options.security, options.address, options.clock);
     this.#client = new Client(options.address, this.#security, {
       'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
@@ -123,13 +128,11 @@ export class GrpcChannel {
     { requestType, responseType }: MethodDefinition,
     headers: Readonly<Record<string, string>> = {},
   ): MessageStream<unknown, unknown> {
-    const metadata = new Metadata();
-    for (const [name, value] of Object.entries(headers)) metadata.set(name, value);
     const call = this.#client.makeBidiStreamRequest(
       path,
       serializerOf(requestType),
       deserializerOf(responseType),
-      metadata,
+      this.#metadata(headers),
     );
     return streamOf(this.#security, call as unknown as GrpcCall, { readable: call, writable: call });
   }
@@ -167,7 +170,7 @@ export class GrpcChannel {
       return (headers?: Readonly<Record<string, string>>) => this.#bidirectionalCall(path, method, headers);
     if (method.responseStream) {
       return (request: Message) => {
-        const call = this.#client.makeServerStreamRequest(path, serialize, deserialize, request);
+        const call = this.#client.makeServerStreamRequest(path, serialize, deserialize, request, this.#metadata());
         return streamOf(this.#security, call as unknown as GrpcCall, { readable: call });
       };
     }
@@ -178,7 +181,7 @@ export class GrpcChannel {
           path,
           serialize,
           deserialize,
-          new Metadata(),
+          this.#metadata(),
           this.#deadline(options),
           callback,
         );
@@ -199,12 +202,18 @@ export class GrpcChannel {
         serialize,
         deserialize,
         request,
-        new Metadata(),
+        this.#metadata(),
         this.#deadline(options),
         callback,
       );
       return promise;
     };
+  }
+
+  #metadata(headers: Readonly<Record<string, string>> = {}): Metadata {
+    const metadata = new Metadata();
+    for (const [name, value] of Object.entries({ ...this.#identityHeaders, ...headers })) metadata.set(name, value);
+    return metadata;
   }
 
   #deadline(options: CallOptions | undefined): { deadline?: number } {

@@ -23,6 +23,7 @@ import { isPromise } from '../value-or-promise.ts';
 import { DirectAcceptor, DirectStreamsDefinition } from './direct-handshake.ts';
 import { HealthCheckResponse_ServingStatus } from './generated/health.ts';
 import { type GrpcCall, GrpcStream, headerOf } from './grpc-stream.ts';
+import type { IdentityGuard } from './identity.ts';
 import {
   FLOW_CONTROL_WINDOW_BYTES,
   MAX_MESSAGE_BYTES,
@@ -36,10 +37,12 @@ import { admitClients, serverCredentials } from './server-security.ts';
 import {
   type AnyMessageType,
   type Handlers,
+  type MessageStream,
   type MessageType,
   type MethodDefinition,
   pathOf,
   type ServiceDefinition,
+  type UnaryCall,
 } from './service.ts';
 import { type MessageFilters, tikvFiltersOf } from './tikv-protocol.ts';
 
@@ -48,6 +51,8 @@ type Reply = sendUnaryData<Message>;
 type AnyHandler = (...args: unknown[]) => unknown;
 
 export class GrpcServer {
+  /** Checks every call. A service also passes it the cluster ids that its messages carry. */
+  readonly guard: IdentityGuard | undefined;
   readonly #security: RpcSecurity | RpcCertificate | undefined;
   readonly #logger: Logger | undefined;
   readonly #server: Server;
@@ -63,8 +68,10 @@ export class GrpcServer {
       readonly isTikvOnly?: boolean | undefined;
       /** With these timers, the server also offers its methods with a request stream as direct streams. */
       readonly directStreams?: Timers | undefined;
+      readonly guard?: IdentityGuard | undefined;
     } = {},
   ) {
+    this.guard = options.guard;
     this.#security = options.security;
     this.#logger = options.logger;
     this.#isTikvOnly = options.isTikvOnly === true;
@@ -151,7 +158,8 @@ export class GrpcServer {
     };
   }
 
-  #handleWith(method: MethodDefinition, handler: AnyHandler, path: string): UntypedHandleCall {
+  #handleWith(method: MethodDefinition, unguarded: AnyHandler, path: string): UntypedHandleCall {
+    const handler = this.guard === undefined ? unguarded : guarded(this.guard, method, unguarded, path);
     if (!method.requestStream && !method.responseStream) return this.#unary(handler, path);
     if (!method.requestStream) return serverStreaming(handler);
     return method.responseStream ? bidirectional(handler) : clientStreaming(handler);
@@ -179,6 +187,21 @@ export class GrpcServer {
       }
     };
   }
+}
+
+function guarded(guard: IdentityGuard, method: MethodDefinition, handler: AnyHandler, path: string): AnyHandler {
+  if (!method.requestStream && !method.responseStream) {
+    return (request, call) => {
+      const refusal = guard.checkCall(call as UnaryCall, path);
+      if (refusal !== undefined) throw refusal;
+      return handler(request, call);
+    };
+  }
+  return (call, ...rest) => {
+    const stream = call as MessageStream<unknown, unknown>;
+    const refusal = guard.checkCall(stream, path);
+    return refusal === undefined ? handler(stream, ...rest) : stream.cancel(refusal);
+  };
 }
 
 function withFilters(method: GrpcServiceDefinition[string], filters: MessageFilters): GrpcServiceDefinition[string] {

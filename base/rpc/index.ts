@@ -3,6 +3,7 @@
  * separate from `base/index.ts`, so that a process without network peers does not load them.
  */
 
+export { DirectStreamsDefinition } from './direct-handshake.ts';
 export * as binlogpb from './generated/binlog.ts';
 export * as cdcpb from './generated/cdcpb.ts';
 export * as columnar from './generated/columnar.ts';
@@ -28,6 +29,7 @@ export * as tipb from './generated/tipb.ts';
 export { GrpcChannel, type GrpcChannelOptions } from './grpc-client.ts';
 export { GrpcServer } from './grpc-server.ts';
 export { addHealthService } from './health-service.ts';
+export { IdentityGuard, type RpcIdentity } from './identity.ts';
 export { encodeMessage } from './message-codec.ts';
 export { messagesOf } from './messages-of.ts';
 export { RpcError, type RpcErrorCode, rpcErrorOf } from './rpc-error.ts';
@@ -52,3 +54,4 @@ export type {
   ServiceDefinition,
   UnaryCall,
 } from './service.ts';
+export { pathOf } from './service.ts';

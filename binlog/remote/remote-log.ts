@@ -48,6 +48,8 @@ export interface RemoteLogOptions {
   readonly logger: Logger;
   readonly security: RpcSecurity | undefined;
   readonly serverUuid: string;
+  /** The nodes of any other cluster refuse the calls. */
+  readonly clusterId?: bigint | undefined;
   /** Returns the address of a node that must not be used. */
   readonly except?: (() => string) | undefined;
   /** If true, no background tasks run: neither status polling nor the deletion of notes. */
@@ -240,11 +242,11 @@ export class RemoteLog implements BinaryLog {
    */
   async #connected(): Promise<Node> {
     if (this.#node !== undefined) return this.#node;
-    const { storage, clock, security } = this.#options;
+    const { storage, clock, security, clusterId } = this.#options;
     const except = this.#options.except?.();
     const addresses = (await binlogAddresses(storage)).filter((address) => address !== except);
     for (const address of addresses) {
-      const channel = new GrpcChannel({ address, clock, security });
+      const channel = new GrpcChannel({ address, clock, security, expects: { clusterId } });
       try {
         await channel.ready(CONNECT);
         this.#node = { address, channel, service: channel.client(binlogpb.BinaryLogDefinition) };

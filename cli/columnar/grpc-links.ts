@@ -28,21 +28,27 @@ export function programText(): string {
   return `${build} ${process.version.replace(/\..*/, '')}`;
 }
 
+export interface NodeLinkOptions {
+  readonly clock: Clock;
+  readonly security: RpcSecurity | undefined;
+  /** The nodes of any other cluster refuse the calls. */
+  readonly clusterId: bigint;
+}
+
 /** Keeps one gRPC channel for each node, created on first use. */
 export class GrpcNodeLinks implements NodeLinks {
-  readonly #clock: Clock;
-  readonly #security: RpcSecurity | undefined;
+  readonly #options: NodeLinkOptions;
   readonly #channels = new Map<string, GrpcChannel>();
 
-  constructor({ clock, security }: { readonly clock: Clock; readonly security: RpcSecurity | undefined }) {
-    this.#clock = clock;
-    this.#security = security;
+  constructor(options: NodeLinkOptions) {
+    this.#options = options;
   }
 
   #client(address: string): ReturnType<typeof GrpcChannel.prototype.client<Definition>> {
     let channel = this.#channels.get(address);
     if (channel === undefined) {
-      channel = new GrpcChannel({ address, clock: this.#clock, security: this.#security });
+      const { clock, security, clusterId } = this.#options;
+      channel = new GrpcChannel({ address, clock, security, expects: { clusterId } });
       this.#channels.set(address, channel);
     }
     return channel.client(columnar.ColumnarDefinition);

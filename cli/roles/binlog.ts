@@ -4,7 +4,7 @@
  */
 
 import { ConfigError, type Env, type Logger, Metrics, Opened } from '../../base/index.ts';
-import { GrpcServer } from '../../base/rpc/index.ts';
+import { GrpcServer, IdentityGuard } from '../../base/rpc/index.ts';
 import { type OtherWriters, openBinlogNode } from '../../binlog/index.ts';
 import { addBinlogService, announceNode, RemoteLog, startStatusNotices } from '../../binlog/remote/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
@@ -68,12 +68,16 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
     const serverUuid = await readServerUuid(storage, random);
     const members = new BinlogMembers({ pd, storage, timers, logger: log });
     const others: OtherWriters = {
-      log: opened.add(new RemoteLog({ ...links, storage, serverUuid, except, isPassive: true }), (it) => it.close()),
+      log: opened.add(
+        new RemoteLog({ ...links, clusterId: pd.clusterId, storage, serverUuid, except, isPassive: true }),
+        (it) => it.close(),
+      ),
       areExpected: async () => (await members.addresses()).some((address) => address !== reachedAt),
     };
     const place = { env, logger: log, directory: settings['data-dir'], storage, feed, others };
     const node = await openBinlogNode(place, opened);
-    const server = opened.add(new GrpcServer({ security, logger: log }), (it) => it.close());
+    const guard = new IdentityGuard({ own: () => pd, clock, logger: log });
+    const server = opened.add(new GrpcServer({ security, guard, logger: log }), (it) => it.close());
     addBinlogService(server, node);
     const history = opened.add(new MetricHistory(env), (it) => it.close());
     addMemberService(server, () => ({

@@ -5,7 +5,7 @@
 
 import { join } from 'node:path';
 import { ConfigError, type Env, type Logger, Metrics, Opened, TemporaryFiles } from '../../base/index.ts';
-import { GrpcServer } from '../../base/rpc/index.ts';
+import { GrpcServer, IdentityGuard } from '../../base/rpc/index.ts';
 import { PdError } from '../../pd/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { ColumnarNode, withColumnarNodeList } from '../../sql/index.ts';
@@ -63,9 +63,10 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
     });
     const columnar = columnarSettings(config, temporary, log, { feed });
     if (columnar === undefined) throw new ConfigError('a columnar node cannot run with columnar.mode = off');
-    const links = opened.add(new GrpcNodeLinks({ clock, security }), (it) => it.close());
+    const links = opened.add(new GrpcNodeLinks({ clusterId: pd.clusterId, clock, security }), (it) => it.close());
     let node: ColumnarNode | undefined;
-    const server = opened.add(new GrpcServer({ security, logger: log }), (it) => it.close());
+    const guard = new IdentityGuard({ own: () => pd, clock, logger: log });
+    const server = opened.add(new GrpcServer({ security, guard, logger: log }), (it) => it.close());
     addColumnarService(server, () => node);
     const history = opened.add(new MetricHistory(env), (it) => it.close());
     addMemberService(server, () => ({

@@ -1,7 +1,7 @@
 /** `shoal pd`: runs one member of the placement driver (PD) as a separate process. */
 
 import { ConfigError, type Env, type Logger, Metrics, MIN_KEY, Opened, pause } from '../../base/index.ts';
-import { GrpcServer, type RpcSecurity } from '../../base/rpc/index.ts';
+import { GrpcServer, IdentityGuard, type RpcSecurity } from '../../base/rpc/index.ts';
 import { type PlacementDriver, STORE_CONDITIONS } from '../../pd/index.ts';
 import {
   addReplicatedService,
@@ -189,7 +189,8 @@ export async function openPdRole(env: Env, config: Config, log: Logger): Promise
     );
     known = member;
     const isTikvOnly = settings['tikv-only'] === 'on';
-    const server = new GrpcServer({ security, logger: log, isTikvOnly, directStreams: timers });
+    const guard = new IdentityGuard({ own: () => member, clock, logger: log });
+    const server = new GrpcServer({ security, guard, logger: log, isTikvOnly, directStreams: timers });
     opened.add(addReplicatedService(server, member, { clock, timers, security }), (it) => it.close());
     opened.add(server, (it) => it.close());
     const history = opened.add(new MetricHistory(env), (it) => it.close());

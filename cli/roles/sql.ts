@@ -78,6 +78,7 @@ async function openStorage(env: Env, config: Config, log: Logger, opened: Opened
       ? undefined
       : opened.add(
           new RemoteLog({
+            clusterId: pd.clusterId,
             storage,
             clock,
             timers,
@@ -100,7 +101,7 @@ async function openStorage(env: Env, config: Config, log: Logger, opened: Opened
     members: (own) => clusterMembers(links, own),
     columnarNodes: {
       driver: withColumnarNodeList(pd, storage),
-      links: new GrpcNodeLinks({ clock, security }),
+      links: new GrpcNodeLinks({ clusterId: pd.clusterId, clock, security }),
       build: programText(),
     },
     clusterCertificate: security && (() => security.certificates.cert),

@@ -1,7 +1,7 @@
 /** `shoal store`: runs one storage node of a cluster as a separate process. */
 
 import { ConfigError, type Env, type Logger, Metrics, memoryShares, Opened } from '../../base/index.ts';
-import { GrpcServer } from '../../base/rpc/index.ts';
+import { GrpcServer, IdentityGuard } from '../../base/rpc/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { openStoreNode, readStoreIdentity, type StoreNode } from '../../tikv-lite/index.ts';
 import {
@@ -100,13 +100,20 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
       }),
       (it) => it.close(),
     );
-    const server = opened.add(new GrpcServer({ security, logger: log, isTikvOnly, directStreams: timers }), (it) =>
-      it.close(),
+    const guard = new IdentityGuard({
+      own: () => ({ clusterId: pd.clusterId, storeId: node.storeId }),
+      clock,
+      logger: log,
+    });
+    const server = opened.add(
+      new GrpcServer({ security, guard, logger: log, isTikvOnly, directStreams: timers }),
+      (it) => it.close(),
     );
     addTikvService(server, {
       store: node.store,
       kv: node.kv,
       safe: node.safe,
+      security,
       pd,
       timers,
       clock,

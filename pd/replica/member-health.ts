@@ -11,7 +11,7 @@ import {
   SLOW_DISK_ONSET_MS,
   SyncLatency,
 } from '../../base/index.ts';
-import { HEALTH_REPORT_VALID_MS, MIN_FREE_DISK_BYTES } from './limits.ts';
+import { FULL_DISK_ONSET_MS, HEALTH_REPORT_VALID_MS, MIN_FREE_DISK_BYTES } from './limits.ts';
 
 /** The mildest first. The journal is preallocated, so a member with a full disk still serves until its state grows. */
 export const MEMBER_TROUBLES = ['disk-full', 'disk-slow'] as const;
@@ -21,6 +21,8 @@ export interface MemberReport {
   readonly trouble: MemberTrouble | undefined;
   /** The median duration of the member's recent journal syncs. */
   readonly syncMs: number | undefined;
+  /** Unlike the trouble, this is true as soon as the disk is full. */
+  readonly isFull: boolean;
 }
 
 export class MemberHealth {
@@ -28,9 +30,9 @@ export class MemberHealth {
   readonly #clock: Clock;
   readonly #logger: Logger | undefined;
   readonly #others = new Map<number, MemberReport & { readonly heardAtMs: number }>();
-  readonly #isFull = new Hysteresis(0);
+  readonly #isFull = new Hysteresis(FULL_DISK_ONSET_MS);
   readonly #isSlow = new Hysteresis(SLOW_DISK_ONSET_MS);
-  #report: MemberReport = { trouble: undefined, syncMs: undefined };
+  #report: MemberReport = { trouble: undefined, syncMs: undefined, isFull: false };
 
   constructor(clock: Clock, logger: Logger | undefined) {
     this.#clock = clock;
@@ -58,11 +60,12 @@ export class MemberHealth {
     for (const [memberId, { heardAtMs }] of this.#others) {
       if (nowMs - heardAtMs >= HEALTH_REPORT_VALID_MS) this.#others.delete(memberId);
     }
-    const isFull = this.#isFull.observe(freeBytes < MIN_FREE_DISK_BYTES, nowMs);
+    const isFull = freeBytes < MIN_FREE_DISK_BYTES;
+    this.#isFull.observe(isFull, nowMs);
     const isSlow = this.#isSlow.observe(this.latency.isSlow(this.#otherSyncsMs()), nowMs);
     const former = this.#report.trouble;
-    const trouble = isSlow ? 'disk-slow' : isFull ? 'disk-full' : undefined;
-    this.#report = { trouble, syncMs: this.latency.medianMs };
+    const trouble = isSlow ? 'disk-slow' : this.#isFull.isOn ? 'disk-full' : undefined;
+    this.#report = { trouble, syncMs: this.latency.medianMs, isFull };
     if (trouble === former) return;
     if (trouble === undefined) this.#logger?.info({ trouble: former }, 'this PD member has recovered');
     else
@@ -80,7 +83,7 @@ export class MemberHealth {
     const other = this.#others.get(memberId);
     const { trouble, syncMs } = this.#report;
     if (other === undefined || severityOf(other.trouble) >= severityOf(trouble)) return false;
-    return trouble !== 'disk-slow' || isMuchSlower(syncMs, other.syncMs);
+    return trouble === 'disk-slow' ? isMuchSlower(syncMs, other.syncMs) : !other.isFull;
   }
 
   #otherSyncsMs(): readonly number[] {

@@ -93,12 +93,12 @@ class MemberLink {
     return this.#failures > 1;
   }
 
-  send(messages: readonly Message[], { trouble, syncMs }: MemberReport): void {
+  send(messages: readonly Message[], { trouble, syncMs, isFull }: MemberReport): void {
     if (this.#isPaused) return;
     const stream = (this.#stream ??= this.#connect());
     if (stream.unsentMessages >= MAX_UNSENT) return;
     const { clusterId, address } = this.#options;
-    const health = { trouble: trouble ?? '', syncMs: syncMs ?? -1 };
+    const health = { trouble: trouble ?? '', syncMs: syncMs ?? -1, isFull };
     stream.send({ clusterId: clusterId(), address, health, messages: messages.map(messageToProto) });
   }
 

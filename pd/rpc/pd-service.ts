@@ -1,7 +1,7 @@
 /** The calls of pdpb.PD that only the leader serves. */
 
 import type { Clock } from '../../base/index.ts';
-import type { Handlers, pdpb } from '../../base/rpc/index.ts';
+import type { Handlers, IdentityGuard, pdpb } from '../../base/rpc/index.ts';
 import type { PlacementDriver } from '../server/placement-driver.ts';
 import { clusterHandlers } from './cluster-handlers.ts';
 import { gcHandlers } from './gc-handlers.ts';
@@ -10,12 +10,16 @@ import { Responder } from './responder.ts';
 import { serveTso } from './tso-service.ts';
 
 /** Returns the handlers of the calls that the PD leader serves. */
-export function leaderHandlers(driver: PlacementDriver, clock: Clock): Handlers<typeof pdpb.PDDefinition> {
-  const responder = new Responder(driver.clusterId);
+export function leaderHandlers(
+  driver: PlacementDriver,
+  clock: Clock,
+  guard?: IdentityGuard,
+): Handlers<typeof pdpb.PDDefinition> {
+  const responder = new Responder(driver.clusterId, guard);
   return {
     ...clusterHandlers(driver, responder),
     ...regionHandlers(driver, responder),
     ...gcHandlers(driver, responder, () => clock.nowMs()),
-    tso: (stream) => serveTso(driver, stream, (header) => responder.checkCluster(header)),
+    tso: (stream) => serveTso(driver, stream, (header) => responder.checkCluster(header, stream.peer)),
   };
 }

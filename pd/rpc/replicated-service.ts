@@ -10,6 +10,7 @@ import {
   type GrpcChannel,
   type GrpcServer,
   type Handlers,
+  type IdentityGuard,
   type MessageStream,
   pdmemberpb,
   pdpb,
@@ -50,7 +51,7 @@ export function addReplicatedService(
   const group = groupOf(member);
   const leading = new LeadingService({
     member,
-    handlersOf: (driver) => leaderHandlers(driver, clock),
+    handlersOf: (driver) => leaderHandlers(driver, clock, server.guard),
     clock,
     security,
   });
@@ -59,7 +60,7 @@ export function addReplicatedService(
   server.add(etcdserverpb.ClusterDefinition, { ...listHandlers(group, isSecure), ...changes.clusterHandlers });
   server.add(etcdserverpb.MaintenanceDefinition, changes.maintenanceHandlers);
   server.add(etcdserverpb.KVDefinition, keyHandlers(group));
-  server.add(pdmemberpb.ReplicationDefinition, { exchange: (stream) => takeMessages(member, stream) });
+  server.add(pdmemberpb.ReplicationDefinition, { exchange: (stream) => takeMessages(member, stream, server.guard) });
   addHealthService(server, [pdpb.PDDefinition.fullName]);
   return leading;
 }
@@ -85,11 +86,18 @@ function groupOf(member: ReplicatedPd): Group {
   };
 }
 
-function takeMessages(member: ReplicatedPd, stream: MessageStream<pdmemberpb.Messages, never>): void {
+function takeMessages(
+  member: ReplicatedPd,
+  stream: MessageStream<pdmemberpb.Messages, never>,
+  guard: IdentityGuard | undefined,
+): void {
   stream.onMessage(({ clusterId, messages, address, health }) => {
     const own = member.clusterId;
     if (own !== undefined && clusterId !== 0n && clusterId !== own) {
-      stream.cancel(new RpcError('failed-precondition', `this is a member of cluster ${own}, not ${clusterId}`));
+      const logged = guard?.checkClusterId(clusterId, address);
+      stream.cancel(
+        logged ?? new RpcError('failed-precondition', `this is a member of cluster ${own}, not ${clusterId}`),
+      );
       return;
     }
     const stranger = messages.find(
@@ -108,6 +116,7 @@ function takeMessages(member: ReplicatedPd, stream: MessageStream<pdmemberpb.Mes
       health && {
         trouble: MEMBER_TROUBLES.find((known) => known === health.trouble),
         syncMs: health.syncMs < 0 ? undefined : health.syncMs,
+        isFull: health.isFull,
       },
     );
   });

@@ -3,7 +3,7 @@
  * response header.
  */
 
-import { type pdpb, RpcError } from '../../base/rpc/index.ts';
+import { type IdentityGuard, type pdpb, RpcError, type UnaryCall } from '../../base/rpc/index.ts';
 import { errorToProto } from './errors.ts';
 
 interface Request {
@@ -16,8 +16,11 @@ interface ResponseType<Response> {
 
 export class Responder {
   readonly clusterId: bigint;
+  readonly #guard: IdentityGuard | undefined;
 
-  constructor(clusterId: bigint) {
+  /** `guard` logs the requests of other clusters. */
+  constructor(clusterId: bigint, guard?: IdentityGuard) {
+    this.#guard = guard;
     this.clusterId = clusterId;
   }
 
@@ -26,19 +29,22 @@ export class Responder {
   }
 
   /** Throws RpcError if the request is for another cluster. */
-  checkCluster(header: pdpb.RequestHeader | undefined): void {
+  checkCluster(header: pdpb.RequestHeader | undefined, peer = 'unknown'): void {
     if (header?.clusterId === this.clusterId) return;
     const got = header?.clusterId ?? 0n;
-    throw new RpcError('failed-precondition', `mismatch cluster id, need ${this.clusterId} but got ${got}`);
+    throw (
+      this.#guard?.checkClusterId(got, peer) ??
+      new RpcError('failed-precondition', `mismatch cluster id, need ${this.clusterId} but got ${got}`)
+    );
   }
 
   /** Wraps `answer` in a handler that adds the response header, and that reports a thrown PdError in that header. */
   respond<In extends Request, Out extends object>(
     type: ResponseType<Out>,
     answer: (request: In) => Promise<Partial<Out>> | Partial<Out>,
-  ): (request: In) => Promise<Out> {
-    return async (request) => {
-      this.checkCluster(request.header);
+  ): (request: In, call?: UnaryCall) => Promise<Out> {
+    return async (request, call) => {
+      this.checkCluster(request.header, call?.peer);
       const empty = type.create({});
       try {
         return { ...empty, ...(await answer(request)), header: this.header };

@@ -1,5 +1,5 @@
 /**
- * Gives individual cluster members a small loop-mounted file system, which tests can fill up or freeze. Needs Linux,
+ * Gives individual cluster members a small loop-mounted file system, which tests can fill up, freeze or fail. Needs Linux,
  * root, loop devices, e2fsprogs and util-linux.
  */
 
@@ -60,6 +60,18 @@ export class Disks {
   /** Gives back what `fill` took. */
   makeRoom(name: string): void {
     rmSync(join(this.#place(name), 'ballast'), { force: true });
+  }
+
+  /** Makes all writes fail, and loses those that were not synced. */
+  fail(name: string): void {
+    if (!done('mount', '-o', 'remount,abort', this.#place(name))) throw new Error(`cannot abort the disk of ${name}`);
+  }
+
+  /** Mounts a failed disk again. Its member must have ended. */
+  repair(name: string): void {
+    const isRepaired =
+      done('umount', this.#place(name)) && done('mount', '-o', 'loop', this.#image(name), this.#place(name));
+    if (!isRepaired) throw new Error(`cannot mount the disk of ${name} again`);
   }
 
   /** Blocks all writes and syncs until `thaw`. */

@@ -82,6 +82,19 @@ export class Networks {
     ip('link', 'set', this.#cable(this.#names.indexOf(name)), 'up');
   }
 
+  /** Drops the packets from `to` to `from`, so that the connections between the two hang. Others reach both. */
+  cutLink(from: string, to: string): void {
+    if (!this.#blackHole('add', from, to)) throw new Error(`cannot cut the link from ${from} to ${to}`);
+  }
+
+  healLink(from: string, to: string): void {
+    this.#blackHole('del', from, to);
+  }
+
+  #blackHole(verb: 'add' | 'del', from: string, to: string): boolean {
+    return ip('-n', this.#space(to), 'route', verb, 'blackhole', `${this.siteOf(from).host}/32`);
+  }
+
   remove(): void {
     for (const [i, name] of this.#names.entries()) {
       ip('link', 'del', this.#cable(i));

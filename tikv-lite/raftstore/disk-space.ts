@@ -38,6 +38,7 @@ export class DiskSpace {
   readonly #host: SpaceHost;
   #lowSpaceMessage: string | undefined;
   #isWatching = false;
+  #isChecking = false;
 
   constructor(host: SpaceHost) {
     this.#host = host;
@@ -61,8 +62,21 @@ export class DiskSpace {
     this.#isWatching = true;
     this.#host.env.timers.after(SPACE_CHECK_MS, () => {
       this.#isWatching = false;
-      this.#check().catch((error: unknown) => this.#host.failed(error));
+      this.checkNow();
     });
+  }
+
+  /** Starts a check, unless one is running. */
+  checkNow(): void {
+    if (this.#isChecking) return;
+    this.#isChecking = true;
+    this.#check().then(
+      () => {
+        this.#isChecking = false;
+        if (this.problem !== undefined) this.watch();
+      },
+      (error: unknown) => this.#host.failed(error),
+    );
   }
 
   async #check(): Promise<void> {
@@ -76,6 +90,5 @@ export class DiskSpace {
       if (log.spareFailure !== undefined) log.prepareSpare();
       if (engine.state === 'refusing' && (await engine.recover())) this.#host.recovered();
     }
-    if (this.problem !== undefined) this.watch();
   }
 }

@@ -18,7 +18,7 @@ import {
   typicalOf,
 } from '../../base/index.ts';
 import type { Region, ReplicaId, StoreTrouble } from '../../pd/index.ts';
-import { HEALTH_REPORT_VALID_MS, MAX_REASON_LENGTH, NO_PD_ONSET_MS } from './limits.ts';
+import { FULL_DISK_ONSET_MS, HEALTH_REPORT_VALID_MS, MAX_REASON_LENGTH, NO_PD_ONSET_MS } from './limits.ts';
 import { type HealthReport, LEADER_TROUBLES, type LeaderTrouble } from './transport.ts';
 
 export interface HealthHost {
@@ -45,7 +45,7 @@ export class StoreHealth {
   readonly latency: SyncLatency;
   readonly #host: HealthHost;
   readonly #neighbours = new Map<StoreId, Neighbour>();
-  readonly #isFull = new Hysteresis(0);
+  readonly #isFull = new Hysteresis(FULL_DISK_ONSET_MS);
   readonly #lacksPd = new Hysteresis(NO_PD_ONSET_MS);
   readonly #isSlow = new Hysteresis(SLOW_DISK_ONSET_MS);
   #fullReason = '';
@@ -128,7 +128,8 @@ export class StoreHealth {
     }
     this.#isSlow.observe(isSlow, nowMs);
     const { troubles } = this;
-    const trouble = LEADER_TROUBLES.findLast((kind) => troubles.some((one) => one.kind === kind));
+    const lasting = troubles.filter(({ kind }) => kind !== 'disk-full' || this.#isFull.isOn);
+    const trouble = LEADER_TROUBLES.findLast((kind) => lasting.some((one) => one.kind === kind));
     this.#report = { trouble, hasPd, isFull: full !== undefined, syncMs };
     this.#informed.clear();
     this.#log(troubles);
@@ -161,7 +162,7 @@ export class StoreHealth {
     const severity = (storeId: StoreId): number => severityOf(this.#neighbour(storeId)?.trouble);
     const fitter = stores.filter((storeId) => {
       const neighbour = this.#neighbour(storeId);
-      if (severity(storeId) >= severityOf(own)) return false;
+      if (severity(storeId) >= severityOf(own) || (neighbour?.isFull === true && own !== 'failed')) return false;
       if (own === 'disk-slow') return neighbour?.hasPd === true && isMuchSlower(this.syncMs, neighbour.syncMs);
       return own !== 'no-pd' || (neighbour?.hasPd === true && this.#report?.hasPd === false);
     });
@@ -174,7 +175,7 @@ export class StoreHealth {
     const voters = votersOf(region);
     const roomy = voters.filter((storeId) => {
       const neighbour = this.#neighbour(storeId);
-      return neighbour !== undefined && severityOf(neighbour.trouble) < severityOf('disk-full');
+      return neighbour?.isFull === false && severityOf(neighbour.trouble) < severityOf('disk-full');
     });
     return 2 * roomy.length > voters.length;
   }

@@ -134,9 +134,9 @@ export class StoreLoop<P extends LoopPeer> {
     return this.#space.problem;
   }
 
-  /** Schedules a check of the free disk space. */
-  watchSpace(): void {
-    this.#space.watch();
+  /** Starts a check of the free disk space. */
+  checkSpace(): void {
+    this.#space.checkNow();
   }
 
   get isWriting(): boolean {

@@ -353,7 +353,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
   checkHealth(observation: HealthObservation): void {
     this.health.update(observation);
     if (this.#isOver()) return;
-    this.#loop.watchSpace();
+    this.#loop.checkSpace();
     if (observation.judgesDisk && this.health.needsProbe) this.#probeDisk();
     if (this.health.leaderTrouble === undefined) return;
     let evacuated = 0;

@@ -5,7 +5,8 @@
  */
 
 import type { Timers, Ts } from '../../base/index.ts';
-import { type MessageStream, tikvpb } from '../../base/rpc/index.ts';
+import { type IdentityGuard, type MessageStream, tikvpb } from '../../base/rpc/index.ts';
+import { clusterIdOf } from './command-support.ts';
 import { fittingInFrame, transferMsOf } from './frame-size.ts';
 import { MAX_COMMANDS_IN_FLIGHT } from './limits.ts';
 import type { TxnOwner, TxnOwners } from './txn-owners.ts';
@@ -24,9 +25,20 @@ export type CommandTable = {
 
 const NOTHING: Response = { cmd: undefined };
 
-/** `owners` tracks which transactions use the connection. */
-export function serveBatchCommands(stream: Stream, commands: CommandTable, timers: Timers, owners?: TxnOwners): void {
-  new BatchConnection(stream, commands, timers, owners);
+export interface BatchOptions {
+  /** Tracks which transactions use the connection. */
+  readonly owners?: TxnOwners | undefined;
+  /** A command for another cluster ends the stream. */
+  readonly guard?: IdentityGuard | undefined;
+}
+
+export function serveBatchCommands(
+  stream: Stream,
+  commands: CommandTable,
+  timers: Timers,
+  options: BatchOptions = {},
+): void {
+  new BatchConnection(stream, commands, timers, options);
 }
 
 class BatchConnection {
@@ -42,8 +54,10 @@ class BatchConnection {
   #isEnding = false;
   readonly #owners: TxnOwners | undefined;
   readonly #owner: TxnOwner | undefined;
+  readonly #guard: IdentityGuard | undefined;
 
-  constructor(stream: Stream, commands: CommandTable, timers: Timers, owners: TxnOwners | undefined) {
+  constructor(stream: Stream, commands: CommandTable, timers: Timers, { owners, guard }: BatchOptions) {
+    this.#guard = guard;
     this.#owners = owners;
     this.#owner = owners?.connected();
     stream.onClose(() => this.#owner?.closed());
@@ -67,8 +81,13 @@ class BatchConnection {
     for (const [at, request] of requests.entries()) {
       const id = requestIds[at];
       if (id === undefined) break;
-      this.#inFlight++;
       const { cmd } = request;
+      const refusal = cmd && this.#guard?.checkClusterId(clusterIdOf(cmd.value), this.#stream.peer);
+      if (refusal !== undefined) {
+        this.#stream.cancel(refusal);
+        return;
+      }
+      this.#inFlight++;
       if (cmd !== undefined) this.#noteOwner(cmd);
       const command = cmd === undefined ? undefined : this.#commands[cmd.$case];
       if (cmd === undefined || command === undefined) this.#answer(id, NOTHING);

@@ -9,18 +9,23 @@
  *
  * The connection also acts as a circuit breaker. If several calls in a row time out although the store is reachable,
  * the store gets no calls for a while, and then a single trial call.
+ *
+ * A forwarded link reaches its store through another one. It takes calls only once its store has identified itself,
+ * because a store of an earlier version would answer them itself instead of forwarding them.
  */
 
 import { GcFriendlyMap, type StoreId, type TimerHandle } from '../../base/index.ts';
-import { GrpcChannel, type MessageStream, tikvpb } from '../../base/rpc/index.ts';
+import { type GrpcChannel, type MessageStream, tikvpb } from '../../base/rpc/index.ts';
 import { StoreUnreachableError } from '../txn/kv-service.ts';
 import type { WireRequest, WireResponse } from './convert/calls.ts';
+import { FORWARDED_HOST_HEADER } from './forwarding.ts';
 import { fittingInFrame, transferMsOf } from './frame-size.ts';
 import {
   CALL_RECONNECT_MS,
   CHECK_MS,
   CONNECT_TIMEOUT_MS,
   FIRST_PAUSE_MS,
+  FORWARD_AFTER_MS,
   GOODBYE_MS,
   MAX_CALLS_IN_FLIGHT,
   MAX_COMMANDS_IN_FLIGHT,
@@ -31,7 +36,7 @@ import {
   QUIET_CHECKS_BEFORE_GIVING_UP,
   QUIET_CHECKS_BEFORE_PING,
 } from './limits.ts';
-import { StoreAddress, type StoreConnections } from './store-addresses.ts';
+import { channelToStore, StoreAddress, type StoreConnections } from './store-addresses.ts';
 
 type Stream = MessageStream<tikvpb.BatchCommandsResponse, tikvpb.BatchCommandsRequest>;
 
@@ -48,6 +53,12 @@ interface SentCall {
 
 interface QueuedCall extends SentCall {
   readonly cmd: WireRequest;
+}
+
+/** A store that can forward calls. */
+export interface ProxyStore {
+  readonly storeId: StoreId;
+  readonly address: string;
 }
 
 /** States in which no call is taken. */
@@ -85,8 +96,14 @@ export class CallLink {
   /** Calls that were refused since the start. */
   refused = 0;
   #hasBroken = false;
+  /** When the store became unreachable, if it still is. */
+  #cutOffAtMs: number | undefined;
+  readonly #chooseProxy: (() => ProxyStore | undefined) | undefined;
 
-  constructor(storeId: StoreId, options: StoreConnections) {
+  /** With `chooseProxy`, which is called for each connection, the link is a forwarded one. */
+  constructor(storeId: StoreId, options: StoreConnections, chooseProxy?: () => ProxyStore | undefined) {
+    this.#chooseProxy = chooseProxy;
+    if (chooseProxy !== undefined) this.#state = 'doubtful';
     this.#storeId = storeId;
     this.#options = options;
     this.#address = new StoreAddress(options, storeId, () => this.#broke(this.#stream, 'the store has moved'));
@@ -128,6 +145,23 @@ export class CallLink {
     return this.#state;
   }
 
+  get hasCalls(): boolean {
+    return this.#queue.length + this.#sent.size > 0;
+  }
+
+  /** How long the store has not responded, counted from when the connection broke. It is 0 while the circuit breaker pauses. */
+  get cutOffMs(): number {
+    const isPaused = this.#pauses > 0 && this.#state === 'waiting';
+    return this.#cutOffAtMs === undefined || isPaused ? 0 : this.#options.clock.monotonicMs() - this.#cutOffAtMs;
+  }
+
+  /** The store as a proxy for others, while it is connected. */
+  get asProxy(): ProxyStore | undefined {
+    return this.#state === 'connected'
+      ? this.#channel && { storeId: this.#storeId, address: this.#channel.address }
+      : undefined;
+  }
+
   get isRefusing(): boolean {
     return this.#state === 'trial' || REFUSING.has(this.#state);
   }
@@ -152,21 +186,25 @@ export class CallLink {
     this.#state = state;
     let channel: GrpcChannel | undefined;
     try {
-      const { clock, security } = this.#options;
       const address = await this.#address.find();
-      channel = new GrpcChannel({ address, clock, security, isWatched: true });
+      const server = this.#chooseProxy === undefined ? { storeId: this.#storeId, address } : this.#chooseProxy();
+      if (server === undefined) throw new Error('no other store can forward its calls');
+      channel = channelToStore(this.#options, server, { isWatched: true });
       await channel.ready({ timeoutMs: CONNECT_TIMEOUT_MS });
       if (this.#isClosed()) return channel.close();
       this.#channel = channel;
-      this.#open(channel);
+      this.#open(channel, address);
     } catch (error) {
       channel?.close();
       if (!this.#isClosed()) this.#broke(undefined, error instanceof Error ? error.message : String(error));
     }
   }
 
-  #open(channel: GrpcChannel): void {
-    const stream = channel.directCall(tikvpb.TikvDefinition, 'batchCommands', this.#options.timers);
+  #open(channel: GrpcChannel, address: string): void {
+    const stream =
+      this.#chooseProxy === undefined
+        ? channel.directCall(tikvpb.TikvDefinition, 'batchCommands', this.#options.timers)
+        : channel.client(tikvpb.TikvDefinition).batchCommands({ [FORWARDED_HOST_HEADER]: address });
     stream.onMessage((batch) => {
       if (stream === this.#stream) this.#take(batch);
     });
@@ -188,6 +226,10 @@ export class CallLink {
   /** Pings the store, because the OS accepts connections even for a stopped process. */
   #askForLife(stream: Stream): void {
     stream.send(this.#ping());
+    if (this.#chooseProxy !== undefined) {
+      const cmd = { $case: 'getHealthFeedback', value: {} } as const;
+      stream.send({ requests: [{ cmd }], requestIds: [this.#nextId++], clientSendTimeNs: 0n });
+    }
     this.#patience?.cancel();
     this.#patience = this.#options.timers.after(PROBE_TIMEOUT_MS, () => {
       if (this.#state === 'probing') this.#broke(stream, 'it does not respond to pings');
@@ -201,7 +243,8 @@ export class CallLink {
   #take({ responses, requestIds, nextTransferMs }: tikvpb.BatchCommandsResponse): void {
     this.#quietChecks = 0;
     if (nextTransferMs !== undefined) this.#allowTransfer(nextTransferMs);
-    if (this.#state === 'probing') {
+    if (this.#state === 'probing' && this.#isOwnStore(responses)) {
+      this.#cutOffAtMs = undefined;
       this.#patience?.cancel();
       this.#state = this.#pauses > 0 ? 'trial' : 'connected';
     }
@@ -216,6 +259,17 @@ export class CallLink {
       if (cmd === undefined) sent.call.failed(this.#unreachable('it does not know the command', false));
       else sent.call.answered(cmd);
     }
+  }
+
+  /** Returns whether the responses to a probe prove that the link's store has received it. */
+  #isOwnStore(responses: tikvpb.BatchCommandsResponse['responses']): boolean {
+    if (this.#chooseProxy === undefined) return true;
+    for (const { cmd } of responses) {
+      if (cmd?.$case !== 'getHealthFeedback') continue;
+      if (cmd.value.healthFeedback?.storeId === BigInt(this.#storeId)) return true;
+      this.#broke(this.#stream, 'the other store does not forward calls');
+    }
+    return false;
   }
 
   #flushSoon(): void {
@@ -314,7 +368,9 @@ export class CallLink {
     this.#fail(reason);
     this.#state = 'waiting';
     this.#overdue = 0;
-    const pauseMs = this.#pauses === 0 ? CALL_RECONNECT_MS : Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** this.#pauses);
+    this.#cutOffAtMs ??= this.#options.clock.monotonicMs();
+    const reconnectMs = this.#chooseProxy === undefined ? CALL_RECONNECT_MS : FORWARD_AFTER_MS;
+    const pauseMs = this.#pauses === 0 ? reconnectMs : Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** this.#pauses);
     this.#patience?.cancel();
     this.#patience = this.#options.timers.after(pauseMs, () => {
       if (this.#state === 'waiting') this.#state = 'doubtful';

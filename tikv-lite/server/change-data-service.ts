@@ -23,6 +23,8 @@ type Stream = MessageStream<cdcpb.ChangeDataRequest, cdcpb.ChangeDataEvent>;
 
 export function addChangeDataService(server: GrpcServer, options: ChangeDataServiceOptions): void {
   const serve = (stream: Stream): void => {
+    // The conversation refuses a foreign request in the way that subscribers expect. This only logs it.
+    stream.onMessage(({ header }) => server.guard?.checkClusterId(header?.clusterId ?? 0n, stream.peer));
     new Conversation(stream, options);
   };
   server.add(cdcpb.ChangeDataDefinition, { eventFeed: serve, eventFeedV2: serve });

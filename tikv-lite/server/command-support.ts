@@ -60,3 +60,8 @@ export function within(range: KeyRange, region: KeyRange): KeyRange {
   if (region.end === undefined || (end !== undefined && end < region.end)) return { start, end };
   return { start, end: region.end };
 }
+
+/** Returns the cluster id in the context of a request, which TiKV's clients set, or 0. */
+export function clusterIdOf(request: object): bigint {
+  return (request as { readonly context?: kvrpcpb.Context }).context?.clusterId ?? 0n;
+}

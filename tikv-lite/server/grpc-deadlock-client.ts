@@ -5,11 +5,11 @@
  */
 
 import { keyFromBytes, keyToBytes, recoverWith, reportIfBug, type StoreId, type Ts } from '../../base/index.ts';
-import { deadlock, GrpcChannel, type GrpcServer, type MessageStream, RpcError } from '../../base/rpc/index.ts';
+import { deadlock, type GrpcChannel, type GrpcServer, type MessageStream, RpcError } from '../../base/rpc/index.ts';
 import type { DeadlockClient, DeadlockRequest, WaitForEdge } from '../txn/deadlock-service.ts';
 import type { LockWait } from '../txn/lock-waits.ts';
 import { NO_BYTES } from './convert/basics.ts';
-import { addressOfStore, type StoreConnections } from './store-addresses.ts';
+import { addressOfStore, channelToStore, type StoreConnections } from './store-addresses.ts';
 
 interface Question {
   resolve(waitChain: readonly Ts[] | undefined): void;
@@ -58,9 +58,8 @@ export class GrpcDeadlockClient implements DeadlockClient {
   }
 
   async #open(storeId: StoreId): Promise<Conversation> {
-    const { clock, security } = this.#options;
     const address = await addressOfStore(this.#options, storeId);
-    const channel = new GrpcChannel({ address, clock, security });
+    const channel = channelToStore(this.#options, { address, storeId });
     const stream = channel.client(deadlock.DeadlockDefinition).detect();
     const questions: Question[] = [];
     stream.onMessage(({ waitChain }) => {

@@ -6,7 +6,7 @@
  */
 
 import { keyToBytes, NO_TS, type RegionId, type StoreId, type Ts } from '../../base/index.ts';
-import { cdcpb, GrpcChannel, kvrpcpb, type MessageStream, RpcError } from '../../base/rpc/index.ts';
+import { cdcpb, type GrpcChannel, kvrpcpb, type MessageStream, RpcError } from '../../base/rpc/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import type { ClusterStorage } from '../client/cluster-storage.ts';
 import type { ChangeFeed } from '../feed/change-feed.ts';
@@ -23,7 +23,7 @@ import { regionRangeOf } from '../raftstore/region-keys.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import { NO_BYTES } from './convert/basics.ts';
 import { changeFromProto, errorFromProto, eventsFromEntries, transactionFromProto } from './convert/feed-events.ts';
-import { addressOfStore, type StoreConnections } from './store-addresses.ts';
+import { addressOfStore, channelToStore, type StoreConnections } from './store-addresses.ts';
 
 export interface GrpcFeedOptions extends StoreConnections {
   readonly pd: Pick<PdClient, 'getStore' | 'scanRegions' | 'getGcState' | 'clusterId'>;
@@ -157,8 +157,7 @@ class GrpcFeedStream implements FeedStream {
   async #open(options: StoreConnections, storeId: StoreId): Promise<void> {
     const address = await addressOfStore(options, storeId);
     if (this.#isClosed) return;
-    const { clock, security } = options;
-    this.#channel = new GrpcChannel({ address, clock, security });
+    this.#channel = channelToStore(options, { address, storeId });
     const client = this.#channel.client(cdcpb.ChangeDataDefinition);
     const stream = this.#options.storage.isTikv
       ? client.eventFeedV2({ features: 'stream-multiplexing' })

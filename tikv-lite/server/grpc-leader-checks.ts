@@ -4,11 +4,11 @@
  */
 
 import { NO_TS, type RegionId, type StoreId } from '../../base/index.ts';
-import { GrpcChannel, tikvpb } from '../../base/rpc/index.ts';
+import { type GrpcChannel, tikvpb } from '../../base/rpc/index.ts';
 import type { LeaderCheckClient, LeaderCheckReply, LeaderClaim } from '../txn/leader-check.ts';
 import { claimToProto } from './convert/leader-claim.ts';
 import { LEADER_CHECK_TIMEOUT_MS } from './limits.ts';
-import { addressOfStore, type StoreConnections } from './store-addresses.ts';
+import { addressOfStore, channelToStore, type StoreConnections } from './store-addresses.ts';
 
 export class GrpcLeaderCheckClient implements LeaderCheckClient {
   readonly #options: StoreConnections;
@@ -43,12 +43,11 @@ export class GrpcLeaderCheckClient implements LeaderCheckClient {
   }
 
   async #open(storeId: StoreId): Promise<GrpcChannel> {
-    const { clock, security } = this.#options;
     const address = await addressOfStore(this.#options, storeId);
     if (this.#isClosed) throw new Error('the client is closed');
     const known = this.#channels.get(storeId);
     if (known !== undefined) return known;
-    const channel = new GrpcChannel({ address, clock, security });
+    const channel = channelToStore(this.#options, { address, storeId });
     this.#channels.set(storeId, channel);
     return channel;
   }

@@ -1,4 +1,4 @@
-/** Implements `StoreClient` over gRPC, with one connection to each store, opened on first use. */
+/** Implements `StoreClient` over gRPC, with one route to each store, opened on first use. */
 
 import type { StoreId } from '../../base/index.ts';
 import {
@@ -9,14 +9,15 @@ import {
   type StoreClient,
   StoreUnreachableError,
 } from '../txn/kv-service.ts';
-import { CallLink, type LinkState } from './call-link.ts';
+import type { LinkState } from './call-link.ts';
 import { replyOf, requestOf } from './convert/calls.ts';
 import { DEFAULT_CALL_TIMEOUT_MS } from './limits.ts';
 import type { StoreConnections } from './store-addresses.ts';
+import { StoreRoute } from './store-route.ts';
 
 export class GrpcStoreClient implements StoreClient {
   readonly #options: StoreConnections;
-  readonly #links = new Map<StoreId, CallLink>();
+  readonly #routes = new Map<StoreId, StoreRoute>();
   #isClosed = false;
 
   constructor(options: StoreConnections) {
@@ -48,49 +49,52 @@ export class GrpcStoreClient implements StoreClient {
   ): Promise<RegionReply<M>> {
     return new Promise((resolve, reject) => {
       const request = requestOf(method, context, args);
-      this.#link(storeId).send(request, options?.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS, {
-        answered(response) {
-          try {
-            resolve(replyOf(method, response, args, context.regionId));
-          } catch (error) {
-            reject(error);
-          }
-        },
-        failed: reject,
-      });
+      this.#route(storeId)
+        .choose()
+        .send(request, options?.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS, {
+          answered(response) {
+            try {
+              resolve(replyOf(method, response, args, context.regionId));
+            } catch (error) {
+              reject(error);
+            }
+          },
+          failed: reject,
+        });
     });
   }
 
   isReachable(storeId: StoreId): boolean {
-    return this.#links.get(storeId)?.isReachable() === true;
+    return this.#routes.get(storeId)?.choose().isReachable() === true;
   }
 
   /**
-   * Returns the state of the connection to each store, and the total number of calls that it has failed immediately.
+   * Returns the state of the direct connection to each store, and the total number of calls that it has failed immediately.
    */
   links(): ReadonlyMap<StoreId, { readonly state: LinkState; readonly isRefusing: boolean; readonly refused: number }> {
-    return new Map(this.#links);
+    return new Map([...this.#routes].map(([storeId, { direct }]) => [storeId, direct]));
   }
 
   tellAlive(): boolean {
     let broke = false;
-    for (const link of this.#links.values()) broke = link.tellAlive() || broke;
+    for (const route of this.#routes.values()) broke = route.tellAlive() || broke;
     return broke;
   }
 
   close(): Promise<void> {
     this.#isClosed = true;
-    for (const link of this.#links.values()) link.close();
-    this.#links.clear();
+    for (const route of this.#routes.values()) route.close();
+    this.#routes.clear();
     return Promise.resolve();
   }
 
-  #link(storeId: StoreId): CallLink {
-    let link = this.#links.get(storeId);
-    if (link === undefined) {
-      link = new CallLink(storeId, this.#options);
-      this.#links.set(storeId, link);
+  #route(storeId: StoreId): StoreRoute {
+    let route = this.#routes.get(storeId);
+    if (route === undefined) {
+      const proxies = () => [...this.#routes.values()].flatMap(({ direct }) => direct.asProxy ?? []);
+      route = new StoreRoute(storeId, this.#options, proxies);
+      this.#routes.set(storeId, route);
     }
-    return link;
+    return route;
   }
 }

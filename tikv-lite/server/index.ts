@@ -9,4 +9,4 @@ export { GrpcStoreClient } from './grpc-store-client.ts';
 export { GrpcStoreTransport } from './grpc-transport.ts';
 export { type RaftReceiver, raftHandlers } from './raft-handlers.ts';
 export type { StoreConnections } from './store-addresses.ts';
-export { addTikvService, type NetworkedStore, type TikvServiceOptions } from './tikv-service.ts';
+export { addTikvService, INTERNAL_METHODS, type NetworkedStore, type TikvServiceOptions } from './tikv-service.ts';

@@ -7,7 +7,7 @@
  */
 
 import type { RegionId, StoreId } from '../../base/index.ts';
-import { GrpcChannel, type RpcError, tikvpb } from '../../base/rpc/index.ts';
+import { type GrpcChannel, type RpcError, tikvpb } from '../../base/rpc/index.ts';
 import { entriesSize } from '../../raft/index.ts';
 import { hasLargeEntry } from '../raftstore/large-entries.ts';
 import type { RegionMessage } from '../raftstore/transport.ts';
@@ -18,7 +18,7 @@ import {
   MAX_WAITING_APPEND_BYTES,
   MAX_WAITING_APPENDS,
 } from './limits.ts';
-import { StoreAddress, type StoreConnections } from './store-addresses.ts';
+import { channelToStore, StoreAddress, type StoreConnections } from './store-addresses.ts';
 
 export class LargeAppends {
   readonly #storeId: StoreId;
@@ -78,11 +78,11 @@ export class LargeAppends {
 
   /** Resolves when the other store has the message, or when it is lost. */
   async #transfer(outgoing: RegionMessage): Promise<void> {
-    const { clock, timers, security, logger } = this.#options;
+    const { timers, logger } = this.#options;
     try {
       const address = await this.#address.find();
       if (this.#isClosed) return;
-      this.#channel = new GrpcChannel({ address, clock, security });
+      this.#channel = channelToStore(this.#options, { address, storeId: this.#storeId });
       await this.#channel.ready({ timeoutMs: CONNECT_TIMEOUT_MS });
       const stream = this.#channel.directCall(tikvpb.TikvDefinition, 'batchRaft', timers);
       // The call ends only once its response has been read.

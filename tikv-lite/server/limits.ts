@@ -12,6 +12,8 @@ export const MAX_WAITING_APPENDS = 1024;
 export const LARGE_APPEND_TIMEOUT_MS = 60_000;
 /** After a connection to a store broke, messages to it are dropped for so long. */
 export const RAFT_RECONNECT_MS = 200;
+/** The same if another store or cluster answered at the address. */
+export const REFUSED_RECONNECT_MS = 1000;
 /** The cap on the backoff for connecting in advance to an idle store, in skipped attempts. */
 export const MAX_SKIPPED_ATTEMPTS = 15;
 /** How long to wait for PD to resolve a store's address before the cached one is used. */
@@ -42,6 +44,10 @@ export const DEFAULT_CALL_TIMEOUT_MS = 20_000;
 export const CONNECT_TIMEOUT_MS = 2_000;
 /** After a connection to a store failed, calls to it are refused for so long. */
 export const CALL_RECONNECT_MS = 100;
+/** How long a store must be unreachable before its calls are forwarded, and the pause between two attempts at that. */
+export const FORWARD_AFTER_MS = 1000;
+/** The limit on the streams that a store forwards to others. Further ones are refused. */
+export const MAX_FORWARDED_STREAMS = 1024;
 /** The delay between ending a stream to a store and closing its connection. */
 export const GOODBYE_MS = 100;
 /** The timeout of a CheckLeader request. */

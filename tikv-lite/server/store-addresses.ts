@@ -9,13 +9,13 @@ import {
   type Tracer,
   within,
 } from '../../base/index.ts';
-import type { RpcSecurity } from '../../base/rpc/index.ts';
+import { GrpcChannel, type GrpcChannelOptions, type RpcSecurity } from '../../base/rpc/index.ts';
 import { type PdClient, PdError } from '../../pd/index.ts';
 import { ADDRESS_LOOKUP_TIMEOUT_MS } from './limits.ts';
 
 /** The dependencies of all code that connects to other stores. */
 export interface StoreConnections {
-  readonly pd: Pick<PdClient, 'getStore'>;
+  readonly pd: Pick<PdClient, 'getStore'> & Partial<Pick<PdClient, 'clusterId'>>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly security?: RpcSecurity | undefined;
@@ -63,6 +63,19 @@ export class StoreAddress {
     );
     return former;
   }
+}
+
+/** Opens a channel whose calls are refused if another store or another cluster has taken over the address. */
+export function channelToStore(
+  {
+    pd,
+    clock,
+    security,
+  }: Pick<StoreConnections, 'clock' | 'security'> & { readonly pd: { readonly clusterId?: bigint } },
+  { address, storeId }: { readonly address: string; readonly storeId?: StoreId },
+  options?: Pick<GrpcChannelOptions, 'isWatched'>,
+): GrpcChannel {
+  return new GrpcChannel({ address, clock, security, expects: { clusterId: pd.clusterId, storeId }, ...options });
 }
 
 /** Returns the host:port of a store. Rejects if it is a tombstone or unknown, or if PD does not respond. */

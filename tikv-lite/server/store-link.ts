@@ -4,7 +4,7 @@
  */
 
 import { reportIfBug, type StoreId } from '../../base/index.ts';
-import { GrpcChannel, type MessageStream, type raft_serverpb, tikvpb } from '../../base/rpc/index.ts';
+import { type GrpcChannel, type MessageStream, type raft_serverpb, tikvpb } from '../../base/rpc/index.ts';
 import { entriesSize } from '../../raft/index.ts';
 import type { OutgoingSnapshot, RegionMessage } from '../raftstore/transport.ts';
 import { regionMessageToProto } from './convert/raft-message.ts';
@@ -15,9 +15,10 @@ import {
   MAX_RAFT_FRAME_MESSAGES,
   MAX_SKIPPED_ATTEMPTS,
   RAFT_RECONNECT_MS,
+  REFUSED_RECONNECT_MS,
   SNAPSHOT_TIMEOUT_MS,
 } from './limits.ts';
-import { StoreAddress, type StoreConnections } from './store-addresses.ts';
+import { channelToStore, StoreAddress, type StoreConnections } from './store-addresses.ts';
 
 type RaftStream = MessageStream<raft_serverpb.Done, tikvpb.BatchRaftMessage>;
 
@@ -37,6 +38,7 @@ export class StoreLink {
   /** The number of consecutive failed connection attempts, and the calls of `prepare` since the last attempt. */
   #failures = 0;
   #skipped = 0;
+  #loggedRefusal = '';
 
   constructor(storeId: StoreId, options: StoreConnections) {
     this.#storeId = storeId;
@@ -92,9 +94,8 @@ export class StoreLink {
   }
 
   async #openChannel(): Promise<GrpcChannel> {
-    const { clock, security } = this.#options;
     const address = await this.#address.find();
-    return new GrpcChannel({ address, clock, security, isWatched: true });
+    return channelToStore(this.#options, { address, storeId: this.#storeId }, { isWatched: true });
   }
 
   async #connect(): Promise<void> {
@@ -108,7 +109,10 @@ export class StoreLink {
       const stream = channel.directCall(tikvpb.TikvDefinition, 'batchRaft', this.#options.timers);
       // The call ends only once its response has been read.
       stream.onMessage(() => undefined);
-      stream.onClose((error) => this.#broke(stream, error?.message ?? 'closed by the other store'));
+      stream.onClose((error) => {
+        if (error?.code === 'failed-precondition') this.#refused(stream, error.message);
+        else this.#broke(stream, error?.message ?? 'closed by the other store');
+      });
       stream.onDrain(() => {
         this.#isBlocked = false;
         this.#flush();
@@ -127,12 +131,22 @@ export class StoreLink {
     return this.#state === 'closed';
   }
 
-  #broke(stream: RaftStream | undefined, reason: string): void {
+  /** Another store or cluster has the address. */
+  #refused(stream: RaftStream, reason: string): void {
+    if (reason !== this.#loggedRefusal) {
+      const details = { store: this.#storeId, address: this.#channel?.address, reason };
+      this.#options.logger?.warn(details, 'another process has the address of a store; will retry');
+    }
+    this.#loggedRefusal = reason;
+    this.#broke(stream, reason, REFUSED_RECONNECT_MS);
+  }
+
+  #broke(stream: RaftStream | undefined, reason: string, pauseMs = RAFT_RECONNECT_MS): void {
     if (this.#isClosed() || stream !== this.#stream) return;
     this.#options.logger?.debug({ store: this.#storeId, reason }, 'raft connection broke');
     this.#disconnect();
     this.#state = 'waiting';
-    this.#options.timers.after(RAFT_RECONNECT_MS, () => {
+    this.#options.timers.after(pauseMs, () => {
       if (this.#state === 'waiting') this.#state = 'idle';
     });
   }

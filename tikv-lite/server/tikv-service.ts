@@ -14,7 +14,19 @@ import {
   type Tracer,
   type Ts,
 } from '../../base/index.ts';
-import { addHealthService, type GrpcServer, type Handlers, kvrpcpb, tikvpb } from '../../base/rpc/index.ts';
+import {
+  addHealthService,
+  DirectStreamsDefinition,
+  deadlock,
+  type GrpcServer,
+  type Handlers,
+  type IdentityGuard,
+  kvrpcpb,
+  pathOf,
+  type RpcSecurity,
+  tikvpb,
+  type UnaryCall,
+} from '../../base/rpc/index.ts';
 import type { PdClient, Region } from '../../pd/index.ts';
 import { regionToProto } from '../../pd/rpc/index.ts';
 import { rawRange } from '../kv/raw-keys.ts';
@@ -26,9 +38,10 @@ import { confirmLeaderClaims } from '../txn/leader-check.ts';
 import type { LockWait } from '../txn/lock-waits.ts';
 import type { SafeTimestamps } from '../txn/safe-timestamps.ts';
 import { type CommandTable, serveBatchCommands } from './batch-commands.ts';
-import { answerer, type RegionsOfStore, within } from './command-support.ts';
+import { answerer, clusterIdOf, type RegionsOfStore, within } from './command-support.ts';
 import { contextFromProto, NO_BYTES, rangeOf } from './convert/basics.ts';
 import { claimFromProto } from './convert/leader-claim.ts';
+import { FORWARDED_HOST_HEADER, Forwarder } from './forwarding.ts';
 import { addDeadlockService, type DeadlockHandler, waitToProto } from './grpc-deadlock-client.ts';
 import { type RaftReceiver, raftHandlers } from './raft-handlers.ts';
 import { rawCommands } from './raw-commands.ts';
@@ -49,7 +62,9 @@ export interface TikvServiceOptions {
   readonly kv: KvService;
   /** The safe timestamps of the store's replicas. */
   readonly safe: SafeTimestamps;
-  readonly pd: Pick<PdClient, 'askBatchSplit'>;
+  readonly pd: Pick<PdClient, 'askBatchSplit' | 'clusterId' | 'getAllStores'>;
+  /** For the connections on which requests are forwarded. */
+  readonly security?: RpcSecurity | undefined;
   readonly timers: Timers;
   readonly clock: Clock;
   /** Serves the deadlock detection requests of other stores. */
@@ -63,6 +78,15 @@ export interface TikvServiceOptions {
   readonly logger?: Logger | undefined;
   readonly tracer?: Tracer | undefined;
 }
+
+/** The methods that only Shoal's own processes call. They must name their cluster once all its members can. */
+export const INTERNAL_METHODS: ReadonlySet<string> = new Set([
+  ...(['raft', 'batchRaft', 'snapshot', 'checkLeader'] as const).map((name) =>
+    pathOf(tikvpb.TikvDefinition, tikvpb.TikvDefinition.methods[name]),
+  ),
+  pathOf(deadlock.DeadlockDefinition, deadlock.DeadlockDefinition.methods.detect),
+  pathOf(DirectStreamsDefinition, DirectStreamsDefinition.methods.check),
+]);
 
 /** Adds the service of a store, and the health check for it. */
 export function addTikvService(server: GrpcServer, options: TikvServiceOptions): void {
@@ -81,18 +105,37 @@ export function addTikvService(server: GrpcServer, options: TikvServiceOptions):
     broadcastTxnStatus: () => Promise.resolve({}),
     empty: ({ testId }) => Promise.resolve({ testId }),
   };
+  const { guard } = server;
+  const forwarder = new Forwarder(options);
   server.add(tikvpb.TikvDefinition, {
-    ...txnMethods(txn),
-    ...raw,
-    ...storeMethods(options, getHealthFeedback),
+    ...withClusterCheck(guard, { ...txnMethods(txn), ...raw, ...storeMethods(options, getHealthFeedback) }),
     ...raftHandlers(store, logger),
-    batchCommands: (stream) => serveBatchCommands(stream, commands, timers, owners),
+    batchCommands: (stream) => {
+      const target = stream.header(FORWARDED_HOST_HEADER) ?? '';
+      if (target === '') serveBatchCommands(stream, commands, timers, { owners, guard });
+      else forwarder.forward(stream, target);
+    },
   });
   if (options.deadlocks !== undefined) addDeadlockService(server, options.deadlocks);
   addHealthService(server, [tikvpb.TikvDefinition.fullName]);
 }
 
 type TikvHandlers = Handlers<typeof tikvpb.TikvDefinition>;
+
+/** Makes unary methods refuse a request whose context names another cluster. */
+function withClusterCheck(guard: IdentityGuard | undefined, handlers: TikvHandlers): TikvHandlers {
+  type UnaryHandler = (request: object, call: UnaryCall) => unknown;
+  const checked =
+    (handler: UnaryHandler): UnaryHandler =>
+    (request, call) => {
+      const refusal = guard?.checkClusterId(clusterIdOf(request), call.peer);
+      if (refusal !== undefined) throw refusal;
+      return handler(request, call);
+    };
+  return Object.fromEntries(
+    Object.entries(handlers).map(([name, handler]) => [name, checked(handler as UnaryHandler)]),
+  );
+}
 
 function txnMethods(txn: TxnCommands): TikvHandlers {
   return {

@@ -1,12 +1,13 @@
 /**
  * `npm run test:chaos -- --cluster [--rounds 100] [--seed N] [--drivers 1] [--stores 3] [--gateways 2] [--binlogs 0]
- *                                    [--columnars 0] [--clients 8] [--aim pd|store|sql|binlog|columnar]`
+ *                                    [--columnars 0] [--clients 8] [--aim pd|store|sql|binlog|columnar] [--partial]`
  *
  * The cluster chaos test. PD members, stores and SQL gateways run as processes, each in its own network where possible.
  *
  * In each round, bank and list-append transactions run on all gateways. Meanwhile members are killed with SIGKILL,
  * paused or partitioned, their disks fill up or stall, a sole PD is restored from a backup, and regions split and
- * merge. Then all faults heal and every gateway must acknowledge writes again.
+ * merge. Then all faults heal and every gateway must acknowledge writes again. Some rounds, or with `--partial` all, have a
+ * partial failure instead, despite which writes must resume.
  *
  * The checks: no acknowledged write is lost, no failed write is present, every sum was constant, histories have no
  * cycle, and no timestamp is issued twice.
@@ -31,11 +32,13 @@ import { Copies } from './copies.ts';
 import { auditIndex } from './definitions.ts';
 import { backUp, describeFaults, inflict, planFaults, type Tools, undoAll } from './faults.ts';
 import { createLists, Lists } from './lists.ts';
+import { inflictPartialFault, planPartialFault } from './partial-faults.ts';
 import { Round } from './round.ts';
 import { TimestampWatch } from './timestamps.ts';
 
 const ROUNDS_PER_AUDIT = 10;
 const ROUNDS_PER_BACKUP = 5;
+const ROUNDS_PER_PARTIAL_FAULT = 6;
 /** Split checks and heartbeats run every second, and split regions are merged again a few seconds later. */
 const STORMS: Readonly<Record<string, string>> = {
   SHOAL_STORE_REGION_SPLIT_MB: '1',
@@ -58,6 +61,8 @@ interface Settings {
   readonly clients: number;
   /** Only members of this kind get faults. */
   readonly aim: MemberKind | undefined;
+  /** Every round has a partial failure. */
+  readonly isPartial: boolean;
 }
 
 function settingsOf(argv: readonly string[]): Settings {
@@ -74,10 +79,12 @@ function settingsOf(argv: readonly string[]): Settings {
       columnars: { type: 'string', default: '0' },
       clients: { type: 'string', default: '8' },
       aim: { type: 'string' },
+      partial: { type: 'boolean' },
     },
   });
   return {
     aim: values.aim as MemberKind | undefined,
+    isPartial: values.partial === true,
     rounds: Number(values.rounds),
     seed: Number(values.seed ?? Math.floor(Math.random() * 2 ** 31)),
     drivers: Number(values.drivers),
@@ -121,14 +128,19 @@ async function runRounds(tools: Tools, settings: Settings, timestamps: Timestamp
     const lists = new Lists(round);
     await checked(url, (query) => lists.setUp(query));
     if (settings.drivers === 1 && round % ROUNDS_PER_BACKUP === 1) await backUp(tools, cluster.pd.name);
-    const faults = planFaults(tools, random);
+    const isPartial = settings.isPartial || (settings.aim === undefined && round % ROUNDS_PER_PARTIAL_FAULT === 0);
+    const partial = isPartial ? planPartialFault(tools, random) : undefined;
+    if (settings.isPartial && partial === undefined)
+      throw new Error('--partial needs network namespaces or loop devices');
+    const faults = partial === undefined ? planFaults(tools, random) : [];
+    const described = partial === undefined ? describeFaults(faults) : `${partial.victim} with ${partial.kind}`;
     const before = bank.acknowledged.size;
     const run = new Round(cluster.gateways, bank, lists, random);
     const inflicted = faults.map((fault) => inflict(fault, tools, random.fork()));
+    if (partial !== undefined)
+      inflicted.push(inflictPartialFault(partial, tools, random.fork(), () => run.untilWrites(`despite ${described}`)));
     const recoveryMs = await run.run(settings.clients, inflicted).catch((error: unknown) => {
-      console.log(
-        `round ${round}: ${describeFaults(faults)}; what clients were told last:\n${run.lastErrors.join('\n')}`,
-      );
+      console.log(`round ${round}: ${described}; what clients were told last:\n${run.lastErrors.join('\n')}`);
       throw error;
     });
     recoveries.push(recoveryMs);
@@ -137,14 +149,14 @@ async function runRounds(tools: Tools, settings: Settings, timestamps: Timestamp
     try {
       await checked(url, (query) => lists.verify(query));
     } catch (error) {
-      console.log(`round ${round}: ${describeFaults(faults)}; the lists' history:\n${lists.dump()}`);
+      console.log(`round ${round}: ${described}; the lists' history:\n${lists.dump()}`);
       throw error;
     }
     if (round % ROUNDS_PER_AUDIT === 0 || round === settings.rounds) await auditAll(url, bank);
     const { regions } = await clusterStatus(cluster);
     const errors = [...run.errors].map(([errno, count]) => `${errno}: ${count}`).join(', ');
     console.log(
-      `round ${round}: ${describeFaults(faults)}; ${bank.acknowledged.size - before} transfers, ${lists.size} list ` +
+      `round ${round}: ${described}; ${bank.acknowledged.size - before} transfers, ${lists.size} list ` +
         `transactions, index ${run.definition ?? 'left alone'}, ${regions.length} regions, writes again after ${recoveryMs.toFixed(0)} ms${errors === '' ? '' : `; errors ${errors}`}`,
     );
   }
@@ -182,7 +194,7 @@ export async function runCluster(argv: readonly string[]): Promise<number> {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-chaos-'));
   const disks = Disks.make(
     directory,
-    names.filter((name) => name.startsWith('store')),
+    names.filter((name) => name.startsWith('store') || (name.startsWith('pd') && settings.drivers > 2)),
   );
   if (disks === undefined)
     console.log('no disks can be made here (Linux, root, loop devices): none fills up or stalls');

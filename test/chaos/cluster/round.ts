@@ -12,7 +12,7 @@ import { ChaosClient, type Outcome, WrongResult } from './client.ts';
 import { changeIndex, rebuildAccounts, splitTable } from './definitions.ts';
 import type { Lists } from './lists.ts';
 
-/** The time within which every gateway must acknowledge a write after all faults have healed. */
+/** The time within which every gateway must acknowledge a write after all faults have healed, or despite a partial one. */
 const RECOVERY_LIMIT_MS = 60_000;
 const MAX_DEFINITION_DELAY_MS = 3000;
 const WRITES_AFTER_HEALING = 5;
@@ -23,7 +23,7 @@ export class Round {
   readonly #bank: Bank;
   readonly #lists: Lists;
   readonly #random: SeededRandom;
-  /** Acknowledged writes per gateway since everything healed. */
+  /** Acknowledged writes per gateway since `untilWrites` was last called. */
   #acknowledged: Map<Member, number> | undefined;
   #isOver = false;
   readonly errors = new Map<number, number>();
@@ -63,16 +63,21 @@ export class Round {
 
   async #recovery(faults: readonly Promise<void>[]): Promise<number> {
     await Promise.all(faults);
-    const healedAt = performance.now();
+    return await this.untilWrites('after everything healed');
+  }
+
+  /** Returns the time until every gateway has acknowledged further writes. `when` is for the error message. */
+  async untilWrites(when: string): Promise<number> {
+    const beganAt = performance.now();
     const acknowledged = new Map(this.#gateways.map((gateway) => [gateway, 0]));
     this.#acknowledged = acknowledged;
     for (;;) {
       await delay(20);
-      const elapsedMs = performance.now() - healedAt;
+      const elapsedMs = performance.now() - beganAt;
       if ([...acknowledged.values()].every((count) => count >= WRITES_AFTER_HEALING)) return elapsedMs;
       if (elapsedMs <= RECOVERY_LIMIT_MS) continue;
       const counts = [...acknowledged].map(([{ name }, count]) => `${name} ${count}`).join(', ');
-      throw new WrongResult(`no writes within ${RECOVERY_LIMIT_MS} ms after everything healed: ${counts}`);
+      throw new WrongResult(`no writes within ${RECOVERY_LIMIT_MS} ms ${when}: ${counts}`);
     }
   }
 

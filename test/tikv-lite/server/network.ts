@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { TestContext } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
-import { GrpcChannel, GrpcServer } from '../../../base/rpc/index.ts';
+import { GrpcChannel, GrpcServer, IdentityGuard } from '../../../base/rpc/index.ts';
 import { LocalPdClient, PlacementDriver } from '../../../pd/index.ts';
 import { type ClusterStorage, openClusterStorage, openStoreNode, type StoreNode } from '../../../tikv-lite/index.ts';
 import {
@@ -21,6 +21,7 @@ import { freePorts } from '../../support/role-process.ts';
 export interface NetworkedNode {
   readonly node: StoreNode;
   readonly address: string;
+  readonly server: GrpcServer;
   /** For calls below the level of `StoreClient`. */
   readonly channel: GrpcChannel;
   stop(): Promise<void>;
@@ -64,7 +65,8 @@ async function openNode(driver: PlacementDriver, directory: string): Promise<Net
   const cacheBytes = 1 << 20;
   const options = { directory, pd, transport, deadlocks, leaderChecks, address, cacheBytes, resolvedTsIntervalMs: 10 };
   const node = await openStoreNode(realEnv, options);
-  const server = new GrpcServer({ directStreams: realEnv.timers });
+  const guard = new IdentityGuard({ own: () => ({ clusterId: pd.clusterId, storeId: node.storeId }), clock });
+  const server = new GrpcServer({ directStreams: realEnv.timers, guard });
   addTikvService(server, {
     store: node.store,
     kv: node.kv,
@@ -83,6 +85,7 @@ async function openNode(driver: PlacementDriver, directory: string): Promise<Net
   return {
     node,
     address,
+    server,
     channel,
     async stop() {
       channel.close();

@@ -1,0 +1,97 @@
+/**
+ * Partial failures for the cluster chaos test. The process keeps running, and a healthy majority exists. Such a fault is
+ * undone only after every gateway has acknowledged writes despite it.
+ */
+
+import { setTimeout as delay } from 'node:timers/promises';
+import type { SeededRandom } from '../../../base/index.ts';
+import type { Member } from '../../support/cluster-process.ts';
+import { busiestStore, clusterStatus, leadingDriver } from '../../support/cluster-view.ts';
+import { WrongResult } from './client.ts';
+import type { Tools } from './faults.ts';
+
+export interface PartialFault {
+  readonly kind: 'full disk' | 'failing disk' | 'stalling disk' | 'no link to PD' | 'no link from a gateway';
+  /** The store that leads most regions, or the PD leader. */
+  readonly victim: 'store' | 'pd';
+}
+
+/** Leaders must move within ten seconds. The rest allows for PD's view of it, and for a busy test machine. */
+const HANDOVER_LIMIT_MS = 30_000;
+const POLL_MS = 200;
+/** Writes count only after this time, when a client has noticed that a link is dead. */
+const ONSET_MS = 2000;
+const STALL_MS = 300;
+const MAX_LEFT_BYTES = 8 * 2 ** 20;
+
+/** Returns undefined if this machine cannot inject any partial failure. */
+export function planPartialFault({ cluster, networks, disks }: Tools, random: SeededRandom): PartialFault | undefined {
+  const faults: PartialFault[] = [];
+  for (const kind of disks === undefined ? [] : (['full disk', 'failing disk', 'stalling disk'] as const)) {
+    faults.push({ kind, victim: 'store' });
+    if (cluster.drivers.length > 2) faults.push({ kind, victim: 'pd' });
+  }
+  if (networks !== undefined)
+    faults.push({ kind: 'no link to PD', victim: 'store' }, { kind: 'no link from a gateway', victim: 'store' });
+  return faults.length === 0 ? undefined : faults[random.below(faults.length)];
+}
+
+/** `untilWrites` resolves once every gateway has acknowledged further writes, and rejects if that takes too long. */
+export async function inflictPartialFault(
+  { kind, victim }: PartialFault,
+  tools: Tools,
+  random: SeededRandom,
+  untilWrites: () => Promise<unknown>,
+): Promise<void> {
+  const { cluster, networks, disks } = tools;
+  const member = victim === 'store' ? await busiestStore(cluster) : (await leadingDriver(cluster)).driver;
+  const { name } = member;
+  const untilReplaced = (): Promise<unknown> => untilLeadsNothing(tools, member).then(untilWrites);
+  switch (kind) {
+    case 'full disk':
+      disks?.fill(name, random.below(MAX_LEFT_BYTES));
+      await untilReplaced();
+      disks?.makeRoom(name);
+      return;
+    case 'failing disk':
+      disks?.fail(name);
+      await untilReplaced();
+      await member.end('SIGKILL');
+      disks?.repair(name);
+      await member.start();
+      return;
+    case 'stalling disk':
+      // The syncs between two stalls are fast, so the leaders may stay.
+      return await whileStalling(tools, name, delay(ONSET_MS).then(untilWrites));
+    case 'no link to PD':
+      for (const driver of cluster.drivers) networks?.cutLink(name, driver.name);
+      await untilReplaced();
+      for (const driver of cluster.drivers) networks?.healLink(name, driver.name);
+      return;
+    case 'no link from a gateway':
+      for (const gateway of cluster.gateways) networks?.cutLink(gateway.name, name);
+      await delay(ONSET_MS).then(untilWrites);
+      for (const gateway of cluster.gateways) networks?.healLink(gateway.name, name);
+      return;
+  }
+}
+
+async function untilLeadsNothing({ cluster }: Tools, member: Member): Promise<void> {
+  const leads = async (): Promise<boolean> => {
+    if (member.kind === 'pd') return (await leadingDriver(cluster)).driver === member;
+    const { stores, regions } = await clusterStatus(cluster);
+    const storeId = stores.find(({ address }) => address === `${member.host}:${member.port}`)?.storeId;
+    return regions.some(({ leaderStoreId }) => leaderStoreId === storeId);
+  };
+  for (const endMs = performance.now() + HANDOVER_LIMIT_MS; await leads(); await delay(POLL_MS)) {
+    if (performance.now() > endMs) throw new WrongResult(`${member.name} still leads after ${HANDOVER_LIMIT_MS} ms`);
+  }
+}
+
+async function whileStalling({ disks }: Tools, name: string, work: Promise<unknown>): Promise<void> {
+  const done = work.then(() => true);
+  for (let isDone = false; !isDone; ) {
+    disks?.freeze(name);
+    isDone = await Promise.race([done, delay(STALL_MS, false)]).finally(() => disks?.thaw(name));
+  }
+}

@@ -1,0 +1,75 @@
+/**
+ * The client's route to one store. If the direct connection fails for longer than a moment, calls are forwarded through
+ * another store that the client does reach (`forwarding.ts`), until the direct connection works again.
+ */
+
+import type { StoreId } from '../../base/index.ts';
+import { CallLink, type ProxyStore } from './call-link.ts';
+import { FORWARD_AFTER_MS } from './limits.ts';
+import type { StoreConnections } from './store-addresses.ts';
+
+export class StoreRoute {
+  readonly direct: CallLink;
+  readonly #storeId: StoreId;
+  readonly #options: StoreConnections;
+  readonly #proxies: () => readonly ProxyStore[];
+  #forwarded: CallLink | undefined;
+  #attempts = 0;
+  #isForwarding = false;
+  /** Whether a forwarded connection was closed since the last `tellAlive`. */
+  #hasSwitched = false;
+
+  /** `proxies` returns the stores to which the client has a direct connection. */
+  constructor(storeId: StoreId, options: StoreConnections, proxies: () => readonly ProxyStore[]) {
+    this.direct = new CallLink(storeId, options);
+    this.#storeId = storeId;
+    this.#options = options;
+    this.#proxies = proxies;
+  }
+
+  /** Returns the link for the next call, and probes those that are down. */
+  choose(): CallLink {
+    const { direct } = this;
+    if (direct.isReachable()) {
+      if (this.#forwarded !== undefined) this.#stopForwarding(this.#forwarded);
+      return direct;
+    }
+    if (direct.cutOffMs < FORWARD_AFTER_MS) return direct;
+    this.#forwarded ??= new CallLink(this.#storeId, this.#options, () => {
+      const proxies = this.#proxies();
+      return proxies[this.#attempts++ % proxies.length];
+    });
+    if (!this.#forwarded.isReachable()) return direct;
+    if (!this.#isForwarding) {
+      this.#isForwarding = true;
+      this.#options.logger?.warn(
+        { storeId: this.#storeId },
+        'cannot reach a store directly; forwarding its requests through another store',
+      );
+    }
+    return this.#forwarded;
+  }
+
+  /** See CallLink. */
+  tellAlive(): boolean {
+    const broke = [this.direct.tellAlive(), this.#forwarded?.tellAlive(), this.#hasSwitched].includes(true);
+    this.#hasSwitched = false;
+    return broke;
+  }
+
+  close(): void {
+    this.direct.close();
+    this.#forwarded?.close();
+  }
+
+  /** Calls that are under way on the forwarded connection may finish first. */
+  #stopForwarding(forwarded: CallLink): void {
+    if (forwarded.hasCalls) return;
+    forwarded.close();
+    this.#forwarded = undefined;
+    if (!this.#isForwarding) return;
+    this.#isForwarding = false;
+    this.#hasSwitched = true;
+    this.#options.logger?.info({ storeId: this.#storeId }, 'a store is directly reachable again');
+  }
+}
