@@ -51,8 +51,15 @@ export async function lockDirectory(disk: Disk, directory: string): Promise<{ re
  * file protects the directory.
  */
 export async function lockInKernel({ disk, timers }: Env, directory: string): Promise<{ release(): Promise<void> }> {
+  const lockPath = `${directory}/lock`;
+  const open = () => openLevelEngine({ directory: lockPath, disk, timers });
   try {
-    const database = await openLevelEngine({ directory: `${directory}/lock`, disk, timers });
+    const database = await open().catch(async (error: unknown) => {
+      if (!(error instanceof DiskError) || error.code !== 'EIO') throw error;
+      // The database holds nothing, so a damaged one is created again. The lock is on the file LOCK, which stays.
+      for (const name of await disk.list(lockPath)) if (name !== 'LOCK') await disk.remove(`${lockPath}/${name}`);
+      return open();
+    });
     return { release: () => database.close() };
   } catch (error) {
     if (error instanceof DiskError && error.code === 'ENOSPC') return { release: () => Promise.resolve() };

@@ -73,3 +73,4 @@ export {
 export { LocalOracle, type LocalOracleOptions } from './server/local-oracle.ts';
 export { LocalPdClient } from './server/local-pd-client.ts';
 export { type InstructionListener, PlacementDriver, type PlacementDriverOptions } from './server/placement-driver.ts';
+export { verifyStandaloneDirectory } from './server/verify-standalone.ts';

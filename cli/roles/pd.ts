@@ -15,6 +15,7 @@ import {
   ReplicatedPd,
   type ReplicatedPdOptions,
   rebuiltMap,
+  verifyMemberDirectory,
 } from '../../pd/rpc/index.ts';
 import { openSecurity } from '../certificates/cluster-security.ts';
 import { checkExposure } from '../certificates/exposure.ts';
@@ -161,6 +162,8 @@ export async function openPdRole(env: Env, config: Config, log: Logger): Promise
     const reachedAt = advertised(settings['advertise-addr'], wanted);
     const beginning = beginningOf(env, config, reachedAt, security, log);
     opened.add(await lockDirectory(env.disk, settings['data-dir']), (lock) => lock.release());
+    // Taking the kernel lock writes files, so a damaged directory is refused before that.
+    await verifyMemberDirectory(env.disk, settings['data-dir'], beginning);
     opened.add(await lockInKernel(env, settings['data-dir']), (lock) => lock.release());
     let known: ReplicatedPd | undefined;
     const member = opened.add(

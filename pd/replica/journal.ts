@@ -6,7 +6,7 @@
  *
  * Every record is durable before the next one is written. A file is valid once its first record is complete, and the
  * file with the higher sequence number is the newer one. Each record's checksum includes that number, so leftover
- * records from an earlier use of the file are never accepted.
+ * records from an earlier use of the file are never accepted. `journal-end.ts` tells lost records from a torn write.
  */
 
 import { crc32 } from 'node:zlib';
@@ -14,6 +14,7 @@ import { type Disk, DiskError, type DiskFile, reportIfBug } from '../../base/ind
 import { encodeMessage, pdmemberpb } from '../../base/rpc/index.ts';
 import type { Entry, HardState, Snapshot } from '../../raft/index.ts';
 import { entryFromProto, entryToProto, snapshotFromProto, snapshotToProto } from './eraft-message.ts';
+import { JournalEnd, type JournalPosition } from './journal-end.ts';
 import { JOURNAL_BYTES } from './limits.ts';
 
 export interface Round {
@@ -28,14 +29,23 @@ const MAGIC = 0x53504401;
 /** Each record starts with its length and its checksum. */
 const PREFIX_BYTES = 8;
 
-interface StoredFile {
-  readonly number: number;
+interface StoredFile extends JournalPosition {
   readonly rounds: readonly Round[];
+  /** True if an intact record follows the first damaged one, which a torn write cannot cause. */
+  readonly hasHole: boolean;
+}
+
+export interface OpenedJournal {
+  readonly journal: Journal;
+  readonly rounds: readonly Round[];
+  /** Names the file and the problem if durable records are missing from `rounds`. */
+  readonly damage: string | undefined;
 }
 
 export class Journal {
   readonly #disk: Disk;
   readonly #directory: string;
+  readonly #recordedEnd: JournalEnd;
   #file: DiskFile | undefined;
   #number: number;
   #end = 0;
@@ -45,19 +55,22 @@ export class Journal {
     this.#disk = disk;
     this.#directory = directory;
     this.#number = number;
+    this.#recordedEnd = new JournalEnd(disk, directory);
   }
 
   /**
-   * Opens the journal and returns its records, which are none in a new directory. Call `begin` before the first
+   * Reads the journal, which has no records in a new directory, and changes nothing. Call `begin` before the first
    * `append`. Rejects with DiskError.
    */
-  static async open(
-    disk: Disk,
-    directory: string,
-  ): Promise<{ readonly journal: Journal; readonly rounds: readonly Round[] }> {
+  static async open(disk: Disk, directory: string): Promise<OpenedJournal> {
+    const recorded = await new JournalEnd(disk, directory).read();
     const files = [await readFile(disk, pathOf(directory, 0)), await readFile(disk, pathOf(directory, 1))];
     const newest = files.reduce((best, file) => ((file?.number ?? 0) > (best?.number ?? 0) ? file : best));
-    return { journal: new Journal(disk, directory, newest?.number ?? 0), rounds: newest?.rounds ?? [] };
+    let number = newest?.number ?? 0;
+    // A recovery continues a damaged journal. It must neither reuse a lost file's number nor overwrite the intact file.
+    if (recorded !== undefined && recorded.number > number) number += 2 * Math.ceil((recorded.number - number) / 2);
+    const damage = damageOf(directory, newest, recorded);
+    return { journal: new Journal(disk, directory, number), rounds: newest?.rounds ?? [], damage };
   }
 
   /** True if it is time to switch files with `begin`. */
@@ -92,6 +105,7 @@ export class Journal {
     this.#end = bytes;
     this.#fullBytes = fullBytes;
     await former?.close();
+    await this.#recordedEnd.write({ number, end: bytes });
   }
 
   /** Resolves when the record is durable. After a failure, only the same record may be appended next. */
@@ -100,12 +114,27 @@ export class Journal {
     const record = recordOf(this.#number, round);
     await this.#file.writeDurably(this.#end, [record]);
     this.#end += record.length;
+    await this.#recordedEnd.write({ number: this.#number, end: this.#end });
   }
 
   async close(): Promise<void> {
     await this.#file?.close();
     this.#file = undefined;
+    await this.#recordedEnd.close();
   }
+}
+
+function damageOf(
+  directory: string,
+  newest: StoredFile | undefined,
+  recorded: JournalPosition | undefined,
+): string | undefined {
+  if (recorded !== undefined && recorded.number > (newest?.number ?? 0))
+    return `${pathOf(directory, recorded.number % 2)} is missing, damaged or an old copy`;
+  if (newest === undefined) return undefined;
+  const isShort = recorded?.number === newest.number && recorded.end > newest.end;
+  if (!isShort && !newest.hasHole) return undefined;
+  return `${pathOf(directory, newest.number % 2)} has lost its records from offset ${newest.end} on`;
 }
 
 function pathOf(directory: string, turn: number): string {
@@ -141,14 +170,23 @@ async function readFile(disk: Disk, path: string): Promise<StoredFile | undefine
   const number = bytes.readDoubleBE(4);
   if (!headerOf(number).equals(bytes.subarray(0, HEADER_BYTES))) return undefined;
   const rounds: Round[] = [];
-  for (let at = HEADER_BYTES; at + PREFIX_BYTES <= bytes.length; ) {
-    const length = bytes.readUInt32BE(at);
-    const payload = bytes.subarray(at + PREFIX_BYTES, at + PREFIX_BYTES + length);
-    if (length === 0 || payload.length < length || crc32(payload, number) !== bytes.readUInt32BE(at + 4)) break;
+  let end = HEADER_BYTES;
+  for (let payload = payloadAt(bytes, end, number); payload !== undefined; payload = payloadAt(bytes, end, number)) {
     rounds.push(roundOf(payload));
-    at += PREFIX_BYTES + length;
+    end += PREFIX_BYTES + payload.length;
   }
-  return rounds.length === 0 ? undefined : { number, rounds };
+  const nextAt = end + PREFIX_BYTES > bytes.length ? end : end + PREFIX_BYTES + bytes.readUInt32BE(end);
+  const hasHole = payloadAt(bytes, nextAt, number) !== undefined;
+  return rounds.length === 0 ? undefined : { number, end, rounds, hasHole };
+}
+
+/** Returns undefined unless an intact record of the file with this sequence number begins at `at`. */
+function payloadAt(bytes: Buffer, at: number, number: number): Buffer | undefined {
+  if (at + PREFIX_BYTES > bytes.length) return undefined;
+  const length = bytes.readUInt32BE(at);
+  const payload = bytes.subarray(at + PREFIX_BYTES, at + PREFIX_BYTES + length);
+  const isIntact = length > 0 && payload.length === length && crc32(payload, number) === bytes.readUInt32BE(at + 4);
+  return isIntact ? payload : undefined;
 }
 
 function roundOf(payload: Uint8Array): Round {

@@ -7,11 +7,13 @@
  * safe because the member has not sent any Raft message yet.
  */
 
+import { crc32 } from 'node:zlib';
 import { assert, ConfigError, type Disk, DiskError } from '../../base/index.ts';
 import { EMPTY_CONF_STATE } from '../../raft/index.ts';
 import { readBoundFile } from '../server/local-oracle.ts';
+import { verifyStandaloneDirectory } from '../server/verify-standalone.ts';
 import { type DurableState, markStateMoved, readStandaloneState } from '../state/durable-state.ts';
-import { Journal, type Round } from './journal.ts';
+import { Journal, type OpenedJournal, type Round } from './journal.ts';
 import type { Member } from './member.ts';
 import { mapInJournal } from './rebuild.ts';
 import { encodeMap, type MapChange, type SharedMap, withChange } from './shared-map.ts';
@@ -23,6 +25,8 @@ interface MemberRecord extends Member {
   readonly format: number;
   /** Identifies the recovery that rebuilt this member, so that the same recovery does not run twice. */
   readonly source?: string | undefined;
+  /** The CRC-32 of the id, the name and the address. Earlier versions write none. */
+  readonly checksum?: number | undefined;
 }
 
 /** How a PD with an empty directory becomes a member. */
@@ -59,8 +63,57 @@ export interface OpenedMember {
   readonly rounds: readonly Round[];
 }
 
+interface StoredMember extends OpenedJournal {
+  /** The state of a standalone PD that has not moved into the journal yet. */
+  readonly lone: DurableState | undefined;
+  readonly record: MemberRecord | undefined;
+}
+
 /**
- * Rejects with ConfigError if the directory does not match the configuration, and with DiskError if it cannot be read.
+ * Reads a member's directory without changing it. Rejects with DiskError EIO, which names the file and the remedy, if the
+ * member has forgotten its identity, a vote or an entry. A recovery accepts an incomplete journal.
+ */
+export async function verifyMemberDirectory(
+  disk: Disk,
+  directory: string,
+  beginning: MemberInit,
+): Promise<StoredMember> {
+  const hasState = (await disk.readFile(`${directory}/cluster`)) !== undefined;
+  const lone = await readStandaloneState(disk, `${directory}/cluster`).catch(explainUnreadable);
+  const record = await readRecord(disk, `${directory}/member`).catch(explainUnreadable);
+  const opened = await Journal.open(disk, directory);
+  const stored = { ...opened, lone, record };
+  if (beginning.kind === 'rebuild' && (lone !== undefined || record?.source !== beginning.source)) return stored;
+  const { rounds, damage } = opened;
+  if (damage !== undefined) throw damagedMember(damage);
+  // An interrupted initialization leaves a journal with only its first record.
+  const hasRun = rounds.some(({ hardState, entries }) => hardState.term > 1 || entries.length > 0);
+  if (lone !== undefined) {
+    if (hasRun) throw damagedMember(`${directory}/cluster is an old copy: the state has since moved into the journal`);
+    await verifyStandaloneDirectory(disk, directory);
+  } else if (record === undefined) {
+    if (hasRun || hasState) throw damagedMember(`${directory}/member is missing`);
+  } else if (rounds.length === 0) {
+    throw damagedMember(`the PD journal (${directory}/journal-0 and journal-1) cannot be read`);
+  }
+  return stored;
+}
+
+function damagedMember(problem: string): DiskError {
+  return new DiskError(
+    'EIO',
+    `${problem}. Nothing was changed. Put the intact file back if you have it. Otherwise, remove the member and let it ` +
+      'join again with --join and an empty directory, or rebuild the only member with --recover-from',
+  );
+}
+
+function explainUnreadable(error: unknown): never {
+  throw error instanceof DiskError && error.code === 'EIO' ? damagedMember(error.message) : error;
+}
+
+/**
+ * Rejects with ConfigError if the directory does not match the configuration, and with DiskError if it cannot be read
+ * or is incomplete.
  */
 export async function openMember(
   disk: Disk,
@@ -69,17 +122,10 @@ export async function openMember(
   beginning: MemberInit,
 ): Promise<OpenedMember> {
   const statePath = `${directory}/cluster`;
-  const lone = await readStandaloneState(disk, statePath);
-  const record = await readRecord(disk, `${directory}/member`);
-  const { journal, rounds } = await Journal.open(disk, directory);
+  const { lone, record, journal, rounds } = await verifyMemberDirectory(disk, directory, beginning);
   if (beginning.kind === 'rebuild' && (lone !== undefined || record?.source !== beginning.source))
     return await rebuiltMember(disk, directory, beginning, { journal, rounds }, lone);
   if (lone === undefined && record !== undefined) {
-    if (rounds.length === 0)
-      throw new DiskError(
-        'EIO',
-        `the PD journal in ${directory} cannot be read; remove the member and let it join again with --join and an empty directory`,
-      );
     await markStateMoved(disk, statePath);
     return { self: memberOf(record), journal, rounds };
   }
@@ -109,7 +155,7 @@ async function begin(
   source?: string,
 ): Promise<OpenedMember> {
   await journal.begin(first);
-  const text = `${JSON.stringify({ format: FORMAT, ...self, source } satisfies MemberRecord)}\n`;
+  const text = `${JSON.stringify({ format: FORMAT, ...self, source, checksum: checksumOf(self) } satisfies MemberRecord)}\n`;
   await disk.replaceFile(`${directory}/member`, Buffer.from(text));
   await markStateMoved(disk, `${directory}/cluster`);
   return { self, journal, rounds: [first] };
@@ -155,11 +201,16 @@ function memberOf({ memberId, name, address }: MemberRecord): Member {
   return { memberId, name, address };
 }
 
+function checksumOf({ memberId, name, address }: Member): number {
+  return crc32(JSON.stringify([memberId, name, address]));
+}
+
 async function readRecord(disk: Disk, path: string): Promise<MemberRecord | undefined> {
   const bytes = await disk.readFile(path);
   if (bytes === undefined) return undefined;
   try {
     const record = JSON.parse(Buffer.from(bytes).toString()) as MemberRecord;
+    if ((record.checksum ?? checksumOf(record)) !== checksumOf(record)) throw new RangeError('its checksum is wrong');
     if (record.format === FORMAT) return record;
     throw new RangeError(`it has format ${record.format}, this version reads ${FORMAT}`);
   } catch (error) {

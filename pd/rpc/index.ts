@@ -2,6 +2,7 @@
 
 export { messageFromProto, messageToProto } from '../replica/eraft-message.ts';
 export { type Member, newMemberId, parseInitialCluster } from '../replica/member.ts';
+export { verifyMemberDirectory } from '../replica/open-member.ts';
 export { rebuiltMap } from '../replica/rebuild.ts';
 export { type MemberState, ReplicatedPd, type ReplicatedPdOptions } from '../replica/replicated-pd.ts';
 export { askStores } from './ask-stores.ts';

@@ -6,7 +6,8 @@
  * number of digits, so a torn write never leaves a value below the previous one.
  */
 
-import type { Clock, Disk, DiskFile } from '../../base/index.ts';
+import { type Clock, type Disk, DiskError, type DiskFile } from '../../base/index.ts';
+import { SAVE_AHEAD_MS } from '../cluster/tso.ts';
 import { BoundedOracle, type BoundKeeper } from './bounded-oracle.ts';
 
 export interface LocalOracleOptions {
@@ -14,6 +15,8 @@ export interface LocalOracleOptions {
   readonly disk: Disk;
   /** File that holds the bound, e.g. DATA-DIR/pd/tso. */
   readonly path: string;
+  /** True if timestamps were issued before, so that a missing file is a lost one. */
+  readonly wasUsed?: boolean;
 }
 
 /** Returns the bound in the file, or 0 if there is no file. Rejects if the content is invalid. */
@@ -22,7 +25,7 @@ export async function readBoundFile(disk: Disk, path: string): Promise<number> {
   if (bytes === undefined) return 0;
   const text = Buffer.from(bytes).toString('latin1').trim();
   if (!/^\d{1,15}$/.test(text))
-    throw new Error(`${path} is damaged: it does not hold a valid upper bound of the issued timestamps`);
+    throw new DiskError('EIO', `${path} is damaged: it does not hold a valid upper bound of the issued timestamps`);
   return Number(text);
 }
 
@@ -67,11 +70,13 @@ class BoundFile implements BoundKeeper {
 
 export class LocalOracle extends BoundedOracle {
   /** Reads the durable bound and persists a new one. */
-  static async open({ clock, disk, path }: LocalOracleOptions): Promise<LocalOracle> {
+  static async open({ clock, disk, path, wasUsed = false }: LocalOracleOptions): Promise<LocalOracle> {
     const durableMs = await readBoundFile(disk, path);
     const file = new BoundFile(disk, path);
     if (durableMs > 0) await file.open(String(durableMs).length);
-    const oracle = new LocalOracle(clock, durableMs, file);
+    // After a restart, timestamps run ahead of the clock by up to the width of the bound.
+    const leastMs = durableMs === 0 && wasUsed ? clock.nowMs() + SAVE_AHEAD_MS : durableMs;
+    const oracle = new LocalOracle(clock, leastMs, file);
     await oracle.extend();
     return oracle;
   }

@@ -182,7 +182,12 @@ export class PlacementDriver {
       return newClusterState(clusterId, clock.nowMs());
     };
     const state = await StateFile.open(disk, `${directory}/cluster`, newState);
-    const oracle = await LocalOracle.open({ clock, disk, path: `${directory}/tso` });
+    const oracle = await LocalOracle.open({
+      clock,
+      disk,
+      path: `${directory}/tso`,
+      wasUsed: options.clusterId !== undefined,
+    });
     const regions = new RegionTree();
     const { bootstrapRegion } = state.state;
     if (bootstrapRegion !== undefined) regions.put(unheardInfo(bootstrapRegion, bootstrapRegion.peers[0]));

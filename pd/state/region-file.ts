@@ -1,8 +1,12 @@
 /**
  * An on-disk cache of the regions, so that a restarted PD can route requests before the stores send heartbeats. It is
  * written in the background at most every few seconds. The next heartbeats correct anything that is missing or stale.
+ *
+ * The file is a JSON array, followed by a line with its checksum. Earlier versions write no checksum, and ignore a file
+ * that has one.
  */
 
+import { crc32 } from 'node:zlib';
 import {
   type Disk,
   type Key,
@@ -60,13 +64,15 @@ export class RegionFile {
     this.#tree = tree;
   }
 
-  /** Loads the file into the tree. A file that is not valid JSON is ignored. Rejects with DiskError. */
+  /** Loads the file into the tree. A damaged file is ignored. Rejects with DiskError. */
   async load(): Promise<void> {
     const bytes = await this.#disk.readFile(this.#path);
     if (bytes === undefined) return;
+    const [json = '', checksum] = Buffer.from(bytes).toString().split('\n');
+    if (checksum !== undefined && checksum !== String(crc32(json))) return;
     let records: readonly RegionRecord[];
     try {
-      records = JSON.parse(Buffer.from(bytes).toString()) as readonly RegionRecord[];
+      records = JSON.parse(json) as readonly RegionRecord[];
     } catch (error) {
       reportIfBug(error);
       return;
@@ -116,7 +122,8 @@ export class RegionFile {
       start = infos.length < REGIONS_PER_SLICE ? undefined : infos.at(-1)?.region.range.end;
       if (start !== undefined) await yieldNow(this.#timers);
     }
-    await this.#disk.replaceFile(this.#path, Buffer.concat([Buffer.from('['), ...pieces, Buffer.from(']')]));
+    const json = Buffer.concat([Buffer.from('['), ...pieces, Buffer.from(']')]);
+    await this.#disk.replaceFile(this.#path, Buffer.concat([json, Buffer.from(`\n${crc32(json)}`)]));
   }
 
   #putRecord([regionId, start, end, confVer, version, peerRecords, leaderId]: RegionRecord): void {

@@ -39,6 +39,7 @@ import { LevelFiles } from './direct-scan/level-files.ts';
 import { readPage } from './direct-scan/read-page.ts';
 import { LevelBatch } from './level-batch.ts';
 import { ReadLatency } from './read-latency.ts';
+import { type StoredFiles, truncateFile, verifyStoredFiles } from './recovery/stored-files.ts';
 import { type Generation, WriteQueue } from './write-queue.ts';
 
 export interface LevelEngineOptions extends TableGuardOptions {
@@ -55,6 +56,8 @@ export interface LevelEngineOptions extends TableGuardOptions {
   readonly directScanPairs?: number;
   /** False turns off direct SSTable scans and deferred bulk writes. The default is true. */
   readonly shortcuts?: boolean | undefined;
+  /** The result of `verifyStoredFiles`, if the caller has already called it. */
+  readonly verifiedFiles?: StoredFiles | undefined;
   /** Called when a corrupt SSTable is found after startup. */
   readonly onDamage?: (problem: string) => void;
 }
@@ -119,11 +122,12 @@ async function loadLevel(): Promise<typeof import('classic-level')> {
   }
 }
 
-async function openDatabase(options: LevelEngineOptions): Promise<Database> {
+async function openDatabase(options: LevelEngineOptions, createIfMissing: boolean): Promise<Database> {
   const { ClassicLevel } = await loadLevel();
   const database: Database = new ClassicLevel(options.directory, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
   try {
     await database.open({
+      createIfMissing,
       cacheSize: options.blockCacheBytes ?? 64 << 20,
       writeBufferSize: options.writeBufferBytes ?? WRITE_BUFFER_BYTES,
       maxFileSize: MAX_FILE_BYTES,
@@ -134,9 +138,14 @@ async function openDatabase(options: LevelEngineOptions): Promise<Database> {
   return database;
 }
 
+/** Returns whether LevelDB has refused to open its files. It has then held its lock, so no other process is using them. */
+function isCorruption(error: unknown): boolean {
+  return error instanceof DiskError && error.message.includes('Corruption: ');
+}
+
 /**
- * Opens or creates the database. Rejects with DiskError: ELOCKED when another process has it open, EIO when a table is
- * damaged.
+ * Opens or creates the database. Rejects with DiskError: ELOCKED when another process has it open, EIO when a file is
+ * missing or damaged. The directory is then unchanged.
  */
 export async function openLevelEngine(options: LevelEngineOptions): Promise<LevelEngine> {
   const engine = new LevelEngine(options);
@@ -192,22 +201,26 @@ export class LevelEngine implements KvEngine {
 
   /** `openLevelEngine` calls this once. */
   async open(): Promise<void> {
-    await this.#openDatabase();
-    try {
-      await this.#guard.scrub.begin();
-    } catch (error) {
-      const explained = this.#guard.explain(error);
-      await this.close();
-      throw explained;
-    }
+    const { disk, directory, verifiedFiles } = this.#options;
+    const files = verifiedFiles ?? (await verifyStoredFiles(disk, directory));
+    await this.#openDatabase({ isNew: files === undefined }).catch(async (error: unknown) => {
+      // LevelDB does not sync the first MANIFEST of a database, and refuses an edit whose end a power cut has left as zeros.
+      if (files?.hasTornEdit === true && isCorruption(error))
+        await truncateFile(disk, files.manifestPath, files.intactBytes);
+      else if (files === undefined && error instanceof DiskError && error.code === 'EIO')
+        await disk.remove(`${directory}/CURRENT`);
+      else throw error;
+      await this.#openDatabase({ isNew: files === undefined });
+    });
+    this.#guard.scrub.start(files?.verifiedTables ?? []);
   }
 
-  async #openDatabase(): Promise<void> {
+  async #openDatabase({ isNew }: { readonly isNew: boolean }): Promise<void> {
     try {
       // LevelDB would make the directory, and makes its files, readable by everyone.
       await this.#options.disk.makeDirectory(this.#options.directory, { isPrivate: true });
       await this.#guard.prepare();
-      this.#database = await openDatabase(this.#options);
+      this.#database = await openDatabase(this.#options, isNew);
     } catch (error) {
       await this.#guard.release();
       throw error;
@@ -619,7 +632,7 @@ export class LevelEngine implements KvEngine {
     }
     try {
       await this.#guard.release();
-      await this.#openDatabase();
+      await this.#openDatabase({ isNew: false });
     } catch (error) {
       if (this.state === 'reopening') this.#state = 'refusing';
       throw error;

@@ -10,6 +10,7 @@ import {
   assert,
   type Disk,
   DiskError,
+  defined,
   type Env,
   type KeyRange,
   type Logger,
@@ -23,9 +24,11 @@ import type { Region } from '../../pd/index.ts';
 import { CachedEngine } from '../cache/cached-engine.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import { openLevelEngine } from '../leveldb/level-engine.ts';
+import { type StoredFiles, truncateFile } from '../leveldb/recovery/stored-files.ts';
 import { rewrittenBy } from '../mvcc/cached-versions.ts';
 import { checkpointItems, type RegionCheckpoint } from './checkpoint.ts';
 import { engineRangesOf } from './clear-data.ts';
+import { type InspectedFiles, inspectDirectory } from './inspect-directory.ts';
 import type { LargeEntrySupport } from './large-entries.ts';
 import { DEFAULT_CACHE_BYTES, DEFAULT_SEGMENT_BYTES, MIN_SEGMENT_BYTES, WARM_PAIRS } from './limits.ts';
 import type { LogItem } from './log/log-items.ts';
@@ -34,7 +37,6 @@ import { openRaftLog } from './log/replay.ts';
 import {
   applyStateKey,
   applyStateWrite,
-  decodeApplyState,
   decodeRegionState,
   encodeApplyState,
   INITIAL_INDEX,
@@ -46,7 +48,7 @@ import { writeContents } from './snapshot/contents.ts';
 import { type SnapshotPoint, StagingArea } from './snapshot/staging.ts';
 import { isReserve, keepReserve } from './start-reserve.ts';
 import { Store } from './store.ts';
-import { StoreError } from './store-error.ts';
+import { damagedStore, StoreError } from './store-error.ts';
 import { noTransport, type StoreTransport } from './transport.ts';
 
 /** 2: regions and applied indexes are in the log's checkpoints. */
@@ -76,6 +78,18 @@ export interface StoreOptions {
   readonly openLog?: (options: RaftLogOptions) => Promise<RaftLog>;
   /** What a new store begins with; by default store 1 with a region of its own over the whole key space. */
   readonly bootstrap?: Bootstrap;
+  /** The result of `claimDirectory`, if the caller has already called it. The store releases it. */
+  readonly claimed?: ClaimedDirectory | undefined;
+}
+
+/** A data directory that is locked and verified, and has not been changed yet. */
+export interface ClaimedDirectory {
+  /** Undefined if no store was created in it yet. */
+  readonly identity: StoredIdentity | undefined;
+  /** Hands over what was read. It can be called once, so that the contents of the log are not retained. */
+  take(): InspectedFiles & { readonly engine: KvEngine | undefined };
+  /** Releases the lock, and closes an engine that was not taken. Further calls do nothing. */
+  release(): Promise<void>;
 }
 
 /**
@@ -107,13 +121,52 @@ const FIRST_PEER = 3 as PeerId;
  * Rejects with StoreError ('locked', 'format-too-new', 'corrupt', 'mismatch') or DiskError; then nothing stays open.
  */
 export async function openStore(env: Env, options: StoreOptions): Promise<Store> {
-  const { directory } = options;
-  await env.disk.makeDirectory(directory);
-  const lock = await takeLock(env.disk, directory);
+  const claimed = options.claimed ?? (await claimDirectory(env.disk, options));
   try {
-    return await openLocked(env, options, () => lock.release());
+    return await openClaimed(env, options, claimed);
   } catch (error) {
+    await claimed.release();
+    throw error;
+  }
+}
+
+/**
+ * Locks the directory and proves that its files are complete. A caller that changes anything before it opens the store,
+ * such as PD's files, calls this first. Rejects as `openStore`.
+ */
+export async function claimDirectory(
+  disk: Disk,
+  options: {
+    readonly directory: string;
+    readonly segmentBytes?: number | undefined;
+    readonly openEngine?: StoreOptions['openEngine'] | undefined;
+  },
+): Promise<ClaimedDirectory> {
+  const { directory, segmentBytes = DEFAULT_SEGMENT_BYTES } = options;
+  await disk.makeDirectory(directory);
+  const lock = await takeLock(disk, directory);
+  let engine: KvEngine | undefined;
+  let isReleased = false;
+  const release = async (): Promise<void> => {
+    if (isReleased) return;
+    isReleased = true;
+    await engine?.close();
     await lock.release();
+  };
+  try {
+    const identity = await readStoreIdentity(disk, directory);
+    engine = await options.openEngine?.();
+    const storeId = identity?.storeId;
+    let files: InspectedFiles | undefined = await inspectDirectory({ disk, directory, segmentBytes, storeId, engine });
+    const take: ClaimedDirectory['take'] = () => {
+      const taken = { ...defined(files, 'a claimed directory is opened once'), engine };
+      files = undefined;
+      engine = undefined;
+      return taken;
+    };
+    return { identity, take, release };
+  } catch (error) {
+    await release();
     throw error;
   }
 }
@@ -128,20 +181,26 @@ export async function takeLock(disk: Disk, directory: string): Promise<{ release
   }
 }
 
-async function openLocked(env: Env, options: StoreOptions, releaseLock: () => Promise<void>): Promise<Store> {
+async function openClaimed(env: Env, options: StoreOptions, claimed: ClaimedDirectory): Promise<Store> {
   const { directory } = options;
-  const identity = await readStoreIdentity(env.disk, directory);
+  const { identity, release: releaseLock } = claimed;
   const segmentBytes = options.segmentBytes ?? DEFAULT_SEGMENT_BYTES;
   assert(segmentBytes >= MIN_SEGMENT_BYTES, `log segments of ${segmentBytes} bytes are too small`);
   // The engine first: its kernel lock also keeps out processes of other containers, before the log is touched.
-  const engine = await openEngine(env, options);
+  const { log: stored, levelFiles, engine: given } = claimed.take();
+  const engine = await withCache(given ?? (await openLevelBelow(env, options, levelFiles)), options);
   let log: RaftLog | undefined;
   try {
-    log = await (options.openLog ?? openRaftLog)({ disk: env.disk, directory: `${directory}/raft`, segmentBytes });
+    log = await (options.openLog ?? openRaftLog)({
+      disk: env.disk,
+      directory: `${directory}/raft`,
+      segmentBytes,
+      stored,
+    });
     const { storeId, clusterId } = identity ?? (await bootstrap(env, options, log, engine));
     if (identity !== undefined && identity.format < STORE_FORMAT_VERSION) await writeIdentity(env, directory, identity);
     const staging = new StagingArea(env.disk, directory);
-    const replicas = await finishInstalling(await loadReplicas(log, engine, directory), staging, log, engine);
+    const replicas = await finishInstalling(await loadReplicas(log, engine), staging, log, engine);
     const store = new Store({
       env,
       directory,
@@ -167,9 +226,8 @@ async function openLocked(env: Env, options: StoreOptions, releaseLock: () => Pr
   }
 }
 
-async function openEngine(env: Env, options: StoreOptions): Promise<KvEngine> {
+async function withCache(engine: KvEngine, options: StoreOptions): Promise<KvEngine> {
   const { cacheBytes = DEFAULT_CACHE_BYTES } = options;
-  const engine = await (options.openEngine?.() ?? openLevelBelow(env, options));
   if (cacheBytes === 0 || options.shortcuts === false) return engine;
   const cached = new CachedEngine(engine, { cachedRange: DATA_FAMILY, quotaBytes: cacheBytes, rewrittenBy });
   await cached.scan(DATA_FAMILY, WARM_PAIRS, false);
@@ -179,16 +237,17 @@ async function openEngine(env: Env, options: StoreOptions): Promise<KvEngine> {
 }
 
 /**
- * LevelDB recovers its WAL into SSTables, which needs as much space again. On a full disk the WAL is dropped instead,
+ * LevelDB recovers its WAL into SSTables, which needs as much space again. On a full disk the WAL is emptied instead,
  * because the Raft log has all unflushed writes and replays them.
  */
-async function openLevelBelow(env: Env, options: StoreOptions): Promise<KvEngine> {
+async function openLevelBelow(env: Env, options: StoreOptions, files: StoredFiles | undefined): Promise<KvEngine> {
   const { clock, disk, timers } = env;
   const directory = `${options.directory}/kv`;
   const { blockCacheBytes } = options;
   const onDamage = (problem: string): void => options.logger?.fatal(problem);
-  const open = () =>
+  const open = (verifiedFiles?: StoredFiles) =>
     openLevelEngine({
+      verifiedFiles,
       directory,
       clock,
       timers,
@@ -198,14 +257,17 @@ async function openLevelBelow(env: Env, options: StoreOptions): Promise<KvEngine
       onWarning: (message) => options.logger?.warn(message),
       ...(blockCacheBytes === undefined ? {} : { blockCacheBytes }),
     });
-  const engine = await open().catch(async (error: unknown) => {
+  const engine = await open(files).catch(async (error: unknown) => {
     if (!(error instanceof DiskError) || error.code !== 'ENOSPC') throw error;
     options.logger?.warn(
       { reason: error.message },
       'the disk is full: discarding the LevelDB WAL and replaying the raft log from the last flush',
     );
-    for (const name of await disk.list(directory))
-      if (name.endsWith('.log') || isReserve(name)) await disk.remove(`${directory}/${name}`);
+    for (const name of await disk.list(directory)) {
+      // The empty file stays, because a missing WAL is the sign of a MANIFEST that has lost its end.
+      if (name.endsWith('.log')) await truncateFile(disk, `${directory}/${name}`, 0);
+      else if (isReserve(name)) await disk.remove(`${directory}/${name}`);
+    }
     return open();
   });
   await keepReserve(env, directory).catch((error: unknown) => {
@@ -222,19 +284,20 @@ export async function readStoreIdentity(disk: Disk, directory: string): Promise<
   const path = `${directory}/STORE`;
   const contents = await disk.readFile(path);
   if (contents === undefined) return undefined;
-  let identity: StoredIdentity;
+  let identity: StoredIdentity | null = null;
   try {
     identity = JSON.parse(Buffer.from(contents).toString()) as StoredIdentity;
   } catch (error) {
     reportIfBug(error);
-    throw new StoreError('corrupt', `${path} cannot be read as the identity of a store`);
   }
-  if (identity.format > STORE_FORMAT_VERSION) {
+  if (identity !== null && identity.format > STORE_FORMAT_VERSION) {
     throw new StoreError(
       'format-too-new',
       `${directory} was written in format ${identity.format} by a newer version; this one reads up to ${STORE_FORMAT_VERSION}`,
     );
   }
+  if (identity === null || ![identity.format, identity.clusterId, identity.storeId].every(Number.isInteger))
+    throw damagedStore(`${path} cannot be read as the identity of a store`);
   return identity;
 }
 
@@ -242,9 +305,6 @@ export async function readStoreIdentity(disk: Disk, directory: string): Promise<
 async function bootstrap(env: Env, options: StoreOptions, log: RaftLog, engine: KvEngine): Promise<StoredIdentity> {
   const { directory } = options;
   const { clusterId, storeId, region } = options.bootstrap ?? aloneInCluster(env);
-  if (log.regionIds.some((known) => log.region(known).lastIndex > INITIAL_INDEX)) {
-    throw new StoreError('mismatch', `${directory} holds data but its STORE file is missing`);
-  }
   if (region === undefined) await log.write(checkpointItems([]));
   else await makeRegion(region, storeId, log, engine);
   const identity: StoredIdentity = { format: STORE_FORMAT_VERSION, clusterId, storeId };
@@ -295,24 +355,10 @@ function aloneInCluster(env: Env): Bootstrap {
   return { clusterId: 1 + env.random.below(2 ** 47), storeId: FIRST_STORE, region };
 }
 
-/**
- * The replicas of the newest checkpoint. Rejects with StoreError 'corrupt' when the engine's contents are older than that.
- */
-async function loadReplicas(log: RaftLog, engine: KvEngine, directory: string): Promise<readonly RegionCheckpoint[]> {
+/** Returns the replicas of the newest checkpoint. */
+async function loadReplicas(log: RaftLog, engine: KvEngine): Promise<readonly RegionCheckpoint[]> {
   if (log.checkpoint === undefined) await log.write(checkpointItems(await replicasOfFormat1(log, engine)));
-  const replicas = [...(log.checkpoint?.values() ?? [])];
-  for (const { state, region, index } of replicas) {
-    if (state !== 'normal') continue;
-    const applied = engine.get(applyStateKey(region.regionId));
-    const appliedIndex = applied === undefined ? 0 : decodeApplyState(applied).index;
-    if (appliedIndex >= index) continue;
-    throw new StoreError(
-      'corrupt',
-      `${directory}: region ${region.regionId} is applied up to ${appliedIndex}, but a checkpoint says ${index}: the engine ` +
-        'and the log do not belong together. Restore this store from another replica or a backup.',
-    );
-  }
-  return replicas;
+  return [...(log.checkpoint?.values() ?? [])];
 }
 
 /** Applies the snapshots that the log says were being applied, and clears the staging area. */

@@ -1,5 +1,7 @@
 /** The errors that keep a store from opening or running. Their messages are meant for the operator. */
 
+import { DAMAGE_REMEDY } from '../leveldb/checksums/damage-marker.ts';
+
 export type StoreErrorKind =
   /** Durable data does not read back as it was written. */
   | 'corrupt'
@@ -17,4 +19,9 @@ export class StoreError extends Error {
     super(message);
     this.kind = kind;
   }
+}
+
+/** Returns the refusal to open a directory. `problem` begins with the path of the file. */
+export function damagedStore(problem: string, kind: StoreErrorKind = 'corrupt'): StoreError {
+  return new StoreError(kind, `${problem}. Nothing was changed. ${DAMAGE_REMEDY}`);
 }

@@ -71,8 +71,12 @@ export async function joinCluster(options: JoinOptions): Promise<StoreIdentity> 
 
 /** Deletes the `JOIN` file once the store holds its identity. */
 export async function joined(disk: Disk, directory: string): Promise<void> {
-  const path = `${directory}/JOIN`;
-  if ((await disk.readFile(path)) !== undefined) await disk.remove(path);
+  if (await isJoining(disk, directory)) await disk.remove(`${directory}/JOIN`);
+}
+
+/** Returns whether a store has begun to join a cluster in the directory, and may not have finished. */
+export async function isJoining(disk: Disk, directory: string): Promise<boolean> {
+  return (await disk.readFile(`${directory}/JOIN`)) !== undefined;
 }
 
 async function readRecord(disk: Disk, path: string): Promise<JoinRecord | undefined> {

@@ -7,17 +7,25 @@
  */
 
 import type { Env } from '../../base/index.ts';
-import { LocalPdClient, type PdClient, PlacementDriver, type ScheduleConfig } from '../../pd/index.ts';
+import {
+  LocalPdClient,
+  type PdClient,
+  PlacementDriver,
+  type ScheduleConfig,
+  verifyStandaloneDirectory,
+} from '../../pd/index.ts';
 import type { ChangeFeed } from '../feed/change-feed.ts';
 import { feedOfLoneStore } from '../feed/lone-feed.ts';
-import { firstRegionAlone, readStoreIdentity } from '../raftstore/open-store.ts';
+import { type ClaimedDirectory, claimDirectory, firstRegionAlone } from '../raftstore/open-store.ts';
 import { DEFAULT_SPLIT_LIMITS, type SplitLimits } from '../raftstore/split-checker.ts';
+import { damagedStore } from '../raftstore/store-error.ts';
 import { noTransport } from '../raftstore/transport.ts';
 import { refuseForeignDirectory } from './foreign-directory.ts';
+import { isJoining } from './join-cluster.ts';
 import { takeReplacement } from './replacement.ts';
 import { descriptorOf, openStoreNode, type StoreNode, type StoreNodeOptions } from './store-node.ts';
 
-export interface LoneStoreOptions extends Omit<StoreNodeOptions, 'pd' | 'transport' | 'deadlocks'> {
+export interface LoneStoreOptions extends Omit<StoreNodeOptions, 'pd' | 'transport' | 'deadlocks' | 'claimed'> {
   /** PD's directory, which is created if it does not exist. */
   readonly pdDirectory: string;
   readonly schedule?: Partial<ScheduleConfig> | undefined;
@@ -44,10 +52,40 @@ function limitsAlone(wished: Partial<SplitLimits> = {}): SplitLimits {
 
 /** Rejects as `openStoreNode`; then nothing stays open. */
 export async function openLoneStore(env: Env, options: LoneStoreOptions): Promise<LoneStore> {
-  const { directory, pdDirectory, schedule, logger, splitLimits, ...rest } = options;
+  const { directory, pdDirectory } = options;
   await refuseForeignDirectory(env.disk, directory);
   await takeReplacement(env.disk, directory, pdDirectory);
-  const identity = await readStoreIdentity(env.disk, directory);
+  const claimed = await claimDirectory(env.disk, options);
+  try {
+    await requireSameCluster(env, options, claimed);
+    return await openClaimed(env, options, claimed);
+  } catch (error) {
+    await claimed.release();
+    throw error;
+  }
+}
+
+/** Verifies PD's files, and that they belong to the store, before either is changed. */
+async function requireSameCluster(
+  { disk }: Env,
+  { directory, pdDirectory }: LoneStoreOptions,
+  { identity }: ClaimedDirectory,
+): Promise<void> {
+  const state = await verifyStandaloneDirectory(disk, pdDirectory);
+  if (state === undefined) return;
+  if (identity === undefined && state.bootstrapRegion !== undefined && !(await isJoining(disk, directory)))
+    throw damagedStore(`${directory}/STORE is missing, but ${pdDirectory}/cluster says that there was a store`);
+  if (identity !== undefined && BigInt(identity.clusterId) !== state.clusterId) {
+    throw damagedStore(
+      `${directory}/STORE belongs to cluster ${identity.clusterId}, but ${pdDirectory}/cluster to cluster ${state.clusterId}`,
+      'mismatch',
+    );
+  }
+}
+
+async function openClaimed(env: Env, options: LoneStoreOptions, claimed: ClaimedDirectory): Promise<LoneStore> {
+  const { directory, pdDirectory, schedule, logger, splitLimits, ...rest } = options;
+  const { identity } = claimed;
   const driver = await PlacementDriver.open({
     env,
     directory: pdDirectory,
@@ -66,11 +104,13 @@ export async function openLoneStore(env: Env, options: LoneStoreOptions): Promis
     if (identity !== undefined && !driver.isBootstrapped) {
       // The store predates its PD or PD's files are lost, so bootstrap PD. The store then reports its regions and ids.
       const { storeId } = identity;
+      logger?.warn(`${pdDirectory}/cluster is missing; rebuilding it from the store, with the default settings`);
       await driver.bootstrap({ ...descriptorOf(env, options), storeId }, firstRegionAlone(storeId));
     }
     node = await openStoreNode(env, {
       ...rest,
       directory,
+      claimed,
       pd,
       transport: noTransport,
       splitLimits: limitsAlone(splitLimits),

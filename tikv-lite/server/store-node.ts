@@ -26,7 +26,13 @@ import { RegionFeeds } from '../feed/region-feeds.ts';
 import { TikvOnlyFeeds } from '../feed/tikv-only-feeds.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import type { RaftLog, RaftLogOptions } from '../raftstore/log/raft-log.ts';
-import { type Bootstrap, openStore, readStoreIdentity } from '../raftstore/open-store.ts';
+import {
+  type Bootstrap,
+  type ClaimedDirectory,
+  claimDirectory,
+  openStore,
+  type StoredIdentity,
+} from '../raftstore/open-store.ts';
 import type { RegionAdmin, RegionKv, RegionObserver } from '../raftstore/region-kv.ts';
 import { SplitChecker, type SplitLimits } from '../raftstore/split-checker.ts';
 import type { Store } from '../raftstore/store.ts';
@@ -80,6 +86,8 @@ export interface StoreNodeOptions {
   readonly logger?: Logger | undefined;
   readonly openEngine?: (() => Promise<KvEngine>) | undefined;
   readonly openLog?: ((options: RaftLogOptions) => Promise<RaftLog>) | undefined;
+  /** The result of `claimDirectory`, if the caller has already called it. */
+  readonly claimed?: ClaimedDirectory | undefined;
   /** Called when PD has removed this store and its replicas from the cluster. The store must shut down. */
   readonly expelled?: ((reason: Error) => void) | undefined;
   /** For tests of the lock table. */
@@ -124,8 +132,17 @@ export interface StoreNode {
  * 'mismatch' if it belongs to another cluster, …), DiskError or PdError.
  */
 export async function openStoreNode(env: Env, options: StoreNodeOptions): Promise<StoreNode> {
+  const claimed = options.claimed ?? (await claimDirectory(env.disk, options));
+  try {
+    return await assemble(env, { ...options, claimed }, await identify(env, options, claimed.identity));
+  } catch (error) {
+    await claimed.release();
+    throw error;
+  }
+}
+
+async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstrap): Promise<StoreNode> {
   const { pd, logger } = options;
-  const bootstrap = await identify(env, options);
   const { storeId } = bootstrap;
   let store: Store | undefined;
   const { splitLimits = {}, lockTable, shortcuts } = options;
@@ -197,10 +214,9 @@ function clusterDeadlocks(storeId: StoreId, { deadlocks, pd }: StoreNodeOptions)
   return { storeId, client: deadlocks, findDetector: async () => (await pd.getRegion(MIN_KEY))?.leader?.storeId };
 }
 
-/** Reads the store's identity from its directory, or joins the cluster as a new store. */
-async function identify(env: Env, options: StoreNodeOptions): Promise<Bootstrap> {
+/** Returns the identity that the directory holds, or joins the cluster as a new store. */
+async function identify(env: Env, options: StoreNodeOptions, known: StoredIdentity | undefined): Promise<Bootstrap> {
   const { directory, pd, logger } = options;
-  const known = await readStoreIdentity(env.disk, directory);
   if (known === undefined) {
     const store = descriptorOf(env, options);
     return joinCluster({ disk: env.disk, timers: env.timers, directory, pd, store, logger });
@@ -236,19 +252,19 @@ function open(
   bootstrap: Bootstrap,
   observers: readonly RegionObserver[],
 ): Promise<Store> {
-  const { directory, transport, logger, cacheBytes, blockCacheBytes, segmentBytes, openEngine, openLog } = options;
+  const { directory, transport, logger, cacheBytes, blockCacheBytes, segmentBytes, claimed, openLog } = options;
   return openStore(env, {
     directory,
     transport,
     observers,
     bootstrap,
+    claimed,
     largeEntries: largeEntrySupport(env.clock, options.pd),
     shortcuts: options.shortcuts,
     ...(logger && { logger }),
     ...(cacheBytes !== undefined && { cacheBytes }),
     ...(blockCacheBytes !== undefined && { blockCacheBytes }),
     ...(segmentBytes !== undefined && { segmentBytes }),
-    ...(openEngine && { openEngine }),
     ...(openLog && { openLog }),
   });
 }

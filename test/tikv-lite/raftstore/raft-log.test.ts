@@ -8,7 +8,7 @@ import { dumpSegment, StoreError } from '../../../tikv-lite/index.ts';
 import { checkpointItems } from '../../../tikv-lite/raftstore/checkpoint.ts';
 import { encodeWrite } from '../../../tikv-lite/raftstore/command-codec.ts';
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
-import { openRaftLog } from '../../../tikv-lite/raftstore/log/replay.ts';
+import { openRaftLog, readRaftLog } from '../../../tikv-lite/raftstore/log/replay.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
 
@@ -309,5 +309,30 @@ test('the larger a checkpoint is, the smaller an entry has to be to find its pla
   await log.settled();
   assert.ok(log.maxEntryBytes <= log.roomBytes, 'the largest entry fits into an empty segment');
   await log.close();
+  await directory.remove();
+});
+
+test('a last record that ends in a long run of zeros is not taken for a torn one', async () => {
+  const directory = await temporaryDirectory();
+  const options = { disk: realEnv.disk, directory: directory.path, segmentBytes: 4 << 20 };
+  const log = await openRaftLog(options);
+  const zeros: Entry = { type: 'EntryNormal', term: 1, index: 1, data: Buffer.alloc(700_000) };
+  await log.write([{ kind: 'entries', regionId: ONE, entries: [zeros] }]);
+  await log.close();
+  const again = await openRaftLog(options);
+  assert.equal(again.region(ONE).lastIndex, 1);
+  await again.close();
+  await directory.remove();
+});
+
+test('a log that another process has extended since it was read is not opened', async () => {
+  const directory = await temporaryDirectory();
+  const options = { disk: realEnv.disk, directory: directory.path, segmentBytes: SEGMENT_BYTES };
+  const other = await openRaftLog(options);
+  await other.settled();
+  const stored = await readRaftLog(options);
+  await other.write([{ kind: 'entries', regionId: ONE, entries: entries(1, 1, 3) }]);
+  await other.close();
+  await assert.rejects(openRaftLog({ ...options, stored }), { kind: 'locked' });
   await directory.remove();
 });

@@ -1,13 +1,11 @@
 /**
  * Scrubbing: verifies the checksums of whole SSTables, so that corruption is also found in blocks that are never read.
- * Up to 256 MB are verified at startup. After that, all tables are verified once a day, one at a time.
+ * All tables are verified once a day, one at a time. `recovery/stored-files.ts` verifies the first ones at startup.
  */
 
 import { type Disk, DiskError, type TimerHandle, type Timers, yieldNow } from '../../../base/index.ts';
 import { DamagedTableError, damageOf } from '../sstable/sstable.ts';
 
-/** The amount verified before the engine opens. A gigabyte takes about a second. */
-const MAX_BYTES_AT_START = 256 << 20;
 /** The pause between two tables, each of which takes about 20 ms. */
 const BETWEEN_TABLES_MS = 1_000;
 const BETWEEN_ROUNDS_MS = 24 * 3600 * 1000;
@@ -34,15 +32,9 @@ export class TableChecks {
     this.#options = options;
   }
 
-  /** Rejects with DamagedTableError for the first table that is damaged. */
-  async begin(): Promise<void> {
-    let bytes = 0;
-    for (const name of this.#options.tables() ?? []) {
-      if (bytes >= MAX_BYTES_AT_START) break;
-      const { size, problem } = await this.#look(name);
-      if (problem !== undefined) throw problem;
-      bytes += size;
-    }
+  /** Starts the first round, which skips the tables that were verified at startup. */
+  start(verified: readonly string[]): void {
+    for (const name of verified) this.#seen.add(name);
     this.#later(BETWEEN_TABLES_MS);
   }
 
@@ -67,12 +59,12 @@ export class TableChecks {
       this.#later(BETWEEN_ROUNDS_MS);
       return;
     }
-    const problem = name === undefined ? undefined : (await this.#look(name)).problem;
+    const problem = name === undefined ? undefined : await this.#look(name);
     if (problem === undefined) this.#later(BETWEEN_TABLES_MS);
     else this.#options.onDamage(problem);
   }
 
-  async #look(name: string): Promise<{ readonly size: number; readonly problem?: DamagedTableError }> {
+  async #look(name: string): Promise<DamagedTableError | undefined> {
     const path = `${this.#options.directory}/${name}`;
     this.#seen.add(name);
     try {
@@ -80,13 +72,13 @@ export class TableChecks {
       const blocks = damageOf(table);
       for (let step = blocks.next(); ; step = blocks.next()) {
         if (step.done !== true) await yieldNow(this.#options.timers);
-        else if (step.value === undefined || this.#isClosed) return { size: table.length };
-        else return { size: table.length, problem: new DamagedTableError(step.value, name) };
+        else if (step.value === undefined || this.#isClosed) return undefined;
+        else return new DamagedTableError(step.value, name);
       }
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
       // Compaction has replaced it meanwhile, or there is no file descriptor left. The read verifier covers both cases.
-      return { size: 0 };
+      return undefined;
     }
   }
 

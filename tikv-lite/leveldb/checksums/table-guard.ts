@@ -6,7 +6,7 @@
 import { type Disk, DiskError, type Timers } from '../../../base/index.ts';
 import { DamagedTableError } from '../sstable/sstable.ts';
 import { levelsIn } from '../sstable/table-list.ts';
-import { damageMessage, type MarkerDisk, requireNoDamage, writeDamageMarker } from './damage-marker.ts';
+import { clearDamageMarker, damageMessage, type MarkerDisk, writeDamageMarker } from './damage-marker.ts';
 import { ReadVerifier } from './read-verifier.ts';
 import { TableChecks } from './table-checks.ts';
 
@@ -51,7 +51,7 @@ export class TableGuard {
 
   /** Call this before LevelDB is opened. Rejects with DiskError EIO if damage was found in an earlier run. */
   async prepare(): Promise<void> {
-    await requireNoDamage(this.#options.disk, this.#options.directory);
+    await clearDamageMarker(this.#options.disk, this.#options.directory);
     await this.reads.prepare();
   }
 

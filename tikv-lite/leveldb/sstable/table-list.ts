@@ -6,13 +6,17 @@ export interface ListedTable {
   readonly sizeBytes: number;
 }
 
+export function tableName(number: number): string {
+  return `${String(number).padStart(6, '0')}.ldb`;
+}
+
 /** Returns the newest level first, each in key order. The tables of level 0 overlap, so each of them is returned as a level of its own. */
 export function levelsIn(listing: string): readonly (readonly ListedTable[])[] {
   const levels: ListedTable[][] = [];
   for (const part of listing.split(/^--- level /m).slice(1)) {
     const tables = Array.from(part.matchAll(/^ (\d+):(\d+)\[/gm), ([, number = '', size]) => ({
       number: Number(number),
-      name: `${number.padStart(6, '0')}.ldb`,
+      name: tableName(Number(number)),
       sizeBytes: Number(size),
     }));
     if (!part.startsWith('0 ')) levels.push(tables);

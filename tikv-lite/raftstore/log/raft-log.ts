@@ -16,7 +16,7 @@ import { assert, ByteWriter, type Disk, DiskError, type RegionId } from '../../.
 import type { CheckpointTracker, RegionCheckpoint } from '../checkpoint.ts';
 import { entryLength, itemLength, type LogItem, writeItem } from './log-items.ts';
 import { RegionLog } from './region-log.ts';
-import type { ReplayedLog } from './replay.ts';
+import type { ReplayedLog, StoredLog } from './replay.ts';
 import { createSegment, type Segment } from './segment.ts';
 import { RECORD_HEADER_BYTES, recordLength, sealRecord } from './segment-format.ts';
 
@@ -24,6 +24,8 @@ export interface RaftLogOptions {
   readonly disk: Disk;
   readonly directory: string;
   readonly segmentBytes: number;
+  /** The result of `readRaftLog`, if the caller has already called it. */
+  readonly stored?: StoredLog | undefined;
 }
 
 /** A record is closed once it has this much; only a single large entry makes a longer one. */
@@ -62,7 +64,9 @@ export class RaftLog {
   #checkpointSegment = 0;
 
   constructor(options: RaftLogOptions, replayed: ReplayedLog) {
-    this.#options = options;
+    const { disk, directory, segmentBytes } = options;
+    // `stored` holds the contents of all segments, and must not be retained.
+    this.#options = { disk, directory, segmentBytes };
     this.#regions = replayed.regions;
     this.#segments = replayed.segments;
     this.#spare = replayed.spare;
@@ -249,8 +253,9 @@ export class RaftLog {
         await this.#options.disk.rename(segment.path, path);
         this.#recycled.push(path);
       } else await this.#options.disk.remove(segment.path);
+      // If only a later removal survived a power cut, the gap would look like a lost segment.
+      await this.#options.disk.syncDirectory(this.#options.directory);
     }
-    if (dead.length > 0) await this.#options.disk.syncDirectory(this.#options.directory);
     return dead.length;
   }
 
@@ -301,7 +306,12 @@ export class RaftLog {
   async #writeGroup(items: readonly LogItem[]): Promise<void> {
     this.#writer.clear(KEEP_BUFFER_BYTES);
     const targetBytes = Math.min(RECORD_TARGET_BYTES, this.#options.segmentBytes / 4);
-    for (const record of recordsOf(items, targetBytes)) await this.#addRecord(record);
+    for (const record of recordsOf(items, targetBytes)) {
+      await this.#addRecord(record);
+      // The first group after a start skips a number. Were its first record torn and a later one intact, the later one
+      // would seem to belong to a later group, and the torn write would be taken for damage.
+      if (this.#writtenBytes === 0) await this.#flush();
+    }
     await this.#flush();
   }
 

@@ -13,9 +13,10 @@ export class Segment {
   /** Where the next record goes. */
   writeOffset = FILE_HEADER_BYTES;
   /** The last entry of each region that a record in here has or had. */
-  readonly #lastIndexes = new Map<RegionId, number>();
+  readonly #lastIndexes: Map<RegionId, number>;
 
-  constructor(id: number, path: string, file: DiskFile, sizeBytes: number) {
+  constructor(id: number, path: string, file: DiskFile, sizeBytes: number, lastIndexes = new Map<RegionId, number>()) {
+    this.#lastIndexes = lastIndexes;
     this.id = id;
     this.path = path;
     this.file = file;
@@ -32,10 +33,14 @@ export class Segment {
   }
 
   note(item: LogItem): void {
-    if (item.kind !== 'entries') return;
-    const last = item.entries.at(-1)?.index ?? 0;
-    if (last > (this.#lastIndexes.get(item.regionId) ?? 0)) this.#lastIndexes.set(item.regionId, last);
+    noteLastIndex(this.#lastIndexes, item);
   }
+}
+
+export function noteLastIndex(lastIndexes: Map<RegionId, number>, item: LogItem): void {
+  if (item.kind !== 'entries') return;
+  const last = item.entries.at(-1)?.index ?? 0;
+  if (last > (lastIndexes.get(item.regionId) ?? 0)) lastIndexes.set(item.regionId, last);
 }
 
 /** Makes an empty segment, from an old one's file where `recycledPath` names it. Rejects with DiskError. */

@@ -4,7 +4,16 @@
  * installation.
  */
 
-import { assert, type Disk, type DiskFile, type KvPair, type RegionId, reportIfBug } from '../../../base/index.ts';
+import {
+  assert,
+  type Disk,
+  DiskError,
+  type DiskFile,
+  type KvPair,
+  type RegionId,
+  reportIfBug,
+} from '../../../base/index.ts';
+import { damagedStore } from '../store-error.ts';
 import { BLOCK_HEADER_BYTES, ContentsVerifier, pairsOf, readBlockHeader } from './format.ts';
 
 export interface SnapshotPoint {
@@ -14,6 +23,7 @@ export interface SnapshotPoint {
 }
 
 const UNFINISHED = '.part';
+const VERIFIED_CHUNK_BYTES = 1 << 20;
 
 export class StagingArea {
   readonly #disk: Disk;
@@ -54,6 +64,26 @@ export class StagingArea {
       await this.#disk.remove(partPath).catch(reportIfBug);
       throw error;
     }
+  }
+
+  /** Verifies a received file again. Rejects with StoreError 'corrupt' if it is missing, incomplete or damaged. */
+  async verify(point: SnapshotPoint): Promise<void> {
+    const path = this.#pathOf(point);
+    const verifier = new ContentsVerifier();
+    let file: DiskFile | undefined;
+    try {
+      file = await this.#disk.open(path, { create: false, isReadOnly: true });
+      const sizeBytes = await file.size();
+      for (let at = 0; at < sizeBytes; at += VERIFIED_CHUNK_BYTES)
+        verifier.take(await file.read(at, VERIFIED_CHUNK_BYTES));
+    } catch (error) {
+      if (error instanceof DiskError && error.code !== 'ENOENT') throw error;
+      reportIfBug(error);
+      throw damagedStore(`${path} is missing or damaged, and its snapshot is only partly installed`);
+    } finally {
+      await file?.close();
+    }
+    if (!verifier.isComplete) throw damagedStore(`${path} has lost its end, and its snapshot is only partly installed`);
   }
 
   /** The pairs of a received file, one block after the other; memory holds one block. */
