@@ -27,6 +27,7 @@ import {
 } from '../sql/index.ts';
 import { ChangesGone, type FeedHoldUp, type Storage } from '../tikv-lite/index.ts';
 import { useNewestFormat } from './event-format.ts';
+import { IncompleteLog } from './files/recover-log.ts';
 import { startNoteCleanup } from './note-cleanup.ts';
 import { LogOutrun, Pipeline, type PipelineOptions } from './pipeline.ts';
 import type { ServedLog } from './serve/served-log.ts';
@@ -79,13 +80,22 @@ export class BinlogNode implements BinaryLog {
     this.#forgetting = startNoteCleanup(options.storage, options.env.timers, options.logger, () => this.neededAfter);
   }
 
-  /** Opens the node. Every transaction committed from now on is written to the binlog. */
+  /**
+   * Opens the node. Every transaction committed from now on is written to the binlog. Rejects with IncompleteLog if its
+   * files have lost events that can be neither regenerated nor copied from another node.
+   */
   static async open(options: BinlogOptions): Promise<BinlogNode> {
     await beginLog(options);
     if (options.others === undefined) await useNewestFormat(options.storage);
     const node = new BinlogNode(options);
-    await within(options.env.timers, OPENING_MS, node.#opening.catch(reportIfBug));
-    return node;
+    const failure = node.#opening.then(
+      () => undefined,
+      (error: unknown) => (error instanceof IncompleteLog ? error : reportIfBug(error)),
+    );
+    const refusal = await within(options.env.timers, OPENING_MS, failure);
+    if (refusal === undefined) return node;
+    await node.close();
+    throw refusal;
   }
 
   async close(): Promise<void> {
@@ -135,6 +145,7 @@ export class BinlogNode implements BinaryLog {
       try {
         return await this.#openOnce();
       } catch (error) {
+        if (error instanceof IncompleteLog) return this.#replaceFiles(error);
         if (!(error instanceof LogOutrun)) throw error;
         this.#outrun = error;
       }
@@ -145,6 +156,13 @@ export class BinlogNode implements BinaryLog {
     }
     this.#outrun = undefined;
     this.#hasLostHistory = false;
+    return this.#openOnce();
+  }
+
+  /** Replaces incomplete files with those of another node. Rejects with `error` if no other node has them. */
+  async #replaceFiles(error: IncompleteLog): Promise<Running> {
+    const { start } = await readStart(this.#options.storage);
+    if (!(await this.#takeOver({ message: error.problem, start }, { isIncomplete: true }))) throw error;
     return this.#openOnce();
   }
 
@@ -162,14 +180,17 @@ export class BinlogNode implements BinaryLog {
    * Copies the missing files from another node. Returns false if no other node has the binlog. Rejects while a node
    * that may have it is unreachable.
    */
-  async #takeOver({ message, start }: LogOutrun): Promise<boolean> {
+  async #takeOver(
+    { message, start }: Pick<LogOutrun, 'message' | 'start'>,
+    { isIncomplete = false } = {},
+  ): Promise<boolean> {
     const { others, logger, storage } = this.#options;
     const record = await readStart(storage);
     // A new binlog was started in the meantime.
     if (record.start.after !== start.after) return true;
     if (others === undefined || record.start.hasEnded === true) return false;
     try {
-      await takeOver({ ...this.#options, ...this.#options.env, ...record }, others.log);
+      await takeOver({ ...this.#options, ...this.#options.env, ...record, isIncomplete }, others.log);
       logger.warn(`${message}; copied the missing files from another binlog node`);
       return true;
     } catch (error) {

@@ -39,6 +39,8 @@ export interface OwnLog extends Files {
   readonly startTs: Ts;
   /** The default settings, used if none are stored. */
   readonly settings: BinlogSettings;
+  /** True if the local files have lost events, so that the copy cannot continue them. */
+  readonly isIncomplete?: boolean;
 }
 
 /**
@@ -69,13 +71,14 @@ export async function takeOver(own: OwnLog, others: OtherWriters['log']): Promis
  * Returns the position of the local checkpoint if the other nodes can continue from it. Otherwise, removes the local
  * files and returns the start of their binlog.
  */
-async function firstMissing({ disk, directory, startTs }: OwnLog, files: readonly LogFile[]): Promise<LogPosition> {
+async function firstMissing(own: OwnLog, files: readonly LogFile[]): Promise<LogPosition> {
+  const { disk, directory, startTs, isIncomplete = false } = own;
   const checkpoint = await readCheckpoint(disk, directory).catch((error: unknown) => {
     if (error instanceof DamagedLog) return undefined;
     throw error;
   });
   const file = checkpoint && files.find(({ name }) => logNumber(name) === checkpoint.file);
-  if (checkpoint?.startTs === startTs && file !== undefined && file.bytes >= checkpoint.position)
+  if (!isIncomplete && checkpoint?.startTs === startTs && file !== undefined && file.bytes >= checkpoint.position)
     return { file: file.name, position: checkpoint.position };
   await disk.remove(directory);
   await disk.makeDirectory(directory);

@@ -38,6 +38,7 @@ export class Checkpointer {
   #marked: Checkpoint | undefined;
   #saving: Promise<void> | undefined;
   #listed = '';
+  #indexWritten: Promise<void> = Promise.resolve();
   #isFailing = false;
   #waiting: (() => void)[] = [];
 
@@ -100,7 +101,10 @@ export class Checkpointer {
   writeIndex(): Promise<void> {
     const numbers = this.#log.list();
     this.#listed = String(numbers);
-    return writeIndex(this.#options.disk, this.#options.directory, numbers);
+    const write = (): Promise<void> => writeIndex(this.#options.disk, this.#options.directory, numbers);
+    // An earlier list that landed last would name purged files, which the next start would take for lost ones.
+    this.#indexWritten = this.#indexWritten.then(write, write);
+    return this.#indexWritten;
   }
 
   async #save(): Promise<void> {

@@ -3,10 +3,10 @@
 import type { Disk, Logger } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
 import { DamagedLog, readEvents } from '../format/event-reader.ts';
-import { EVENT, EVENT_FLAG, HEADER_BYTES, MAGIC } from '../format/event-types.ts';
+import { CHECKSUM_BYTES, EVENT, EVENT_FLAG, HEADER_BYTES, MAGIC } from '../format/event-types.ts';
 import { listsTaggedGtid } from '../format/events.ts';
 import type { Checkpoint } from './checkpoint.ts';
-import { logName, logNumber } from './log-names.ts';
+import { logName, logNumber, readIndex } from './log-names.ts';
 
 /** The metadata of a binlog file that is available without reading its transactions. */
 export interface ListedFile {
@@ -31,6 +31,7 @@ export interface LogDirectory {
 
 /** The size of the first read, which covers the first two events of most files. */
 const HEAD_BYTES = 4096;
+const ROTATE_TAIL_BYTES = 16;
 /** The file offset of the flags of the first event. */
 export const FLAGS_AT = MAGIC.length + HEADER_BYTES - 2;
 
@@ -39,35 +40,77 @@ export async function fileNumbers(disk: Disk, directory: string): Promise<readon
   return numbers.sort((left, right) => left - right);
 }
 
+/** A problem, and the number of the file that has it. */
+export interface FileDamage {
+  readonly error: DamagedLog;
+  readonly file: number;
+}
+
 /**
- * Truncates the files to the checkpoint and lists them, going back from the newest until one is missing or damaged.
- * Throws DamagedLog if the checkpoint's file is missing or shorter than the checkpoint.
+ * Lists the files up to the checkpoint, without changing them. `damage` is the oldest file that should be there and is
+ * missing, shortened or without a header. An older file that `binlog.index` does not name may have been purged.
  */
-export async function truncateToCheckpoint(
+export async function listFiles(
   { disk, directory, logger }: LogDirectory,
+  checkpoint: Checkpoint,
+): Promise<{ readonly files: ListedFile[]; readonly damage: FileDamage | undefined }> {
+  const present = new Set(await fileNumbers(disk, directory));
+  const indexed = await readIndex(disk, directory);
+  const files: ListedFile[] = [];
+  let damage: FileDamage | undefined;
+  for (let number = checkpoint.file; ; number--) {
+    const isRequired = number === checkpoint.file || indexed.has(number);
+    if (!isRequired && !present.has(number)) break;
+    try {
+      if (!present.has(number)) throw new DamagedLog(`${directory}/${logName(number)} is missing`);
+      files.push(await completeFile(disk, directory, number, checkpoint));
+    } catch (error) {
+      if (!(error instanceof DamagedLog)) throw error;
+      if (!isRequired) {
+        logger.error({ err: error }, 'a binlog file is damaged; it and all earlier files will not be served');
+        break;
+      }
+      damage = { error, file: number };
+    }
+  }
+  return { files: files.reverse(), damage };
+}
+
+/** Throws DamagedLog unless the file reaches the checkpoint or, if it is an older one, ends with its last event. */
+async function completeFile(disk: Disk, directory: string, number: number, last: Checkpoint): Promise<ListedFile> {
+  const listed = await readHead(disk, directory, number);
+  const path = `${directory}/${logName(number)}`;
+  if (number === last.file) {
+    if (listed.end < last.position) throw new DamagedLog(`${path} has ${listed.end} bytes, but had ${last.position}`);
+    return { ...listed, end: last.position };
+  }
+  const file = await disk.open(path, { create: false });
+  try {
+    // The rotate event ends with the name of the next file and a checksum.
+    const tail = Buffer.from(await file.read(Math.max(0, listed.end - ROTATE_TAIL_BYTES), ROTATE_TAIL_BYTES));
+    const nextName = logName(number + 1, '');
+    if (!tail.subarray(0, -CHECKSUM_BYTES).toString('latin1').endsWith(nextName))
+      throw new DamagedLog(`${path} has lost its end`);
+  } finally {
+    await file.close();
+  }
+  return listed;
+}
+
+/** Removes everything after the checkpoint. `listFiles` must have found no damage. */
+export async function truncateToCheckpoint(
+  { disk, directory }: LogDirectory,
   { file, position }: Checkpoint,
-): Promise<ListedFile[]> {
-  const numbers = new Set(await fileNumbers(disk, directory));
-  if (!numbers.has(file)) throw new DamagedLog(`${directory}/${logName(file)} is gone`);
-  for (const number of [...numbers].reverse()) {
+): Promise<void> {
+  for (const number of (await fileNumbers(disk, directory)).toReversed()) {
     if (number > file) await disk.remove(`${directory}/${logName(number)}`);
   }
   await cutFile(disk, `${directory}/${logName(file)}`, position);
-  const files = [await readHead(disk, directory, file)];
-  try {
-    for (let number = file - 1; numbers.has(number); number--) files.unshift(await readHead(disk, directory, number));
-  } catch (error) {
-    if (!(error instanceof DamagedLog)) throw error;
-    logger.error({ err: error }, 'a binlog file is damaged; it and all earlier files will not be served');
-  }
-  return files;
 }
 
 async function cutFile(disk: Disk, path: string, position: number): Promise<void> {
   const file = await disk.open(path, { create: false });
   try {
-    const size = await file.size();
-    if (size < position) throw new DamagedLog(`${path} has ${size} bytes, but had ${position}`);
     await file.truncate(position);
     await file.write(FLAGS_AT, [Uint8Array.of(EVENT_FLAG.inUse, 0)]);
   } finally {

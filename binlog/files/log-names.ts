@@ -20,3 +20,11 @@ export function writeIndex(disk: Disk, directory: string, numbers: readonly numb
   const lines = numbers.map((number) => `./${logName(number)}\n`);
   return disk.replaceFile(`${directory}/binlog.index`, Buffer.from(lines.join('')));
 }
+
+/** Returns the numbers of the files in `binlog.index`. A file is removed from the index before it is deleted. */
+export async function readIndex(disk: Disk, directory: string): Promise<ReadonlySet<number>> {
+  const lines = Buffer.from((await disk.readFile(`${directory}/binlog.index`)) ?? [])
+    .toString()
+    .split('\n');
+  return new Set(lines.flatMap((line) => logNumber(line.slice('./'.length)) ?? []));
+}

@@ -23,11 +23,15 @@ export interface LostLog {
   readonly settings: BinlogSettings;
 }
 
-/** Returns undefined if no file contains a transaction committed since the binlog started. */
-export async function findCheckpoint(log: LostLog): Promise<Checkpoint | undefined> {
+/** Returns undefined if no file up to `lastFile` contains a transaction committed since the binlog started. */
+export async function findCheckpoint(
+  log: LostLog,
+  lastFile = Number.POSITIVE_INFINITY,
+): Promise<Checkpoint | undefined> {
   const { disk, directory } = log;
   let found: Checkpoint | undefined;
   for (const number of (await fileNumbers(disk, directory)).toReversed()) {
+    if (number > lastFile) continue;
     const file = await unlessDamaged(() => readHead(disk, directory, number));
     const last = file === undefined ? undefined : await lastPlace(log, file);
     if (last === undefined) continue;
