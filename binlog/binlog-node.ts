@@ -3,7 +3,17 @@
  * full disk, are logged and retried. They never affect the store or its writers.
  */
 
-import { assert, NO_TS, type PeriodicTask, pause, reportIfBug, type Timers, type Ts, within } from '../base/index.ts';
+import {
+  assert,
+  NEWEST_FEATURE_VERSION,
+  NO_TS,
+  type PeriodicTask,
+  pause,
+  reportIfBug,
+  type Timers,
+  type Ts,
+  within,
+} from '../base/index.ts';
 import { GtidSet, SqlError, sqlErrors } from '../engine/index.ts';
 import {
   BINLOG_HISTORY_LOST,
@@ -17,7 +27,6 @@ import {
   databasesAt,
   decodeBinlogSettings,
   decodeBinlogStart,
-  EVENT_FORMAT,
   encodeBinlogRecord,
   inTransaction,
   type LogEventLine,
@@ -26,7 +35,7 @@ import {
   type LogStatus,
 } from '../sql/index.ts';
 import { ChangesGone, type FeedHoldUp, type Storage } from '../tikv-lite/index.ts';
-import { useNewestFormat } from './event-format.ts';
+import { eventFormatAt, useNewestFormat } from './event-format.ts';
 import { IncompleteLog } from './files/recover-log.ts';
 import { startNoteCleanup } from './note-cleanup.ts';
 import { LogOutrun, Pipeline, type PipelineOptions } from './pipeline.ts';
@@ -40,6 +49,8 @@ export interface BinlogOptions extends PipelineOptions {
   readonly serverUuid: string;
   /** The default settings of a new binlog. */
   readonly settings: BinlogSettings;
+  /** The active feature version of a single server. The default is the newest. */
+  readonly featureVersion?: number | undefined;
   /** The other binlog nodes, from which this node can copy files after it has fallen too far behind. */
   readonly others?: OtherWriters | undefined;
 }
@@ -86,7 +97,8 @@ export class BinlogNode implements BinaryLog {
    */
   static async open(options: BinlogOptions): Promise<BinlogNode> {
     await beginLog(options);
-    if (options.others === undefined) await useNewestFormat(options.storage);
+    if (options.others === undefined)
+      await useNewestFormat(options.storage, options.featureVersion ?? NEWEST_FEATURE_VERSION);
     const node = new BinlogNode(options);
     const failure = node.#opening.then(
       () => undefined,
@@ -332,7 +344,14 @@ async function readStart(storage: Storage): Promise<{ readonly start: BinlogStar
 
 /** Stores the record that starts a binlog, if there is none yet. With `successor`, it replaces the record `before`. */
 async function beginLog(
-  { storage, serverUuid: uuid, settings: defaults, env, others }: BinlogOptions,
+  {
+    storage,
+    serverUuid: uuid,
+    settings: defaults,
+    env,
+    others,
+    featureVersion = NEWEST_FEATURE_VERSION,
+  }: BinlogOptions,
   successor?: Pick<BinlogStart, 'purged' | 'firstFile'>,
   before?: BinlogStart,
 ): Promise<void> {
@@ -345,7 +364,7 @@ async function beginLog(
     const set = await transaction.get(binlogSettingsKey);
     const settings =
       set === undefined
-        ? { ...defaults, ...(others === undefined ? { eventFormat: EVENT_FORMAT } : {}) }
+        ? { ...defaults, ...(others === undefined ? { eventFormat: eventFormatAt(featureVersion) } : {}) }
         : decodeBinlogSettings(set);
     transaction.put(binlogStartKey, encodeBinlogRecord({ uuid, after: String(ts), ...place, settings }));
     if (set === undefined) transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));

@@ -1,7 +1,7 @@
 /** Upgrades the binlog's event format. This is allowed only when every binlog node supports the new format. */
 
+import { hasFeature } from '../base/index.ts';
 import {
-  allGatewaysRecordCascades,
   binlogSettingsKey,
   CASCADE_FORMAT,
   decodeBinlogSettings,
@@ -11,20 +11,26 @@ import {
 } from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
 
+/** Returns the newest event format that the active feature version allows. */
+export function eventFormatAt(featureVersion: number): number {
+  return hasFeature(featureVersion, 'recorded-cascades') ? EVENT_FORMAT : CASCADE_FORMAT - 1;
+}
+
 /**
- * Switches to the newest event format that the gateways support, for all transactions that commit after this call.
- * Returns false if an older gateway holds the format back.
+ * Switches to the newest event format that the active feature version allows, for all transactions that commit after this
+ * call. Returns false if that is not yet the format of this release.
  */
-export async function useNewestFormat(storage: Storage): Promise<boolean> {
-  const ts = await storage.currentTs();
-  const eventFormat = (await allGatewaysRecordCascades(storage.snapshot(ts), ts)) ? EVENT_FORMAT : CASCADE_FORMAT - 1;
+export async function useNewestFormat(storage: Storage, featureVersion: number): Promise<boolean> {
+  const eventFormat = eventFormatAt(featureVersion);
+  let hasChanged = false;
   await inTransaction(storage, async (transaction) => {
     const record = await transaction.get(binlogSettingsKey);
     if (record === undefined) return;
     const settings = decodeBinlogSettings(record);
     if ((settings.eventFormat ?? 1) >= eventFormat) return;
     transaction.put(binlogSettingsKey, encodeBinlogRecord({ ...settings, eventFormat }));
+    hasChanged = true;
   });
-  storage.notices?.publish('settings');
+  if (hasChanged) storage.notices?.publish('settings');
   return eventFormat === EVENT_FORMAT;
 }

@@ -27,7 +27,7 @@ function serverIdOf(uuid: string): number {
   return Math.max(2, Number.parseInt(uuid.slice(0, 8), 16) >>> 1);
 }
 
-export interface BinlogNodeHost extends Pick<BinlogOptions, 'others'> {
+export interface BinlogNodeHost extends Pick<BinlogOptions, 'others' | 'featureVersion'> {
   readonly env: Env;
   readonly logger: Logger;
   /** The process's data directory, in which the binlog has a subdirectory. */

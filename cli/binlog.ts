@@ -37,13 +37,13 @@ export async function openBinlog(
   config: Config,
   log: Logger,
   opened: Opened,
-  { storage, feed }: { readonly storage: Storage; readonly feed: ChangeFeed },
+  below: { readonly storage: Storage; readonly feed: ChangeFeed; readonly featureVersion: number },
 ): Promise<BinlogNode | undefined> {
   if (config.binlog.mode === 'off') {
-    await endLog(storage);
+    await endLog(below.storage);
     return undefined;
   }
-  return openBinlogNode({ env, logger: log, directory: config.server['data-dir'], storage, feed }, opened);
+  return openBinlogNode({ env, logger: log, directory: config.server['data-dir'], ...below }, opened);
 }
 
 export function registerBinlogMetrics(metrics: Metrics, clock: Pick<Clock, 'nowMs'>, node: BinlogNode): void {

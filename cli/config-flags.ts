@@ -25,6 +25,7 @@ const SQL: Flags = {
   '--secure-file-priv <dir>': 'server.secure-file-priv',
   '--mysql-version <version>': 'server.mysql-version',
   '--strict-compatibility': 'server.strict-compatibility',
+  '--hold-upgrade': 'server.hold-upgrade',
   ...LOG,
 };
 

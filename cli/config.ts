@@ -112,6 +112,11 @@ const server = z.strictObject({
     SQL,
     'A SQL script to run at startup if the server has no databases yet. If a statement fails, the server exits and keeps the effects of the earlier statements.',
   ),
+  'hold-upgrade': key(
+    z.boolean().default(false),
+    SQL,
+    'Keep the features of a new release off, so that the upgrade can be rolled back. In a cluster, set it on every gateway.',
+  ),
   'graceful-wait-s': key(
     z.number().int().min(0).max(3600).default(0),
     ['sql'],

@@ -38,6 +38,7 @@ interface StorageRoles {
   readonly cluster: ClusterView;
   readonly feed: ChangeFeed;
   readonly heat: HeatHistory;
+  readonly featureVersion: number;
 }
 
 async function openStorageRoles(
@@ -58,12 +59,13 @@ async function openStorageRoles(
   await disk.makeDirectory(directory);
   opened.add(await lockDirectory(disk, pdDirectory), (lock) => lock.release());
   const heat = new HeatHistory(clock);
-  const { node, pd, feed } = opened.add(
+  const { node, pd, feed, featureVersion } = opened.add(
     await openLoneStore(env, {
       directory,
       pdDirectory,
       address: `${address}:${sqlPort}`,
       statusAddress: `${address}:${statusPort}`,
+      holdsUpgrade: config.server['hold-upgrade'],
       schedule: scheduleOf(config),
       splitLimits: splitLimitsOf(config),
       cacheBytes: engine ? 0 : Math.min(config.store['range-cache-mb'] * MEGABYTE, memoryShares(env.host).cacheBytes),
@@ -82,7 +84,7 @@ async function openStorageRoles(
     recordSafePoint: (safePoint) => pd.advanceTxnSafePoint(safePoint),
   };
   const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers, gc }), (it) => it.close());
-  return { store: node.store, storage, cluster: clusterViewOf(pd), feed, heat };
+  return { store: node.store, storage, cluster: clusterViewOf(pd), feed, heat, featureVersion };
 }
 
 /** Replaces the data directory with a temporary one, which holds spill files and is removed at shutdown. */
@@ -103,7 +105,7 @@ export async function openEmbeddedCluster(env: Env, given: Config, log: Logger):
     const stored = config.server.memory ? { ...env, disk: new MemoryDisk() } : env;
     const binlog = new BinlogGcLink(config);
     const garbage = new LocalGcHold();
-    const { store, storage, cluster, feed, heat } = await openStorageRoles(
+    const { store, storage, cluster, feed, heat, featureVersion } = await openStorageRoles(
       stored,
       config,
       log,
@@ -111,10 +113,11 @@ export async function openEmbeddedCluster(env: Env, given: Config, log: Logger):
       binlog,
       garbage,
     );
-    binlog.node = await openBinlog(stored, config, log, opened, { storage, feed });
+    binlog.node = await openBinlog(stored, config, log, opened, { storage, feed, featureVersion });
     return await openSqlFrontEnd(env, config, log, opened, {
       storage,
       isShared: false,
+      featureVersion,
       garbage,
       binlog: binlog.node,
       feed,

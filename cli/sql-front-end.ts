@@ -63,7 +63,7 @@ const SECOND_MS = 1000;
 
 export type ColumnarNodesLink = NonNullable<SqlOptions['columnarNodes']>;
 
-export interface SqlFrontEndOptions {
+export interface SqlFrontEndOptions extends Pick<SqlOptions, 'featureVersion' | 'binlogVersions'> {
   readonly storage: Storage;
   /** Whether other gateways use the same storage. */
   readonly isShared: boolean;
@@ -164,6 +164,9 @@ async function openLayer(
     storage,
     logger: log,
     isShared,
+    featureVersion: options.featureVersion,
+    holdsUpgrade: config.server['hold-upgrade'],
+    binlogVersions: options.binlogVersions,
     cluster,
     members: members(own),
     binlog,
@@ -394,6 +397,8 @@ export async function openSqlFrontEnd(
       status: () => ({
         version: sql.context.version,
         connections: server.connectionCount,
+        featureVersion: sql.catalog.features.version,
+        upgradeWaitsFor: sql.upgrade?.waitsFor,
         ...options.status(),
       }),
     },

@@ -17,6 +17,8 @@ export interface ShoalOptions {
   readonly timeZone?: string;
   /** The MySQL version to announce. The database stores the choice, and a new one starts with '8.4'. */
   readonly mysqlVersion?: '8.0' | '8.4';
+  /** Keeps the features of a new release off, so that the release that wrote `dataDir` can still open it. */
+  readonly holdUpgrade?: boolean;
   /** The clock of NOW(), in milliseconds. The default is Date.now, even if a test has replaced it. */
   readonly now?: () => number;
   /** Seeds RAND(), UUID() and similar functions, so that they return the same values in every run. */

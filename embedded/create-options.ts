@@ -13,7 +13,7 @@ export interface CreateOptions extends ShoalOptions {
   readonly from?: Snapshot;
 }
 
-const KNOWN = ['dataDir', 'database', 'timeZone', 'mysqlVersion', 'now', 'seed', 'shortcuts', 'from'];
+const KNOWN = ['dataDir', 'database', 'timeZone', 'mysqlVersion', 'now', 'seed', 'shortcuts', 'from', 'holdUpgrade'];
 /** Matches the names that other libraries use for the data directory, in lower case and without separators. */
 const DIRECTORY_NAME = /^(data|db|database|storage)?(dir|directory|path|folder|file|filename|location)$/;
 const MAX_TYPOS = 2;
@@ -27,6 +27,7 @@ export function createOptionsOf(first: unknown, second: unknown): CreateOptions 
   for (const name of Object.keys(given)) if (!KNOWN.includes(name)) reportUnknown(name);
   const { dataDir, ...options } = given as CreateOptions;
   if (hasPath && dataDir !== undefined) throw new TypeError('the directory is given both as a path and as dataDir');
+  if (![undefined, true, false].includes(options.holdUpgrade)) throw new TypeError('holdUpgrade must be a boolean');
   if (![undefined, '8.0', '8.4'].includes(options.mysqlVersion))
     throw new RangeError("mysqlVersion must be the string '8.0' or '8.4'");
   const directory = directoryOf(hasPath ? first : dataDir);

@@ -51,6 +51,7 @@ export interface InstanceOptions {
   readonly faults: Faults;
   readonly shortcuts?: boolean | undefined;
   readonly mysqlVersion?: MysqlVersion | undefined;
+  readonly holdUpgrade?: boolean | undefined;
 }
 
 export interface Instance {
@@ -67,6 +68,7 @@ export interface Instance {
 
 /** The storage below the SQL layer. */
 interface Stored {
+  readonly featureVersion?: number;
   readonly host: RegionHost;
   readonly oracle: TimestampOracle;
   readonly recordSafePoint?: GcOptions['recordSafePoint'];
@@ -120,7 +122,7 @@ function storeInMemory(env: Env, engine: MemoryEngine, { faults, shortcuts }: In
 async function storeInDirectory(
   env: Env,
   directory: string,
-  { shortcuts }: InstanceOptions,
+  { shortcuts, holdUpgrade }: InstanceOptions,
   opened: Opened,
 ): Promise<Stored> {
   const lone = opened.add(
@@ -128,12 +130,13 @@ async function storeInDirectory(
       directory,
       pdDirectory: join(directory, 'pd'),
       address: ADDRESS,
+      holdsUpgrade: holdUpgrade,
       shortcuts,
       cacheBytes: memoryShares(realEnv.host).cacheBytes,
     }),
     (it) => it.close(),
   );
-  const { node, pd, feed } = lone;
+  const { node, pd, feed, featureVersion } = lone;
   const recordSafePoint = (safePoint: Ts): Promise<Ts> => pd.advanceTxnSafePoint(safePoint);
   return {
     host: node.host,
@@ -141,6 +144,7 @@ async function storeInDirectory(
     recordSafePoint,
     cluster: clusterViewOf(pd),
     feed,
+    featureVersion,
     copy: () => copyInMemory(lone),
   };
 }
@@ -165,7 +169,7 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
   const env = embeddedEnv({ disk: slowed(realEnv.disk, faults), now, random });
   // The first condition lets the browser build leave out Raft, LevelDB and the binlog.
   const isStored = runtime !== 'browser' && typeof place === 'string';
-  const { host, oracle, recordSafePoint, cluster, feed, copy } = isStored
+  const { host, oracle, recordSafePoint, cluster, feed, featureVersion, copy } = isStored
     ? await storeInDirectory(env.storage, place, options, opened)
     : storeInMemory(env.storage, place as MemoryEngine, options, opened);
   const { clock, timers } = env.storage;
@@ -181,7 +185,10 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
   // Continue the binlog of a server that uses this directory, so that its consumers miss nothing.
   if (isStored && (await hasLog(storage))) {
     const logger = createLogger({ level: 'error' });
-    binlog = await openBinlogNode({ env: env.storage, logger, directory: place, storage, feed }, opened);
+    binlog = await openBinlogNode(
+      { env: env.storage, logger, directory: place, storage, feed, featureVersion },
+      opened,
+    );
   } else mayHaveLog = false;
   const aside = ownDirectory(realEnv.random);
   const sql = opened.add(
@@ -190,6 +197,7 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
       storage,
       storageClock: clock,
       isShared: false,
+      featureVersion,
       binlog,
       cluster,
       openDecoder: () => new SessionDecoder(),

@@ -17,9 +17,18 @@ export type {
   StoreAnswer,
   StoreTroubleAnswer,
 } from './client/pd-admin.ts';
-export { COLUMNAR_NODES_TOPIC, FLOW_KINDS, longPollMsOf, type NoticeCursor, REGION_FAULTS } from './client/pd-admin.ts';
+export {
+  askFeatures,
+  COLUMNAR_NODES_TOPIC,
+  type FeatureAnswer,
+  FLOW_KINDS,
+  longPollMsOf,
+  type NoticeCursor,
+  REGION_FAULTS,
+} from './client/pd-admin.ts';
 export type { PdClient } from './client/pd-client.ts';
 export type { TimestampOracle } from './client/timestamp-oracle.ts';
+export { storeVersions, withFeatureVersion } from './cluster/features.ts';
 export { CATCH_UP_SHARE, SAVE_AHEAD_MS, TimestampState } from './cluster/tso.ts';
 export { LOAD_KEYS, loadOfRead, loadOfWrite } from './protocol/load.ts';
 export {

@@ -16,6 +16,7 @@ export {
   binlogSettingsKey,
   binlogStartKey,
   CASCADE_FORMAT,
+  CHANNEL_FORMAT,
   DEFAULT_EXPIRY_SECONDS,
   DEFAULT_SLOT_BYTES,
   type DefinitionNote,
@@ -45,6 +46,7 @@ export { databasesAt } from './catalog/catalog.ts';
 export { type CatalogDatabase, CatalogSnapshot } from './catalog/catalog-snapshot.ts';
 export { inTransaction } from './catalog/change-keys.ts';
 export { type DdlJob, decodeJob, type LoggedForm } from './catalog/ddl-job.ts';
+export { readActiveVersion } from './catalog/feature-record.ts';
 export {
   CLIENT_COLLATION,
   decodeSessionKind,
@@ -67,7 +69,7 @@ export {
   tableNameIn,
   whyNotEmpty,
 } from './catalog/restored-schema.ts';
-export { allGatewaysRecordCascades, gatewayRecords, gatewaysWithoutOrderRecords } from './catalog/schema-records.ts';
+export { gatewayRecords } from './catalog/schema-records.ts';
 export type { VirtualSchema, VirtualTable } from './catalog/virtual-schema.ts';
 export { type ClockHistory, type SkewedPeriod, whyTimeIsUnreliable } from './cluster/clock-history.ts';
 export { ClockSkew, MAX_SKEW_MS } from './cluster/clock-skew.ts';

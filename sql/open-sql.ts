@@ -9,6 +9,7 @@ import { ChannelRunner } from './background/replica/channel-runner.ts';
 import type { BackfillFailureListener } from './background/spatial-backfill.ts';
 import { TtlScheduler } from './background/ttl-scheduler.ts';
 import { Catalog } from './catalog/catalog.ts';
+import { FeatureUpgrade, type FeatureUpgradeOptions } from './catalog/feature-upgrade.ts';
 import { autoIncrementKey, rowIdKey } from './catalog/meta-keys.ts';
 import { SchemaSync } from './catalog/schema-sync.ts';
 import { ColumnarQueries } from './columnar/columnar-queries.ts';
@@ -36,6 +37,12 @@ import { loadGcSettings } from './variables/gc-settings.ts';
 const ACCOUNTS_LOOK_MS = 1000;
 
 export interface SqlOptions extends SessionLayerOptions {
+  /** The active feature version of a single server. The default is the newest. */
+  readonly featureVersion?: number | undefined;
+  /** Keeps a cluster at its feature version for as long as this gateway runs. */
+  readonly holdsUpgrade?: boolean | undefined;
+  /** Returns the feature versions of the cluster's binlog nodes. */
+  readonly binlogVersions?: FeatureUpgradeOptions['binlogVersions'];
   readonly onEventFailure?: EventFailureListener | undefined;
   readonly onBackfillFailure?: BackfillFailureListener | undefined;
   /** Creates the decoder for a connection to a replication source. Without it, this server cannot be a replica. */
@@ -51,6 +58,8 @@ export interface SqlOptions extends SessionLayerOptions {
 export interface SqlLayer {
   readonly catalog: Catalog;
   readonly context: ServerContext;
+  /** Finishes a rolling upgrade. Undefined on a single server. */
+  readonly upgrade: FeatureUpgrade | undefined;
   readonly sessions: SqlSessionFactory;
   readonly offload: Offload | undefined;
   readonly columnar: { readonly replicas: ColumnarReplicas; readonly queries: ColumnarQueries } | undefined;
@@ -76,12 +85,35 @@ function openColumnarNodes(
   return new ColumnarNodes({ env, catalog, ...links, helpers });
 }
 
+/** Loads the catalog. A gateway also registers, and finishes an upgrade if it was the last process to be replaced. */
+async function openCatalog(
+  options: SqlOptions,
+): Promise<{ readonly catalog: Catalog; readonly sync?: SchemaSync; readonly upgrade?: FeatureUpgrade }> {
+  const { env, storage, featureVersion, binlogVersions, logger } = options;
+  const { clock, timers } = env;
+  if (options.isShared !== true) return { catalog: await Catalog.open(storage, { clock, timers, featureVersion }) };
+  const sync = new SchemaSync(env, storage, addressOf(options));
+  sync.logger = logger;
+  sync.holdsUpgrade = options.holdsUpgrade === true;
+  const catalog = await Catalog.open(storage, { clock, timers, sync });
+  const pd = storage.isTikv === true ? undefined : options.cluster;
+  const upgrade = new FeatureUpgrade({ env, storage, pd, binlogVersions, logger });
+  try {
+    await upgrade.start();
+    // Reading the records again makes a new version known to the first statement.
+    await sync.gateways();
+  } catch (error) {
+    await upgrade.close();
+    await catalog.close();
+    throw error;
+  }
+  return { catalog, sync, upgrade };
+}
+
 /** Loads the catalog, accounts and persisted variables. A new store gets the account root@localhost. */
 export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   const { env, storage } = options;
-  const sync = options.isShared === true ? new SchemaSync(env, storage, addressOf(options)) : undefined;
-  if (sync !== undefined) sync.logger = options.logger;
-  const catalog = await Catalog.open(storage, { clock: env.clock, timers: env.timers, sync });
+  const { catalog, sync, upgrade } = await openCatalog(options);
   if (sync === undefined) await resumeIds(catalog, env.clock);
   const cluster = options.isShared === true ? options.cluster : undefined;
   catalog.cluster = cluster;
@@ -150,6 +182,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   return {
     catalog,
     context,
+    upgrade,
     sessions,
     offload,
     columnar: replicas && queries && { replicas, queries },
@@ -176,6 +209,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
       storage.notices?.publish('settings');
     },
     close: async () => {
+      await upgrade?.close();
       await events.close();
       await expiry.close();
       await placement.close();

@@ -7,7 +7,7 @@
 import { crc32 } from 'node:zlib';
 import { type Disk, reportIfBug, type Ts } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
-import type { BinlogSettings } from '../../sql/index.ts';
+import { type BinlogSettings, CASCADE_FORMAT } from '../../sql/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import type { DependencyState } from './dependencies.ts';
 
@@ -32,8 +32,12 @@ export interface Checkpoint {
 }
 
 const NAME = 'checkpoint.json';
-/** Format 1 has no checksum. */
-export const FORMAT = 2;
+/**
+ * Format 1 has no checksum. Format 3 has the fields of format 2, and keeps releases up to 0.8.0 from continuing a log with
+ * events that they cannot write.
+ */
+export const FORMAT = 3;
+const BASELINE_FORMAT = 2;
 
 interface Stored {
   readonly format: number;
@@ -54,7 +58,7 @@ interface Stored {
 export function writeCheckpoint(disk: Disk, directory: string, checkpoint: Checkpoint): Promise<void> {
   const { startTs, ts, file, position, nextNumber, foreign, sequence, syncSecond, dependencies, settings } = checkpoint;
   const stored: Stored = {
-    format: FORMAT,
+    format: (settings.eventFormat ?? 1) >= CASCADE_FORMAT ? FORMAT : BASELINE_FORMAT,
     startTs: String(startTs),
     ts: String(ts),
     file,

@@ -3,8 +3,16 @@
  * shutdown.
  */
 
-import { type Key, type KeyRange, keyOf, keyToBytes, prefixRange } from '../../base/index.ts';
-import { EVENT_FORMAT } from '../../sql/index.ts';
+import {
+  BASELINE_FEATURE_VERSION,
+  type Key,
+  type KeyRange,
+  keyOf,
+  keyToBytes,
+  NEWEST_FEATURE_VERSION,
+  prefixRange,
+} from '../../base/index.ts';
+import { CHANNEL_FORMAT, EVENT_FORMAT } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 
 const PREFIX = 'mshoal:binlog:node:';
@@ -17,36 +25,40 @@ function nodeKey(address: string): Key {
 }
 
 export async function binlogAddresses(storage: Storage): Promise<readonly string[]> {
-  return [...(await eventFormats(storage)).keys()];
+  return [...(await nodeVersions(storage)).keys()];
 }
 
-/** Returns the newest event format that each node supports, by address. */
-export async function eventFormats(storage: Storage): Promise<ReadonlyMap<string, number>> {
+/** Returns the newest feature version that each node supports, by address. */
+export async function nodeVersions(storage: Storage): Promise<ReadonlyMap<string, number>> {
   const scanner = storage.snapshot(await storage.currentTs()).scan(NODES, { limit: MAX_NODES });
   try {
     const pairs = await scanner.next(MAX_NODES);
     return new Map(
-      pairs.map(({ key, value }) => [keyToBytes(key).toString().slice(PREFIX.length), formatOf(Buffer.from(value))]),
+      pairs.map(({ key, value }) => [keyToBytes(key).toString().slice(PREFIX.length), versionOf(Buffer.from(value))]),
     );
   } finally {
     scanner.close();
   }
 }
 
-/** Nodes of earlier versions store only their address, which means format 1. */
-function formatOf(value: Buffer): number {
+/** Nodes up to 0.8.0 store their event format, or only their address. */
+function versionOf(value: Buffer): number {
   const text = value.toString();
-  return text.startsWith('{') ? (JSON.parse(text) as NodeRecord).eventFormat : 1;
+  if (!text.startsWith('{')) return 0;
+  const { eventFormat, featureVersion } = JSON.parse(text) as NodeRecord;
+  return featureVersion ?? (eventFormat >= CHANNEL_FORMAT ? BASELINE_FEATURE_VERSION : 0);
 }
 
 interface NodeRecord {
+  /** Nodes up to 0.8.0 read this field. */
   readonly eventFormat: number;
+  readonly featureVersion?: number;
 }
 
 /** Registers or unregisters a node, so that gateways can find it. */
 export async function announceNode(storage: Storage, address: string, isThere: boolean): Promise<void> {
   const transaction = storage.begin(await storage.currentTs(), { mode: 'optimistic', maxMemoryBytes: RECORD_BYTES });
-  const record: NodeRecord = { eventFormat: EVENT_FORMAT };
+  const record: NodeRecord = { eventFormat: EVENT_FORMAT, featureVersion: NEWEST_FEATURE_VERSION };
   if (isThere) transaction.put(nodeKey(address), Buffer.from(JSON.stringify(record)));
   else transaction.delete(nodeKey(address));
   await transaction.commit();

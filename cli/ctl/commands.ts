@@ -46,6 +46,10 @@ export function addCtlCommands(ctl: Command, ask: Ask, recover: Recover): void {
   addSchedulingCommands(ctl, ask);
   addRuleCommands(ctl, ask);
   ctl
+    .command('features')
+    .description('show the active feature version, and the versions that PD members and stores support')
+    .action(() => ask({ kind: 'features' }));
+  ctl
     .command('safe-points')
     .description('show the GC safe points and the barriers that hold them back')
     .action(() => ask({ kind: 'safe-points' }));

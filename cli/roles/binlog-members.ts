@@ -3,16 +3,26 @@
  * node's address. The list of barriers therefore also serves as the list of nodes.
  */
 
-import { type Logger, NO_TS, PeriodicTask, type Timers } from '../../base/index.ts';
+import {
+  BASELINE_FEATURE_VERSION,
+  commonVersion,
+  type Logger,
+  NO_TS,
+  PeriodicTask,
+  type ProcessVersion,
+  type Timers,
+} from '../../base/index.ts';
 import { type BinlogNode, useNewestFormat } from '../../binlog/index.ts';
-import { eventFormats } from '../../binlog/remote/index.ts';
+import { nodeVersions } from '../../binlog/remote/index.ts';
 import type { GrpcPdClient } from '../../pd/rpc/index.ts';
-import { EVENT_FORMAT } from '../../sql/index.ts';
-import type { Storage } from '../../tikv-lite/index.ts';
+import { readActiveVersion } from '../../sql/index.ts';
+import { notifiedTask, type Storage } from '../../tikv-lite/index.ts';
 
 /** The renewal interval and the lifetime of a node's GC barrier. */
 const HOLD_MS = 10_000;
 const HOLD_SECONDS = 24 * 3600;
+/** How often the active feature version is read during an upgrade, if there are no change notices. */
+const FORMAT_POLL_MS = 1000;
 /** The prefix of a barrier's name, which is followed by the node's address. */
 const BARRIER = 'shoal-binlog ';
 
@@ -38,7 +48,14 @@ export class BinlogMembers {
     const { pd, storage } = this.#options;
     const names = await pd.gcBarriers();
     const holders = names.filter((name) => name.startsWith(BARRIER)).map((name) => name.slice(BARRIER.length));
-    return storage.isTikv === true ? [...new Set([...holders, ...(await eventFormats(storage)).keys()])] : holders;
+    return storage.isTikv === true ? [...new Set([...holders, ...(await nodeVersions(storage)).keys()])] : holders;
+  }
+
+  /** Returns the feature versions of all nodes. That of a node which has shut down is unknown, and counts as 0. */
+  async versions(): Promise<readonly ProcessVersion[]> {
+    const announced = await nodeVersions(this.#options.storage);
+    const addresses = await this.addresses();
+    return addresses.map((address) => ({ process: `binlog node ${address}`, version: announced.get(address) ?? 0 }));
   }
 
   /** Keeps renewing the node's GC barrier, so that the versions it still needs are not collected. */
@@ -61,16 +78,20 @@ export class BinlogMembers {
     return holds;
   }
 
-  /** Upgrades the binlog to the newest event format once all nodes and gateways support it. */
+  /** Upgrades the binlog to the newest event format that all nodes support and the active feature version allows. */
   renewFormat(): PeriodicTask {
     const { storage, timers, logger } = this.#options;
-    const renewal = new PeriodicTask({
+    const renewal = notifiedTask({
       timers,
-      intervalMs: HOLD_MS,
+      notices: storage.notices,
+      topics: ['gateways'],
+      pollMs: FORMAT_POLL_MS,
+      notifiedMs: () => HOLD_MS,
       round: async () => {
-        const formats = await eventFormats(storage);
-        if ((await this.addresses()).some((address) => (formats.get(address) ?? 1) < EVENT_FORMAT)) return;
-        if (await useNewestFormat(storage)) renewal.close();
+        const supported = commonVersion(await this.versions());
+        if (supported < BASELINE_FEATURE_VERSION) return;
+        const { version } = await readActiveVersion(storage);
+        if (await useNewestFormat(storage, Math.min(version, supported))) renewal.close();
       },
       failed: (error) => logger.warn({ err: error }, 'failed to upgrade the binlog event format; will retry'),
     });

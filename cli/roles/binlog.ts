@@ -3,12 +3,12 @@
  * replicas and CDC tools. If there are several nodes, they write identical files.
  */
 
-import { ConfigError, type Env, type Logger, Metrics, Opened } from '../../base/index.ts';
+import { ConfigError, type Env, type Logger, Metrics, Opened, hasFeature } from '../../base/index.ts';
 import { GrpcServer, IdentityGuard } from '../../base/rpc/index.ts';
 import { type OtherWriters, openBinlogNode } from '../../binlog/index.ts';
 import { addBinlogService, announceNode, RemoteLog, startStatusNotices } from '../../binlog/remote/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
-import { ClockSkew, gatewaysWithoutOrderRecords, serverUuid as readServerUuid } from '../../sql/index.ts';
+import { ClockSkew, readActiveVersion, serverUuid as readServerUuid } from '../../sql/index.ts';
 import {
   GARBAGE_COLLECTION,
   hasTikvStores,
@@ -61,7 +61,7 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
       (it) => it.close(),
     );
     await untilServed({ storage, timers, logger: log });
-    if (isTikv) await requireOrderRecords(storage);
+    await checkVersions(storage);
     const feed = openGrpcFeed({ ...links, storage });
     let reachedAt = advertised(settings['advertise-addr'], wanted);
     const except = (): string => reachedAt;
@@ -90,9 +90,9 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
     }));
     const address = await server.listen(wanted);
     reachedAt = advertised(settings['advertise-addr'], address);
-    opened.add(members.hold(reachedAt, node), (it) => it.close());
     await announceNode(storage, reachedAt, true);
     opened.add(reachedAt, (it) => announceNode(storage, it, false));
+    opened.add(members.hold(reachedAt, node), (it) => it.close());
     opened.add(startStatusNotices(node, storage, timers), (it) => it.close());
     opened.add(members.renewFormat(), (it) => it.close());
     const metrics = new Metrics();
@@ -125,11 +125,14 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
   }
 }
 
-/** Throws ConfigError if a running gateway does not record the order of a transaction's changes on TiKV. */
-async function requireOrderRecords(storage: Storage): Promise<void> {
-  const now = await storage.currentTs();
-  const old = await gatewaysWithoutOrderRecords(storage.snapshot(now), now);
-  if (old.length === 0) return;
+/**
+ * Throws ConfigError if the cluster is newer than this release, or if a running gateway does not record the order of a
+ * transaction's changes on TiKV.
+ */
+async function checkVersions(storage: Storage): Promise<void> {
+  const { gateways } = await readActiveVersion(storage);
+  const old = gateways.filter((one) => !hasFeature(one.featureVersion, 'order-records')).map(({ address }) => address);
+  if (storage.isTikv !== true || old.length === 0) return;
   throw new ConfigError(
     `on TiKV, the binary log requires gateways of version 0.5.0 or later; upgrade ${old.join(', ')} and start this node again`,
   );

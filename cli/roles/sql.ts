@@ -2,7 +2,7 @@
 
 import type { GcHold } from '../../backup/index.ts';
 import { barrierHold } from '../../backup/index.ts';
-import { type Env, type Logger, type Metrics, Opened, type StoreId } from '../../base/index.ts';
+import { type Env, type Logger, type Metrics, Opened, type ProcessVersion, type StoreId } from '../../base/index.ts';
 import { RemoteLog } from '../../binlog/remote/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { type ClusterMembers, serverUuid, withColumnarNodeList } from '../../sql/index.ts';
@@ -27,6 +27,7 @@ import type { OwnMember } from '../members/own-report.ts';
 import type { RunningRole } from '../run-role.ts';
 import { type ColumnarNodesLink, openSqlFrontEnd } from '../sql-front-end.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
+import { BinlogMembers } from './binlog-members.ts';
 
 /** The time allowed after draining for a gateway to deregister from the cluster. */
 const GOODBYE_MS = 5000;
@@ -38,6 +39,7 @@ interface Below {
   readonly feed: ChangeFeed;
   readonly garbage: GcHold;
   readonly binlog: RemoteLog | undefined;
+  readonly binlogVersions: () => Promise<readonly ProcessVersion[]>;
   readonly members: (own: () => OwnMember) => ClusterMembers;
   readonly columnarNodes: ColumnarNodesLink;
   readonly clusterCertificate: (() => Uint8Array) | undefined;
@@ -98,6 +100,7 @@ async function openStorage(env: Env, config: Config, log: Logger, opened: Opened
     feed,
     garbage,
     binlog,
+    binlogVersions: () => new BinlogMembers({ pd, storage, timers, logger: log }).versions(),
     members: (own) => clusterMembers(links, own),
     columnarNodes: {
       driver: withColumnarNodeList(pd, storage),

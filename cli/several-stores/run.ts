@@ -69,6 +69,7 @@ function layOut(config: Config, stores: number): readonly PlannedProcess[] {
     ...['--mysql-version', server['mysql-version']],
     ...(server['strict-compatibility'] ? ['--strict-compatibility'] : []),
     ...(proxies.networks.length === 0 ? [] : ['--proxy-protocol-networks', proxies.networks.join(',')]),
+    ...(server['hold-upgrade'] ? ['--hold-upgrade'] : []),
     ...(labels.length === 0 ? [] : ['--labels', labels.join(',')]),
   ];
   return [

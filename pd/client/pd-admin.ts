@@ -3,7 +3,7 @@
  * SQL statements and system tables all use this API.
  */
 
-import { reportIfBug } from '../../base/index.ts';
+import { BASELINE_FEATURE_VERSION, type ProcessVersion, reportIfBug } from '../../base/index.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { PeerRole, RegionEpoch, StoreDescriptor } from '../protocol/meta.ts';
 import type { RecoveryRecord } from '../protocol/recovery-record.ts';
@@ -107,6 +107,10 @@ export type AdminQuestion =
   | { readonly kind: 'await-notices'; readonly after?: NoticeCursor | undefined }
   /** Reports ranges of region keys whose data was dropped, so that their regions can be merged soon. */
   | { readonly kind: 'ranges-dropped'; readonly ranges: readonly HexRange[] }
+  /** Returns the active feature version, and the versions that the PD members and stores support. */
+  | { readonly kind: 'features' }
+  /** Activates a feature version permanently, unless a PD member or a store does not support it. */
+  | { readonly kind: 'activate-features'; readonly version: number }
   /** Raises the TSO to at least this wall-clock time. It is needed after importing data that has newer timestamps. */
   | { readonly kind: 'raise-timestamps'; readonly toMs: number };
 
@@ -200,6 +204,11 @@ export interface ColumnarNodeAnswer {
   readonly address: string;
 }
 
+export interface FeatureAnswer {
+  readonly activeVersion: number;
+  readonly processes: readonly ProcessVersion[];
+}
+
 /** The longest time for which PD holds back the response to 'await-notices'. */
 export const NOTICE_WAIT_MS = 30_000;
 /** The topic that PD itself publishes when a columnar node joins or is removed. */
@@ -222,6 +231,8 @@ export function longPollMsOf(question: AdminQuestion): number {
 }
 
 interface Answers {
+  readonly features: FeatureAnswer;
+  readonly 'activate-features': FeatureAnswer;
   readonly 'await-notices': NoticeAnswer;
   readonly 'hot-regions': readonly HotRegionAnswer[];
   readonly 'hot-stores': readonly HotStoreAnswer[];
@@ -249,6 +260,17 @@ export type AdminAnswer<Kind extends AdminQuestion['kind']> = Kind extends keyof
 export interface PdAdmin {
   /** Rejects with PdError. */
   ask<Question extends AdminQuestion>(question: Question): Promise<AdminAnswer<Question['kind']>>;
+}
+
+/** Asks for the feature versions. A PD that does not know the request is at the baseline. Rejects with PdError. */
+export async function askFeatures(pd: PdAdmin): Promise<FeatureAnswer> {
+  try {
+    return await pd.ask({ kind: 'features' });
+  } catch (error) {
+    if (!(error instanceof PdError) || (error.kind !== 'unsupported' && error.kind !== 'invalid-value')) throw error;
+    const version = BASELINE_FEATURE_VERSION;
+    return { activeVersion: version, processes: [{ process: 'the PD leader', version }] };
+  }
 }
 
 /* ------------------------------------------------------------------ request validation */
@@ -310,6 +332,8 @@ const QUESTION_FIELDS: Readonly<Record<AdminQuestion['kind'], Readonly<Record<st
   losses: { storeIds: ids },
   recover: { storeIds: ids },
   recovery: {},
+  features: {},
+  'activate-features': { version: id },
   'publish-notices': { topics: (value) => isList(value) && (value as readonly unknown[]).every(text) },
   'await-notices': { after: optional((value) => hasFields(value, { boardId: text, sequence: Number.isSafeInteger })) },
   'ranges-dropped': { ranges: isListOf({ start: text, end: text }) },

@@ -8,7 +8,7 @@
  */
 
 import { crc32 } from 'node:zlib';
-import { assert, ConfigError, type Disk, DiskError } from '../../base/index.ts';
+import { assert, ConfigError, type Disk, DiskError, whyTooNew } from '../../base/index.ts';
 import { EMPTY_CONF_STATE } from '../../raft/index.ts';
 import { readBoundFile } from '../server/local-oracle.ts';
 import { verifyStandaloneDirectory } from '../server/verify-standalone.ts';
@@ -19,7 +19,9 @@ import { mapInJournal } from './rebuild.ts';
 import { encodeMap, type MapChange, type SharedMap, withChange } from './shared-map.ts';
 import { mapOfState, newBound, newMember } from './shared-state.ts';
 
-export const FORMAT = 1;
+/** The format of a member file with a feature version. Releases that know no feature versions refuse it. */
+export const FORMAT = 2;
+const BASELINE_FORMAT = 1;
 
 interface MemberRecord extends Member {
   readonly format: number;
@@ -27,6 +29,8 @@ interface MemberRecord extends Member {
   readonly source?: string | undefined;
   /** The CRC-32 of the id, the name and the address. Earlier versions write none. */
   readonly checksum?: number | undefined;
+  /** The active feature version that this member has learned, once it is above the baseline. */
+  readonly featureVersion?: number | undefined;
 }
 
 /** How a PD with an empty directory becomes a member. */
@@ -155,10 +159,18 @@ async function begin(
   source?: string,
 ): Promise<OpenedMember> {
   await journal.begin(first);
-  const text = `${JSON.stringify({ format: FORMAT, ...self, source, checksum: checksumOf(self) } satisfies MemberRecord)}\n`;
+  const text = `${JSON.stringify({ format: BASELINE_FORMAT, ...self, source, checksum: checksumOf(self) } satisfies MemberRecord)}\n`;
   await disk.replaceFile(`${directory}/member`, Buffer.from(text));
   await markStateMoved(disk, `${directory}/cluster`);
   return { self, journal, rounds: [first] };
+}
+
+/** Records the active feature version in the member file, so that older releases refuse the directory. */
+export async function recordFeatureVersion(disk: Disk, directory: string, featureVersion: number): Promise<void> {
+  const path = `${directory}/member`;
+  const record = await readRecord(disk, path);
+  if (record === undefined || (record.featureVersion ?? 0) >= featureVersion) return;
+  await disk.replaceFile(path, Buffer.from(`${JSON.stringify({ ...record, format: FORMAT, featureVersion })}\n`));
 }
 
 async function mapOfLoneDriver(disk: Disk, directory: string, state: DurableState): Promise<SharedMap> {
@@ -211,7 +223,9 @@ async function readRecord(disk: Disk, path: string): Promise<MemberRecord | unde
   try {
     const record = JSON.parse(Buffer.from(bytes).toString()) as MemberRecord;
     if ((record.checksum ?? checksumOf(record)) !== checksumOf(record)) throw new RangeError('its checksum is wrong');
-    if (record.format === FORMAT) return record;
+    const tooNew = whyTooNew('it', record.featureVersion);
+    if (tooNew !== undefined) throw new RangeError(tooNew);
+    if (record.format === FORMAT || record.format === BASELINE_FORMAT) return record;
     throw new RangeError(`it has format ${record.format}, this version reads ${FORMAT}`);
   } catch (error) {
     throw new DiskError('EIO', `${path} is not a valid PD member file: ${String(error)}`);

@@ -5,7 +5,7 @@
  * cached list of regions, and updates that list from region heartbeats.
  */
 
-import { type Env, type Logger, PeriodicTask, recoverWith, reportIfBug } from '../../base/index.ts';
+import { type Env, type Logger, PeriodicTask, recoverWith, reportIfBug, ConfigError, DiskError, NEWEST_FEATURE_VERSION, type ProcessVersion, whyTooNew } from '../../base/index.ts';
 import type { Message } from '../../raft/index.ts';
 import { unheardInfo } from '../cluster/region-info.ts';
 import { RegionTree } from '../cluster/region-tree.ts';
@@ -18,10 +18,11 @@ import { LeaderOracle, SharedState } from './leading.ts';
 import { MAX_MEMBERS } from './limits.ts';
 import { type Member, newMemberId } from './member.ts';
 import type { MemberReport } from './member-health.ts';
-import { type MemberInit, openMember } from './open-member.ts';
+import { type MemberInit, openMember, recordFeatureVersion } from './open-member.ts';
 import { type MemberTransport, notLeading, Replica } from './replica.ts';
 import {
   clusterIdInMap,
+  featureVersionInMap,
   goneMember,
   hasStarted,
   isRemoved,
@@ -63,6 +64,10 @@ export class ReplicatedPd {
   readonly #replica: Replica;
   /** The sender addresses of received messages, for members that are not in this member's log yet. */
   readonly #heardAt: Map<number, string>;
+  /** The feature versions that the other members announced with their latest messages. */
+  readonly #versions = new Map<number, number>();
+  /** The feature version that is known to be in the member file. */
+  #recordedVersion = 0;
   readonly #looks: PeriodicTask;
   readonly #healthChecks: PeriodicTask;
   /** The free disk space when it was last measured. */
@@ -124,10 +129,16 @@ export class ReplicatedPd {
       : undefined;
   }
 
-  /** Handles Raft messages from the member at `address`. */
-  receive(messages: readonly Message[], address: string, health?: MemberReport): void {
+  /** The active feature version, or 0 while none is stored. */
+  get featureVersion(): number {
+    return featureVersionInMap(this.#replica.map);
+  }
+
+  /** Handles Raft messages from the member at `address`, which supports `featureVersion`. */
+  receive(messages: readonly Message[], address: string, health?: MemberReport, featureVersion = NEWEST_FEATURE_VERSION): void {
     const [first] = messages;
     if (first !== undefined) this.#heardAt.set(first.from, address);
+    if (first !== undefined) this.#versions.set(first.from, featureVersion);
     this.#replica.receive(messages, health);
   }
 
@@ -264,6 +275,8 @@ export class ReplicatedPd {
       state = newClusterState(BigInt(1 + env.random.below(2 ** ID_BITS)), env.clock.nowMs());
       await replica.write({ put: Object.fromEntries(mapOfState(state)) });
     }
+    const tooNew = whyTooNew('the cluster', state.featureVersion);
+    if (tooNew !== undefined) throw new ConfigError(tooNew);
     const oracle = new LeaderOracle(replica, env.clock);
     await oracle.extend();
     await this.#ending;
@@ -280,6 +293,7 @@ export class ReplicatedPd {
       oracle,
       regions,
       regionsChanged: () => file.changed(),
+      memberVersions: () => this.#memberVersions(),
       closed: () => file.close(),
     });
     this.#driver = driver;
@@ -289,6 +303,25 @@ export class ReplicatedPd {
     await file.load().catch((error: unknown) => {
       logger?.warn({ err: error }, 'failed to load the region cache file; waiting for region heartbeats');
     });
+  }
+
+  #memberVersions(): readonly ProcessVersion[] {
+    return this.members
+      .filter(({ memberId }) => memberId !== this.self.memberId)
+      .map(({ memberId, name }) => ({ process: `PD member ${name}`, version: this.#versions.get(memberId) ?? 0 }));
+  }
+
+  async #recordFeatureVersion(): Promise<void> {
+    const { env, directory, logger } = this.#options;
+    const version = this.featureVersion;
+    if (version <= this.#recordedVersion) return;
+    try {
+      await recordFeatureVersion(env.disk, directory, version);
+      this.#recordedVersion = version;
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      logger?.warn({ err: error }, 'failed to record the feature version in the member file; will retry');
+    }
   }
 
   #end(): void {
@@ -304,11 +337,12 @@ export class ReplicatedPd {
   }
 
   /**
-   * The leader's periodic task: promotes one learner that has caught up, marks active members as started, and
-   * replicates a change of its own address.
+   * The periodic task. Every member records a new feature version. The leader also promotes one learner that has caught
+   * up, marks active members as started, and replicates a change of its own address.
    */
   async #mind(): Promise<void> {
     this.#look();
+    await this.#recordFeatureVersion();
     if (this.driver === undefined) return;
     const [learner] = this.#replica.readyLearners;
     if (learner !== undefined) await this.#replica.changeMember('AddNode', learner, {}).catch(reportIfBug);

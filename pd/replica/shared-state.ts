@@ -45,6 +45,11 @@ export function clusterIdInMap(map: SharedMap): bigint | undefined {
   return value === undefined ? undefined : BigInt(JSON.parse(value) as string);
 }
 
+/** Returns the active feature version, or 0 while none is stored. */
+export function featureVersionInMap(map: SharedMap): number {
+  return Number(map.get(`${STATE}featureVersion`) ?? 0);
+}
+
 export function boundInMap(map: SharedMap): number {
   return Number(map.get(BOUND) ?? 0);
 }

@@ -2,7 +2,7 @@
  * The gRPC transport for Raft messages between PD members. It has one stream to each other member, opened on demand.
  */
 
-import type { Clock, Logger, Timers } from '../../base/index.ts';
+import { type Clock, type Logger, NEWEST_FEATURE_VERSION, type Timers } from '../../base/index.ts';
 import { GrpcChannel, type MessageStream, pdmemberpb, type RpcSecurity } from '../../base/rpc/index.ts';
 import type { Message } from '../../raft/index.ts';
 import { messageToProto } from '../replica/eraft-message.ts';
@@ -99,7 +99,7 @@ class MemberLink {
     if (stream.unsentMessages >= MAX_UNSENT) return;
     const { clusterId, address } = this.#options;
     const health = { trouble: trouble ?? '', syncMs: syncMs ?? -1, isFull };
-    stream.send({ clusterId: clusterId(), address, health, messages: messages.map(messageToProto) });
+    stream.send({ clusterId: clusterId(), address, health, featureVersion: NEWEST_FEATURE_VERSION, messages: messages.map(messageToProto) });
   }
 
   close(): void {

@@ -3,7 +3,7 @@
  * members.
  */
 
-import { type Clock, NO_TS, pause, type Timers, version } from '../../base/index.ts';
+import { BASELINE_FEATURE_VERSION, type Clock, NO_TS, pause, type Timers, version } from '../../base/index.ts';
 import {
   addHealthService,
   etcdserverpb,
@@ -91,7 +91,7 @@ function takeMessages(
   stream: MessageStream<pdmemberpb.Messages, never>,
   guard: IdentityGuard | undefined,
 ): void {
-  stream.onMessage(({ clusterId, messages, address, health }) => {
+  stream.onMessage(({ clusterId, messages, address, health, featureVersion }) => {
     const own = member.clusterId;
     if (own !== undefined && clusterId !== 0n && clusterId !== own) {
       const logged = guard?.checkClusterId(clusterId, address);
@@ -110,6 +110,12 @@ function takeMessages(
       stream.cancel(new RpcError('failed-precondition', reason));
       return;
     }
+    const supported = featureVersion === 0 ? BASELINE_FEATURE_VERSION : featureVersion;
+    if (supported < member.featureVersion) {
+      const reason = `the cluster has feature version ${member.featureVersion}, but the sender supports only ${supported}; start a newer release of Shoal`;
+      stream.cancel(new RpcError('failed-precondition', reason));
+      return;
+    }
     member.receive(
       messages.flatMap((message) => messageFromProto(message) ?? []),
       address,
@@ -118,6 +124,7 @@ function takeMessages(
         syncMs: health.syncMs < 0 ? undefined : health.syncMs,
         isFull: health.isFull,
       },
+      supported,
     );
   });
   stream.onEnd(() => stream.cancel(new RpcError('cancelled', 'the sending PD member closed the stream')));

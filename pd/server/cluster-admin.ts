@@ -3,11 +3,18 @@
  * decisions.
  */
 
-import { keyToBytes, type RegionId, type StoreId } from '../../base/index.ts';
+import {
+  keyToBytes,
+  NEWEST_FEATURE_VERSION,
+  type ProcessVersion,
+  type RegionId,
+  type StoreId,
+} from '../../base/index.ts';
 import type {
   AdminAnswer,
   AdminOperator,
   AdminQuestion,
+  FeatureAnswer,
   PdAdmin,
   RegionAnswer,
   RegionFault,
@@ -17,6 +24,7 @@ import type {
   StoreAnswer,
 } from '../client/pd-admin.ts';
 import { COLUMNAR_NODES_TOPIC } from '../client/pd-admin.ts';
+import { activeVersionOf, storeVersions, withActiveVersion } from '../cluster/features.ts';
 import type { FullGcState } from '../cluster/gc.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { PdError } from '../protocol/messages.ts';
@@ -56,6 +64,7 @@ export interface AdminHost {
   nowMs(): number;
   /** Returns the GC state without expired barriers. */
   gcState(): FullGcState;
+  memberVersions(): readonly ProcessVersion[];
 }
 
 const MAX_REGIONS = 100_000;
@@ -111,6 +120,11 @@ export class ClusterAdmin implements PdAdmin {
         return columnarNodes(this.#driver.state);
       case 'join-columnar-node':
         return columnarNodes(await this.#changeColumnarNodes((state) => withColumnarNode(state, question.address)));
+      case 'features':
+        return this.#features();
+      case 'activate-features':
+        await this.#driver.change((state) => withActiveVersion(state, question.version, this.#driver.memberVersions()));
+        return this.#features();
       case 'await-notices':
         return await this.#driver.notices.next(question.after);
       case 'set':
@@ -119,6 +133,13 @@ export class ClusterAdmin implements PdAdmin {
         await this.#act(question);
         return null;
     }
+  }
+
+  #features(): FeatureAnswer {
+    const { state } = this.#driver;
+    const leader = { process: 'the PD leader', version: NEWEST_FEATURE_VERSION };
+    const processes = [leader, ...this.#driver.memberVersions(), ...storeVersions(state.stores.values())];
+    return { activeVersion: activeVersionOf(state), processes };
   }
 
   async #changeColumnarNodes(change: (state: DurableState) => DurableState): Promise<DurableState> {

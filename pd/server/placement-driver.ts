@@ -8,6 +8,8 @@
  */
 
 import {
+  type ActiveFeatures,
+  commonVersion,
   DiskError,
   type Env,
   type Key,
@@ -15,12 +17,14 @@ import {
   type Logger,
   type PeerId,
   PeriodicTask,
+  type ProcessVersion,
   pause,
   type RegionId,
   type StoreId,
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
+import { checkStoreVersion, featuresOf, storeVersions, withActiveVersion } from '../cluster/features.ts';
 import {
   advanceGcSafePoint,
   advanceTxnSafePoint,
@@ -99,6 +103,8 @@ export interface DriverParts {
   readonly regions: RegionTree;
   /** Called when the regions have changed enough to be saved again. */
   readonly regionsChanged: () => void;
+  /** Returns the feature versions of the other PD members. It is 0 for a member that has not been heard from. */
+  readonly memberVersions?: () => readonly ProcessVersion[];
   /** Called when the PlacementDriver closes. */
   readonly closed?: () => Promise<void>;
 }
@@ -223,7 +229,11 @@ export class PlacementDriver {
         throw new PdError('already-bootstrapped', `cluster ${state.clusterId} has been bootstrapped already`);
       }
       const idBound = Math.max(state.idBound, highestId + 1);
-      return { ...state, idBound, bootstrapRegion: region, stores: withStore(state.stores, store, () => undefined) };
+      const stores = withStore(state.stores, store, () => undefined);
+      // A new cluster has no earlier release to go back to, so it does not wait for members that have yet to start.
+      const members = this.#memberVersions().filter(({ version }) => version > 0);
+      const version = commonVersion([...members, ...storeVersions([store])]);
+      return withActiveVersion({ ...state, idBound, bootstrapRegion: region, stores }, version, members);
     });
     this.#ids.skipTo(highestId + 1);
     this.#take(unheardInfo(region, region.peers[0]));
@@ -240,6 +250,7 @@ export class PlacementDriver {
     this.#ids.skipTo(store.storeId + 1);
     const started = { ...store, lastHeartbeatMs: 0 };
     const change = (state: DurableState): DurableState => {
+      checkStoreVersion(state, store);
       const stores = withStore(state.stores, started, (former) => this.#checkDisplaced(former, store));
       return { ...state, stores };
     };
@@ -316,6 +327,14 @@ export class PlacementDriver {
     this.#reports.heard(heartbeat, this.#nowMs, this.#env.clock.nowMs());
     this.#hot.heard(heartbeat, this.#tree);
     return this.recovery.heard(storeId, inventory);
+  }
+
+  get features(): ActiveFeatures {
+    return featuresOf(this.#state);
+  }
+
+  #memberVersions(): readonly ProcessVersion[] {
+    return this.#parts.memberVersions?.() ?? [];
   }
 
   get maxReplicas(): number {
@@ -583,6 +602,7 @@ export class PlacementDriver {
       removeStore: (storeId: StoreId) => this.removeStore(storeId),
       keepStore: (storeId: StoreId) => this.keepStore(storeId),
       gcState: () => this.gcState,
+      memberVersions: () => this.#memberVersions(),
       raiseTimestamps: (toMs: number) => this.#raiseTimestamps(toMs),
       change: (change: (now: DurableState) => DurableState) => this.#change(change),
       nowMs: () => this.#env.clock.nowMs(),

@@ -7,7 +7,16 @@
  */
 
 import { crc32 } from 'node:zlib';
-import { type Disk, DiskError, MAX_TS, NO_TS, reportIfBug, type StoreId, type Ts } from '../../base/index.ts';
+import {
+  type Disk,
+  DiskError,
+  MAX_TS,
+  NO_TS,
+  reportIfBug,
+  type StoreId,
+  type Ts,
+  whyTooNew,
+} from '../../base/index.ts';
 import type { FullGcState } from '../cluster/gc.ts';
 import type { Region, StoreDescriptor } from '../protocol/meta.ts';
 import type { RecoveryRecord } from '../protocol/recovery-record.ts';
@@ -15,7 +24,9 @@ import type { RuleGroups } from '../schedule/rules/placement-rule.ts';
 import { groupJson, groupsOfRecord, type RuleGroupJson } from '../schedule/rules/rule-json.ts';
 import type { Settings } from '../schedule/settings.ts';
 
-export const FORMAT = 1;
+/** The format of a state with a feature version. Releases that know no feature versions refuse it. */
+export const FORMAT = 3;
+const BASELINE_FORMAT = 1;
 /** The format of the marker file that is left when the state moves into a PD group. It has no other content. */
 export const MEMBER_FORMAT = 2;
 const MEMBER_MARK = Buffer.from(`{ "format": ${MEMBER_FORMAT} }\n`);
@@ -40,6 +51,8 @@ export interface DurableState {
   readonly recovery?: RecoveryRecord | undefined;
   /** The addresses of the columnar nodes; see `columnar-nodes.ts`. */
   readonly columnarNodes?: readonly string[] | undefined;
+  /** The active feature version, once it is above the baseline; see `cluster/features.ts`. */
+  readonly featureVersion?: number | undefined;
 }
 
 export function newClusterState(clusterId: bigint, createdAtMs: number): DurableState {
@@ -81,6 +94,7 @@ export interface StateRecord {
   readonly rules?: readonly RuleGroupJson[];
   readonly recovery?: RecoveryRecord;
   readonly columnarNodes?: readonly string[];
+  readonly featureVersion?: number;
 }
 
 /** Converts the state to its JSON form, without the placement rules. */
@@ -104,12 +118,14 @@ export function recordOf(state: DurableState): StateRecord {
     settings,
     ...(recovery !== undefined && { recovery }),
     ...(columnarNodes !== undefined && { columnarNodes }),
+    ...(state.featureVersion !== undefined && { featureVersion: state.featureVersion }),
   };
 }
 
 function encodeState(state: DurableState): Uint8Array {
   const rules = [...state.rules.values()].map(groupJson);
-  const text = JSON.stringify({ format: FORMAT, ...recordOf(state), rules }, undefined, 1).slice(0, -'\n}'.length);
+  const format = state.featureVersion === undefined ? BASELINE_FORMAT : FORMAT;
+  const text = JSON.stringify({ format, ...recordOf(state), rules }, undefined, 1).slice(0, -'\n}'.length);
   return Buffer.from(`${text},\n "checksum": "${checksumOf(text)}"\n}\n`);
 }
 
@@ -144,6 +160,7 @@ export function stateOf({ gc, ...record }: StateRecord): DurableState {
     rules: groupsOfRecord(record.rules ?? []),
     recovery: record.recovery,
     columnarNodes: record.columnarNodes,
+    featureVersion: record.featureVersion,
   };
 }
 
@@ -171,7 +188,10 @@ function decodeState(bytes: Uint8Array, path: string): DurableState {
     const record = JSON.parse(text) as StateRecord & { readonly format: number };
     if (record.format === MEMBER_FORMAT)
       throw new RangeError('the directory now belongs to a PD group; start it with `shoal pd`');
-    if (record.format !== FORMAT) throw new RangeError(`it has format ${record.format}, this version reads ${FORMAT}`);
+    if (record.format !== FORMAT && record.format !== BASELINE_FORMAT)
+      throw new RangeError(`it has format ${record.format}, this version reads ${FORMAT}`);
+    const tooNew = whyTooNew('it', record.featureVersion);
+    if (tooNew !== undefined) throw new RangeError(tooNew);
     return stateOf(record);
   } catch (error) {
     throw new DiskError('EIO', `${path} cannot be read as the state of a placement driver: ${String(error)}`);

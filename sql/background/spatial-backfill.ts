@@ -52,7 +52,7 @@ export class SpatialBackfill {
       [...tables.values()].filter(needsBackfill).map((table) => ({ database: info.name, name: table.name })),
     );
     if (tables.length === 0) this.#completeVersion = version;
-    else if (await this.#catalog.allKnowSpatialEntries()) {
+    else if (await this.#catalog.features.isActive('spatial-entries')) {
       this.#running = this.#backfillAll(tables).finally(() => {
         this.#running = undefined;
       });

@@ -162,7 +162,7 @@ export class TtlScheduler {
     if (this.#hasLostTables) await this.#forgetLostTables();
     if (due.length === 0) return;
     // A gateway of an earlier version would ignore REMOVE TTL.
-    if ((await whyTtlIsPaused(this.#server)) !== undefined || !(await this.#catalog.allKnowTtl())) {
+    if ((await whyTtlIsPaused(this.#server)) !== undefined || !(await this.#catalog.features.isActive('row-expiry'))) {
       for (const tracked of due) tracked.nextLookMs = this.#nowMs + RETRY_MS;
       return;
     }

@@ -26,12 +26,12 @@ import {
 } from '../../engine/index.ts';
 import { type ClusterView, type Storage, type Transaction, TransactionError } from '../../tikv-lite/index.ts';
 import { encodeProgram, programKey as nameKey, type ProgramInfo } from '../statement/program-info.ts';
-import { binlogSettingsKey, decodeBinlogSettings, PARTITION_FORMAT } from './binlog-records.ts';
 import { BoundedStorage } from './bounded-storage.ts';
 import { type CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
-import type { DdlJob, JobWork } from './ddl-job.ts';
+import type { DdlJob } from './ddl-job.ts';
 import { DiscardedRanges, recordDiscarded } from './discarded-ranges.ts';
 import { type LocalLocks, LockKeeper } from './explicit-locks.ts';
+import { fixedFeatures, type GatewayFeatures } from './gateway-features.ts';
 import { encodeCounter, IdAllocator, parseCounter } from './id-allocator.ts';
 import type { JobRecorder, PendingChange } from './job-recorder.ts';
 import { encodeDatabase, encodeTable } from './meta-json.ts';
@@ -51,25 +51,7 @@ import { PeerRanges } from './peer-ranges.ts';
 import type { Policies } from './policy-store.ts';
 import { forgetOldVersions, putDiff, SchemaHistory, type TouchedSchema } from './schema-history.ts';
 import { readDatabases, readDatabasesFrom, scanAll } from './schema-loader.ts';
-import {
-  claimKey,
-  KNOWS_ARRAYS,
-  KNOWS_CHANNELS,
-  KNOWS_DIFF_PARTS,
-  KNOWS_FLASHBACK,
-  KNOWS_GTID_TAGS,
-  KNOWS_LANGUAGES,
-  KNOWS_PARTITIONED_REPLICAS,
-  KNOWS_PARTITIONS,
-  KNOWS_PROGRAMS,
-  KNOWS_RANGE_LOCKS,
-  KNOWS_SELECTIONS,
-  KNOWS_SHARDED_IDS,
-  KNOWS_SPATIAL_ENTRIES,
-  KNOWS_STOPWORDS,
-  KNOWS_TTL,
-  KNOWS_WORDS,
-} from './schema-records.ts';
+import { claimKey } from './schema-records.ts';
 import type { SchemaSync } from './schema-sync.ts';
 import { ServerLocks } from './server-locks.ts';
 import { TableStatistics } from './table-statistics.ts';
@@ -306,12 +288,15 @@ export interface CatalogOptions {
   readonly timers: Timers;
   /** Present when other gateways share the store. */
   readonly sync?: SchemaSync | undefined;
+  /** The active feature version of a single server. Defaults to the newest. */
+  readonly featureVersion?: number | undefined;
   /** Whether changes record the previous definitions. Defaults to true. */
   readonly keepsHistory?: boolean | undefined;
 }
 
 export class Catalog {
   readonly storage: Storage;
+  readonly features: GatewayFeatures;
   readonly ids: IdAllocator;
   /** Held by transactions that write and by schema changes. */
   readonly metadataLocks: MetadataLocks;
@@ -353,6 +338,7 @@ export class Catalog {
   private constructor(storage: Storage, snapshot: CatalogSnapshot, options: CatalogOptions) {
     const { sync } = options;
     this.#sync = sync;
+    this.features = sync?.features ?? fixedFeatures(options.featureVersion);
     this.clock = options.clock;
     this.#timers = options.timers;
     this.#openedMs = options.clock.nowMs();
@@ -493,82 +479,6 @@ export class Catalog {
     }
   }
 
-  /** Returns whether every gateway supports the intermediate schema states of this kind of online DDL. */
-  async allKnowStates(kind: JobWork['kind']): Promise<boolean> {
-    return this.#sync === undefined || (await this.#sync.allKnowStates(kind === 'index' ? 1 : 2));
-  }
-
-  /** Returns whether every gateway supports stored programs. One that does not would skip triggers. */
-  async allKnowPrograms(): Promise<boolean> {
-    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_PROGRAMS));
-  }
-
-  /** Returns whether every gateway supports index keys in language-specific collation order. */
-  async allKnowLanguages(): Promise<boolean> {
-    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_LANGUAGES));
-  }
-
-  /** Returns whether every gateway supports FULLTEXT indexes that have entries for stopwords. */
-  async allKnowStopwords(): Promise<boolean> {
-    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_STOPWORDS));
-  }
-
-  /** Returns whether every gateway removes a table from the recycle bin before it destroys the table's rows. */
-  async allKnowFlashback(): Promise<boolean> {
-    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_FLASHBACK));
-  }
-
-  /** Returns whether every gateway supports multi-valued indexes. */
-  async allKnowArrays(): Promise<boolean> {
-    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_ARRAYS));
-  }
-
-  /** Returns whether every gateway maintains the entries of SPATIAL indexes. */
-  async allKnowSpatialEntries(): Promise<boolean> {
-    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_SPATIAL_ENTRIES));
-  }
-
-  async allKnowGtidTags(): Promise<boolean> {
-    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_GTID_TAGS));
-  }
-
-  /** Returns whether every gateway supports replication channels. */
-  async allKnowChannels(): Promise<boolean> {
-    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_CHANNELS));
-  }
-
-  /** Returns whether every gateway keeps replication inside the selection of a migration. */
-  async allKnowSelections(): Promise<boolean> {
-    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_SELECTIONS));
-  }
-
-  /** Returns whether every gateway supports AUTO_RANDOM and SHARD_ROW_ID_BITS. An older one would drop them. */
-  async allKnowShardedIds(): Promise<boolean> {
-    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_SHARDED_IDS));
-  }
-
-  /** Returns whether every gateway supports row expiry. An older one would ignore changes of a table's TTL. */
-  async allKnowTtl(): Promise<boolean> {
-    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_TTL));
-  }
-
-  /** Returns whether every gateway and the binlog format support partitions. An older one would not find their rows. */
-  async allKnowPartitions(): Promise<boolean> {
-    if (this.#sync !== undefined && !(await this.#sync.allKnowStates(KNOWS_PARTITIONS))) return false;
-    const settings = await this.storage.getLatest(binlogSettingsKey);
-    return settings === undefined || (decodeBinlogSettings(settings).eventFormat ?? 1) >= PARTITION_FORMAT;
-  }
-
-  /** Returns whether every gateway supports columnar replicas of partitioned tables. An older one's would be empty. */
-  async allKnowPartitionedReplicas(): Promise<boolean> {
-    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_PARTITIONED_REPLICAS));
-  }
-
-  /** Whether no gateway of an earlier version, which would fail on a range lock instead of waiting, was seen last. */
-  get allKnowRangeLocks(): boolean {
-    return this.#sync === undefined || this.#sync.lowestLevel >= KNOWS_RANGE_LOCKS;
-  }
-
   /** True if other gateways share the store and so may briefly use an older schema. */
   get isShared(): boolean {
     return this.#sync !== undefined;
@@ -662,7 +572,7 @@ export class Catalog {
       const nextId = parseCounter(await transaction.get(nextGlobalIdKey));
       if (Number(stored) !== base.version)
         throw new TransactionError('write-conflict', 'another DDL statement changed the schema concurrently');
-      const keepsWords = this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_WORDS));
+      const keepsWords = await this.features.isActive('fulltext-entries');
       const schema = new SchemaEdit(base, transaction, nextId, { jobId: note?.job?.id, keepsWords });
       const answer = await edit(schema);
       if (!transaction.isDirty) {
@@ -680,7 +590,7 @@ export class Catalog {
       transaction.put(schemaVersionKey, encodeCounter(BigInt(version)));
       transaction.put(nextGlobalIdKey, encodeCounter(schema.nextId));
       if (this.#keepsHistory) {
-        const mayCut = async (): Promise<boolean> => (await this.#sync?.allKnowStates(KNOWS_DIFF_PARTS)) ?? true;
+        const mayCut = (): Promise<boolean> => this.features.isActive('split-schema-diffs');
         await putDiff(transaction, { version, jobId }, schema.touched, mayCut);
         this.history.putTimes(transaction);
         await forgetOldVersions(transaction, version);

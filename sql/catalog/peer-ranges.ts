@@ -6,9 +6,9 @@
  * A gateway that does not respond is waited for until it is evicted. It drops its ranges when it registers again.
  */
 
-import type { Clock, Key } from '../../base/index.ts';
+import { type Clock, hasFeature, type Key } from '../../base/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
-import { type GatewayRecord, SKIPS_IDS } from './schema-records.ts';
+import type { GatewayRecord } from './schema-records.ts';
 import type { SchemaSync } from './schema-sync.ts';
 
 const RESPONSE_MS = 3000;
@@ -59,8 +59,8 @@ export class PeerRanges {
   /** Returns the other gateways that allocate ids and understand the request. */
   async peers(): Promise<readonly GatewayRecord[]> {
     return (await this.#sync.gateways()).filter(
-      ({ gatewayId, hasClients, ways = 0 }) =>
-        gatewayId !== this.#sync.gatewayId && hasClients !== false && ways >= SKIPS_IDS,
+      ({ gatewayId, hasClients, featureVersion }) =>
+        gatewayId !== this.#sync.gatewayId && hasClients !== false && hasFeature(featureVersion, 'skipped-ids'),
     );
   }
 

@@ -97,7 +97,7 @@ export function reserveTables(catalog: Catalog, last: bigint): Promise<boolean> 
 export function restoreSchema(catalog: Catalog, pairs: readonly KvPair[]): Promise<boolean> {
   return catalog.change(async (schema) => {
     if (schema.snapshot.databases.size > 0) return false;
-    await putAll(schema, pairs, await catalog.allKnowSpatialEntries());
+    await putAll(schema, pairs, await catalog.features.isActive('spatial-entries'));
     return true;
   });
 }

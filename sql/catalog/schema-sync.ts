@@ -16,7 +16,9 @@
 import {
   composeTs,
   type Env,
+  hasFeature,
   type Logger,
+  NEWEST_FEATURE_VERSION,
   NO_TS,
   PeriodicTask,
   pause,
@@ -36,8 +38,10 @@ import {
 } from '../../tikv-lite/index.ts';
 import type { SchemaLease } from './bounded-storage.ts';
 import type { SharedLocks } from './explicit-locks.ts';
+import { putFeatureRecord, readFeatureRecord } from './feature-record.ts';
+import { SharedFeatures } from './gateway-features.ts';
 import { deleteGatewayRpcs, GatewayRpc } from './gateway-rpc.ts';
-import { encodeCounter, parseCounter } from './id-allocator.ts';
+import { parseCounter } from './id-allocator.ts';
 import { schemaVersionKey } from './meta-keys.ts';
 import type { ExclusiveClaim, MetadataLocks, TableWait } from './metadata-locks.ts';
 import { locksLost, Registration, renewalFailed } from './registration.ts';
@@ -46,18 +50,14 @@ import {
   claimKey,
   claimNewsKey,
   decodeGateway,
-  ENFORCES_LOCKS,
   encodeClaim,
   encodeGateway,
-  FEATURE_LEVEL,
   type GatewayRecord,
   gatewayKey,
   type LockRecord,
   MAX_SERVER_ID,
-  PUBLISHES_NOTICES,
   readSchemaRecords,
   type SchemaRecords,
-  serverIdKey,
 } from './schema-records.ts';
 import type { ServerLocks } from './server-locks.ts';
 import { smallTransaction } from './small-transaction.ts';
@@ -121,6 +121,9 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   readonly mail: GatewayRpc;
   /** Reports expired leases. */
   logger: Logger | undefined;
+  readonly features = new SharedFeatures(() => this.gateways());
+  /** Asks all gateways to keep the active feature version. Set it before `start`. */
+  holdsUpgrade = false;
   readonly #address: string;
   readonly #hasClients: boolean;
   #serverId = 0;
@@ -147,7 +150,6 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   #quietMs = LOOK_MS;
   /** No transaction has begun since the lease was renewed. */
   #isIdle = false;
-  #lowestLevel = 0;
   #isClosed = false;
   #claims = 0;
   /** This gateway's active and pending claims. Any other stored claim of this gateway is stale and is deleted. */
@@ -338,27 +340,19 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   }
 
   async heedless(): Promise<readonly string[]> {
-    return (await this.gateways()).filter(({ ways = 0 }) => ways < ENFORCES_LOCKS).map(({ address }) => address);
+    return (await this.gateways())
+      .filter(({ featureVersion }) => !hasFeature(featureVersion, 'shared-locks'))
+      .map(({ address }) => address);
   }
 
   /** Gateways that are too old to enforce locks are not waited for. */
   untilHeeded(name: string, untilMs: number, keepWaiting: () => void): Promise<void> {
-    const isDone = ({ acknowledged, ways = 0 }: GatewayRecord): boolean =>
-      ways < ENFORCES_LOCKS || acknowledged.includes(name);
+    const isDone = ({ acknowledged, featureVersion }: GatewayRecord): boolean =>
+      !hasFeature(featureVersion, 'shared-locks') || acknowledged.includes(name);
     return this.#untilOthers(isDone, untilMs, () => {
       if (!this.#locks.some((lock) => lock.name === name)) throw locksLost();
       keepWaiting();
     });
-  }
-
-  /** The lowest feature level among the gateways at the last poll. */
-  get lowestLevel(): number {
-    return this.#lowestLevel;
-  }
-
-  /** Returns whether every registered gateway has at least this feature level. */
-  async allKnowStates(way: number): Promise<boolean> {
-    return (await this.gateways()).every(({ ways = 0 }) => ways >= way);
   }
 
   /**
@@ -503,23 +497,26 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     );
   }
 
-  /** Keeps the previous server id if it is still free. Writing the counter makes concurrent registrations conflict. */
+  /**
+   * Keeps the previous server id if it is still free. Writing the record makes concurrent registrations conflict. Throws
+   * ConfigError if the cluster is newer than this release.
+   */
   async #takeServerId(transaction: Transaction): Promise<void> {
     const { gateways } = await readSchemaRecords(transaction);
     const taken = new Set([...gateways.values()].map(({ serverId }) => serverId));
-    let last = Number(parseCounter(await transaction.get(serverIdKey)));
+    const features = await readFeatureRecord(transaction);
+    let last = features.lastServerId;
     for (let tries = 0; this.#serverId === 0 || (taken.has(this.#serverId) && tries < MAX_SERVER_ID); tries++) {
       last = (last % MAX_SERVER_ID) + 1;
       this.#serverId = last;
     }
-    transaction.put(serverIdKey, encodeCounter(BigInt(last)));
+    putFeatureRecord(transaction, { ...features, lastServerId: last });
   }
 
   /** Loads a newer schema if there is one, then locks newly claimed tables and unlocks those no longer claimed. */
   async #follow(records: SchemaRecords): Promise<void> {
     const host = this.#requireHost();
-    this.#lowestLevel = Math.min(...Array.from(records.gateways.values(), ({ ways = 0 }) => ways), FEATURE_LEVEL);
-    this.#storage.notices?.setAllWritersPublish(this.#lowestLevel >= PUBLISHES_NOTICES);
+    this.#storage.notices?.setAllWritersPublish(this.features.has('change-notices'));
     if (records.schemaVersion !== host.version() || records.claims.length > 0) this.#beAlert();
     if (records.schemaVersion !== host.version()) await host.reload();
     const claimed = new Set<string>();
@@ -583,7 +580,8 @@ export class SchemaSync implements SchemaLease, SharedLocks {
       leaseUntil: composeTs(physicalMsOf(nowTs) + SCHEMA_LEASE_MS, 0),
       schemaVersion: this.#requireHost().version(),
       acknowledged: this.#acknowledged(),
-      ways: FEATURE_LEVEL,
+      featureVersion: NEWEST_FEATURE_VERSION,
+      holdsUpgrade: this.holdsUpgrade ? true : undefined,
       olderWrites: this.#requireHost().metadataLocks.olderWrites(),
       locks: this.#locks === NO_LOCKS ? undefined : this.#locks,
     };
@@ -707,7 +705,10 @@ export class SchemaSync implements SchemaLease, SharedLocks {
 
   async #records(): Promise<{ readonly ts: Ts; readonly records: SchemaRecords }> {
     const ts = await this.#storage.currentTs();
-    return { ts, records: await readSchemaRecords(this.#storage.snapshot(ts)) };
+    const reader = this.#storage.snapshot(ts);
+    const records = await readSchemaRecords(reader);
+    await this.features.follow(reader, records.gateways.values());
+    return { ts, records };
   }
 
   #transact(edit: (transaction: Transaction, askedMs: number) => unknown): Promise<Ts | undefined> {

@@ -71,7 +71,7 @@ async function requireSupport({ server }: Session): Promise<void> {
   await logSettings?.refresh();
   const hasOldLog =
     binlog !== undefined && binlog.written.file !== '' && (logSettings?.kinds.eventFormat ?? 0) < CHANNEL_FORMAT;
-  if (hasOldLog || !(await sharedPlanner.catalog.allKnowChannels())) {
+  if (hasOldLog || !(await sharedPlanner.catalog.features.isActive('replication-channels'))) {
     throw sqlErrors.notSupportedYet('replication from a source before all gateways and binlog nodes are upgraded');
   }
 }
@@ -143,8 +143,11 @@ async function changeFilter(
   const running = selected.find(({ channel }) => channel.applies);
   if (running !== undefined) throw sqlErrors.replicaApplierMustStop(running.channel.name);
   if (!isGlobal && selected.length === 0) throw sqlErrors.badSlave();
-  if (command.rules.some(({ name }) => name === SELECTION_RULE) && !(await sharedPlanner.catalog.allKnowSelections())) {
-    throw sqlErrors.notSupportedYet(`${SELECTION_RULE} before all gateways are upgraded`);
+  if (
+    command.rules.some(({ name }) => name === SELECTION_RULE) &&
+    !(await sharedPlanner.catalog.features.isActive('replication-selections'))
+  ) {
+    throw sqlErrors.notSupportedYet(`${SELECTION_RULE} before the upgrade is finished`);
   }
   if (isGlobal) {
     await inTransaction(storage, async (transaction) => {

@@ -51,6 +51,7 @@ export function checkPartitionedChange(before: TableInfo, after: TableInfo): voi
 /** Throws 1235 if the change combines partitions with a columnar replica, and not all gateways support that. */
 export async function checkPartitionedReplica(context: DdlContext, before: TableInfo, after: TableInfo): Promise<void> {
   const hasBoth = (table: TableInfo): boolean => table.partitioning !== undefined && columnarReplicasOf(table) > 0;
-  if (!hasBoth(after) || hasBoth(before) || (await context.catalog.allKnowPartitionedReplicas())) return;
+  if (!hasBoth(after) || hasBoth(before) || (await context.catalog.features.isActive('partitioned-columnar-replicas')))
+    return;
   throw sqlErrors.notSupportedYet('a columnar replica of a partitioned table before all gateways are upgraded');
 }

@@ -40,12 +40,12 @@ export async function executeDdl(
   context: DdlContext,
   copier: RowCopier,
 ): Promise<StatementOutcome> {
-  const byLanguage = await context.catalog.allKnowLanguages();
-  const knowsArrays = await context.catalog.allKnowArrays();
+  const byLanguage = await context.catalog.features.isActive('language-collations');
+  const knowsArrays = await context.catalog.features.isActive('multi-valued-indexes');
   const indexesStopwords = await wantsStopwords(context);
-  const hasSpatialEntries = await context.catalog.allKnowSpatialEntries();
-  const knowsShardedIds = await context.catalog.allKnowShardedIds();
-  const knowsTtl = await context.catalog.allKnowTtl();
+  const hasSpatialEntries = await context.catalog.features.isActive('spatial-entries');
+  const knowsShardedIds = await context.catalog.features.isActive('sharded-ids');
+  const knowsTtl = await context.catalog.features.isActive('row-expiry');
   const before = targetOf(statement, context, 'before');
   const affectedRows = await run(
     statement,
@@ -85,7 +85,7 @@ function targetOf(statement: SchemaChange, context: DdlContext, when: 'before' |
 
 async function wantsStopwords({ statement, catalog }: DdlContext): Promise<boolean> {
   if (statement.variable('innodb_ft_enable_stopword').value !== 0) return false;
-  if (await catalog.allKnowStopwords()) return true;
+  if (await catalog.features.isActive('stopword-entries')) return true;
   reportIgnored(statement, { what: 'innodb_ft_enable_stopword = OFF', instead: 'not all gateways support it yet' });
   return false;
 }

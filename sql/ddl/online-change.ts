@@ -32,7 +32,9 @@ export async function onlineChange(context: DdlContext, change: IndexChange): Pr
   const kind = underWay?.kind ?? kindOf(context, change);
   if (kind === undefined) return undefined;
   const isWorthIt =
-    underWay !== undefined || (!(await isSmall(context, before)) && (await catalog.allKnowStates(kind)));
+    underWay !== undefined ||
+    (!(await isSmall(context, before)) &&
+      (await catalog.features.isActive(kind === 'index' ? 'online-indexes' : 'online-copies')));
   if (!isWorthIt) return undefined;
   if (kind === 'index') return { job, change: addIndexChange({ ...context, job }, change), work: workOf(kind, before) };
   const work = underWay ?? (await copyWork(catalog, change));

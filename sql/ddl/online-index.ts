@@ -94,7 +94,7 @@ export async function mayDropOnline(
   after: TableInfo,
 ): Promise<boolean> {
   if (job === undefined || !changesIndexesOnly(before, after) || addedIndexes(before, after).length > 0) return false;
-  return catalog.allKnowStates('index');
+  return catalog.features.isActive('online-indexes');
 }
 
 /**

@@ -22,6 +22,7 @@ import type * as ddl from '../../parser/index.ts';
 import type { Expression } from '../../parser/index.ts';
 import { expressionText } from '../binder/expression-text.ts';
 import { bindRowExpression } from '../binder/table-expression.ts';
+import { binlogSettingsKey, decodeBinlogSettings, PARTITION_FORMAT } from '../catalog/binlog-records.ts';
 import { bindPartitionExpression } from '../partition/partition-expression.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
 import { MAXVALUE, valueText } from '../partition/partition-value.ts';
@@ -282,7 +283,9 @@ export async function knownPartitioning(
   { catalog, statement }: DdlContext,
   node: ddl.Partitioning,
 ): Promise<ddl.Partitioning | undefined> {
-  if (await catalog.allKnowPartitions()) return node;
+  const settings = await catalog.storage.getLatest(binlogSettingsKey);
+  const canBeLogged = settings === undefined || (decodeBinlogSettings(settings).eventFormat ?? 1) >= PARTITION_FORMAT;
+  if (canBeLogged && (await catalog.features.isActive('partitions'))) return node;
   const what = 'PARTITION BY while a server of an earlier version is in the cluster';
   const { errno, message } = sqlErrors.notSupportedYet(what);
   statement.warn({ level: 'Warning', errno, message });

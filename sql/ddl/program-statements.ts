@@ -55,7 +55,7 @@ function existing(kind: ProgramKind, name: string): ReturnType<typeof sqlErrors.
 export async function createProgram(context: DdlContext, node: ast.CreateProgram): Promise<void> {
   const { type: kind, definition } = node;
   if (definition.kind === 'loadable') throw sqlErrors.notSupportedYet('CREATE FUNCTION … SONAME');
-  if (!(await context.catalog.allKnowPrograms())) {
+  if (!(await context.catalog.features.isActive('stored-programs'))) {
     throw sqlErrors.notSupportedYet('stored programs while a server of an earlier version is in the cluster');
   }
   const { database, name } = qualify(context, node.name);

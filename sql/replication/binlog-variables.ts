@@ -181,8 +181,7 @@ export class LogSettings {
 
   /** Throws 1235 unless `allowsTags` is true. */
   requireTags(): void {
-    if (!this.allowsTags)
-      throw sqlErrors.notSupportedYet('tagged GTIDs before all gateways and binlog nodes are upgraded');
+    if (!this.allowsTags) throw sqlErrors.notSupportedYet('tagged GTIDs before the upgrade is finished');
   }
 
   /** Handles SET GLOBAL. Returns false if the variable is not a binlog setting. Throws 1231 for an invalid GTID set. */

@@ -72,7 +72,7 @@ export interface TransactionSettings {
   serverError(): SqlError | undefined;
   lockWaitTimeoutMs(): number;
   /** Returns whether every gateway knows range locks. */
-  allKnowRangeLocks(): boolean;
+  hasRangeLocks(): boolean;
   /** The server-wide locks of FLUSH TABLES WITH READ LOCK, and the session's own explicit locks. */
   readonly serverLocks: ServerLocks;
   readonly heldLocks: Pick<HeldLocks, 'keepsOthersFromWriting' | 'patience'>;
@@ -483,7 +483,7 @@ export class TransactionControl implements StatementTransaction {
         maxMemoryBytes: this.#settings.maxBytes,
         spill: this.#settings.spill,
         reads: this.#settings.reads(),
-        withoutRangeLocks: !this.#settings.allKnowRangeLocks(),
+        withoutRangeLocks: !this.#settings.hasRangeLocks(),
         lockWaitTimeoutMs: this.#settings.lockWaitTimeoutMs,
         checkInterrupted: this.#checkInterrupted,
       });

@@ -27,7 +27,7 @@ import type { PreparedLocks, Reader, Storage, Transaction, TransactionOptions } 
 import { LOST_NOTICE_MS, notifiedTask } from '../../tikv-lite/index.ts';
 import { binlogNoteKey, encodeBinlogNote, type XaNote } from '../catalog/binlog-records.ts';
 import type { HeldTable } from '../catalog/metadata-locks.ts';
-import { decodeGateway, gatewayKey, KNOWS_XA } from '../catalog/schema-records.ts';
+import { decodeGateway, gatewayKey } from '../catalog/schema-records.ts';
 import type { SchemaSync } from '../catalog/schema-sync.ts';
 import type { ServerLocks } from '../catalog/server-locks.ts';
 import { smallTransaction } from '../catalog/small-transaction.ts';
@@ -75,7 +75,7 @@ export interface XaTransactionsOptions {
   readonly env: Env;
   /** Its transactions commit within the gateway's lease only. */
   readonly storage: Storage;
-  readonly gateways: Pick<SchemaSync, 'gatewayId' | 'registeredTs' | 'allKnowStates'> | undefined;
+  readonly gateways: Pick<SchemaSync, 'gatewayId' | 'registeredTs' | 'features'> | undefined;
   readonly serverLocks: ServerLocks;
   readonly address: string;
   readonly logger: Logger | undefined;
@@ -188,7 +188,7 @@ export class XaTransactions {
   async canBeDurable(): Promise<boolean> {
     const { storage, gateways } = this.#options;
     if ((await storage.prepared?.isSupported()) !== true) return false;
-    return gateways === undefined || (await gateways.allKnowStates(KNOWS_XA));
+    return gateways === undefined || (await gateways.features.isActive('durable-xa'));
   }
 
   /** Throws error 1401 if there are too many prepared transactions. */

@@ -2,9 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Key, Ts } from '../../base/index.ts';
+import { type Key, NEWEST_FEATURE_VERSION } from '../../base/index.ts';
 import { useNewestFormat } from '../../binlog/index.ts';
-import { encodeGateway, FEATURE_LEVEL, gatewayKey } from '../../sql/catalog/schema-records.ts';
 import {
   binlogSettingsKey,
   decodeBinlogSettings,
@@ -14,27 +13,14 @@ import {
 } from '../../sql/index.ts';
 import { openMemoryStore } from '../sql/support/memory-store.ts';
 
-test('a gateway of version 0.8.0 holds the event format at 7', async (t) => {
+test('the feature version of 0.8.0 holds the event format at 7', async (t) => {
   const store = await openMemoryStore();
   t.after(() => store.close());
   const { storage } = store;
   const put = (key: Key, value: Uint8Array) =>
     inTransaction(storage, (transaction) => void transaction.put(key, value));
-  const formatWith = async (ways: number): Promise<unknown> => {
-    const lease = { registeredTs: 1n as Ts, leaseUntil: (2n ** 62n) as Ts };
-    await put(
-      gatewayKey('g'),
-      encodeGateway({
-        gatewayId: 'g',
-        serverId: 1,
-        address: 'g:4000',
-        schemaVersion: 0,
-        acknowledged: [],
-        ways,
-        ...lease,
-      }),
-    );
-    const isNewest = await useNewestFormat(storage);
+  const formatWith = async (featureVersion: number): Promise<unknown> => {
+    const isNewest = await useNewestFormat(storage, featureVersion);
     return [isNewest, decodeBinlogSettings((await storage.getLatest(binlogSettingsKey)) as Uint8Array).eventFormat];
   };
   await put(
@@ -42,5 +28,5 @@ test('a gateway of version 0.8.0 holds the event format at 7', async (t) => {
     encodeBinlogRecord({ serverId: 1, serverVersion: '8.0.44', maxFileBytes: 1 << 30, rowMetadata: 'full' }),
   );
   assert.deepEqual(await formatWith(17), [false, 7]);
-  assert.deepEqual(await formatWith(FEATURE_LEVEL), [true, EVENT_FORMAT]);
+  assert.deepEqual(await formatWith(NEWEST_FEATURE_VERSION), [true, EVENT_FORMAT]);
 });

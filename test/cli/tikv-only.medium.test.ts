@@ -37,7 +37,7 @@ async function ctl(...words: readonly string[]): Promise<string> {
   return (await promisify(execFile)(process.execPath, [mainScript, 'ctl', '--pd', pdAddress, ...words])).stdout;
 }
 
-test('the store announces no feature level, and the binlog node holds a service safe point', async (context) => {
+test('the store announces no feature version, and the binlog node holds a service safe point', async (context) => {
   const pd = await GrpcPdClient.connect({ endpoints: [pdAddress], clock: realEnv.clock, timers: realEnv.timers });
   context.after(() => pd.close());
   assert.deepEqual(

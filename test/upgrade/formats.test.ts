@@ -9,7 +9,7 @@ import {
   ENCRYPTED_FORMAT as ENCRYPTED_BACKUP,
   PARTIAL_FORMAT as PARTIAL_BACKUP,
 } from '../../backup/layout.ts';
-import { version } from '../../base/index.ts';
+import { NEWEST_FEATURE_VERSION, version } from '../../base/index.ts';
 import { FORMAT as BINLOG_CHECKPOINT } from '../../binlog/files/checkpoint.ts';
 import { FORMAT as EMBEDDED_SNAPSHOT } from '../../embedded/snapshot.ts';
 import { SPATIAL_INDEX_FORMAT } from '../../engine/index.ts';
@@ -30,6 +30,7 @@ import { FORMAT_VERSION as RAFT_SNAPSHOTS } from '../../tikv-lite/raftstore/snap
 import { FORMAT as RANGE_LOCK_RECORDS } from '../../tikv-lite/txn/range-lock-records.ts';
 
 const FORMATS = {
+  'Feature version': NEWEST_FEATURE_VERSION,
   'Store directory': STORE_DIRECTORY,
   'Raft log': RAFT_LOG,
   'Raft commands': RAFT_COMMANDS,

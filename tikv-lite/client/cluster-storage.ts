@@ -6,6 +6,7 @@ import type { StoreClient } from '../txn/kv-service.ts';
 import { BackOff } from './back-off.ts';
 import { ChangeNotices } from './change-notices.ts';
 import { ClientStorage } from './client-storage.ts';
+import { ClusterFeatures } from './cluster-features.ts';
 import { ClusterOracle } from './cluster-oracle.ts';
 import type { GcOptions } from './garbage-collector.ts';
 import { NearStores } from './near-stores.ts';
@@ -13,14 +14,6 @@ import { ReaderBarrier } from './reader-barrier.ts';
 import { RegionCache } from './region-cache.ts';
 import { SafePointLease } from './safe-point-lease.ts';
 import { TransactionError } from './storage.ts';
-import {
-  HAS_LARGE_VALUES,
-  HAS_RANGE_LOCKS,
-  INGESTS,
-  KEEPS_PREPARED_LOCKS,
-  SCANS_RANGES,
-  StoreFeatures,
-} from './store-features.ts';
 
 export interface ClusterStorageOptions {
   readonly pd: PdClient;
@@ -75,7 +68,7 @@ export class ClusterStorage extends ClientStorage {
   readonly #garbage: SafePointLease;
   readonly #times: SafePointTimes;
   readonly #near: NearStores | undefined;
-  readonly #features: StoreFeatures;
+  readonly features: ClusterFeatures;
   readonly #polls: PeriodicTask;
   readonly #barrier: ReaderBarrier | undefined;
   #asking: Promise<void> | undefined;
@@ -92,7 +85,7 @@ export class ClusterStorage extends ClientStorage {
       gcSafePoint: async () => (await pd.getGcState()).gcSafePoint,
       graceMs: safePointTimes.graceMs,
     };
-    const features = new StoreFeatures(pd);
+    const features = new ClusterFeatures(pd);
     super({
       router: regions,
       isTikv: options.isTikv,
@@ -105,16 +98,16 @@ export class ClusterStorage extends ClientStorage {
       authority,
       garbage,
       tellAlive: () => options.stores.tellAlive?.() === true,
-      hasRangeLocks: () => features.allHad(HAS_RANGE_LOCKS),
-      scansRanges: () => features.allHad(SCANS_RANGES),
-      hasLargeValues: () => options.isTikv !== true && features.allHave(HAS_LARGE_VALUES),
-      ingests: () => options.isTikv !== true && features.allHad(INGESTS),
-      keepsPreparedLocks: () => options.isTikv === true || features.allHave(KEEPS_PREPARED_LOCKS),
+      hasRangeLocks: () => features.has('range-locks'),
+      scansRanges: () => features.has('multi-range-scans'),
+      hasLargeValues: () => options.isTikv !== true && features.isActive('large-values'),
+      ingests: () => options.isTikv !== true && features.has('ingest'),
+      keepsPreparedLocks: () => options.isTikv === true || features.isActive('durable-xa'),
     });
     this.regions = regions;
     this.notices = new ChangeNotices(pd, timers);
     this.#near = near;
-    this.#features = features;
+    this.features = features;
     this.#pd = pd;
     this.#clock = clock;
     this.#timers = timers;
@@ -166,7 +159,7 @@ export class ClusterStorage extends ClientStorage {
   async #askSafePoint(): Promise<void> {
     const askedAtMs = this.#clock.monotonicMs();
     try {
-      if (!this.isTikv) await this.#features.allHave(INGESTS);
+      if (!this.isTikv) await this.features.refresh();
       const { txnSafePoint } = await this.#pd.getGcState();
       this.#garbage.advance(txnSafePoint);
       this.#garbage.renew(askedAtMs + this.#times.leaseMs);

@@ -7,18 +7,22 @@
  */
 
 import {
+  type ActiveFeatures,
   assert,
   type Disk,
   DiskError,
   defined,
   type Env,
+  featuresAt,
   type KeyRange,
   type Logger,
   MIN_KEY,
+  NEWEST_FEATURE_VERSION,
   type PeerId,
   type RegionId,
   reportIfBug,
   type StoreId,
+  whyTooNew,
 } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import { CachedEngine } from '../cache/cached-engine.ts';
@@ -51,8 +55,10 @@ import { Store } from './store.ts';
 import { damagedStore, StoreError } from './store-error.ts';
 import { noTransport, type StoreTransport } from './transport.ts';
 
+/** 3: `STORE` has a feature version. Releases that know no feature versions refuse this format. */
+export const STORE_FORMAT_VERSION = 3;
 /** 2: regions and applied indexes are in the log's checkpoints. */
-export const STORE_FORMAT_VERSION = 2;
+const BASELINE_FORMAT = 2;
 
 export interface StoreOptions {
   /** Created if it does not exist. */
@@ -71,6 +77,8 @@ export interface StoreOptions {
   readonly transport?: StoreTransport;
   /** Without it, only a standalone store proposes large entries. */
   readonly largeEntries?: LargeEntrySupport | undefined;
+  /** The features that the store may use; by default all. */
+  readonly features?: ActiveFeatures | undefined;
   readonly logger?: Logger;
   /** The engine to use instead of LevelDB below `directory`. */
   readonly openEngine?: () => Promise<KvEngine>;
@@ -107,6 +115,8 @@ export interface StoredIdentity {
   readonly format: number;
   readonly clusterId: number;
   readonly storeId: StoreId;
+  /** The active feature version that this store has learned, once it is above the baseline. */
+  readonly featureVersion?: number | undefined;
 }
 
 /** The newest versions of all keys: the family that is worth caching. */
@@ -198,7 +208,8 @@ async function openClaimed(env: Env, options: StoreOptions, claimed: ClaimedDire
       stored,
     });
     const { storeId, clusterId } = identity ?? (await bootstrap(env, options, log, engine));
-    if (identity !== undefined && identity.format < STORE_FORMAT_VERSION) await writeIdentity(env, directory, identity);
+    if (identity !== undefined && identity.format < BASELINE_FORMAT)
+      await writeIdentity(env.disk, directory, { ...identity, format: BASELINE_FORMAT });
     const staging = new StagingArea(env.disk, directory);
     const replicas = await finishInstalling(await loadReplicas(log, engine), staging, log, engine);
     const store = new Store({
@@ -212,6 +223,7 @@ async function openClaimed(env: Env, options: StoreOptions, claimed: ClaimedDire
       replicas,
       transport: options.transport ?? noTransport,
       largeEntries: options.transport === undefined ? () => true : options.largeEntries,
+      features: options.features ?? featuresAt(NEWEST_FEATURE_VERSION),
       observers: options.observers ?? [],
       logger: options.logger,
       maxProposalBytes: options.maxProposalBytes,
@@ -298,7 +310,16 @@ export async function readStoreIdentity(disk: Disk, directory: string): Promise<
   }
   if (identity === null || ![identity.format, identity.clusterId, identity.storeId].every(Number.isInteger))
     throw damagedStore(`${path} cannot be read as the identity of a store`);
+  const tooNew = whyTooNew(path, identity.featureVersion);
+  if (tooNew !== undefined) throw new StoreError('format-too-new', tooNew);
   return identity;
+}
+
+/** Records the active feature version in the directory of an open store. Rejects with DiskError. */
+export async function recordFeatureVersion(disk: Disk, directory: string, featureVersion: number): Promise<void> {
+  const identity = await readStoreIdentity(disk, directory);
+  if (identity === undefined) throw new DiskError('ENOENT', `${directory}/STORE is missing`);
+  await writeIdentity(disk, directory, { ...identity, format: STORE_FORMAT_VERSION, featureVersion });
 }
 
 /** Makes the first region, if any. `STORE` comes last, so that a crash on the way starts over. */
@@ -307,14 +328,13 @@ async function bootstrap(env: Env, options: StoreOptions, log: RaftLog, engine: 
   const { clusterId, storeId, region } = options.bootstrap ?? aloneInCluster(env);
   if (region === undefined) await log.write(checkpointItems([]));
   else await makeRegion(region, storeId, log, engine);
-  const identity: StoredIdentity = { format: STORE_FORMAT_VERSION, clusterId, storeId };
-  await writeIdentity(env, directory, identity);
+  const identity: StoredIdentity = { format: BASELINE_FORMAT, clusterId, storeId };
+  await writeIdentity(env.disk, directory, identity);
   return identity;
 }
 
-async function writeIdentity(env: Env, directory: string, { clusterId, storeId }: StoredIdentity): Promise<void> {
-  const identity: StoredIdentity = { format: STORE_FORMAT_VERSION, clusterId, storeId };
-  await env.disk.replaceFile(`${directory}/STORE`, Buffer.from(`${JSON.stringify(identity)}\n`));
+async function writeIdentity(disk: Disk, directory: string, identity: StoredIdentity): Promise<void> {
+  await disk.replaceFile(`${directory}/STORE`, Buffer.from(`${JSON.stringify(identity)}\n`));
 }
 
 /** The log of a region at its beginning, and the store's first checkpoint. */

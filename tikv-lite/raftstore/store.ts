@@ -8,6 +8,7 @@
  */
 
 import {
+  type ActiveFeatures,
   assert,
   defined,
   type Env,
@@ -89,6 +90,7 @@ export interface StoreParts {
   readonly logger: Logger | undefined;
   readonly maxProposalBytes?: number | undefined;
   readonly largeEntries?: LargeEntrySupport | undefined;
+  readonly features: ActiveFeatures;
   readonly releaseLock: () => Promise<void>;
 }
 
@@ -113,6 +115,7 @@ const DAMAGED = 'an SSTable of the engine is damaged; the log says which';
 export class Store implements PeerHost<Peer>, CheckpointHost {
   readonly storeId: StoreId;
   readonly clusterId: number;
+  readonly features: ActiveFeatures;
   readonly reader: KvEngine;
   readonly observers: readonly RegionObserver[];
   readonly #parts: StoreParts;
@@ -138,6 +141,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
   constructor(parts: StoreParts) {
     this.#parts = parts;
     this.storeId = parts.storeId;
+    this.features = parts.features;
     this.clusterId = parts.clusterId;
     this.reader = parts.engine;
     this.observers = parts.observers;

@@ -2,25 +2,25 @@
 
 import { type Clock, reportIfBug } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
-import { HAS_LARGE_VALUES, StoreFeatures } from '../client/store-features.ts';
+import { ClusterFeatures } from '../client/cluster-features.ts';
 import type { LargeEntrySupport } from '../raftstore/large-entries.ts';
 
-/** How long a negative result stays valid. A positive one is final, because stores are never downgraded. */
+/** How long a negative result stays valid. A positive one is final, because a feature stays active. */
 const REFUSAL_MS = 5000;
 
 /** PD is asked only when a large entry is proposed. If it does not respond, the next proposal asks again. */
-export function largeEntrySupport(clock: Clock, pd: Pick<PdClient, 'getAllStores'>): LargeEntrySupport {
-  const features = new StoreFeatures(pd);
+export function largeEntrySupport(clock: Clock, pd: Pick<PdClient, 'getAllStores' | 'ask'>): LargeEntrySupport {
+  const features = new ClusterFeatures(pd);
   let refusedUntilMs = Number.NEGATIVE_INFINITY;
   let isAsking = false;
   const ask = async (): Promise<void> => {
     isAsking = true;
-    const isSupported = await features.allHave(HAS_LARGE_VALUES).catch(reportIfBug);
+    const isSupported = await features.isActive('large-values').catch(reportIfBug);
     if (isSupported === false) refusedUntilMs = clock.monotonicMs() + REFUSAL_MS;
     isAsking = false;
   };
   return () => {
-    if (features.allHad(HAS_LARGE_VALUES)) return true;
+    if (features.has('large-values')) return true;
     if (clock.monotonicMs() < refusedUntilMs) return false;
     if (!isAsking) void ask();
     return undefined;

@@ -6,10 +6,11 @@
  * two of them would need two-phase commit. Large regions are split once the store is started as a member of a cluster.
  */
 
-import type { Env } from '../../base/index.ts';
+import { BASELINE_FEATURE_VERSION, type Env, type Logger, NEWEST_FEATURE_VERSION } from '../../base/index.ts';
 import {
   LocalPdClient,
   type PdClient,
+  PdError,
   PlacementDriver,
   type ScheduleConfig,
   verifyStandaloneDirectory,
@@ -29,12 +30,16 @@ export interface LoneStoreOptions extends Omit<StoreNodeOptions, 'pd' | 'transpo
   /** PD's directory, which is created if it does not exist. */
   readonly pdDirectory: string;
   readonly schedule?: Partial<ScheduleConfig> | undefined;
+  /** Keeps an existing directory at its feature version, so that the release that wrote it can still open it. */
+  readonly holdsUpgrade?: boolean | undefined;
 }
 
 export interface LoneStore {
   readonly node: StoreNode;
   /** Returns timestamps synchronously while its reserved window lasts. */
   readonly pd: PdClient;
+  /** The active feature version. It does not change while the store is open. */
+  readonly featureVersion: number;
   /** The change feed of this store. */
   readonly feed: ChangeFeed;
   close(): Promise<void>;
@@ -48,6 +53,18 @@ function limitsAlone(wished: Partial<SplitLimits> = {}): SplitLimits {
     ...limits,
     splitsBySize: limits.splitBytes !== splitBytes || limits.splitKeys !== splitKeys,
   };
+}
+
+/** On a full disk the store starts all the same, without the new features. */
+async function finishUpgrade({ features }: StoreNode, pd: PdClient, logger: Logger | undefined): Promise<void> {
+  if (features.version >= NEWEST_FEATURE_VERSION) return;
+  try {
+    await pd.ask({ kind: 'activate-features', version: NEWEST_FEATURE_VERSION });
+    await features.refresh();
+  } catch (error) {
+    if (!(error instanceof PdError)) throw error;
+    logger?.warn({ err: error }, 'failed to activate the features of this release; will retry at the next start');
+  }
 }
 
 /** Rejects as `openStoreNode`; then nothing stays open. */
@@ -84,7 +101,7 @@ async function requireSameCluster(
 }
 
 async function openClaimed(env: Env, options: LoneStoreOptions, claimed: ClaimedDirectory): Promise<LoneStore> {
-  const { directory, pdDirectory, schedule, logger, splitLimits, ...rest } = options;
+  const { directory, pdDirectory, schedule, logger, splitLimits, holdsUpgrade, ...rest } = options;
   const { identity } = claimed;
   const driver = await PlacementDriver.open({
     env,
@@ -103,9 +120,9 @@ async function openClaimed(env: Env, options: LoneStoreOptions, claimed: Claimed
   try {
     if (identity !== undefined && !driver.isBootstrapped) {
       // The store predates its PD or PD's files are lost, so bootstrap PD. The store then reports its regions and ids.
-      const { storeId } = identity;
+      const { storeId, featureVersion = BASELINE_FEATURE_VERSION } = identity;
       logger?.warn(`${pdDirectory}/cluster is missing; rebuilding it from the store, with the default settings`);
-      await driver.bootstrap({ ...descriptorOf(env, options), storeId }, firstRegionAlone(storeId));
+      await driver.bootstrap({ ...descriptorOf(env, options, featureVersion), storeId }, firstRegionAlone(storeId));
     }
     node = await openStoreNode(env, {
       ...rest,
@@ -117,8 +134,9 @@ async function openClaimed(env: Env, options: LoneStoreOptions, claimed: Claimed
       logger,
     });
     await node.registered;
+    if (holdsUpgrade !== true) await finishUpgrade(node, pd, logger);
     const feed = feedOfLoneStore({ store: node.store, host: node.host, feeds: node.feeds, pd, timers: env.timers });
-    return { node, pd, feed, close };
+    return { node, pd, featureVersion: node.features.version, feed, close };
   } catch (error) {
     await close();
     throw error;

@@ -13,6 +13,7 @@ import {
   type Env,
   type Logger,
   MIN_KEY,
+  NEWEST_FEATURE_VERSION,
   type PeerId,
   pause,
   recoverWith,
@@ -20,8 +21,7 @@ import {
   type StoreId,
   type Ts,
 } from '../../base/index.ts';
-import type { PdClient, StoreDescriptor } from '../../pd/index.ts';
-import { withFeatureLevel } from '../client/store-features.ts';
+import { type PdClient, type StoreDescriptor, withFeatureVersion } from '../../pd/index.ts';
 import { RegionFeeds } from '../feed/region-feeds.ts';
 import { TikvOnlyFeeds } from '../feed/tikv-only-feeds.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
@@ -51,6 +51,7 @@ import { HealthMonitor } from './health-monitor.ts';
 import { joinCluster, joined } from './join-cluster.ts';
 import { largeEntrySupport } from './large-entry-support.ts';
 import { PdWorker, type StoreUsage } from './pd-worker.ts';
+import { StoreFeatures } from './store-features.ts';
 import type { FlowListener } from './store-flow.ts';
 
 export interface StoreNodeOptions {
@@ -66,7 +67,7 @@ export interface StoreNodeOptions {
   readonly labels?: StoreDescriptor['labels'] | undefined;
   /** False turns off all caches and shortcuts (see tikv-lite/README.md). The default is true. */
   readonly shortcuts?: boolean | undefined;
-  /** The store identifies itself as TiKV does, announces no feature level, and serves TiKV's form of the change feed. */
+  /** The store identifies itself as TiKV does, announces no feature version, and serves TiKV's form of the change feed. */
   readonly isTikvOnly?: boolean | undefined;
   readonly cacheBytes?: number | undefined;
   readonly blockCacheBytes?: number | undefined;
@@ -108,6 +109,7 @@ export interface StoreNode {
   readonly host: RegionHost;
   readonly kv: StoreKvService;
   readonly worker: PdWorker;
+  readonly features: StoreFeatures;
   /** The safe timestamps of its replicas, for stale reads. */
   readonly safe: SafeTimestamps;
   /** The latest GC safe point received since startup. */
@@ -144,6 +146,7 @@ export async function openStoreNode(env: Env, options: StoreNodeOptions): Promis
 async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstrap): Promise<StoreNode> {
   const { pd, logger } = options;
   const { storeId } = bootstrap;
+  const features = new StoreFeatures(env, options, options.claimed?.identity?.featureVersion);
   let store: Store | undefined;
   const { splitLimits = {}, lockTable, shortcuts } = options;
   const deadlocks = clusterDeadlocks(storeId, options);
@@ -168,7 +171,13 @@ async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstra
     options.isTikvOnly === true
       ? [new TikvOnlyFeeds({ feeds, timers: env.timers, store: () => defined(store, 'the store is open') })]
       : [];
-  store = await open(env, options, bootstrap, [host, feeds, ...tikvFeeds, worker, ...(options.observers ?? [])]);
+  store = await open(env, options, bootstrap, features, [
+    host,
+    feeds,
+    ...tikvFeeds,
+    worker,
+    ...(options.observers ?? []),
+  ]);
   const safe = new SafeTimestamps();
   const collector = new GcWorker({ host, pd, timers: env.timers, logger });
   const kv = new StoreKvService(store, host, new WriteQuota(), safe, () => collector.safePoint);
@@ -180,7 +189,7 @@ async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstra
     new ResolvedTsWorker({ storeId, store, host, safe, oracle: pd, client, timers, intervalMs, logger, proved });
   feeds.start(store, resolved && { safe, prove: (regionIds) => resolved.prove(regionIds) });
   const monitor = options.transport === noTransport ? undefined : new HealthMonitor({ store, pd, timers });
-  const registered = register(env.disk, options.directory, { store, worker, checker });
+  const registered = register(env.disk, options.directory, { store, worker, checker, features });
   registered.catch(reportIfBug);
   const [servedFeeds = feeds] = tikvFeeds;
   return new OpenStoreNode(env, {
@@ -191,6 +200,7 @@ async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstra
     feeds,
     servedFeeds,
     worker,
+    features,
     checker,
     collector,
     resolved,
@@ -202,11 +212,12 @@ async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstra
 async function register(
   disk: Disk,
   directory: string,
-  { store, worker, checker }: Pick<NodeParts, 'store' | 'worker' | 'checker'>,
+  { store, worker, checker, features }: Pick<NodeParts, 'store' | 'worker' | 'checker' | 'features'>,
 ): Promise<void> {
   await joined(disk, directory);
   await worker.start(store);
   checker.start(store, worker);
+  await features.start();
 }
 
 function clusterDeadlocks(storeId: StoreId, { deadlocks, pd }: StoreNodeOptions): ClusterDeadlocks | undefined {
@@ -234,12 +245,13 @@ async function identify(env: Env, options: StoreNodeOptions, known: StoredIdenti
 export function descriptorOf(
   { clock }: Pick<Env, 'clock'>,
   options: Pick<StoreNodeOptions, 'address' | 'statusAddress' | 'labels' | 'isTikvOnly'>,
+  featureVersion = NEWEST_FEATURE_VERSION,
 ): Omit<StoreDescriptor, 'storeId'> {
   return {
     address: options.address,
     statusAddress: options.statusAddress ?? '',
     state: 'up',
-    ...(options.isTikvOnly === true ? TIKV_ONLY : { version: withFeatureLevel(TIKV_VERSION) }),
+    ...(options.isTikvOnly === true ? TIKV_ONLY : { version: withFeatureVersion(TIKV_VERSION, featureVersion) }),
     labels: options.labels ?? [],
     startedAtMs: clock.nowMs(),
     lastHeartbeatMs: 0,
@@ -250,6 +262,7 @@ function open(
   env: Env,
   options: StoreNodeOptions,
   bootstrap: Bootstrap,
+  features: StoreFeatures,
   observers: readonly RegionObserver[],
 ): Promise<Store> {
   const { directory, transport, logger, cacheBytes, blockCacheBytes, segmentBytes, claimed, openLog } = options;
@@ -259,6 +272,7 @@ function open(
     observers,
     bootstrap,
     claimed,
+    features,
     largeEntries: largeEntrySupport(env.clock, options.pd),
     shortcuts: options.shortcuts,
     ...(logger && { logger }),
@@ -290,6 +304,7 @@ interface NodeParts {
   readonly host: RegionHost;
   readonly kv: StoreKvService;
   readonly worker: PdWorker;
+  readonly features: StoreFeatures;
   readonly checker: SplitChecker;
   readonly collector: GcWorker;
   readonly safe: SafeTimestamps;
@@ -309,6 +324,7 @@ class OpenStoreNode implements StoreNode {
   readonly feeds: RegionFeeds;
   readonly servedFeeds: StoreNode['servedFeeds'];
   readonly registered: Promise<void>;
+  readonly features: StoreFeatures;
   readonly #env: Env;
   readonly #checker: SplitChecker;
   readonly #collector: GcWorker;
@@ -329,6 +345,7 @@ class OpenStoreNode implements StoreNode {
     this.host = host;
     this.kv = kv;
     this.worker = worker;
+    this.features = parts.features;
     this.registered = registered;
   }
 
@@ -367,6 +384,7 @@ class OpenStoreNode implements StoreNode {
     this.#checker.close();
     this.worker.close();
     this.host.close();
+    await this.features.close();
     await this.#checker.untilIdle();
     await this.store.close();
   }

@@ -99,10 +99,11 @@ export class Receiver {
   async #requireTags(): Promise<void> {
     const { logSettings, sharedPlanner } = this.#server;
     await logSettings?.refresh();
-    this.#allowsTags = logSettings?.allowsTags !== false && (await sharedPlanner.catalog.allKnowGtidTags());
+    this.#allowsTags =
+      logSettings?.allowsTags !== false && (await sharedPlanner.catalog.features.isActive('tagged-gtids'));
     if (!this.#allowsTags)
       throw sqlErrors.replicaFatal(
-        'The source sent a tagged GTID. Upgrade all gateways and binlog nodes, and run START REPLICA.',
+        'The source sent a tagged GTID. Finish the upgrade of all processes, and run START REPLICA.',
       );
   }
 

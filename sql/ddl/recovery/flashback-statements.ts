@@ -25,7 +25,7 @@ async function recover(
   context: DdlContext,
   edit: (schema: SchemaEdit, recovery: Recovery) => Promise<void>,
 ): Promise<number> {
-  if (!(await context.catalog.allKnowFlashback()))
+  if (!(await context.catalog.features.isActive('flashback')))
     throw sqlErrors.notSupportedYet('FLASHBACK before all gateways are upgraded');
   const { tables, warnings } = await changeSchema(context, async (schema) => {
     const recovery = new Recovery(context, schema, await readPolicies(schema.transaction));

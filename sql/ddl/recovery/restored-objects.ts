@@ -73,7 +73,7 @@ export class ObjectRestore {
   /** Refuses what can be refused before the backup is read. */
   async checkNames(): Promise<void> {
     const { catalog } = this.#context;
-    if (!(await catalog.allKnowFlashback()))
+    if (!(await catalog.features.isActive('flashback')))
       throw sqlErrors.notSupportedYet('RESTORE of single databases and tables before all gateways are upgraded');
     for (const side of ['from', 'to'] as const) {
       const names = this.#items.map((item) => nameText(item[side]));

@@ -2,17 +2,17 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Ts } from '../../../base/index.ts';
+import { FEATURES, type Ts } from '../../../base/index.ts';
 import { changeKeys } from '../../../sql/catalog/change-keys.ts';
-import { encodeGateway, gatewayKey, KNOWS_PARTITIONED_REPLICAS } from '../../../sql/catalog/schema-records.ts';
+import { encodeGateway, gatewayKey } from '../../../sql/catalog/schema-records.ts';
 import { openTwoGateways } from './two-gateways.ts';
 
 test('a partitioned table gets no columnar replica until all gateways support that', async () => {
   const gateways = await openTwoGateways();
   const { a, world } = gateways;
   const lease = { registeredTs: 1n as Ts, leaseUntil: (2n ** 62n) as Ts, schemaVersion: 1000, acknowledged: [] };
-  const ways = KNOWS_PARTITIONED_REPLICAS - 1;
-  const old = encodeGateway({ gatewayId: 'old', serverId: 99, address: 'old:4000', ...lease, ways });
+  const featureVersion = FEATURES['partitioned-columnar-replicas'] - 1;
+  const old = encodeGateway({ gatewayId: 'old', serverId: 99, address: 'old:4000', ...lease, featureVersion });
   const session = a.session();
   await session.query('CREATE DATABASE d');
   await session.query('CREATE TABLE d.plain (id INT)');

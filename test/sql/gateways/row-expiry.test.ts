@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import type { Ts } from '../../../base/index.ts';
+import { FEATURES, type Ts } from '../../../base/index.ts';
 import { changeKeys } from '../../../sql/catalog/change-keys.ts';
-import { encodeGateway, gatewayKey, KNOWS_TTL } from '../../../sql/catalog/schema-records.ts';
+import { encodeGateway, gatewayKey } from '../../../sql/catalog/schema-records.ts';
 import type { SqlOptions } from '../../../sql/index.ts';
 import { openTwoGateways } from './two-gateways.ts';
 
@@ -179,7 +179,13 @@ test('rows that cannot be deleted are counted, and do not keep the others of the
 test('the clause is ignored with a warning while an older gateway runs', async (t) => {
   const { world, a, rows, run } = await open(t);
   const lease = { registeredTs: 1n as Ts, leaseUntil: (2n ** 62n) as Ts, schemaVersion: 1000, acknowledged: [] };
-  const value = encodeGateway({ ...lease, gatewayId: 'old', serverId: 99, address: 'old:4000', ways: KNOWS_TTL - 1 });
+  const value = encodeGateway({
+    ...lease,
+    gatewayId: 'old',
+    serverId: 99,
+    address: 'old:4000',
+    featureVersion: FEATURES['row-expiry'] - 1,
+  });
   await world.settle(changeKeys(a.storage, [{ key: gatewayKey('old'), value }]));
   await world.run(1000);
   await run(`CREATE TABLE t (at DATETIME) ${TTL}`);

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { defined, type Ts } from '../../../base/index.ts';
+import { defined, FEATURES, type Ts } from '../../../base/index.ts';
 import { changeKeys } from '../../../sql/catalog/change-keys.ts';
-import { encodeGateway, gatewayKey, KNOWS_SHARDED_IDS } from '../../../sql/catalog/schema-records.ts';
+import { encodeGateway, gatewayKey } from '../../../sql/catalog/schema-records.ts';
 import { openSql } from '../../../sql/index.ts';
 import { clusterViewOf } from '../../../tikv-lite/client/cluster-view.ts';
 import { Stores } from '../../tikv-lite/client/stores.ts';
@@ -41,7 +41,7 @@ test('the clauses have no effect while a gateway does not support them', async (
     serverId: 99,
     address: 'old:4000',
     ...lease,
-    ways: KNOWS_SHARDED_IDS - 1,
+    featureVersion: FEATURES['sharded-ids'] - 1,
   });
   await world.settle(changeKeys(a.storage, [{ key: gatewayKey('old'), value: old }]));
   const session = a.session();

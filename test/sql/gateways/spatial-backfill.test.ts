@@ -2,15 +2,15 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pause, SeededRandom, type Ts } from '../../../base/index.ts';
+import { FEATURES, pause, SeededRandom, type Ts } from '../../../base/index.ts';
 import { changeKeys } from '../../../sql/catalog/change-keys.ts';
-import { encodeGateway, gatewayKey, KNOWS_SPATIAL_ENTRIES } from '../../../sql/catalog/schema-records.ts';
+import { encodeGateway, gatewayKey } from '../../../sql/catalog/schema-records.ts';
 import { openTwoGateways } from './two-gateways.ts';
 
 const ROWS = 1100;
 const SEARCH = 'WHERE MBRIntersects(p, LINESTRING(POINT(3, 3), POINT(20, 20)))';
 
-/** The registration of an idle gateway of the previous feature level, whose lease never ends. */
+/** The registration of an idle gateway of the previous feature version, whose lease never ends. */
 const OLD_GATEWAY = encodeGateway({
   gatewayId: 'old',
   serverId: 99,
@@ -19,7 +19,7 @@ const OLD_GATEWAY = encodeGateway({
   leaseUntil: (2n ** 62n) as Ts,
   schemaVersion: 1000,
   acknowledged: [],
-  ways: KNOWS_SPATIAL_ENTRIES - 1,
+  featureVersion: FEATURES['spatial-entries'] - 1,
 });
 
 test('the backfill waits for the last old gateway, and keeps the definition and the rows', async () => {

@@ -25,7 +25,7 @@ class Settings {
   defaults = (): TransactionCharacteristics => this.current;
   snapshot = (): undefined => undefined;
   lockWaitTimeoutMs = (): number => 0;
-  allKnowRangeLocks = (): boolean => true;
+  hasRangeLocks = (): boolean => true;
   readonly serverLocks = new ServerLocks(realEnv);
   readonly heldLocks = {
     keepsOthersFromWriting: false,

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defined, NO_TS, type StoreId, type Ts } from '../../../base/index.ts';
-import { KEEPS_PREPARED_LOCKS, StoreFeatures, withFeatureLevel } from '../../../tikv-lite/client/store-features.ts';
+import { ClusterFeatures } from '../../../tikv-lite/client/cluster-features.ts';
 import type { PreparedLocks, Transaction } from '../../../tikv-lite/index.ts';
 import { aStore } from '../../pd/support/fixtures.ts';
 import { bytes, key, openCluster, read, text, write } from './cluster.ts';
@@ -134,10 +134,13 @@ test('a change feed that one prepared transaction holds up pushes the later ones
 });
 
 test('a feature is on once every store that is not removed announces it', async () => {
-  const current = { ...aStore(1 as StoreId), version: withFeatureLevel('8.5.0') };
+  const current = { ...aStore(1 as StoreId), version: '8.5.0+shoal.1' };
   let earlier = aStore(2 as StoreId);
-  const features = new StoreFeatures({ getAllStores: async () => [current, earlier] });
-  assert.equal(await features.allHave(KEEPS_PREPARED_LOCKS), false);
+  const features = new ClusterFeatures({
+    getAllStores: async () => [current, earlier],
+    ask: () => assert.fail('a PD of that time has no feature version'),
+  });
+  assert.equal(await features.isActive('durable-xa'), false);
   earlier = { ...earlier, state: 'tombstone' };
-  assert.equal(await features.allHave(KEEPS_PREPARED_LOCKS), true);
+  assert.equal(await features.isActive('durable-xa'), true);
 });

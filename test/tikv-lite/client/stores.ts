@@ -7,15 +7,15 @@ import {
   defined,
   type Key,
   keyOf,
+  NEWEST_FEATURE_VERSION,
   type RegionId,
   type SeededRandom,
   type StoreId,
   type Ts,
 } from '../../../base/index.ts';
-import { LocalPdClient, type PdClient, PlacementDriver } from '../../../pd/index.ts';
+import { LocalPdClient, type PdClient, PlacementDriver, withFeatureVersion } from '../../../pd/index.ts';
 import { type ClusterStorage, openClusterStorage } from '../../../tikv-lite/client/cluster-storage.ts';
 import type { Storage, Transaction } from '../../../tikv-lite/client/storage.ts';
-import { withFeatureLevel } from '../../../tikv-lite/client/store-features.ts';
 import { RegionFeeds, type RegionFeedsOptions } from '../../../tikv-lite/feed/region-feeds.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import type { RegionObserver } from '../../../tikv-lite/raftstore/region-kv.ts';
@@ -373,7 +373,7 @@ export class Stores {
       },
     });
     const figures = () => Promise.resolve(FIGURES);
-    const descriptor = { ...aStore(storeId), version: withFeatureLevel('8.5.0') };
+    const descriptor = { ...aStore(storeId), version: withFeatureVersion('8.5.0', NEWEST_FEATURE_VERSION) };
     const worker = new PdWorker({ clock, timers, pd, descriptor, figures });
     const feeds = new RegionFeeds({ host, oracle: pd, timers, ...this.#feeds });
     this.#sides.set(storeId, { host, worker, feeds });

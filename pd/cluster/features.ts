@@ -1,0 +1,71 @@
+/**
+ * The active feature version of PD and the stores (`base/feature-versions.ts`). A store announces its version in the build
+ * metadata of the TiKV version that it reports, as in `8.5.0+shoal.19`. Every release of PD passes that on, and
+ * comparisons of TiKV versions ignore it.
+ */
+
+import {
+  type ActiveFeatures,
+  BASELINE_FEATURE_VERSION,
+  commonVersion,
+  featuresAt,
+  type ProcessVersion,
+  type StoreId,
+} from '../../base/index.ts';
+import { PdError } from '../protocol/messages.ts';
+import type { StoreDescriptor } from '../protocol/meta.ts';
+
+/** The feature versions of stores up to Shoal 0.8.0, which announced a number from 1 to 4, or none. */
+const EARLIER_STORE_VERSIONS: readonly number[] = [10, 12, 13, 14, BASELINE_FEATURE_VERSION];
+
+interface VersionedState {
+  readonly stores: ReadonlyMap<StoreId, StoreDescriptor>;
+  /** Undefined until a version above the baseline is activated. */
+  readonly featureVersion?: number | undefined;
+}
+
+/** Returns the version string that a store reports. */
+export function withFeatureVersion(tikvVersion: string, featureVersion: number): string {
+  return `${tikvVersion}+shoal.${featureVersion}`;
+}
+
+function announcedVersion({ version }: StoreDescriptor): number {
+  const announced = Number(/\+shoal\.(\d+)$/.exec(version)?.[1] ?? 0);
+  return EARLIER_STORE_VERSIONS[announced] ?? announced;
+}
+
+/** Returns the versions of the stores that have not been removed. */
+export function storeVersions(stores: Iterable<StoreDescriptor>): readonly ProcessVersion[] {
+  return [...stores]
+    .filter(({ state }) => state !== 'tombstone')
+    .map((store) => ({ process: `store ${store.storeId} at ${store.address}`, version: announcedVersion(store) }));
+}
+
+export function activeVersionOf({ featureVersion, stores }: VersionedState): number {
+  return featureVersion ?? Math.min(BASELINE_FEATURE_VERSION, commonVersion(storeVersions(stores.values())));
+}
+
+export function featuresOf(state: VersionedState): ActiveFeatures {
+  return featuresAt(activeVersionOf(state));
+}
+
+/** Activates `version` if it is newer than the active one, and all stores and PD `members` support it. */
+export function withActiveVersion<State extends VersionedState>(
+  state: State,
+  version: number,
+  members: readonly ProcessVersion[],
+): State {
+  const isSupported = version <= commonVersion([...members, ...storeVersions(state.stores.values())]);
+  const isNewer = version > (state.featureVersion ?? BASELINE_FEATURE_VERSION);
+  return isSupported && isNewer ? { ...state, featureVersion: version } : state;
+}
+
+/** Throws PdError 'incompatible-version' if the store does not support the active version. */
+export function checkStoreVersion({ featureVersion = 0 }: VersionedState, store: StoreDescriptor): void {
+  const version = announcedVersion(store);
+  if (version >= featureVersion) return;
+  throw new PdError(
+    'incompatible-version',
+    `store ${store.storeId} supports feature version ${version}, but the cluster has version ${featureVersion}; start a newer release of Shoal`,
+  );
+}

@@ -1,0 +1,85 @@
+/** Gateways activate a feature version when all processes support it and none holds the upgrade. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import {
+  BASELINE_FEATURE_VERSION as BASELINE,
+  type Key,
+  MAX_TS,
+  NEWEST_FEATURE_VERSION as NEWEST,
+  NO_TS,
+} from '../../../base/index.ts';
+import { featureRecordKey, serverIdCounterKey } from '../../../sql/catalog/feature-record.ts';
+import { parseCounter } from '../../../sql/catalog/id-allocator.ts';
+import { gatewayKey } from '../../../sql/catalog/schema-records.ts';
+import { inTransaction } from '../../../sql/index.ts';
+import { type Gateway, openTwoGateways, type TwoGateways } from './two-gateways.ts';
+
+function write({ world, a }: TwoGateways, key: Key, value: object | undefined): Promise<void> {
+  return world.settle(
+    inTransaction(a.storage, async (transaction) => {
+      if (value === undefined) transaction.delete(key);
+      else transaction.put(key, Buffer.from(JSON.stringify(value)));
+    }),
+  );
+}
+
+async function counter({ world, a }: TwoGateways): Promise<Uint8Array | undefined> {
+  return world.settle(Promise.resolve(a.storage.getLatest(serverIdCounterKey)));
+}
+
+function versionOf({ layer }: Gateway): number {
+  return layer.catalog.features.version;
+}
+
+test('a new cluster has the newest version, and gateways up to 0.8.0 cannot register', async () => {
+  const gateways = await openTwoGateways();
+  assert.deepEqual([versionOf(gateways.a), versionOf(gateways.b)], [NEWEST, NEWEST]);
+  const value = await counter(gateways);
+  assert.throws(() => parseCounter(value), /needs Shoal 0\.9\.0 or later/);
+  assert.notEqual(gateways.a.layer.sessions.newConnectionId?.(), gateways.b.layer.sessions.newConnectionId?.());
+  await gateways.close();
+});
+
+test('the upgrade waits for an older binlog node and an older gateway, and names them', async () => {
+  let binlogVersion = BASELINE;
+  const binlogVersions = async () => [{ process: 'binlog node n:1', version: binlogVersion }];
+  const gateways = await openTwoGateways({ binlogVersions });
+  const { world, a, b } = gateways;
+  const lease = { registeredTs: `${NO_TS}`, leaseUntil: `${MAX_TS}`, schemaVersion: 0, acknowledged: [] };
+  await write(gateways, gatewayKey('old'), { gatewayId: 'old', serverId: 9, address: 'old:1', ways: 17, ...lease });
+  await world.run(5000);
+  assert.deepEqual(a.layer.upgrade?.waitsFor, ['gateway old:1', 'binlog node n:1']);
+  binlogVersion = NEWEST;
+  await world.run(5000);
+  assert.equal(versionOf(a), BASELINE);
+  assert.equal(parseCounter(await counter(gateways)), 2n);
+  await write(gateways, gatewayKey('old'), undefined);
+  await world.run(5000);
+  assert.deepEqual([versionOf(a), versionOf(b), a.layer.upgrade?.waitsFor], [NEWEST, NEWEST, []]);
+  await gateways.close();
+});
+
+test('one gateway holds the upgrade for all, until it leaves', async () => {
+  const options = { holdsUpgrade: true };
+  const gateways = await openTwoGateways(options);
+  options.holdsUpgrade = false;
+  const { world, a, b } = gateways;
+  const c = await gateways.open('gateway-c');
+  await world.settle(a.layer.close());
+  await world.run(5000);
+  assert.equal(await world.settle(c.layer.catalog.features.isActive('tagged-gtids')), false);
+  assert.equal(await world.settle(c.layer.catalog.features.isActive('partitioned-columnar-replicas')), true);
+  assert.deepEqual(c.layer.upgrade?.waitsFor, ['--hold-upgrade on gateway gateway-b:4000']);
+  await world.settle(b.layer.close());
+  await world.run(5000);
+  assert.equal(await world.settle(c.layer.catalog.features.isActive('tagged-gtids')), true);
+  await world.settle(c.layer.close());
+});
+
+test('a gateway refuses a cluster that is newer than itself', async () => {
+  const gateways = await openTwoGateways();
+  await write(gateways, featureRecordKey, { version: NEWEST + 1, lastServerId: 2 });
+  await assert.rejects(gateways.open('gateway-c'), { name: 'ConfigError', message: /start a newer release/ });
+  await gateways.close();
+});

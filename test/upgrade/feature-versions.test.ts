@@ -1,0 +1,110 @@
+/** PD and stores activate a feature version together, record it in their directories, and refuse what is newer. */
+
+import assert from 'node:assert/strict';
+import { readFile, rm, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { BASELINE_FEATURE_VERSION as BASELINE, FEATURES, NEWEST_FEATURE_VERSION as NEWEST, realEnv, type StoreId, type Env } from '../../base/index.ts';
+import { LocalPdClient, PlacementDriver, type StoreDescriptor, withFeatureVersion } from '../../pd/index.ts';
+import { ReplicatedPd } from '../../pd/replica/replicated-pd.ts';
+import type { Message } from '../../raft/index.ts';
+import { ClusterFeatures } from '../../tikv-lite/client/cluster-features.ts';
+import { openLoneStore } from '../../tikv-lite/index.ts';
+import { firstRegionAlone } from '../../tikv-lite/raftstore/open-store.ts';
+import { aStore } from '../pd/support/fixtures.ts';
+import { SimulatedWorld } from '../simulation/env/index.ts';
+import { unpackDirectory } from '../support/packed-directory.ts';
+
+/** What a store of Shoal 0.8.0 reports. */
+const OLD_STORE = '8.5.0+shoal.4';
+const NEW_STORE = withFeatureVersion('8.5.0', NEWEST);
+const ACTIVATE = { kind: 'activate-features', version: NEWEST } as const;
+
+function store(storeId: number, version: string): StoreDescriptor {
+  return { ...aStore(storeId as StoreId), version };
+}
+
+async function readJson(world: SimulatedWorld, { disk }: Env, path: string): Promise<Record<string, unknown>> {
+  const bytes = await world.settle(disk.readFile(path));
+  return JSON.parse(Buffer.from(bytes ?? []).toString()) as Record<string, unknown>;
+}
+
+test('the table is ordered and has no gaps', () => {
+  const versions = [...new Set<number>(Object.values(FEATURES))];
+  assert.deepEqual(
+    versions,
+    Array.from({ length: NEWEST }, (_, i) => i + 1),
+  );
+});
+
+test('PD activates a version only when every store supports it, and then refuses older stores', async () => {
+  const world = new SimulatedWorld(1);
+  const env = world.machine('pd');
+  const open = () => world.settle(PlacementDriver.open({ env, directory: '/pd' }));
+  let driver = await open();
+  await world.settle(driver.bootstrap(store(1, OLD_STORE), firstRegionAlone(1 as StoreId)));
+  await world.settle(driver.putStore(store(2, NEW_STORE)));
+  assert.equal((await world.settle(driver.admin.ask(ACTIVATE))).activeVersion, BASELINE);
+
+  await world.settle(driver.putStore(store(1, NEW_STORE)));
+  const client = new ClusterFeatures(new LocalPdClient(driver));
+  assert.equal(await world.settle(client.isActive('stored-feature-version')), false);
+  assert.equal(client.has('ingest'), true);
+  assert.equal((await readJson(world, env, '/pd/cluster'))['format'], 1);
+
+  assert.equal((await world.settle(driver.admin.ask(ACTIVATE))).activeVersion, NEWEST);
+  assert.equal(await world.settle(client.isActive('stored-feature-version')), true);
+  assert.equal((await readJson(world, env, '/pd/cluster'))['format'], 3);
+  await world.settle(driver.close());
+  driver = await open();
+  await assert.rejects(world.settle(driver.putStore(store(1, OLD_STORE))), { kind: 'incompatible-version' });
+  await world.settle(driver.close());
+});
+
+test('a PD group waits for its oldest member, and every member records the version', async () => {
+  const world = new SimulatedWorld(1);
+  const members = [1, 2, 3].map((memberId) => ({ memberId, name: `pd${memberId}`, address: `pd${memberId}:2379` }));
+  const machines = members.map(({ name }) => world.machine(name));
+  const group: ReplicatedPd[] = [];
+  let oldMemberId = 0;
+  for (const { memberId, name, address } of members) {
+    const send = (messages: readonly Message[]): void => {
+      const version = memberId === oldMemberId ? BASELINE : NEWEST;
+      for (const one of messages) world.queue.schedule(1, () => group[one.to - 1]?.receive([one], address, undefined, version));
+    };
+    const options = { env: machines[memberId - 1] as Env, directory: '/pd', name, connect: () => ({ send }) };
+    group.push(await world.settle(ReplicatedPd.open({ ...options, beginning: { kind: 'group', members } })));
+  }
+  assert.ok(await world.run(10_000, () => group.some(({ driver }) => driver !== undefined)));
+  const driver = group.find((member) => member.driver !== undefined)?.driver ?? assert.fail('a member leads');
+  oldMemberId = group.find((member) => member.driver === undefined)?.self.memberId ?? 0;
+  await world.run(1000);
+  await world.settle(driver.bootstrap(store(1, NEW_STORE), firstRegionAlone(1 as StoreId)));
+  assert.equal((await world.settle(driver.admin.ask(ACTIVATE))).activeVersion, BASELINE);
+  oldMemberId = 0;
+  await world.run(1000);
+  assert.equal((await world.settle(driver.admin.ask(ACTIVATE))).activeVersion, NEWEST);
+  await world.run(2000);
+  for (const env of machines) {
+    const { format, featureVersion } = await readJson(world, env, '/pd/member');
+    assert.deepEqual([format, featureVersion], [2, NEWEST]);
+  }
+});
+
+test('a single server holds or finishes the upgrade of a directory of 0.8.0, and refuses a newer one', async (t) => {
+  const directory = await unpackDirectory(join(import.meta.dirname, '..', '..', '..', 'test', 'upgrade', '60241362'));
+  t.after(() => rm(directory, { recursive: true }));
+  const identityPath = join(directory, 'STORE');
+  const identity = async (): Promise<object> => JSON.parse(await readFile(identityPath, 'utf8')) as object;
+  const versionAndFormat = async (holdsUpgrade: boolean): Promise<unknown> => {
+    const place = { directory, pdDirectory: join(directory, 'pd'), address: 'host:4000', cacheBytes: 0 };
+    const lone = await openLoneStore(realEnv, { ...place, holdsUpgrade });
+    await lone.close();
+    return [lone.featureVersion, Reflect.get(await identity(), 'format')];
+  };
+  assert.deepEqual(await versionAndFormat(true), [BASELINE, 2]);
+  assert.deepEqual(await versionAndFormat(false), [NEWEST, 3]);
+  assert.deepEqual(await versionAndFormat(true), [NEWEST, 3]);
+  await writeFile(identityPath, JSON.stringify({ ...(await identity()), featureVersion: NEWEST + 1 }));
+  await assert.rejects(versionAndFormat(false), { kind: 'format-too-new', message: /start a newer release/ });
+});

@@ -1,0 +1,93 @@
+/**
+ * The features that a store may use. It learns the active feature version from PD, and records it in its directory before
+ * it uses any of the new features, so that older releases refuse the directory from then on.
+ */
+
+import {
+  type ActiveFeatures,
+  BASELINE_FEATURE_VERSION,
+  DiskError,
+  type Env,
+  type Feature,
+  hasFeature,
+  type Logger,
+  NEWEST_FEATURE_VERSION,
+  PeriodicTask,
+} from '../../base/index.ts';
+import { askFeatures, type PdClient, PdError } from '../../pd/index.ts';
+import { recordFeatureVersion } from '../raftstore/open-store.ts';
+
+/** How often PD is asked during an upgrade. */
+const POLL_MS = 2000;
+
+interface StoreFeaturesOptions {
+  readonly pd: Pick<PdClient, 'ask' | 'onReconnect'>;
+  readonly directory: string;
+  readonly logger?: Logger | undefined;
+}
+
+export class StoreFeatures implements ActiveFeatures {
+  readonly #env: Env;
+  readonly #options: StoreFeaturesOptions;
+  readonly #polls: PeriodicTask;
+  #version: number;
+  /** Whether PD had the newest version at the last request. */
+  #isSettled = false;
+
+  /** `storedVersion` is the version in the store's directory, if it has one. */
+  constructor(env: Env, options: StoreFeaturesOptions, storedVersion = BASELINE_FEATURE_VERSION) {
+    this.#env = env;
+    this.#options = options;
+    this.#version = storedVersion;
+    this.#polls = new PeriodicTask({
+      timers: env.timers,
+      intervalMs: () => (this.#isSettled ? Number.POSITIVE_INFINITY : POLL_MS),
+      round: () => this.refresh(),
+    });
+  }
+
+  get version(): number {
+    return this.#version;
+  }
+
+  /** Ask `ClusterFeatures` about the features of the baseline, which also depend on the other stores. */
+  has(feature: Feature): boolean {
+    return hasFeature(this.#version, feature);
+  }
+
+  /** Call this once the store has registered. */
+  async start(): Promise<void> {
+    await this.refresh();
+    this.#polls.start();
+    this.#options.pd.onReconnect(() => {
+      this.#isSettled = false;
+      this.#polls.wake(POLL_MS);
+    });
+  }
+
+  async close(): Promise<void> {
+    this.#polls.close();
+    await this.#polls.untilIdle();
+  }
+
+  /** Adopts PD's version. If PD or the disk fails, the next poll tries again. */
+  async refresh(): Promise<void> {
+    const { pd, directory, logger } = this.#options;
+    if (this.#polls.isClosed) return;
+    try {
+      const { activeVersion } = await askFeatures(pd);
+      if (activeVersion > this.#version && !this.#polls.isClosed) {
+        await recordFeatureVersion(this.#env.disk, directory, activeVersion);
+        this.#version = activeVersion;
+      } else if (activeVersion < this.#version && this.#version > BASELINE_FEATURE_VERSION) {
+        // PD was rebuilt, or restored from a backup.
+        await pd.ask({ kind: 'activate-features', version: this.#version });
+      }
+      this.#isSettled = activeVersion >= NEWEST_FEATURE_VERSION;
+    } catch (error) {
+      if (error instanceof DiskError)
+        logger?.warn({ err: error }, 'failed to record the feature version in the store directory; will retry');
+      else if (!(error instanceof PdError)) throw error;
+    }
+  }
+}
