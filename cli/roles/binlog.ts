@@ -3,7 +3,7 @@
  * replicas and CDC tools. If there are several nodes, they write identical files.
  */
 
-import { ConfigError, type Env, type Logger, Metrics, Opened, hasFeature } from '../../base/index.ts';
+import { ConfigError, type Env, hasFeature, type Logger, Metrics, Opened } from '../../base/index.ts';
 import { GrpcServer, IdentityGuard } from '../../base/rpc/index.ts';
 import { type OtherWriters, openBinlogNode } from '../../binlog/index.ts';
 import { addBinlogService, announceNode, RemoteLog, startStatusNotices } from '../../binlog/remote/index.ts';

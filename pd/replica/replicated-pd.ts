@@ -5,7 +5,18 @@
  * cached list of regions, and updates that list from region heartbeats.
  */
 
-import { type Env, type Logger, PeriodicTask, recoverWith, reportIfBug, ConfigError, DiskError, NEWEST_FEATURE_VERSION, type ProcessVersion, whyTooNew } from '../../base/index.ts';
+import {
+  ConfigError,
+  DiskError,
+  type Env,
+  type Logger,
+  NEWEST_FEATURE_VERSION,
+  PeriodicTask,
+  type ProcessVersion,
+  recoverWith,
+  reportIfBug,
+  whyTooNew,
+} from '../../base/index.ts';
 import type { Message } from '../../raft/index.ts';
 import { unheardInfo } from '../cluster/region-info.ts';
 import { RegionTree } from '../cluster/region-tree.ts';
@@ -135,7 +146,12 @@ export class ReplicatedPd {
   }
 
   /** Handles Raft messages from the member at `address`, which supports `featureVersion`. */
-  receive(messages: readonly Message[], address: string, health?: MemberReport, featureVersion = NEWEST_FEATURE_VERSION): void {
+  receive(
+    messages: readonly Message[],
+    address: string,
+    health?: MemberReport,
+    featureVersion = NEWEST_FEATURE_VERSION,
+  ): void {
     const [first] = messages;
     if (first !== undefined) this.#heardAt.set(first.from, address);
     if (first !== undefined) this.#versions.set(first.from, featureVersion);

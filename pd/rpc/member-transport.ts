@@ -99,7 +99,13 @@ class MemberLink {
     if (stream.unsentMessages >= MAX_UNSENT) return;
     const { clusterId, address } = this.#options;
     const health = { trouble: trouble ?? '', syncMs: syncMs ?? -1, isFull };
-    stream.send({ clusterId: clusterId(), address, health, featureVersion: NEWEST_FEATURE_VERSION, messages: messages.map(messageToProto) });
+    stream.send({
+      clusterId: clusterId(),
+      address,
+      health,
+      featureVersion: NEWEST_FEATURE_VERSION,
+      messages: messages.map(messageToProto),
+    });
   }
 
   close(): void {

@@ -35,6 +35,8 @@ export interface ClusterOptions {
   readonly nodeArguments?: ((name: string) => readonly string[]) | undefined;
   /** The checkout that a member runs from, asked at each start; undefined for this one. */
   readonly checkoutOf?: ((name: string) => string | undefined) | undefined;
+  /** Further arguments of a member, asked at each start. */
+  readonly argumentsOf?: ((name: string) => readonly string[]) | undefined;
   /** Settings of all members as variables. */
   readonly environment?: Readonly<Record<string, string>> | undefined;
   readonly storeArguments?: readonly string[] | undefined;
@@ -122,7 +124,7 @@ export async function startCluster(options: ClusterOptions): Promise<ClusterProc
     const site = siteOf(name);
     const port = ports.pop() ?? 0;
     return new Member(kind, name, site, port, () =>
-      startRole(kind, [...args(`${site.host}:${port}`), '--status-port', '0'], {
+      startRole(kind, [...args(`${site.host}:${port}`), '--status-port', '0', ...(options.argumentsOf?.(name) ?? [])], {
         wrapper: site.wrapper,
         nodeArguments: options.nodeArguments?.(name),
         environment: options.environment,

@@ -4,7 +4,14 @@ import assert from 'node:assert/strict';
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { BASELINE_FEATURE_VERSION as BASELINE, FEATURES, NEWEST_FEATURE_VERSION as NEWEST, realEnv, type StoreId, type Env } from '../../base/index.ts';
+import {
+  BASELINE_FEATURE_VERSION as BASELINE,
+  type Env,
+  FEATURES,
+  NEWEST_FEATURE_VERSION as NEWEST,
+  realEnv,
+  type StoreId,
+} from '../../base/index.ts';
 import { LocalPdClient, PlacementDriver, type StoreDescriptor, withFeatureVersion } from '../../pd/index.ts';
 import { ReplicatedPd } from '../../pd/replica/replicated-pd.ts';
 import type { Message } from '../../raft/index.ts';
@@ -70,7 +77,8 @@ test('a PD group waits for its oldest member, and every member records the versi
   for (const { memberId, name, address } of members) {
     const send = (messages: readonly Message[]): void => {
       const version = memberId === oldMemberId ? BASELINE : NEWEST;
-      for (const one of messages) world.queue.schedule(1, () => group[one.to - 1]?.receive([one], address, undefined, version));
+      for (const one of messages)
+        world.queue.schedule(1, () => group[one.to - 1]?.receive([one], address, undefined, version));
     };
     const options = { env: machines[memberId - 1] as Env, directory: '/pd', name, connect: () => ({ send }) };
     group.push(await world.settle(ReplicatedPd.open({ ...options, beginning: { kind: 'group', members } })));

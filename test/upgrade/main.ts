@@ -1,26 +1,28 @@
 /**
- * `npm run test:upgrade [-- --checkout DIRECTORY]`
+ * `npm run test:upgrade [-- --from COMMIT] [--checkout DIRECTORY]`
  *
- * Tests a rolling upgrade from an earlier version, one process at a time. After each step, gateways of both versions
- * run DDL and DML on the same tables and must agree on the result. Meanwhile clients transfer money on every gateway;
- * they must lose none and see only retryable errors. The earlier version is built from this repository's history, or
- * taken from a built checkout in DIRECTORY.
+ * Tests a rolling upgrade from an earlier version, by default the latest release, one process at a time. After each step,
+ * gateways of both versions run DDL and DML on the same tables and must agree on the result. Meanwhile clients transfer
+ * money on every gateway; they must lose none and see only retryable errors. An upgrade from the latest release is held
+ * and rolled back once before it is finished. After that, the earlier version must refuse to run.
+ *
+ * The earlier version is built from this repository's history, or taken from a built checkout in DIRECTORY.
  */
 
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
+import { BASELINE_FEATURE_VERSION, NEWEST_FEATURE_VERSION } from '../../base/index.ts';
 import { type ClusterProcesses, type Member, startCluster } from '../support/cluster-process.ts';
 import { createAccounts, isBalanced, TransferClients } from '../support/transfer-clients.ts';
+import { buildVersion, EARLIER_VERSIONS, type EarlierVersion } from './earlier-versions.ts';
+import { eventually, Followers, query } from './followers.ts';
 import { checkFeature, GATED_FEATURES, supportedFeatures } from './gated-features.ts';
 import { workTogether } from './work-together.ts';
 
-const root = join(import.meta.dirname, '..', '..', '..');
-const { values: flags } = parseArgs({ options: { checkout: { type: 'string' } } });
+const { values: flags } = parseArgs({ options: { from: { type: 'string' }, checkout: { type: 'string' } } });
 
 let passed = 0;
 let failed = 0;
@@ -36,81 +38,200 @@ async function check(what: string, action: () => Promise<void>): Promise<void> {
   }
 }
 
-function run(command: string, args: readonly string[], cwd: string): boolean {
-  return spawnSync(command, args, { cwd, stdio: ['ignore', 'ignore', 'inherit'] }).status === 0;
-}
+/** The file of each role's directory that has its format number. */
+const FORMAT_FILES: Readonly<Partial<Record<Member['kind'], string>>> = {
+  pd: 'member',
+  store: 'STORE',
+  binlog: join('binlog', 'checkpoint.json'),
+};
 
-/** Builds the version `commit` in `directory`. */
-function build(commit: string, directory: string): boolean {
-  return (
-    run('git', ['clone', '--quiet', '--no-checkout', root, directory], root) &&
-    run('git', ['checkout', '--quiet', commit], directory) &&
-    run('npm', ['ci', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error'], directory) &&
-    run(process.execPath, ['scripts/prepare.mjs'], directory) &&
-    existsSync(join(directory, 'dist', 'cli', 'shoal.cjs'))
-  );
-}
+class Upgrade {
+  readonly #version: EarlierVersion;
+  readonly #cluster: ClusterProcesses;
+  /** The names of the members that run this checkout. */
+  readonly #replaced: Set<string>;
+  readonly #urls: readonly string[];
+  readonly #followers = new Followers();
+  #clients: TransferClients | undefined;
+  #steps = 0;
 
-/** The order in which TiDB's operators do it, too. */
-function inOrder({ drivers, stores, gateways }: ClusterProcesses): readonly Member[] {
-  return [...drivers, ...stores, ...gateways];
-}
+  constructor(version: EarlierVersion, cluster: ClusterProcesses, replaced: Set<string>) {
+    this.#version = version;
+    this.#cluster = cluster;
+    this.#replaced = replaced;
+    this.#urls = cluster.gateways.map(({ url }) => url);
+  }
 
-async function replaceOneByOne(version: string, checkout: string): Promise<void> {
-  const replaced = new Set<string>();
-  const cluster = await startCluster({
-    stores: 3,
-    gateways: 2,
-    checkoutOf: (name) => (replaced.has(name) ? undefined : checkout),
-  });
-  try {
-    const urls = cluster.gateways.map(({ url }) => url);
-    await createAccounts(urls[0] ?? '');
-    const clients = new TransferClients({ urls, clients: 4, perConnection: 20 });
-    await check(`${version} alone`, () => workTogether(urls, 'alone'));
-    const supportedBefore = await supportedFeatures(urls[0] ?? '');
-    for (const member of inOrder(cluster)) {
-      const replace = async (): Promise<void> => {
-        await member.end('SIGTERM');
-        replaced.add(member.name);
-        await member.start();
-      };
-      const gateway = cluster.gateways.find(({ name }) => name === member.name);
-      // Gateways of 4a3c884 end without waiting for transactions.
-      await (gateway === undefined ? replace() : clients.avoiding(gateway.url, replace));
-      await check(`${version} beside today's ${[...replaced].join(', ')}`, () => workTogether(urls, member.name));
-      if (gateway === undefined) continue;
-      const areAllNew = cluster.gateways.every(({ name }) => replaced.has(name));
-      for (const feature of GATED_FEATURES) {
-        const isAllowed = areAllNew || supportedBefore.includes(feature);
-        const what = `${gateway.name} ${isAllowed ? 'allows' : 'refuses'} ${feature.name}`;
-        await check(what, () => checkFeature(gateway.url, feature, isAllowed));
-      }
+  get #url(): string {
+    return this.#urls[0] ?? '';
+  }
+
+  /** The order that the manual gives. */
+  get #members(): readonly Member[] {
+    const { drivers, stores, binlogs, columnars, gateways } = this.#cluster;
+    return [...drivers, ...stores, ...binlogs, ...columnars, ...gateways];
+  }
+
+  /** `hold` adds `--hold-upgrade` to the gateways of this checkout that start from then on, or removes it. */
+  async run(hold: (isHeld: boolean) => void): Promise<void> {
+    const { commit, hasAllRoles, canRollBack } = this.#version;
+    await createAccounts(this.#url);
+    if (hasAllRoles) await this.#followers.create(this.#url);
+    const clients = new TransferClients({ urls: this.#urls, clients: 4, perConnection: 20 });
+    this.#clients = clients;
+    await this.#checkWork(`${commit} alone`);
+    const formats = await this.#formats();
+    hold(canRollBack);
+    await this.#upgradeStepByStep();
+    if (canRollBack) {
+      await this.#rollBack(formats);
+      hold(false);
+      for (const member of this.#members) await this.#restart(member, { isNew: true });
     }
+    await this.#checkFinished(formats);
     await clients.stop();
     await check(`${clients.transfers} transfers met no error`, async () => {
       assert.ok(clients.transfers > 0);
       assert.deepEqual([...clients.surprises, ...clients.lost], []);
     });
     await check('no money was lost', async () => {
-      for (const url of urls) assert.ok(await isBalanced(url));
+      for (const url of this.#urls) assert.ok(await isBalanced(url));
+    });
+    await this.#checkRefusals();
+  }
+
+  async #restart(member: Member, { isNew }: { readonly isNew: boolean }): Promise<void> {
+    const restart = async (): Promise<void> => {
+      await member.end('SIGTERM');
+      if (isNew) this.#replaced.add(member.name);
+      else this.#replaced.delete(member.name);
+      await member.start();
+    };
+    // Gateways of 4a3c884 end without waiting for transactions.
+    await (member.kind === 'sql' ? this.#clients?.avoiding(member.url, restart) : restart());
+  }
+
+  #checkWork(what: string): Promise<void> {
+    return check(what, async () => {
+      await workTogether(this.#urls, String(++this.#steps));
+      if (this.#version.hasAllRoles) await this.#followers.addStep(this.#url);
+    });
+  }
+
+  async #checkFollowers(when: string): Promise<void> {
+    if (!this.#version.hasAllRoles) return;
+    await check(`the binlog is complete ${when}`, () => this.#followers.checkBinlog(this.#url));
+    await check(`the columnar replica is complete ${when}`, () => this.#followers.checkReplica(this.#url));
+  }
+
+  async #upgradeStepByStep(): Promise<void> {
+    const supportedBefore = await supportedFeatures(this.#url);
+    for (const member of this.#members) {
+      await this.#restart(member, { isNew: true });
+      await this.#checkWork(`${this.#version.commit} beside today's ${[...this.#replaced].join(', ')}`);
+      if (member.kind !== 'sql') continue;
+      const areAllNew = this.#cluster.gateways.every(({ name }) => this.#replaced.has(name));
+      for (const feature of GATED_FEATURES) {
+        const isAllowed = areAllNew || supportedBefore.includes(feature);
+        const what = `${member.name} ${isAllowed ? 'allows' : 'refuses'} ${feature.name}`;
+        await check(what, () => checkFeature(member.url, feature, isAllowed));
+      }
+    }
+  }
+
+  async #rollBack(formats: ReadonlyMap<string, number>): Promise<void> {
+    await this.#checkFollowers('while the upgrade is held');
+    await check('a held upgrade activates nothing', async () => {
+      for (const gateway of this.#cluster.gateways)
+        assert.equal(await featureVersionOf(gateway), BASELINE_FEATURE_VERSION);
+      assert.deepEqual(await this.#formats(), formats);
+      await assert.rejects(query(this.#url, "SET gtid_next = 'AUTOMATIC:tag'"), { errno: 1235 });
+    });
+    for (const member of [...this.#members].reverse()) await this.#restart(member, { isNew: false });
+    await this.#checkWork(`${this.#version.commit} after the rollback`);
+    await this.#checkFollowers('after the rollback');
+  }
+
+  async #checkFinished(formats: ReadonlyMap<string, number>): Promise<void> {
+    await check('the upgrade finishes by itself, and every directory has a newer format', () =>
+      eventually(async () => {
+        for (const gateway of this.#cluster.gateways)
+          assert.equal(await featureVersionOf(gateway), NEWEST_FEATURE_VERSION);
+        for (const [name, format] of await this.#formats()) assert.ok(format > (formats.get(name) ?? 0), name);
+      }),
+    );
+    await this.#checkWork('today alone');
+    await this.#checkFollowers('after the upgrade');
+  }
+
+  /** A binlog node is left out: it starts, and logs that it cannot read its checkpoint. */
+  async #checkRefusals(): Promise<void> {
+    const { gateways, columnars, stores, drivers } = this.#cluster;
+    for (const member of [gateways, columnars, stores, drivers].flatMap((members) => members.slice(0, 1))) {
+      await check(`${member.name} of ${this.#version.commit} refuses to start after the upgrade`, async () => {
+        await member.end('SIGTERM');
+        this.#replaced.delete(member.name);
+        await assert.rejects(member.start(), /ended before it was ready/);
+      });
+    }
+  }
+
+  /** Returns the format of each directory by member. It is 0 where the earlier version has no such file. */
+  async #formats(): Promise<ReadonlyMap<string, number>> {
+    const formats = new Map<string, number>();
+    for (const { kind, name } of this.#members) {
+      const file = FORMAT_FILES[kind];
+      if (file === undefined) continue;
+      const text = await readFile(join(this.#cluster.directory, name, file), 'utf8').catch(() => '{"format":0}');
+      formats.set(name, (JSON.parse(text) as { readonly format: number }).format);
+    }
+    return formats;
+  }
+}
+
+async function featureVersionOf({ host, statusPort }: Member): Promise<unknown> {
+  const response = await fetch(`http://${host}:${statusPort}/status`);
+  return ((await response.json()) as { readonly featureVersion?: number }).featureVersion;
+}
+
+async function upgradeFrom(version: EarlierVersion, checkout: string): Promise<void> {
+  const replaced = new Set<string>();
+  const followers = version.hasAllRoles ? 1 : 0;
+  let isHeld = false;
+  const cluster = await startCluster({
+    stores: 3,
+    gateways: 2,
+    binlogs: followers,
+    columnars: followers,
+    checkoutOf: (name) => (replaced.has(name) ? undefined : checkout),
+    argumentsOf: (name) => (isHeld && replaced.has(name) && name.startsWith('sql') ? ['--hold-upgrade'] : []),
+  });
+  try {
+    await new Upgrade(version, cluster, replaced).run((wanted) => {
+      isHeld = wanted;
     });
   } finally {
     await cluster.stop();
   }
 }
 
-/** Upgrades from each version that has a folder of stored data here. */
-async function replaceKnownVersions(): Promise<void> {
-  const entries = await readdir(join(root, 'test', 'upgrade'), { withFileTypes: true });
-  for (const { name: commit } of entries.filter((entry) => entry.isDirectory())) {
-    const directory = await mkdtemp(join(tmpdir(), 'shoal-earlier-'));
-    if (build(commit, directory)) await replaceOneByOne(commit, directory);
-    else console.log(`${commit} cannot be built here: that needs the history of this repository, and npm's registry`);
+async function main(): Promise<void> {
+  const version = EARLIER_VERSIONS.find(({ commit }) => flags.from === undefined || commit === flags.from);
+  if (version === undefined) throw new Error(`--from takes ${EARLIER_VERSIONS.map(({ commit }) => commit).join(', ')}`);
+  if (flags.checkout !== undefined) return upgradeFrom(version, flags.checkout);
+  const directory = await mkdtemp(join(tmpdir(), 'shoal-earlier-'));
+  try {
+    await buildVersion(version, directory).catch((cause: unknown) => {
+      throw new Error(`${version.commit} cannot be built without the repository's history: ${String(cause)}`, {
+        cause,
+      });
+    });
+    await upgradeFrom(version, directory);
+  } finally {
     await rm(directory, { recursive: true, force: true });
   }
 }
 
-await (flags.checkout === undefined ? replaceKnownVersions() : replaceOneByOne(flags.checkout, flags.checkout));
+await check('the suite ran to its end', main);
 console.log(`${passed} passed, ${failed} failed`);
 process.exit(failed === 0 ? 0 : 1);

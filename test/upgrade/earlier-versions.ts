@@ -1,0 +1,61 @@
+/** The earlier versions that the upgrade suite starts from, and how to build them from the repository's history. */
+
+import { execFileSync } from 'node:child_process';
+import { copyFile, mkdir, readFile, symlink, writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
+
+export interface EarlierVersion {
+  /** It is also the name of the folder with a data directory of this version. */
+  readonly commit: string;
+  /** Whether it has the commands `shoal binlog` and `shoal columnar`. */
+  readonly hasAllRoles: boolean;
+  /** Whether an upgrade from it can be held and rolled back. */
+  readonly canRollBack: boolean;
+  /** Whether its bundler needs the output of the TypeScript compiler. */
+  readonly needsCompiler: boolean;
+}
+
+/** The latest release comes first. */
+export const EARLIER_VERSIONS: readonly EarlierVersion[] = [
+  { commit: '60241362', hasAllRoles: true, canRollBack: true, needsCompiler: false },
+  { commit: '6807d3b8', hasAllRoles: true, canRollBack: false, needsCompiler: true },
+  { commit: '4a3c884', hasAllRoles: false, canRollBack: false, needsCompiler: true },
+];
+
+const root = join(import.meta.dirname, '..', '..', '..');
+
+/** Bundles the program without checking its types, which would take several times as long. */
+const BUNDLE = `
+await (await import('./scripts/protobuf.mjs')).generateProtobuf();
+await (await import('./scripts/bundle.mjs')).bundle();
+`;
+
+function run(directory: string, command: string, ...args: readonly string[]): void {
+  execFileSync(command, args, { cwd: directory, stdio: ['ignore', 'ignore', 'inherit'] });
+}
+
+async function lockedPackages(directory: string): Promise<Readonly<Record<string, { readonly version?: string }>>> {
+  const text = await readFile(join(directory, 'package-lock.json'), 'utf8');
+  return (JSON.parse(text) as { packages: Record<string, { version?: string }> }).packages;
+}
+
+/** Links this checkout's packages if they include all that the version needs, and installs them otherwise. */
+async function installPackages(directory: string): Promise<void> {
+  const [wanted, present] = await Promise.all([lockedPackages(directory), lockedPackages(root)]);
+  if (Object.entries(wanted).every(([path, { version }]) => path === '' || present[path]?.version === version))
+    await symlink(join(root, 'node_modules'), join(directory, 'node_modules'));
+  else run(directory, 'npm', 'ci', '--ignore-scripts', '--no-audit', '--no-fund', '--loglevel=error');
+}
+
+/** Builds a version in an empty directory. Rejects if that fails, as it does without the repository's history. */
+export async function buildVersion({ commit, needsCompiler }: EarlierVersion, directory: string): Promise<void> {
+  const archive = join(directory, 'source.tar');
+  run(root, 'git', 'archive', '--output', archive, commit);
+  run(directory, 'tar', '-xf', archive);
+  await installPackages(directory);
+  if (needsCompiler) return run(directory, process.execPath, 'scripts/prepare.mjs');
+  await mkdir(join(directory, 'dist', 'cli'), { recursive: true });
+  await writeFile(join(directory, 'bundle-only.mjs'), BUNDLE);
+  run(directory, process.execPath, 'bundle-only.mjs');
+  await copyFile(join(root, 'dist', 'cli', 'shoal.cjs'), join(directory, 'dist', 'cli', 'shoal.cjs'));
+}
