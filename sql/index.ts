@@ -44,7 +44,7 @@ export {
 export { type BinlogSlot, readSlots } from './catalog/binlog-slots.ts';
 export { databasesAt } from './catalog/catalog.ts';
 export { type CatalogDatabase, CatalogSnapshot } from './catalog/catalog-snapshot.ts';
-export { inTransaction } from './catalog/change-keys.ts';
+export { inTransaction } from './catalog/metadata-transaction.ts';
 export { type DdlJob, decodeJob, type LoggedForm } from './catalog/ddl-job.ts';
 export { readActiveVersion } from './catalog/feature-record.ts';
 export {

@@ -15,6 +15,7 @@ export { GARBAGE_COLLECTION, type GcOptions } from './client/garbage-collector.t
 export { LocalStorage, openStorage, type StorageOptions } from './client/local-storage.ts';
 export { decodeOrderRecord, isOrderRecord, ORDER_RECORD_FORMAT, orderRecords } from './client/order-records.ts';
 export { changeRetention, DEFAULT_RETENTION, mayBeCollected, readRetention } from './client/retention.ts';
+export type { ConflictBackOff } from './client/storage.ts';
 export {
   type BulkWrite,
   type BulkWriteOptions,

@@ -4,12 +4,12 @@
  * on its jobs in turn, each for a short time slice, so that a large table does not delay the others.
  */
 
+import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { type Logger, PeriodicTask, pause, reportIfBug, Task } from '../../base/index.ts';
 import { identityOf, SqlError, type TableInfo } from '../../engine/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';
 import { type Catalog, NO_JOB } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
-import { smallTransaction } from '../catalog/small-transaction.ts';
 import { isActive, isFractional, ttlOf } from '../catalog/table-ttl.ts';
 import type { ClientSession } from '../dispatch/client-session.ts';
 import { openInternalSession } from '../dispatch/internal-session.ts';
@@ -188,7 +188,7 @@ export class TtlScheduler {
   }
 
   async #transact(edit: (transaction: Transaction) => Promise<void>): Promise<void> {
-    await smallTransaction(this.#server.env, this.#catalog.storage, edit);
+    await inTransaction(this.#catalog.storage, edit);
   }
 
   /** Cancels the jobs of tables that no longer expire, and deletes the status of those without a TTL. */

@@ -8,7 +8,7 @@ import { encodeUint64, type Key, type KeyRange, keyOf, prefixRange, type Ts } fr
 import type { StatementOrder, Transaction } from '../../tikv-lite/index.ts';
 import type { ChangeNotes, NotedSession, StatementNote, TransactionNote } from '../statement/binlog-metadata.ts';
 import type { ReplicatedStep } from '../statement/replica-progress.ts';
-import type { TransactionWriter } from './change-keys.ts';
+import type { TransactionWriter } from './metadata-transaction.ts';
 import { beginStep, finishStep } from './replica-progress.ts';
 
 /** Holds a `BinlogStart`. */

@@ -9,6 +9,7 @@ import type {
   BulkWriteOptions,
   ChangeNotices,
   CommitBound,
+  ConflictBackOff,
   GarbageCollection,
   PreparedTransactions,
   ReadOptions,
@@ -79,6 +80,10 @@ export class BoundedStorage implements Storage {
 
   begin(startTs: Ts, options: TransactionOptions): Transaction {
     return this.#storage.begin(startTs, { ...options, commitBound: this.#lease.commitBound });
+  }
+
+  newBackOff(): ConflictBackOff | undefined {
+    return this.#storage.newBackOff?.();
   }
 
   beginBulkWrite(ts: Ts, options?: BulkWriteOptions): BulkWrite {

@@ -6,6 +6,7 @@
  * version key and are retried on the newer schema.
  */
 
+import { retryOnConflict } from './metadata-transaction.ts';
 import {
   type Clock,
   type KeyRange,
@@ -59,7 +60,6 @@ import { UnfinishedChanges } from './unfinished-changes.ts';
 import type { VirtualSchema } from './virtual-schema.ts';
 import { isHeldByXa } from './xa-records.ts';
 
-const CHANGE_ATTEMPTS = 32;
 const CHANGE_BYTES = 64 << 20;
 /** The number of old schema versions that are cached for historical reads. */
 const MAX_PAST = 16;
@@ -540,7 +540,7 @@ export class Catalog {
    * change belongs to.
    */
   change<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobRecorder): Promise<T> {
-    const turn = this.#lastChange.then(() => this.#changeWithRetry(edit, note));
+    const turn = this.#lastChange.then(() => retryOnConflict(this.#storage, () => this.#changeOnce(edit, note)));
     this.#lastChange = turn.catch(reportIfBug);
     return this.#sync === undefined ? turn : this.#published(turn, this.#sync);
   }
@@ -550,17 +550,6 @@ export class Catalog {
     const answer = await change;
     await sync.published(this.#snapshot.version);
     return answer;
-  }
-
-  async #changeWithRetry<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobRecorder): Promise<T> {
-    for (let attempt = 1; ; attempt++) {
-      try {
-        return await this.#changeOnce(edit, note);
-      } catch (error) {
-        const isConflict = error instanceof TransactionError && error.kind === 'write-conflict';
-        if (!isConflict || attempt >= CHANGE_ATTEMPTS) throw error;
-      }
-    }
   }
 
   async #changeOnce<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobRecorder): Promise<T> {

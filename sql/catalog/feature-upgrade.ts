@@ -25,8 +25,8 @@ import {
   readFeatureRecord,
   refuseNewerCluster,
 } from './feature-record.ts';
+import { commitMetadata } from './metadata-transaction.ts';
 import { readSchemaRecords } from './schema-records.ts';
-import { smallTransaction } from './small-transaction.ts';
 
 const POLL_MS = 2000;
 
@@ -102,10 +102,10 @@ export class FeatureUpgrade {
 
   /** Returns `target`, or `former` if an older process has joined in the meantime. */
   async #activate(target: number, former: number): Promise<number> {
-    const { env, storage, pd, logger } = this.#options;
+    const { storage, pd, logger } = this.#options;
     const below = await pd?.ask({ kind: 'activate-features', version: target });
     if (below !== undefined && below.activeVersion < target) return former;
-    const commitTs = await smallTransaction(env, storage, async (transaction) => {
+    const { commitTs } = await commitMetadata(storage, async (transaction) => {
       const record = await readFeatureRecord(transaction);
       const { gateways } = await readSchemaRecords(transaction);
       if (record.version < target && commonVersion(gatewayVersions(gateways.values())) >= target)

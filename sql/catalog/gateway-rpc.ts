@@ -9,7 +9,7 @@
 
 import { type Env, type Key, type KeyRange, keyOf, pause, prefixRange, reportIfBug } from '../../base/index.ts';
 import type { Storage, Transaction } from '../../tikv-lite/index.ts';
-import { smallTransaction } from './small-transaction.ts';
+import { inTransaction } from './metadata-transaction.ts';
 
 /** Inside the key range that every gateway polls. */
 export const QUESTION_PREFIX = 'mshoal:gateway:q:';
@@ -126,6 +126,6 @@ export class GatewayRpc {
   }
 
   #transact(edit: (transaction: Transaction) => unknown): Promise<unknown> {
-    return smallTransaction(this.#env, this.#storage, edit);
+    return inTransaction(this.#storage, edit);
   }
 }

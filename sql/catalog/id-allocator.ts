@@ -15,8 +15,8 @@
 import { chain, type Key, reportIfBug, type ValueOrPromise } from '../../base/index.ts';
 import type { Datum, TableInfo } from '../../engine/index.ts';
 import type { Storage, Transaction } from '../../tikv-lite/index.ts';
-import { TransactionError } from '../../tikv-lite/index.ts';
 import { autoIncrementKey, openCounterKey } from './meta-keys.ts';
+import { inTransaction } from './metadata-transaction.ts';
 import type { IdInterval, PeerRanges, RangeOwner } from './peer-ranges.ts';
 
 /** The table option that selects ids in insert order if it is 1. */
@@ -24,12 +24,10 @@ export const AUTO_ID_CACHE = 'auto_id_cache';
 
 const FIRST_STEP = 1_000;
 const MAX_STEP = 1_000_000;
-const RESERVATION_ATTEMPTS = 64;
 /** The maximum number of times a range's mark is advanced. After that the mark is dropped, and a crash may skip ids. */
 const MAX_MARKS = 16;
 /** The factor by which the number of skipped ids grows while another gateway keeps storing ids of an idle range. */
 const SKIP_GROWTH = 16n;
-const TRANSACTION_BYTES = 1 << 20;
 
 /** The session's auto_increment_increment and auto_increment_offset, and the largest value of the column. */
 export interface IdSeries {
@@ -94,10 +92,6 @@ interface Reservation {
 export interface OpenCounter {
   readonly openFrom: bigint;
   readonly last: bigint;
-}
-
-async function settled<T>(value: ValueOrPromise<T>): Promise<T> {
-  return value;
 }
 
 export class IdAllocator implements StatementIds, RangeOwner {
@@ -356,27 +350,18 @@ export class IdAllocator implements StatementIds, RangeOwner {
   }
 
   /** Updates the stored counter, and stores `range.openFrom` with it. `update` may change that field. */
-  async #change(
+  #change(
     key: Key,
     range: { readonly openFrom: bigint | undefined },
     update: (stored: bigint) => bigint,
   ): Promise<bigint> {
-    for (let attempt = 1; ; attempt++) {
-      const ts = await this.#storage.currentTs();
-      const transaction = this.#storage.begin(ts, { mode: 'optimistic', maxMemoryBytes: TRANSACTION_BYTES });
-      try {
-        const stored = parseCounter(await transaction.get(key));
-        const last = update(stored);
-        if (last !== stored) transaction.put(key, encodeCounter(last));
-        if (this.#isAlone) await writeMark(transaction, openCounterKey(key), range.openFrom, last);
-        await settled(transaction.commit());
-        return last;
-      } catch (error) {
-        await settled(transaction.rollback());
-        const isConflict = error instanceof TransactionError && error.kind === 'write-conflict';
-        if (!isConflict || attempt >= RESERVATION_ATTEMPTS) throw error;
-      }
-    }
+    return inTransaction(this.#storage, async (transaction) => {
+      const stored = parseCounter(await transaction.get(key));
+      const last = update(stored);
+      if (last !== stored) transaction.put(key, encodeCounter(last));
+      if (this.#isAlone) await writeMark(transaction, openCounterKey(key), range.openFrom, last);
+      return last;
+    });
   }
 }
 

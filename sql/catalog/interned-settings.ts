@@ -6,7 +6,7 @@
 
 import { type Key, type KeyRange, keyOf, prefixRange, reportIfBug } from '../../base/index.ts';
 import { MAX_SESSION_KIND, type Reader, type Storage } from '../../tikv-lite/index.ts';
-import { inTransaction } from './change-keys.ts';
+import { inTransaction } from './metadata-transaction.ts';
 
 const PREFIX = 'mshoal:binlog:session:';
 const KINDS: KeyRange = prefixRange(keyOf(PREFIX));

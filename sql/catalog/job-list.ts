@@ -1,13 +1,12 @@
 /** Lists and cancels the DDL jobs of the cluster. */
 
 import type { KeyRange } from '../../base/index.ts';
-import { type Storage, TransactionError } from '../../tikv-lite/index.ts';
+import type { Storage } from '../../tikv-lite/index.ts';
 import { type DdlJob, decodeJob, encodeJob, hasEnded } from './ddl-job.ts';
 import { endedJobKey, endedJobs, runningJobKey, runningJobs } from './meta-keys.ts';
+import { inTransaction } from './metadata-transaction.ts';
 
 const PAGE = 256;
-const ATTEMPTS = 16;
-const TRANSACTION_BYTES = 16 << 20;
 
 /** Returns running jobs, then finished ones, each newest first. */
 export async function listJobs(storage: Storage): Promise<readonly DdlJob[]> {
@@ -34,31 +33,18 @@ async function read(storage: Storage, range: KeyRange, reverse: boolean): Promis
 }
 
 /** Asks the job's owner to roll it back. Returns TiDB's result string: 'successful' or an error message. */
-export async function cancelJob(storage: Storage, id: number): Promise<string> {
-  for (let attempt = 1; ; attempt++) {
-    const transaction = storage.begin(await storage.currentTs(), {
-      mode: 'optimistic',
-      maxMemoryBytes: TRANSACTION_BYTES,
-    });
-    try {
-      const stored = await transaction.get(runningJobKey(id));
-      const job = stored && decodeJob(stored);
-      if (job === undefined || hasEnded(job)) {
-        const isKnown = (await transaction.get(endedJobKey(id))) !== undefined;
-        await transaction.rollback();
-        return isKnown
-          ? `error: [ddl:8225]This job:${id} is finished, so can't be cancelled`
-          : `error: [ddl:8224]DDL Job:${id} not found`;
-      }
-      transaction.put(runningJobKey(id), encodeJob({ ...job, state: 'cancelling' }));
-      await transaction.commit();
-      return 'successful';
-    } catch (error) {
-      await transaction.rollback();
-      const isConflict = error instanceof TransactionError && error.kind === 'write-conflict';
-      if (!isConflict || attempt >= ATTEMPTS) throw error;
+export function cancelJob(storage: Storage, id: number): Promise<string> {
+  return inTransaction(storage, async (transaction) => {
+    const stored = await transaction.get(runningJobKey(id));
+    const job = stored && decodeJob(stored);
+    if (job === undefined || hasEnded(job)) {
+      return (await transaction.get(endedJobKey(id))) === undefined
+        ? `error: [ddl:8224]DDL Job:${id} not found`
+        : `error: [ddl:8225]This job:${id} is finished, so can't be cancelled`;
     }
-  }
+    transaction.put(runningJobKey(id), encodeJob({ ...job, state: 'cancelling' }));
+    return 'successful';
+  });
 }
 
 /** Returns whether a DDL job that a replication channel began is still running. */

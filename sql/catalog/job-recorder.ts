@@ -3,15 +3,14 @@
  * change, the job is already finished when the record first appears.
  */
 
+import { inTransaction } from './metadata-transaction.ts';
 import { type DatabaseInfo, sqlErrors, type TableInfo } from '../../engine/index.ts';
-import { type Storage, type Transaction, TransactionError } from '../../tikv-lite/index.ts';
+import { type Storage, type Transaction } from '../../tikv-lite/index.ts';
 import type { TextNote } from './binlog-records.ts';
 import { type DdlJob, decodeJob, encodeJob, hasEnded, type JobState, type LoggedForm } from './ddl-job.ts';
 import { endedJobKey, runningJobKey } from './meta-keys.ts';
 import { beginStep, finishStep } from './replica-progress.ts';
 import type { TouchedSchema } from './schema-history.ts';
-
-const RECORD_BYTES = 16 << 20;
 
 /** The fields of a job that are known before it starts. */
 export type Statement = Pick<
@@ -141,23 +140,12 @@ export class JobRecorder {
     if (known === undefined) return;
     const next: DdlJob = { ...known, ...this.#progress, ...progress };
     const job = hasEnded(next) ? { ...next, work: undefined } : next;
-    for (;;) {
-      const transaction = storage.begin(await storage.currentTs(), {
-        mode: 'optimistic',
-        maxMemoryBytes: RECORD_BYTES,
-      });
-      try {
-        await checkOwner(transaction, known, job.state);
-        await moveReplica(transaction, job, known);
-        putJob(transaction, job, known);
-        await transaction.commit();
-        this.#job = job;
-        return;
-      } catch (error) {
-        await transaction.rollback();
-        if (!(error instanceof TransactionError) || error.kind !== 'write-conflict') throw error;
-      }
-    }
+    await inTransaction(storage, async (transaction) => {
+      await checkOwner(transaction, known, job.state);
+      await moveReplica(transaction, job, known);
+      putJob(transaction, job, known);
+    });
+    this.#job = job;
   }
 }
 

@@ -9,8 +9,8 @@
 
 import type { Key, Ts } from '../../base/index.ts';
 import { mayBeCollected, type Reader, readRetention, type Storage, type Transaction } from '../../tikv-lite/index.ts';
-import { inTransaction } from './change-keys.ts';
 import { recycleBin, recycleBinKey } from './meta-keys.ts';
+import { inTransaction } from './metadata-transaction.ts';
 
 const PAGE = 256;
 

@@ -17,7 +17,6 @@ import type { Storage, Transaction } from '../../tikv-lite/index.ts';
 import { decodeProgram, type ProgramInfo } from '../statement/program-info.ts';
 import { type BinlogSettings, binlogSettingsKey, decodeBinlogSettings, encodeBinlogRecord } from './binlog-records.ts';
 import type { Catalog, SchemaEdit } from './catalog.ts';
-import { inTransaction } from './change-keys.ts';
 import { parseCounter } from './id-allocator.ts';
 import { decodeDatabase, decodeTable } from './meta-json.ts';
 import {
@@ -33,6 +32,7 @@ import {
   schemaTimes,
   schemaVersionKey,
 } from './meta-keys.ts';
+import { inTransaction } from './metadata-transaction.ts';
 import { withTtlDisabled } from './table-ttl.ts';
 
 const PAGE = 256;

@@ -20,7 +20,6 @@ import {
 import type { DatabaseInfo, TableInfo } from '../../engine/index.ts';
 import { MAX_REMOTE_VALUE_BYTES, type Reader, type Storage, type Transaction } from '../../tikv-lite/index.ts';
 import type { CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
-import { changeKeys } from './change-keys.ts';
 import { encodeCounter, parseCounter } from './id-allocator.ts';
 import { decodeDatabase, decodeTable, encodeDatabase, encodeTable } from './meta-json.ts';
 import {
@@ -32,6 +31,7 @@ import {
   schemaDiffPartKey,
   schemaTimeKey,
 } from './meta-keys.ts';
+import { changeKeys } from './metadata-transaction.ts';
 
 const KEPT_VERSIONS = 4096;
 /** The maximum number of old versions that one change prunes, so that a long history is deleted in small steps. */

@@ -44,6 +44,7 @@ import { deleteGatewayRpcs, GatewayRpc } from './gateway-rpc.ts';
 import { parseCounter } from './id-allocator.ts';
 import { schemaVersionKey } from './meta-keys.ts';
 import type { ExclusiveClaim, MetadataLocks, TableWait } from './metadata-locks.ts';
+import { inTransaction } from './metadata-transaction.ts';
 import { locksLost, Registration, renewalFailed } from './registration.ts';
 import { RemoteLocks } from './remote-locks.ts';
 import {
@@ -60,7 +61,6 @@ import {
   type SchemaRecords,
 } from './schema-records.ts';
 import type { ServerLocks } from './server-locks.ts';
-import { smallTransaction } from './small-transaction.ts';
 
 /** The lease duration, which is how long an unresponsive gateway can delay schema changes. */
 export const SCHEMA_LEASE_MS = 10_000;
@@ -591,11 +591,10 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   async #tell(): Promise<void> {
     const registration = this.#registration;
     let record: GatewayRecord | undefined;
-    let toldMs = 0;
-    await this.#transact(async (transaction, askedMs) => {
+    const toldMs = this.#env.clock.monotonicMs();
+    await this.#transact(async (transaction) => {
       const stored = await transaction.get(gatewayKey(this.gatewayId));
       record = undefined;
-      toldMs = askedMs;
       if (stored === undefined || decodeGateway(stored).registeredTs !== registration.registeredTs) return;
       record = this.#record(registration.registeredTs, transaction.startTs);
       transaction.put(gatewayKey(this.gatewayId), encodeGateway(record));
@@ -711,8 +710,8 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     return { ts, records };
   }
 
-  #transact(edit: (transaction: Transaction, askedMs: number) => unknown): Promise<Ts | undefined> {
-    return smallTransaction(this.#env, this.#storage, edit);
+  #transact(edit: (transaction: Transaction) => unknown): Promise<unknown> {
+    return inTransaction(this.#storage, edit);
   }
 
   #requireHost(): SchemaSyncHost {

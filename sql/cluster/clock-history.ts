@@ -8,7 +8,7 @@ import { type Clock, composeTs, type Key, keyOf, reportIfBug, type Ts } from '..
 import { sqlErrors } from '../../engine/index.ts';
 import { CATCH_UP_SHARE } from '../../pd/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
-import { inTransaction } from '../catalog/change-keys.ts';
+import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { type ClockSample, ClockSkew, isSkewed, MAX_SKEW_MS, skewOf } from './clock-skew.ts';
 
 const PERIODS_KEY: Key = keyOf('mshoal:clock:skewed-periods');

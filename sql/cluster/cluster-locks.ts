@@ -13,9 +13,9 @@
 
 import { type Env, type Key, keyOf, pause, recoverWith, reportIfBug, type Ts } from '../../base/index.ts';
 import { type Reader, type Storage, TransactionError } from '../../tikv-lite/index.ts';
+import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { decodeGateway, gatewayKey } from '../catalog/schema-records.ts';
 import type { SchemaSync } from '../catalog/schema-sync.ts';
-import { smallTransaction } from '../catalog/small-transaction.ts';
 import { UserLockWaits } from './user-lock-waits.ts';
 import type { UserLocks } from './user-locks.ts';
 
@@ -127,7 +127,7 @@ export class ClusterLocks {
 
   /** Writes the lock record. Returns false if another gateway holds the lock. */
   async #claim(name: string, connectionId: number): Promise<boolean> {
-    const { env, storage } = this.#options;
+    const { storage } = this.#options;
     const key = lockKey(name);
     if (this.#isForeign(await storage.getLatest(key)) && (await this.#holderIn(await this.#now(), name)) !== null) {
       return false;
@@ -136,7 +136,7 @@ export class ClusterLocks {
     let registered: Ts | undefined;
     this.#held.add(name);
     try {
-      await smallTransaction(env, storage, async (transaction) => {
+      await inTransaction(storage, async (transaction) => {
         const { gatewayId, registeredTs } = this.#options.gateways;
         registered = registeredTs;
         const stored = await transaction.get(key);
@@ -225,8 +225,8 @@ export class ClusterLocks {
   }
 
   async #remove(name: string): Promise<void> {
-    const { env, storage, gateways } = this.#options;
-    await smallTransaction(env, storage, async (transaction) => {
+    const { storage, gateways } = this.#options;
+    await inTransaction(storage, async (transaction) => {
       const stored = await transaction.get(lockKey(name));
       if (stored === undefined || this.#held.has(name)) return;
       if (decodeLock(stored).gatewayId === gateways.gatewayId) transaction.delete(lockKey(name));

@@ -7,9 +7,9 @@
 import { type Env, keyOf, pause, recoverWith, reportIfBug } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { Reader, Storage } from '../../tikv-lite/index.ts';
+import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { gatewayKey } from '../catalog/schema-records.ts';
 import type { SchemaSync } from '../catalog/schema-sync.ts';
-import { smallTransaction } from '../catalog/small-transaction.ts';
 
 /** No lock has the empty name, so this key is free. */
 const WAITS_KEY = keyOf('mshoal:user-lock:');
@@ -73,10 +73,10 @@ export class UserLockWaits {
   }
 
   async #writeNow(added: Wait | undefined): Promise<boolean> {
-    const { env, storage, gateways } = this.#options;
+    const { storage, gateways } = this.#options;
     const { gatewayId } = gateways;
     let isDeadlock = false;
-    await smallTransaction(env, storage, async (transaction) => {
+    await inTransaction(storage, async (transaction) => {
       if (added !== undefined) this.#own.set(added.connectionId, added.name);
       const own = [...this.#own].map(([connectionId, name]): Wait => ({ gatewayId, connectionId, name }));
       const waits = [...(await this.#foreignWaits(transaction)), ...own];

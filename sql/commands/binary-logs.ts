@@ -14,7 +14,7 @@ import {
   decodeBinlogSettings,
   encodeBinlogRecord,
 } from '../catalog/binlog-records.ts';
-import { changeKeys, inTransaction } from '../catalog/change-keys.ts';
+import { changeKeys, inTransaction } from '../catalog/metadata-transaction.ts';
 import { restarted } from '../catalog/side-logs.ts';
 import type { Answer, Session } from '../session/session.ts';
 import { BINLOG_HISTORY_LOST, type BinaryLog, type LogStatus } from '../statement/binary-log.ts';

@@ -4,8 +4,8 @@
 
 import { DefinitionEditor, type Statement, statementSource } from '../../parser/index.ts';
 import { statementLogger, type TextNote } from '../catalog/binlog-records.ts';
-import type { TransactionWriter } from '../catalog/change-keys.ts';
-import { changeKeys } from '../catalog/change-keys.ts';
+import type { TransactionWriter } from '../catalog/metadata-transaction.ts';
+import { changeKeys } from '../catalog/metadata-transaction.ts';
 import { settingsOf } from '../ddl/statement-job.ts';
 import type { Session } from '../session/session.ts';
 import { traitsOf } from '../statement/traits.ts';

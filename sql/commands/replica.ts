@@ -8,8 +8,8 @@ import { GtidSet, type SqlError, sqlErrors } from '../../engine/index.ts';
 import type { ReplicationCommand, ReplicationOption, ReplicationStatement } from '../../parser/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';
 import { CHANNEL_FORMAT } from '../catalog/binlog-records.ts';
-import { inTransaction } from '../catalog/change-keys.ts';
 import { hasReplicatedJob } from '../catalog/job-list.ts';
+import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { movedTo } from '../catalog/replica-progress.ts';
 import { scanAll } from '../catalog/schema-loader.ts';
 import {

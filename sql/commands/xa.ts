@@ -8,7 +8,7 @@ import { type Datum, fieldTypes, sqlErrors } from '../../engine/index.ts';
 import type { XaStatement } from '../../parser/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';
 import { EXACT_FORMAT, type XaNote } from '../catalog/binlog-records.ts';
-import { smallTransaction } from '../catalog/small-transaction.ts';
+import { commitMetadata } from '../catalog/metadata-transaction.ts';
 import { isSameXid, type Xid } from '../catalog/xa-records.ts';
 import type { Answer, Session } from '../session/session.ts';
 import { limitsForLog, logRolledBackXa, logsRolledBackXa } from '../session/xa-rollback.ts';
@@ -199,8 +199,7 @@ async function rollback(session: Session, xid: Xid, wasPrepared: boolean): Promi
   const branch = transaction.handOver();
   try {
     const log = (told: Transaction) => branch && logRolledBackXa(told, branch, note);
-    if ((await smallTransaction(server.env, server.storage, log, limitsForLog(server))) !== undefined)
-      transaction.commits++;
+    if ((await commitMetadata(server.storage, log, limitsForLog(server))).commitTs !== undefined) transaction.commits++;
   } finally {
     transaction.takeOver(branch);
     await transaction.rollback();

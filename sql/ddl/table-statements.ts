@@ -13,7 +13,7 @@ import {
 import type * as ddl from '../../parser/index.ts';
 import { writeBinlogNote } from '../catalog/binlog-records.ts';
 import type { SchemaEdit } from '../catalog/catalog.ts';
-import { changeKeys } from '../catalog/change-keys.ts';
+import { changeKeys } from '../catalog/metadata-transaction.ts';
 import { encodeCounter } from '../catalog/id-allocator.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
 import { autoIncrementKey, rowIdKey, tableKey } from '../catalog/meta-keys.ts';

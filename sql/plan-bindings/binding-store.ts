@@ -6,7 +6,7 @@
 import { type Key, keyOf, prefixRange, type Ts } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { Reader, Storage } from '../../tikv-lite/index.ts';
-import { inTransaction } from '../catalog/change-keys.ts';
+import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { MAX_GLOBAL_BINDINGS, MAX_SESSION_BINDINGS } from './limits.ts';
 import { type BindingSet, NO_BINDINGS, type PlanBinding } from './plan-binding.ts';
 

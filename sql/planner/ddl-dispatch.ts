@@ -15,7 +15,7 @@ import {
 } from '../../parser/index.ts';
 import { statementLogger } from '../catalog/binlog-records.ts';
 import type { Catalog } from '../catalog/catalog.ts';
-import { changeKeys } from '../catalog/change-keys.ts';
+import { changeKeys } from '../catalog/metadata-transaction.ts';
 import { reportIgnoredClauses } from '../ddl/compatibility/ignored-clauses.ts';
 import type { FilledTable, RowCopier } from '../ddl/create-table-select.ts';
 import { type DdlContext, databaseFor, qualify } from '../ddl/ddl-context.ts';

@@ -5,8 +5,8 @@
 
 import { type Key, keyOf, keyToBytes, prefixRange, type ValueOrPromise } from '../../base/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
-import type { TransactionWriter } from '../catalog/change-keys.ts';
-import { changeKeys } from '../catalog/change-keys.ts';
+import type { TransactionWriter } from '../catalog/metadata-transaction.ts';
+import { changeKeys } from '../catalog/metadata-transaction.ts';
 import { hostMatches, hostRank } from './host-pattern.ts';
 
 /** What an account stores for authentication, as mysql.user shows it. */

@@ -17,8 +17,8 @@ import {
   TAG_FORMAT,
 } from '../catalog/binlog-records.ts';
 import { encodeSlot, newSlot, slotKey, slotNames } from '../catalog/binlog-slots.ts';
-import { inTransaction } from '../catalog/change-keys.ts';
 import { SessionKinds } from '../catalog/interned-settings.ts';
+import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { streamsOf, withMariaDbLog, withStreams } from '../catalog/side-logs.ts';
 import type { BinaryLog, LogPosition } from '../statement/binary-log.ts';
 import { requireVariable } from '../variables/variable-definition.ts';

@@ -2,7 +2,7 @@
 
 import { keyOf, type Random } from '../../base/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
-import { inTransaction } from '../catalog/change-keys.ts';
+import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { storeInitialVersion } from '../variables/announced-version.ts';
 
 const KEY = keyOf('mshoal:server-uuid');

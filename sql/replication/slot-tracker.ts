@@ -15,7 +15,7 @@ import {
   type SlotReader,
   slotKey,
 } from '../catalog/binlog-slots.ts';
-import { inTransaction } from '../catalog/change-keys.ts';
+import { inTransaction } from '../catalog/metadata-transaction.ts';
 import type { ProcessList } from '../monitoring/process-list.ts';
 import type { BinaryLog, LogPosition } from '../statement/binary-log.ts';
 import { requireVariable } from '../variables/variable-definition.ts';

@@ -3,7 +3,7 @@
 import { type Key, keyOf, prefixRange } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { Storage, Transaction } from '../../tikv-lite/index.ts';
-import { inTransaction } from '../catalog/change-keys.ts';
+import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { MAX_RESOURCE_GROUPS, MAX_RUNAWAY_WATCHES } from './limits.ts';
 import {
   DEFAULT_GROUP,

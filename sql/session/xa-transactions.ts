@@ -27,10 +27,10 @@ import type { PreparedLocks, Reader, Storage, Transaction, TransactionOptions } 
 import { LOST_NOTICE_MS, notifiedTask } from '../../tikv-lite/index.ts';
 import { binlogNoteKey, encodeBinlogNote, type XaNote } from '../catalog/binlog-records.ts';
 import type { HeldTable } from '../catalog/metadata-locks.ts';
+import { commitMetadata } from '../catalog/metadata-transaction.ts';
 import { decodeGateway, gatewayKey } from '../catalog/schema-records.ts';
 import type { SchemaSync } from '../catalog/schema-sync.ts';
 import type { ServerLocks } from '../catalog/server-locks.ts';
-import { smallTransaction } from '../catalog/small-transaction.ts';
 import {
   isSameXid,
   locksOf,
@@ -438,7 +438,7 @@ export class XaTransactions {
       if (record !== found) await writeXaRecord(transaction, xid, record);
     };
     try {
-      return await smallTransaction(this.#options.env, this.#options.storage, change, limits);
+      return (await commitMetadata(this.#options.storage, change, limits)).commitTs;
     } finally {
       this.#changes++;
       if (!this.#hasPublished) this.#options.storage.notices?.publish('xa');

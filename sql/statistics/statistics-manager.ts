@@ -19,7 +19,7 @@ import { type Datum, identityOf, isOrderedIndex, type SqlMode, type TableInfo } 
 import { TransactionError } from '../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { collectedKey, tableCountKey, tableCounts } from '../catalog/meta-keys.ts';
-import { smallTransaction } from '../catalog/small-transaction.ts';
+import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { collectTable } from './collect-table.ts';
 import { newCollectedCache } from './collected-cache.ts';
 import { CollectedEstimates } from './collected-estimates.ts';
@@ -300,7 +300,7 @@ export class StatisticsManager {
 
   /** Stores a table's statistics and its row count. */
   async save(table: TableInfo, statistics: CollectedTable): Promise<void> {
-    const { env, catalog } = this.#options;
+    const { catalog } = this.#options;
     const collected = validateCollected(statistics).value;
     const identity = identityOf(table);
     const count: TableCount = {
@@ -311,7 +311,7 @@ export class StatisticsManager {
       collected: collected.atSeconds,
       summary: summaryOf(collected),
     };
-    await smallTransaction(env, catalog.storage, (transaction) => {
+    await inTransaction(catalog.storage, (transaction) => {
       transaction.put(collectedKey(identity), encodeCollected(collected));
       transaction.put(tableCountKey(table.id), encodeCount(count));
     });
@@ -409,7 +409,7 @@ export class StatisticsManager {
 
   /** Stores the changed counts and returns true if there were any. `isOpen` means that more changes may follow. */
   async #writeCounts(isOpen: boolean): Promise<boolean> {
-    const { env, catalog, isShared } = this.#options;
+    const { catalog, isShared } = this.#options;
     const changes = new Map(catalog.statistics.takeChanges());
     const same = { rows: 0, changed: 0 };
     for (const [id, { open }] of this.#counts) if (!isOpen && open === true && !changes.has(id)) changes.set(id, same);
@@ -420,7 +420,7 @@ export class StatisticsManager {
     }
     if (changes.size === 0) return false;
     const written: TableCount[] = [];
-    await smallTransaction(env, catalog.storage, async (transaction) => {
+    await inTransaction(catalog.storage, async (transaction) => {
       written.length = 0;
       for (const [id, { rows, changed }] of changes) {
         const table = catalog.snapshot().tableById(id);
@@ -452,7 +452,7 @@ export class StatisticsManager {
 
   /** Deletes the counts and statistics of dropped tables. */
   async #forgetDropped(): Promise<void> {
-    const { env, catalog } = this.#options;
+    const { catalog } = this.#options;
     const tables = new Set<number>();
     const identities = new Set<number>();
     for (const table of storedTables(catalog)) {
@@ -461,7 +461,7 @@ export class StatisticsManager {
     }
     const gone = [...this.#counts.values()].filter(({ table }) => !tables.has(table) && this.#wasThere(table));
     if (gone.length === 0) return;
-    await smallTransaction(env, catalog.storage, (transaction) => {
+    await inTransaction(catalog.storage, (transaction) => {
       for (const { table, identity } of gone) {
         transaction.delete(tableCountKey(table));
         if (!identities.has(identity)) transaction.delete(collectedKey(identity));
@@ -530,10 +530,10 @@ export class StatisticsManager {
 
   /** Claims the collection, so that only one gateway runs it. */
   async #claim(table: TableInfo, nowSeconds: number): Promise<boolean> {
-    const { env, catalog, isShared } = this.#options;
+    const { catalog, isShared } = this.#options;
     if (!isShared) return true;
     let isMine = false;
-    await smallTransaction(env, catalog.storage, async (transaction) => {
+    await inTransaction(catalog.storage, async (transaction) => {
       const value = await transaction.get(tableCountKey(table.id));
       const count: TableCount =
         value === undefined

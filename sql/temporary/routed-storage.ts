@@ -10,6 +10,7 @@ import {
   type BulkWrite,
   type BulkWriteOptions,
   type Checkpoint,
+  type ConflictBackOff,
   type DagSelect,
   type DagStream,
   type EarlierWrite,
@@ -113,6 +114,10 @@ export class RoutedStorage implements Storage {
 
   getLatest(key: Key, checkInterrupted?: () => void): ValueOrPromise<Uint8Array | undefined> {
     return isTemporary(key) ? this.#own.getLatest(key) : this.#main.getLatest(key, checkInterrupted);
+  }
+
+  newBackOff(): ConflictBackOff | undefined {
+    return this.#main.newBackOff?.();
   }
 
   beginBulkWrite(ts: Ts, options?: BulkWriteOptions): BulkWrite {

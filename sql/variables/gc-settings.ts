@@ -6,7 +6,7 @@
 import { parseDuration } from '../../base/index.ts';
 import { type Datum, type SqlWarning, sqlErrors } from '../../engine/index.ts';
 import { changeRetention, DEFAULT_RETENTION, readRetention, type Storage } from '../../tikv-lite/index.ts';
-import { inTransaction } from '../catalog/change-keys.ts';
+import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { requireVariable } from './variable-definition.ts';
 import type { GlobalVariables } from './variable-store.ts';
 

@@ -3,7 +3,7 @@
 import { type Key, keyOf, prefixRange } from '../../base/index.ts';
 import { canonicalInt, type Datum } from '../../engine/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
-import { changeKeys } from '../catalog/change-keys.ts';
+import { changeKeys } from '../catalog/metadata-transaction.ts';
 import { findVariable, type VariableDefinition } from './variable-definition.ts';
 import type { GlobalVariables } from './variable-store.ts';
 

@@ -38,6 +38,8 @@ export type BackOffClass =
   /** A new leader does not know yet which reads its predecessor served. */
   | 'max-timestamp'
   | 'stale-command'
+  /** A transaction on metadata is run again. */
+  | 'write-conflict'
   | 'placement-driver';
 
 const WAITS: Readonly<Record<BackOffClass, { readonly firstMs: number; readonly longestMs: number }>> = {
@@ -48,6 +50,7 @@ const WAITS: Readonly<Record<BackOffClass, { readonly firstMs: number; readonly 
   lock: { firstMs: 1, longestMs: 100 },
   'max-timestamp': { firstMs: 2, longestMs: 200 },
   'stale-command': { firstMs: 2, longestMs: 250 },
+  'write-conflict': { firstMs: 4, longestMs: 50 },
   'placement-driver': { firstMs: 20, longestMs: 1000 },
 };
 

@@ -15,6 +15,7 @@ import type { TimestampOracle } from '../../pd/index.ts';
 import type { LockedRead } from '../mvcc/read.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import { ActiveReads } from './active-reads.ts';
+import { BackOff } from './back-off.ts';
 import { IngestedBulkWrite, TransactionalBulkWrite } from './bulk-write.ts';
 import { BackgroundWork, type ClientContext, contextForReads } from './client-context.ts';
 import { destroyRange } from './destroy-range.ts';
@@ -118,6 +119,11 @@ export class ClientStorage implements Storage {
 
   get isTikv(): boolean {
     return this.#context.isTikv;
+  }
+
+  newBackOff(): BackOff {
+    const { timers, random } = this.#context;
+    return new BackOff({ timers, random });
   }
 
   get pushesDown(): boolean {

@@ -21,6 +21,11 @@ export const MAX_VALUE_BYTES = 68 * 1024 * 1024;
  */
 export const MAX_REMOTE_VALUE_BYTES = 6 * 1024 * 1024;
 
+export interface ConflictBackOff {
+  /** Waits longer with each call. Rejects with TransactionError once the total wait has reached its limit. */
+  wait(kind: 'write-conflict', reason: string): Promise<void>;
+}
+
 export interface Storage {
   /** The stores are TiKV, so there is no change feed for the binlog and for columnar replicas. */
   readonly isTikv?: boolean;
@@ -40,6 +45,8 @@ export interface Storage {
    */
   snapshot(ts: Ts, reads?: ReadOptions): Snapshot;
   begin(startTs: Ts, options: TransactionOptions): Transaction;
+  /** Returns the backoff for repeating one transaction. Absent where none conflict, as with temporary tables. */
+  newBackOff?(): ConflictBackOff | undefined;
   /**
    * Point read of the newest committed version, without asking for a timestamp (autocommit point gets). `checkInterrupted`
    * as in `ReadOptions`.

@@ -2,7 +2,7 @@
 
 import { Task } from '../../../base/index.ts';
 import { GtidSet } from '../../../engine/index.ts';
-import { inTransaction } from '../../catalog/change-keys.ts';
+import { inTransaction } from '../../catalog/metadata-transaction.ts';
 import { progressKey, putProgress } from '../../catalog/replica-progress.ts';
 import type { SqlSessionFactory } from '../../dispatch/session-factory.ts';
 import type { ServerContext } from '../../session/server-context.ts';

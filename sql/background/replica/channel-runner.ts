@@ -7,7 +7,7 @@
 import { PeriodicTask, reportIfBug } from '../../../base/index.ts';
 import { LOST_NOTICE_MS, notifiedTask } from '../../../tikv-lite/index.ts';
 import type { Catalog } from '../../catalog/catalog.ts';
-import { inTransaction } from '../../catalog/change-keys.ts';
+import { inTransaction } from '../../catalog/metadata-transaction.ts';
 import {
   type ChannelReport,
   editChannel,

@@ -19,7 +19,7 @@ import type {
   SetRole,
   UserSpecification,
 } from '../../../parser/index.ts';
-import { changeKeys } from '../../catalog/change-keys.ts';
+import { changeKeys } from '../../catalog/metadata-transaction.ts';
 import { withOptions } from '../../privilege/account-options.ts';
 import { type Account, accountName, newAccount } from '../../privilege/account-store.ts';
 import { addGrant, checkGrantable, type GrantLevel, levelOf, removeGrant, routineOf } from '../../privilege/grants.ts';

@@ -3,8 +3,9 @@
  * (`catalog/replica-progress.ts`), and the report in which the gateway that runs it describes its state to the others.
  */
 
+import { inTransaction } from '../../catalog/metadata-transaction.ts';
 import { type Key, type KeyRange, keyOf, prefixRange, type ValueOrPromise } from '../../../base/index.ts';
-import { type Reader, type Storage, type Transaction, TransactionError } from '../../../tikv-lite/index.ts';
+import { type Reader, type Storage, type Transaction } from '../../../tikv-lite/index.ts';
 import { decodeProgress, progressKey, putProgress, readProgress } from '../../catalog/replica-progress.ts';
 import { scanAll } from '../../catalog/schema-loader.ts';
 import type { LogPosition } from '../../statement/binary-log.ts';
@@ -71,9 +72,7 @@ export const channelRange: KeyRange = prefixRange(keyOf(CHANNELS));
 /** Holds the `FilterRules` with which a new channel starts. */
 export const globalFilterKey: Key = keyOf('mshoal:replica:filter');
 
-const EDIT_BYTES = 16 << 20;
 const LOCK_WAIT_MS = 50_000;
-const EDIT_ATTEMPTS = 16;
 
 export function reportKey(channel: string): Key {
   return keyOf(`mshoal:replica:report:${channel}`);
@@ -116,33 +115,25 @@ export async function editChannel(
   ) => ValueOrPromise<StoredChannel | null | undefined>,
 ): Promise<StoredChannel | null | undefined> {
   const keys = [progressKey(name), keyOf(`${CHANNELS}${name}`)] as const;
-  for (let attempt = 1; ; attempt++) {
-    const forUpdateTs = await storage.currentTs();
-    const transaction = storage.begin(forUpdateTs, { mode: 'pessimistic', maxMemoryBytes: EDIT_BYTES });
-    try {
-      const { values } = await transaction.lockKeys(keys, {
-        forUpdateTs,
-        waitTimeoutMs: LOCK_WAIT_MS,
-        returnValues: true,
-      });
-      const [progress, channel] = keys.map((key) => values.get(key));
-      const stored = progress &&
-        channel && { channel: decodeRecord<Channel>(channel), progress: decodeProgress(progress) };
-      const edited = await edit(stored, transaction);
-      if (edited === null) for (const key of [...keys, reportKey(name)]) transaction.delete(key);
-      else if (edited !== undefined) {
-        transaction.put(keys[1], encodeRecord(edited.channel));
-        putProgress(transaction, name, edited.progress);
-      }
-      await transaction.commit();
-      if (edited !== undefined) storage.notices?.publish('settings');
-      return edited;
-    } catch (error) {
-      await transaction.rollback();
-      const isConflict = error instanceof TransactionError && error.kind === 'write-conflict';
-      if (!isConflict || attempt >= EDIT_ATTEMPTS) throw error;
+  const change = async (transaction: Transaction): Promise<StoredChannel | null | undefined> => {
+    const { values } = await transaction.lockKeys(keys, {
+      forUpdateTs: transaction.startTs,
+      waitTimeoutMs: LOCK_WAIT_MS,
+      returnValues: true,
+    });
+    const [progress, channel] = keys.map((key) => values.get(key));
+    const stored = progress && channel && { channel: decodeRecord<Channel>(channel), progress: decodeProgress(progress) };
+    const edited = await edit(stored, transaction);
+    if (edited === null) for (const key of [...keys, reportKey(name)]) transaction.delete(key);
+    else if (edited !== undefined) {
+      transaction.put(keys[1], encodeRecord(edited.channel));
+      putProgress(transaction, name, edited.progress);
     }
-  }
+    return edited;
+  };
+  const edited = await inTransaction(storage, change, { mode: 'pessimistic' });
+  if (edited !== undefined) storage.notices?.publish('settings');
+  return edited;
 }
 
 /** Returns the records with a new epoch and no owner, which fences the running applier. */

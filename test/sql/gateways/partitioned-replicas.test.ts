@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FEATURES, type Ts } from '../../../base/index.ts';
-import { changeKeys } from '../../../sql/catalog/change-keys.ts';
+import { changeKeys } from '../../../sql/catalog/metadata-transaction.ts';
 import { encodeGateway, gatewayKey } from '../../../sql/catalog/schema-records.ts';
 import { openTwoGateways } from './two-gateways.ts';
 

@@ -8,6 +8,7 @@ import type { ConnectionControl, SqlSession } from '../../../sql/server/session-
 import {
   type BulkWrite,
   type BulkWriteOptions,
+  type ConflictBackOff,
   type PreparedTransactions,
   type ReadOptions,
   type Snapshot,
@@ -80,6 +81,10 @@ class GatedStorage implements Storage {
 
   getLatest(key: Key): ValueOrPromise<Uint8Array | undefined> {
     return this.#storage.getLatest(key);
+  }
+
+  newBackOff(): ConflictBackOff | undefined {
+    return this.#storage.newBackOff?.();
   }
 
   beginBulkWrite(ts: Ts, options?: BulkWriteOptions): BulkWrite {

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { defined, realEnv } from '../../../base/index.ts';
 import { fieldTypes, identityOf } from '../../../engine/index.ts';
 import { collectedKey, tableCountKey } from '../../../sql/catalog/meta-keys.ts';
-import { smallTransaction } from '../../../sql/catalog/small-transaction.ts';
+import { inTransaction } from '../../../sql/catalog/metadata-transaction.ts';
 import { openSql, type SqlLayer } from '../../../sql/index.ts';
 import type { ColumnEstimates, TableEstimates } from '../../../sql/statistics/table-estimates.ts';
 import { validateCollected } from '../../../sql/statistics/valid-statistics.ts';
@@ -116,7 +116,7 @@ test('invalid statistics that an earlier version stored are repaired, and keep t
   const property = fc.asyncProperty(fc.array(hostile, { minLength: 1, maxLength: 5 }), async (figures) => {
     let replaced = 0;
     const spoil = (): string => JSON.stringify(figures[replaced++ % figures.length]);
-    await smallTransaction(realEnv, storage, (transaction) => {
+    await inTransaction(storage, (transaction) => {
       for (const [i, key] of keys.entries()) {
         const text = (stored[i] as string).replace(
           /(?<="(?:rows|distinct|nulls|rowBytes|entryBytes)":\[?)[\d.]+/g,
