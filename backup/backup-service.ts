@@ -4,7 +4,6 @@
 
 import { type Env, type Logger, physicalMsOf, type Ts } from '../base/index.ts';
 import { PdError } from '../pd/index.ts';
-import type { ObjectRestoreOptions } from '../sql/index.ts';
 import {
   type BackupOptions,
   type BackupRecord,
@@ -12,8 +11,10 @@ import {
   type BinaryLog,
   type ClockHistory,
   disableTtl,
+  type JobLeases,
   type LogBackupStatus,
   NO_CLIENT,
+  type ObjectRestoreOptions,
   RESTORE_LOCK,
   type RestoreOptions,
   resultOf,
@@ -81,13 +82,14 @@ export class BackupService implements Backups {
 
   constructor(options: BackupServiceOptions) {
     this.#options = options;
-    const { binlog, owner } = options;
+    const { binlog } = options;
     const skewedPeriods = async (): Promise<readonly SkewedPeriod[]> => {
       await this.#clockHistory.observe();
       return this.#clockHistory.periods();
     };
     const timestampNowMs = (): number => this.#clockHistory.skew.nowMs();
-    this.#shipper = binlog && new LogShipper({ ...options, binlog, owner, skewedPeriods, timestampNowMs });
+    const leases = (): JobLeases => (this.#sql as SqlLayer).catalog.leases;
+    this.#shipper = binlog && new LogShipper({ ...options, binlog, leases, skewedPeriods, timestampNowMs });
   }
 
   get #clockHistory(): ClockHistory {

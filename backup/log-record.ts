@@ -3,10 +3,12 @@
  * and the lease that says which gateway (SQL server) uploads the binlog.
  */
 
-import { type Key, type KeyRange, keyOf, nextKey } from '../base/index.ts';
-import { inTransaction, type LogBackupStatus } from '../sql/index.ts';
+import { type Key, type KeyRange, keyOf, nextKey, physicalMsOf } from '../base/index.ts';
+import { inTransaction, type JobLease, type JobLeases, type LogBackupStatus } from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
 
+/** The duration of the uploader's lease, after which another gateway takes over. */
+const LEASE_MS = 15_000;
 const TARGET: Key = keyOf('mshoal:backup:log');
 const SHIPPER: Key = keyOf('mshoal:backup:shipper');
 /** The target's URL with its parameters, which may include credentials. */
@@ -26,10 +28,7 @@ export interface ShippingOrder {
   readonly sinceMs: number;
 }
 
-export interface ShipperRecord {
-  readonly owner: string;
-  /** The expiry of the lease, in TSO time. After it, another gateway may take over. */
-  readonly untilMs: number;
+export interface ShipperRecord extends JobLease {
   readonly status?: LogBackupStatus | undefined;
 }
 
@@ -65,13 +64,19 @@ export async function readShipper(storage: Storage): Promise<ShipperRecord | und
   return decode(await storage.getLatest(SHIPPER));
 }
 
-/** Acquires or renews the uploader's lease. Returns false if another gateway holds an unexpired one. */
-export async function acquireShipperLease(storage: Storage, record: ShipperRecord, nowMs: number): Promise<boolean> {
-  let isOurs = false;
-  await inTransaction(storage, async (transaction) => {
-    const found = decode<ShipperRecord>(await transaction.get(SHIPPER));
-    isOurs = found === undefined || found.owner === record.owner || found.untilMs <= nowMs;
-    if (isOurs) transaction.put(SHIPPER, encode(record));
+/**
+ * Acquires or renews the uploader's lease. Returns false if another gateway holds it. It expires by time, because a running
+ * gateway may no longer reach the target.
+ */
+export function acquireShipperLease(
+  storage: Storage,
+  leases: JobLeases,
+  status: LogBackupStatus | undefined,
+): Promise<boolean> {
+  return inTransaction(storage, async (transaction) => {
+    const lease = await leases.acquire(transaction, decode<ShipperRecord>(await transaction.get(SHIPPER)));
+    const untilMs = physicalMsOf(transaction.startTs) + LEASE_MS;
+    if (lease !== undefined) transaction.put(SHIPPER, encode({ ...lease, untilMs, status } satisfies ShipperRecord));
+    return lease !== undefined;
   });
-  return isOurs;
 }

@@ -19,6 +19,7 @@ import {
   type BinaryLog,
   binlogStartKey,
   decodeBinlogStart,
+  type JobLeases,
   type LogBackupStatus,
   type LogPosition,
   type SkewedPeriod,
@@ -48,13 +49,10 @@ export interface LogShipperOptions {
   readonly logger: Logger;
   readonly storage: Storage;
   readonly binlog: BinaryLog;
-  /** Identifies this gateway. For a single server it stays the same across restarts. */
-  readonly owner: string;
+  leases(): JobLeases;
 }
 
 const POLL_MS = 1000;
-/** The duration of the uploader's lease, after which another gateway takes over from a dead one. */
-const LEASE_MS = 15_000;
 /** The interval for renewing the lease, and for updating the progress file in the target while the binlog is idle. */
 const RENEW_MS = 5000;
 /**
@@ -359,12 +357,11 @@ export class LogShipper {
 
   /** Returns whether this gateway holds the uploader's lease, and acquires or renews it when that is due. */
   async #mayShip(order: ShippingOrder): Promise<boolean> {
-    const { storage, env, owner } = this.#options;
+    const { storage, env } = this.#options;
     const nowMs = env.clock.monotonicMs();
     if (this.#shipping !== undefined && nowMs - this.#renewedMs < RENEW_MS) return true;
     if (this.#shipping === undefined && !(await this.#reaches(order))) return false;
-    const ms = physicalMsOf(await storage.currentTs());
-    if (!(await acquireShipperLease(storage, { owner, untilMs: ms + LEASE_MS, status: this.own }, ms))) return false;
+    if (!(await acquireShipperLease(storage, this.#options.leases(), this.own))) return false;
     this.#renewedMs = nowMs;
     return true;
   }

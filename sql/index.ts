@@ -44,7 +44,6 @@ export {
 export { type BinlogSlot, readSlots } from './catalog/binlog-slots.ts';
 export { databasesAt } from './catalog/catalog.ts';
 export { type CatalogDatabase, CatalogSnapshot } from './catalog/catalog-snapshot.ts';
-export { inTransaction } from './catalog/metadata-transaction.ts';
 export { type DdlJob, decodeJob, type LoggedForm } from './catalog/ddl-job.ts';
 export { readActiveVersion } from './catalog/feature-record.ts';
 export {
@@ -54,8 +53,10 @@ export {
   type SessionSettings,
   sessionKindOfKey,
 } from './catalog/interned-settings.ts';
+export type { JobLease, JobLeases } from './catalog/job-lease.ts';
 export { decodeDatabase, decodeTable } from './catalog/meta-json.ts';
 export { definitionOf, type SchemaKey } from './catalog/meta-keys.ts';
+export { inTransaction } from './catalog/metadata-transaction.ts';
 export {
   disableTtl,
   isSchemaKey,

@@ -8,12 +8,14 @@
 import type { Env, PeriodicTask } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import { quoteIdentifier } from '../../parser/index.ts';
-import { LOST_NOTICE_MS, notifiedTask, TransactionError } from '../../tikv-lite/index.ts';
+import { LOST_NOTICE_MS, notifiedTask } from '../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { type DdlJob, decodeJob, encodeJob } from '../catalog/ddl-job.ts';
+import { isSameLease } from '../catalog/job-lease.ts';
 import { runningJobsOf } from '../catalog/job-list.ts';
 import { JobLost, JobRecorder } from '../catalog/job-recorder.ts';
 import { runningJobKey } from '../catalog/meta-keys.ts';
+import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { takeBack } from '../ddl/online-job.ts';
 import type { ClientSession } from '../dispatch/client-session.ts';
 import { openInternalSession, resultOf } from '../dispatch/internal-session.ts';
@@ -23,7 +25,6 @@ import { STRICT_COMPATIBILITY } from '../statement/compatibility.ts';
 import { type BackfillFailureListener, SpatialBackfill } from './spatial-backfill.ts';
 
 const POLL_MS = 2_000;
-const RECORD_BYTES = 16 << 20;
 
 export class DdlJobRunner {
   readonly #catalog: Catalog;
@@ -66,33 +67,26 @@ export class DdlJobRunner {
     this.#hasSeenJobs = jobs.length > 0;
     for (const job of jobs) {
       if (this.#rounds.isClosed) return;
-      if (await this.#catalog.isAtWork(job)) continue;
+      if (job.owner === this.#catalog.gatewayId && !this.#catalog.abandoned.has(job.id)) continue;
       const own = await this.#takeOver(job);
       if (own !== undefined) await this.#finish(own);
     }
     if (!this.#rounds.isClosed) await this.#spatial.poll();
   }
 
-  /** Returns undefined if another server took the job first. */
-  async #takeOver(found: DdlJob): Promise<DdlJob | undefined> {
-    const { storage, gatewayId } = this.#catalog;
-    const transaction = storage.begin(await storage.currentTs(), { mode: 'optimistic', maxMemoryBytes: RECORD_BYTES });
-    try {
+  /** Returns undefined if another server holds the job, or has taken it since it was `found`. */
+  #takeOver(found: DdlJob): Promise<DdlJob | undefined> {
+    const { storage, leases } = this.#catalog;
+    return inTransaction(storage, async (transaction) => {
       const stored = await transaction.get(runningJobKey(found.id));
       const job = stored && decodeJob(stored);
-      if (job?.owner !== found.owner) {
-        await transaction.rollback();
-        return undefined;
-      }
-      const own = { ...job, owner: gatewayId, connectionId: OWN_CONNECTION };
+      if (job === undefined || !isSameLease(job, found)) return undefined;
+      const lease = await leases.acquire(transaction, job);
+      if (lease === undefined) return undefined;
+      const own = { ...job, ...lease, connectionId: OWN_CONNECTION };
       transaction.put(runningJobKey(job.id), encodeJob(own));
-      await transaction.commit();
       return own;
-    } catch (error) {
-      await transaction.rollback();
-      if (error instanceof TransactionError && error.kind === 'write-conflict') return undefined;
-      throw error;
-    }
+    });
   }
 
   async #finish(job: DdlJob): Promise<void> {

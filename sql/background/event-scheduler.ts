@@ -1,16 +1,19 @@
 /**
  * The event scheduler. Each occurrence of an event runs once in the cluster, on the server that first records its due
- * time. An event with no further occurrences is dropped, or disabled if it has ON COMPLETION PRESERVE.
+ * time. That server holds the event's lease while it runs, so that occurrences do not overlap. An
+ * event with no further occurrences is dropped, or disabled if it has ON COMPLETION PRESERVE.
  */
 
-import { type Env, PeriodicTask } from '../../base/index.ts';
+import { type Env, PeriodicTask, reportIfBug } from '../../base/index.ts';
 import { findTimeZone, SqlError } from '../../engine/index.ts';
 import { quoteIdentifier } from '../../parser/index.ts';
-import { TransactionError } from '../../tikv-lite/index.ts';
+import { type Transaction, TransactionError } from '../../tikv-lite/index.ts';
 import { writeBinlogNote } from '../catalog/binlog-records.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { encodeCounter, parseCounter } from '../catalog/id-allocator.ts';
-import { eventTimeKey } from '../catalog/meta-keys.ts';
+import { isSameLease, type JobLease } from '../catalog/job-lease.ts';
+import { eventLeaseKey, eventTimeKey } from '../catalog/meta-keys.ts';
+import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { runEvent } from '../commands/programs/run-event.ts';
 import type { ClientSession } from '../dispatch/client-session.ts';
 import { openInternalSession } from '../dispatch/internal-session.ts';
@@ -22,12 +25,16 @@ import { requireVariable } from '../variables/variable-definition.ts';
 
 const SCHEDULER = requireVariable('event_scheduler');
 const POLL_MS = 1000;
-const RECORD_BYTES = 1 << 20;
 /** The maximum number of events that run at once. Others wait for the next poll. */
 const MAX_RUNNING = 16;
 
 /** An event has no client to send its error to. `event` is its name with the database. */
 export type EventFailureListener = (event: string, error: unknown) => void;
+
+async function readLease(transaction: Transaction, id: number): Promise<JobLease | undefined> {
+  const value = await transaction.get(eventLeaseKey(id));
+  return value && (JSON.parse(Buffer.from(value).toString()) as JobLease);
+}
 
 export class EventScheduler {
   readonly #env: Env;
@@ -87,37 +94,52 @@ export class EventScheduler {
       if (event === undefined || this.#running.has(id) || this.#running.size >= MAX_RUNNING) continue;
       const zone = findTimeZone(event.timeZone) ?? this.#server.systemTimeZone;
       const due = dueAt(event, undefined, now, zone);
-      if (due !== undefined && (await this.#claim(id, due))) {
-        // After downtime, missed one-time events still run, but missed occurrences of recurring events are skipped.
-        if (event.every === undefined || due >= this.#openedSeconds - POLL_MS / 1000) this.#begin(info);
-      }
+      // After downtime, missed one-time events still run, but missed occurrences of recurring events are skipped.
+      const isMissed = event.every !== undefined && (due ?? 0) < this.#openedSeconds - POLL_MS / 1000;
+      const claim = due === undefined ? 'passed' : await this.#claim(id, due, { isMissed });
+      if (claim === 'later') continue;
+      if (claim !== 'passed') this.#begin(info, claim);
       if (isOver(event, now)) await this.#retire(info);
     }
   }
 
-  /** Returns false if this occurrence of the event has already been claimed. */
-  async #claim(id: number, due: number): Promise<boolean> {
-    const { storage } = this.#catalog;
-    const transaction = storage.begin(await storage.currentTs(), { mode: 'optimistic', maxMemoryBytes: RECORD_BYTES });
+  /**
+   * Returns the lease if this server is to run the occurrence, 'passed' if it has been claimed or is skipped, and 'later' if
+   * another server is still running the event or the cluster is unreachable.
+   */
+  async #claim(
+    id: number,
+    due: number,
+    { isMissed }: { readonly isMissed: boolean },
+  ): Promise<JobLease | 'passed' | 'later'> {
+    const { storage, leases } = this.#catalog;
     try {
-      const last = Number(parseCounter(await transaction.get(eventTimeKey(id))));
-      if (last >= due) {
-        await transaction.rollback();
-        return false;
-      }
-      transaction.put(eventTimeKey(id), encodeCounter(BigInt(due)));
-      await transaction.commit();
-      return true;
+      return await inTransaction(storage, async (transaction) => {
+        if (Number(parseCounter(await transaction.get(eventTimeKey(id)))) >= due) return 'passed';
+        const lease = await leases.acquire(transaction, await readLease(transaction, id));
+        if (lease === undefined) return 'later';
+        transaction.put(eventTimeKey(id), encodeCounter(BigInt(due)));
+        if (isMissed) return 'passed';
+        transaction.put(eventLeaseKey(id), Buffer.from(JSON.stringify(lease)));
+        return lease;
+      });
     } catch (error) {
-      await transaction.rollback();
-      if (error instanceof TransactionError) return false;
+      if (error instanceof TransactionError) return 'later';
       throw error;
     }
   }
 
-  #begin(info: ProgramInfo): void {
+  /** If this fails, the event stays with this server, which tries again after the next occurrence. */
+  async #release(id: number, lease: JobLease): Promise<void> {
+    await inTransaction(this.#catalog.storage, async (transaction) => {
+      if (isSameLease(await readLease(transaction, id), lease)) transaction.delete(eventLeaseKey(id));
+    }).catch(reportIfBug);
+  }
+
+  #begin(info: ProgramInfo, lease: JobLease): void {
     const session = openInternalSession(this.#sessions);
     const end = async (): Promise<void> => {
+      await this.#release(info.id, lease);
       this.#running.delete(info.id);
       await session.close();
     };

@@ -28,6 +28,8 @@ export interface TtlJob {
   /** The gateway that runs the job, and its address. */
   readonly owner: string;
   readonly ownerAddress: string;
+  /** Together with `owner`, it is the job's `JobLease`. */
+  readonly epoch?: string | undefined;
   readonly startMs: number;
   /** When the progress was last saved, or when the job ended. */
   readonly updateMs: number;

@@ -1,15 +1,15 @@
 /**
- * Schedules row expiry (TTL). Every gateway runs a scheduler. A table's job belongs to the gateway that first records
- * it, and another gateway takes it over at its saved position once the owner's registration is gone. A gateway works
+ * Schedules row expiry (TTL). Every gateway runs a scheduler. A table's job belongs to the gateway that holds its
+ * lease (`catalog/job-lease.ts`). Another gateway takes it over at its saved position when that has ended. A gateway works
  * on its jobs in turn, each for a short time slice, so that a large table does not delay the others.
  */
 
-import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { type Logger, PeriodicTask, pause, reportIfBug, Task } from '../../base/index.ts';
 import { identityOf, SqlError, type TableInfo } from '../../engine/index.ts';
-import type { Transaction } from '../../tikv-lite/index.ts';
-import { type Catalog, NO_JOB } from '../catalog/catalog.ts';
+import type { Catalog } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
+import { isSameLease } from '../catalog/job-lease.ts';
+import { inTransaction } from '../catalog/metadata-transaction.ts';
 import { isActive, isFractional, ttlOf } from '../catalog/table-ttl.ts';
 import type { ClientSession } from '../dispatch/client-session.ts';
 import { openInternalSession } from '../dispatch/internal-session.ts';
@@ -187,13 +187,9 @@ export class TtlScheduler {
     return this.#rounds.isClosed || pausingVariable(this.#server) !== undefined;
   }
 
-  async #transact(edit: (transaction: Transaction) => Promise<void>): Promise<void> {
-    await inTransaction(this.#catalog.storage, edit);
-  }
-
   /** Cancels the jobs of tables that no longer expire, and deletes the status of those without a TTL. */
   async #forgetLostTables(): Promise<void> {
-    await this.#transact(async (transaction) => {
+    await inTransaction(this.#catalog.storage, async (transaction) => {
       const { databases } = await this.#catalog.reload();
       const tables = [...databases.values()].flatMap((database) => [...database.tables.values()]);
       const settings = new Map(tables.map((table) => [identityOf(table) as number, ttlOf(table)]));
@@ -211,9 +207,9 @@ export class TtlScheduler {
     const claimed = worker.isCurrent ? await this.#claim(tracked, worker) : undefined;
     if (claimed === undefined) return;
     const job = await this.#runSlice(tracked, worker, claimed);
-    await this.#transact(async (transaction) => {
+    await inTransaction(this.#catalog.storage, async (transaction) => {
       const status = await readTtlStatus(transaction, identityOf(tracked.table.info));
-      if (status.current?.id === job.id && status.current.owner === job.owner)
+      if (status.current?.id === job.id && isSameLease(status.current, job))
         await putTtlJob(transaction, status, { ...job, updateMs: this.#nowMs });
     });
     if (job.status === 'running' && tracked.failures === 0) this.#rounds.wake();
@@ -223,29 +219,28 @@ export class TtlScheduler {
   }
 
   /** Returns the table's job if it is this gateway's to run. Otherwise it notes when to look again. */
-  async #claim(tracked: Tracked, worker: TtlWorker): Promise<TtlJob | undefined> {
+  #claim(tracked: Tracked, worker: TtlWorker): Promise<TtlJob | undefined> {
     const { table } = tracked;
-    const owner = { owner: this.#catalog.gatewayId, ownerAddress: this.#server.address };
-    let claimed: TtlJob | undefined;
-    await this.#transact(async (transaction) => {
-      claimed = undefined;
+    const { storage, leases } = this.#catalog;
+    return inTransaction(storage, async (transaction) => {
       const status = await readTtlStatus(transaction, identityOf(table.info));
       const { current, last } = status;
+      if (current?.owner === leases.owner) return current;
       if (current === undefined) {
         const isRepeated = last?.status === 'finished' && isJobOf({ ...last, tableId: table.info.id }, table);
         tracked.nextLookMs = isRepeated ? last.startMs + table.ttl.jobIntervalMs : 0;
-        if (tracked.nextLookMs > this.#nowMs) return;
-        claimed = { ...(await this.#newJob(table, worker, String(transaction.startTs))), ...owner };
-      } else if (current.owner === owner.owner) {
-        claimed = current;
-        return;
-      } else if (await this.#catalog.isAtWork({ id: NO_JOB, owner: current.owner })) {
+        if (tracked.nextLookMs > this.#nowMs) return undefined;
+      }
+      const lease = await leases.acquire(transaction, current);
+      if (lease === undefined) {
         tracked.nextLookMs = this.#nowMs + Math.min(RETRY_MS, table.ttl.jobIntervalMs);
-        return;
-      } else claimed = { ...current, ...owner };
+        return undefined;
+      }
+      const job = current ?? (await this.#newJob(table, worker, lease.epoch));
+      const claimed = { ...job, ...lease, ownerAddress: this.#server.address };
       await putTtlJob(transaction, status, claimed);
+      return claimed;
     });
-    return claimed;
   }
 
   async #newJob(table: ExpiringTable, worker: TtlWorker, id: string): Promise<Omit<TtlJob, 'owner' | 'ownerAddress'>> {

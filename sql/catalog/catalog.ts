@@ -6,6 +6,7 @@
  * version key and are retried on the newer schema.
  */
 
+import { JobLeases } from './job-lease.ts';
 import { retryOnConflict } from './metadata-transaction.ts';
 import {
   type Clock,
@@ -297,6 +298,7 @@ export interface CatalogOptions {
 export class Catalog {
   readonly storage: Storage;
   readonly features: GatewayFeatures;
+  readonly leases: JobLeases;
   readonly ids: IdAllocator;
   /** Held by transactions that write and by schema changes. */
   readonly metadataLocks: MetadataLocks;
@@ -326,7 +328,6 @@ export class Catalog {
   readonly abandoned = new Set<number>();
   /** When set, running jobs stop and are resumed after the next start. */
   isClosing = false;
-  readonly #openedMs: number;
   readonly #keepsHistory: boolean;
   /** Called after the schema has changed, before any statement is planned with it. */
   onChange: (() => void) | undefined;
@@ -341,7 +342,7 @@ export class Catalog {
     this.features = sync?.features ?? fixedFeatures(options.featureVersion);
     this.clock = options.clock;
     this.#timers = options.timers;
-    this.#openedMs = options.clock.nowMs();
+    this.leases = new JobLeases(sync?.gatewayId ?? `server-${options.clock.nowMs()}`, { isShared: sync !== undefined });
     this.#definitions = new MetadataLocks({ ...options, version: () => 0 });
     this.#keepsHistory = options.keepsHistory ?? true;
     this.#storage = storage;
@@ -382,19 +383,7 @@ export class Catalog {
 
   /** This gateway's id in the cluster. */
   get gatewayId(): string {
-    return this.#sync?.gatewayId ?? `server-${this.#openedMs}`;
-  }
-
-  /** Returns whether a live server is running the job. An abandoned job is not running. */
-  async isAtWork({ id, owner }: Pick<DdlJob, 'id' | 'owner'>): Promise<boolean> {
-    if (owner === this.gatewayId) return !this.abandoned.has(id);
-    return this.hasGateway(owner);
-  }
-
-  /** Returns whether a gateway is registered, which it is until it leaves or its schema lease ends. */
-  async hasGateway(id: string): Promise<boolean> {
-    const gateways = (await this.#sync?.gateways()) ?? [];
-    return gateways.some(({ gatewayId }) => gatewayId === id);
+    return this.leases.owner;
   }
 
   /** The newest schema this node knows. */

@@ -70,6 +70,8 @@ export interface DdlJob {
   readonly endMs: number;
   /** The id of the gateway that runs the job. */
   readonly owner: string;
+  /** Set when a gateway takes the job over. Together with `owner`, it is the job's `JobLease`. */
+  readonly epoch?: string | undefined;
   /** The connection that issued the statement. */
   readonly connectionId: number;
   /** Present if a replication channel runs the statement. Its position moves when the job succeeds. */

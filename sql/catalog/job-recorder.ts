@@ -3,12 +3,13 @@
  * change, the job is already finished when the record first appears.
  */
 
-import { inTransaction } from './metadata-transaction.ts';
 import { type DatabaseInfo, sqlErrors, type TableInfo } from '../../engine/index.ts';
-import { type Storage, type Transaction } from '../../tikv-lite/index.ts';
+import type { Storage, Transaction } from '../../tikv-lite/index.ts';
 import type { TextNote } from './binlog-records.ts';
 import { type DdlJob, decodeJob, encodeJob, hasEnded, type JobState, type LoggedForm } from './ddl-job.ts';
+import { isSameLease } from './job-lease.ts';
 import { endedJobKey, runningJobKey } from './meta-keys.ts';
+import { inTransaction } from './metadata-transaction.ts';
 import { beginStep, finishStep } from './replica-progress.ts';
 import type { TouchedSchema } from './schema-history.ts';
 
@@ -170,7 +171,8 @@ async function moveReplica(transaction: Transaction, job: DdlJob, before: DdlJob
 async function checkOwner(transaction: Transaction, job: DdlJob, next: JobState): Promise<void> {
   const stored = await transaction.get(runningJobKey(job.id));
   const current = stored && decodeJob(stored);
-  if (current?.owner !== job.owner) throw new JobLost(`job ${job.id} is no longer owned by this server`);
+  if (current === undefined || !isSameLease(current, job))
+    throw new JobLost(`job ${job.id} is no longer owned by this server`);
   const goesBack = next === 'rollingback' || next === 'rollback done' || next === 'cancelled';
   if (current.state === 'cancelling' && !goesBack) throw sqlErrors.cancelledDdlJob();
 }

@@ -81,6 +81,11 @@ export function eventTimeKey(id: number): Key {
   return hashKey('EventTimes', `Event:${id}`);
 }
 
+/** Holds the lease of the server on which the event is running. */
+export function eventLeaseKey(id: number): Key {
+  return keyOf(`mshoal:event-lease:${id}`);
+}
+
 /** Allocator of hidden row ids. */
 export function rowIdKey(databaseId: number, tableId: number): Key {
   return hashKey(`DB:${databaseId}`, `TID:${tableId}`);

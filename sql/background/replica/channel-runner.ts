@@ -1,7 +1,6 @@
 /**
- * Runs the replication channels that this server owns. A started channel belongs to the first gateway that claims it,
- * and another one claims it when that gateway's schema lease has ended. A claim starts a new epoch, which fences the
- * former owner.
+ * Runs the replication channels that this server owns. A started channel belongs to the gateway that holds its
+ * lease (`catalog/job-lease.ts`), and another one claims it when that has ended.
  */
 
 import { PeriodicTask, reportIfBug } from '../../../base/index.ts';
@@ -12,7 +11,7 @@ import {
   type ChannelReport,
   editChannel,
   encodeRecord,
-  fenced,
+  leaseOf,
   readChannels,
   reportKey,
   type StoredChannel,
@@ -118,15 +117,22 @@ export class ChannelRunner implements LocalChannels {
   }
 
   /** Starts a channel here if it should run and no live gateway runs it. Returns its new records. */
-  async #claim({ channel, progress }: StoredChannel): Promise<StoredChannel | undefined> {
-    const { storage, gatewayId } = this.#catalog;
-    const { name, owner } = channel;
-    if (!(channel.receives || channel.applies) || this.#runs.has(name)) return undefined;
-    if (owner !== undefined && owner !== gatewayId && (await this.#catalog.hasGateway(owner))) return undefined;
-    const claimed = await editChannel(storage, name, (stored, transaction) => {
-      if (stored?.progress.epoch !== progress.epoch) return undefined;
-      const next = fenced(stored, transaction);
-      return { ...next, channel: { ...next.channel, owner: gatewayId } };
+  async #claim(found: StoredChannel): Promise<StoredChannel | undefined> {
+    const { storage, leases } = this.#catalog;
+    const { name, receives, applies } = found.channel;
+    if (!(receives || applies) || this.#runs.has(name)) return undefined;
+    // Locking the records would delay the applier of a live holder, so first look without locks.
+    if ((await inTransaction(storage, (transaction) => leases.acquire(transaction, leaseOf(found)))) === undefined)
+      return undefined;
+    const claimed = await editChannel(storage, name, async (stored, transaction) => {
+      if (stored?.progress.epoch !== found.progress.epoch) return undefined;
+      const lease = await leases.acquire(transaction, leaseOf(stored));
+      return (
+        lease && {
+          channel: { ...stored.channel, owner: lease.owner },
+          progress: { ...stored.progress, epoch: lease.epoch },
+        }
+      );
     });
     if (claimed === undefined || claimed === null) return undefined;
     this.#runs.set(name, new ChannelRun(this.#options, claimed));

@@ -3,9 +3,10 @@
  * (`catalog/replica-progress.ts`), and the report in which the gateway that runs it describes its state to the others.
  */
 
-import { inTransaction } from '../../catalog/metadata-transaction.ts';
 import { type Key, type KeyRange, keyOf, prefixRange, type ValueOrPromise } from '../../../base/index.ts';
-import { type Reader, type Storage, type Transaction } from '../../../tikv-lite/index.ts';
+import type { Reader, Storage, Transaction } from '../../../tikv-lite/index.ts';
+import { type JobLease, newEpoch } from '../../catalog/job-lease.ts';
+import { inTransaction } from '../../catalog/metadata-transaction.ts';
 import { decodeProgress, progressKey, putProgress, readProgress } from '../../catalog/replica-progress.ts';
 import { scanAll } from '../../catalog/schema-loader.ts';
 import type { LogPosition } from '../../statement/binary-log.ts';
@@ -122,7 +123,8 @@ export async function editChannel(
       returnValues: true,
     });
     const [progress, channel] = keys.map((key) => values.get(key));
-    const stored = progress && channel && { channel: decodeRecord<Channel>(channel), progress: decodeProgress(progress) };
+    const stored = progress &&
+      channel && { channel: decodeRecord<Channel>(channel), progress: decodeProgress(progress) };
     const edited = await edit(stored, transaction);
     if (edited === null) for (const key of [...keys, reportKey(name)]) transaction.delete(key);
     else if (edited !== undefined) {
@@ -137,8 +139,13 @@ export async function editChannel(
 }
 
 /** Returns the records with a new epoch and no owner, which fences the running applier. */
-export function fenced({ channel, progress }: StoredChannel, { startTs }: Transaction): StoredChannel {
-  return { channel: { ...channel, owner: undefined }, progress: { ...progress, epoch: String(startTs) } };
+export function fenced({ channel, progress }: StoredChannel, transaction: Transaction): StoredChannel {
+  return { channel: { ...channel, owner: undefined }, progress: { ...progress, epoch: newEpoch(transaction) } };
+}
+
+/** Returns the channel's lease, whose epoch is stored with the position, because every replicated change writes that. */
+export function leaseOf({ channel: { owner }, progress: { epoch } }: StoredChannel): JobLease | undefined {
+  return owner === undefined ? undefined : { owner, epoch };
 }
 
 export function preparedRange(channel: string): KeyRange {
