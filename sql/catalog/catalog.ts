@@ -6,8 +6,6 @@
  * version key and are retried on the newer schema.
  */
 
-import { JobLeases } from './job-lease.ts';
-import { retryOnConflict } from './metadata-transaction.ts';
 import {
   type Clock,
   type KeyRange,
@@ -34,7 +32,9 @@ import type { DdlJob } from './ddl-job.ts';
 import { DiscardedRanges, recordDiscarded } from './discarded-ranges.ts';
 import { type LocalLocks, LockKeeper } from './explicit-locks.ts';
 import { fixedFeatures, type GatewayFeatures } from './gateway-features.ts';
+import { HiddenTables } from './hidden-tables.ts';
 import { encodeCounter, IdAllocator, parseCounter } from './id-allocator.ts';
+import { JobLeases } from './job-lease.ts';
 import type { JobRecorder, PendingChange } from './job-recorder.ts';
 import { encodeDatabase, encodeTable } from './meta-json.ts';
 import {
@@ -49,6 +49,7 @@ import {
   tableKey,
 } from './meta-keys.ts';
 import { type HeldTable, MetadataLocks, type TableWait } from './metadata-locks.ts';
+import { retryOnConflict } from './metadata-transaction.ts';
 import { PeerRanges } from './peer-ranges.ts';
 import type { Policies } from './policy-store.ts';
 import { forgetOldVersions, putDiff, SchemaHistory, type TouchedSchema } from './schema-history.ts';
@@ -308,6 +309,7 @@ export class Catalog {
   readonly lockKeeper: LockKeeper;
   readonly discarded: DiscardedRanges;
   readonly unfinished: UnfinishedChanges;
+  readonly hiddenTables: HiddenTables;
   readonly history: SchemaHistory;
   readonly statistics = new TableStatistics();
   readonly #virtualSchemas = new Map<string, VirtualSchema>();
@@ -357,6 +359,7 @@ export class Catalog {
       untilXaEnds: (conflicts, keepWaiting) => this.#untilXaEnds(conflicts, keepWaiting),
     });
     this.discarded = new DiscardedRanges(storage);
+    this.hiddenTables = new HiddenTables(this);
     this.unfinished = new UnfinishedChanges(this, options.timers);
     this.ids = new IdAllocator(storage, sync && new PeerRanges(sync, options.clock));
     this.#snapshot = snapshot;

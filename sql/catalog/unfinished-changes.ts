@@ -26,6 +26,7 @@ interface CopyJson {
 }
 
 interface Home {
+  readonly hiddenTables: { collect(): Promise<void> };
   readonly storage: Storage;
   snapshot(): CatalogSnapshot;
   change<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>): Promise<T>;
@@ -58,8 +59,9 @@ export class UnfinishedChanges {
     this.#rounds.startNow();
   }
 
-  /** Cleans up after all interrupted changes. */
+  /** Cleans up after all interrupted changes, including imports. */
   async collect(): Promise<void> {
+    await this.#home.hiddenTables.collect();
     const tables = [...this.#home.snapshot().databases.values()].flatMap((database) => [...database.tables.values()]);
     const ids = new Set([
       ...tables.filter(hasUnfinishedIndex).map(({ id }) => id as number),

@@ -8,12 +8,10 @@ import {
   identityOf,
   sqlErrors,
   type TableInfo,
-  tableRanges,
 } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
 import { writeBinlogNote } from '../catalog/binlog-records.ts';
 import type { SchemaEdit } from '../catalog/catalog.ts';
-import { changeKeys } from '../catalog/metadata-transaction.ts';
 import { encodeCounter } from '../catalog/id-allocator.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
 import { autoIncrementKey, rowIdKey, tableKey } from '../catalog/meta-keys.ts';
@@ -142,14 +140,15 @@ export async function createFilledTable<T>(
     return { ...made, filledFrom: NOTHING };
   });
   if (table === undefined) return undefined;
-  try {
+  return catalog.hiddenTables.fill(table, async (publish) => {
     const filled = await fill(table);
-    const isPublic = await changeSchema(context, (schema) => {
+    const isPublic = await changeSchema(context, async (schema) => {
       const { info } = databaseFor(schema, context, database);
       // The database was dropped and recreated, or the name taken, while the table was being filled.
       if (info.id !== table.databaseId) throw sqlErrors.badDb(database);
       if (isTaken(context, schema, node)) return false;
       checkWaitingReferences(schema, database, table);
+      await publish(schema.transaction);
       schema.putTable(info, table);
       const notes = statement.changeNotes?.statement;
       const { transaction } = schema;
@@ -158,27 +157,13 @@ export async function createFilledTable<T>(
         writeBinlogNote(transaction, order, { kind: 'image', key, value });
       return true;
     });
-    if (!isPublic) await forgetRows(context, table);
-    else warnOfDuplicateIndexes(context, database, table);
+    if (isPublic) warnOfDuplicateIndexes(context, database, table);
     return isPublic ? filled.answer : undefined;
-  } catch (error) {
-    await forgetRows(context, table);
-    throw error;
-  }
+  });
 }
 
 /** The value of `filledFrom` for a table that replaces none. */
 const NOTHING = 0 as TableId;
-
-async function forgetRows(context: DdlContext, table: TableInfo): Promise<void> {
-  const { storage } = context.catalog;
-  forgetAllocators(context, table);
-  await changeKeys(
-    storage,
-    allocatorKeys(table).map((key) => ({ key, value: undefined })),
-  );
-  for (const range of tableRanges(table)) await storage.destroyRange(range);
-}
 
 export async function createTableLike(context: DdlContext, node: ddl.CreateTableLike): Promise<void> {
   const { database, name } = qualify(context, node.table);

@@ -75,12 +75,11 @@ export async function loadThroughShadowTable(
       filledFrom: table.id,
     };
     try {
-      await takeOverCounter(catalog, table, full);
-      await fillHiddenTable(load, database, full, fill);
-      await replace(load, database, table, full);
-    } catch (error) {
-      await catalog.storage.destroyRange(tableRange(full.id));
-      throw error;
+      await catalog.hiddenTables.fill(full, async (publish) => {
+        await takeOverCounter(catalog, table, full);
+        await fillHiddenTable(load, database, full, fill);
+        await replace(load, database, table, full, publish);
+      });
     } finally {
       forgetIds(catalog, table);
     }
@@ -151,12 +150,14 @@ async function replace(
   database: string,
   empty: TableInfo,
   full: TableInfo,
+  publish: (transaction: Transaction) => Promise<void>,
 ): Promise<void> {
-  await catalog.change((schema) => {
+  await catalog.change(async (schema) => {
     const info = schema.databases().get(database)?.info;
     if (info === undefined || schema.table(database, empty.name)?.id !== empty.id) {
       throw sqlErrors.noSuchTable(database, empty.name);
     }
+    await publish(schema.transaction);
     schema.dropTable(info, empty);
     schema.putTable(info, full);
     schema.transaction.delete(autoIncrementKey(empty.databaseId, empty.id));
