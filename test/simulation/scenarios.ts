@@ -11,6 +11,7 @@ import { COLUMNAR_MARKS, runColumnar } from './columnar/run.ts';
 import { DRIVER_MARKS, planDrivers, runDrivers } from './drivers/run.ts';
 import { planHistory, runHistory } from './history/run.ts';
 import { HISTORY_MARKS } from './history/workload.ts';
+import { JOB_MARKS, planJobs, runJobs } from './jobs/run.ts';
 import { planLocks, runLocks } from './locks/run.ts';
 import { LOCK_MARKS } from './locks/workload.ts';
 import { planOneStore, runOneStore } from './one-store/run.ts';
@@ -79,6 +80,7 @@ export const SCENARIOS: readonly Scenario[] = [
     run: (plan) => runLocks(plan),
     marks: [...LOCK_MARKS, ...RANGE_MARKS, ...REGION_MARKS],
   },
+  { name: 'jobs', seconds: 6, plan: planJobs, run: runJobs, marks: JOB_MARKS },
   { name: 'history', seconds: 40, plan: planHistory, run: (plan) => runHistory(plan), marks: HISTORY_MARKS },
   { name: 'partial', plan: planPartial, run: runPartial, marks: PARTIAL_FAULTS },
   { name: 'regions', plan: planCluster, run: (plan) => runRegions(plan), marks: REGION_MARKS },

@@ -1,6 +1,7 @@
 /** A simulated SQL gateway on its own machine, assembled as by `shoal sql`. */
 
 import { TemporaryFiles } from '../../../base/index.ts';
+import { SourceDecoder } from '../../../binlog/index.ts';
 import type { PdClient } from '../../../pd/index.ts';
 import { openSql, type SqlLayer, serverUuid } from '../../../sql/index.ts';
 import type { ClusterStorageOptions } from '../../../tikv-lite/client/cluster-storage.ts';
@@ -27,6 +28,8 @@ export interface GatewayLife {
 }
 
 export interface GatewayOptions {
+  /** Whether it can run replication channels. */
+  readonly isReplica?: boolean;
   readonly garbage?: Pick<ClusterStorageOptions, 'gc' | 'safePointTimes'>;
   /** What the gateway talks to in the place of its PD client. */
   readonly pd?: ((pd: PdClient) => PdClient) | undefined;
@@ -85,6 +88,7 @@ export class GatewayProcess implements Process {
       storage,
       isShared: true,
       binlog: nodes.length === 0 ? undefined : new LogLink(uuid, this.#cluster.fabric, host, nodes),
+      openSourceDecoder: this.#options.isReplica === true ? () => new SourceDecoder() : undefined,
       version: '0.1.0',
       systemTimeZone: 'UTC',
       variables: { bind_address: host.name, port: 4000 },
