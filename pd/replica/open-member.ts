@@ -12,7 +12,13 @@ import { assert, ConfigError, type Disk, DiskError, whyTooNew } from '../../base
 import { EMPTY_CONF_STATE } from '../../raft/index.ts';
 import { readBoundFile } from '../server/local-oracle.ts';
 import { verifyStandaloneDirectory } from '../server/verify-standalone.ts';
-import { type DurableState, markStateMoved, readStandaloneState } from '../state/durable-state.ts';
+import {
+  type DurableState,
+  IncompatibleFileError,
+  isDamage,
+  markStateMoved,
+  readStandaloneState,
+} from '../state/durable-state.ts';
 import { Journal, type OpenedJournal, type Round } from './journal.ts';
 import type { Member } from './member.ts';
 import { mapInJournal } from './rebuild.ts';
@@ -112,7 +118,7 @@ function damagedMember(problem: string): DiskError {
 }
 
 function explainUnreadable(error: unknown): never {
-  throw error instanceof DiskError && error.code === 'EIO' ? damagedMember(error.message) : error;
+  throw isDamage(error) ? damagedMember(error.message) : error;
 }
 
 /**
@@ -220,14 +226,18 @@ function checksumOf({ memberId, name, address }: Member): number {
 async function readRecord(disk: Disk, path: string): Promise<MemberRecord | undefined> {
   const bytes = await disk.readFile(path);
   if (bytes === undefined) return undefined;
+  const problem = `${path} is not a valid PD member file`;
   try {
     const record = JSON.parse(Buffer.from(bytes).toString()) as MemberRecord;
     if ((record.checksum ?? checksumOf(record)) !== checksumOf(record)) throw new RangeError('its checksum is wrong');
-    const tooNew = whyTooNew('it', record.featureVersion);
-    if (tooNew !== undefined) throw new RangeError(tooNew);
-    if (record.format === FORMAT || record.format === BASELINE_FORMAT) return record;
-    throw new RangeError(`it has format ${record.format}, this version reads ${FORMAT}`);
+    const { format, featureVersion } = record;
+    const tooNew =
+      whyTooNew('it', featureVersion) ??
+      (format > FORMAT ? `it has format ${format}, this version reads ${FORMAT}` : undefined);
+    if (tooNew !== undefined) throw new IncompatibleFileError(`${problem}: ${tooNew}`);
+    if (format === FORMAT || format === BASELINE_FORMAT) return record;
+    throw new RangeError('it has no valid format number');
   } catch (error) {
-    throw new DiskError('EIO', `${path} is not a valid PD member file: ${String(error)}`);
+    throw error instanceof IncompatibleFileError ? error : new DiskError('EIO', `${problem}: ${String(error)}`);
   }
 }

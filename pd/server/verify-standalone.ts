@@ -1,7 +1,7 @@
 /** Verifies the files of a standalone PD without changing them. */
 
 import { type Disk, DiskError } from '../../base/index.ts';
-import { type DurableState, readStandaloneState } from '../state/durable-state.ts';
+import { type DurableState, isDamage, readStandaloneState } from '../state/durable-state.ts';
 import { readBoundFile } from './local-oracle.ts';
 
 /** The clock may have been set back between the creation of the cluster and its first timestamp. */
@@ -19,7 +19,7 @@ export async function verifyStandaloneDirectory(disk: Disk, directory: string): 
       throw new DiskError('EIO', `${directory}/tso is missing or damaged, so timestamps could be issued twice`);
     return state;
   } catch (error) {
-    if (!(error instanceof DiskError) || error.code !== 'EIO') throw error;
+    if (!isDamage(error)) throw error;
     throw new DiskError(
       'EIO',
       `${error.message}. Nothing was changed. Put the intact file back if you have it. Otherwise, check the clock and ` +

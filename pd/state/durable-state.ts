@@ -179,23 +179,38 @@ export async function markStateMoved(disk: Disk, path: string): Promise<void> {
   if (bytes === undefined || !MEMBER_MARK.equals(bytes)) await disk.replaceFile(path, MEMBER_MARK);
 }
 
+/** A file of PD that is intact, but that this process must not use. The remedies for damage do not apply to it. */
+export class IncompatibleFileError extends DiskError {
+  constructor(message: string) {
+    super('EIO', message);
+  }
+}
+
+/** Returns whether reading a file of PD has failed because the file is damaged. */
+export function isDamage(error: unknown): error is DiskError {
+  return error instanceof DiskError && error.code === 'EIO' && !(error instanceof IncompatibleFileError);
+}
+
 function decodeState(bytes: Uint8Array, path: string): DurableState {
+  const problem = `${path} cannot be read as the state of a placement driver`;
   try {
     const text = Buffer.from(bytes).toString();
     const [end, checksum] = CHECKSUM.exec(text) ?? [];
     if (end !== undefined && checksum !== checksumOf(text.slice(0, -end.length)))
       throw new RangeError('its checksum is wrong');
     const record = JSON.parse(text) as StateRecord & { readonly format: number };
-    if (record.format === MEMBER_FORMAT)
-      throw new RangeError('the directory now belongs to a PD group; start it with `shoal pd`');
-    if (record.format !== FORMAT && record.format !== BASELINE_FORMAT)
-      throw new RangeError(`it has format ${record.format}, this version reads ${FORMAT}`);
-    const tooNew = whyTooNew('it', record.featureVersion);
-    if (tooNew !== undefined) throw new RangeError(tooNew);
+    const refusal = whyIncompatible(record);
+    if (refusal !== undefined) throw new IncompatibleFileError(`${problem}: ${refusal}`);
     return stateOf(record);
   } catch (error) {
-    throw new DiskError('EIO', `${path} cannot be read as the state of a placement driver: ${String(error)}`);
+    throw error instanceof IncompatibleFileError ? error : new DiskError('EIO', `${problem}: ${String(error)}`);
   }
+}
+
+function whyIncompatible({ format, featureVersion }: StateRecord & { readonly format: number }): string | undefined {
+  if (format === MEMBER_FORMAT) return 'the directory now belongs to a PD group; start it with `shoal pd`';
+  if (typeof format !== 'number' || format < BASELINE_FORMAT) throw new RangeError('it has no valid format number');
+  return format > FORMAT ? `it has format ${format}, this version reads ${FORMAT}` : whyTooNew('it', featureVersion);
 }
 
 export class StateFile implements StateKeeper {

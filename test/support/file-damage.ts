@@ -87,7 +87,10 @@ export async function openDamaged(
       const { message, stack } = error as Error;
       const hasRemedy = message.includes(`${directory}/`) && message.includes('Put the intact file back');
       // A changed digit of a format number looks like the work of a newer version.
-      assert.ok(hasRemedy || (title.includes('changed') && message.includes('newer version')), `${title}: ${stack}`);
+      assert.ok(
+        hasRemedy || (title.includes('changed') && /newer|this version reads/.test(message)),
+        `${title}: ${stack}`,
+      );
       const after = imageOf(directory);
       const paths = [...new Set([...image.keys(), ...after.keys()])];
       const changed = paths.filter((path) => image.get(path)?.equals(after.get(path) ?? Buffer.of(1)) !== true);

@@ -5,6 +5,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
+import { verifyStandaloneDirectory } from '../../../pd/index.ts';
 import type { Round } from '../../../pd/replica/journal.ts';
 import { type MemberInit, openMember } from '../../../pd/replica/open-member.ts';
 import { parseInitialCluster } from '../../../pd/rpc/index.ts';
@@ -71,4 +72,13 @@ test('a recovery rebuilds a member whose journal is incomplete', async (context)
   const rebuild: MemberInit = { kind: 'rebuild', self: MEMBERS[0]!, source: 'stores', rebuild: async (known) => known };
   await (await open(directory, rebuild)).journal.close();
   assert.equal((await open(directory)).rounds.length, 1);
+});
+
+test('the refusal of an intact directory does not advise removing anything', async (context) => {
+  const { directory } = await runMember(context);
+  const path = join(directory, 'member');
+  writeFileSync(path, readFileSync(path, 'utf8').replace('"format":1', '"format":99'));
+  await assert.rejects(open(directory), /format 99, this version reads \d+$/);
+  writeFileSync(join(directory, 'cluster'), '{"format":99}');
+  await assert.rejects(verifyStandaloneDirectory(realEnv.disk, directory), /format 99, this version reads \d+$/);
 });
