@@ -286,6 +286,11 @@ const store = z.strictObject({
     STORAGE,
     'How often each region is reported to PD even if it has not changed.',
   ),
+  'consistency-check-interval-s': key(
+    z.number().int().min(0).max(31_536_000).default(86_400),
+    ['store'],
+    'How often the replicas of each region are compared. 0 turns the periodic check off.',
+  ),
 });
 
 const security = z

@@ -4,8 +4,11 @@ import { type Command, InvalidArgumentError, Option } from 'commander';
 import { type AdminOperator, type AdminQuestion, REGION_FAULTS } from '../../pd/index.ts';
 import { addRuleCommands } from './rules.ts';
 
-/** A request to PD. `members` is separate because any PD member can serve it, not only the leader. */
-export type CtlQuestion = AdminQuestion | { readonly kind: 'members' };
+/** A request to PD. `members` is separate because any PD member can serve it, not only the leader, and `check` because the stores do. */
+export type CtlQuestion =
+  | AdminQuestion
+  | { readonly kind: 'members' }
+  | { readonly kind: 'check'; readonly regionId: number | undefined };
 
 type Ask = (question: CtlQuestion) => Promise<void>;
 /** An empty `storeIds` selects the unreachable stores that block a region. */
@@ -120,6 +123,10 @@ function addRegionCommands(ctl: Command, ask: Ask): void {
     .command('region <id>')
     .description('show one region')
     .action((text: string) => ask({ kind: 'region', regionId: id(text) }));
+  ctl
+    .command('check [region]')
+    .description('compare the replicas of one region or of all; a replica that differs from the majority is rebuilt')
+    .action((text?: string) => ask({ kind: 'check', regionId: text === undefined ? undefined : id(text) }));
 }
 
 function addHotCommands(ctl: Command, ask: Ask): void {

@@ -11,6 +11,7 @@ import { readSecurity } from '../certificates/cluster-security.ts';
 import { pdEndpoints } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
 import { tableText } from '../shell/table-text.ts';
+import { checkReplicas } from './check-replicas.ts';
 import type { CtlQuestion } from './commands.ts';
 import { type RecoverOptions, recover } from './recover.ts';
 import { ruleRows } from './rules.ts';
@@ -41,6 +42,11 @@ export async function recoverRegions(config: Config, options: RecoverOptions): P
 
 function ask(place: Place, question: Exclude<CtlQuestion, { kind: 'members' }>): Promise<unknown> {
   return withPd(place, async (pd) => {
+    if (question.kind === 'check') {
+      const regions = await checkReplicas({ ...realEnv, pd, security: place.security }, question.regionId);
+      if (regions.some(({ result }) => result !== 'consistent')) process.exitCode = 1;
+      return regions;
+    }
     const isAboutNodes = question.kind === 'columnar-nodes' || question.kind === 'remove-columnar-node';
     const isTikv = isAboutNodes && areTikv(await pd.getAllStores());
     return isTikv ? askOnTikv(pd, place, question) : pd.ask(question);

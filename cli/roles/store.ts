@@ -31,6 +31,7 @@ function metricsOf({ store }: StoreNode): Metrics {
   registerStoreMetrics(metrics, store);
   const leaders = (): number => store.regions.filter(({ isLeader }) => isLeader).length;
   exportMetric(metrics, 'shoal_store_leaders', leaders);
+  exportMetric(metrics, 'shoal_consistency_checks', () => store.consistency.results);
   return metrics;
 }
 
@@ -95,6 +96,7 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
         blockCacheBytes: settings['block-cache-mb'] * MEGABYTE,
         splitLimits: splitLimitsOf(config),
         regionHeartbeatSeconds: settings['pd-heartbeat-interval-s'],
+        consistencyCheckSeconds: settings['consistency-check-interval-s'],
         onFlow: heat.record,
         logger: log,
       }),

@@ -129,6 +129,11 @@ export const METRICS = {
 
   shoal_store_regions: gauge(STORE, 'Region replicas on the store.'),
   shoal_store_leaders: gauge(['store'], 'Regions whose Raft leader is on the store.'),
+  shoal_consistency_checks: counterBy(
+    'result',
+    ['store'],
+    'Comparisons of replicas that the store has led, by result.',
+  ),
   shoal_store_proposal_bytes: gauge(STORE, 'The total size of Raft proposals in flight.'),
   shoal_store_refused_proposals: gauge(STORE, 'Raft proposals rejected by backpressure since the process started.'),
   shoal_store_pending_bytes: gauge(STORE, 'Bytes that have been applied but not yet written to the storage engine.'),

@@ -15,7 +15,7 @@ import {
   type PeerId,
   type RegionId,
 } from '../../base/index.ts';
-import type { PeerChange, PeerChangeKind, Region } from '../../pd/index.ts';
+import type { PeerChange, PeerChangeKind, PeerDescriptor, Region } from '../../pd/index.ts';
 import type { Entry, EntryType } from '../../raft/index.ts';
 import { readPeer, readRegion, writePeer, writeRegion } from './region-codec.ts';
 import type { RegionSplit } from './region-kv.ts';
@@ -60,12 +60,27 @@ export interface RollbackMergeCommand extends AdminHeader {
   readonly commit: number;
 }
 
+/** Makes every replica hash the region as of this entry; see `consistency/`. */
+export interface ComputeHashCommand extends AdminHeader {
+  readonly kind: 'compute-hash';
+  readonly checkId: number;
+  /** The replica that collects the hashes. */
+  readonly proposer: PeerDescriptor;
+}
+
+export interface MarkDivergedCommand extends AdminHeader {
+  readonly kind: 'mark-diverged';
+  readonly peerIds: readonly PeerId[];
+}
+
 export type AdminCommand =
   | SplitCommand
   | ChangePeersCommand
   | PrepareMergeCommand
   | CommitMergeCommand
-  | RollbackMergeCommand;
+  | RollbackMergeCommand
+  | ComputeHashCommand
+  | MarkDivergedCommand;
 
 /** Kinds of entries; 1 and 2 are writes. */
 const codes: Readonly<Record<AdminCommand['kind'], number>> = {
@@ -74,6 +89,8 @@ const codes: Readonly<Record<AdminCommand['kind'], number>> = {
   'prepare-merge': 5,
   'commit-merge': 6,
   'rollback-merge': 7,
+  'compute-hash': 8,
+  'mark-diverged': 9,
 };
 export const PREPARE_MERGE_CODE = codes['prepare-merge'];
 export const COMMIT_MERGE_CODE = codes['commit-merge'];
@@ -114,6 +131,14 @@ function writeBody(writer: ByteWriter, command: AdminCommand): void {
       return;
     case 'rollback-merge':
       writer.uvarint(command.commit);
+      return;
+    case 'compute-hash':
+      writer.uvarint(command.checkId);
+      writePeer(writer, command.proposer);
+      return;
+    case 'mark-diverged':
+      writer.uvarint(command.peerIds.length);
+      for (const peerId of command.peerIds) writer.uvarint(peerId);
       return;
     default:
       assertNever(command);
@@ -162,6 +187,10 @@ export function readAdminCommand(code: number, epochVersion: number, reader: Byt
     }
     case 'rollback-merge':
       return { kind, epochVersion, confVer, commit: reader.uvarintNumber() };
+    case 'compute-hash':
+      return { kind, epochVersion, confVer, checkId: reader.uvarintNumber(), proposer: readPeer(reader) };
+    case 'mark-diverged':
+      return { kind, epochVersion, confVer, peerIds: listOf(reader, (one) => one.uvarintNumber() as PeerId) };
     default:
       return assertNever(kind);
   }

@@ -182,3 +182,16 @@ export const SNAPSHOT_STALL_MS = 30_000;
  * member.
  */
 export const MERGE_TRANSFER_TICKS = 5 * ELECTION_TICKS;
+
+/** The rate at which a store hashes its replicas for consistency checks. */
+export const HASH_BYTES_PER_SECOND = 16 << 20;
+/** Each running hash holds an engine snapshot. Beyond this number, a replica sends no hash. */
+export const MAX_RUNNING_HASHES = 4;
+/** The checks that one store leads at a time. Further requests get 'server-is-busy'. */
+export const MAX_RUNNING_CHECKS = 4;
+/** The longest wait for the first half of a region's hashes, and again for the rest. */
+export const CHECK_LIMIT_MS = 30 * 60_000;
+/** The shortest wait for the rest. */
+export const CHECK_STRAGGLER_MS = 5000;
+/** The shortest pause between two periodic checks of a store. */
+export const MIN_CHECK_PAUSE_MS = 1000;

@@ -32,6 +32,7 @@ import { type StoredFiles, truncateFile } from '../leveldb/recovery/stored-files
 import { rewrittenBy } from '../mvcc/cached-versions.ts';
 import { checkpointItems, type RegionCheckpoint } from './checkpoint.ts';
 import { engineRangesOf } from './clear-data.ts';
+import { readDivergedPeers } from './consistency/diverged-replicas.ts';
 import { type InspectedFiles, inspectDirectory } from './inspect-directory.ts';
 import type { LargeEntrySupport } from './large-entries.ts';
 import { DEFAULT_CACHE_BYTES, DEFAULT_SEGMENT_BYTES, MIN_SEGMENT_BYTES, WARM_PAIRS } from './limits.ts';
@@ -221,6 +222,7 @@ async function openClaimed(env: Env, options: StoreOptions, claimed: ClaimedDire
       log,
       staging,
       replicas,
+      divergedPeers: await readDivergedPeers(engine),
       transport: options.transport ?? noTransport,
       largeEntries: options.transport === undefined ? () => true : options.largeEntries,
       features: options.features ?? featuresAt(NEWEST_FEATURE_VERSION),

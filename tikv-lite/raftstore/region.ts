@@ -27,6 +27,7 @@ export interface ApplyState {
 const LOCAL_PREFIX = '\x01';
 export const LOCAL_RANGE: KeyRange = { start: LOCAL_PREFIX as Key, end: '\x02' as Key };
 export const REGION_STATE_RANGE: KeyRange = { start: `${LOCAL_PREFIX}r` as Key, end: `${LOCAL_PREFIX}s` as Key };
+export const DIVERGED_RANGE: KeyRange = { start: `${LOCAL_PREFIX}d` as Key, end: `${LOCAL_PREFIX}e` as Key };
 
 function idBytes(id: number): string {
   const bytes = Buffer.alloc(8);
@@ -36,6 +37,15 @@ function idBytes(id: number): string {
 
 export function applyStateKey(regionId: RegionId): Key {
   return `${LOCAL_PREFIX}a${idBytes(regionId)}` as Key;
+}
+
+export function divergedKey(regionId: RegionId): Key {
+  return `${DIVERGED_RANGE.start}${idBytes(regionId)}` as Key;
+}
+
+/** Returns the region of a local record. */
+export function regionIdOfKey(key: Key): RegionId {
+  return Number(Buffer.from(key.slice(-8), 'latin1').readBigUInt64BE()) as RegionId;
 }
 
 export function encodeApplyState(state: ApplyState): Buffer {

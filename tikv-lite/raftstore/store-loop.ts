@@ -354,7 +354,15 @@ export class StoreLoop<P extends LoopPeer> {
   /** Makes a batch visible and resolves its proposals. */
   #commit(batch: ApplyBatch): void {
     if (batch.isEmpty) return;
-    if (batch.operations.length > 0) this.writeToEngine(batch.operations);
+    const { operations } = batch;
+    let written = 0;
+    for (const { operationCount, read } of batch.readPoints) {
+      if (operationCount > written) this.writeToEngine(operations.slice(written, operationCount));
+      written = operationCount;
+      // Ranges are destroyed in the background.
+      read(this.#destroying.size === 0 && batch.destroyedRanges.length === 0);
+    }
+    if (operations.length > written) this.writeToEngine(written === 0 ? operations : operations.slice(written));
     for (const { range, done } of batch.destroyedRanges) this.#destroy(range, done);
     for (const effect of batch.effects) effect();
   }

@@ -16,6 +16,7 @@ import {
   type KeyRange,
   type Logger,
   MIN_KEY,
+  type PeerId,
   pause,
   type RegionId,
   type StoreId,
@@ -24,6 +25,7 @@ import {
 import type { Region } from '../../pd/index.ts';
 import { type EntryId, entriesSize, type Message, type Snapshot } from '../../raft/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
+import type { ComputeHashCommand } from './admin-codec.ts';
 import type { RegionCheckpoint } from './checkpoint.ts';
 import {
   type CompletedCheckpoint,
@@ -35,6 +37,8 @@ import {
 import { Checkpointer, type CheckpointHost, type GroupPart } from './checkpointer.ts';
 import { clearRegionData } from './clear-data.ts';
 import type { RegionCommand } from './command-codec.ts';
+import { ConsistencyChecker } from './consistency/consistency-checker.ts';
+import { DivergedReplicas } from './consistency/diverged-replicas.ts';
 import { makesRoom } from './disk-space.ts';
 import { FlowControl, type ProposalLoad, type Refusal } from './flow-control.ts';
 import { IdleCheckpoint } from './idle-checkpoint.ts';
@@ -85,6 +89,8 @@ export interface StoreParts {
   readonly staging: StagingArea;
   /** The replicas of the newest checkpoint, after interrupted snapshot installations were completed. */
   readonly replicas: readonly RegionCheckpoint[];
+  /** The replicas that a consistency check has marked, by region. */
+  readonly divergedPeers: ReadonlyMap<RegionId, PeerId>;
   readonly transport: StoreTransport;
   readonly observers: readonly RegionObserver[];
   readonly logger: Logger | undefined;
@@ -135,6 +141,8 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
   readonly #idleCheckpoint: IdleCheckpoint;
   /** Unsafe recovery after other stores are permanently lost. */
   readonly recovery: StoreRecovery<Peer>;
+  readonly consistency: ConsistencyChecker;
+  readonly #diverged: DivergedReplicas;
   #checkpointTriedIn = 0;
   #isClosed = false;
 
@@ -161,6 +169,11 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
       makeCheckpoint: () => this.#checkpointNow(),
     });
     this.recovery = this.#newRecovery();
+    this.consistency = this.#newConsistencyChecker();
+    this.#diverged = new DivergedReplicas(
+      { health: this.health, logger: parts.logger, write: (operations) => this.#loop.writeToEngine(operations) },
+      parts.divergedPeers,
+    );
     const checkpoint = isFresh(parts.replicas) ? undefined : nameOfCheckpoint(parts.replicas);
     for (const observer of parts.observers) observer.opening?.(parts.engine, checkpoint);
     for (const replica of parts.replicas) this.#revive(replica);
@@ -282,6 +295,19 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
       wake: (peer) => this.wake(peer),
       monotonicMs: () => this.monotonicMs(),
       pause: (ms) => this.pause(ms),
+      isOver: () => this.#isOver(),
+    });
+  }
+
+  #newConsistencyChecker(): ConsistencyChecker {
+    const { env, engine, logger, transport } = this.#parts;
+    return new ConsistencyChecker({
+      env,
+      engine,
+      logger,
+      isSupported: () => this.features.has('consistency-check'),
+      peer: (regionId) => this.#peers.get(regionId),
+      send: (messages) => transport.send(messages),
       isOver: () => this.#isOver(),
     });
   }
@@ -443,6 +469,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     const { from, message } = arrived;
     peer.published.cache.meet(from, peer.region.peers);
     this.#clock.heed(peer, arrived);
+    if (arrived.signal === 'replica-hash') this.consistency.receive(arrived);
     if (message === undefined || this.#lacksRoomFor(message) || !this.flow.takesEntries(message)) return;
     peer.raft.step(message);
     this.#loop.attend(peer);
@@ -472,6 +499,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
   }
 
   #addPeer(peer: Peer): void {
+    this.#diverged.restore(peer);
     this.#peers.add(peer);
     this.#loop.add(peer);
     this.#clock.note(peer);
@@ -500,6 +528,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
       const peer = part === own ? parent : this.#createChild(part);
       if (peer !== undefined) peers.push(peer);
     }
+    for (const peer of peers) this.#diverged.inherit(parent, peer);
     this.#rememberCommit(parent);
     for (const observer of this.observers) {
       observer.split?.(parent, peers);
@@ -573,6 +602,14 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     this.#loop.block(peer);
   }
 
+  computeHash(peer: Peer, region: Region, command: ComputeHashCommand, isExact: boolean): void {
+    this.consistency.computeHash(peer, region, command, isExact);
+  }
+
+  markDiverged(peer: Peer): void {
+    this.#diverged.mark(peer);
+  }
+
   mergePrepared(source: Peer): void {
     this.#clock.note(source);
     this.#driveMerge(source);
@@ -621,6 +658,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     const { regionId } = source;
     this.#destruction.end(source, { region: source.region, mergedInto: region, clearsData: false });
     this.#peers.move([target], () => target.publish(region));
+    this.#diverged.inherit(source, target);
     for (const observer of this.observers) {
       observer.merged?.(regionId, target);
       observer.changed?.(target);
@@ -717,6 +755,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
     if (this.#isClosed) return;
     this.#isClosed = true;
     this.#idleCheckpoint.close();
+    this.consistency.close();
     this.#loop.schedule();
     while (this.#loop.failure === undefined && this.#isBusy()) await this.#loop.nextIdle();
     await this.#checkpointer.settled();

@@ -16,6 +16,8 @@ export type PeerSignal =
   | 'check-stale-peer-response'
   | 'hibernate-request'
   | 'hibernate-response'
+  /** The sender's part in a consistency check. */
+  | 'replica-hash'
   | 'wake-up'
   | 'want-rollback-merge';
 
@@ -49,6 +51,8 @@ export interface RegionMessage {
   readonly members?: readonly PeerDescriptor[] | undefined;
   /** With 'check-stale-peer-response' and 'tombstone': the last entry that the sender's replica applied. */
   readonly committed?: EntryId | undefined;
+  /** With 'replica-hash'. `digest` is undefined if the replica could not be hashed. */
+  readonly hash?: { readonly checkId: number; readonly digest: string | undefined } | undefined;
   /** The health of the sender's store. About one message per second has it. */
   readonly health?: HealthReport | undefined;
 }

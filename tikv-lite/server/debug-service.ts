@@ -1,11 +1,13 @@
 /**
  * The gRPC debug service (debugpb). Through it, a store reports its cluster id and the highest ids and timestamps that
  * it has seen, even if the rest of the cluster is down. That information is enough to rebuild a lost PD.
+ * The service also starts consistency checks.
  */
 
 import { recoverWith, type Timers, within } from '../../base/index.ts';
 import { debugpb, type GrpcServer } from '../../base/rpc/index.ts';
 import type { PdClient } from '../../pd/index.ts';
+import { serveRegionCheck } from './check-region.ts';
 import type { StoreNode } from './store-node.ts';
 
 export interface DebugServiceOptions {
@@ -22,6 +24,7 @@ const PATIENCE_MS = 4000;
 export function addDebugService(server: GrpcServer, { node, pd, address, timers }: DebugServiceOptions): void {
   const { store, host } = node;
   server.add(debugpb.DebugDefinition, {
+    checkRegionConsistency: (request) => serveRegionCheck(store, request),
     getClusterInfo: () => ({ clusterId: BigInt(store.clusterId) }),
     getStoreInfo: async () => {
       const answered = pd.isBootstrapped().catch(recoverWith(() => false));

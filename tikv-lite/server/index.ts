@@ -1,5 +1,6 @@
 /** The network entry point of `tikv-lite`: its gRPC services and clients. */
 export { addChangeDataService, type ChangeDataServiceOptions } from './change-data-service.ts';
+export { checkRegionOnStore, type RegionCheck } from './check-region.ts';
 export { regionMessageFromProto, regionMessageToProto } from './convert/raft-message.ts';
 export { addDebugService, type DebugServiceOptions } from './debug-service.ts';
 export { addDeadlockService, type DeadlockHandler, GrpcDeadlockClient } from './grpc-deadlock-client.ts';

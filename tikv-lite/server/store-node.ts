@@ -25,6 +25,7 @@ import { type PdClient, type StoreDescriptor, withFeatureVersion } from '../../p
 import { RegionFeeds } from '../feed/region-feeds.ts';
 import { TikvOnlyFeeds } from '../feed/tikv-only-feeds.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
+import { PeriodicChecks } from '../raftstore/consistency/periodic-checks.ts';
 import type { RaftLog, RaftLogOptions } from '../raftstore/log/raft-log.ts';
 import {
   type Bootstrap,
@@ -76,6 +77,8 @@ export interface StoreNodeOptions {
   readonly splitLimits?: Partial<SplitLimits> | undefined;
   /** The interval of region heartbeats to PD. The default is one minute. */
   readonly regionHeartbeatSeconds?: number | undefined;
+  /** The time in which the store compares the replicas of all regions that it leads. The default, 0, means never. */
+  readonly consistencyCheckSeconds?: number | undefined;
   readonly observers?: readonly RegionObserver[] | undefined;
   readonly onFlow?: FlowListener | undefined;
   /** The client for the deadlock detector. Without it, only deadlocks within this store are detected immediately. */
@@ -189,6 +192,9 @@ async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstra
     new ResolvedTsWorker({ storeId, store, host, safe, oracle: pd, client, timers, intervalMs, logger, proved });
   feeds.start(store, resolved && { safe, prove: (regionIds) => resolved.prove(regionIds) });
   const monitor = options.transport === noTransport ? undefined : new HealthMonitor({ store, pd, timers });
+  const checkIntervalMs = 1000 * (options.consistencyCheckSeconds ?? 0);
+  const periodicChecks =
+    checkIntervalMs > 0 ? new PeriodicChecks({ env, store, intervalMs: checkIntervalMs }) : undefined;
   const registered = register(env.disk, options.directory, { store, worker, checker, features });
   registered.catch(reportIfBug);
   const [servedFeeds = feeds] = tikvFeeds;
@@ -205,6 +211,7 @@ async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstra
     collector,
     resolved,
     monitor,
+    periodicChecks,
     registered,
   });
 }
@@ -312,6 +319,7 @@ interface NodeParts {
   readonly servedFeeds: StoreNode['servedFeeds'];
   readonly resolved: ResolvedTsWorker | undefined;
   readonly monitor: HealthMonitor | undefined;
+  readonly periodicChecks: PeriodicChecks | undefined;
   readonly registered: Promise<void>;
 }
 
@@ -330,6 +338,7 @@ class OpenStoreNode implements StoreNode {
   readonly #collector: GcWorker;
   readonly #resolved: ResolvedTsWorker | undefined;
   readonly #monitor: HealthMonitor | undefined;
+  readonly #periodicChecks: PeriodicChecks | undefined;
 
   constructor(env: Env, parts: NodeParts) {
     const { store, host, kv, safe, feeds, worker, checker, collector, resolved, registered } = parts;
@@ -338,6 +347,7 @@ class OpenStoreNode implements StoreNode {
     this.#collector = collector;
     this.#resolved = resolved;
     this.#monitor = parts.monitor;
+    this.#periodicChecks = parts.periodicChecks;
     this.safe = safe;
     this.feeds = feeds;
     this.servedFeeds = parts.servedFeeds;
@@ -379,6 +389,7 @@ class OpenStoreNode implements StoreNode {
     this.#collector.close();
     this.#resolved?.close();
     this.#monitor?.close();
+    this.#periodicChecks?.close();
     this.servedFeeds.close();
     this.feeds.close();
     this.#checker.close();

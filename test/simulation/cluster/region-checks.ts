@@ -158,8 +158,10 @@ export class RegionChecks {
   }
 }
 
-/** A store may stop only because of a disk error. Any other cause is a violated invariant. */
-function checkRuns({ storeId, failure }: Store): void {
+/** A store may stop only because of a disk error. Any other cause is a violated invariant, as is a difference between replicas. */
+function checkRuns({ storeId, failure, consistency: { results } }: Store): void {
+  if (results.get('diverged') !== 0 || results.get('undecided') !== 0)
+    throw new CheckFailed(`a consistency check of store ${storeId} found replicas that differ`);
   if (failure !== undefined && !(failure instanceof DiskError)) {
     throw new CheckFailed(`store ${storeId} stopped: ${failure.stack ?? failure.message}`);
   }

@@ -81,6 +81,7 @@ export interface StoreProcessOptions {
   readonly readsSlowly: boolean;
   readonly splitLimits: Partial<SplitLimits>;
   readonly regionHeartbeatSeconds: number;
+  readonly consistencyCheckSeconds: number;
   readonly keepsLogs: boolean;
   readonly isTikvOnly: boolean;
   readonly transport: StoreTransport;
@@ -159,6 +160,7 @@ export class StoreProcess {
         cacheBytes,
         splitLimits,
         regionHeartbeatSeconds,
+        consistencyCheckSeconds: this.#options.consistencyCheckSeconds,
         openEngine: () => Promise.resolve(this.#options.readsSlowly ? withSlowReads(engine, host) : engine),
         openLog: async (options) => {
           const opened = marks.log(components.log(await openRaftLog(options)));

@@ -133,6 +133,7 @@ export class ClusterWorld {
       pd,
       cacheBytes,
       readsSlowly: this.#options.seed % 11 === 8,
+      consistencyCheckSeconds: this.#options.seed % 5 === 3 ? 2 : 0,
       splitLimits,
       regionHeartbeatSeconds,
       keepsLogs,

@@ -4,7 +4,15 @@
  */
 
 import assert from 'node:assert/strict';
-import { defined, type Key, type KeyRange, type PeerId, type RegionId, type StoreId } from '../../../base/index.ts';
+import {
+  type ActiveFeatures,
+  defined,
+  type Key,
+  type KeyRange,
+  type PeerId,
+  type RegionId,
+  type StoreId,
+} from '../../../base/index.ts';
 import type { PeerDescriptor, Region } from '../../../pd/index.ts';
 import {
   type OutgoingSnapshot,
@@ -31,6 +39,7 @@ export interface ClusterOptions {
   readonly voters?: readonly number[];
   readonly observers?: (storeId: StoreId) => readonly RegionObserver[];
   readonly maxProposalBytes?: number | undefined;
+  readonly features?: ActiveFeatures | undefined;
   /** Default: so small that logs are truncated all the time. */
   readonly segmentBytes?: number | undefined;
   readonly largeEntries?: (() => boolean | undefined) | undefined;
@@ -75,6 +84,7 @@ export class StoreNode {
       directory: DIRECTORY,
       segmentBytes: cluster.options.segmentBytes ?? 1 << 18,
       cacheBytes: 0,
+      features: cluster.options.features,
       largeEntries: cluster.options.largeEntries,
       maxProposalBytes: cluster.options.maxProposalBytes,
       openEngine: () => Promise.resolve(this.engine.open()),

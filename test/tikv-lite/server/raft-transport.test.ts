@@ -230,6 +230,10 @@ test('every message survives the wire', () => {
   });
   const spoken = fc.oneof(
     fc.record({ signal: fc.option(signal, { nil: undefined }) }),
+    fc.record({
+      signal: fc.constant('replica-hash' as const),
+      hash: fc.record({ checkId: id, digest: fc.constantFrom('0f3a', undefined) }),
+    }),
     fc.record({ signal: fc.constant('merged' as const), mergeTarget: region }),
     fc.record({
       signal: fc.constant('tombstone' as const),

@@ -13,6 +13,7 @@ import type { WriteOperation } from '../../kv/kv-engine.ts';
 import type {
   AdminCommand,
   CommitMergeCommand,
+  ComputeHashCommand,
   PrepareMergeCommand,
   RollbackMergeCommand,
   SplitCommand,
@@ -46,6 +47,8 @@ export type ApplyHost<R> = Pick<
   PeerHost<R>,
   | 'observers'
   | 'block'
+  | 'computeHash'
+  | 'markDiverged'
   | 'neighbour'
   | 'membersChanged'
   | 'regionSplit'
@@ -78,6 +81,8 @@ export class Applier<R extends ApplyingReplica> {
   /** Committed entries that wait for the source replica of a merge. */
   #backlog: readonly Entry[] = [];
   #hasYielded = false;
+  /** The end of the log at startup. While entries up to it are replayed, the engine may already have later writes. */
+  readonly #replayedIndex: number;
 
   constructor(
     peer: R,
@@ -88,6 +93,7 @@ export class Applier<R extends ApplyingReplica> {
     this.#peer = peer;
     this.#host = host;
     this.#parts = parts;
+    this.#replayedIndex = parts.log.lastIndex;
     this.region = region;
     this.index = applied.index;
     this.term = applied.term;
@@ -222,9 +228,33 @@ export class Applier<R extends ApplyingReplica> {
       case 'rollback-merge':
         this.#applyRollbackMerge(command, proposal, batch);
         return;
+      case 'compute-hash':
+        this.#applyComputeHash(command, entry, proposal, batch);
+        return;
+      case 'mark-diverged':
+        batch.effects.push(() => {
+          if (command.peerIds.includes(this.#peer.peerId)) this.#host.markDiverged(this.#peer);
+          proposal?.resolve();
+        });
+        return;
       default:
         assert(false, `no ${command.kind} in an ordinary entry`);
     }
+  }
+
+  #applyComputeHash(
+    command: ComputeHashCommand,
+    entry: Entry,
+    proposal: Proposal | undefined,
+    batch: ApplyBatch,
+  ): void {
+    const { region } = this;
+    const isReplayed = entry.index <= this.#replayedIndex;
+    batch.readPoints.push({
+      operationCount: batch.operations.length,
+      read: (isExact) => this.#host.computeHash(this.#peer, region, command, isExact && !isReplayed),
+    });
+    batch.effects.push(() => proposal?.resolve());
   }
 
   #applyPrepareMerge(

@@ -11,6 +11,8 @@ export class ApplyBatch {
   readonly operations: WriteOperation[] = [];
   readonly effects: (() => void)[] = [];
   readonly destroyedRanges: { readonly range: KeyRange; readonly done: (error: unknown) => void }[] = [];
+  /** Callbacks that run when the engine has exactly the first `operationCount` operations, in ascending order. */
+  readonly readPoints: { readonly operationCount: number; readonly read: (isExact: boolean) => void }[] = [];
 
   get isEmpty(): boolean {
     return this.effects.length === 0 && this.operations.length === 0 && this.destroyedRanges.length === 0;

@@ -16,6 +16,7 @@ import type { PeerRegion } from './peer-region.ts';
 export interface LeadingReplica extends RegionAdmin {
   readonly published: PeerRegion;
   readonly errors: PeerErrors;
+  readonly isDiverged: boolean;
   stir(): void;
 }
 
@@ -53,6 +54,7 @@ export class Leadership<R extends LeadingReplica> {
   /** Returns true if the peer begins to serve now. */
   startServing(applied: EntryId): boolean {
     if (this.#isServing || !this.#node.isLeader || applied.term !== this.#node.term) return false;
+    if (this.#replica.isDiverged) return false;
     this.lease.began(applied.index);
     for (const observer of this.#host.observers) observer.becameLeader?.(this.#replica);
     this.#isServing = true;

@@ -24,6 +24,13 @@ export class PeerErrors {
     return this.refuse('not-leader', 'this replica does not lead', { leader: this.#replica.leader });
   }
 
+  /** Sends the client to the leader, unless that is still this replica. */
+  diverged(): RegionError {
+    const { leader, published } = this.#replica;
+    const details = leader?.peerId === published.own.peerId ? {} : { leader };
+    return this.refuse('not-leader', 'this replica differs from the others and is being rebuilt', details);
+  }
+
   proposalInMergingMode(): RegionError {
     return this.refuse('proposal-in-merging-mode', 'the region is about to become part of its neighbour');
   }

@@ -4,6 +4,7 @@ import type { KeyRange, RegionId, StoreId, Tracer } from '../../../base/index.ts
 import type { PeerDescriptor, Region } from '../../../pd/index.ts';
 import type { Message, Snapshot } from '../../../raft/index.ts';
 import type { KvReader } from '../../kv/kv-engine.ts';
+import type { ComputeHashCommand } from '../admin-codec.ts';
 import type { RegionCommand } from '../command-codec.ts';
 import type { FlowControl, ProposalLoad, Refusal } from '../flow-control.ts';
 import type { RegionLog } from '../log/region-log.ts';
@@ -48,6 +49,10 @@ export interface PeerHost<P> {
   neighbour(regionId: RegionId): P | undefined;
   /** Marks a peer whose committed entries wait for another replica. It is retried in every round. */
   block(peer: P): void;
+  /** `isExact` says whether the engine has the data of `region` exactly as of the command. */
+  computeHash(peer: P, region: Region, command: ComputeHashCommand, isExact: boolean): void;
+  /** A consistency check has found that the replica differs from the majority. */
+  markDiverged(peer: P): void;
   mergePrepared(source: P): void;
   /** `source` ends, and `target` becomes `region`. */
   regionMerged(source: P, target: P, region: Region): void;

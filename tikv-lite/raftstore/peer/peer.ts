@@ -55,6 +55,7 @@ export class Peer implements RegionAdmin {
   /** The commit index when the peer was created or restarted. */
   readonly #firstCommit: number;
   #isRemoved = false;
+  #isMarkedDiverged = false;
   #hasResigned = false;
 
   constructor(host: PeerHost<Peer>, birth: PeerInitialState) {
@@ -70,7 +71,7 @@ export class Peer implements RegionAdmin {
       electionTick: ELECTION_TICKS,
       heartbeatTick: HEARTBEAT_TICKS,
       storage: new PeerStorage(log, confStateOf(region), applied.index, () =>
-        this.isMerging ? undefined : host.takeSnapshot(this),
+        this.isMerging || this.isDiverged ? undefined : host.takeSnapshot(this),
       ),
       randomBelow: () => 1 + host.randomBelow(ELECTION_SPREAD_TICKS),
       applied: applied.index,
@@ -162,6 +163,7 @@ export class Peer implements RegionAdmin {
     const refusal = this.#host.readRefusal();
     if (refusal !== undefined) throw this.errors.refuse(refusal.kind, refusal.message);
     if (this.sleep.noteRead()) this.#wokeUp();
+    if (this.isDiverged) throw this.errors.diverged();
     if (this.isMerging) throw this.errors.proposalInMergingMode();
     if (!this.isServing || !this.hasLease) throw this.errors.notLeader();
     return this.#host.reader;
@@ -251,6 +253,20 @@ export class Peer implements RegionAdmin {
 
   get isRemoved(): boolean {
     return this.#isRemoved;
+  }
+
+  /** The replica differs from the majority and must not serve, unless an unsafe recovery has left no other. */
+  get isDiverged(): boolean {
+    return this.#isMarkedDiverged && !this.published.isSoleVoter && !this.forceLeader.isActive;
+  }
+
+  markDiverged(): void {
+    this.#isMarkedDiverged = true;
+    if (!this.isDiverged) return;
+    this.#readIndex.abandon('read-index-not-ready', 'the replica differs from the others');
+    if (!this.isLeader) return;
+    this.leadership.stopServing();
+    this.stir();
   }
 
   get hasUnanswered(): boolean {

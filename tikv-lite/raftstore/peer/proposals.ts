@@ -33,6 +33,7 @@ export interface ProposingReplica {
   readonly epoch: RegionEpoch;
   readonly published: { readonly isSoleVoter: boolean };
   readonly isRemoved: boolean;
+  readonly isDiverged: boolean;
   readonly isMerging: boolean;
   /** `isBlocked` is true while committed entries wait for the source replica of a merge. */
   readonly applier: { readonly isBlocked: boolean };
@@ -134,6 +135,7 @@ export class Proposals<R extends ProposingReplica> {
     if (replica.isRemoved) return Promise.reject(replica.errors.refuse('region-not-found', 'the replica was removed'));
     replica.stir();
     if (!this.#node.isLeader) return Promise.reject(replica.errors.notLeader());
+    if (replica.isDiverged) return Promise.reject(replica.errors.diverged());
     if (replica.isMerging && command.kind !== 'rollback-merge')
       return Promise.reject(replica.errors.proposalInMergingMode());
     return new Promise((resolve, reject) => {

@@ -21,6 +21,8 @@ import type { ReadIndex, ReadingReplica } from './read-index.ts';
 export interface DrivenReplica extends RegionAdmin {
   readonly published: PeerRegion;
   readonly isRemoved: boolean;
+  readonly isDiverged: boolean;
+  readonly leadership: { transferToAny(): void };
   readonly sleep: PeerSleep;
   readonly forceLeader: { isLost(peerId: number): boolean };
   readonly statistics: Pick<PeerStatistics, 'heardFrom' | 'hasRecovered'>;
@@ -83,6 +85,8 @@ export class RaftDriver<R extends DrivenReplica> {
       this.#node.tickQuiesced();
       return;
     }
+    if (this.#replica.isDiverged && this.#node.isLeader && this.#node.leadTransferee === 0)
+      this.#replica.leadership.transferToAny();
     if (sleep.isQuietLeader && lease.isFresh) return;
     if (this.#node.isLeader && !published.isSoleVoter) lease.tick();
     for (let due = this.#dueTicks(); due > 0; due--) {
@@ -93,9 +97,10 @@ export class RaftDriver<R extends DrivenReplica> {
     if (lease.isHandedOver && this.#node.leadTransferee === 0) this.#node.standAgain();
   }
 
-  /** A peer on an unfit store campaigns late, so that it wins only if no other can. It votes as usual meanwhile. */
+  /** A diverged peer, or one on an unfit store, campaigns late, so that it wins only if no other can. It votes as usual meanwhile. */
   #defersElection(): boolean {
-    if (this.#host.health.leaderTrouble === undefined || this.#node.isLeader) return false;
+    const isFit = this.#host.health.leaderTrouble === undefined && !this.#replica.isDiverged;
+    if (isFit || this.#node.isLeader) return false;
     return this.#deferredTicks++ < ELECTION_TICKS + UNFIT_ELECTION_TICKS;
   }
 
@@ -114,6 +119,7 @@ export class RaftDriver<R extends DrivenReplica> {
       if (!node.isLeader) for (let due = this.#dueTicks(); due > 0; due--) node.tickQuiesced();
     }
     if (replica.forceLeader.isLost(message.from)) return;
+    if (message.type === 'MsgTimeoutNow' && replica.isDiverged) return;
     if (bringsEntries(message) && (replica.isInstalling || node.hasPendingSnapshot)) return;
     if (message.type === 'MsgHeartbeat' && message.term >= node.term) this.#checkLogIsWhole(message.commit);
     if (!isHeartbeat(message) || message.term > node.term) replica.stir();

@@ -35,6 +35,7 @@ const LIVES = 2 ** 30;
 export interface ReadingReplica extends RegionReplica {
   readonly isServing: boolean;
   readonly isRemoved: boolean;
+  readonly isDiverged: boolean;
   readonly isInitialised: boolean;
   /** Records activity, which wakes a hibernated replica. */
   stir(): void;
@@ -129,6 +130,7 @@ export class ReadIndex<R extends ReadingReplica> {
     const refusal = this.#host.readRefusal();
     if (refusal !== undefined) return replica.errors.refuse(refusal.kind, refusal.message);
     if (replica.isRemoved) return replica.errors.refuse('region-not-found', 'the replica was removed');
+    if (replica.isDiverged) return replica.errors.diverged();
     if (!replica.isInitialised) return replica.errors.refuse('region-not-initialized', 'the replica has no data yet');
     if (replica.isMerging)
       return replica.errors.refuse('proposal-in-merging-mode', 'the region is about to become part of its neighbour');

@@ -1,6 +1,6 @@
 /** Reads the data of a region from the engine for a Raft snapshot, and writes a received snapshot into the engine. */
 
-import type { Key, KeyRange } from '../../../base/index.ts';
+import type { Key, KeyRange, KvPair } from '../../../base/index.ts';
 import type { KvEngine, KvReader, WriteOperation } from '../../kv/kv-engine.ts';
 import { engineRangesOf } from '../clear-data.ts';
 import { BlockWriter } from './format.ts';
@@ -15,24 +15,30 @@ const MAX_PAGE_PAIRS = 1024;
 /** All pairs of a range of region keys as a snapshot's contents, in chunks. Reads a page at a time. */
 export async function* contentsOf(reader: KvReader, range: KeyRange): AsyncGenerator<Uint8Array> {
   const writer = new BlockWriter();
+  for await (const page of pagesOf(reader, range)) {
+    for (const pair of page) {
+      const block = writer.add(pair);
+      if (block !== undefined) yield* slicesOf(block);
+    }
+  }
+  yield* slicesOf(writer.end());
+}
+
+/** All pairs of a range of region keys, one column family after the other, in pages of about a megabyte at most. */
+export async function* pagesOf(reader: KvReader, range: KeyRange): AsyncGenerator<readonly KvPair[]> {
   for (const engineRange of engineRangesOf(range)) {
     let { start } = engineRange;
     let limit = FIRST_PAGE_PAIRS;
     for (;;) {
       const page = await reader.scan({ start, end: engineRange.end }, limit, false);
-      let bytes = 1;
-      for (const pair of page) {
-        bytes += pair.key.length + pair.value.byteLength;
-        const block = writer.add(pair);
-        if (block !== undefined) yield* slicesOf(block);
-      }
+      const bytes = page.reduce((sum, { key, value }) => sum + key.length + value.byteLength, 1);
+      if (page.length > 0) yield page;
       const last = page.at(-1);
       if (last === undefined || page.length < limit) break;
       start = `${last.key}\0` as Key;
       limit = Math.max(1, Math.min(MAX_PAGE_PAIRS, Math.floor((PAGE_BYTES * page.length) / bytes)));
     }
   }
-  yield* slicesOf(writer.end());
 }
 
 function* slicesOf(block: Buffer): Generator<Uint8Array> {

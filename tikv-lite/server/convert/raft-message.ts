@@ -28,14 +28,16 @@ const WIRE_SIGNALS = {
   'check-stale-peer-response': raft_serverpb.ExtraMessageType.MsgCheckStalePeerResponse,
   'hibernate-request': raft_serverpb.ExtraMessageType.MsgHibernateRequest,
   'hibernate-response': raft_serverpb.ExtraMessageType.MsgHibernateResponse,
-} as const satisfies Readonly<Record<Exclude<PeerSignal, 'tombstone' | 'merged'>, raft_serverpb.ExtraMessageType>>;
+} as const satisfies Readonly<
+  Record<Exclude<PeerSignal, 'tombstone' | 'merged' | 'replica-hash'>, raft_serverpb.ExtraMessageType>
+>;
 const SIGNALS = new Map(
   Object.entries(WIRE_SIGNALS).map(([signal, wire]) => [wire as number, signal as keyof typeof WIRE_SIGNALS]),
 );
 const NO_BYTES = new Uint8Array(0);
 
 export function regionMessageToProto(message: RegionMessage): raft_serverpb.RaftMessage {
-  const { signal, mergeTarget, members = [] } = message;
+  const { signal, mergeTarget, hash, members = [] } = message;
   return {
     regionId: BigInt(message.regionId),
     fromPeer: peerToProto(message.from),
@@ -47,11 +49,12 @@ export function regionMessageToProto(message: RegionMessage): raft_serverpb.Raft
     endKey: endToProto(message.range.end),
     mergeTarget: mergeTarget === undefined ? undefined : regionToProto(mergeTarget),
     extraMsg:
-      signal === undefined || signal === 'tombstone' || signal === 'merged'
+      signal === undefined || signal === 'tombstone' || signal === 'merged' || signal === 'replica-hash'
         ? undefined
         : raft_serverpb.ExtraMessage.create({ type: WIRE_SIGNALS[signal], checkPeers: members.map(peerToProto) }),
     extraCtx: message.committed === undefined ? NO_BYTES : committedToBytes(message.committed),
     health: message.health && healthToProto(message.health),
+    replicaHash: hash && { checkId: BigInt(hash.checkId), digest: hash.digest ?? '' },
   };
 }
 
@@ -59,6 +62,7 @@ export function regionMessageToProto(message: RegionMessage): raft_serverpb.Raft
 export function regionMessageFromProto(message: raft_serverpb.RaftMessage): RegionMessage | undefined {
   const inner = message.message === undefined ? undefined : messageFromProto(message.message);
   const signal = signalFromProto(message);
+  const hash = message.replicaHash;
   if (inner === undefined && signal === undefined) return undefined;
   return {
     regionId: Number(message.regionId) as RegionId,
@@ -74,6 +78,7 @@ export function regionMessageFromProto(message: raft_serverpb.RaftMessage): Regi
       committed: committedFromBytes(message.extraCtx),
     }),
     ...(message.health && { health: healthFromProto(message.health) }),
+    ...(hash && { hash: { checkId: Number(hash.checkId), digest: hash.digest === '' ? undefined : hash.digest } }),
   };
 }
 
@@ -108,6 +113,7 @@ function committedFromBytes(bytes: Uint8Array): EntryId | undefined {
 
 function signalFromProto(message: raft_serverpb.RaftMessage): PeerSignal | undefined {
   if (message.isTombstone) return 'tombstone';
+  if (message.replicaHash !== undefined) return 'replica-hash';
   if (message.mergeTarget !== undefined) return 'merged';
   return message.extraMsg === undefined ? undefined : SIGNALS.get(message.extraMsg.type);
 }

@@ -1,0 +1,69 @@
+/**
+ * The replicas of this store that differ from the majority of their region. Such a replica still votes and stores the
+ * log, which is intact, but serves nothing and sends no snapshots until PD has replaced it.
+ *
+ * The mark is a local record in the engine, so it survives a restart. It names the peer, and therefore does not apply to
+ * the replica that is built in its place.
+ */
+
+import type { Logger, PeerId, RegionId } from '../../../base/index.ts';
+import type { KvReader, WriteOperation } from '../../kv/kv-engine.ts';
+import type { Peer } from '../peer/peer.ts';
+import { DIVERGED_RANGE, divergedKey, regionIdOfKey } from '../region.ts';
+import type { StoreHealth } from '../store-health.ts';
+
+type MarkedPeer = Pick<Peer, 'regionId' | 'peerId' | 'markDiverged'>;
+
+export interface DivergedHost {
+  readonly health: Pick<StoreHealth, 'setDiverged'>;
+  readonly logger: Logger | undefined;
+  write(operations: readonly WriteOperation[]): void;
+}
+
+export async function readDivergedPeers(engine: KvReader): Promise<ReadonlyMap<RegionId, PeerId>> {
+  const pairs = await engine.scan(DIVERGED_RANGE, Number.MAX_SAFE_INTEGER, false);
+  return new Map(pairs.map(({ key, value }) => [regionIdOfKey(key), Number(Buffer.from(value).toString()) as PeerId]));
+}
+
+export class DivergedReplicas {
+  readonly #host: DivergedHost;
+  readonly #peerIds: Map<RegionId, PeerId>;
+
+  constructor(host: DivergedHost, stored: ReadonlyMap<RegionId, PeerId>) {
+    this.#host = host;
+    this.#peerIds = new Map(stored);
+    this.#report();
+  }
+
+  /** Called for every new peer object. */
+  restore(peer: MarkedPeer): void {
+    if (this.#has(peer)) peer.markDiverged();
+  }
+
+  mark(peer: MarkedPeer): void {
+    if (this.#has(peer)) return;
+    const { regionId, peerId } = peer;
+    this.#peerIds.set(regionId, peerId);
+    this.#host.write([{ kind: 'put', key: divergedKey(regionId), value: Buffer.from(String(peerId)) }]);
+    this.#host.logger?.error(
+      { regionId, peerId },
+      'a replica differs from the majority of its region; it stops serving until PD has rebuilt it',
+    );
+    peer.markDiverged();
+    this.#report();
+  }
+
+  /** Called when a split or a merge gives data of `source` to `heir`. */
+  inherit(source: MarkedPeer, heir: MarkedPeer): void {
+    if (this.#has(source)) this.mark(heir);
+  }
+
+  #has({ regionId, peerId }: MarkedPeer): boolean {
+    return this.#peerIds.get(regionId) === peerId;
+  }
+
+  #report(): void {
+    const replicas = [...this.#peerIds].map(([regionId, peerId]) => ({ regionId, peerId }));
+    this.#host.health.setDiverged(replicas, 'a consistency check found data that differs from the other replicas');
+  }
+}
