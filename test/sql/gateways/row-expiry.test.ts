@@ -84,6 +84,19 @@ test('DATETIME values are in the global time zone, triggers fire, and jobs repea
   assert.deepEqual(await rows('SELECT id, at BETWEEN NOW() - INTERVAL 1 MINUTE AND NOW() FROM gone'), ['1 1']);
 });
 
+test('a DATETIME does not expire early when the clocks were put forward within the interval', async (t) => {
+  const { world, rows, run } = await open(t);
+  // It is 11:00 on 1 January in Sydney's summer time. Half a year earlier, the same UTC time was 10:00 there.
+  await run(
+    "SET GLOBAL time_zone = 'Australia/Sydney'",
+    'CREATE TABLE t (id INT PRIMARY KEY, at DATETIME)',
+    "INSERT INTO t VALUES (1, '2023-07-01 09:30:00'), (2, '2023-07-01 10:30:00')",
+    'ALTER TABLE t TTL = at + INTERVAL 6 MONTH',
+  );
+  await world.run(3000);
+  assert.deepEqual(await rows('SELECT id FROM t'), ['2']);
+});
+
 test('another gateway resumes the job, and a row that was updated after the scan stays', async (t) => {
   const { world, a, b, open: openGateway, rows, run, startSlowJob } = await open(t);
   await startSlowJob(8);

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { eventually } from '../../ecosystem/sources/replica-pair.ts';
 import { openClockedServer } from './clocked-server.ts';
 
 async function open(t: TestContext, script: string) {
@@ -71,6 +72,20 @@ test('a table of several pages is rewound inside a transaction, which can be rol
   assert.deepEqual((await reader.query('SELECT COUNT(*) FROM d.t WHERE id = u')).rows, [['0']]);
   await assert.rejects(reader.query('SELECT * FROM d.t WHERE id = 5 FOR UPDATE NOWAIT'), { errno: 3572 });
   await check('ROLLBACK; SELECT COUNT(*) FROM t WHERE id = u', '0');
+});
+
+test('under READ COMMITTED, other sessions cannot insert into a table that is being rewound', async (t) => {
+  const { run, reader } = await open(t, 'CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1), (9)');
+  await run('SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN; FLASHBACK TABLE t TO TIMESTAMP @t');
+  let isInserted = false;
+  const inserting = reader.query('INSERT INTO d.t VALUES (5)').then(() => (isInserted = true));
+  await eventually(
+    'the insert waits or ends',
+    async () => isInserted || (await run('SELECT 1 FROM performance_schema.data_lock_waits')).length > 0,
+  );
+  assert.equal(isInserted, false);
+  await run('COMMIT');
+  await inserting;
 });
 
 test('foreign keys are checked once all tables are rewound', async (t) => {

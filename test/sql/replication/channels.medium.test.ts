@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { after, beforeEach, test } from 'node:test';
 import { EVENT, SourceDecoder } from '../../../binlog/index.ts';
+import { editChannel, fenced } from '../../../sql/replication/channels/channel-records.ts';
 import { openLoggedServer } from '../../binlog/statements/logged-server.ts';
 import { eventually, firstRow, linesOf, REPLICA_ACCOUNT, ReplicaPair } from '../../ecosystem/sources/replica-pair.ts';
 import { startSqlServer } from '../session/sql-server.ts';
@@ -244,6 +245,33 @@ test('a prepared XA transaction outlasts a restart of the channel, and is visibl
   await pair.onReplica(`START REPLICA UNTIL SQL_AFTER_GTIDS = '${added.replace(/-\d+$/, '')}'`);
   await pair.until('Replica_SQL_Running', 'No');
   assert.equal(await ids(), '');
+  await pair.onReplica('START REPLICA');
+  await pair.verify(database);
+});
+
+test('a prepared XA transaction that the source rolls back changes nothing', async () => {
+  await pair.onSource("XA START 'y'", 'INSERT INTO t VALUES (1, 1)', "XA END 'y'", "XA PREPARE 'y'", "XA ROLLBACK 'y'");
+  await insert(2);
+  await pair.catchUp();
+  assert.equal(await ids(), '2');
+});
+
+test('an applier cannot commit after another gateway has taken its channel', async () => {
+  const blocker = await replica.connect({ database });
+  await blocker.query('BEGIN');
+  await blocker.query('INSERT INTO t VALUES (1, 9)');
+  await insert(1);
+  await eventually(
+    'the applier waits for the row',
+    async () => (await linesOf(pair.replica, 'SELECT 1 FROM performance_schema.data_lock_waits')).length > 0,
+  );
+  await editChannel(replica.sql.context.sharedPlanner.catalog.storage, '', (stored, transaction) => {
+    const next = stored && fenced(stored, transaction);
+    return next && { ...next, channel: { ...next.channel, receives: false, applies: false } };
+  });
+  await blocker.query('ROLLBACK');
+  // This statement waits for the applier's transaction, which got the lock first.
+  assert.deepEqual((await blocker.query('SELECT id FROM t WHERE id = 1 FOR UPDATE'))[0], []);
   await pair.onReplica('START REPLICA');
   await pair.verify(database);
 });

@@ -90,6 +90,25 @@ test('a range lock survives a split, a leader transfer and a merge', async () =>
   await settle(() => insert(writer, 'g', 1000));
 });
 
+test('a write intent survives a split and a merge', async () => {
+  const { stores, holder: writer, settle, begin } = await open();
+  writer.put(rowKey(5), bytes('new'));
+  await settle(() => defined(writer.ranges, 'ranges').announceWrites());
+  const reader = await begin();
+  const locks = [{ range: { start: rowKey(4), end: rowKey(6) }, mode: 'shared' as const }];
+  const lockRows = () => defined(reader.ranges, 'ranges').lock(locks, { readTs: reader.startTs, waitTimeoutMs: 0 });
+  for (const change of [
+    () => stores.split('u'),
+    () => stores.split('p'),
+    () => stores.world.settle(stores.mergeOnce('q')),
+  ]) {
+    await change();
+    await assert.rejects(settle(lockRows), BUSY);
+  }
+  await settle(() => writer.rollback());
+  await settle(lockRows);
+});
+
 for (const writes of [undefined, 'e', 'x'])
   test(`after a crash, a holder that writes ${writes ?? 'nothing'} commits only if its range is unchanged`, async () => {
     const { stores, holder, settle, begin } = await open();
@@ -166,6 +185,19 @@ test('over TiKV nothing waits, and a changed range fails the commit', async () =
   assert.deepEqual(
     [...first.wire.calls.keys()].filter((method) => method.endsWith('Ranges')),
     [],
+  );
+});
+
+test('over TiKV, the commit fails if the last row of a range was deleted', async () => {
+  const { holder, settle, begin } = await open({ isTikv: true });
+  await settle(() => lock(holder, 'a', 'c', 'shared').then(() => insert(holder, 'x')));
+  const writer = await begin();
+  await settle(() => insert(writer, 'a'));
+  writer.delete(key('a'));
+  await settle(() => writer.commit());
+  await assert.rejects(
+    settle(() => holder.commit()),
+    { kind: 'write-conflict' },
   );
 });
 
