@@ -38,8 +38,8 @@ import { addEntries, backfillIndexes, copyInOrder, copyTable } from './backfill.
 import { actionsAfterGeneratedKey } from './compatibility/generated-key.ts';
 import { withInstantChange, withoutInstantChanges } from './compatibility/instant-columns.ts';
 import { type AlteredTable, logAlteredTable, logPartitionChange } from './compatibility/logged-table.ts';
-import { followsMysqlCopy } from './compatibility/mysql-copies.ts';
-import { checkGeneratedFromZeroDates, inspectRows } from './compatibility/row-differences.ts';
+import { followsMysqlCopy, isCopyInMysql } from './compatibility/mysql-copies.ts';
+import { checkGeneratedFromZeroDates, inspectRows, zeroDateError } from './compatibility/row-differences.ts';
 import { checkPartitionsMatchSource } from './compatibility/source-values.ts';
 import { addedColumns, checkAlgorithm, checkedForReplicas } from './compatibility/table-checks.ts';
 import { changeSchema, type DdlContext, databaseFor, qualify } from './ddl-context.ts';
@@ -54,7 +54,7 @@ import { checkOwnIndexes, checkReferences, updateReferencing } from './reference
 import { rowMapping, strictInsert } from './row-mapping.ts';
 import { clusteredOrder, type OrderColumn, requestedOrder, sortedKeys } from './row-order.ts';
 import { withAlteredSharding } from './sharding.ts';
-import { isCopyInMysql, isVolatileDefault, needsCopy } from './stored-form.ts';
+import { isVolatileDefault, needsCopy } from './stored-form.ts';
 import {
   checkAutoIncrement,
   checkColumnExpressions,
@@ -232,9 +232,7 @@ async function checkZeroDates(context: DdlContext, before: TableInfo, after: Tab
       originDefault instanceof DateTime && originDefault.isZero && before.columns.every((old) => old.name !== name),
   );
   if (column === undefined || (await isEmpty(context, before))) return;
-  const { type, name } = column;
-  const shown = type.name === 'date' ? DateTime.zero.toDateString() : DateTime.zero.toString(type.scale);
-  throw sqlErrors.incorrectTemporalForColumn(type.name === 'date' ? 'date' : 'datetime', shown, name, 1);
+  throw zeroDateError(column, DateTime.zero, 1);
 }
 
 /** A new NOT NULL spatial column without a default has no valid value for existing rows. Throws 1138. */

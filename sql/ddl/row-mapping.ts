@@ -23,7 +23,7 @@ import { rowBinder } from '../binder/table-expression.ts';
 import { finishRow, type RowValue, tableRules } from '../table/table-rules.ts';
 import { RowNumbering } from './auto-increment.ts';
 import type { RowMapping } from './backfill.ts';
-import { mysqlCopiesRows } from './compatibility/mysql-copies.ts';
+import { isCopyInMysql, mysqlCopiesRows } from './compatibility/mysql-copies.ts';
 import {
   convertingAsSource,
   isFromMysql,
@@ -32,7 +32,7 @@ import {
 } from './compatibility/source-values.ts';
 import { keptColumns } from './compatibility/table-checks.ts';
 import type { DdlContext } from './ddl-context.ts';
-import { isCopyInMysql, sameStoredFormat } from './stored-form.ts';
+import { sameStoredFormat } from './stored-form.ts';
 
 export function strictInsert(evaluation: EvaluationContext): EvaluationContext {
   return deriveEvaluation(evaluation, { statementKind: 'insert' });

@@ -65,26 +65,6 @@ export function isSameType(old: FieldType, next: FieldType | undefined): boolean
   return old.name === next?.name && old.length === next.length && old.collation === next.collation;
 }
 
-/** Returns whether MySQL would copy the table for this change. Only then does ALTER TABLE report a row count. */
-export function isCopyInMysql(before: TableInfo, after: TableInfo): boolean {
-  if (partitionNames(before) !== partitionNames(after)) return true;
-  return after.columns.some((column) => {
-    const old = before.columns.find((candidate) => candidate.id === column.id);
-    const isSecond =
-      column.isIndexExpression === true && before.columns.some(({ generated }) => generated !== undefined);
-    if (old === undefined) return column.generated?.stored === true || isSecond;
-    const isOtherType = old.type.name !== column.type.name || !sameStoredFormat(old.type, column.type);
-    return isOtherType || (column.autoIncrement && !old.autoIncrement);
-  });
-}
-
-/** Describes the partitioning without its ids, which differ in a copy. */
-function partitionNames({ partitioning }: TableInfo): string {
-  if (partitioning === undefined) return '';
-  const { partitions, ...rules } = partitioning;
-  return JSON.stringify([rules, partitions.map(({ name, values }) => [name, values])]);
-}
-
 /** Returns whether the default is evaluated per row, which is true of every expression except CURRENT_TIMESTAMP. */
 export function isVolatileDefault(column: ColumnInfo): boolean {
   return column.default.kind === 'expression' && column.default.text.startsWith('(');

@@ -187,7 +187,10 @@ export function sortIndexes(
   };
   const virtual = (index: IndexInfo): number =>
     Number(index.columns.some((part) => columns[part.columnOffset]?.generated?.stored === false));
-  return indexes.toSorted((left, right) => rank(left) - rank(right) || virtual(left) - virtual(right));
+  return indexes
+    .map((index) => ({ index, order: 2 * rank(index) + virtual(index) }))
+    .sort((left, right) => left.order - right.order)
+    .map(({ index }) => index);
 }
 
 export function checkPromotedKey(table: Keyed): void {

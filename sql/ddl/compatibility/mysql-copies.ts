@@ -1,6 +1,7 @@
 /**
- * When MySQL alters a table by copying it, every row passes through the session's time zone. That recomputes the stored
- * generated columns, and moves a TIMESTAMP in a repeated hour to the first occurrence of its local time.
+ * Predicts whether MySQL alters a table by copying it. Every row then passes through the session's sql_mode and time
+ * zone. That recomputes the stored generated columns, and moves a TIMESTAMP in a repeated hour to the first occurrence
+ * of its local time.
  */
 
 import type { ColumnInfo, TableInfo } from '../../../engine/index.ts';
@@ -9,11 +10,52 @@ import { hasZoneDependentRules } from '../../table/zone-dependence.ts';
 import { unverifiedChecks } from '../column-dependents.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { foreignKeyChecks } from '../reference-check.ts';
-import { isCopyInMysql, isSameType, isVolatileDefault } from '../stored-form.ts';
+import { isSameType, isVolatileDefault, sameStoredFormat } from '../stored-form.ts';
 import { engineOf } from '../table-options.ts';
 import { addedColumns, keptColumns } from './table-checks.ts';
 
-/** Extends `isCopyInMysql`, which looks only at types and partitions, by MySQL's other reasons for a copy. */
+/** Returns whether the new columns or partitions make MySQL copy the table. ALTER TABLE then reports a row count. */
+export function isCopyInMysql(before: TableInfo, after: TableInfo): boolean {
+  const changesType = ([old, column]: readonly [ColumnInfo, ColumnInfo]): boolean =>
+    old.type.name !== column.type.name ||
+    !sameStoredFormat(old.type, column.type) ||
+    (column.autoIncrement && !old.autoIncrement);
+  return (
+    partitionNames(before) !== partitionNames(after) ||
+    addedColumns(before, after).some(({ generated }) => generated?.stored === true) ||
+    copiesForVirtualColumn(before, after) ||
+    keptColumns(before, after).some(changesType)
+  );
+}
+
+/** Describes the partitioning without its ids, which differ in a copy. */
+function partitionNames({ partitioning }: TableInfo): string {
+  if (partitioning === undefined) return '';
+  const { partitions, ...rules } = partitioning;
+  return JSON.stringify([rules, partitions.map(({ name, values }) => [name, values])]);
+}
+
+function isVirtual({ generated }: ColumnInfo): boolean {
+  return generated?.stored === false;
+}
+
+/**
+ * InnoDB adds a virtual column in place only after the existing ones, among which those of index expressions come last.
+ * The same statement may add indexes only if they are not unique and the table is not partitioned.
+ */
+function copiesForVirtualColumn(before: TableInfo, after: TableInfo): boolean {
+  const added = addedColumns(before, after).filter(isVirtual);
+  if (added.length === 0) return false;
+  const indexes = after.indexes.filter(({ id }) => id >= before.nextIndexId);
+  if (indexes.some(({ unique }) => unique || after.partitioning !== undefined)) return true;
+  const kept = keptColumns(before, after).flatMap(([, column]) => (isVirtual(column) ? [column] : []));
+  return added.some(
+    ({ isIndexExpression, offset }) =>
+      isIndexExpression !== true && kept.some((other) => other.isIndexExpression === true || other.offset > offset),
+  );
+}
+
+/** Extends `isCopyInMysql` by MySQL's other reasons for a copy. */
 export function mysqlCopiesRows(context: DdlContext, before: TableInfo, after: TableInfo): boolean {
   const hasKey = ({ indexes }: TableInfo): boolean => indexes.some(({ primary }) => primary);
   const hasLongLength = ({ type }: ColumnInfo): boolean => type.length * type.charset.maxBytes > 255;
@@ -31,6 +73,20 @@ export function mysqlCopiesRows(context: DdlContext, before: TableInfo, after: T
     (hasKey(before) && !hasKey(after)) ||
     addedColumns(before, after).some(isVolatileDefault) ||
     keptColumns(before, after).some(isRewritten)
+  );
+}
+
+/** Extends `mysqlCopiesRows` by the changes that make MySQL copy some tables but not others. */
+export function mysqlMayCopy(context: DdlContext, before: TableInfo, after: TableInfo): boolean {
+  const movesColumns = before.columns.some(({ id }, offset) => after.columns[offset]?.id !== id);
+  return (
+    // Some CHECKs make MySQL copy the table even for RENAME COLUMN.
+    after.checks.length > 0 ||
+    after.foreignKeys.length > before.foreignKeys.length ||
+    (movesColumns && before.columns.some(({ generated }) => generated !== undefined)) ||
+    // So do some combinations of a new virtual column with other changes.
+    addedColumns(before, after).some(isVirtual) ||
+    mysqlCopiesRows(context, before, after)
   );
 }
 

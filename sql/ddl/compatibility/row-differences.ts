@@ -5,17 +5,18 @@ import {
   DateTime,
   type Datum,
   type FieldType,
+  type SqlError,
   sqlErrors,
   type TableInfo,
 } from '../../../engine/index.ts';
-import { quoteIdentifier } from '../../../parser/index.ts';
 import { reportUnreplicable } from '../../statement/compatibility.ts';
 import { tableCodec } from '../../table/table-codec.ts';
 import { eachPage, scanRecords } from '../../table/table-scan.ts';
 import { hasZoneDependentRules } from '../../table/zone-dependence.ts';
+import { columnsOfText } from '../column-dependents.ts';
 import type { DdlContext } from '../ddl-context.ts';
 import { isVolatileDefault, sameStoredFormat } from '../stored-form.ts';
-import { mysqlCopiesRows } from './mysql-copies.ts';
+import { mysqlMayCopy } from './mysql-copies.ts';
 import { addedColumns, keptColumns } from './table-checks.ts';
 
 /** Functions whose results are random or depend on the server. */
@@ -112,17 +113,6 @@ export function checksOldDates(
   return hasZeroDefault || (mayHaveZeros && dates.length > 0 && mysqlMayCopy(context, before, after));
 }
 
-function mysqlMayCopy(context: DdlContext, before: TableInfo, after: TableInfo): boolean {
-  const movesColumns = before.columns.some(({ id }, offset) => after.columns[offset]?.id !== id);
-  return (
-    // Some CHECKs make MySQL copy the table even for RENAME COLUMN.
-    after.checks.length > 0 ||
-    after.foreignKeys.length > before.foreignKeys.length ||
-    (movesColumns && before.columns.some(({ generated }) => generated !== undefined)) ||
-    mysqlCopiesRows(context, before, after)
-  );
-}
-
 /**
  * A replica can copy zero dates only in a lenient sql_mode, in which it may generate other values from them. Reports such a
  * change with the error that MySQL raises for it.
@@ -135,18 +125,34 @@ export async function checkGeneratedFromZeroDates(
   const { statement, job } = context;
   const { strict, noZeroDate } = statement.evaluation.sqlMode;
   if (job === undefined || !strict || !noZeroDate || !mysqlMayCopy(context, before, after)) return;
-  const expressions = after.columns.map(({ generated }) => generated?.text.toLowerCase() ?? '').join();
-  for (const [old, { name }] of keptColumns(before, after)) {
-    if (old.type.class !== 'datetime' || !expressions.includes(quoteIdentifier(name.toLowerCase()))) continue;
-    const rows = await firstDates(context, before, [old]);
-    const position = rows.findIndex((row) => row.some(isZeroDate));
-    const value = rows[position]?.find(isZeroDate);
-    if (value === undefined) continue;
-    const [kind, shown] =
-      old.type.name === 'date' ? ['date', value.toDateString()] : ['datetime', value.toString(old.type.scale)];
-    reportUnreplicable(statement, sqlErrors.incorrectTemporalForColumn(kind, shown, name, position + 1));
+  const read = new Set(after.columns.flatMap(({ generated }) => (generated ? [...columnsOfText(generated.text)] : [])));
+  const dates = keptColumns(before, after).filter(
+    ([old, { name }]) => old.type.class === 'datetime' && read.has(name.toLowerCase()),
+  );
+  if (dates.length === 0) return;
+  const rows = await firstDates(
+    context,
+    before,
+    dates.map(([old]) => old),
+  );
+  for (const [position, row] of rows.entries()) {
+    const value = row.find(isZeroDate);
+    const [old, column] = dates[row.findIndex(isZeroDate)] ?? [];
+    if (value === undefined || old === undefined || column === undefined) continue;
+    reportUnreplicable(statement, zeroDateError({ name: column.name, type: old.type }, value, position + 1));
     return;
   }
+}
+
+/** Returns the error 1292 that MySQL raises when it copies a zero date in a strict sql_mode. */
+export function zeroDateError(
+  { name, type }: Pick<ColumnInfo, 'name' | 'type'>,
+  value: DateTime,
+  row: number,
+): SqlError {
+  return type.name === 'date'
+    ? sqlErrors.incorrectTemporalForColumn('date', value.toDateString(), name, row)
+    : sqlErrors.incorrectTemporalForColumn('datetime', value.toString(type.scale), name, row);
 }
 
 function isZeroDate(value: Datum): value is DateTime {
