@@ -32,13 +32,14 @@ const TRIGGER = new RegExp(
   `DEFINER=(\\S+).*?\\b(BEFORE|AFTER)\\s+(\\w+)\\s+ON\\s*(?:${IDENTIFIER}\\.)?(${IDENTIFIER})\\s*FOR\\s+EACH\\s+ROW\\s*(?:(?:FOLLOWS|PRECEDES)\\s+${IDENTIFIER})?(.*)`,
   'is',
 );
-/** Shoal's own options, such as AUTO_ID_CACHE, may be set before the cutover. A collation implies its character set. */
-const NOT_COMPARED = / \/\*T!.*?\*\/| CHARACTER SET \w+(?= COLLATE)|,$/gm;
+/** Shoal's own options, such as AUTO_ID_CACHE, may be set before the cutover. */
+const NOT_COMPARED = / \/\*T!.*?\*\/|,$/gm;
 /** MySQL shows these characters as question marks in members and comments. The checksums cover the members. */
 const FOUR_BYTE_CHARACTER = /[\xf0-\xf4][\x80-\xbf]{3}/g;
 /** MySQL converts the literals of an expression to the character set of its columns when it alters the table. */
 const INTRODUCED = /\b_([a-z\d]+)(?:'((?:[^'\\]|\\.)*)'| 0x([\dA-F]+))/g;
 const NAME_OR_LITERAL = /`(?:[^`]|``)*`|'(?:[^'\\]|\\.)*'|\b\d+\b|^.*? VIEW /gs;
+const COLLATION_OR_QUOTED = /`[^`]*`|'(?:[^'\\]|\\.)*'| CHARACTER SET (\w+)(?: COLLATE (\w+))?| COLLATE (\w+)/g;
 const SHOWN_CHARACTERS = 200;
 
 function asUtf8(literal: string, charset: string, quoted: string | undefined, hex = ''): string {
@@ -49,6 +50,21 @@ function asUtf8(literal: string, charset: string, quoted: string | undefined, he
   return text === undefined ? literal : `'${Buffer.from(text).toString('latin1')}'`;
 }
 
+/**
+ * A column names its character set, its collation, both or neither, depending on how it was defined. Returns the
+ * definition of a table with only the collations, and only those that differ from the table's.
+ */
+export function withUniformCollations(text: string): string {
+  const resolved = (charset = '', collation = findCharset(charset)?.defaultCollation ?? charset): string => collation;
+  const [, charset, collation] = /^\) .*? CHARSET=(\w+)(?: COLLATE=(\w+))?/m.exec(text) ?? [];
+  const ofTable = resolved(charset, collation);
+  return text.replace(COLLATION_OR_QUOTED, (whole, own?: string, named?: string, alone?: string) => {
+    if (own === undefined && alone === undefined) return whole;
+    const ofColumn = resolved(own, named ?? alone);
+    return ofColumn === ofTable ? '' : ` COLLATE ${ofColumn}`;
+  });
+}
+
 function labelOf(object: ObjectName): string {
   return `${object.kind.toLowerCase()} ${plainName(object)}`;
 }
@@ -57,12 +73,9 @@ function labelOf(object: ObjectName): string {
 function partsOf(object: SchemaObject): readonly string[] {
   const text = object.definition.toString('latin1');
   if (!('settings' in object)) {
-    // A column may repeat the table's collation or not, depending on how it was defined.
-    const collation = /^\) .*? COLLATE=(\w+)/m.exec(text)?.[1];
-    const lines = text
+    const lines = withUniformCollations(text)
       .replace(INTRODUCED, asUtf8)
       .replace(NOT_COMPARED, '')
-      .replace(/ COLLATE (\w+)/g, (clause, name: string) => (name === collation ? '' : clause))
       .replace(FOUR_BYTE_CHARACTER, '?')
       .split('\n')
       .slice(1);

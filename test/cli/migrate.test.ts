@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { waitForPosition } from '../../cli/migrate/channel.ts';
+import { withUniformCollations } from '../../cli/migrate/compare-definitions.ts';
 import { encodeRows } from '../../cli/migrate/load-file.ts';
 import type { Migration } from '../../cli/migrate/migration.ts';
 import { replicationFilter, unionOf } from '../../cli/migrate/selection.ts';
@@ -79,4 +80,14 @@ test('a channel that stays disconnected for minutes has failed only if it report
   };
   await assert.doesNotReject(wait(0));
   await assert.rejects(wait(2003), /failed with error 2003/);
+});
+
+test('columns are compared by their collations, however these are spelled', () => {
+  const uniform = (clause: string, options: string): string =>
+    withUniformCollations(`CREATE TABLE \`t\` (\n  \`c\` char(1)${clause}\n) ENGINE=InnoDB DEFAULT ${options}`);
+  const [latin1, named] = ['CHARSET=latin1', ' CHARACTER SET latin1 COLLATE latin1_swedish_ci'];
+  assert.equal(uniform(named, latin1), uniform('', latin1));
+  assert.equal(uniform(named, 'CHARSET=utf16'), uniform(' CHARACTER SET latin1', 'CHARSET=utf16'));
+  assert.notEqual(uniform(named, `${latin1} COLLATE=latin1_bin`), uniform('', `${latin1} COLLATE=latin1_bin`));
+  assert.notEqual(uniform(` COMMENT '${named}'`, latin1), uniform(" COMMENT ''", latin1));
 });
