@@ -5,20 +5,14 @@ import type { Portrait } from '../dumps/portrait.ts';
 import { catalogQueries } from '../replica/attached-replica.ts';
 
 /**
- * The counter of a copy depends on the ids that the source has wasted. MySQL names a column's character set or not,
- * depending on how the column was defined.
+ * The counter of a copy depends on the ids that the source has wasted. MySQL names a column's character set and
+ * collation or not, depending on how the column was defined, so `contentQueries` reads them from information_schema.
  */
-const INCIDENTAL = / AUTO_INCREMENT=\d+| CHARACTER SET \w+(?= COLLATE)/g;
+const INCIDENTAL = / AUTO_INCREMENT=\d+| (CHARACTER SET|COLLATE) \w+/g;
 
 /** MySQL shows an emoji as `?` in a member, and in hexadecimal in a default. The rows have the real text. */
 function withUniformEmoji(text: string): string {
   return text.replaceAll("'👍','👎'", "'?','?'").replace(/DEFAULT 0x(F09F9880|D83DDE00)/g, "DEFAULT '😀'");
-}
-
-/** A column that was created from a dump repeats the table's collation where the original may not. */
-function withoutRepeatedCollation(text: string): string {
-  const collation = /^\) .*? COLLATE=(\w+)/m.exec(text)?.[1];
-  return collation === undefined ? text : text.replaceAll(` COLLATE ${collation}`, '');
 }
 
 async function rowsOf(connection: Connection, sql: string): Promise<RowDataPacket[]> {
@@ -40,7 +34,10 @@ function exactValue({ Field: name, Type: type }: RowDataPacket): string {
 
 /** The queries name invisible columns too. */
 export async function contentQueries(source: Connection, database: string): Promise<readonly string[]> {
-  const queries = [...catalogQueries(database)];
+  const queries = [
+    ...catalogQueries(database),
+    `SELECT table_name, column_name, collation_name FROM information_schema.columns WHERE table_schema = '${database}'`,
+  ];
   for (const table of await tablesOf(source, database)) {
     const values = (await rowsOf(source, `SHOW COLUMNS FROM ${table}`)).map(exactValue);
     queries.push(`SHOW CREATE TABLE ${table}`, `SELECT ${values.join(', ')} FROM ${table}`);
@@ -53,7 +50,7 @@ export async function readContents(connection: Connection, queries: Iterable<str
   for (const sql of queries) {
     const [rows] = await connection.query({ sql, rowsAsArray: true, typeCast: (field) => field.string('utf8') });
     const lines = (rows as (string | null)[][]).map((row) => row.map((value) => value ?? '\\N').join('|'));
-    contents.set(sql, withUniformEmoji(withoutRepeatedCollation(lines.sort().join('\n').replace(INCIDENTAL, ''))));
+    contents.set(sql, withUniformEmoji(lines.sort().join('\n').replace(INCIDENTAL, '')));
   }
   return contents;
 }

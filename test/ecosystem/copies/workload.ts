@@ -110,11 +110,17 @@ export class Workload {
     return this.#settings.includes('sql_generate_invisible_primary_key') && sql.includes(EMOJI_MEMBERS);
   }
 
+  /** In a strict sql_mode too, MySQL silently empties some UTF-16 members that the new ENUM lacks. Shoal's applier stops. */
+  #mayEmptyMembers(sql: string): boolean {
+    if (this.#source !== 'MySQL' || !/ MODIFY \S+ (ENUM|SET)/.test(sql)) return false;
+    return this.accepted.some((earlier) => earlier.includes('utf16'));
+  }
+
   async #run(connection: Connection, steps: readonly (Step | string)[]): Promise<void> {
     for (const step of steps) {
       const { sql: drawn, onSuccess }: Step = typeof step === 'string' ? { sql: step } : step;
       const sql = this.schema.withAllowedTimes(drawn);
-      if (!this.#isLoggedWithoutEmoji(sql) && (await attempt(connection, sql))) {
+      if (!this.#isLoggedWithoutEmoji(sql) && !this.#mayEmptyMembers(sql) && (await attempt(connection, sql))) {
         this.accepted.push(sql);
         onSuccess?.();
       } else this.refused++;
