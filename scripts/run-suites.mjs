@@ -1,13 +1,17 @@
 /**
- * `node scripts/run-suites.mjs ci | all | NAME…`: runs the suites of `suites.mjs` and ends with `N passed, N failed`.
+ * `node scripts/run-suites.mjs ci | all | NAME… [--resume]`: runs the suites of `suites.mjs` and ends with
+ * `N passed, N failed`. `--resume` leaves out the suites that have already passed on the current sources.
  *
- * No suite is ever skipped. One that cannot start, times out or exits with an error counts as failed.
+ * A suite that cannot start, times out, exits with an error or passes no test counts as failed. Only a suite whose
+ * external data is missing is skipped, and that is reported.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, mkdtempSync, openSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { PassedSuites } from './passed-suites.mjs';
+import { excerptOf, outcomeOf } from './suite-outcome.mjs';
 import { CI, MORE } from './suites.mjs';
 
 const root = join(import.meta.dirname, '..');
@@ -15,8 +19,6 @@ const AT_ONCE = 2;
 const MINUTE_MS = 60_000;
 /** The CI run stops itself at this time, before it would be killed, so that it can still report what failed. */
 const CI_LIMIT_MS = 29.5 * MINUTE_MS;
-const EXCERPT_LINES = 80;
-const FAILURE_LINE = /(^|[^a-z])(not ok|✖|FAIL|failed:|different:|Error:)/;
 
 function chosenSuites(words) {
   const all = [...CI, ...MORE];
@@ -24,7 +26,9 @@ function chosenSuites(words) {
   if (words[0] === 'all') return all;
   const named = words.map((word) => all.find(({ name }) => name === word));
   if (named.length > 0 && !named.includes(undefined)) return named;
-  console.error(`usage: run-suites.mjs ci | all | NAME…\nthe names are: ${all.map(({ name }) => name).join(' ')}`);
+  console.error(
+    `usage: run-suites.mjs ci | all | NAME… [--resume]\nthe names are: ${all.map(({ name }) => name).join(' ')}`,
+  );
   process.exit(2);
 }
 
@@ -37,25 +41,6 @@ function nextSuite(waiting, running) {
   return next?.alone ? undefined : next;
 }
 
-/** Reads the counts that a suite or Node's test runner printed. A suite without any counts as one test. */
-function countsOf(output, hasSucceeded) {
-  const last = (pattern) => [...output.matchAll(pattern)].at(-1)?.slice(1).map(Number);
-  const [passed, failed = 0] = last(/^(\d+) passed, (\d+) failed$/gm) ??
-    last(/^(?:#|ℹ) pass (\d+)\n(?:#|ℹ) fail (\d+)$/gm) ?? [Number(hasSucceeded)];
-  return { passed, failed: hasSucceeded ? failed : Math.max(1, failed) };
-}
-
-/** Returns the lines of the output that report failures, followed by its last lines. */
-function excerptOf(output) {
-  const lines = output.split('\n');
-  let remaining = 0;
-  const told = lines.filter((line) => {
-    remaining = FAILURE_LINE.test(line) && !/^\s*(ok|# Subtest|✔)/.test(line) ? 25 : remaining - 1;
-    return remaining > 0;
-  });
-  return [...told.slice(0, EXCERPT_LINES), '…', ...lines.slice(-20)].map((line) => line.slice(0, 400)).join('\n');
-}
-
 /** Kills a suite and all the servers that it started. */
 function killGroup(child) {
   try {
@@ -65,13 +50,16 @@ function killGroup(child) {
   }
 }
 
-const words = process.argv.slice(2);
+const words = process.argv.slice(2).filter((word) => word !== '--resume');
+const resumes = process.argv.includes('--resume');
+const passedSuites = new PassedSuites(root);
 const suites = chosenSuites(words);
 const logs = mkdtempSync(join(tmpdir(), 'shoal-suites-'));
 const deadlineMs = words[0] === 'ci' ? CI_LIMIT_MS : Number.POSITIVE_INFINITY;
 const children = new Set();
 const total = { passed: 0, failed: 0 };
 const failures = [];
+const skips = [];
 const seconds = (ms) => Math.round(ms / 1000);
 
 for (const signal of ['SIGINT', 'SIGTERM']) {
@@ -81,7 +69,22 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
   });
 }
 
-async function run({ name, command: [program, ...args], env, minutes }) {
+function report(name, { passed, failed, skipped }, remark) {
+  console.log(`== ${name}: ${passed} passed, ${failed} failed${remark}`);
+  total.passed += passed;
+  total.failed += failed;
+  skips.push(...skipped.map((what) => `== skipped in ${name}: ${what}`));
+}
+
+/** Returns whether the suite must run, and reports it otherwise. */
+function mustRun({ name, lacks }) {
+  const earlier = resumes ? passedSuites.outcomeOf(name) : undefined;
+  if (lacks !== undefined) skips.push(`== skipped ${name}: ${lacks}`);
+  else if (earlier !== undefined) report(name, earlier, ' (in an earlier run)');
+  return lacks === undefined && earlier === undefined;
+}
+
+async function run({ name, command: [program, ...args], env, minutes, isSingleTest }) {
   const startedMs = performance.now();
   const limitMs = Math.max(0, Math.min(minutes * MINUTE_MS, deadlineMs - startedMs));
   const path = join(logs, name);
@@ -103,19 +106,19 @@ async function run({ name, command: [program, ...args], env, minutes }) {
   children.delete(child);
   closeSync(log);
   const output = readFileSync(path, 'utf8');
-  const { passed, failed } = countsOf(output, code === 0);
+  const outcome = outcomeOf(output, { hasSucceeded: code === 0, isSingleTest });
+  if (code === 0 && outcome.passed === 0) remark = ', passed no test';
   const nowMs = performance.now();
-  console.log(
-    `== ${name}: ${passed} passed, ${failed} failed${remark} (${seconds(nowMs - startedMs)} s; ${seconds(nowMs)} s in all)`,
-  );
-  total.passed += passed;
-  total.failed += failed;
-  if (failed > 0) failures.push(`== ${name} failed${remark}; its whole output is in ${path}\n${excerptOf(output)}`);
+  report(name, outcome, `${remark} (${seconds(nowMs - startedMs)} s; ${seconds(nowMs)} s in all)`);
+  passedSuites.record(name, outcome);
+  if (outcome.failed > 0)
+    failures.push(`== ${name} failed${remark}; its whole output is in ${path}\n${excerptOf(output)}`);
 }
 
+const waiting = suites.filter(mustRun);
 // Builds first, because every suite's command builds what is missing and two builds must not run concurrently.
-if (suites[0]?.alone !== true) await run({ name: 'build', command: ['node', 'scripts/prepare.mjs'], minutes: 10 });
-const waiting = [...suites];
+if (waiting[0]?.name !== 'unit')
+  await run({ name: 'build', command: ['node', 'scripts/prepare.mjs'], minutes: 10, isSingleTest: true });
 const running = new Map();
 while (waiting.length > 0 || running.size > 0) {
   const next = nextSuite(waiting, [...running.keys()]);
@@ -126,7 +129,7 @@ while (waiting.length > 0 || running.size > 0) {
     running.set(next, done);
   }
 }
-for (const failure of failures) console.log(failure);
+for (const line of [...failures, ...skips]) console.log(line);
 if (failures.length === 0) rmSync(logs, { recursive: true });
-console.log(`${total.passed} passed, ${total.failed} failed`);
+console.log(`${total.passed} passed, ${total.failed} failed${skips.length > 0 ? `, ${skips.length} skipped` : ''}`);
 process.exitCode = total.failed === 0 ? 0 : 1;

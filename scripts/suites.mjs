@@ -3,7 +3,8 @@
  *
  * A suite has a name and a command, and may have `env`. Two suites run at a time, in the order given here, unless one is
  * `alone`, because it uses both cores or depends on latency. Two that `installs` marks do not run together, as package
- * managers lock their folders. `minutes` is the time after which it is killed and fails.
+ * managers lock their folders. `minutes` is the time after which it is killed and fails. `isSingleTest` marks a
+ * suite that prints no counts, and `lacks` says why a suite is skipped.
  */
 import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -26,20 +27,29 @@ function isolation(name, ...args) {
 export const CI = [
   { name: 'unit', command: ['npm', 'test'], minutes: 10, alone: true },
   { name: 'medium', command: unitTests('--medium'), minutes: 15, alone: true },
-  { name: 'check', command: npmRun('check'), minutes: 5, alone: true },
+  { name: 'check', command: npmRun('check'), isSingleTest: true, minutes: 5, alone: true },
   ecosystem('cdc', 'mysql-gtid', 'debezium', 'canal'),
-  corpus('cluster', { SHOAL_TEST_STORE: 'cluster' }),
+  corpus('cluster-sample', { SHOAL_TEST_STORE: 'cluster', SHOAL_TEST_SAMPLE: '3' }),
   corpus('no-shortcuts', { SHOAL_TEST_STORE: 'leveldb', SHOAL_TEST_SHORTCUTS: 'off' }),
   corpus('prepared', { SHOAL_TEST_PREPARED: '1' }),
   corpus('spilling', { SHOAL_TEST_SPILL: '1' }),
-  corpus('helper', { SHOAL_TEST_HELPER: 'all' }),
+  corpus('helper-sample', { SHOAL_TEST_HELPER: 'all', SHOAL_TEST_SAMPLE: '8' }),
   corpus('columns', { SHOAL_TEST_COLUMNS: '1' }),
   ecosystem('clients'),
-  corpus('columns-small', { SHOAL_TEST_COLUMNS: '2' }),
   { name: 'package', command: npmRun('test:package'), minutes: 10 },
   { name: 'fuzz', command: npmRun('fuzz', 'diff', '--statements', '5000', '--seed', '1'), minutes: 10, installs: true },
   { name: 'equivalence', command: npmRun('fuzz', 'equivalence', '--statements', '2500', '--seed', '2'), minutes: 10 },
+  { name: 'privileges', command: unitTests('privilege/contexts.slow'), minutes: 10 },
   ecosystem('replica'),
+  { name: 'old-directories', command: unitTests('upgrade/stored-data.slow'), minutes: 10 },
+  { ...ecosystem('sources', '--source', 'mysql8', '--only', '^(?!kill -9)'), name: 'sources-short' },
+  { ...ecosystem('migrate', 'partial', 'exact'), name: 'migrate-short' },
+  {
+    name: 'fuzz-columns-short',
+    command: npmRun('fuzz', 'diff', '--columns', '--statements', '1000', '--seed', '1'),
+    minutes: 10,
+    installs: true,
+  },
   ecosystem('copies', '--seed', '1', '--schemas', '6'),
   { name: 'sim', command: npmRun('sim', '--seed=1', '--count=6', '--jobs=1'), minutes: 10 },
   { name: 'chaos', command: npmRun('test:chaos', '--rounds', '20', '--seed', '20'), minutes: 5 },
@@ -53,9 +63,11 @@ export const CI = [
 ];
 
 /** These need public data that is not in the repository. */
-function external(folder) {
+function external() {
+  const folder = process.env['EXTERNAL_TEST_DATA'] ?? '';
+  const lacks = folder === '' ? 'EXTERNAL_TEST_DATA is not set' : undefined;
   const cases = (name) => join(folder, 'conformance', name);
-  const slt = readdirSync(cases('slt')).filter((name) => !name.endsWith('.md'));
+  const slt = lacks === undefined ? readdirSync(cases('slt')).filter((name) => !name.endsWith('.md')) : [];
   const inSlt = (names) => names.map((name) => join(cases('slt'), name));
   return [
     { name: 'slt', command: npmRun('conformance:slt', ...inSlt(slt)) },
@@ -64,17 +76,18 @@ function external(folder) {
     { name: 'binlog', command: npmRun('conformance:binlog', cases('binlog')) },
     { name: 'reports', command: npmRun('conformance:reports', join(folder, 'data', 'chinook.sql')) },
     { name: 'external', command: unitTests('--external') },
-  ].map((suite) => ({ ...suite, minutes: 20 }));
+  ].map((suite) => ({ ...suite, lacks, minutes: 20 }));
 }
-
-const externalData = process.env['EXTERNAL_TEST_DATA'];
 
 export const MORE = [
   { name: 'slow', command: npmRun('test:slow'), minutes: 30, alone: true },
   { name: 'hostile', command: npmRun('test:hostile'), minutes: 15, alone: true },
   { name: 'neighbours', command: npmRun('test:neighbours'), minutes: 10, alone: true },
   { name: 'sim-long', command: npmRun('sim', '--seed=7', '--count=44', '--jobs=1'), minutes: 40 },
-  ...(externalData === undefined ? [] : external(externalData)),
+  ...external(),
+  corpus('cluster', { SHOAL_TEST_STORE: 'cluster' }),
+  corpus('helper', { SHOAL_TEST_HELPER: 'all' }),
+  corpus('columns-small', { SHOAL_TEST_COLUMNS: '2' }),
   corpus('leveldb', { SHOAL_TEST_STORE: 'leveldb' }),
   corpus('columns-spilling', { SHOAL_TEST_COLUMNS: '1', SHOAL_TEST_SPILL: '1' }),
   corpus('cluster-no-shortcuts', { SHOAL_TEST_STORE: 'cluster', SHOAL_TEST_SHORTCUTS: 'off' }),

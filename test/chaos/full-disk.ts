@@ -115,9 +115,9 @@ async function startWhereOthersTookAll(directory: string): Promise<void> {
 async function main(): Promise<number> {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-full-disk-'));
   if (!mount(directory)) {
-    console.log('a tmpfs cannot be mounted here (root is needed): nothing was tested\n0 passed, 0 failed');
+    console.log('failed to mount a tmpfs, which needs root\n0 passed, 1 failed');
     await rm(directory, { recursive: true, force: true });
-    return 0;
+    return 1;
   }
   const ballast = join(directory, 'ballast');
   try {

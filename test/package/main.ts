@@ -1,10 +1,10 @@
 /**
  * `npm run test:package [-- --full]`
  *
- * Tests the package as users install it: from a tarball packed in a fresh clone, and from git. In both cases `npx shoal
- * start` must serve SQL and exit with its npx, and the manual's examples must work. Every other command is started
- * once, and the package must be small and free of unneeded files. The test uses the last commit, not the working tree.
- * `--full` adds the checks that need large downloads: the ORMs of the manual, and Chromium.
+ * Tests the package as users install it, from a tarball packed in a fresh clone. `npx shoal start` must serve SQL and
+ * exit with its npx, and the manual's examples must work. Every other command is started once, and the package must be
+ * small and free of unneeded files. The test uses the last commit, not the working tree. `--full` adds the checks that
+ * need further builds or large downloads: an install from git, `npm run build`, the ORMs of the manual, and Chromium.
  */
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
@@ -34,6 +34,7 @@ const STOP_LIMIT_MS = 10_000;
 /** Without the browser build, which has its own limit. */
 const MAX_PACKAGE_BYTES = 3.5e6;
 const MAX_INSTALLED_BYTES = 30e6;
+const isFull = process.argv.includes('--full');
 const PAGES = ['README.md', 'docs/in-tests.md', 'docs/library.md'];
 
 /** Removes the parent npm's settings from the environment, so that child processes do not inherit them. */
@@ -218,10 +219,16 @@ async function otherEnvironmentsRun(directory: string): Promise<void> {
   await check('the mariadb driver', () => servesMariadbDriver(installed));
   await check('esbuild bundles for a server', () => runsInEsbuildBundles(installed));
   await check('the browser build', () => bundlesForBrowsers(installed));
-  if (!process.argv.includes('--full')) return;
+  if (!isFull) return;
   await check('Vite, esbuild and Rolldown bundles in Chromium', () => runsInChromium(installed));
   await check('the ORMs of the examples', () => installOrms(directory, environment));
   await examplesOfPageRun(directory, 'docs/orms.md');
+}
+
+async function buildsAlone(clone: string): Promise<void> {
+  for (const made of ['dist', 'base/rpc/generated']) await rm(join(clone, made), { recursive: true });
+  await run('npm', ['run', 'build'], { cwd: clone, env: environment });
+  if (!existsSync(join(clone, 'dist', 'cli', 'shoal.cjs'))) throw new Error('there is no program');
 }
 
 async function fromFile(directory: string): Promise<void> {
@@ -242,11 +249,7 @@ async function fromFile(directory: string): Promise<void> {
   await examplesRun(installed);
   await otherEnvironmentsRun(installed);
   await check('in memory, without the native engine', () => runsInMemoryAlone(installed));
-  await check('npm run build, alone', async () => {
-    for (const made of ['dist', 'base/rpc/generated']) await rm(join(clone, made), { recursive: true });
-    await run('npm', ['run', 'build'], { cwd: clone, env: environment });
-    if (!existsSync(join(clone, 'dist', 'cli', 'shoal.cjs'))) throw new Error('there is no program');
-  });
+  if (isFull) await check('npm run build, alone', () => buildsAlone(clone));
   await check('npm start', () => servesWhileNpmRuns(clone, 'npm', ['start', '--']));
 }
 
@@ -260,7 +263,7 @@ async function fromGit(directory: string): Promise<void> {
 }
 
 const directory = await mkdtemp(join(tmpdir(), 'shoal-package-'));
-await Promise.all([fromFile(directory), fromGit(directory)]);
+await Promise.all([fromFile(directory), isFull && fromGit(directory)]);
 await rm(directory, { recursive: true, force: true });
 console.log(`${passed} passed, ${failed} failed`);
 process.exit(failed === 0 ? 0 : 1);

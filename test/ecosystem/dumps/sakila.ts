@@ -120,7 +120,7 @@ export async function carrySakila(
 ): Promise<void> {
   const folder = process.env['DUMPS_SAKILA'] ?? (hasExternalData ? externalData('data') : undefined);
   if (folder === undefined) {
-    console.log('Sakila is not tried: neither DUMPS_SAKILA nor EXTERNAL_TEST_DATA is set');
+    console.log('skipped: Sakila, because neither DUMPS_SAKILA nor EXTERNAL_TEST_DATA is set');
     return;
   }
   const files = ['sakila-schema.sql', 'sakila-data.sql'].map((name) => join(folder, name));

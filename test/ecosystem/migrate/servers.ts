@@ -48,7 +48,7 @@ export async function startSource({ hasGtids }: { readonly hasGtids: boolean }):
 /** Loads Sakila if its files are available, as in the dumps suite. */
 export function loadSakila(source: Server): boolean {
   const folder = process.env['DUMPS_SAKILA'] ?? (hasExternalData ? externalData('data') : undefined);
-  if (folder === undefined) console.log('Sakila is not tried: neither DUMPS_SAKILA nor EXTERNAL_TEST_DATA is set');
+  if (folder === undefined) console.log('skipped: Sakila, because neither DUMPS_SAKILA nor EXTERNAL_TEST_DATA is set');
   if (folder === undefined) return false;
   for (const name of ['sakila-schema.sql', 'sakila-data.sql']) {
     run('mysql', source, ['--default-character-set=utf8mb4'], readFileSync(join(folder, name)));

@@ -69,6 +69,7 @@ function comparable(lines: readonly string[], { sql }: CaseRecord): readonly str
 type Cases = Pick<SqlHarness, 'run' | 'query' | 'close'>;
 
 const store = process.env['SHOAL_TEST_STORE'] ?? 'memory';
+const sampleStep = Number(process.env['SHOAL_TEST_SAMPLE'] ?? 1);
 let columnar: Promise<ColumnarHarness> | undefined;
 let stores: Promise<CaseStores> | undefined;
 
@@ -92,7 +93,8 @@ describe('SQL cases answer as MySQL does', () => {
     await (await stores)?.close();
   });
 
-  for (const name of readdirSync(folder).filter((file) => file.endsWith('.test'))) {
+  const names = readdirSync(folder).filter((file) => file.endsWith('.test'));
+  for (const name of names.filter((_, at) => at % sampleStep === 0)) {
     const title = name.replace('.test', '');
     it(title, { skip: reasonToSkip(title) ?? false }, async (context) => {
       const opened = new Opened();

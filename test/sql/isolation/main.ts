@@ -59,7 +59,7 @@ async function runScenarios(target: Target, words: readonly string[]): Promise<n
   });
   if (values.rewrite)
     for (const [name, file] of files) writeFileSync(join(SCENARIO_FOLDER, name), printScenarios(file));
-  print(`${runs.length - failed} of ${runs.length} scenario runs passed on ${target.system}`);
+  print(`${runs.length} scenario runs on ${target.system}\n${runs.length - failed} passed, ${failed} failed`);
   return failed;
 }
 
@@ -81,6 +81,7 @@ async function runRandom(target: Target): Promise<number> {
       .map(([name, count]) => `${name}: ${count}`)
       .join(', '),
   );
+  print(`${totals.allowed} passed, ${totals.fault} failed`);
   return totals.fault;
 }
 
