@@ -90,7 +90,7 @@ export function imagesOf(table: TableFormat, change: RowChange, rules: ImageRule
       ? { before: identity, after: all }
       : { before: identity, after: withFew((i) => written.has(i)), isNamed: image === 'minimal' };
   const isChanged = (i: number): boolean =>
-    !isSame(table.columns[i] as EventColumn, before[i] ?? null, after[i] ?? null);
+    !isSameInImage(table.columns[i] as EventColumn, before[i] ?? null, after[i] ?? null);
   const kept = withFew((i) => written === 'all' || written?.has(i) === true || isChanged(i));
   const isNamed = written !== undefined && (image === 'noblob' || written !== 'all');
   return isNamed ? { before: found, after: kept, isNamed } : { before: found, after: kept };
@@ -101,7 +101,7 @@ function isLarge({ format }: EventColumn): boolean {
   return format.type === FIELD.blob;
 }
 
-function isSame({ format }: EventColumn, left: Datum, right: Datum): boolean {
+export function isSameInImage({ format }: EventColumn, left: Datum, right: Datum): boolean {
   if (left === right) return true;
   if (left === null || right === null || typeof left !== 'object' || typeof right !== 'object') return false;
   const [one, other] = [left, right].map((value) => {

@@ -108,6 +108,8 @@ export interface TransactionFacts {
   readonly hasRecordedCascades: boolean;
   /** True if an insert that names no column gets a full image. An empty one would not show how many rows there are. */
   readonly avoidsEmptyImages: boolean;
+  /** True if a change that a replica must not reorder gets an event of its own (`hash-scan.ts`). */
+  readonly separatesRows: boolean;
   frameOf(order: number): TransactionFrame;
 }
 
@@ -125,6 +127,9 @@ export class TransactionEvents {
   #event: OpenEvent | undefined;
   readonly #inferred: InferredCascades | undefined;
   readonly #avoidsEmptyImages: boolean;
+  readonly #separatesRows: boolean;
+  /** True if the last change must not share its event. */
+  #hasOwnEvent = false;
   readonly #isExact: boolean;
   readonly #knowsUniqueKeys: boolean;
   /** True if a changed table is transactional in MySQL. */
@@ -137,11 +142,9 @@ export class TransactionEvents {
   #frame: TransactionFrame | undefined;
 
   /** `out` must be empty and is used exclusively until `finish`. `frameOf` is called for the first change. */
-  constructor(
-    out: EventBuffer,
-    temporaryFiles: TemporaryFiles,
-    { origin, metadata, isExact, knowsUniqueKeys, hasRecordedCascades, avoidsEmptyImages, frameOf }: TransactionFacts,
-  ) {
+  constructor(out: EventBuffer, temporaryFiles: TemporaryFiles, facts: TransactionFacts) {
+    const { origin, metadata, isExact, knowsUniqueKeys, hasRecordedCascades, avoidsEmptyImages, frameOf } = facts;
+    this.#separatesRows = facts.separatesRows;
     this.#frameOf = frameOf;
     this.#isExact = isExact;
     this.#knowsUniqueKeys = knowsUniqueKeys;
@@ -186,6 +189,9 @@ export class TransactionEvents {
     if (this.#statement?.number !== number) this.#beginStatement(number, order);
     if (change.isCascaded === true && this.#inferred === undefined) this.#flagFirstEvent(order);
     const kind = change.before === undefined ? 'write' : change.after === undefined ? 'delete' : 'update';
+    const needsOwnEvent = this.#separatesRows && mustKeepPosition(table, change);
+    if (needsOwnEvent || this.#hasOwnEvent) this.#closeEvent();
+    this.#hasOwnEvent = needsOwnEvent;
     const { rowImage: image = 'full', written } = this.#statement?.settings ?? ORDINARY;
     if (image === 'full') this.#wholeRow(table, kind, change);
     else
@@ -443,6 +449,12 @@ export class TransactionEvents {
     this.#out.clear();
     return this.#pieces;
   }
+}
+
+function mustKeepPosition({ orderRule, rows }: FollowedTable, change: StoredChange): boolean {
+  const { beforeKey, before, afterKey, after } = change;
+  if (orderRule === undefined || before === undefined) return false;
+  return orderRule(rows.read(beforeKey, before), after && rows.read(afterKey, after));
 }
 
 function rootOf({ changed }: OpenStatement, table: FollowedTable, kind: ChangeKind): void {

@@ -263,6 +263,7 @@ class Reading {
       hasRecordedCascades:
         this.#format >= CASCADE_FORMAT && (this.#branch === undefined || this.#branch.recordsCascades === true),
       avoidsEmptyImages: this.#format >= CASCADE_FORMAT,
+      separatesRows: this.#format >= CASCADE_FORMAT,
       frameOf: (order) => this.#frameOf(order, branch()),
     });
   }

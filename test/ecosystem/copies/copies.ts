@@ -75,10 +75,7 @@ async function replicateAndRestore(round: Round, servers: Servers, folder: strin
   const shoal = await startShoalReplica(servers, port);
   const mySql = await AttachedReplica.start(port, zonesOf(round));
   servers.atEnd(() => mySql.stop());
-  const replicas = [
-    shoal,
-    { name: 'MySQL replica', catchUp: () => mySql.catchUpInLogOrder(), skip: () => mySql.restart() },
-  ];
+  const replicas = [shoal, { name: 'MySQL replica', catchUp: () => mySql.catchUp(), skip: () => mySql.restart() }];
 
   await round.run('begin', port, replicas);
   await execute(port, `BACKUP LOGS TO ${early}`);

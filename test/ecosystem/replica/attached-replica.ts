@@ -88,9 +88,9 @@ export class AttachedReplica {
     await this.#replica.query('START REPLICA');
   }
 
-  /** Waits until the replica has applied everything. Throws if it stops, or if one of the databases differs. */
+  /** Waits like `catchUp`, and throws if one of the databases differs. */
   async verify(...databases: readonly string[]): Promise<void> {
-    await this.#catchUp();
+    await this.catchUp();
     for (const database of databases) {
       for (const sql of catalogQueries(database)) await this.#compare(sql);
       const [tables] = await this.#source.query<RowDataPacket[]>(
@@ -101,26 +101,6 @@ export class AttachedReplica {
         const table = `${mysql.escapeId(database)}.${mysql.escapeId(name)}`;
         await this.#compare(`SHOW CREATE TABLE ${table}`);
         await this.#compare(`SELECT * FROM ${table}`);
-      }
-    }
-  }
-
-  /**
-   * Waits like `verify`. In a table without a primary key, MySQL's hash scan applies the rows of an event in index order,
-   * which can violate a unique key. The replica then applies them in the order of the log, as docs/binlog.md advises.
-   */
-  async catchUpInLogOrder(): Promise<void> {
-    try {
-      await this.#catchUp();
-    } catch (error) {
-      if (!/Update_rows event .* Duplicate entry/s.test(String(error))) throw error;
-      await this.#replica.query('STOP REPLICA SQL_THREAD');
-      await this.#replica.query("SET GLOBAL slave_rows_search_algorithms = 'INDEX_SCAN,TABLE_SCAN'");
-      await this.#replica.query('START REPLICA SQL_THREAD');
-      try {
-        await this.#catchUp();
-      } finally {
-        await this.#replica.query('SET GLOBAL slave_rows_search_algorithms = DEFAULT');
       }
     }
   }
@@ -136,7 +116,8 @@ export class AttachedReplica {
     return String(status?.['Executed_Gtid_Set']);
   }
 
-  async #catchUp(): Promise<void> {
+  /** Waits until the replica has applied everything. Throws if it stops. */
+  async catchUp(): Promise<void> {
     const gtids = await this.#sourceGtids();
     for (let waits = 0; waits < MAX_WAITS; waits++) {
       const wait = 'SELECT WAIT_FOR_EXECUTED_GTID_SET(?, ?) AS timedOut';

@@ -27,3 +27,11 @@ INSERT INTO owner VALUES (1, ''), (2, ''), (3, ''), (4, '');
 INSERT INTO pet VALUES (4);
 UPDATE owner SET id = id + 10;
 UPDATE owner SET id = id + 10, note = REPEAT('x', 1100000);
+
+-- Without a primary key, a replica applies the rows of one event in the order of an index.
+CREATE TABLE keyless_tree (id INT UNIQUE, parent INT, FOREIGN KEY (parent) REFERENCES keyless_tree (id) ON DELETE CASCADE);
+INSERT INTO keyless_tree VALUES (1, NULL), (2, 1), (3, 2), (4, 3), (5, NULL), (6, NULL);
+DELETE FROM keyless_tree WHERE id < 5 ORDER BY id DESC;
+CREATE TABLE keyless_ranks (position INT UNIQUE, name CHAR(1));
+INSERT INTO keyless_ranks VALUES (1, 'a'), (2, 'b'), (3, 'c'), (4, 'd');
+UPDATE keyless_ranks SET position = position + 1 ORDER BY position DESC;

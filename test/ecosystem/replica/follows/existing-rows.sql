@@ -99,7 +99,7 @@ ALTER TABLE t MODIFY b BIT(1);
 
 -- MySQL copies a table to add a virtual column with a unique index, or before an index expression.
 SET sql_mode = DEFAULT;
-CREATE TABLE computed (id INT PRIMARY KEY, at TIMESTAMP NOT NULL, a INT);
+CREATE TABLE computed (id INT PRIMARY KEY, at TIMESTAMP NULL, a INT);
 INSERT IGNORE INTO computed (id, at) VALUES (1, 0);
 ALTER TABLE computed ADD UNIQUE KEY ((a + 1), id);
 ALTER TABLE computed ADD v INT AS (a + 2);
