@@ -22,7 +22,7 @@ import { type TableFormat, tableFormat } from '../format/table-format.ts';
 import { tableMap } from '../format/table-map.ts';
 import type { RowMetadata } from '../format/table-metadata.ts';
 import type { KeyChange } from '../merge/committed-transaction.ts';
-import { type OrderRule, orderRuleOf } from './hash-scan.ts';
+import { type HashScanRisks, hashScanRisks } from './hash-scan.ts';
 import { StoredRows } from './stored-rows.ts';
 import { hasOnlyRowKeys } from './write-set.ts';
 
@@ -47,7 +47,7 @@ export class FollowedTable {
   readonly isReachable: boolean;
   /** The table's self-referencing foreign key with ON DELETE CASCADE, if any. */
   readonly selfReference: ForeignKeyInfo | undefined;
-  readonly orderRule: OrderRule | undefined;
+  readonly hashScanRisks: HashScanRisks | undefined;
   /** False if the declared storage engine is non-transactional in MySQL. */
   readonly hasTransactions: boolean;
   readonly #schema: FollowedSchema;
@@ -71,7 +71,7 @@ export class FollowedTable {
       ({ referencedDatabase, referencedTable, onDelete }) =>
         referencedDatabase === database && referencedTable === info.name && onDelete === 'CASCADE',
     );
-    this.orderRule = orderRuleOf(info, this.format);
+    this.hashScanRisks = hashScanRisks(info, this.format);
     this.isReachable = info.foreignKeys.some(
       ({ onDelete, onUpdate }) => isCascading(onDelete) || isCascading(onUpdate),
     );

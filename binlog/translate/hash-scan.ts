@@ -1,17 +1,26 @@
 /**
  * In a table without a primary key, a MySQL replica finds the rows of an event by a hash scan, and applies them in the
- * order of an index. A change whose position matters for a constraint therefore needs an event of its own.
+ * order of an index. It stops if that order violates a constraint, or if it matches a row again that it has just moved
+ * to another partition. This file decides which changes must therefore not share an event.
  */
 
 import type { Datum, TableInfo } from '../../engine/index.ts';
 import { isSameInImage } from '../format/rows-event.ts';
 import type { TableFormat } from '../format/table-format.ts';
 
-/** Returns whether a row's update, or its deletion if `after` is undefined, must keep its position. */
-export type OrderRule = (before: readonly Datum[], after: readonly Datum[] | undefined) => boolean;
+type Row = readonly Datum[];
 
-/** Returns undefined if a replica may apply the table's changes in any order, or uses no hash scan. */
-export function orderRuleOf(table: TableInfo, format: TableFormat): OrderRule | undefined {
+/** An event holds far fewer rows, so this only bounds the memory. */
+const MAX_REMEMBERED_ROWS = 4096;
+
+export interface HashScanRisks {
+  /** Returns whether a row's update, or its deletion if `after` is undefined, must keep its position. */
+  mustKeepPosition(before: Row, after: Row | undefined): boolean;
+  readonly isPartitioned: boolean;
+}
+
+/** Returns undefined if a replica uses no hash scan for the table, or if that cannot fail. */
+export function hashScanRisks(table: TableInfo, format: TableFormat): HashScanRisks | undefined {
   if (format.primaryKey.length > 0 || (format.uniqueKey ?? []).length > 0) return undefined;
   const selfReferences = table.foreignKeys.filter(
     ({ referencedDatabase, referencedTable }) =>
@@ -23,12 +32,49 @@ export function orderRuleOf(table: TableInfo, format: TableFormat): OrderRule | 
       .filter(({ unique }) => unique)
       .flatMap(({ columns }) => columns.map(({ columnOffset }) => table.columns[columnOffset]?.name ?? '')),
   ];
-  if (names.length === 0) return undefined;
+  const isPartitioned = table.partitioning !== undefined;
+  if (names.length === 0 && !isPartitioned) return undefined;
   const found = names.map((name) => format.columns.findIndex((each) => each.name.toLowerCase() === name.toLowerCase()));
   // The value of an index expression is not in the row image, so any column may change it.
   const columns = [...format.columns.entries()].filter(([i]) => found.includes(i) || found.includes(-1));
-  return (before, after) =>
-    after === undefined
-      ? selfReferences.length > 0
-      : columns.some(([i, column]) => !isSameInImage(column, before[i] ?? null, after[i] ?? null));
+  return {
+    isPartitioned,
+    mustKeepPosition: (before, after) =>
+      after === undefined
+        ? selfReferences.length > 0
+        : columns.some(([i, column]) => !isSameInImage(column, before[i] ?? null, after[i] ?? null)),
+  };
+}
+
+/** Follows the updates and deletions of one transaction in tables with `HashScanRisks`. */
+export class EventBreaks {
+  #wasAlone = false;
+  /** Hashes of the old and the new rows of partitioned tables since the last break. */
+  readonly #old = new Set<number>();
+  readonly #new = new Set<number>();
+
+  /** Returns whether the change must start a new event. */
+  precedes(risks: HashScanRisks, before: Row, after: Row | undefined): boolean {
+    const isAlone = risks.mustKeepPosition(before, after);
+    const hashes = risks.isPartitioned && after !== undefined ? ([hashOf(before), hashOf(after)] as const) : undefined;
+    const isChained = hashes !== undefined && (this.#new.has(hashes[0]) || this.#old.has(hashes[1]));
+    const breaks = isAlone || this.#wasAlone || isChained || this.#old.size + this.#new.size >= 2 * MAX_REMEMBERED_ROWS;
+    this.#wasAlone = isAlone;
+    if (breaks) for (const rows of [this.#old, this.#new]) rows.clear();
+    if (hashes !== undefined) {
+      this.#old.add(hashes[0]);
+      this.#new.add(hashes[1]);
+    }
+    return breaks;
+  }
+}
+
+/** A collision only causes a needless break. */
+function hashOf(row: Row): number {
+  let hash = 0;
+  for (const value of row) {
+    const text = `${value instanceof Uint8Array ? value.subarray(0, 64) : value},`;
+    for (let at = 0; at < text.length; at++) hash = (Math.imul(hash, 31) + text.charCodeAt(at)) | 0;
+  }
+  return hash;
 }

@@ -25,6 +25,7 @@ import {
 import type { RowMetadata } from '../format/table-metadata.ts';
 import { EntryPieces } from './entry-pieces.ts';
 import type { FollowedTable } from './followed-schema.ts';
+import { EventBreaks } from './hash-scan.ts';
 import { InferredCascades, type Orphan, orphanOf } from './inferred-cascades.ts';
 import { reachedTables } from './reached-tables.ts';
 import { OPTION } from './status-variables.ts';
@@ -108,7 +109,7 @@ export interface TransactionFacts {
   readonly hasRecordedCascades: boolean;
   /** True if an insert that names no column gets a full image. An empty one would not show how many rows there are. */
   readonly avoidsEmptyImages: boolean;
-  /** True if a change that a replica must not reorder gets an event of its own (`hash-scan.ts`). */
+  /** True if events end where a replica must not reorder the rows (`hash-scan.ts`). */
   readonly separatesRows: boolean;
   frameOf(order: number): TransactionFrame;
 }
@@ -128,8 +129,7 @@ export class TransactionEvents {
   readonly #inferred: InferredCascades | undefined;
   readonly #avoidsEmptyImages: boolean;
   readonly #separatesRows: boolean;
-  /** True if the last change must not share its event. */
-  #hasOwnEvent = false;
+  #breaks: EventBreaks | undefined;
   readonly #isExact: boolean;
   readonly #knowsUniqueKeys: boolean;
   /** True if a changed table is transactional in MySQL. */
@@ -189,9 +189,7 @@ export class TransactionEvents {
     if (this.#statement?.number !== number) this.#beginStatement(number, order);
     if (change.isCascaded === true && this.#inferred === undefined) this.#flagFirstEvent(order);
     const kind = change.before === undefined ? 'write' : change.after === undefined ? 'delete' : 'update';
-    const needsOwnEvent = this.#separatesRows && mustKeepPosition(table, change);
-    if (needsOwnEvent || this.#hasOwnEvent) this.#closeEvent();
-    this.#hasOwnEvent = needsOwnEvent;
+    if (this.#needsNewEvent(table, change)) this.#closeEvent();
     const { rowImage: image = 'full', written } = this.#statement?.settings ?? ORDINARY;
     if (image === 'full') this.#wholeRow(table, kind, change);
     else
@@ -201,6 +199,15 @@ export class TransactionEvents {
         knowsUniqueKeys: this.#knowsUniqueKeys,
       });
     if (this.#inferred === undefined) this.#noteCause(table, kind, change);
+  }
+
+  #needsNewEvent(
+    { hashScanRisks, rows }: FollowedTable,
+    { beforeKey, before, afterKey, after }: StoredChange,
+  ): boolean {
+    if (hashScanRisks === undefined || before === undefined || !this.#separatesRows) return false;
+    this.#breaks ??= new EventBreaks();
+    return this.#breaks.precedes(hashScanRisks, rows.read(beforeKey, before), after && rows.read(afterKey, after));
   }
 
   #logTimeZone(order: number, timeZone: string): void {
@@ -449,12 +456,6 @@ export class TransactionEvents {
     this.#out.clear();
     return this.#pieces;
   }
-}
-
-function mustKeepPosition({ orderRule, rows }: FollowedTable, change: StoredChange): boolean {
-  const { beforeKey, before, afterKey, after } = change;
-  if (orderRule === undefined || before === undefined) return false;
-  return orderRule(rows.read(beforeKey, before), after && rows.read(afterKey, after));
 }
 
 function rootOf({ changed }: OpenStatement, table: FollowedTable, kind: ChangeKind): void {

@@ -35,3 +35,8 @@ DELETE FROM keyless_tree WHERE id < 5 ORDER BY id DESC;
 CREATE TABLE keyless_ranks (position INT UNIQUE, name CHAR(1));
 INSERT INTO keyless_ranks VALUES (1, 'a'), (2, 'b'), (3, 'c'), (4, 'd');
 UPDATE keyless_ranks SET position = position + 1 ORDER BY position DESC;
+
+-- Without a primary key, a replica matches a row again if its new values are the old ones of another row in the event.
+CREATE TABLE keyless_parts (n INT, name CHAR(1)) PARTITION BY HASH (n) PARTITIONS 2;
+INSERT INTO keyless_parts VALUES (0, 'a'), (1, 'a'), (2, 'a'), (3, 'a');
+UPDATE keyless_parts SET n = n + 1;
