@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { MIN_KEY, pause, realEnv, type StoreId } from '../../base/index.ts';
 import { GrpcServer } from '../../base/rpc/index.ts';
 import { LocalPdClient, PlacementDriver } from '../../pd/index.ts';
-import { freePorts } from '../../test/support/role-process.ts';
+import { freePorts } from '../../test/support/free-ports.ts';
 import { DirectStores } from '../../test/tikv-lite/server/direct-stores.ts';
 import {
   type ClusterStorage,

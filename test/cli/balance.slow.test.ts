@@ -12,8 +12,9 @@ import { after, before, test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type Connection, createConnection } from 'mysql2/promise';
+import { freePorts } from '../support/free-ports.ts';
 import { PlaygroundProcess } from '../support/playground-process.ts';
-import { freePorts, type RoleProcess, startRole } from '../support/role-process.ts';
+import { type RoleProcess, startRole } from '../support/role-process.ts';
 import { createAccounts, isBalanced, TransferClients } from '../support/transfer-clients.ts';
 
 const mainScript = join(import.meta.dirname, '..', '..', 'cli', 'shoal.cjs');

@@ -13,7 +13,8 @@ import { realEnv } from '../../base/index.ts';
 import { etcdserverpb, GrpcChannel } from '../../base/rpc/index.ts';
 import { type ClusterProcesses, type Member, startCluster } from '../support/cluster-process.ts';
 import { leadingDriver } from '../support/cluster-view.ts';
-import { freePorts, type RoleProcess, startRole } from '../support/role-process.ts';
+import { freePorts } from '../support/free-ports.ts';
+import { type RoleProcess, startRole } from '../support/role-process.ts';
 
 const mainScript = join(import.meta.dirname, '..', '..', 'cli', 'shoal.cjs');
 const SOON = { timeoutMs: 20_000 };

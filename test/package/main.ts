@@ -16,7 +16,8 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 import { createConnection } from 'mysql2/promise';
-import { freePorts, type RoleLine } from '../support/role-process.ts';
+import { freePorts } from '../support/free-ports.ts';
+import type { RoleLine } from '../support/role-process.ts';
 import {
   browserBuildBytes,
   bundlesForBrowsers,

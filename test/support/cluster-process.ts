@@ -6,7 +6,8 @@
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts, type RoleProcess, startRole } from './role-process.ts';
+import { freePorts } from './free-ports.ts';
+import { type RoleProcess, startRole } from './role-process.ts';
 
 export type MemberKind = 'pd' | 'store' | 'sql' | 'binlog' | 'columnar';
 

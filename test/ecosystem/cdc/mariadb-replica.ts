@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { cpSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
-import { freePorts } from '../../support/role-process.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { type Consumer, type ConsumerKind, FOLLOWED, type Surroundings } from './consumer.ts';
 import { connectTo } from './mysql-replica.ts';
 

@@ -9,7 +9,7 @@ import { mkdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { freePorts } from '../../support/role-process.ts';
+import { freePorts } from '../../support/free-ports.ts';
 
 const sources = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'ecosystem', 'tikv-gateway', 'server');
 const STORES = 3;

@@ -16,7 +16,7 @@ import {
   GrpcStoreClient,
   GrpcStoreTransport,
 } from '../../../tikv-lite/server/index.ts';
-import { freePorts } from '../../support/role-process.ts';
+import { freePorts } from '../../support/free-ports.ts';
 
 export interface NetworkedNode {
   readonly node: StoreNode;
