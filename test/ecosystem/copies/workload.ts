@@ -116,11 +116,28 @@ export class Workload {
     return this.accepted.some((earlier) => earlier.includes('utf16'));
   }
 
+  /** The CREATE TABLE that is logged for CREATE TABLE … SELECT cannot say that a nullable column has no default. */
+  #losesDroppedDefault(sql: string): boolean {
+    if (!/^CREATE TABLE \S+ SELECT /.test(sql)) return false;
+    return this.accepted.some((earlier) => {
+      const column = / ALTER (\S+) DROP DEFAULT$/.exec(earlier)?.[1];
+      return (
+        column !== undefined &&
+        (sql.includes(column) || this.accepted.some((each) => each.includes(`COLUMN ${column} TO`)))
+      );
+    });
+  }
+
+  /** Returns whether the statement would meet one of MySQL's own faults. */
+  #isAvoided(sql: string): boolean {
+    return this.#isLoggedWithoutEmoji(sql) || this.#mayEmptyMembers(sql) || this.#losesDroppedDefault(sql);
+  }
+
   async #run(connection: Connection, steps: readonly (Step | string)[]): Promise<void> {
     for (const step of steps) {
       const { sql: drawn, onSuccess }: Step = typeof step === 'string' ? { sql: step } : step;
       const sql = this.schema.withAllowedTimes(drawn);
-      if (!this.#isLoggedWithoutEmoji(sql) && !this.#mayEmptyMembers(sql) && (await attempt(connection, sql))) {
+      if (!this.#isAvoided(sql) && (await attempt(connection, sql))) {
         this.accepted.push(sql);
         onSuccess?.();
       } else this.refused++;
