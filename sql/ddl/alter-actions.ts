@@ -34,7 +34,7 @@ import { expressionColumn, refreshedExpression } from './functional-index.ts';
 import { buildIndex, checkKeyColumn, type IndexedTable, type IndexRequest } from './index-definition.ts';
 import { optionsPlaced, partitionPlaced } from './placement-options.ts';
 import { sameStoredFormat } from './stored-form.ts';
-import { buildCheck, type CheckRequest, columnChecks, ownPart } from './table-definition.ts';
+import { asKeyColumn, buildCheck, type CheckRequest, columnChecks, ownPart } from './table-definition.ts';
 import type { DraftIndex, TableDraft } from './table-draft.ts';
 import { readOptions } from './table-options.ts';
 
@@ -211,10 +211,10 @@ function defineAnew(
   const inPrimary = draft.indexes.some(
     ({ info, parts }) => info.primary && parts.some((part) => part.columnId === old.id),
   );
-  const type = inPrimary ? { ...built.column.type, nullable: false } : built.column.type;
+  const defined = inPrimary ? asKeyColumn(built.column) : built.column;
   // If the storage format changes, all rows are rewritten with the value, so no origin default is needed.
-  const originDefault = sameStoredFormat(old.type, type) ? old.originDefault : undefined;
-  const column = { ...built.column, type, originDefault };
+  const originDefault = sameStoredFormat(old.type, defined.type) ? old.originDefault : undefined;
+  const column = { ...defined, originDefault };
   for (const { info, parts } of draft.indexes) {
     const part = parts.find((candidate) => candidate.columnId === old.id);
     if (part !== undefined && info.kind === 'btree') checkKeyColumn(column, part.prefixLength >= 0);
@@ -423,6 +423,8 @@ function addIndex(context: DdlContext, draft: TableDraft, request: IndexRequest)
 function makeNotNull(draft: TableDraft, parts: readonly ddl.KeyPart[]): void {
   for (const part of parts) {
     const column = part.kind === 'column' ? draft.find(part.name.name) : undefined;
-    if (column?.type.nullable === true) draft.replace({ ...column, type: { ...column.type, nullable: false } });
+    if (column?.type.nullable !== true) continue;
+    draft.replace(asKeyColumn(column));
+    draft.madeNotNull.add(column.id);
   }
 }

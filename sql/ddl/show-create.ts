@@ -230,7 +230,7 @@ export function defaultParts(column: ColumnInfo): string[] {
   if (column.generated !== undefined || column.autoIncrement) return [];
   if (given.kind === 'expression') return [`DEFAULT ${given.text}`];
   if (given.kind === 'none' && given.dropped === true) return [];
-  const isNull = given.kind === 'none' ? type.nullable : given.value === null;
+  const isNull = type.nullable && (given.kind === 'none' || given.value === null);
   if (isNull) return NO_DEFAULT.has(type.name) && column.declaredType === undefined ? [] : ['DEFAULT NULL'];
   if (given.kind === 'none' || given.value === null) return [];
   if (type.name === 'bit') return [`DEFAULT b'${BigInt(given.value as number | bigint).toString(2)}'`];

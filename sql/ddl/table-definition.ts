@@ -54,7 +54,8 @@ export function buildTable(
     primaryParts.has(column.name.toLowerCase()) ? withNotNull(column, definition) : column,
   );
   checkColumns(columns);
-  const indexes = sortIndexes(context, buildIndexes(context, definition, built, columns), columns);
+  const wereNullable = new Set(built.flatMap(({ column }) => (column.type.nullable ? [column.id] : [])));
+  const indexes = sortIndexes(context, buildIndexes(context, definition, built, columns), columns, wereNullable);
   const table: TableInfo = {
     id: place.id as TableId,
     databaseId: place.databaseId,
@@ -98,7 +99,13 @@ export function checkTableName(name: string): void {
 function withNotNull(column: ColumnInfo, definition: Pick<ddl.CreateTable, 'columns'>): ColumnInfo {
   const options = definition.columns[column.offset]?.options ?? [];
   if (options.some((option) => option.kind === 'null')) throw sqlErrors.primaryCantHaveNull();
-  return { ...column, type: { ...column.type, nullable: false } };
+  return asKeyColumn(column);
+}
+
+/** Returns a column of the primary key, which is NOT NULL and so cannot keep NULL as its default. */
+export function asKeyColumn(column: ColumnInfo): ColumnInfo {
+  const hasNullDefault = column.default.kind === 'value' && column.default.value === null;
+  return { ...column, type: { ...column.type, nullable: false }, ...(hasNullDefault && { default: { kind: 'none' } }) };
 }
 
 function primaryColumns(
@@ -168,27 +175,31 @@ export function ownPart(column: ColumnInfo): ddl.KeyPart {
 
 /**
  * Sorts indexes in MySQL's order: primary, unique NOT NULL, other unique, non-unique, full-text. Among unique indexes
- * of one group, prefix indexes come last. Remaining ties put indexes on virtual columns last.
+ * of one group, prefix indexes come last. Remaining ties put indexes on virtual columns last. The columns in
+ * `wereNullable` still count as nullable in the indexes that precede the primary key, which has made them NOT NULL.
  */
 export function sortIndexes(
   context: DdlContext,
   indexes: readonly IndexInfo[],
   columns: readonly ColumnInfo[],
+  wereNullable: ReadonlySet<number>,
 ): IndexInfo[] {
-  const rank = (index: IndexInfo): number => {
+  const primaryAt = indexes.findIndex(({ primary }) => primary);
+  const rank = (index: IndexInfo, at: number): number => {
     if (index.primary) return 0;
     if (index.kind === 'fulltext') return 6;
     if (!index.unique) return 5;
     const mayBeNull = index.columns.some(({ columnOffset }) => {
       const column = columns[columnOffset];
-      return column !== undefined && isNullableInMysql(context, column, columns);
+      if (column === undefined) return false;
+      return (at < primaryAt && wereNullable.has(column.id)) || isNullableInMysql(context, column, columns);
     });
     return (mayBeNull ? 3 : 1) + (hasPrefix(index) ? 1 : 0);
   };
   const virtual = (index: IndexInfo): number =>
     Number(index.columns.some((part) => columns[part.columnOffset]?.generated?.stored === false));
   return indexes
-    .map((index) => ({ index, order: 2 * rank(index) + virtual(index) }))
+    .map((index, at) => ({ index, order: 2 * rank(index, at) + virtual(index) }))
     .sort((left, right) => left.order - right.order)
     .map(({ index }) => index);
 }

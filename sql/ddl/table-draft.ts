@@ -43,6 +43,8 @@ export class TableDraft {
   nextIndexId: number;
   /** The actions that did nothing because of IF EXISTS or IF NOT EXISTS. */
   readonly skipped = new Set<object>();
+  /** The ids of the columns that a new primary key has made NOT NULL. */
+  readonly madeNotNull = new Set<number>();
 
   constructor(table: TableInfo) {
     this.before = table;
@@ -183,7 +185,7 @@ export class TableDraft {
     return {
       ...this.table,
       columns,
-      indexes: sortIndexes(context, indexes, columns),
+      indexes: sortIndexes(context, indexes, columns, this.madeNotNull),
       foreignKeys: this.foreignKeys,
       checks: this.checks,
       ...handleKind(columns, indexes),
@@ -219,10 +221,10 @@ function partsById(info: IndexInfo, columns: readonly ColumnInfo[]): DraftPart[]
   }));
 }
 
-/** Removes the prefix length if the column is no longer a string or is shorter than the prefix. */
+/** Removes the prefix length if the column is no longer a string, or if the prefix covers all of it. */
 function withFittingPrefix(part: DraftPart, column: ColumnInfo): DraftPart {
   const { type } = column;
   const isString = type.class === 'string' || type.class === 'bytes';
-  const fits = part.prefixLength < 0 || isLongString(column) || (isString && part.prefixLength <= type.length);
+  const fits = part.prefixLength < 0 || isLongString(column) || (isString && part.prefixLength < type.length);
   return fits ? part : { ...part, prefixLength: -1 };
 }

@@ -160,10 +160,15 @@ export function assignEnum(from: FieldType, to: FieldType): Assignment {
 /** Stands in for undecodable bytes, and matches no member. */
 const UNDECODABLE = '\ufffd';
 
-/** Binary strings are decoded in the column's character set. */
+/** Converts the value to the column's character set, in which a character that the set lacks becomes a question mark. */
 function memberText(from: FieldType, to: FieldType): (value: Value) => string {
-  if (from.class !== 'bytes') return textFunction(from);
-  return (value) => to.charset.decode(value as Uint8Array) ?? UNDECODABLE;
+  const { charset } = to;
+  if (from.class === 'bytes') return (value) => charset.decode(value as Uint8Array) ?? UNDECODABLE;
+  const textOf = textFunction(from);
+  return (value) => {
+    const text = textOf(value);
+    return charset.canEncode(text) ? text : (charset.decode(charset.encode(text)) ?? UNDECODABLE);
+  };
 }
 
 function memberIndex(index: bigint, to: FieldType, site: Site): Datum {
