@@ -85,7 +85,7 @@ export class JoinKey {
     } else {
       const scratch = writer.state.slots[writer.state.slot(this, 'limbs', () => new Int32Array(count))] as Int32Array;
       const write = writer.constant(this, `convert ${slotOf(writer, term.form)}`, () =>
-        limbWriter(boxOf(term.form), stored, scratch),
+        limbWriter(boxOf(term.form), this.#type, stored, scratch),
       );
       fits = `${write}(${term.code})`;
       limbs = Array.from(scratch, (_, k) => `${writer.constant(this, 'limbs', () => scratch)}[${k}]`);
@@ -109,12 +109,13 @@ function slotOf(writer: KernelWriter, owner: Form | Places): string {
 /** Returns a function that writes a value's limbs in the shape of `stored`, and returns false if it has none. */
 function limbWriter(
   box: (number: number) => Datum,
+  type: FieldType,
   stored: WidePlaces,
   limbs: Int32Array,
 ): (number: number) => boolean {
   const bits = 32 * stored.limbCount;
   return (number) => {
-    const { floor, isExact } = flooredInteger(stored.form, box(number));
+    const { floor, isExact } = flooredInteger(stored.form, amongNumbers(box(number), type));
     writeLimbs(floor, stored.limbCount, limbs, 0, 1);
     return isExact && floor === (stored.isUnsigned ? BigInt.asUintN(bits, floor) : BigInt.asIntN(bits, floor));
   };
