@@ -14,6 +14,8 @@ const MEMBER = /'(?:[^'\\]|''|\\.)*'/g;
 /** These match a column's definition from its type on. The second group is the doubtful text. */
 const MEMBERS = new RegExp(`^((?:enum|set)\\()((?:${MEMBER.source},?)+)`);
 const LONG_FLOAT_DEFAULT = /^(float [a-z ]*DEFAULT '?)(-?(?:\d\.?){6}[\d.e+-]*)/i;
+const COLUMN_LINE = /^ {2}(`(?:[^`]|``)*`) (.*)$/gm;
+const HAS_NO_DROPPED_DEFAULT = /^\w*(text|blob)\b| (NOT NULL|DEFAULT|GENERATED|AUTO_INCREMENT)\b/;
 const BEYOND_UTF8MB3 = /^(utf8mb4|utf16|utf16le|utf32|gb18030)$/;
 const REMEDY = "to copy the characters that this may hide, grant CREATE TEMPORARY TABLES to the source's account";
 
@@ -85,4 +87,14 @@ export async function exactDefinition(migration: Migration, table: Table): Promi
   // If DDL has removed the column since the snapshot, the table is read again from a later one.
   const gone = [ERRNO.badDatabase, ERRNO.noSuchTable, ERRNO.unknownColumn];
   return (await unlessErrno(restoreColumns(migration, table), ...gone)) ?? table.definition;
+}
+
+/**
+ * Returns the quoted names of the nullable columns whose default was dropped. SHOW CREATE TABLE shows them without a
+ * default, but CREATE TABLE gives them NULL. A TEXT or BLOB column looks like that in either case, and is left out.
+ */
+export function columnsWithoutDefault(definition: Buffer): readonly string[] {
+  return [...definition.toString().matchAll(COLUMN_LINE)].flatMap(([, name = '', rest = '']) =>
+    HAS_NO_DROPPED_DEFAULT.test(rest.replace(MEMBER, '')) ? [] : name,
+  );
 }

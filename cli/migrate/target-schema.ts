@@ -6,7 +6,7 @@ import { selectsDatabase, selectsObject } from '../../sql/index.ts';
 import { type Account, createAccounts, dropAccounts, grantPrivileges, listAccounts } from './accounts.ts';
 import { type Connection, SESSION_SETTINGS, type Warning } from './connection.ts';
 import { ERRNO, MigrationError, ServerError } from './errors.ts';
-import { exactDefinition } from './exact-definition.ts';
+import { columnsWithoutDefault, exactDefinition } from './exact-definition.ts';
 import { type Migration, updateState } from './migration.ts';
 import {
   listDatabases,
@@ -36,7 +36,10 @@ export async function createObject(
   try {
     await target.run(`USE ${quoteIdentifier(database)}`);
     if ('settings' in object) await target.run(`SET ${object.settings}`);
-    return (await target.run(statement)).warnings;
+    const { warnings } = await target.run(statement);
+    const drops = kind === 'TABLE' ? columnsWithoutDefault(definition).map((name) => `ALTER ${name} DROP DEFAULT`) : [];
+    if (drops.length > 0) await target.run(`ALTER TABLE ${quoteQualified(object)} ${drops.join(', ')}`);
+    return warnings;
   } catch (error) {
     if (error instanceof ServerError) return error;
     throw error;

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { waitForPosition } from '../../cli/migrate/channel.ts';
 import { withUniformCollations } from '../../cli/migrate/compare-definitions.ts';
+import { columnsWithoutDefault } from '../../cli/migrate/exact-definition.ts';
 import { encodeRows } from '../../cli/migrate/load-file.ts';
 import type { Migration } from '../../cli/migrate/migration.ts';
 import { replicationFilter, unionOf } from '../../cli/migrate/selection.ts';
@@ -90,4 +91,18 @@ test('columns are compared by their collations, however these are spelled', () =
   assert.equal(uniform(named, 'CHARSET=utf16'), uniform(' CHARACTER SET latin1', 'CHARSET=utf16'));
   assert.notEqual(uniform(named, `${latin1} COLLATE=latin1_bin`), uniform('', `${latin1} COLLATE=latin1_bin`));
   assert.notEqual(uniform(` COMMENT '${named}'`, latin1), uniform(" COMMENT ''", latin1));
+});
+
+test('nullable columns that show no default get theirs dropped on the target', () => {
+  const columns = [
+    "`grö``ße` int COMMENT 'a DEFAULT'",
+    '`at` timestamp NULL',
+    '`a` int DEFAULT NULL',
+    '`b` int NOT NULL',
+    '`c` mediumtext',
+    '`d` int GENERATED ALWAYS AS (1) VIRTUAL',
+    'KEY `k` (`a`)',
+  ];
+  const definition = Buffer.from(`CREATE TABLE \`t\` (\n  ${columns.join(',\n  ')}\n) ENGINE=InnoDB`);
+  assert.deepEqual(columnsWithoutDefault(definition), ['`grö``ße`', '`at`']);
 });
