@@ -128,9 +128,20 @@ export class Workload {
     });
   }
 
+  /** A MySQL replica's hash scan takes an empty string for NULL in a table with an index expression and no primary key. */
+  #misleadsHashScan(sql: string): boolean {
+    if (this.#source !== 'Shoal' || !/^UPDATE .*[ (]X?''[,) ]/s.test(sql)) return false;
+    return this.accepted.some((earlier) => /KEY (\S+ )?\(\(/.test(earlier) && !earlier.includes('PRIMARY KEY'));
+  }
+
   /** Returns whether the statement would meet one of MySQL's own faults. */
   #isAvoided(sql: string): boolean {
-    return this.#isLoggedWithoutEmoji(sql) || this.#mayEmptyMembers(sql) || this.#losesDroppedDefault(sql);
+    return (
+      this.#isLoggedWithoutEmoji(sql) ||
+      this.#mayEmptyMembers(sql) ||
+      this.#losesDroppedDefault(sql) ||
+      this.#misleadsHashScan(sql)
+    );
   }
 
   async #run(connection: Connection, steps: readonly (Step | string)[]): Promise<void> {
