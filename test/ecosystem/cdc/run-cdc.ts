@@ -272,13 +272,18 @@ export async function runCdc(args: readonly string[]): Promise<number> {
   });
   const wanted = chosen(positionals);
   mkdirSync(folders.cache, { recursive: true });
-  const missing = await Promise.all(wanted.flatMap(({ needs }) => prepareAll([needs], folders.cache)));
+  const missing = await Promise.all(
+    prepareAll(
+      wanted.map(({ needs }) => needs),
+      folders.cache,
+    ),
+  );
   const running = await openSource(values.source);
   const connection = await connect(running.url);
   for (const [i, { name, setting }] of wanted.entries()) {
     const isSet = async (): Promise<unknown> => setting && connection.query(`SET GLOBAL ${setting}`);
     missing[i] ??= await isSet().then(() => undefined, String);
-    if (missing[i] !== undefined) console.log(`${name}: left out, ${missing[i]}`);
+    if (missing[i] !== undefined) console.log(`${name}: failed to start, ${missing[i]}`);
   }
   const source = await prepareSource(connection, new URL(running.url));
   const prologue = wanted.some(({ knowsOldCollations }) => knowsOldCollations) ? OLD_COLLATIONS : NEW_COLLATIONS;
@@ -304,6 +309,7 @@ export async function runCdc(args: readonly string[]): Promise<number> {
   } finally {
     await run.close();
   }
-  console.log(`${run.followers.length - failed} passed, ${failed} failed`);
-  return failed === 0 ? 0 : 1;
+  const passed = run.followers.length - failed;
+  console.log(`${passed} passed, ${wanted.length - passed} failed`);
+  return passed === wanted.length ? 0 : 1;
 }

@@ -75,8 +75,8 @@ async function compareClient(
   used: Set<KnownDifference>,
 ): Promise<Count> {
   if (missing !== undefined) {
-    console.log(`${client.name}: left out, ${missing}`);
-    return { passed: 0, failed: 0 };
+    console.log(`${client.name}: failed to install, ${missing}`);
+    return { passed: 0, failed: 1 };
   }
   const [expected, actual] = await Promise.all([answersOf(client, ports[0]), answersOf(client, ports[1])]);
   const { equal, differences } = compareAnswers(client.name, expected, actual, known, used);

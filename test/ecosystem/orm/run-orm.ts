@@ -51,7 +51,8 @@ export async function runOrm(names: readonly string[]): Promise<number> {
     for (const [i, program] of programs.entries()) {
       const missing = await ready[i];
       if (missing !== undefined) {
-        console.log(`${program.name}: left out, ${missing}`);
+        console.log(`${program.name}: failed to install, ${missing}`);
+        failed++;
         continue;
       }
       const problem = await problemOf(program, shoal?.sqlPort ?? Number(given));
