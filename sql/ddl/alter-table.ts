@@ -38,9 +38,9 @@ import { addEntries, backfillIndexes, copyInOrder, copyTable } from './backfill.
 import { actionsAfterGeneratedKey } from './compatibility/generated-key.ts';
 import { withInstantChange, withoutInstantChanges } from './compatibility/instant-columns.ts';
 import { type AlteredTable, logAlteredTable, logPartitionChange } from './compatibility/logged-table.ts';
-import { followsMysqlCopy, isCopyInMysql } from './compatibility/mysql-copies.ts';
+import { followsMysqlCopy, isCopyInMysql, withMysqlDefaults } from './compatibility/mysql-copies.ts';
 import { checkGeneratedFromZeroDates, inspectRows, zeroDateError } from './compatibility/row-differences.ts';
-import { checkPartitionsMatchSource } from './compatibility/source-values.ts';
+import { checkPartitionsMatchSource, isFromMysql } from './compatibility/source-values.ts';
 import { addedColumns, checkAlgorithm, checkedForReplicas } from './compatibility/table-checks.ts';
 import { changeSchema, type DdlContext, databaseFor, qualify } from './ddl-context.ts';
 import { exchangePartition } from './exchange-partition.ts';
@@ -92,7 +92,8 @@ export async function alterTable(context: DdlContext, node: ddl.AlterTable): Pro
   if (resumed === undefined) checkExpiryPrivilege(context, database, before, expiring);
   const sharded = await withAlteredSharding(context, before, expiring, node.actions);
   const partitioned = await withPartitioning(context, sharded, node.actions);
-  const drafted = withInstantChange(before, withOriginDefaults(context, before, partitioned));
+  const defaulted = isFromMysql(context) ? withMysqlDefaults(context, before, partitioned) : partitioned;
+  const drafted = withInstantChange(before, withOriginDefaults(context, before, defaulted));
   await checkAltered(context, node, before, drafted);
   if (resumed === undefined && !isReplicated) {
     checkAlgorithm(node, before, drafted);

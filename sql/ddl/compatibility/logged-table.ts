@@ -19,7 +19,7 @@ import { keepGeneratedKeyFirst } from './generated-key.ts';
 import { columnsOf, constraintsOf, optionsOf, partitionsOf } from './ignored-clauses.ts';
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
 import { changedExtensions, extensionStatements, extensionsOf, replicasText } from './logged-extensions.ts';
-import { copiesForeignKeyColumn, hasTimestamps, mysqlCopiesRows } from './mysql-copies.ts';
+import { copiesForeignKeyColumn, hasTimestamps, mysqlCopiesRows, withMysqlDefaults } from './mysql-copies.ts';
 import { checksOldDates, dependsOnClock, fillsRowsDifferently, hasUnsafeDefault } from './row-differences.ts';
 
 /** Actions that mean nothing to MySQL, or that it refuses where Shoal ignores them. */
@@ -265,7 +265,9 @@ export function logAlteredTable(context: DdlContext, change: AlteredTable): void
     context.statement.evaluation.sqlMode.strict && checksOldDates(context, before, after, mayHaveZeros);
   const sqlMode = mayRefuseZeros ? sqlModeWithout(context, ZERO_DATE_MODES) : undefined;
   const { copiesAsMysql } = context;
-  const prefersUtc = rows !== 'none' && hasTimestamps(before) && mysqlCopiesRows(context, before, after);
+  const prefersUtc =
+    (rows !== 'none' && hasTimestamps(before) && mysqlCopiesRows(context, before, after)) ||
+    withMysqlDefaults(context, before, after) !== after;
   const skipsForeignKeys = copiesForeignKeyColumn(context, place.database, before, after);
   const isAsWritten =
     !editor.isEdited &&

@@ -4,7 +4,7 @@
  * of its local time.
  */
 
-import type { ColumnInfo, TableInfo } from '../../../engine/index.ts';
+import { type ColumnInfo, type TableInfo, timestampFromUtc, timestampToUtc } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { hasZoneDependentRules } from '../../table/zone-dependence.ts';
 import { unverifiedChecks } from '../column-dependents.ts';
@@ -128,4 +128,22 @@ export function followsMysqlCopy(
   return (
     mayChange && (algorithm === 'copy' || engineOf(before) !== 'InnoDB' || mysqlCopiesRows(context, before, after))
   );
+}
+
+/**
+ * Every ALTER TABLE of MySQL passes the defaults through the session's time zone, which moves one in a repeated hour to
+ * its first occurrence. Returns the table with the defaults that MySQL would keep, or the same object if none moves.
+ */
+export function withMysqlDefaults({ statement }: DdlContext, before: TableInfo, after: TableInfo): TableInfo {
+  const { timeZone } = statement.evaluation;
+  const columns = after.columns.map((column): ColumnInfo => {
+    const given = column.default;
+    if (given.kind !== 'value' || given.utc === undefined || before.columns.every((old) => old.default !== given))
+      return column;
+    const local = timestampFromUtc(given.utc, timeZone);
+    if (local.repeatSeconds === 0) return column;
+    const value = local.firstOccurrence();
+    return { ...column, default: { ...given, value, utc: timestampToUtc(value, timeZone) } };
+  });
+  return columns.every((column, i) => column === after.columns[i]) ? after : { ...after, columns };
 }

@@ -84,7 +84,9 @@ export const MEANING_CHECKS: readonly Check[] = [
     INSERT INTO mysql.time_zone_transition VALUES (9001, 1743296400, 1), (9001, 1761440400, 0);
     CREATE TABLE copied (n INT, at TIMESTAMP NULL, h INT AS (HOUR(at)) STORED); CREATE TABLE kept LIKE copied;
     INSERT INTO copied (at) VALUES ('2025-10-26 01:30'); INSERT INTO kept (at) VALUES ('2025-10-26 01:30');
-    SET time_zone = 'Europe/Oslo'; ALTER TABLE copied MODIFY n BIGINT; ALTER TABLE kept ADD m INT, ADD KEY (at)`,
+    SET time_zone = 'Europe/Oslo'; ALTER TABLE copied MODIFY n BIGINT; ALTER TABLE kept ADD m INT, ADD KEY (at);
+    CREATE TABLE defaulted (n INT, at TIMESTAMP DEFAULT '2025-10-26 02:30:00+01:00'); ALTER TABLE defaulted COMMENT 'moved';
+    SET binlog_row_image = MINIMAL; INSERT INTO defaulted (n) VALUES (1); ALTER TABLE defaulted ALTER at SET DEFAULT NULL`,
   ),
   same(
     'a change in place, which checks no old value again',
