@@ -12,6 +12,7 @@ const SLOW_FACTOR = 4;
 /** How long a disk must stay slow before its member gives up leadership. */
 export const SLOW_DISK_ONSET_MS = 2500;
 const SAMPLES = 5;
+const SLOW_IN_A_ROW = 3;
 /** A sync that is still running counts as the latency once it has taken this long. */
 const STUCK_MS = 1000;
 
@@ -45,9 +46,14 @@ export class SyncLatency {
     return runningMs >= STUCK_MS ? Math.max(runningMs, medianMs ?? 0) : medianMs;
   }
 
-  /** Returns whether the disk is slow compared with the latencies of the other members. */
+  /**
+   * Returns whether the disk is slow compared with the latencies of the other members. Several syncs in a row must be
+   * slow, because single ones often are on a busy machine.
+   */
   isSlow(othersMs: readonly number[]): boolean {
-    return isMuchSlower(this.medianMs, typicalOf(othersMs));
+    const runningMs = this.#runningMs();
+    const fastestMs = this.#samples.length < SLOW_IN_A_ROW ? 0 : Math.min(...this.#samples.slice(-SLOW_IN_A_ROW));
+    return isMuchSlower(runningMs >= STUCK_MS ? runningMs : fastestMs, typicalOf(othersMs));
   }
 
   /**

@@ -106,7 +106,8 @@ export class Replica {
   /** The ticks since the leader was last heard in which this member was not allowed to campaign. */
   #deferredTicks = 0;
   #evacuatedAtMs = Number.NEGATIVE_INFINITY;
-  #isProbeDue = false;
+  /** The journal write that only measures the disk, while it runs. */
+  #probing: Promise<unknown> | undefined;
   #isRunning = false;
   #running: Promise<void> = Promise.resolve();
   #isClosed = false;
@@ -270,14 +271,23 @@ export class Replica {
   /** Judges the member's disk, and hands over the leadership if another member is fitter. Call it at least once a second. */
   checkHealth(freeBytes: number): void {
     this.health.update(freeBytes);
-    this.#isProbeDue = this.health.needsProbe;
-    this.#run();
+    if (this.health.needsProbe) this.#probeDisk();
     const nowMs = this.#options.clock.monotonicMs();
     if (!this.#node.isLeader || nowMs - this.#evacuatedAtMs < EVACUATE_AGAIN_MS) return;
     const heir = this.#confState.voters.find((id) => this.health.isFitter(id) && this.#keepsUp(id));
     if (heir === undefined) return;
     this.#evacuatedAtMs = nowMs;
     void this.handOver(heir);
+  }
+
+  /** Appends a record that changes nothing. Only journal writes wait for it, so it delays no heartbeat. */
+  #probeDisk(): void {
+    const { journal } = this.#options;
+    if (this.#isRunning || this.#isClosed || this.#probing !== undefined || journal.isFull) return;
+    const round = { hardState: this.#hardState, entries: [] };
+    this.#probing = this.#untilWritten(() => journal.append(round)).finally(() => {
+      this.#probing = undefined;
+    });
   }
 
   #keepsUp(memberId: number): boolean {
@@ -315,6 +325,7 @@ export class Replica {
     this.#timer?.cancel();
     this.#refuseAll('closed');
     await this.#running;
+    await this.#probing;
     await this.#options.journal.close();
   }
 
@@ -408,7 +419,7 @@ export class Replica {
 
   /** Starts processing Raft's `Ready` batches, unless that is already running. */
   #run(): void {
-    if (this.#isRunning || this.#isClosed || !(this.#isProbeDue || this.#node.hasReady())) return;
+    if (this.#isRunning || this.#isClosed || !this.#node.hasReady()) return;
     this.#isRunning = true;
     this.#running = this.#rounds().finally(() => {
       this.#isRunning = false;
@@ -429,11 +440,6 @@ export class Replica {
       this.#changed();
       if (this.#options.journal.isFull) await this.#beginAnew();
     }
-    if (!this.#isProbeDue) return;
-    this.#isProbeDue = false;
-    // This record changes nothing, and only measures a sync.
-    await this.#untilWritten(() => this.#options.journal.append({ hardState: this.#hardState, entries: [] }));
-    if (this.#options.journal.isFull) await this.#beginAnew();
   }
 
   /**
@@ -494,6 +500,7 @@ export class Replica {
   }
 
   async #untilWritten(write: () => Promise<void>): Promise<boolean> {
+    if (this.#probing !== undefined) await this.#probing;
     for (let tries = 0; !this.#isClosed; tries++) {
       try {
         await this.#timed(write);

@@ -4,7 +4,7 @@
  */
 
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, rmSync, statfsSync, truncateSync, writeFileSync } from 'node:fs';
+import { mkdirSync, renameSync, rmSync, statfsSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 const SIZE_BYTES = 512 * 2 ** 20;
@@ -67,11 +67,15 @@ export class Disks {
     if (!done('mount', '-o', 'remount,abort', this.#place(name))) throw new Error(`cannot abort the disk of ${name}`);
   }
 
-  /** Mounts a failed disk again. Its member must have ended. */
+  /**
+   * Mounts a copy of a failed disk, because the mount namespaces of other members keep the failed file system alive. Its
+   * member must have ended.
+   */
   repair(name: string): void {
-    const isRepaired =
-      done('umount', this.#place(name)) && done('mount', '-o', 'loop', this.#image(name), this.#place(name));
-    if (!isRepaired) throw new Error(`cannot mount the disk of ${name} again`);
+    const [image, place] = [this.#image(name), this.#place(name)];
+    const isCopied = done('umount', place) && done('cp', '--sparse=always', image, `${image}.new`);
+    if (isCopied) renameSync(`${image}.new`, image);
+    if (!isCopied || !done('mount', '-o', 'loop', image, place)) throw new Error(`cannot repair the disk of ${name}`);
   }
 
   /** Blocks all writes and syncs until `thaw`. */

@@ -131,7 +131,9 @@ async function runRounds(tools: Tools, settings: Settings, timestamps: Timestamp
     const isPartial = settings.isPartial || (settings.aim === undefined && round % ROUNDS_PER_PARTIAL_FAULT === 0);
     const partial = isPartial ? planPartialFault(tools, random) : undefined;
     if (settings.isPartial && partial === undefined)
-      throw new Error('--partial needs network namespaces or loop devices');
+      throw new Error(
+        '--partial needs network namespaces or loop devices, and can aim only at stores or at three PD members',
+      );
     const faults = partial === undefined ? planFaults(tools, random) : [];
     const described = partial === undefined ? describeFaults(faults) : `${partial.victim} with ${partial.kind}`;
     const before = bank.acknowledged.size;

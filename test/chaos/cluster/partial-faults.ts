@@ -25,7 +25,10 @@ const STALL_MS = 300;
 const MAX_LEFT_BYTES = 8 * 2 ** 20;
 
 /** Returns undefined if this machine cannot inject any partial failure. */
-export function planPartialFault({ cluster, networks, disks }: Tools, random: SeededRandom): PartialFault | undefined {
+export function planPartialFault(
+  { cluster, networks, disks, aim }: Tools,
+  random: SeededRandom,
+): PartialFault | undefined {
   const faults: PartialFault[] = [];
   for (const kind of disks === undefined ? [] : (['full disk', 'failing disk', 'stalling disk'] as const)) {
     faults.push({ kind, victim: 'store' });
@@ -33,7 +36,8 @@ export function planPartialFault({ cluster, networks, disks }: Tools, random: Se
   }
   if (networks !== undefined)
     faults.push({ kind: 'no link to PD', victim: 'store' }, { kind: 'no link from a gateway', victim: 'store' });
-  return faults.length === 0 ? undefined : faults[random.below(faults.length)];
+  const aimed = faults.filter(({ victim }) => aim === undefined || victim === aim);
+  return aimed.length === 0 ? undefined : aimed[random.below(aimed.length)];
 }
 
 /** `untilWrites` resolves once every gateway has acknowledged further writes, and rejects if that takes too long. */
