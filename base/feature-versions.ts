@@ -54,6 +54,8 @@ export const FEATURES = {
   'recorded-cascades': 18,
   /** The active version is stored in the cluster and in every data directory. */
   'stored-feature-version': 19,
+  /** Every call names its cluster, so stores refuse Raft messages that do not. */
+  'cluster-id-headers': 19,
   /** The Raft commands with which stores compare the replicas of a region. */
   'consistency-check': 20,
 } as const;

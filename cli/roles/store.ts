@@ -11,6 +11,7 @@ import {
   GrpcDeadlockClient,
   GrpcLeaderCheckClient,
   GrpcStoreTransport,
+  INTERNAL_METHODS,
 } from '../../tikv-lite/server/index.ts';
 import { openSecurity } from '../certificates/cluster-security.ts';
 import { checkExposure } from '../certificates/exposure.ts';
@@ -104,6 +105,7 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
     );
     const guard = new IdentityGuard({
       own: () => ({ clusterId: pd.clusterId, storeId: node.storeId }),
+      isRequired: (path) => INTERNAL_METHODS.has(path) && node.store.features.has('cluster-id-headers'),
       clock,
       logger: log,
     });

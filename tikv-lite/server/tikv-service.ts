@@ -81,7 +81,7 @@ export interface TikvServiceOptions {
 
 /** The methods that only Shoal's own processes call. They must name their cluster once all its members can. */
 export const INTERNAL_METHODS: ReadonlySet<string> = new Set([
-  ...(['raft', 'batchRaft', 'snapshot', 'checkLeader'] as const).map((name) =>
+  ...(['raft', 'batchRaft', 'snapshot'] as const).map((name) =>
     pathOf(tikvpb.TikvDefinition, tikvpb.TikvDefinition.methods[name]),
   ),
   pathOf(deadlock.DeadlockDefinition, deadlock.DeadlockDefinition.methods.detect),
