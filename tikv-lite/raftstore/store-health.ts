@@ -22,6 +22,7 @@ import { FULL_DISK_ONSET_MS, HEALTH_REPORT_VALID_MS, MAX_REASON_LENGTH, NO_PD_ON
 import { type HealthReport, LEADER_TROUBLES, type LeaderTrouble } from './transport.ts';
 
 export interface HealthHost {
+  readonly storeId: StoreId;
   readonly clock: Clock;
   readonly logger: Logger | undefined;
   failure(): Error | undefined;
@@ -170,12 +171,17 @@ export class StoreHealth {
     return fitter.filter((storeId) => severity(storeId) === least);
   }
 
-  /** Returns whether a majority of the region's voters is known to have disk space, so that another can take over. */
+  /**
+   * Returns whether the other voters of a region that this store leads have a majority with disk space, so that one can
+   * take over. In the first seconds of a full disk, a store that has not reported yet is assumed to have space.
+   */
   hasMajorityWithSpace(region: Region): boolean {
+    const isEarly = this.#report !== undefined && !this.#isFull.isOn;
     const voters = votersOf(region);
     const roomy = voters.filter((storeId) => {
       const neighbour = this.#neighbour(storeId);
-      return neighbour?.isFull === false && severityOf(neighbour.trouble) < severityOf('disk-full');
+      if (neighbour === undefined) return isEarly && storeId !== this.#host.storeId;
+      return !neighbour.isFull && severityOf(neighbour.trouble) < severityOf('disk-full');
     });
     return 2 * roomy.length > voters.length;
   }

@@ -183,6 +183,7 @@ export class Store implements PeerHost<Peer>, CheckpointHost {
 
   #newHealth(): StoreHealth {
     return new StoreHealth({
+      storeId: this.storeId,
       clock: this.#parts.env.clock,
       logger: this.#parts.logger,
       failure: () => this.failure,
