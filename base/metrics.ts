@@ -20,6 +20,11 @@ export interface HistogramData {
 /** A metric with a label has one number for each value of the label. */
 export type MetricValue = number | ReadonlyMap<string | number, number> | HistogramData;
 
+export interface LabelledValue {
+  readonly labels: Readonly<Record<string, string>>;
+  readonly value: number;
+}
+
 /** The longest interval that a timer accepts. */
 const NEVER_MS = 2 ** 31 - 1;
 const NANOSECONDS_PER_SECOND = 1e9;
@@ -91,6 +96,11 @@ export class Metrics {
     this.#add(name, help, 'gauge', async () =>
       Array.from(await read(), ([value, level]) => ({ value: level, labels: { [label]: value } })),
     );
+  }
+
+  /** Registers a gauge with several labels. `read` is called when the metrics are scraped. */
+  gaugeSeries(name: string, help: string, read: () => ValueOrPromise<readonly LabelledValue[]>): void {
+    this.#add(name, help, 'gauge', read);
   }
 
   /** Registers a histogram whose data the caller maintains. `read` is called when the metrics are scraped. */

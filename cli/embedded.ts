@@ -22,6 +22,7 @@ import type { Config } from './config.ts';
 import type { RunningRole } from './run-role.ts';
 import { MEGABYTE, scheduleOf, splitLimitsOf } from './schedule-options.ts';
 import { openSqlFrontEnd } from './sql-front-end.ts';
+import { registerHealthMetric } from './status/health/health-metric.ts';
 import { HeatHistory } from './status/history/heat-history.ts';
 import { exportMetric } from './status/metric-definitions.ts';
 import { registerStoreMetrics } from './status/store-metrics.ts';
@@ -127,6 +128,7 @@ export async function openEmbeddedCluster(env: Env, given: Config, log: Logger):
       topics: { heat: (sinceMs) => heat.since(sinceMs) },
       registerMetrics: (metrics, timestamps) => {
         registerMetrics(metrics, store, storage);
+        registerHealthMetric(metrics, () => cluster.ask({ kind: 'health' }));
         if (binlog.node !== undefined) registerBinlogMetrics(metrics, timestamps, binlog.node);
       },
       checkHealth: () => {

@@ -390,6 +390,7 @@ export async function openSqlFrontEnd(
         await options.storage.currentTs();
         await options.storage.getLatest(CATALOG_KEY);
       },
+      outageCause: () => options.storage.outageCause?.(),
       dashboard: async () => {
         const { Dashboard } = await import('./status/dashboard/dashboard.ts');
         return Dashboard.open({ env, sql, server, address: sqlAddress });

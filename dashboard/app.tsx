@@ -4,6 +4,7 @@ import { type ComponentType, render } from 'preact';
 import { useEffect } from 'preact/hooks';
 import type { Status } from '../cli/status/dashboard/api.ts';
 import { Badge } from './parts/layout.tsx';
+import { Problems } from './parts/problems.tsx';
 import { useView } from './server.ts';
 import { route, theme, toggleTheme, useShared } from './state.ts';
 import { Activity } from './views/activity.tsx';
@@ -42,7 +43,7 @@ function App() {
   const [name] = useShared(route).split('/');
   const view = VIEWS.find((one) => one.name === name) ?? VIEWS[0];
   const state = error === undefined ? (status?.state ?? 'loading') : 'not responding';
-  const problems = error === undefined ? (status?.problems ?? []) : [error];
+  const problems = error === undefined ? (status?.problemDetails ?? []) : [{ message: error }];
   const otherTheme = useShared(theme) === 'dark' ? 'Light' : 'Dark';
   useEffect(() => {
     document.title = `${view.title} · Shoal${TONES[state] === 'bad' || state === 'degraded' ? ` (${state})` : ''}`;
@@ -69,15 +70,7 @@ function App() {
             {otherTheme}
           </button>
         </div>
-        {problems.length > 0 && (
-          <div class={`problems ${TONES[state]}`} role="alert">
-            <ul>
-              {problems.map((problem) => (
-                <li key={problem}>{problem}</li>
-              ))}
-            </ul>
-          </div>
-        )}
+        {problems.length > 0 && <Problems problems={problems} tone={TONES[state]} />}
       </header>
       <main>
         {status !== undefined && view.Component !== undefined && <view.Component status={status} />}

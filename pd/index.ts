@@ -10,7 +10,6 @@ export type {
   PdAdmin,
   PlacementState,
   RegionAnswer,
-  RegionFault,
   RuleChangeQuestion,
   SafePointAnswer,
   SchedulerAnswer,
@@ -24,12 +23,14 @@ export {
   FLOW_KINDS,
   longPollMsOf,
   type NoticeCursor,
-  REGION_FAULTS,
 } from './client/pd-admin.ts';
 export type { PdClient } from './client/pd-client.ts';
 export type { TimestampOracle } from './client/timestamp-oracle.ts';
 export { storeVersions, withFeatureVersion } from './cluster/features.ts';
 export { CATCH_UP_SHARE, SAVE_AHEAD_MS, TimestampState } from './cluster/tso.ts';
+export { type ClusterHealth, idsText, PD_CONDITIONS } from './health/cluster-problems.ts';
+export { type Health, healthOf, type Problem, problem } from './health/conditions.ts';
+export { REGION_FAULTS, type RegionFault } from './health/region-faults.ts';
 export { LOAD_KEYS, loadOfRead, loadOfWrite } from './protocol/load.ts';
 export {
   type Flow,

@@ -62,7 +62,7 @@ function metricTables(page) {
   const rows = Object.entries(METRICS).map(([name, { type, label, commands, help }]) => [
     code(name),
     type,
-    label === undefined ? '' : code(label),
+    [label ?? []].flat().map(code).join(', '),
     commandList(commands),
     help,
   ]);

@@ -49,7 +49,7 @@ const SUBFOLDER_ORDER = {
     'expression',
     'operator',
   ],
-  pd: ['protocol', 'cluster', 'schedule', 'state', 'recovery', 'client', 'server', 'replica', 'rpc'],
+  pd: ['protocol', 'cluster', 'schedule', 'health', 'state', 'recovery', 'client', 'server', 'replica', 'rpc'],
   'tikv-lite': [
     'kv',
     'leveldb',

@@ -40,6 +40,8 @@ export interface IdentityGuardOptions {
 
 /** The server side. Its methods return the error with which to refuse a call, or undefined. */
 export class IdentityGuard {
+  /** The number of requests from other clusters so far. */
+  foreignRequests = 0;
   readonly #options: IdentityGuardOptions;
   #loggedAtMs = Number.NEGATIVE_INFINITY;
 
@@ -69,6 +71,7 @@ export class IdentityGuard {
   #foreign(peer: string, theirs: string): RpcError {
     const { own, clock, logger } = this.#options;
     const clusterId = String(own().clusterId);
+    this.foreignRequests++;
     if (clock.monotonicMs() - this.#loggedAtMs >= LOG_INTERVAL_MS) {
       this.#loggedAtMs = clock.monotonicMs();
       logger?.warn(

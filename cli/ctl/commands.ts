@@ -39,6 +39,10 @@ function argumentText(name: string): string {
 
 export function addCtlCommands(ctl: Command, ask: Ask, recover: Recover): void {
   ctl
+    .command('health')
+    .description('list the problems of the cluster with their remedies; exits with 1 if there are any')
+    .action(() => ask({ kind: 'health' }));
+  ctl
     .command('members')
     .description('list the PD members and their leader')
     .action(() => ask({ kind: 'members' }));

@@ -2,7 +2,7 @@
 
 import { ConfigError, createLogger, realEnv, within } from '../../base/index.ts';
 import { GrpcChannel, pdpb, type RpcSecurity, rpcErrorOf } from '../../base/rpc/index.ts';
-import type { AdminQuestion, RuleGroupJson } from '../../pd/index.ts';
+import { type AdminQuestion, type Health, healthOf, problem, type RuleGroupJson } from '../../pd/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { withColumnarNodeList } from '../../sql/index.ts';
 import { areTikv, openClusterStorage } from '../../tikv-lite/index.ts';
@@ -13,6 +13,7 @@ import type { Config } from '../config.ts';
 import { tableText } from '../shell/table-text.ts';
 import { checkReplicas } from './check-replicas.ts';
 import type { CtlQuestion } from './commands.ts';
+import { clusterHealth, healthText } from './health.ts';
 import { type RecoverOptions, recover } from './recover.ts';
 import { ruleRows } from './rules.ts';
 
@@ -28,10 +29,23 @@ interface Place {
 export async function askPd(config: Config, question: CtlQuestion, isJson: boolean): Promise<void> {
   const endpoints = pdEndpoints(config);
   const security = await readSecurity(realEnv, config);
+  if (question.kind === 'health') return printHealth({ endpoints, security }, isJson);
   const answer =
     question.kind === 'members' ? await members({ endpoints, security }) : await ask({ endpoints, security }, question);
   if (isJson) process.stdout.write(`${JSON.stringify(answer)}\n`);
   else process.stdout.write(textOf(question.kind === 'rules' ? ruleRows(answer as readonly RuleGroupJson[]) : answer));
+}
+
+/** Ends the process, because requests to a cluster that is down would keep retrying. */
+async function printHealth(place: Place, isJson: boolean): Promise<never> {
+  const health = await withPd(place, (pd) => clusterHealth(pd, place)).catch((error: unknown): Health => {
+    if (!(error instanceof ConfigError)) throw error;
+    return healthOf([problem('pd-unavailable', `PD is unavailable: ${error.message}`)]);
+  });
+  await new Promise((written) =>
+    process.stdout.write(isJson ? `${JSON.stringify(health)}\n` : healthText(health), written),
+  );
+  process.exit(health.state === 'healthy' ? 0 : 1);
 }
 
 /** Rejects as `recover` does, or with ConfigError if PD is unreachable. */

@@ -3,13 +3,14 @@
  * these reports for the dashboard and the CLUSTER_* tables of information_schema.
  */
 
-import { type Clock, type Logger, recoverWith, reportIfBug } from '../../base/index.ts';
+import { type Clock, type Logger, recoverWith, reportIfBug, type Timers } from '../../base/index.ts';
 import { GrpcChannel, type GrpcServer, memberinfo, pdpb, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
 import { binlogAddresses } from '../../binlog/remote/index.ts';
 import type { GrpcPdClient } from '../../pd/rpc/index.ts';
 import type { ClusterMembers, DetailRequest, MemberReport } from '../../sql/index.ts';
 import { withColumnarNodeList } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
+import { LastKnown, type Refreshed } from '../status/last-known.ts';
 import { type OwnMember, ownReport } from './own-report.ts';
 
 const TIMEOUT_MS = 2000;
@@ -29,23 +30,50 @@ export interface MemberLinks {
   readonly endpoints: readonly string[];
   readonly storage: Storage;
   readonly clock: Clock;
+  readonly timers: Timers;
   readonly security: RpcSecurity | undefined;
   readonly logger: Logger;
 }
 
 type Place = Pick<MemberReport, 'type' | 'instance'> & Partial<MemberReport>;
 
+const LISTS = [drivers, stores, columnarNodes, binlogs] as const;
+
+/** Collects reports during an outage too: a list of processes that cannot be read is replaced by its last version. */
+export class MemberSurvey {
+  readonly #links: MemberLinks;
+  readonly #lists: readonly (() => Promise<Refreshed<readonly Place[]>>)[];
+
+  constructor(links: MemberLinks, waitMs: number) {
+    this.#links = links;
+    this.#lists = LISTS.map((list) => {
+      const known = new LastKnown(links.timers, waitMs, list === drivers ? configuredDrivers(links) : []);
+      return () => known.refresh(() => list(links));
+    });
+  }
+
+  async reports(request: DetailRequest): Promise<Refreshed<readonly MemberReport[]>> {
+    const lists = await Promise.all(this.#lists.map((refresh) => refresh()));
+    const reports = lists.flatMap(({ value }) => value).map((place) => reportOf(this.#links, place, request));
+    return { value: await Promise.all(reports), error: lists.find(({ error }) => error !== undefined)?.error };
+  }
+}
+
+/** Requests for a topic come from the dashboard. The system tables fail instead of showing an outdated list. */
 export function clusterMembers(links: MemberLinks, own: () => OwnMember): ClusterMembers {
+  const survey = new MemberSurvey(links, TIMEOUT_MS);
   return {
     own: (request) => ownReport(own(), request),
     others: async (request) => {
-      const places = await Promise.all([drivers(links), stores(links), columnarNodes(links), binlogs(links)]);
+      if (request !== undefined) return (await survey.reports(request)).value;
+      const places = await Promise.all(LISTS.map((list) => list(links)));
       return await Promise.all(places.flat().map((place) => reportOf(links, place, request)));
     },
   };
 }
 
-async function drivers({ endpoints, clock, security }: MemberLinks): Promise<readonly Place[]> {
+async function drivers(links: MemberLinks): Promise<readonly Place[]> {
+  const { endpoints, clock, security } = links;
   for (const address of endpoints) {
     const channel = new GrpcChannel({ address, clock, security });
     try {
@@ -62,6 +90,10 @@ async function drivers({ endpoints, clock, security }: MemberLinks): Promise<rea
       channel.close();
     }
   }
+  return configuredDrivers(links);
+}
+
+function configuredDrivers({ endpoints }: MemberLinks): readonly Place[] {
   return endpoints.map((instance) => ({ type: 'pd', instance }));
 }
 

@@ -101,7 +101,7 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
     opened.add(watchClock({ timers, logger: log, metrics, skew, sample: () => skew.sample() }), (it) => it.close());
     registerBinlogMetrics(metrics, skew, node);
     const status = await openRoleStatus(
-      { opened, history, disk: env.disk, host: wanted.host, settings, security, tlsStatus },
+      { opened, history, disk: env.disk, host: wanted.host, settings, security, guard, tlsStatus },
       {
         role: 'Binlog node',
         metrics,

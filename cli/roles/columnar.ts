@@ -102,7 +102,7 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
     metrics.collectProcessMetrics();
     exportMetric(metrics, 'shoal_columnar_copies', () => running.replicas?.readyCount ?? 0);
     const status = await openRoleStatus(
-      { opened, history, disk, host: wanted.host, settings, security, tlsStatus },
+      { opened, history, disk, host: wanted.host, settings, security, guard, tlsStatus },
       {
         role: 'Columnar node',
         metrics,

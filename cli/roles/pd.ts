@@ -2,7 +2,7 @@
 
 import { ConfigError, type Env, type Logger, Metrics, MIN_KEY, Opened, pause } from '../../base/index.ts';
 import { GrpcServer, IdentityGuard, type RpcSecurity } from '../../base/rpc/index.ts';
-import { type PlacementDriver, STORE_CONDITIONS } from '../../pd/index.ts';
+import { type ClusterHealth, type PlacementDriver, REGION_FAULTS, STORE_CONDITIONS } from '../../pd/index.ts';
 import {
   addReplicatedService,
   askStores,
@@ -31,6 +31,7 @@ import type { Config } from '../config.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
 import { scheduleOf } from '../schedule-options.ts';
+import { registerHealthMetric } from '../status/health/health-metric.ts';
 import { MetricHistory } from '../status/history/metric-history.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { openRoleStatus } from './role-status.ts';
@@ -104,7 +105,27 @@ function metricsOf(member: ReplicatedPd): Metrics {
     'shoal_pd_regions_without_majority',
     ofDriver((driver) => driver.recovery.regionsWithoutMajority.length),
   );
+  registerHealthMetrics(metrics, member);
   return metrics;
+}
+
+function registerHealthMetrics(metrics: Metrics, member: ReplicatedPd): void {
+  const health = async (): Promise<ClusterHealth | undefined> =>
+    member.driver?.isBootstrapped === true ? member.driver.admin.ask({ kind: 'health' }) : undefined;
+  registerHealthMetric(metrics, health);
+  exportMetric(metrics, 'shoal_pd_region_faults', async () => {
+    const counts = (await health())?.regionFaults;
+    return new Map(REGION_FAULTS.map((fault) => [fault, counts?.[fault] ?? 0]));
+  });
+  const disk = member.replica.health;
+  exportMetric(metrics, 'shoal_pd_disk_full', () => Number(disk.report.trouble === 'disk-full'));
+  exportMetric(metrics, 'shoal_pd_disk_slow', () => Number(disk.report.trouble === 'disk-slow'));
+  exportMetric(metrics, 'shoal_raft_log_sync_seconds', () => (disk.report.syncMs ?? Number.NaN) / 1000);
+  let elections = 0;
+  member.onLeading((driver) => {
+    if (driver !== undefined) elections++;
+  });
+  exportMetric(metrics, 'shoal_raft_elections', () => elections);
 }
 
 /** Decides whether this member bootstraps, joins or rebuilds a cluster. Throws ConfigError for conflicting settings. */
@@ -209,7 +230,7 @@ export async function openPdRole(env: Env, config: Config, log: Logger): Promise
     member.reachableAt(advertised(settings['advertise-addr'], address));
     const metrics = metricsOf(member);
     const status = await openRoleStatus(
-      { opened, history, disk: env.disk, host: wanted.host, settings, security, tlsStatus },
+      { opened, history, disk: env.disk, host: wanted.host, settings, security, guard, tlsStatus },
       {
         role: 'Placement driver',
         metrics,

@@ -1,11 +1,16 @@
 /** Opens the HTTP status port for a cluster role that has a data directory. */
 
 import type { Disk, Opened } from '../../base/index.ts';
-import type { RpcSecurity } from '../../base/rpc/index.ts';
+import type { IdentityGuard, RpcSecurity } from '../../base/rpc/index.ts';
 import type { TlsStatus } from '../certificates/exposure.ts';
+import { healthFailure } from '../status/health/health-check.ts';
 import type { MetricHistory } from '../status/history/metric-history.ts';
+import { exportMetric } from '../status/metric-definitions.ts';
 import { registerCertificates, registerDisk } from '../status/process-metrics.ts';
 import { type StatusServer, type StatusSource, startStatusServer } from '../status/status-server.ts';
+
+/** A report does not wait longer for the health check, so that the process still counts as responding. */
+const REPORT_LIMIT_MS = 500;
 
 export interface RoleParts {
   readonly opened: Opened;
@@ -14,17 +19,19 @@ export interface RoleParts {
   readonly host: string;
   readonly settings: { readonly 'data-dir': string; readonly 'status-port': number };
   readonly security: RpcSecurity | undefined;
+  readonly guard: IdentityGuard;
   readonly tlsStatus: TlsStatus;
 }
 
-/** Adds the metrics of the disk and the cluster certificate to `source`, then records and serves it. */
+/** Adds the metrics that all roles have to `source`, then records and serves it. */
 export async function openRoleStatus(
-  { opened, history, disk, host, settings, security, tlsStatus }: RoleParts,
+  { opened, history, disk, host, settings, security, guard, tlsStatus }: RoleParts,
   source: StatusSource,
 ): Promise<StatusServer> {
   registerDisk(source.metrics, disk, settings['data-dir']);
   registerCertificates(source.metrics, { cluster: security && (() => security.certificates.cert) });
-  history.start(source.metrics);
+  exportMetric(source.metrics, 'shoal_foreign_cluster_requests', () => guard.foreignRequests);
+  history.start(source.metrics, () => healthFailure(source, REPORT_LIMIT_MS, () => undefined));
   const status: StatusSource['status'] = () => ({ ...source.status(), ...tlsStatus });
   return opened.add(await startStatusServer({ host, port: settings['status-port'] }, { ...source, status }), (it) =>
     it.close(),

@@ -91,7 +91,7 @@ async function openStorage(env: Env, config: Config, log: Logger, opened: Opened
           (it) => it.close(),
         );
   const feed = openGrpcFeed({ pd, clock, timers, security, logger: log, storage });
-  const links = { pd, endpoints: pdEndpoints(config), storage, clock, security, logger: log };
+  const links = { pd, endpoints: pdEndpoints(config), storage, clock, timers, security, logger: log };
   const garbage = barrierHold(pd, Buffer.from(random.bytes(4)).toString('hex'));
   return {
     stores,
@@ -130,6 +130,11 @@ function registerStoreMetrics(metrics: Metrics, stores: GrpcStoreClient): void {
     metrics,
     'shoal_store_unreachable',
     byStore(({ isRefusing }) => (isRefusing ? 1 : 0)),
+  );
+  exportMetric(
+    metrics,
+    'shoal_store_reconnecting',
+    byStore(({ state }) => Number(state === 'waiting' || state === 'probing')),
   );
 }
 

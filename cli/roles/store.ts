@@ -22,17 +22,19 @@ import type { RunningRole } from '../run-role.ts';
 import { MEGABYTE, splitLimitsOf } from '../schedule-options.ts';
 import { HeatHistory } from '../status/history/heat-history.ts';
 import { MetricHistory } from '../status/history/metric-history.ts';
+import { LeaderChanges } from '../status/leader-changes.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { registerStoreMetrics } from '../status/store-metrics.ts';
 import { openRoleStatus } from './role-status.ts';
 
-function metricsOf({ store }: StoreNode): Metrics {
+function metricsOf({ store }: StoreNode, leaderChanges: LeaderChanges): Metrics {
   const metrics = new Metrics();
   metrics.collectProcessMetrics();
   registerStoreMetrics(metrics, store);
   const leaders = (): number => store.regions.filter(({ isLeader }) => isLeader).length;
   exportMetric(metrics, 'shoal_store_leaders', leaders);
   exportMetric(metrics, 'shoal_consistency_checks', () => store.consistency.results);
+  exportMetric(metrics, 'shoal_raft_elections', () => leaderChanges.count);
   return metrics;
 }
 
@@ -79,6 +81,7 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
       expel = resolve;
     });
     const heat = new HeatHistory(clock);
+    const leaderChanges = opened.add(new LeaderChanges(timers, log), (it) => it.close());
     const node = opened.add(
       await openStoreNode(env, {
         expelled: (reason) =>
@@ -99,6 +102,7 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
         regionHeartbeatSeconds: settings['pd-heartbeat-interval-s'],
         consistencyCheckSeconds: settings['consistency-check-interval-s'],
         onFlow: heat.record,
+        observers: [leaderChanges],
         logger: log,
       }),
       (it) => it.close(),
@@ -140,9 +144,9 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
     addDebugService(server, { node, pd, timers, address: advertised(settings['advertise-addr'], wanted) });
     const address = await server.listen(wanted);
     await node.registered;
-    const metrics = metricsOf(node);
+    const metrics = metricsOf(node, leaderChanges);
     const status = await openRoleStatus(
-      { opened, history, disk: env.disk, host: wanted.host, settings, security, tlsStatus },
+      { opened, history, disk: env.disk, host: wanted.host, settings, security, guard, tlsStatus },
       {
         role: 'Store',
         metrics,

@@ -10,7 +10,7 @@ type Commands = readonly ServerCommand[];
 
 export interface MetricDefinition<Read = never> {
   readonly type: 'gauge' | 'counter' | 'histogram';
-  readonly label?: string;
+  readonly label?: string | readonly string[];
   readonly commands: Commands;
   readonly help: string;
   readonly register: (metrics: Metrics, name: string, read: Read) => void;
@@ -26,6 +26,20 @@ function gaugeBy(
   help: string,
 ): MetricDefinition<Parameters<Metrics['gaugesBy']>[3]> {
   return { type: 'gauge', label, commands, help, register: (to, name, read) => to.gaugesBy(label, name, help, read) };
+}
+
+function gaugeSeries(
+  labels: readonly string[],
+  commands: Commands,
+  help: string,
+): MetricDefinition<Parameters<Metrics['gaugeSeries']>[2]> {
+  return {
+    type: 'gauge',
+    label: labels,
+    commands,
+    help,
+    register: (to, name, read) => to.gaugeSeries(name, help, read),
+  };
 }
 
 function counterBy(
@@ -51,6 +65,12 @@ const STORE: Commands = ['start', 'store'];
 const BINLOG: Commands = ['start', 'binlog'];
 
 export const METRICS = {
+  shoal_health_problems: gaugeSeries(
+    ['condition', 'store'],
+    ['start', 'pd'],
+    'The problems of stores and regions that the PD leader sees, as in `shoal ctl health`. `store` is empty for a problem of regions.',
+  ),
+
   shoal_sql_connections: gauge(SQL, 'Open client connections.'),
   shoal_sql_connection_limit: gauge(SQL, 'The maximum number of client connections.'),
   shoal_xa_prepared_transactions: gauge(SQL, 'Prepared XA transactions in the cluster.'),
@@ -139,6 +159,11 @@ export const METRICS = {
   shoal_store_pending_bytes: gauge(STORE, 'Bytes that have been applied but not yet written to the storage engine.'),
   shoal_store_slow_score: gauge(STORE, 'The slow score of the disk, from 1 (healthy) to 100.'),
   shoal_store_unreachable: gaugeBy('store', ['sql'], "1 while the gateway's circuit breaker for the store is open."),
+  shoal_store_reconnecting: gaugeBy(
+    'store',
+    ['sql'],
+    '1 while the gateway needs the store and tries to connect to it again. The circuit breaker also stays open for a store that is not needed.',
+  ),
   shoal_store_calls_refused: gaugeBy(
     'store',
     ['sql'],
@@ -146,9 +171,19 @@ export const METRICS = {
   ),
   shoal_raft_log_bytes: gauge(STORE, 'The size of the Raft log on disk.'),
   shoal_raft_log_writes: gauge(STORE, 'Synced writes to the Raft log since the process started.'),
+  shoal_raft_log_sync_seconds: gauge(
+    [...STORE, 'pd'],
+    'The median duration of the recent syncs of the Raft log, or NaN if there were none.',
+  ),
+  shoal_raft_elections: gauge(
+    ['pd', 'store'],
+    'Raft elections that this process has won since it started, including leader transfers and excluding new regions.',
+  ),
   shoal_raft_applied_entries: gauge(STORE, 'Raft entries applied since the process started.'),
 
   shoal_pd_leader: gauge(['pd'], '1 if this PD member is the leader.'),
+  shoal_pd_disk_full: gauge(['pd'], '1 while this PD member avoids the leadership because its disk is full.'),
+  shoal_pd_disk_slow: gauge(['pd'], '1 while this PD member avoids the leadership because its disk is slow.'),
   shoal_pd_members: gauge(['pd'], 'PD members in the cluster.'),
   shoal_pd_stores: gauge(['pd'], 'Stores that are not tombstones. Followers report 0.'),
   shoal_pd_store_states: gaugeBy('state', ['pd'], 'Stores in each state. Only the leader counts them.'),
@@ -157,7 +192,16 @@ export const METRICS = {
     ['pd'],
     'Regions that cannot elect a leader because most of their replicas are unreachable. Followers report 0.',
   ),
+  shoal_pd_region_faults: gaugeBy(
+    'fault',
+    ['pd'],
+    'Regions with each fault of `shoal ctl regions --fault`, such as `down-peer`, `pending-peer` and `miss-peer`. Followers report 0.',
+  ),
 
+  shoal_foreign_cluster_requests: gauge(
+    ['pd', 'store', 'binlog', 'columnar'],
+    'Requests from processes of another cluster that were refused since the process started.',
+  ),
   shoal_clock_skew_seconds: gauge(
     [...SQL, 'binlog'],
     "How far PD's timestamps are ahead of this process's clock. The value is negative if they are behind.",

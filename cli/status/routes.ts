@@ -2,6 +2,7 @@
 
 import { getRequestListener } from '@hono/node-server';
 import { Hono } from 'hono';
+import { healthFailure } from './health/health-check.ts';
 import { processPage } from './process-page.ts';
 import type { Routes, StatusSource } from './status-server.ts';
 
@@ -14,18 +15,11 @@ const HEALTH_LIMIT_MS = 2_000;
 /** Stands in for the Host header, which the HTTP/1.0 health checks of HAProxy do not have. */
 const UNNAMED_HOST = 'unnamed.invalid';
 
-async function problemOf(source: StatusSource): Promise<string | undefined> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<string>((resolve) => {
-    timer = setTimeout(() => resolve(`the health check timed out after ${HEALTH_LIMIT_MS} ms`), HEALTH_LIMIT_MS);
+function problemOf(source: StatusSource): Promise<string | undefined> {
+  return healthFailure(source, HEALTH_LIMIT_MS, () => {
+    const cause = source.outageCause?.();
+    return `the health check timed out after ${HEALTH_LIMIT_MS} ms${cause === undefined ? '' : `: ${cause}`}`;
   });
-  try {
-    return await Promise.race([source.health().then(() => undefined), late]);
-  } catch (error) {
-    return error instanceof Error ? error.message : String(error);
-  } finally {
-    clearTimeout(timer);
-  }
 }
 
 export async function openRoutes(source: StatusSource): Promise<Routes> {

@@ -17,11 +17,15 @@ const GRAPHS: readonly (readonly [name: GraphName, title: string, unit: string, 
   ['memory', 'Memory', 'resident', bytes],
   ['disk', 'Disk', 'free space', bytes],
   ['lag', 'Binlog and replica lag', 'slowest of each kind', seconds],
+  ['replicas', 'Replica health', 'regions with a fault', compact],
+  ['elections', 'Elections', 'won in ten seconds', compact],
+  ['sync', 'Sync latency', 'median of the Raft log', seconds],
 ];
+const CLUSTER_GRAPHS: readonly GraphName[] = ['replicas', 'elections'];
 
-function Tiles({ status: { load, members, state } }: { readonly status: Status }) {
-  const isKnown = state !== 'unavailable';
+function Tiles({ status: { load, members } }: { readonly status: Status }) {
   const up = members.filter((member) => member.state === 'Up').length;
+  const isKnown = up > 0;
   const tiles = [
     ['Queries per second', decimal(load.queriesPerSecond)],
     ['p50 latency', duration(load.p50Ms)],
@@ -42,14 +46,20 @@ function Tiles({ status: { load, members, state } }: { readonly status: Status }
   );
 }
 
-function Graphs({ history: { timesMs, graphs } }: { readonly history: History }) {
+function Graphs({
+  history: { timesMs, graphs },
+  isCluster,
+}: {
+  readonly history: History;
+  readonly isCluster: boolean;
+}) {
   // The host tells the members apart only if they are on several.
   const hosts = new Set(graphs.cpu.map(({ name }) => / (.*):/.exec(name)?.[1]));
   const short = (name: string): string => (hosts.size === 1 ? name.replace(/ \S*:(\d+)$/, ' :$1') : name);
   const members = graphs.cpu.map(({ name }) => short(name));
   return (
     <div class="grid">
-      {GRAPHS.map(([name, title, unit, format]) => (
+      {GRAPHS.filter(([name]) => isCluster || !CLUSTER_GRAPHS.includes(name)).map(([name, title, unit, format]) => (
         <Card key={name} title={title} note={unit}>
           {graphs[name].length > 0 ? (
             <Graph
@@ -106,7 +116,9 @@ export function Overview({ status }: { readonly status: Status }) {
         <SpanChoice />
       </ViewHead>
       <Tiles status={status} />
-      <Await view={history}>{(data) => <Graphs history={data} />}</Await>
+      <Await view={history}>
+        {(data) => <Graphs history={data} isCluster={status.members[0]?.role !== 'server'} />}
+      </Await>
       <div class="grid">
         <Card title="Connect">
           <Connect status={status} database={tables.data?.[0]?.database ?? ''} />

@@ -31,8 +31,10 @@ function Disk({ disk: { freeBytes, capacityBytes } }: { readonly disk: NonNullab
   );
 }
 
-function MemberBox({ member, nowMs }: { readonly member: Member; readonly nowMs: number }) {
+function MemberBox({ member, status }: { readonly member: Member; readonly status: Status }) {
   const { role, address, state, store, disk, labels, startedMs } = member;
+  const { nowMs, problemDetails } = status;
+  const conditions = new Set(problemDetails.flatMap((one) => (one.address === address ? [one.condition] : [])));
   const regions =
     store === null
       ? []
@@ -41,7 +43,7 @@ function MemberBox({ member, nowMs }: { readonly member: Member; readonly nowMs:
           ['Leaders', count(store.leaders)],
         ] as const);
   return (
-    <li class={`member ${toneOf(state)}`}>
+    <li class={`member ${state === 'Up' && conditions.size > 0 ? 'warning' : toneOf(state)}`}>
       <div class="member-head">
         <strong>{address}</strong>
         {member.isLeader && <Badge tone="info">leader</Badge>}
@@ -49,6 +51,11 @@ function MemberBox({ member, nowMs }: { readonly member: Member; readonly nowMs:
       </div>
       <div class="tags">
         {role === 'store' && store !== null && <Badge tone="plain">store {store.id}</Badge>}
+        {[...conditions].map((condition) => (
+          <Badge key={condition} tone="warning">
+            {condition}
+          </Badge>
+        ))}
         {labels.map((label) => (
           <Badge key={label} tone="plain">
             {label}
@@ -117,7 +124,8 @@ function Links({ replication: { readers, channels } }: { readonly replication: R
   );
 }
 
-export function Topology({ status: { members, nowMs } }: { readonly status: Status }) {
+export function Topology({ status }: { readonly status: Status }) {
+  const { members } = status;
   const replication = useView('replication', 5000);
   return (
     <>
@@ -133,7 +141,7 @@ export function Topology({ status: { members, nowMs } }: { readonly status: Stat
             <Card key={role} title={title} note={note}>
               <ul class="members">
                 {some.map((member) => (
-                  <MemberBox key={member.address} member={member} nowMs={nowMs} />
+                  <MemberBox key={member.address} member={member} status={status} />
                 ))}
               </ul>
             </Card>

@@ -29,13 +29,85 @@ groups:
           summary: Only {{ $value }} PD members are up, and losing one more stops the cluster
           remedy: Start the missing member, or remove it and add a new one (docs/placement-drivers.md).
 
+      - alert: ShoalPdDiskTrouble
+        expr: shoal_pd_disk_full + shoal_pd_disk_slow > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: The disk of the PD member {{ $labels.instance }} is full or slow
+          remedy: Free some space, or look for other users of the disk.
+
+      - alert: ShoalForeignCluster
+        expr: increase(shoal_foreign_cluster_requests[5m]) > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ $labels.instance }} refuses requests from another cluster'
+          remedy: Its log names the sender. Stop that process, or correct its addresses.
+
       - alert: ShoalStoreDown
         expr: sum by (state) (shoal_pd_store_states{state=~"disconnected|down"}) > 0
         for: 1m
         labels: { severity: page }
         annotations:
           summary: '{{ $value }} stores are {{ $labels.state }}'
-          remedy: '`shoal ctl stores` lists them. Restart each one, or start a new store with an empty directory at the same address.'
+          remedy: '`shoal ctl health` lists them with the cause. Restart each one, or start a new store with an empty directory at the same address.'
+
+      - alert: ShoalStoreFailed
+        expr: max by (store) (shoal_health_problems{condition="store-failed"}) > 0
+        labels: { severity: page }
+        annotations:
+          summary: Store {{ $labels.store }} has failed and serves nothing
+          remedy: '`shoal ctl health` shows the cause. Repair the disk and restart the store, or restart it with an empty directory (docs/troubleshooting.md).'
+
+      - alert: ShoalReplicaDiverged
+        expr: max by (store) (shoal_health_problems{condition="replica-diverged"}) > 0
+        labels: { severity: page }
+        annotations:
+          summary: Store {{ $labels.store }} has replicas that differ from the majority
+          remedy: PD rebuilds these replicas from the majority. Check the disk and the memory of that machine.
+
+      - alert: ShoalStoreDiskFull
+        expr: max by (store) (shoal_health_problems{condition="disk-full"}) > 0
+        for: 30s
+        labels: { severity: page }
+        annotations:
+          summary: Store {{ $labels.store }} has a full disk and refuses writes
+          remedy: Free some space, enlarge the disk, or add a store.
+
+      - alert: ShoalStoreWithoutPd
+        expr: max by (store) (shoal_health_problems{condition="store-without-pd"}) > 0
+        for: 1m
+        labels: { severity: page }
+        annotations:
+          summary: Store {{ $labels.store }} cannot reach PD
+          remedy: Check the network and the firewall between this store and PD, and its --pd addresses.
+
+      - alert: ShoalStoreUnreachable
+        expr: |
+          avg_over_time(shoal_store_reconnecting[2m]) > 0.5
+          unless on (store) shoal_health_problems{condition=~"store-down|store-failed"} > 0
+        for: 2m
+        labels: { severity: ticket }
+        annotations:
+          summary: '{{ $labels.instance }} cannot reach store {{ $labels.store }}'
+          remedy: Check that the store is not frozen or overloaded, and the network and the firewall between the two.
+
+      - alert: ShoalReplicasDown
+        expr: max by (store) (shoal_health_problems{condition="replica-down"}) > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: Store {{ $labels.store }} is up, but its replicas do not respond to their leaders
+          remedy: '`shoal ctl health` names the regions. Check the network and the firewall between the stores, and their logs.'
+
+      - alert: ShoalReplicasMissing
+        expr: max(shoal_health_problems{condition="replica-missing"}) > 0
+        for: 30m
+        labels: { severity: ticket }
+        annotations:
+          summary: Regions have fewer replicas than the placement rules ask for
+          remedy: '`shoal ctl health` names the regions, and `shoal ctl why region ID` says what prevents their repair.'
 
       - alert: ShoalRegionWithoutMajority
         expr: sum(shoal_pd_regions_without_majority) > 0
@@ -62,6 +134,14 @@ groups:
         annotations:
           summary: Disk writes on {{ $labels.instance }} are slow
           remedy: Check for other users of the disk. `shoal ctl scheduler evict-leaders` moves load away from the store.
+
+      - alert: ShoalDiskSlowerThanOthers
+        expr: max by (store) (shoal_health_problems{condition="disk-slow"}) > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: The disk of store {{ $labels.store }} is much slower than those of the other stores
+          remedy: Look for other users of the disk, or replace it. Its leaders have moved to other stores.
 
       - alert: ShoalBinlogBehind
         expr: shoal_binlog_delay_seconds > 60

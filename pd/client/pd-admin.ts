@@ -4,6 +4,8 @@
  */
 
 import { BASELINE_FEATURE_VERSION, type ProcessVersion, reportIfBug } from '../../base/index.ts';
+import type { ClusterHealth } from '../health/cluster-problems.ts';
+import { REGION_FAULTS, type RegionFault } from '../health/region-faults.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { PeerRole, RegionEpoch, StoreDescriptor } from '../protocol/meta.ts';
 import type { RecoveryRecord } from '../protocol/recovery-record.ts';
@@ -14,18 +16,6 @@ import type { OperatorRecord } from '../schedule/operator-controller.ts';
 import type { RuleGroupJson, RuleJson } from '../schedule/rules/rule-json.ts';
 import type { Settings } from '../schedule/settings.ts';
 import type { StoreCondition } from '../schedule/store-condition.ts';
-
-/** The problems that the replicas of a region can have. */
-export const REGION_FAULTS = [
-  'down-peer',
-  'pending-peer',
-  'miss-peer',
-  'extra-peer',
-  'wrong-place',
-  'no-leader',
-  'no-majority',
-] as const;
-export type RegionFault = (typeof REGION_FAULTS)[number];
 
 export type AdminOperator =
   | {
@@ -73,7 +63,7 @@ export type PlacementState = 'scheduled' | 'in-progress' | 'pending';
 export const FLOW_KINDS = ['read', 'write'] as const;
 
 export type AdminQuestion =
-  | { readonly kind: 'stores' | 'operators' | 'schedulers' | 'settings' | 'safe-points' }
+  | { readonly kind: 'health' | 'stores' | 'operators' | 'schedulers' | 'settings' | 'safe-points' }
   | { readonly kind: 'remove-store' | 'keep-store' | 'why-store'; readonly storeId: number }
   | {
       readonly kind: 'regions';
@@ -236,6 +226,7 @@ interface Answers {
   readonly 'await-notices': NoticeAnswer;
   readonly 'hot-regions': readonly HotRegionAnswer[];
   readonly 'hot-stores': readonly HotStoreAnswer[];
+  readonly health: ClusterHealth;
   readonly stores: readonly StoreAnswer[];
   readonly operators: readonly OperatorRecord[];
   readonly schedulers: readonly SchedulerAnswer[];
@@ -300,6 +291,7 @@ const OPERATOR_FIELDS: Readonly<Record<AdminOperator['kind'], Readonly<Record<st
 };
 
 const QUESTION_FIELDS: Readonly<Record<AdminQuestion['kind'], Readonly<Record<string, Check>>>> = {
+  health: {},
   stores: {},
   operators: {},
   schedulers: {},

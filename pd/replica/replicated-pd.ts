@@ -313,7 +313,11 @@ export class ReplicatedPd {
       closed: () => file.close(),
     });
     this.#driver = driver;
-    logger?.info({ name: this.self.name, term }, 'this member is now the PD leader');
+    // A single member has no leader changes that an operator needs to know of.
+    logger?.[this.members.length > 1 ? 'warn' : 'info'](
+      { name: this.self.name, term },
+      'this member is now the PD leader',
+    );
     for (const listener of this.#listeners) listener(driver);
     // The file is only a cache. Heartbeats report the regions again.
     await file.load().catch((error: unknown) => {

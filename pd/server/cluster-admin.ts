@@ -17,7 +17,6 @@ import type {
   FeatureAnswer,
   PdAdmin,
   RegionAnswer,
-  RegionFault,
   RuleChangeQuestion,
   SafePointAnswer,
   SchedulerAnswer,
@@ -27,6 +26,8 @@ import { COLUMNAR_NODES_TOPIC } from '../client/pd-admin.ts';
 import { activeVersionOf, storeVersions, withActiveVersion } from '../cluster/features.ts';
 import type { FullGcState } from '../cluster/gc.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
+import { HealthReporter } from '../health/cluster-problems.ts';
+import { faultsOf } from '../health/region-faults.ts';
 import { PdError } from '../protocol/messages.ts';
 import type { StoreDescriptor } from '../protocol/meta.ts';
 import type { Recovery } from '../recovery/recovery.ts';
@@ -35,8 +36,6 @@ import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from '../schedule
 import { type Coordinator, LIMITS } from '../schedule/coordinator.ts';
 import { type Asked, explainRegion, type Reason } from '../schedule/explain-region.ts';
 import { explainStore } from '../schedule/explain-store.ts';
-import { hasMajority, isMissing } from '../schedule/quorum.ts';
-import { fitRegion } from '../schedule/rules/fit.ts';
 import { type Settings, shownSettings, withSetting } from '../schedule/settings.ts';
 import { conditionOf } from '../schedule/store-condition.ts';
 import type { DurableState } from '../state/durable-state.ts';
@@ -74,6 +73,7 @@ const IDS_PER_OPERATOR = 10;
 export class ClusterAdmin implements PdAdmin {
   readonly #driver: AdminHost;
   readonly #prepareIds: (count: number) => Promise<void>;
+  readonly #health = new HealthReporter();
 
   constructor(driver: AdminHost, prepareIds: (count: number) => Promise<void>) {
     this.#driver = driver;
@@ -88,6 +88,8 @@ export class ClusterAdmin implements PdAdmin {
     switch (question.kind) {
       case 'stores':
         return this.#stores();
+      case 'health':
+        return this.#health.report(this.#driver.view());
       case 'regions':
         return this.#regions(question);
       case 'region':
@@ -322,21 +324,6 @@ function schedulerOf(text: string): SchedulerName {
 function withItem<Item>(items: readonly Item[], item: Item, isIn: boolean): string {
   const others = items.filter((one) => one !== item);
   return (isIn ? [...others, item] : others).join(',');
-}
-
-function faultsOf(view: ClusterView, info: RegionInfo): readonly RegionFault[] {
-  const { fits, orphans, misfits } = fitRegion(view, info);
-  const isShort = fits.some(({ rule, peers }) => peers.length < rule.count);
-  const faults: readonly (readonly [RegionFault, boolean])[] = [
-    ['down-peer', info.downPeers.length > 0],
-    ['pending-peer', info.pendingPeers.length > 0],
-    ['miss-peer', isShort],
-    ['extra-peer', !isShort && orphans.length > 0],
-    ['wrong-place', misfits > 0 || (isShort && orphans.length > 0)],
-    ['no-leader', info.leader === undefined || !info.isHeard],
-    ['no-majority', !hasMajority(info.region, (storeId) => !isMissing(view, storeId))],
-  ];
-  return faults.flatMap(([fault, isThere]) => (isThere ? [fault] : []));
 }
 
 function regionAnswer(info: RegionInfo, view: ClusterView): RegionAnswer {

@@ -62,6 +62,10 @@ export class BoundedStorage implements Storage {
   }
 
   /** A timestamp within the lease. */
+  outageCause(): string | undefined {
+    return this.#storage.outageCause?.();
+  }
+
   currentTs(): ValueOrPromise<Ts> {
     const ts = this.#storage.currentTs();
     return isPromise(ts) ? ts.then((late) => this.#covered(late)) : this.#covered(ts);

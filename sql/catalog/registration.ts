@@ -13,8 +13,11 @@ import type { SchemaRecords } from './schema-records.ts';
 /** The schema lease has expired, although the schema is not known to have changed. Clients get error 8027. */
 export class SchemaLeaseError extends TransactionError {}
 
-export function renewalFailed(): SchemaLeaseError {
-  return new SchemaLeaseError('unavailable', 'it could not be renewed in time');
+export function renewalFailed(cause?: string): SchemaLeaseError {
+  return new SchemaLeaseError(
+    'unavailable',
+    `it could not be renewed in time${cause === undefined ? '' : `: ${cause}`}`,
+  );
 }
 
 export function locksLost(): SchemaLeaseError {

@@ -409,7 +409,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
         {},
         'failed to renew the schema lease; statements fail with error 8027 until PD and the stores respond',
       );
-    return renewalFailed();
+    return renewalFailed(this.#storage.outageCause?.());
   }
 
   /** Polls the records of other gateways and updates this gateway's own. Polls run serially. */

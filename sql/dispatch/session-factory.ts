@@ -1,29 +1,34 @@
 /** Authenticates accounts and opens sessions. The MySQL and Flight servers enter the SQL layer here. */
 
+import { within } from '../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../engine/index.ts';
+import { TransactionError } from '../../tikv-lite/index.ts';
 import type { ServerStatus } from '../monitoring/server-status.ts';
 import { AccountAccess, fullAccess, INTERNAL_ACCOUNT } from '../privilege/account-access.ts';
-import { type Account, type AccountCredentials, credentialsOf } from '../privilege/account-store.ts';
+import type { AccountCredentials } from '../privilege/account-store.ts';
 import type { RoleSettings } from '../privilege/roles.ts';
 import type { ConnectionControl, ConnectionIdentity, RefusedLogin, SessionFactory } from '../server/session-port.ts';
 import { type TlsVersion, tlsVersionsOf } from '../server/tls-versions.ts';
-import { AccountLimits, checkConnections, isExpired } from '../session/account-limits.ts';
+import { AccountLimits, checkConnections } from '../session/account-limits.ts';
 import { OWN_CONNECTION } from '../session/limits.ts';
 import type { ServerContext } from '../session/server-context.ts';
 import { roleSettings } from '../variables/role-settings.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { ClientSession } from './client-session.ts';
+import { LoadedAccounts } from './loaded-accounts.ts';
 
-/** Only local clients may use an account without a password. */
-const LOOPBACK: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1']);
+/** Longer than a failover, and shorter than the 10 seconds after which most drivers give up on a login. */
+const ACCOUNTS_WAIT_MS = 8000;
 
 export class SqlSessionFactory implements SessionFactory {
+  readonly loaded: LoadedAccounts;
   readonly #server: ServerContext;
   readonly #roleSettings: RoleSettings;
 
   constructor(server: ServerContext) {
     this.#server = server;
     this.#roleSettings = roleSettings(server.globals);
+    this.loaded = new LoadedAccounts(server, this.#roleSettings);
   }
 
   get newConnectionId(): (() => number) | undefined {
@@ -41,36 +46,31 @@ export class SqlSessionFactory implements SessionFactory {
   }
 
   get requiresSecureTransport(): boolean {
-    return this.#server.globals.number('require_secure_transport') === 1;
+    return this.loaded.requiresSecureTransport;
   }
 
   get tlsVersions(): readonly TlsVersion[] {
     return tlsVersionsOf(String(this.#server.globals.get(requireVariable('tls_version')) ?? ''));
   }
 
-  /** Whether a client of this name and address would hold the privilege on *.* after logging in. No password is checked. */
-  async holdsGlobally(user: string, host: string, privilege: string): Promise<boolean> {
-    const account = await this.#match(user, host);
-    return (
-      account !== undefined &&
-      new AccountAccess(this.#server.accounts, account, host, this.#roleSettings).holdsGlobally(privilege)
-    );
-  }
-
   async findAccount(user: string, host: string): Promise<AccountCredentials | undefined> {
-    const account = await this.#match(user, host);
-    if (account === undefined) return undefined;
-    const { globals, usage } = this.#server;
-    return {
-      ...credentialsOf(account),
-      isExpired: globals.number('disconnect_on_expired_password') === 1 && isExpired(this.#server, account),
-      tried: (isRight) => usage.tried(account, isRight),
-    };
+    await this.refreshAccounts();
+    return this.loaded.findAccount(user, host);
   }
 
-  async #match(user: string, host: string): Promise<Account | undefined> {
-    const account = await this.#server.accounts.match(user, host);
-    return account?.authentication === '' && !LOOPBACK.has(host) ? undefined : account;
+  /** Loads the changes of other gateways. Throws SqlError 1030, which names the cause, if the cluster is unavailable. */
+  async refreshAccounts(): Promise<void> {
+    const { accounts, env, storage } = this.#server;
+    let cause = `no response within ${ACCOUNTS_WAIT_MS / 1000} seconds`;
+    try {
+      const refreshed = accounts.refresh().then(() => true);
+      if (await within(env.timers, ACCOUNTS_WAIT_MS, refreshed)) return;
+      cause = storage.outageCause?.() ?? cause;
+    } catch (error) {
+      if (!(error instanceof TransactionError)) throw error;
+      cause = storage.outageCause?.() ?? error.message;
+    }
+    throw sqlErrors.getErrno(168, `cannot read the accounts: ${cause}`);
   }
 
   refused({ user, host, connectionId, database, tls, attributes }: RefusedLogin, { errno, message }: SqlError): void {
@@ -80,7 +80,8 @@ export class SqlSessionFactory implements SessionFactory {
 
   async open(identity: ConnectionIdentity, control: ConnectionControl): Promise<ClientSession> {
     const { accounts, activities, sharedPlanner, processes, status } = this.#server;
-    const account = await this.#match(identity.user, identity.host);
+    await this.refreshAccounts();
+    const account = this.loaded.match(identity.user, identity.host);
     if (account === undefined) throw sqlErrors.accessDenied(identity.user, identity.host, true);
     const access = new AccountAccess(accounts, account, identity.host, this.#roleSettings);
     const isNew = processes.find(identity.connectionId) === undefined;

@@ -250,6 +250,11 @@ export class AccountStore {
   /** The account that a client logs in as: most specific host first, the anonymous account last. */
   async match(user: string, host: string): Promise<Account | undefined> {
     await this.refresh();
+    return this.matchLoaded(user, host);
+  }
+
+  /** Like `match`, but among the accounts as they were last loaded. */
+  matchLoaded(user: string, host: string): Account | undefined {
     const matching = (name: string): Account | undefined =>
       this.#byUser.get(name)?.find((account) => !account.isRole && hostMatches(account.host, host));
     return matching(user) ?? (user === '' ? undefined : matching(''));

@@ -554,6 +554,8 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   checkTimeouts(nowMs: number): void {
     const idleMs = nowMs - this.#lastActivityMs;
     if (this.#phase === 'handshake') {
+      // While the server looks up the account, the client is not the one that is late.
+      if (this.#waiter === undefined && this.#busy) return;
       if (idleMs > this.#host.connectTimeoutMs || this.#origin?.isOverdue(nowMs) === true) this.destroy();
       return;
     }

@@ -162,6 +162,9 @@ export interface SessionFactory {
   open(identity: ConnectionIdentity, control: ConnectionControl): ValueOrPromise<SqlSession>;
 }
 
+/** What it takes to authenticate a client. */
+export type AccountSource = Pick<SessionFactory, 'findAccount' | 'requiresSecureTransport'>;
+
 /** What a session may do to its connection. */
 export interface ConnectionControl {
   /** Closes the connection after the current response (KILL CONNECTION, idle timeout). */

@@ -3,16 +3,19 @@
 import { isPromise, type Random, type Timers, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { PdError, type TimestampOracle } from '../../pd/index.ts';
 import { BackOff } from './back-off.ts';
+import type { OutageCauses } from './outage-causes.ts';
 
 export class ClusterOracle implements TimestampOracle {
   readonly #pd: TimestampOracle;
   readonly #timers: Timers;
   readonly #random: Random;
+  readonly #causes: OutageCauses;
 
-  constructor(pd: TimestampOracle, timers: Timers, random: Random) {
+  constructor(pd: TimestampOracle, timers: Timers, random: Random, causes: OutageCauses) {
     this.#pd = pd;
     this.#timers = timers;
     this.#random = random;
+    this.#causes = causes;
   }
 
   /** Rejects with TransactionError 'unavailable' if PD stays unreachable. */
@@ -26,7 +29,8 @@ export class ClusterOracle implements TimestampOracle {
     let error = first;
     for (;;) {
       if (!(error instanceof PdError)) throw error;
-      await backOff.wait('placement-driver', `a timestamp: ${error.message}`);
+      this.#causes.pdFailed();
+      await backOff.wait('placement-driver', `a timestamp from PD: ${error.message}`);
       try {
         return await this.#pd.getTs();
       } catch (again) {

@@ -10,6 +10,7 @@ import { ClusterFeatures } from './cluster-features.ts';
 import { ClusterOracle } from './cluster-oracle.ts';
 import type { GcOptions } from './garbage-collector.ts';
 import { NearStores } from './near-stores.ts';
+import { OutageCauses } from './outage-causes.ts';
 import { ReaderBarrier } from './reader-barrier.ts';
 import { RegionCache } from './region-cache.ts';
 import { SafePointLease } from './safe-point-lease.ts';
@@ -61,6 +62,7 @@ export function openClusterStorage(options: ClusterStorageOptions): ClusterStora
 export class ClusterStorage extends ClientStorage {
   readonly regions: RegionCache;
   readonly notices: ChangeNotices;
+  readonly #causes: OutageCauses;
   readonly #pd: PdClient;
   readonly #clock: Clock;
   readonly #timers: Timers;
@@ -76,8 +78,9 @@ export class ClusterStorage extends ClientStorage {
   constructor(options: ClusterStorageOptions) {
     const { pd, clock, timers, random, gc, safePointTimes = SAFE_POINT_TIMES } = options;
     const near = options.zone === undefined ? undefined : new NearStores(pd, timers, options.zone);
-    const regions = new RegionCache({ ...options, isNear: (storeId) => near?.has(storeId) === true });
-    const oracle = new ClusterOracle(pd, timers, random);
+    const causes = new OutageCauses(clock, options.stores);
+    const regions = new RegionCache({ ...options, causes, isNear: (storeId) => near?.has(storeId) === true });
+    const oracle = new ClusterOracle(pd, timers, random, causes);
     const garbage = new SafePointLease(clock);
     const authority = {
       advanceTxnSafePoint: (target: Ts) => pd.advanceTxnSafePoint(target),
@@ -106,6 +109,7 @@ export class ClusterStorage extends ClientStorage {
     });
     this.regions = regions;
     this.notices = new ChangeNotices(pd, timers);
+    this.#causes = causes;
     this.#near = near;
     this.features = features;
     this.#pd = pd;
@@ -144,6 +148,10 @@ export class ClusterStorage extends ClientStorage {
       if (this.#garbage.isKnown) return;
       await backOff.wait('placement-driver', 'the safe point of garbage collection');
     }
+  }
+
+  outageCause(): string | undefined {
+    return this.#causes.current;
   }
 
   override async close(): Promise<void> {

@@ -6,6 +6,7 @@ import type { KeyError } from '../mvcc/key-error.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
 import { StoreUnreachableError } from '../txn/kv-service.ts';
 import type { BackOff } from './back-off.ts';
+import { describeFailure } from './outage-causes.ts';
 import { DeadlockError, TransactionError } from './storage.ts';
 
 export type RetryableError = RegionError | StoreUnreachableError;
@@ -37,7 +38,7 @@ export function mayHaveRun(error: unknown): boolean {
 
 /** Backs off according to the kind of error. */
 export function waitAfter(error: RetryableError, backOff: BackOff): Promise<void> {
-  if (error instanceof StoreUnreachableError) return backOff.wait('store-unreachable', error.message);
+  if (error instanceof StoreUnreachableError) return backOff.wait('store-unreachable', describeFailure(error));
   const { kind, details, message } = error;
   switch (kind) {
     case 'server-is-busy':
@@ -49,7 +50,7 @@ export function waitAfter(error: RetryableError, backOff: BackOff): Promise<void
     case 'epoch-not-match':
       return backOff.wait('region-split', message);
     default:
-      return backOff.wait('region-miss', `${kind}: ${message}`);
+      return backOff.wait('region-miss', describeFailure(error));
   }
 }
 

@@ -30,6 +30,7 @@ import { RegionError } from '../raftstore/region-kv.ts';
 import { type StoreClient, StoreUnreachableError } from '../txn/kv-service.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { BackOff } from './back-off.ts';
+import type { OutageCauses } from './outage-causes.ts';
 import type { RegionRouter } from './region-router.ts';
 import { RemoteRegion } from './remote-region.ts';
 import { type KnownRegions, ReplicaRouter } from './replica-router.ts';
@@ -49,6 +50,7 @@ export interface RegionCacheOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
+  readonly causes?: OutageCauses | undefined;
   /** Returns whether a store is in the zone of this process. By default none is. */
   readonly isNear?: ((storeId: StoreId) => boolean) | undefined;
 }
@@ -95,6 +97,7 @@ export class RegionCache implements KnownRegions {
 
   failed(region: RegionService, error: unknown): void {
     if (!(region instanceof RemoteRegion)) return;
+    this.#options.causes?.regionFailed(region.region, error);
     if (error instanceof StoreUnreachableError) {
       this.#suspects.set(error.storeId, this.#options.clock.monotonicMs() + SUSPICION_MS);
       if (region.leader.storeId !== error.storeId) return;
@@ -183,7 +186,8 @@ export class RegionCache implements KnownRegions {
         await this.#lookup;
       } catch (error) {
         if (!(error instanceof PdError)) throw error;
-        reason = error.message;
+        this.#options.causes?.pdFailed();
+        reason = `${reason}: ${error.message}`;
         isInVain = true;
       }
       const found = this.#cached(key);

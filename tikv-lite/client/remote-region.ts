@@ -62,9 +62,10 @@ export class RemoteRegion implements RegionService {
     return true;
   }
 
-  /** Switches to the first replica that satisfies `suits`, if there is one. */
+  /** Switches to the next replica in turn that satisfies `suits`, if there is one, so that retries reach them all. */
   prefer(suits: (peer: PeerDescriptor) => boolean): void {
-    this.#leader = this.#candidates.find(suits) ?? this.#leader;
+    const later = this.#candidates.slice(this.#candidates.indexOf(this.#leader));
+    this.#leader = later.find(suits) ?? this.#candidates.find(suits) ?? this.#leader;
   }
 
   async #call<M extends RegionMethod>(

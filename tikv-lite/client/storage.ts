@@ -29,6 +29,8 @@ export interface ConflictBackOff {
 export interface Storage {
   /** The stores are TiKV, so there is no change feed for the binlog and for columnar replicas. */
   readonly isTikv?: boolean;
+  /** Returns why requests are being retried at the moment, if they are. It names regions and stores, but no addresses. */
+  outageCause?(): string | undefined;
   /** The default of `shoal_coprocessor`: whether evaluating filters and aggregates on the stores is cheaper than reading the rows. */
   readonly pushesDown?: boolean;
   /** Absent where nothing is collected, as in the storage of temporary tables. */

@@ -9,7 +9,7 @@ export interface Member {
   readonly role: Role;
   readonly address: string;
   readonly statusAddress: string;
-  /** `Up`, `Down`, or another of PD's store states. */
+  /** `Up`, `Down`, another of PD's store states, or `Unknown` if the process cannot be asked. */
   readonly state: string;
   readonly version: string;
   /** 0 if it is unknown. */
@@ -31,9 +31,22 @@ export interface Load {
   readonly connections: number;
 }
 
+export interface Problem {
+  /** One of the names in docs/troubleshooting.md. */
+  readonly condition: string;
+  readonly severity: 'degraded' | 'unavailable';
+  readonly message: string;
+  readonly remedy: string;
+  readonly storeId?: number | undefined;
+  readonly address?: string | undefined;
+  readonly regionIds?: readonly number[] | undefined;
+}
+
 export interface Status {
   readonly state: 'healthy' | 'degraded' | 'unavailable';
+  /** The messages of `problemDetails`. */
   readonly problems: readonly string[];
+  readonly problemDetails: readonly Problem[];
   readonly version: string;
   readonly nowMs: number;
   /** The CSRF token that POST requests send back. */
@@ -51,7 +64,18 @@ export interface Series {
   readonly values: readonly (number | null)[];
 }
 
-export type GraphName = 'queries' | 'latency' | 'errors' | 'connections' | 'cpu' | 'memory' | 'disk' | 'lag';
+export type GraphName =
+  | 'queries'
+  | 'latency'
+  | 'errors'
+  | 'connections'
+  | 'cpu'
+  | 'memory'
+  | 'disk'
+  | 'lag'
+  | 'elections'
+  | 'sync'
+  | 'replicas';
 
 export interface History {
   readonly timesMs: readonly number[];

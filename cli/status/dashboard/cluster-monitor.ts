@@ -1,20 +1,29 @@
 /** The views that come from all processes of the cluster: its status, its graphs and its heat map. */
 
-import { type Env, reportIfBug } from '../../../base/index.ts';
-import { type MemberReport, type SqlLayer, tablesById } from '../../../sql/index.ts';
-import { systemRows } from '../gateway-topics.ts';
+import { defined, type Env, reportIfBug } from '../../../base/index.ts';
+import { healthOf, type Problem, problem } from '../../../pd/index.ts';
+import { type DetailRequest, type MemberReport, type SqlLayer, tablesById } from '../../../sql/index.ts';
+import { memberProblems } from '../health/member-problems.ts';
+import { PdObserver } from '../health/pd-health.ts';
 import type { HeatRound } from '../history/heat-history.ts';
 import type { MetricReport, Sample } from '../history/metric-history.ts';
-import type { HeatMap, History, Status } from './api.ts';
+import { LastKnown, type Refreshed } from '../last-known.ts';
+import type { HeatMap, History, Member, Status } from './api.ts';
 import { historyOf, loadOf } from './graphs.ts';
 import { heatMapOf } from './heat-map.ts';
 import { gatewayReports, MemberHistories } from './member-reports.ts';
 import { SharedResult } from './shared-result.ts';
-import { currentSample, memberOf, problemsOf, roleOf, STORES_QUERY, type StoreRow } from './topology.ts';
+import { currentSample, memberOf, roleOf } from './topology.ts';
 
 const REPORTS_LAST_MS = 2000;
+/** Longer than the time after which a request gives up on one unresponsive gateway. */
+const GATEWAYS_WAIT_MS = 4000;
 
-type ClusterStatus = Pick<Status, 'state' | 'problems' | 'members' | 'load'>;
+type ClusterStatus = Pick<Status, 'state' | 'problems' | 'problemDetails' | 'members' | 'load'>;
+
+interface Survey extends Pick<Status, 'members' | 'load'> {
+  readonly found: readonly Problem[];
+}
 
 export class ClusterMonitor {
   readonly #env: Env;
@@ -22,7 +31,9 @@ export class ClusterMonitor {
   readonly #isCluster: boolean;
   readonly #samples = new MemberHistories<Sample>();
   readonly #heat = new MemberHistories<HeatRound>();
-  readonly #status: SharedResult<ClusterStatus>;
+  readonly #pd: PdObserver;
+  readonly #gateways: LastKnown<readonly MemberReport[]>;
+  readonly #status: SharedResult<Survey>;
   readonly #heatReports: SharedResult<unknown>;
   /** Shown while the cluster does not respond. */
   #lastMembers: Status['members'] = [];
@@ -31,27 +42,31 @@ export class ClusterMonitor {
     this.#env = env;
     this.#sql = sql;
     this.#isCluster = sql.context.gateways !== undefined;
+    this.#pd = new PdObserver(defined(sql.context.cluster, 'a server with a dashboard has a PD'), env.timers);
+    this.#gateways = new LastKnown<readonly MemberReport[]>(env.timers, GATEWAYS_WAIT_MS, []);
     this.#status = new SharedResult(env, REPORTS_LAST_MS, () => this.#collectStatus());
     this.#heatReports = new SharedResult(env, REPORTS_LAST_MS, () => this.#collectHeat());
   }
 
-  /** `ownProblem` resolves to the reason why this gateway's health check fails, if it does. */
-  async status(ownProblem: Promise<string | undefined>): Promise<ClusterStatus> {
-    const status = await this.#status.get().catch(
-      (error: unknown): ClusterStatus => ({
-        state: 'unavailable',
-        problems: [`The members are shown as last seen: ${error instanceof Error ? error.message : String(error)}.`],
-        members: this.#lastMembers,
+  /** `ownFailure` resolves to the reason why this gateway's health check fails, if it does. */
+  async status(ownFailure: Promise<string | undefined>): Promise<ClusterStatus> {
+    const { found, members, load } = await this.#status.get().catch(
+      (error: unknown): Survey => ({
+        found: [
+          problem(
+            'server-unavailable',
+            `The members are shown as last seen: ${error instanceof Error ? error.message : String(error)}`,
+          ),
+        ],
+        members: this.#lastMembers.map(unknown),
         load: loadOf([]),
       }),
     );
-    const problem = await ownProblem;
-    if (problem === undefined) return status;
-    return {
-      ...status,
-      state: 'unavailable',
-      problems: [`This server cannot run queries: ${problem}.`, ...status.problems],
-    };
+    const failure = await ownFailure;
+    const own =
+      failure === undefined ? [] : [problem('server-unavailable', `This server cannot run queries: ${failure}`)];
+    const { state, problems } = healthOf([...own, ...found]);
+    return { state, problems: problems.map(({ message }) => message), problemDetails: problems, members, load };
   }
 
   /** While the cluster does not respond, the graphs end at the last samples that were collected. */
@@ -74,23 +89,44 @@ export class ClusterMonitor {
     return heatMapOf(rounds, tablesById(this.#sql.catalog.snapshot()), this.#env.clock.nowMs(), spanMs);
   }
 
-  async #collectStatus(): Promise<ClusterStatus> {
+  async #collectStatus(): Promise<Survey> {
     const { context } = this.#sql;
+    let listError: Error | undefined;
     const collect = async (sinceMs: number): Promise<readonly MemberReport[]> => {
       const request = { topic: 'metrics', sinceMs };
-      return (await Promise.all([gatewayReports(context, request), context.members?.others(request) ?? []])).flat();
+      const [gateways, others = []] = await Promise.all([
+        this.#gatewayReports(request),
+        context.members?.others(request),
+      ]);
+      listError = gateways.error;
+      return [...gateways.value, ...others];
     };
-    const [reports, stores] = await Promise.all([
+    const [reports, pd] = await Promise.all([
       this.#samples.update(this.#env.clock.nowMs(), collect, (details) => (details as MetricReport).samples),
-      systemRows<StoreRow>(this.#sql, STORES_QUERY),
+      this.#pd.ask(),
     ]);
-    const members = reports
-      .map((report) => memberOf(report, stores, this.#isCluster))
-      .sort((a, b) => a.address.localeCompare(b.address));
-    const samples = reports.flatMap((report) => currentSample(report) ?? []);
-    const problems = problemsOf(members, samples);
-    this.#lastMembers = members;
-    return { state: problems.length === 0 ? 'healthy' : 'degraded', problems, members, load: loadOf(samples) };
+    const found = [...pd.problems, ...memberProblems(reports, pd, 'this gateway')];
+    const members = reports.map((report) => memberOf(report, pd.stores, this.#isCluster));
+    if (listError !== undefined) {
+      found.push(problem('status-incomplete', `The other gateways cannot be asked: ${listError.message}`));
+      const unheard = this.#lastMembers.filter(
+        ({ role, address }) => role === 'gateway' && address !== context.address,
+      );
+      members.push(...unheard.map(unknown));
+    }
+    this.#lastMembers = members.sort((a, b) => a.address.localeCompare(b.address));
+    return { found, members, load: loadOf(reports.flatMap((report) => currentSample(report) ?? [])) };
+  }
+
+  /** Gateways reach each other through the stores, so during an outage there is only this gateway's report. */
+  async #gatewayReports(request: DetailRequest): Promise<Refreshed<readonly MemberReport[]>> {
+    const { context } = this.#sql;
+    const all = await this.#gateways.refresh(() => gatewayReports(context, request));
+    if (all.error === undefined) return all;
+    return {
+      value: await gatewayReports({ members: context.members, address: context.address, gateways: undefined }, request),
+      error: all.error,
+    };
   }
 
   #collectHeat(): Promise<unknown> {
@@ -101,4 +137,8 @@ export class ClusterMonitor {
     };
     return this.#heat.update(this.#env.clock.nowMs(), collect, (details) => details as readonly HeatRound[]);
   }
+}
+
+function unknown(member: Member): Member {
+  return { ...member, state: 'Unknown', cpuCores: null, memoryBytes: null };
 }

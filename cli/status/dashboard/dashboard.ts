@@ -99,7 +99,7 @@ export class Dashboard {
     const { env, sql, server } = options;
     this.#options = options;
     this.#files = files;
-    this.#visitors = new Visitors(sql.sessions);
+    this.#visitors = new Visitors(sql.sessions, env.timers);
     this.#consoles = new ConsoleSessions({
       env,
       sessions: sql.sessions,
@@ -182,10 +182,9 @@ export class Dashboard {
     };
   }
 
-  async #visibleJobs(all: Jobs, { user, host }: Visitor): Promise<Jobs> {
-    for (const privilege of ['BACKUP_ADMIN', 'SUPER']) {
-      if (await this.#options.sql.sessions.holdsGlobally(user, host, privilege)) return all;
-    }
+  #visibleJobs(all: Jobs, { user, host }: Visitor): Jobs {
+    const { loaded } = this.#options.sql.sessions;
+    if (['BACKUP_ADMIN', 'SUPER'].some((privilege) => loaded.holdsGlobally(user, host, privilege))) return all;
     return { ...all, backups: all.backups.map((job) => ({ ...job, target: '', message: '' })) };
   }
 

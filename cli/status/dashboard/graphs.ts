@@ -78,7 +78,7 @@ export function historyOf(members: readonly NamedSamples[], nowMs: number, spanM
     );
   const quantile = (percent: number): readonly Series[] =>
     ofGateways(`p${percent}`, (samples) => quantileMs(histogramOf(samples), percent / 100));
-  const perMember = (field: GaugeName | 'cpuCores' | 'memoryBytes', some = lines): readonly Series[] =>
+  const perMember = (field: GaugeName | 'cpuCores' | 'memoryBytes' | 'elections', some = lines): readonly Series[] =>
     some.flatMap(({ name, samples }) =>
       series(
         name,
@@ -120,6 +120,14 @@ export function historyOf(members: readonly NamedSamples[], nowMs: number, spanM
         ...highest('binlog readers', 'readerLagSeconds'),
         ...highest('columnar replicas', 'columnarLagSeconds'),
         ...highest('replication source', 'sourceLagSeconds'),
+      ],
+      elections: perMember('elections'),
+      sync: perMember('syncSeconds'),
+      replicas: [
+        ...highest('no quorum', 'regionsWithoutMajority'),
+        ...highest('replica down', 'regionsWithDownReplica'),
+        ...highest('replica missing', 'regionsWithMissingReplica'),
+        ...highest('replica lagging', 'regionsWithLaggingReplica'),
       ],
     },
   };

@@ -4,6 +4,7 @@
  */
 
 import { type Env, type Metrics, type MetricValue, PeriodicTask } from '../../../base/index.ts';
+import type { RegionFault } from '../../../pd/index.ts';
 import type { MetricName } from '../metric-definitions.ts';
 
 export const SAMPLE_INTERVAL_MS = 10_000;
@@ -23,10 +24,20 @@ const GAUGES = {
   replicationErrno: 'shoal_replication_error',
   columnarLagSeconds: 'shoal_columnar_delay_seconds',
   isPdLeader: 'shoal_pd_leader',
+  isPdDiskFull: 'shoal_pd_disk_full',
+  isPdDiskSlow: 'shoal_pd_disk_slow',
   regionsWithoutMajority: 'shoal_pd_regions_without_majority',
+  syncSeconds: 'shoal_raft_log_sync_seconds',
 } as const satisfies Record<string, MetricName>;
 
-export type GaugeName = keyof typeof GAUGES;
+/** The recorded values of `shoal_pd_region_faults`. */
+const FAULTS = {
+  regionsWithDownReplica: 'down-peer',
+  regionsWithLaggingReplica: 'pending-peer',
+  regionsWithMissingReplica: 'miss-peer',
+} as const satisfies Record<string, RegionFault>;
+
+export type GaugeName = keyof typeof GAUGES | keyof typeof FAULTS;
 
 /** The activity of a process during the `intervalMs` before `atMs`. It lacks the metrics that its role does not have. */
 export interface Sample extends Readonly<Partial<Record<GaugeName, number>>> {
@@ -37,6 +48,8 @@ export interface Sample extends Readonly<Partial<Record<GaugeName, number>>> {
   /** The number of queries in each bucket of `shoal_sql_query_seconds`. */
   readonly queries?: readonly number[] | undefined;
   readonly errors?: number | undefined;
+  readonly elections?: number | undefined;
+  readonly foreignRequests?: number | undefined;
 }
 
 export interface MetricReport {
@@ -44,14 +57,20 @@ export interface MetricReport {
   readonly samples: readonly Sample[];
   /** The last 5 to 15 seconds, up to the request. */
   readonly current: Sample;
+  /** The reason why the health check of the process fails, if it does. Gateways do not report it. */
+  readonly failure?: string | undefined;
+  /** The stores that this gateway needs and cannot connect to. */
+  readonly unreachableStores?: readonly number[] | undefined;
 }
 
 /** The values of the counters at one moment. */
 interface Counters {
   readonly monotonicMs: number;
   readonly cpuMs: number;
-  readonly queries: readonly number[] | undefined;
-  readonly errors: number | undefined;
+  readonly queries?: readonly number[] | undefined;
+  readonly errors?: number | undefined;
+  readonly elections?: number | undefined;
+  readonly foreignRequests?: number | undefined;
 }
 
 export function sum(values: Iterable<number>): number {
@@ -61,7 +80,7 @@ export function sum(values: Iterable<number>): number {
 }
 
 function rounded(value: number): number {
-  return Math.round(value * 1000) / 1000;
+  return Number(value.toFixed(6));
 }
 
 function gaugeValue(value: MetricValue | undefined): number | undefined {
@@ -70,18 +89,27 @@ function gaugeValue(value: MetricValue | undefined): number | undefined {
   return 'size' in value && value.size > 0 ? rounded(Math.max(...value.values())) : undefined;
 }
 
+function increase(from: number | undefined, to: number | undefined): number | undefined {
+  return to === undefined ? undefined : to - (from ?? 0);
+}
+
+function labelledValues(value: MetricValue | undefined): ReadonlyMap<string | number, number> {
+  return typeof value === 'object' && 'size' in value ? value : new Map();
+}
+
 export class MetricHistory {
   readonly #env: Pick<Env, 'clock' | 'timers'>;
   readonly #task: PeriodicTask;
   readonly #samples: Sample[] = [];
   #metrics: Metrics | undefined;
+  #failure: (() => Promise<string | undefined>) | undefined;
   /** The counters at the latest sample, and at the one before it. */
   #latest: Counters;
   #previous: Counters;
 
   constructor(env: Pick<Env, 'clock' | 'timers'>) {
     this.#env = env;
-    this.#latest = { monotonicMs: env.clock.monotonicMs(), cpuMs: cpuMs(), queries: undefined, errors: undefined };
+    this.#latest = { monotonicMs: env.clock.monotonicMs(), cpuMs: cpuMs() };
     this.#previous = this.#latest;
     this.#task = new PeriodicTask({
       timers: env.timers,
@@ -90,8 +118,9 @@ export class MetricHistory {
     });
   }
 
-  start(metrics: Metrics): void {
+  start(metrics: Metrics, failure?: () => Promise<string | undefined>): void {
     this.#metrics = metrics;
+    this.#failure = failure;
     this.#task.start();
   }
 
@@ -119,7 +148,13 @@ export class MetricHistory {
     const from =
       counters.monotonicMs - this.#latest.monotonicMs < SAMPLE_INTERVAL_MS / 2 ? this.#previous : this.#latest;
     const current = await this.#sample(from, counters);
-    return { samples: this.#samples.filter(({ atMs }) => atMs > sinceMs), current };
+    const links = [...labelledValues(await this.#read('shoal_store_reconnecting'))];
+    return {
+      samples: this.#samples.filter(({ atMs }) => atMs > sinceMs),
+      current,
+      failure: await this.#failure?.(),
+      unreachableStores: links.flatMap(([storeId, isBroken]) => (isBroken === 1 ? [Number(storeId)] : [])),
+    };
   }
 
   async #read(name: MetricName): Promise<MetricValue | undefined> {
@@ -133,6 +168,8 @@ export class MetricHistory {
       cpuMs: cpuMs(),
       queries: typeof latency === 'object' && 'counts' in latency ? [...latency.counts] : undefined,
       errors: typeof errors === 'object' && 'size' in errors ? sum(errors.values()) : undefined,
+      elections: gaugeValue(await this.#read('shoal_raft_elections')),
+      foreignRequests: gaugeValue(await this.#read('shoal_foreign_cluster_requests')),
     };
   }
 
@@ -144,13 +181,20 @@ export class MetricHistory {
       const value = gaugeValue(await this.#read(name));
       if (value !== undefined) gauges[field] = value;
     }
+    const faults = labelledValues(await this.#read('shoal_pd_region_faults'));
+    for (const [field, fault] of Object.entries(FAULTS) as [GaugeName, RegionFault][]) {
+      const value = faults.get(fault);
+      if (value !== undefined) gauges[field] = value;
+    }
     return {
       atMs,
       intervalMs,
       cpuCores: rounded((to.cpuMs - from.cpuMs) / intervalMs),
       memoryBytes: process.memoryUsage.rss(),
       queries: to.queries?.map((count, at) => count - (from.queries?.[at] ?? 0)),
-      errors: to.errors === undefined ? undefined : to.errors - (from.errors ?? 0),
+      errors: increase(from.errors, to.errors),
+      elections: increase(from.elections, to.elections),
+      foreignRequests: increase(from.foreignRequests, to.foreignRequests),
       ...gauges,
     };
   }

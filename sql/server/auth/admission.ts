@@ -5,7 +5,7 @@
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type { AccountCredentials } from '../../privilege/account-store.ts';
-import type { SessionFactory } from '../session-port.ts';
+import type { AccountSource } from '../session-port.ts';
 import type { AuthenticationVerdict } from './authenticator.ts';
 
 /** A client certificate signed by the server's CA. Names have the form `/C=SE/CN=app`. */
@@ -25,7 +25,7 @@ export interface LoginAttempt extends AuthenticationVerdict {
 }
 
 /** Throws SqlError 3159. It comes before the password is checked, so an unencrypted connection cannot even try one. */
-export function checkTransport({ requiresSecureTransport }: SessionFactory, isSecure: boolean): void {
+export function checkTransport({ requiresSecureTransport }: AccountSource, isSecure: boolean): void {
   if (requiresSecureTransport === true && !isSecure) throw sqlErrors.secureTransportRequired();
 }
 

@@ -3,7 +3,7 @@
 import { defined } from '../../../base/index.ts';
 import { SqlError } from '../../../engine/index.ts';
 import type { AccountCredentials } from '../../privilege/account-store.ts';
-import type { SessionFactory } from '../session-port.ts';
+import type { AccountSource } from '../session-port.ts';
 import { admit, checkTransport } from './admission.ts';
 import { storedPasswords } from './authenticator.ts';
 import { checkPassword } from './caching-sha2-password.ts';
@@ -35,7 +35,7 @@ export interface Admission extends Omit<PlainCredentials, 'password'> {
 
 /** Throws what `checkTransport` and `admit` do. */
 export async function checkPlainPassword(
-  sessions: SessionFactory,
+  sessions: AccountSource,
   { user, password, host, tls = false }: PlainCredentials,
 ): Promise<Admission> {
   checkTransport(sessions, tls);
@@ -53,7 +53,7 @@ export async function checkPlainPassword(
 
 /** Whether the same password would still get the client in, as the same account with the same global privileges. */
 export async function isStillAdmitted(
-  sessions: SessionFactory,
+  sessions: AccountSource,
   { user, host, tls = false, account: before, hash }: Admission,
 ): Promise<boolean> {
   const account = await sessions.findAccount(user, host);

@@ -12,6 +12,19 @@ tests:
       - { series: 'shoal_pd_store_states{instance="pd-1", state="down"}', values: '1x800' }
       - { series: 'shoal_pd_store_states{instance="pd-1", state="disconnected"}', values: '0x800' }
       - { series: 'shoal_pd_regions_without_majority{instance="pd-1"}', values: '7x800' }
+      - { series: 'shoal_health_problems{instance="pd-1", condition="store-failed", store="4"}', values: '1x800' }
+      - { series: 'shoal_health_problems{instance="pd-1", condition="replica-diverged", store="4"}', values: '1x800' }
+      - { series: 'shoal_health_problems{instance="pd-1", condition="disk-full", store="4"}', values: '1x800' }
+      - { series: 'shoal_health_problems{instance="pd-1", condition="store-without-pd", store="4"}', values: '1x800' }
+      - { series: 'shoal_health_problems{instance="pd-1", condition="replica-down", store="4"}', values: '1x800' }
+      - { series: 'shoal_health_problems{instance="pd-1", condition="replica-missing", store=""}', values: '1x800' }
+      - { series: 'shoal_health_problems{instance="pd-1", condition="disk-slow", store="4"}', values: '1x800' }
+      # Store 4 has an alert of its own.
+      - { series: 'shoal_store_reconnecting{instance="a", store="4"}', values: '1x800' }
+      - { series: 'shoal_store_reconnecting{instance="a", store="5"}', values: '1x800' }
+      - { series: 'shoal_pd_disk_full{instance="pd-1"}', values: '1x800' }
+      - { series: 'shoal_pd_disk_slow{instance="pd-1"}', values: '0x800' }
+      - { series: 'shoal_foreign_cluster_requests{instance="a"}', values: '0+10x800' }
       # It is full in a day.
       - { series: 'shoal_disk_free_bytes{instance="a"}', values: '400000000000-100000000x800' }
       - { series: 'shoal_disk_free_bytes{instance="b"}', values: '1000000000x800' }
@@ -36,6 +49,8 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing", severity="page"})
         eval_time: 0s
         exp_samples:
+          - { labels: '{alertname="ShoalStoreFailed"}', value: 1 }
+          - { labels: '{alertname="ShoalReplicaDiverged"}', value: 1 }
           - { labels: '{alertname="ShoalBinlogHistoryLost"}', value: 1 }
           - { labels: '{alertname="ShoalXaTransactionForgotten"}', value: 1 }
           - { labels: '{alertname="ShoalCertificateExpires"}', value: 1 }
@@ -46,6 +61,16 @@ tests:
           - { labels: '{alertname="ShoalNoLeadingDriver"}', value: 1 }
           - { labels: '{alertname="ShoalDriverQuorumAtRisk"}', value: 1 }
           - { labels: '{alertname="ShoalStoreDown"}', value: 1 }
+          - { labels: '{alertname="ShoalPdDiskTrouble"}', value: 1 }
+          - { labels: '{alertname="ShoalForeignCluster"}', value: 1 }
+          - { labels: '{alertname="ShoalStoreFailed"}', value: 1 }
+          - { labels: '{alertname="ShoalReplicaDiverged"}', value: 1 }
+          - { labels: '{alertname="ShoalStoreDiskFull"}', value: 1 }
+          - { labels: '{alertname="ShoalStoreWithoutPd"}', value: 1 }
+          - { labels: '{alertname="ShoalReplicasDown"}', value: 1 }
+          - { labels: '{alertname="ShoalReplicasMissing"}', value: 1 }
+          - { labels: '{alertname="ShoalDiskSlowerThanOthers"}', value: 1 }
+          - { labels: '{alertname="ShoalStoreUnreachable"}', value: 1 }
           - { labels: '{alertname="ShoalRegionWithoutMajority"}', value: 1 }
           - { labels: '{alertname="ShoalDiskNearlyFull"}', value: 2 }
           - { labels: '{alertname="ShoalStoreSlow"}', value: 1 }
@@ -76,7 +101,18 @@ tests:
       - { series: 'shoal_pd_store_states{instance="pd-2", state="up"}', values: '3x800' }
       - { series: 'shoal_pd_store_states{instance="pd-2", state="down"}', values: '0x800' }
       - { series: 'shoal_pd_regions_without_majority{instance="pd-2"}', values: '0x800' }
+      - { series: 'shoal_health_problems{instance="pd-1", condition="store-failed", store=""}', values: '0x800' }
+      - { series: 'shoal_health_problems{instance="pd-1", condition="replica-diverged", store=""}', values: '0x800' }
+      - { series: 'shoal_health_problems{instance="pd-1", condition="disk-full", store=""}', values: '0x800' }
+      - { series: 'shoal_health_problems{instance="pd-1", condition="store-without-pd", store=""}', values: '0x800' }
+      - { series: 'shoal_health_problems{instance="pd-1", condition="replica-down", store=""}', values: '0x800' }
+      - { series: 'shoal_health_problems{instance="pd-1", condition="replica-missing", store=""}', values: '0x800' }
+      - { series: 'shoal_health_problems{instance="pd-1", condition="disk-slow", store=""}', values: '0x800' }
+      - { series: 'shoal_store_reconnecting{instance="a", store="4"}', values: '0x800' }
       - { series: 'shoal_disk_free_bytes{instance="a"}', values: '400000000000-1000x800' }
+      - { series: 'shoal_pd_disk_full{instance="pd-1"}', values: '0x800' }
+      - { series: 'shoal_pd_disk_slow{instance="pd-1"}', values: '0x800' }
+      - { series: 'shoal_foreign_cluster_requests{instance="a"}', values: '7x800' }
       - { series: 'shoal_store_slow_score{instance="a"}', values: '1x800' }
       - { series: 'shoal_binlog_delay_seconds{instance="a"}', values: '1x800' }
       - { series: 'shoal_binlog_reader_delay_seconds{instance="a"}', values: '0x800' }

@@ -1,0 +1,39 @@
+/** `shoal ctl health`: the problems that PD sees, and those of all processes except the gateways. */
+
+import { createLogger, realEnv } from '../../base/index.ts';
+import { type Health, healthOf, problem } from '../../pd/index.ts';
+import type { GrpcPdClient } from '../../pd/rpc/index.ts';
+import { areTikv, clusterViewOf, openClusterStorage } from '../../tikv-lite/index.ts';
+import { GrpcStoreClient } from '../../tikv-lite/server/index.ts';
+import { type MemberLinks, MemberSurvey } from '../members/member-service.ts';
+import { memberProblems } from '../status/health/member-problems.ts';
+import { PdObserver } from '../status/health/pd-health.ts';
+
+/** How long to wait for a list of processes. That of the binlog nodes is in the KV store. */
+const LIST_WAIT_MS = 5000;
+
+/** Requests to a cluster that is down go on after this has returned, so the process must exit. */
+export async function clusterHealth(
+  pd: GrpcPdClient,
+  place: Pick<MemberLinks, 'endpoints' | 'security'>,
+): Promise<Health> {
+  const { clock, timers, random } = realEnv;
+  const view = await new PdObserver(clusterViewOf(pd), timers).ask();
+  if (view.stores.length === 0) return healthOf(view.problems);
+  const stores = new GrpcStoreClient({ pd, clock, timers, security: place.security });
+  const storage = openClusterStorage({ pd, stores, isTikv: areTikv(await pd.getAllStores()), clock, timers, random });
+  const links = { ...place, pd, storage, clock, timers, logger: createLogger({ level: 'silent' }) };
+  const request = { topic: 'metrics', sinceMs: clock.nowMs() };
+  const { value: reports, error } = await new MemberSurvey(links, LIST_WAIT_MS).reports(request);
+  const found = [...view.problems, ...memberProblems(reports, view, 'this machine')];
+  if (error !== undefined)
+    found.push(
+      problem('status-incomplete', `Not all processes can be listed: ${storage.outageCause() ?? error.message}`),
+    );
+  return healthOf(found);
+}
+
+export function healthText({ state, problems }: Health): string {
+  const lines = problems.map(({ condition, message, remedy }) => `\n${condition}: ${message}\n  ${remedy}\n`);
+  return `The cluster is ${state}.\n${lines.join('')}`;
+}

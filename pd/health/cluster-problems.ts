@@ -1,0 +1,93 @@
+/** Finds the problems of stores and regions in PD's view of the cluster. */
+
+import type { StoreId } from '../../base/index.ts';
+import type { StoreTroubleKind } from '../protocol/store-trouble.ts';
+import type { ClusterView, StoreView } from '../schedule/cluster-view.ts';
+import { isMissing, regionsWithoutMajority } from '../schedule/quorum.ts';
+import { troublesOf } from '../schedule/store-troubles.ts';
+import { type Condition, type Problem, problem } from './conditions.ts';
+import { type RegionSurvey, surveyRegions } from './region-faults.ts';
+
+export interface ClusterHealth {
+  readonly problems: readonly Problem[];
+  readonly regionFaults: RegionSurvey['counts'];
+}
+
+/** The most ids in a message, and in `regionIds`. */
+const MAX_NAMED_IDS = 5;
+const MAX_LISTED_REGIONS = 100;
+/** A survey of the regions is reused for a time that grows with their number, so that PD's load stays small. */
+const SURVEY_LASTS_MS_PER_REGION = 0.25;
+
+const TROUBLES: Readonly<Record<StoreTroubleKind, readonly [condition: Condition, predicate: string]>> = {
+  failed: ['store-failed', 'has failed'],
+  unreachable: ['store-down', 'is down or cut off'],
+  diverged: ['replica-diverged', 'has replicas that differ from the majority'],
+  'disk-full': ['disk-full', 'has a full disk'],
+  'no-pd': ['store-without-pd', 'is cut off from PD'],
+  'disk-slow': ['disk-slow', 'has a slow disk'],
+};
+
+/** The conditions that PD can see. */
+export const PD_CONDITIONS: readonly Condition[] = [
+  'quorum-lost',
+  ...Object.values(TROUBLES).map(([condition]) => condition),
+  'replica-down',
+  'replica-missing',
+];
+
+export class HealthReporter {
+  #last: { readonly survey: RegionSurvey; readonly untilMs: number } | undefined;
+
+  report(view: ClusterView): ClusterHealth {
+    if (this.#last === undefined || view.nowMs >= this.#last.untilMs) {
+      const untilMs = view.nowMs + Math.floor(view.regions.size * SURVEY_LASTS_MS_PER_REGION);
+      this.#last = { survey: surveyRegions(view), untilMs };
+    }
+    const { survey } = this.#last;
+    const stores = [...view.stores.values()].flatMap((store) => storeProblems(view, store, survey));
+    return { problems: [...quorumProblems(view), ...stores, ...missingReplicas(survey)], regionFaults: survey.counts };
+  }
+}
+
+/** Formats ids as in 'store 4', 'stores 1 and 4' or 'regions 2, 8, 9, 11, 12 and 30 more'. */
+export function idsText(noun: string, ids: Iterable<number>): string {
+  const sorted = [...ids].sort((a, b) => a - b);
+  const more = sorted.length - MAX_NAMED_IDS;
+  const words = more > 0 ? [...sorted.slice(0, MAX_NAMED_IDS), `${more} more`] : sorted;
+  return words.length === 1 ? `${noun} ${words[0]}` : `${noun}s ${words.slice(0, -1).join(', ')} and ${words.at(-1)}`;
+}
+
+function storeProblems(view: ClusterView, seen: StoreView, { silent }: RegionSurvey): readonly Problem[] {
+  const { storeId, address } = seen.store;
+  const name = `Store ${storeId} at ${address}`;
+  const found = troublesOf(view, seen).map(({ kind, reason, replicas }) => {
+    const [condition, predicate] = TROUBLES[kind];
+    const regionIds = replicas?.map(({ regionId }) => regionId);
+    const where = regionIds === undefined ? '' : `, in ${idsText('region', regionIds)}`;
+    const subject = { storeId, address, regionIds: regionIds?.slice(0, MAX_LISTED_REGIONS) };
+    return problem(condition, `${name} ${predicate}${where}: ${reason}`, subject);
+  });
+  const replicas = silent.get(storeId);
+  // A trouble of the store also explains why its replicas are silent.
+  if (found.length > 0 || replicas === undefined) return found;
+  const { regionIds, leaderStoreIds } = replicas;
+  const message = `${name} does not respond to ${idsText('store', leaderStoreIds)} in ${idsText('region', regionIds)}`;
+  return [problem('replica-down', message, { storeId, address, regionIds: regionIds.slice(0, MAX_LISTED_REGIONS) })];
+}
+
+function quorumProblems(view: ClusterView): readonly Problem[] {
+  const regions = regionsWithoutMajority(view, view.stores.keys());
+  if (regions.length === 0) return [];
+  const missing = new Set<StoreId>();
+  for (const { peers } of regions) for (const { storeId } of peers) if (isMissing(view, storeId)) missing.add(storeId);
+  const regionIds = regions.map(({ regionId }) => regionId);
+  const message = `Without ${idsText('store', missing)}, there is no quorum in ${idsText('region', regionIds)}, whose data can be neither read nor written`;
+  return [problem('quorum-lost', message, { regionIds: regionIds.slice(0, MAX_LISTED_REGIONS) })];
+}
+
+function missingReplicas({ incomplete }: RegionSurvey): readonly Problem[] {
+  if (incomplete.length === 0) return [];
+  const message = `There are fewer replicas than the placement rules ask for in ${idsText('region', incomplete)}`;
+  return [problem('replica-missing', message, { regionIds: incomplete.slice(0, MAX_LISTED_REGIONS) })];
+}

@@ -1,0 +1,138 @@
+/**
+ * The health model: every condition that makes a cluster unhealthy, with its severity and its remedy. The dashboard,
+ * `shoal ctl health`, the metric `shoal_health_problems` and the alerts all use these conditions.
+ */
+
+/** 'unavailable' means that some or all statements fail. 'degraded' means that redundancy or a service is lost. */
+export type Severity = 'unavailable' | 'degraded';
+
+/** Causes come before their symptoms, because problems are shown in this order. */
+export const CONDITIONS = {
+  'pd-unavailable': {
+    severity: 'unavailable',
+    remedy:
+      'Start a majority of the PD members, and check the network. If their data is lost, rebuild PD with `shoal pd --recover-from`.',
+  },
+  'pd-wrong-cluster': {
+    severity: 'unavailable',
+    remedy:
+      'Start PD on its own data directory. If that is lost, rebuild PD in an empty directory with `shoal pd --recover-from`. A new cluster only needs its first store.',
+  },
+  'quorum-lost': {
+    severity: 'unavailable',
+    remedy:
+      'Bring the missing stores back, which loses no data. If they are permanently lost, run `shoal ctl recover`.',
+  },
+  'store-failed': {
+    severity: 'degraded',
+    remedy:
+      'Read its log. Repair the disk and restart it. If its data is damaged or an old copy, restart it with an empty directory; a single server needs a backup instead.',
+  },
+  'store-down': {
+    severity: 'degraded',
+    remedy:
+      'Restart it, or repair its network. If it does not start, its log says why. PD rebuilds its replicas on other stores after `max-store-down-time`.',
+  },
+  'replica-diverged': {
+    severity: 'degraded',
+    remedy: 'PD rebuilds these replicas from the majority. Check the disk and the memory of that machine.',
+  },
+  'disk-full': {
+    severity: 'degraded',
+    remedy: 'Free some space, enlarge the disk, or add a store. The store accepts writes again by itself.',
+  },
+  'store-without-pd': {
+    severity: 'degraded',
+    remedy: 'Check the network and the firewall between this store and PD, and its `--pd` addresses.',
+  },
+  'disk-slow': {
+    severity: 'degraded',
+    remedy:
+      'Look for other users of the disk, or replace it. The store gets leaders again once it is as fast as the others.',
+  },
+  'store-unreachable': {
+    severity: 'degraded',
+    remedy: 'Check that the store is not frozen or overloaded, and the network and the firewall between the two.',
+  },
+  'replica-down': {
+    severity: 'degraded',
+    remedy: 'Check the network and the firewall between these stores, and their logs.',
+  },
+  'replica-missing': {
+    severity: 'degraded',
+    remedy: 'PD adds the replicas by itself. If this lasts, `shoal ctl why region ID` says what prevents it.',
+  },
+  'pd-disk-trouble': {
+    severity: 'degraded',
+    remedy:
+      'Free some space, or look for other users of the disk. A fitter PD member leads meanwhile, if there is one.',
+  },
+  'foreign-cluster': {
+    severity: 'degraded',
+    remedy: 'The requests do no harm. The log names their sender: stop that process, or correct its addresses.',
+  },
+  'process-down': {
+    severity: 'degraded',
+    remedy: 'Restart it, or repair its network. If it does not start, its log says why.',
+  },
+  'process-failing': {
+    severity: 'degraded',
+    remedy: 'Solve the problems above first, and then read its log.',
+  },
+  'binlog-history-lost': {
+    severity: 'degraded',
+    remedy: 'Run RESET MASTER, take a new backup, and give every replica and CDC tool a new snapshot.',
+  },
+  'replication-error': {
+    severity: 'degraded',
+    remedy: 'SHOW REPLICA STATUS shows the reason. Remove it, and run START REPLICA.',
+  },
+  'server-unavailable': {
+    severity: 'unavailable',
+    remedy:
+      'Solve the other problems first. If there are none, check the load, the network and the log of this server.',
+  },
+  'status-incomplete': {
+    severity: 'degraded',
+    remedy: 'Check the load of the cluster, and the network between this machine and the stores.',
+  },
+} as const satisfies Record<string, { readonly severity: Severity; readonly remedy: string }>;
+
+export type Condition = keyof typeof CONDITIONS;
+export const CONDITION_NAMES = Object.keys(CONDITIONS) as readonly Condition[];
+
+export interface ProblemSubject {
+  readonly storeId?: number | undefined;
+  /** The host:port of the process. */
+  readonly address?: string | undefined;
+  /** The first of the affected regions. */
+  readonly regionIds?: readonly number[] | undefined;
+}
+
+/** One occurrence of a condition. It carries its remedy, so that an older process can show a newer condition. */
+export interface Problem extends ProblemSubject {
+  readonly condition: Condition;
+  readonly severity: Severity;
+  /** A sentence that names what is affected, and the cause. */
+  readonly message: string;
+  readonly remedy: string;
+}
+
+export interface Health {
+  readonly state: 'healthy' | Severity;
+  readonly problems: readonly Problem[];
+}
+
+export function problem(condition: Condition, message: string, subject: ProblemSubject = {}): Problem {
+  return { condition, ...CONDITIONS[condition], message: message.replace(/\.?$/, '.'), ...subject };
+}
+
+/** Orders the problems and removes duplicates. An incomplete status is not mentioned during an outage, which explains it. */
+export function healthOf(found: readonly Problem[]): Health {
+  const isOutage = found.some(({ severity }) => severity === 'unavailable');
+  const rank = ({ condition }: Problem): number => CONDITION_NAMES.indexOf(condition);
+  const problems = [...new Map(found.map((one) => [one.message, one])).values()]
+    .filter(({ condition }) => !isOutage || condition !== 'status-incomplete')
+    .sort((a, b) => rank(a) - rank(b));
+  return { state: isOutage ? 'unavailable' : problems.length > 0 ? 'degraded' : 'healthy', problems };
+}

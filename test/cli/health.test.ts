@@ -1,0 +1,98 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { createLogger, pause, type RegionId } from '../../base/index.ts';
+import { memberProblems } from '../../cli/status/health/member-problems.ts';
+import { type PdHealth, PdObserver, type StoreSummary } from '../../cli/status/health/pd-health.ts';
+import { LastKnown } from '../../cli/status/last-known.ts';
+import { LeaderChanges } from '../../cli/status/leader-changes.ts';
+import { PdError, type PdErrorKind, problem } from '../../pd/index.ts';
+import type { MemberReport } from '../../sql/index.ts';
+import type { ClusterView, RegionKv } from '../../tikv-lite/index.ts';
+import { SimulatedWorld } from '../simulation/env/index.ts';
+
+const STORE = { storeId: 4, address: 's:1', state: 'up' } as StoreSummary;
+const ASSESSED: PdHealth = { stores: [STORE], problems: [], isAssessed: true };
+
+function report(type: MemberReport['type'], instance: string, fields: Partial<MemberReport>): MemberReport {
+  return { type, instance, statusAddress: '', version: '', startedAtMs: 0, config: {}, load: [], ...fields };
+}
+
+function messages(pd: PdHealth, ...reports: readonly MemberReport[]): readonly string[] {
+  return memberProblems(reports, pd, 'this gateway').map(({ condition, message }) => `${condition}: ${message}`);
+}
+
+test('a store that does not respond is named once, with what PD knows of it', () => {
+  const silent = report('tikv', 's:1', { isDown: true });
+  const gateway = report('tidb', 'g:1', { details: { unreachableStores: [4, 99] } });
+  assert.match(messages(ASSESSED, silent, gateway).join('\n'), /^store-unreachable: Store 4 .* this gateway, [^\n]*$/);
+  assert.deepEqual(messages(ASSESSED, gateway), ['store-unreachable: Gateway at g:1 cannot reach store 4 at s:1.']);
+  assert.deepEqual(messages({ ...ASSESSED, problems: [problem('store-down', '', STORE)] }, silent, gateway), []);
+  assert.deepEqual(messages({ ...ASSESSED, isAssessed: false }, silent), ['store-down: Store 4 at s:1 is down.']);
+});
+
+test('processes report their own failures', () => {
+  const failing = report('pd', 'p:1', { details: { failure: 'its disk has failed' } });
+  const gateway = report('tidb', 'g:1', { details: { current: { replicationErrno: 1032 } } });
+  assert.deepEqual(
+    messages(ASSESSED, report('pd', 'p:2', { details: { current: { isPdDiskSlow: 1, foreignRequests: 3 } } })),
+    [
+      'pd-disk-trouble: PD member at p:2 has a slow disk.',
+      'foreign-cluster: PD member at p:2 is refusing requests from another cluster.',
+    ],
+  );
+  assert.deepEqual(messages(ASSESSED, failing, gateway, report('binlog', 'b:1', { isDown: true })), [
+    'process-failing: PD member at p:1 cannot serve: its disk has failed.',
+    'replication-error: A replication channel has error 1032.',
+    'process-down: Binlog node at b:1 is down.',
+  ]);
+});
+
+test('a PD without the health request still gives store states, and a lost PD is a problem itself', async () => {
+  const world = new SimulatedWorld(1);
+  let kind: PdErrorKind = 'unsupported';
+  const stores = async () => [{ store: STORE, condition: 'disconnected' }];
+  const cluster = { ask: () => Promise.reject(new PdError(kind, 'no')), stores } as unknown as ClusterView;
+  const observer = new PdObserver(cluster, world.machine('gateway').timers);
+  assert.deepEqual(messages(await observer.ask()), ['store-down: Store 4 at s:1 is disconnected.']);
+  for (const [failure, condition] of [
+    ['unavailable', 'pd-unavailable'],
+    ['cluster-mismatch', 'pd-wrong-cluster'],
+  ] as const) {
+    kind = failure;
+    const health = await observer.ask();
+    assert.deepEqual([health.problems.map((one) => one.condition), health.stores.length], [[condition], 1]);
+  }
+});
+
+test('while a load is overdue, the last value is returned at once and no other load starts', async () => {
+  const world = new SimulatedWorld(1);
+  const { timers } = world.machine('gateway');
+  const known = new LastKnown(timers, 2000, 'initial');
+  assert.deepEqual(await known.refresh(async () => 'first'), { value: 'first', error: undefined });
+  const late = await world.settle(known.refresh(() => pause(timers, 10_000).then(() => 'late')));
+  assert.deepEqual([late.value, late.error?.message], ['first', 'no response within 2 seconds']);
+  assert.equal((await known.refresh(async () => 'not started')).value, 'first');
+  await world.run(10_000);
+  const failed = await known.refresh(() => Promise.reject(new PdError('unavailable', 'away')));
+  assert.deepEqual([failed.value, failed.error?.message], ['late', 'away']);
+  assert.equal((await known.refresh(async () => 'fresh')).value, 'fresh');
+});
+
+test('the elections of one second are logged in one line at the default level', async () => {
+  const world = new SimulatedWorld(1);
+  const lines: string[] = [];
+  const logger = createLogger({ level: 'warn', destination: { write: (line) => lines.push(line) } });
+  const changes = new LeaderChanges(world.machine('store').timers, logger);
+  const replica = (regionId: number, peers = 3): RegionKv =>
+    ({ regionId: regionId as RegionId, isLeader: true, region: { peers: Array(peers) } }) as unknown as RegionKv;
+  changes.split(replica(1), [replica(2), replica(1)]);
+  for (const one of [replica(2), replica(3, 1)]) changes.becameLeader(one);
+  assert.equal(changes.count, 0, 'a new region and a single replica change no leader');
+  for (let regionId = 2; regionId < 102; regionId++) changes.becameLeader(replica(regionId));
+  await world.run(5000);
+  const logged = lines.map((line) => JSON.parse(line) as { count: number; regionIds: number[] });
+  assert.deepEqual(
+    logged.map(({ count, regionIds }) => [count, regionIds[0], regionIds.length]),
+    [[100, 2, 20]],
+  );
+});
