@@ -164,12 +164,14 @@ class Upgrade {
     await this.#checkFollowers('after the upgrade');
   }
 
-  /** A binlog node is left out: it starts, and logs that it cannot read its checkpoint. */
+  /** Stops the cluster role by role. A binlog node is not tried: it starts, and logs that it cannot read its checkpoint. */
   async #checkRefusals(): Promise<void> {
-    const { gateways, columnars, stores, drivers } = this.#cluster;
-    for (const member of [gateways, columnars, stores, drivers].flatMap((members) => members.slice(0, 1))) {
+    const { gateways, columnars, binlogs, stores, drivers } = this.#cluster;
+    for (const members of [gateways, columnars, binlogs, stores, drivers]) {
+      await Promise.all(members.map((one) => one.end('SIGTERM')));
+      const [member] = members;
+      if (member === undefined || member.kind === 'binlog') continue;
       await check(`${member.name} of ${this.#version.commit} refuses to start after the upgrade`, async () => {
-        await member.end('SIGTERM');
         this.#replaced.delete(member.name);
         await assert.rejects(member.start(), /ended before it was ready/);
       });
