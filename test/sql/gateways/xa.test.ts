@@ -225,7 +225,8 @@ test('with stores of an earlier version, XA PREPARE warns and stays on its gatew
 
 test('a forgotten transaction is shown to the operator', async () => {
   const warnings: unknown[] = [];
-  const logger = { warn: ({ xid }: { xid: string }) => warnings.push(xid) } as unknown as Logger;
+  const warn = ({ xid }: { xid: string }): number => warnings.push(xid);
+  const logger = { warn, info: () => undefined } as unknown as Logger;
   const { world, b, one, other, close } = await open({ logger });
   await prepare(one);
   await world.run(65_000);
