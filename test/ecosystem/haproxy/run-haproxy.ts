@@ -85,7 +85,7 @@ async function firstRow(connection: Connection, sql: string): Promise<readonly u
 async function identity(login: Promise<Connection>): Promise<readonly unknown[]> {
   const connection = await login;
   const sql = 'SELECT CURRENT_USER(), host FROM information_schema.processlist WHERE id = CONNECTION_ID()';
-  return firstRow(connection, sql).finally(() => connection.end());
+  return firstRow(connection, sql).finally(() => connection.destroy());
 }
 
 async function addressesAreKept({ ports }: Rig): Promise<void> {
