@@ -47,6 +47,11 @@ test('processes report their own failures', () => {
   ]);
 });
 
+test('a PD with the wrong data does not make the cluster itself look foreign', () => {
+  const refusing = report('pd', 'p:1', { details: { current: { foreignRequests: 3 } } });
+  assert.deepEqual(messages({ ...ASSESSED, problems: [problem('pd-wrong-cluster', '')] }, refusing), []);
+});
+
 test('a PD without the health request still gives store states, and a lost PD is a problem itself', async () => {
   const world = new SimulatedWorld(1);
   let kind: PdErrorKind = 'unsupported';

@@ -75,7 +75,9 @@ function processProblems(report: MemberReport, pd: PdHealth): readonly Problem[]
     found.push(problem('process-failing', `${name} cannot serve: ${failure}`, { address }));
   if (current?.isPdDiskFull === 1) found.push(problem('pd-disk-trouble', `${name} has a full disk`, { address }));
   if (current?.isPdDiskSlow === 1) found.push(problem('pd-disk-trouble', `${name} has a slow disk`, { address }));
-  if ((current?.foreignRequests ?? 0) > 0)
+  // A PD with the wrong data takes this cluster's own processes for foreign ones.
+  const isPdWrong = pd.problems.some(({ condition }) => condition === 'pd-wrong-cluster');
+  if ((current?.foreignRequests ?? 0) > 0 && !isPdWrong)
     found.push(problem('foreign-cluster', `${name} is refusing requests from another cluster`, { address }));
   if (regions > 0 && !pd.isAssessed)
     found.push(
