@@ -403,6 +403,8 @@ export class StoreLoop<P extends LoopPeer> {
       },
       (error: unknown) => {
         this.#isWriting = false;
+        this.#host.flow.logWriteEnded();
+        this.#host.health.latency.end();
         for (const part of parts) part.failed(error instanceof Error ? error : new Error(String(error)));
         this.#fail(`the raft log cannot be written: ${String(error)}`, error);
       },
