@@ -54,7 +54,7 @@ test('a follower that differs serves no reads, also after a restart, until it is
   const { cluster, follower } = await start(2);
   await loseRow(cluster, follower);
   assert.deepEqual(await check(cluster), ['diverged', [follower.storeId], []]);
-  for (const restart of [() => follower.crash(), () => follower.stop(), () => undefined]) {
+  for (const restart of [async () => follower.crash(), () => follower.stop(), async () => undefined]) {
     const replica = follower.store.region(FIRST_REGION)!;
     assert.throws(() => replica.readApplied(), { kind: 'not-leader' });
     await assert.rejects(replica.readIndex(), { kind: 'not-leader' });
