@@ -95,7 +95,7 @@ test('a directory of a newer format is refused untouched', async () => {
   await store.close();
   const path = join(directory.path, 'STORE');
   const identity = JSON.parse(await readFile(path, 'utf8')) as { format: number };
-  await writeFile(path, JSON.stringify({ ...identity, format: identity.format + 1 }));
+  await writeFile(path, JSON.stringify({ ...identity, format: 999 }));
   await assert.rejects(
     openStore(realEnv, { directory: directory.path }),
     (error) => error instanceof StoreError && error.kind === 'format-too-new',
