@@ -30,7 +30,7 @@ export function rowValue(row: number): Buffer {
 
 /** Cuts the power after the given share of the file operations, chosen at random. */
 export async function checkPowerCuts(context: TestContext, share: number): Promise<void> {
-  if (!canTrace()) return context.skip('strace is not available');
+  assert.ok(canTrace(), 'this test needs strace');
   const scratch = realpathSync(scratchDirectory(context));
   const traced = join(scratch, 'traced');
   const trace = traceProgram(join(scratch, 'trace'), [join(import.meta.dirname, 'power-cut-child.js'), traced]);
