@@ -29,7 +29,7 @@ export const CI = [
   { name: 'medium', command: unitTests('--medium'), minutes: 15, alone: true },
   { name: 'check', command: npmRun('check'), isSingleTest: true, minutes: 5, alone: true },
   ecosystem('cdc', 'mysql-gtid', 'debezium', 'canal'),
-  corpus('cluster-sample', { SHOAL_TEST_STORE: 'cluster', SHOAL_TEST_SAMPLE: '3' }),
+  corpus('cluster-sample', { SHOAL_TEST_STORE: 'cluster', SHOAL_TEST_SAMPLE: '6' }),
   corpus('no-shortcuts', { SHOAL_TEST_STORE: 'leveldb', SHOAL_TEST_SHORTCUTS: 'off' }),
   corpus('prepared', { SHOAL_TEST_PREPARED: '1' }),
   corpus('spilling', { SHOAL_TEST_SPILL: '1' }),

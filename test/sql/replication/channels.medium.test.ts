@@ -257,21 +257,25 @@ test('a prepared XA transaction that the source rolls back changes nothing', asy
 });
 
 test('an applier cannot commit after another gateway has taken its channel', async () => {
+  await insert(1, 2);
+  await pair.catchUp();
   const blocker = await replica.connect({ database });
   await blocker.query('BEGIN');
-  await blocker.query('INSERT INTO t VALUES (1, 9)');
-  await insert(1);
-  await eventually(
-    'the applier waits for the row',
-    async () => (await linesOf(pair.replica, 'SELECT 1 FROM performance_schema.data_lock_waits')).length > 0,
+  await blocker.query('SELECT u FROM t WHERE id = 2 FOR UPDATE');
+  await pair.onSource('UPDATE t SET u = u + 10 ORDER BY id');
+  await eventually('the applier has locked the first row', () =>
+    pair.replica.query('SELECT u FROM t WHERE id = 1 FOR UPDATE NOWAIT').then(
+      () => false,
+      ({ errno }) => errno === 3572,
+    ),
   );
   await editChannel(replica.sql.context.sharedPlanner.catalog.storage, '', (stored, transaction) => {
     const next = stored && fenced(stored, transaction);
     return next && { ...next, channel: { ...next.channel, receives: false, applies: false } };
   });
   await blocker.query('ROLLBACK');
-  // This statement waits for the applier's transaction, which got the lock first.
-  assert.deepEqual((await blocker.query('SELECT id FROM t WHERE id = 1 FOR UPDATE'))[0], []);
+  // This statement waits until the applier's transaction has ended.
+  assert.deepEqual((await blocker.query('SELECT u FROM t WHERE id = 1 FOR UPDATE'))[0], [{ u: 1 }]);
   await pair.onReplica('START REPLICA');
   await pair.verify(database);
 });
