@@ -24,22 +24,32 @@ function isolation(name, ...args) {
   return { name: `isolation-${name}`, command: npmRun('test:isolation', ...args), minutes: 40 };
 }
 
+/** CI runs every Nth file of the corpus in these configurations, and `npm run test:all` runs all files. */
+const CORPUS_MODES = [
+  ['cluster', { SHOAL_TEST_STORE: 'cluster' }, 6],
+  ['no-shortcuts', { SHOAL_TEST_STORE: 'leveldb', SHOAL_TEST_SHORTCUTS: 'off' }, 3],
+  ['prepared', { SHOAL_TEST_PREPARED: '1' }, 2],
+  ['spilling', { SHOAL_TEST_SPILL: '1' }, 2],
+  ['helper', { SHOAL_TEST_HELPER: 'all' }, 10],
+  ['columns', { SHOAL_TEST_COLUMNS: '1' }, 2],
+];
+
 export const CI = [
   { name: 'unit', command: ['npm', 'test'], minutes: 10, alone: true },
   { name: 'medium', command: unitTests('--medium'), minutes: 15, alone: true },
   { name: 'check', command: npmRun('check'), isSingleTest: true, minutes: 5, alone: true },
-  ecosystem('cdc', 'mysql-gtid', 'debezium', 'canal'),
-  corpus('cluster-sample', { SHOAL_TEST_STORE: 'cluster', SHOAL_TEST_SAMPLE: '6' }),
-  corpus('no-shortcuts', { SHOAL_TEST_STORE: 'leveldb', SHOAL_TEST_SHORTCUTS: 'off' }),
-  corpus('prepared', { SHOAL_TEST_PREPARED: '1' }),
-  corpus('spilling', { SHOAL_TEST_SPILL: '1' }),
-  corpus('helper-sample', { SHOAL_TEST_HELPER: 'all', SHOAL_TEST_SAMPLE: '8' }),
-  corpus('columns', { SHOAL_TEST_COLUMNS: '1' }),
-  ecosystem('clients'),
   { name: 'package', command: npmRun('test:package'), minutes: 10 },
-  { name: 'fuzz', command: npmRun('fuzz', 'diff', '--statements', '5000', '--seed', '1'), minutes: 10, installs: true },
+  ecosystem('cdc', 'mysql-gtid', 'debezium', 'canal'),
+  ...CORPUS_MODES.map(([name, env, step]) => corpus(`${name}-sample`, { ...env, SHOAL_TEST_SAMPLE: String(step) })),
+  ecosystem('clients'),
+  { name: 'fuzz', command: npmRun('fuzz', 'diff', '--statements', '2500', '--seed', '1'), minutes: 10, installs: true },
   { name: 'equivalence', command: npmRun('fuzz', 'equivalence', '--statements', '2500', '--seed', '2'), minutes: 10 },
-  { name: 'privileges', command: unitTests('privilege/contexts.slow'), minutes: 10 },
+  {
+    name: 'privileges-sample',
+    command: unitTests('privilege/contexts.slow'),
+    env: { SHOAL_TEST_SAMPLE: '5' },
+    minutes: 10,
+  },
   ecosystem('replica'),
   { name: 'old-directories', command: unitTests('upgrade/stored-data.slow'), minutes: 10 },
   { ...ecosystem('sources', '--source', 'mysql8', '--only', '^(?!kill -9)'), name: 'sources-short' },
@@ -51,7 +61,7 @@ export const CI = [
     installs: true,
   },
   ecosystem('copies', '--seed', '1', '--schemas', '6'),
-  { name: 'sim', command: npmRun('sim', '--seed=1', '--count=6', '--jobs=1'), minutes: 10 },
+  { name: 'sim', command: npmRun('sim', '--seed=1', '--count=3', '--jobs=1'), minutes: 10 },
   { name: 'chaos', command: npmRun('test:chaos', '--rounds', '20', '--seed', '20'), minutes: 5 },
   {
     name: 'chaos-cluster',
@@ -83,10 +93,9 @@ export const MORE = [
   { name: 'slow', command: npmRun('test:slow'), minutes: 30, alone: true },
   { name: 'hostile', command: npmRun('test:hostile'), minutes: 15, alone: true },
   { name: 'neighbours', command: npmRun('test:neighbours'), minutes: 10, alone: true },
-  { name: 'sim-long', command: npmRun('sim', '--seed=7', '--count=44', '--jobs=1'), minutes: 40 },
+  { name: 'sim-long', command: npmRun('sim', '--seed=4', '--count=47', '--jobs=1'), minutes: 40 },
   ...external(),
-  corpus('cluster', { SHOAL_TEST_STORE: 'cluster' }),
-  corpus('helper', { SHOAL_TEST_HELPER: 'all' }),
+  ...CORPUS_MODES.map(([name, env]) => corpus(name, env)),
   corpus('columns-small', { SHOAL_TEST_COLUMNS: '2' }),
   corpus('leveldb', { SHOAL_TEST_STORE: 'leveldb' }),
   corpus('columns-spilling', { SHOAL_TEST_COLUMNS: '1', SHOAL_TEST_SPILL: '1' }),
@@ -109,6 +118,7 @@ export const MORE = [
     command: npmRun('fuzz', 'equivalence', '--statements', '50000', '--seed', '1'),
     minutes: 40,
   },
+  { name: 'fuzz-long', command: npmRun('fuzz', 'diff', '--statements', '10000'), minutes: 20, installs: true },
   { name: 'fuzz-plans', command: npmRun('fuzz', 'plans', '--seed', '1'), minutes: 20, installs: true },
   { name: 'fuzz-planted', command: npmRun('fuzz', 'planted'), minutes: 20, installs: true },
   {

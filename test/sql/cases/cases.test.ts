@@ -8,6 +8,7 @@ import { Opened, realOutsideFiles } from '../../../base/index.ts';
 import { SqlError, textFunction } from '../../../engine/index.ts';
 import { parse } from '../../../parser/index.ts';
 import { CapturingWriter } from '../../../sql/index.ts';
+import { sampleOf } from '../../support/sample.ts';
 import { type ColumnarHarness, openColumnarHarness } from '../support/columnar-harness.ts';
 import { columnsOfTests, isLeftOut, reasonToSkip } from '../support/columns.ts';
 import { SqlHarness, testsSpill } from '../support/sql-harness.ts';
@@ -69,7 +70,6 @@ function comparable(lines: readonly string[], { sql }: CaseRecord): readonly str
 type Cases = Pick<SqlHarness, 'run' | 'query' | 'close'>;
 
 const store = process.env['SHOAL_TEST_STORE'] ?? 'memory';
-const sampleStep = Number(process.env['SHOAL_TEST_SAMPLE'] ?? 1);
 let columnar: Promise<ColumnarHarness> | undefined;
 let stores: Promise<CaseStores> | undefined;
 
@@ -94,7 +94,7 @@ describe('SQL cases answer as MySQL does', () => {
   });
 
   const names = readdirSync(folder).filter((file) => file.endsWith('.test'));
-  for (const name of names.filter((_, at) => at % sampleStep === 0)) {
+  for (const name of sampleOf(names)) {
     const title = name.replace('.test', '');
     it(title, { skip: reasonToSkip(title) ?? false }, async (context) => {
       const opened = new Opened();

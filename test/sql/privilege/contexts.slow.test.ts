@@ -6,6 +6,7 @@ import { defined } from '../../../base/index.ts';
 import { runEvent } from '../../../sql/commands/programs/run-event.ts';
 import { openInternalSession } from '../../../sql/dispatch/internal-session.ts';
 import { STATEMENT_KINDS } from '../../../sql/privilege/statement-privileges.ts';
+import { isSampled, sampleOf } from '../../support/sample.ts';
 import { type SqlServer, startSqlServer } from '../session/sql-server.ts';
 import { CaseFixture } from './case-fixture.ts';
 import { allContexts } from './contexts.ts';
@@ -43,7 +44,8 @@ describe('privileges of statements in every context', () => {
     await server.close();
   });
 
-  for (const each of STATEMENT_CASES) {
+  const cases = sampleOf(STATEMENT_CASES);
+  for (const each of cases) {
     it(each.sql, async () => {
       const { problems, ran } = await matrix.run(each);
       if (ran.length > 0) kindsRun.add(each.kind);
@@ -55,10 +57,10 @@ describe('privileges of statements in every context', () => {
   it('every kind has run, and no context has turned most statements away', (t) => {
     t.diagnostic([...cellsRun].map(([name, count]) => `${name}: ${count}`).join(', '));
     assert.deepEqual(
-      STATEMENT_KINDS.filter((kind) => !kindsRun.has(kind)),
+      (isSampled ? cases.map(({ kind }) => kind) : STATEMENT_KINDS).filter((kind) => !kindsRun.has(kind)),
       [],
     );
-    for (const { name } of contexts) assert.ok((cellsRun.get(name) ?? 0) > STATEMENT_CASES.length, name);
+    for (const { name } of contexts) assert.ok((cellsRun.get(name) ?? 0) > cases.length, name);
     assert.deepEqual(server.internalErrors, []);
   });
 });
