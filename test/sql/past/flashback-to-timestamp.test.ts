@@ -78,7 +78,7 @@ test('under READ COMMITTED, other sessions cannot insert into a table that is be
   const { run, reader } = await open(t, 'CREATE TABLE t (id INT PRIMARY KEY); INSERT INTO t VALUES (1), (9)');
   await run('SET TRANSACTION ISOLATION LEVEL READ COMMITTED; BEGIN; FLASHBACK TABLE t TO TIMESTAMP @t');
   let isInserted = false;
-  const inserting = reader.query('INSERT INTO d.t VALUES (5)').then(() => (isInserted = true));
+  const inserting = reader.query('INSERT INTO d.t VALUES (20)').then(() => (isInserted = true));
   await eventually(
     'the insert waits or ends',
     async () => isInserted || (await run('SELECT 1 FROM performance_schema.data_lock_waits')).length > 0,
