@@ -54,7 +54,7 @@ export class MemberHealth {
     this.#others.set(memberId, { ...report, heardAtMs: this.#clock.monotonicMs() });
   }
 
-  /** Judges this member anew. Call it at least once a second. */
+  /** Reevaluates the health of this member. Call it at least once a second. */
   update(freeBytes: number): void {
     const nowMs = this.#clock.monotonicMs();
     for (const [memberId, { heardAtMs }] of this.#others) {

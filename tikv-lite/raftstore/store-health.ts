@@ -108,7 +108,7 @@ export class StoreHealth {
     this.#diverged = { replicas, reason: firstLineOf(reason) };
   }
 
-  /** Judges this store anew. Call it once a second. */
+  /** Reevaluates the health of this store. Call it once a second. */
   update({ hasPd, judgesDisk }: HealthObservation): void {
     const nowMs = this.#host.clock.monotonicMs();
     for (const storeId of this.#neighbours.keys()) {

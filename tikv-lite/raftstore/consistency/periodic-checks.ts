@@ -12,7 +12,7 @@ export interface PeriodicChecksOptions {
   readonly intervalMs: number;
 }
 
-/** The number of regions changes, so the pause between two checks is computed anew this often. */
+/** The number of regions changes, so the pause between two checks is recomputed at this interval. */
 const MAX_SLEEP_MS = 60_000;
 
 export class PeriodicChecks {
