@@ -106,12 +106,12 @@ export class SnapshotReader implements Snapshot {
       for (const { key, value } of cached) found.set(key, value);
       return found;
     }
-    let pending: Promise<unknown>[] | undefined;
+    let pending: ValueOrPromise<unknown>[] | undefined;
     for (const key of keys) {
       const value = this.get(key);
       if (isPromise(value)) {
         pending ??= [];
-        pending.push(value.then((late) => late !== undefined && found.set(key, late)));
+        pending.push(optional(value.then((late) => late !== undefined && found.set(key, late))));
       } else if (value !== undefined) found.set(key, value);
     }
     return pending === undefined ? found : Promise.all(pending).then(() => found);

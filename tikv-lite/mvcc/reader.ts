@@ -10,7 +10,15 @@
  * the same way, and prefetches the newest versions of all the command's keys on the thread pool before the rerun.
  */
 
-import { isPromise, type Key, type KeyRange, type KvPair, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import {
+  isPromise,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  optional,
+  type Ts,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { dataKey, historyRange, lockKey, statusKey, statusRange, versionedTs } from './keys.ts';
 import { decodeLock, type Lock } from './lock.ts';
@@ -182,13 +190,13 @@ export class MvccReader {
    * per page.
    */
   each<Item>(items: readonly Item[], work: (item: Item) => void): void {
-    const pages: Promise<unknown>[] = [];
+    const pages: ValueOrPromise<unknown>[] = [];
     for (const item of items) {
       try {
         work(item);
       } catch (pending) {
         if (!(pending instanceof PendingPage)) throw pending;
-        pages.push(pending.page);
+        pages.push(optional(pending.page));
       }
     }
     if (pages.length > 0) throw new PendingPage(Promise.all(pages));

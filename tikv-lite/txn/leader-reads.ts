@@ -14,6 +14,7 @@ import {
   type KeyRange,
   type KvPair,
   MAX_TS,
+  optional,
   type Timers,
   type Ts,
   type ValueOrPromise,
@@ -90,7 +91,8 @@ export class LeaderReads
     checkKeys(this.#kv, keys);
     const values: ReturnType<LeaderReads['get']>[] = [];
     for (let i = 0, bytes = 0; i < keys.length && bytes < MAX_BATCH_BYTES; i++) {
-      const value = this.get(keys[i]!, at, bypass);
+      // If the lease expires and a later key throws, nobody awaits this one.
+      const value = optional(this.get(keys[i]!, at, bypass));
       if (value instanceof Uint8Array) bytes += value.length;
       else if (isPromise(value) && this.#read().isSlow === true) bytes += FETCHED_BYTES;
       values.push(value);
