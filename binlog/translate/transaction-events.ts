@@ -107,10 +107,11 @@ export interface TransactionFacts {
   readonly knowsUniqueKeys: boolean;
   /** False in older event formats, whose changes do not say whether they are cascaded. */
   readonly hasRecordedCascades: boolean;
-  /** True if an insert that names no column gets a full image. An empty one would not show how many rows there are. */
-  readonly avoidsEmptyImages: boolean;
-  /** True if events end where a replica must not reorder the rows (`hash-scan.ts`). */
-  readonly separatesRows: boolean;
+  /**
+   * False in older event formats. If true, events end where a replica must not reorder the rows (`hash-scan.ts`), and an
+   * insert that names no column gets a full image, because an empty one would not show how many rows there are.
+   */
+  readonly keepsRowsApart: boolean;
   frameOf(order: number): TransactionFrame;
 }
 
@@ -127,8 +128,7 @@ export class TransactionEvents {
   #statement: OpenStatement | undefined;
   #event: OpenEvent | undefined;
   readonly #inferred: InferredCascades | undefined;
-  readonly #avoidsEmptyImages: boolean;
-  readonly #separatesRows: boolean;
+  readonly #keepsRowsApart: boolean;
   #breaks: EventBreaks | undefined;
   readonly #isExact: boolean;
   readonly #knowsUniqueKeys: boolean;
@@ -143,13 +143,12 @@ export class TransactionEvents {
 
   /** `out` must be empty and is used exclusively until `finish`. `frameOf` is called for the first change. */
   constructor(out: EventBuffer, temporaryFiles: TemporaryFiles, facts: TransactionFacts) {
-    const { origin, metadata, isExact, knowsUniqueKeys, hasRecordedCascades, avoidsEmptyImages, frameOf } = facts;
-    this.#separatesRows = facts.separatesRows;
+    const { origin, metadata, isExact, knowsUniqueKeys, hasRecordedCascades, keepsRowsApart, frameOf } = facts;
     this.#frameOf = frameOf;
     this.#isExact = isExact;
     this.#knowsUniqueKeys = knowsUniqueKeys;
     this.#inferred = hasRecordedCascades ? undefined : new InferredCascades(isExact);
-    this.#avoidsEmptyImages = avoidsEmptyImages;
+    this.#keepsRowsApart = keepsRowsApart;
     this.#out = out;
     this.#pieces = new EntryPieces(temporaryFiles);
     this.#origin = origin;
@@ -205,7 +204,7 @@ export class TransactionEvents {
     { hashScanRisks, rows }: FollowedTable,
     { beforeKey, before, afterKey, after }: StoredChange,
   ): boolean {
-    if (hashScanRisks === undefined || before === undefined || !this.#separatesRows) return false;
+    if (hashScanRisks === undefined || before === undefined || !this.#keepsRowsApart) return false;
     this.#breaks ??= new EventBreaks();
     return this.#breaks.precedes(hashScanRisks, rows.read(beforeKey, before), after && rows.read(afterKey, after));
   }
@@ -256,7 +255,7 @@ export class TransactionEvents {
     const old = before === undefined ? null : table.rows.read(beforeKey, before);
     const next = after === undefined ? null : table.rows.read(afterKey, after);
     const named = imagesOf(table.format, { before: old, after: next }, rules);
-    const images = this.#avoidsEmptyImages && old === null && named.after.length === 0 ? table.allColumns : named;
+    const images = this.#keepsRowsApart && old === null && named.after.length === 0 ? table.allColumns : named;
     let event = this.#event;
     if (event === undefined || event.table !== table || event.kind !== kind || !hasSameColumns(event.images, images))
       event = this.#openEvent(table, kind, images, change);

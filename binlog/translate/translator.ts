@@ -262,8 +262,7 @@ class Reading {
       knowsUniqueKeys: this.#format >= WRITES_FORMAT,
       hasRecordedCascades:
         this.#format >= CASCADE_FORMAT && (this.#branch === undefined || this.#branch.recordsCascades === true),
-      avoidsEmptyImages: this.#format >= CASCADE_FORMAT,
-      separatesRows: this.#format >= CASCADE_FORMAT,
+      keepsRowsApart: this.#format >= CASCADE_FORMAT,
       frameOf: (order) => this.#frameOf(order, branch()),
     });
   }
