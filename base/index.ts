@@ -91,6 +91,7 @@ export {
   whyTooNew,
 } from './feature-versions.ts';
 export { GcFriendlyMap, GcFriendlySet } from './gc-friendly-map.ts';
+export { FULL_DISK_ONSET_MS, HealthReports } from './health-reports.ts';
 export { Hysteresis } from './hysteresis.ts';
 export type {
   ColumnId,

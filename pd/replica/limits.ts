@@ -40,10 +40,6 @@ export const MAX_MEMBERS = 9;
 
 /** A member with less free disk space hands the leadership to one that has more. */
 export const MIN_FREE_DISK_BYTES = 16 << 20;
-/** How long its disk must have been full. Members that share the disk have reported it by then. */
-export const FULL_DISK_ONSET_MS = 2500;
-/** Another member's health report is ignored after this time. */
-export const HEALTH_REPORT_VALID_MS = 3000;
 /** The minimum interval between two attempts of an unfit leader to hand over. */
 export const EVACUATE_AGAIN_MS = 3000;
 /** The ticks for which an unfit member does not campaign, so that another one wins. */

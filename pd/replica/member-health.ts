@@ -5,13 +5,15 @@
 
 import {
   type Clock,
+  FULL_DISK_ONSET_MS,
+  HealthReports,
   Hysteresis,
   isMuchSlower,
   type Logger,
   SLOW_DISK_ONSET_MS,
   SyncLatency,
 } from '../../base/index.ts';
-import { FULL_DISK_ONSET_MS, HEALTH_REPORT_VALID_MS, MIN_FREE_DISK_BYTES } from './limits.ts';
+import { MIN_FREE_DISK_BYTES } from './limits.ts';
 
 /** The mildest first. The journal is preallocated, so a member with a full disk still serves until its state grows. */
 export const MEMBER_TROUBLES = ['disk-full', 'disk-slow'] as const;
@@ -29,7 +31,7 @@ export class MemberHealth {
   readonly latency: SyncLatency;
   readonly #clock: Clock;
   readonly #logger: Logger | undefined;
-  readonly #others = new Map<number, MemberReport & { readonly heardAtMs: number }>();
+  readonly #others: HealthReports<number, MemberTrouble, MemberReport>;
   readonly #isFull = new Hysteresis(FULL_DISK_ONSET_MS);
   readonly #isSlow = new Hysteresis(SLOW_DISK_ONSET_MS);
   #report: MemberReport = { trouble: undefined, syncMs: undefined, isFull: false };
@@ -37,6 +39,7 @@ export class MemberHealth {
   constructor(clock: Clock, logger: Logger | undefined) {
     this.#clock = clock;
     this.#logger = logger;
+    this.#others = new HealthReports(clock, MEMBER_TROUBLES);
     this.latency = new SyncLatency(clock);
   }
 
@@ -51,15 +54,12 @@ export class MemberHealth {
   }
 
   heard(memberId: number, report: MemberReport): void {
-    this.#others.set(memberId, { ...report, heardAtMs: this.#clock.monotonicMs() });
+    this.#others.set(memberId, report);
   }
 
   /** Reevaluates the health of this member. Call it at least once a second. */
   update(freeBytes: number): void {
     const nowMs = this.#clock.monotonicMs();
-    for (const [memberId, { heardAtMs }] of this.#others) {
-      if (nowMs - heardAtMs >= HEALTH_REPORT_VALID_MS) this.#others.delete(memberId);
-    }
     const isFull = freeBytes < MIN_FREE_DISK_BYTES;
     this.#isFull.observe(isFull, nowMs);
     const isSlow = this.#isSlow.observe(this.latency.isSlow(this.#otherSyncsMs()), nowMs);
@@ -74,23 +74,18 @@ export class MemberHealth {
 
   /** Returns the trouble of another member if it is worse than this one's. */
   worseTroubleOf(memberId: number): MemberTrouble | undefined {
-    const trouble = this.#others.get(memberId)?.trouble;
-    return severityOf(trouble) > severityOf(this.#report.trouble) ? trouble : undefined;
+    return this.#others.troubleWorseThan(this.#report.trouble, memberId);
   }
 
   /** Returns whether another member is known to be fitter to lead than this one. */
   isFitter(memberId: number): boolean {
     const other = this.#others.get(memberId);
     const { trouble, syncMs } = this.#report;
-    if (other === undefined || severityOf(other.trouble) >= severityOf(trouble)) return false;
+    if (other === undefined || this.#others.severityOf(other.trouble) >= this.#others.severityOf(trouble)) return false;
     return trouble === 'disk-slow' ? isMuchSlower(syncMs, other.syncMs) : !other.isFull;
   }
 
   #otherSyncsMs(): readonly number[] {
-    return [...this.#others.values()].flatMap(({ syncMs }) => syncMs ?? []);
+    return this.#others.current().flatMap(({ syncMs }) => syncMs ?? []);
   }
-}
-
-function severityOf(trouble: MemberTrouble | undefined): number {
-  return trouble === undefined ? 0 : 1 + MEMBER_TROUBLES.indexOf(trouble);
 }

@@ -134,12 +134,8 @@ export const DOWN_AFTER_MS = 10_000;
 /** The longest that a leader waits for its observers before it transfers leadership. */
 export const HANDOVER_MS = 1000;
 
-/** A neighbour's health report is ignored after this time. One is sent every second. */
-export const HEALTH_REPORT_VALID_MS = 3000;
 /** How long a store lacks PD, while a neighbour has it, before it gives up its leaders. It outlasts outdated reports. */
 export const NO_PD_ONSET_MS = 3500;
-/** The same for a full disk. Stores that share the disk have reported it by then. */
-export const FULL_DISK_ONSET_MS = 2500;
 /** The leaders that an unfit store hands over per second. The others follow in the next second. */
 export const MAX_EVACUATED_LEADERS = 2048;
 /** The minimum interval between two attempts of an unfit store to hand over the same region. */

@@ -9,6 +9,8 @@
 
 import {
   type Clock,
+  FULL_DISK_ONSET_MS,
+  HealthReports,
   Hysteresis,
   isMuchSlower,
   type Logger,
@@ -18,7 +20,7 @@ import {
   typicalOf,
 } from '../../base/index.ts';
 import type { Region, ReplicaId, StoreTrouble } from '../../pd/index.ts';
-import { FULL_DISK_ONSET_MS, HEALTH_REPORT_VALID_MS, MAX_REASON_LENGTH, NO_PD_ONSET_MS } from './limits.ts';
+import { MAX_REASON_LENGTH, NO_PD_ONSET_MS } from './limits.ts';
 import { type HealthReport, LEADER_TROUBLES, type LeaderTrouble } from './transport.ts';
 
 export interface HealthHost {
@@ -38,14 +40,10 @@ export interface HealthObservation {
   readonly judgesDisk: boolean;
 }
 
-interface Neighbour extends HealthReport {
-  readonly heardAtMs: number;
-}
-
 export class StoreHealth {
   readonly latency: SyncLatency;
   readonly #host: HealthHost;
-  readonly #neighbours = new Map<StoreId, Neighbour>();
+  readonly #neighbours: HealthReports<StoreId, LeaderTrouble, HealthReport>;
   readonly #isFull = new Hysteresis(FULL_DISK_ONSET_MS);
   readonly #lacksPd = new Hysteresis(NO_PD_ONSET_MS);
   readonly #isSlow = new Hysteresis(SLOW_DISK_ONSET_MS);
@@ -63,6 +61,7 @@ export class StoreHealth {
 
   constructor(host: HealthHost) {
     this.#host = host;
+    this.#neighbours = new HealthReports(host.clock, LEADER_TROUBLES);
     this.latency = new SyncLatency(host.clock);
   }
 
@@ -97,10 +96,7 @@ export class StoreHealth {
   }
 
   get neighboursWithoutPd(): readonly StoreId[] {
-    return [...this.#neighbours.keys()].filter((storeId) => {
-      const neighbour = this.#neighbour(storeId);
-      return neighbour?.trouble === 'no-pd' && !neighbour.hasPd;
-    });
+    return this.#neighbours.current().flatMap(({ id, trouble, hasPd }) => (trouble === 'no-pd' && !hasPd ? [id] : []));
   }
 
   /** Replaces the list of replicas that differ from the majority of their region. PD has them rebuilt. */
@@ -111,10 +107,7 @@ export class StoreHealth {
   /** Reevaluates the health of this store. Call it once a second. */
   update({ hasPd, judgesDisk }: HealthObservation): void {
     const nowMs = this.#host.clock.monotonicMs();
-    for (const storeId of this.#neighbours.keys()) {
-      if (this.#neighbour(storeId) === undefined) this.#neighbours.delete(storeId);
-    }
-    const neighbours = [...this.#neighbours.values()];
+    const neighbours = this.#neighbours.current();
     this.#hasFullNeighbour = neighbours.some(({ isFull }) => isFull);
     const full = this.#host.spaceProblem();
     this.#fullReason = full ?? this.#fullReason;
@@ -144,14 +137,13 @@ export class StoreHealth {
   }
 
   heard(storeId: StoreId, report: HealthReport): void {
-    this.#neighbours.set(storeId, { ...report, heardAtMs: this.#host.clock.monotonicMs() });
+    this.#neighbours.set(storeId, report);
     this.#hasFullNeighbour ||= report.isFull;
   }
 
   /** Returns the trouble of a neighbour if it is worse than this store's, so that it must not be given a leader. */
   worseTroubleOf(storeId: StoreId): LeaderTrouble | undefined {
-    const trouble = this.#neighbour(storeId)?.trouble;
-    return severityOf(trouble) > severityOf(this.leaderTrouble) ? trouble : undefined;
+    return this.#neighbours.troubleWorseThan(this.leaderTrouble, storeId);
   }
 
   /**
@@ -160,10 +152,11 @@ export class StoreHealth {
    */
   fitterStores(stores: readonly StoreId[]): readonly StoreId[] {
     const own = this.leaderTrouble;
-    const severity = (storeId: StoreId): number => severityOf(this.#neighbour(storeId)?.trouble);
+    const severity = (storeId: StoreId): number => this.#neighbours.severityOf(this.#neighbours.get(storeId)?.trouble);
     const fitter = stores.filter((storeId) => {
-      const neighbour = this.#neighbour(storeId);
-      if (severity(storeId) >= severityOf(own) || (neighbour?.isFull === true && own !== 'failed')) return false;
+      const neighbour = this.#neighbours.get(storeId);
+      if (severity(storeId) >= this.#neighbours.severityOf(own) || (neighbour?.isFull === true && own !== 'failed'))
+        return false;
       if (own === 'disk-slow') return neighbour?.hasPd === true && isMuchSlower(this.syncMs, neighbour.syncMs);
       return own !== 'no-pd' || (neighbour?.hasPd === true && this.#report?.hasPd === false);
     });
@@ -179,9 +172,11 @@ export class StoreHealth {
     const isEarly = this.#report !== undefined && !this.#isFull.isOn;
     const voters = votersOf(region);
     const roomy = voters.filter((storeId) => {
-      const neighbour = this.#neighbour(storeId);
+      const neighbour = this.#neighbours.get(storeId);
       if (neighbour === undefined) return isEarly && storeId !== this.#host.storeId;
-      return !neighbour.isFull && severityOf(neighbour.trouble) < severityOf('disk-full');
+      return (
+        !neighbour.isFull && this.#neighbours.severityOf(neighbour.trouble) < this.#neighbours.severityOf('disk-full')
+      );
     });
     return 2 * roomy.length > voters.length;
   }
@@ -190,20 +185,13 @@ export class StoreHealth {
   fullFollowersProblem(region: Region): string | undefined {
     if (!this.#hasFullNeighbour) return undefined;
     const voters = votersOf(region);
-    const full = voters.filter((storeId) => this.#neighbour(storeId)?.isFull === true);
+    const full = voters.filter((storeId) => this.#neighbours.get(storeId)?.isFull === true);
     if (2 * full.length < voters.length) return undefined;
     return `region ${region.regionId} has no majority with disk space: the disk is full on store ${full.join(' and store ')}`;
   }
 
-  /** Returns the neighbour's report, unless it is outdated. */
-  #neighbour(storeId: StoreId): Neighbour | undefined {
-    const neighbour = this.#neighbours.get(storeId);
-    const isValid = neighbour && this.#host.clock.monotonicMs() - neighbour.heardAtMs < HEALTH_REPORT_VALID_MS;
-    return isValid ? neighbour : undefined;
-  }
-
   #neighbourSyncsMs(): readonly number[] {
-    return [...this.#neighbours.keys()].flatMap((storeId) => this.#neighbour(storeId)?.syncMs ?? []);
+    return this.#neighbours.current().flatMap(({ syncMs }) => syncMs ?? []);
   }
 
   /** Failures and diverged replicas are logged where they are found. */
@@ -220,10 +208,6 @@ export class StoreHealth {
     }
     this.#logged = troubles;
   }
-}
-
-function severityOf(trouble: LeaderTrouble | undefined): number {
-  return trouble === undefined ? 0 : 1 + LEADER_TROUBLES.indexOf(trouble);
 }
 
 function votersOf({ peers }: Region): readonly StoreId[] {

@@ -1,0 +1,51 @@
+/** The latest health reports of the other members of a group, which attach one to their Raft messages every second. */
+
+import type { Clock } from './env/env.ts';
+
+/** A report is ignored after this time. */
+const VALID_MS = 3000;
+/** How long a disk must have been full to count as a trouble. Members that share the disk have reported it by then. */
+export const FULL_DISK_ONSET_MS = 2500;
+
+export class HealthReports<Id, Trouble, Report extends { readonly trouble: Trouble | undefined }> {
+  readonly #clock: Clock;
+  readonly #troubles: readonly Trouble[];
+  readonly #heard = new Map<Id, { readonly report: Report; readonly atMs: number }>();
+
+  /** `troubles` lists the mildest first. */
+  constructor(clock: Clock, troubles: readonly Trouble[]) {
+    this.#clock = clock;
+    this.#troubles = troubles;
+  }
+
+  set(id: Id, report: Report): void {
+    this.#heard.set(id, { report, atMs: this.#clock.monotonicMs() });
+  }
+
+  /** Returns the member's report, unless it is outdated. */
+  get(id: Id): Report | undefined {
+    const heard = this.#heard.get(id);
+    if (heard === undefined || this.#clock.monotonicMs() - heard.atMs < VALID_MS) return heard?.report;
+    this.#heard.delete(id);
+    return undefined;
+  }
+
+  /** Returns the reports that are not outdated. */
+  current(): readonly (Report & { readonly id: Id })[] {
+    return [...this.#heard.keys()].flatMap((id) => {
+      const report = this.get(id);
+      return report === undefined ? [] : [{ ...report, id }];
+    });
+  }
+
+  /** Returns 0 for no trouble, and more for a worse one. */
+  severityOf(trouble: Trouble | undefined): number {
+    return trouble === undefined ? 0 : 1 + this.#troubles.indexOf(trouble);
+  }
+
+  /** Returns the member's trouble if it is worse than `own`. */
+  troubleWorseThan(own: Trouble | undefined, id: Id): Trouble | undefined {
+    const trouble = this.get(id)?.trouble;
+    return this.severityOf(trouble) > this.severityOf(own) ? trouble : undefined;
+  }
+}
