@@ -20,7 +20,7 @@ import { takeBack } from '../ddl/online-job.ts';
 import type { ClientSession } from '../dispatch/client-session.ts';
 import { openInternalSession, resultOf } from '../dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../dispatch/session-factory.ts';
-import { OWN_CONNECTION } from '../session/limits.ts';
+import { OWN_CONNECTION } from '../monitoring/process-list.ts';
 import { STRICT_COMPATIBILITY } from '../statement/compatibility.ts';
 import { type BackfillFailureListener, SpatialBackfill } from './spatial-backfill.ts';
 

@@ -1,9 +1,9 @@
 /** Internal sessions, in which the server runs its own statements with root's privileges and without a client. */
 
 import type { Datum } from '../../engine/index.ts';
+import { OWN_CONNECTION } from '../monitoring/process-list.ts';
 import type { ConnectionControl, SqlSession } from '../server/session-port.ts';
 import { CapturingWriter } from '../session/capture.ts';
-import { OWN_CONNECTION } from '../session/limits.ts';
 import type { ClientSession } from './client-session.ts';
 import type { SqlSessionFactory } from './session-factory.ts';
 

@@ -3,6 +3,7 @@
 import { within } from '../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
+import { OWN_CONNECTION } from '../monitoring/process-list.ts';
 import type { ServerStatus } from '../monitoring/server-status.ts';
 import { AccountAccess, fullAccess, INTERNAL_ACCOUNT } from '../privilege/account-access.ts';
 import type { AccountCredentials } from '../privilege/account-store.ts';
@@ -10,7 +11,6 @@ import type { RoleSettings } from '../privilege/roles.ts';
 import type { ConnectionControl, ConnectionIdentity, RefusedLogin, SessionFactory } from '../server/session-port.ts';
 import { type TlsVersion, tlsVersionsOf } from '../server/tls-versions.ts';
 import { AccountLimits, checkConnections } from '../session/account-limits.ts';
-import { OWN_CONNECTION } from '../session/limits.ts';
 import type { ServerContext } from '../session/server-context.ts';
 import { roleSettings } from '../variables/role-settings.ts';
 import { requireVariable } from '../variables/variable-definition.ts';

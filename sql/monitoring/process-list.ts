@@ -3,6 +3,9 @@
 import type { Clock, Ts } from '../../base/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';
 
+/** The connection id of internal sessions. No client has it. */
+export const OWN_CONNECTION = 0;
+
 /** The transaction state that system tables show for a session. */
 export interface OpenTransaction {
   /** Undefined while none is open. */
@@ -55,6 +58,8 @@ export interface Process {
 
 export class ProcessList {
   readonly #processes = new Map<number, Process>();
+  /** Internal sessions share one connection id, so `#processes` has only the newest of them. */
+  readonly #internal = new Set<Process>();
   readonly #clock: Clock;
 
   constructor(clock: Clock) {
@@ -63,11 +68,13 @@ export class ProcessList {
 
   add(process: Process): void {
     this.#processes.set(process.connectionId, process);
+    if (process.connectionId === OWN_CONNECTION) this.#internal.add(process);
   }
 
   /** Removes the process unless it was replaced, because COM_CHANGE_USER opens a new session with the same id. */
   remove(process: Process): void {
     if (this.#processes.get(process.connectionId) === process) this.#processes.delete(process.connectionId);
+    this.#internal.delete(process);
   }
 
   find(connectionId: number): Process | undefined {
@@ -79,7 +86,9 @@ export class ProcessList {
   }
 
   all(): readonly Process[] {
-    return [...this.#processes.values()].sort((left, right) => left.connectionId - right.connectionId);
+    return [...new Set([...this.#internal, ...this.#processes.values()])].sort(
+      (left, right) => left.connectionId - right.connectionId,
+    );
   }
 
   /** Whole seconds the process has been in its state. */

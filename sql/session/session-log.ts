@@ -5,8 +5,8 @@ import type { GeneralCommand } from '../monitoring/logs/general-log.ts';
 import type { LoggedSession } from '../monitoring/logs/logged-session.ts';
 import type { ServerLogs } from '../monitoring/logs/server-logs.ts';
 import { loggedText, type RunStatement, StatementEnd } from '../monitoring/logs/statement-end.ts';
+import { OWN_CONNECTION } from '../monitoring/process-list.ts';
 import { trimmedText } from './binlog-metadata.ts';
-import { OWN_CONNECTION } from './limits.ts';
 import type { SessionState } from './session-state.ts';
 
 type LoggedProcess = Omit<LoggedSession, 'database'>;

@@ -9,6 +9,7 @@ import { textForLists } from '../../parser/index.ts';
 import type { AccountActivity } from '../monitoring/account-activity.ts';
 import { MAX_SUMMARY_SAMPLE_CHARACTERS } from '../monitoring/limits.ts';
 import type { OpenTransaction, Process, ProcessCommand } from '../monitoring/process-list.ts';
+import { OWN_CONNECTION } from '../monitoring/process-list.ts';
 import type { StatementSummary } from '../monitoring/statement-summaries.ts';
 import { tracedStatement } from '../monitoring/traced-statement.ts';
 import { splitAccountName } from '../privilege/account-store.ts';
@@ -18,7 +19,7 @@ import type { ConnectionIdentity } from '../server/session-port.ts';
 import { Capability } from '../server/wire/constants.ts';
 import { trimmedText } from './binlog-metadata.ts';
 import { GroupedStatement } from './grouped-statement.ts';
-import { MAX_SHOWN_STATEMENT_CHARACTERS, OWN_CONNECTION } from './limits.ts';
+import { MAX_SHOWN_STATEMENT_CHARACTERS } from './limits.ts';
 import type { Session } from './session.ts';
 import { SessionLog } from './session-log.ts';
 

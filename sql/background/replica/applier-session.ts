@@ -11,8 +11,8 @@ import { decodeProgress, movedTo, progressKey, putProgress } from '../../catalog
 import type { ClientSession } from '../../dispatch/client-session.ts';
 import { NO_CLIENT, resultOf } from '../../dispatch/internal-session.ts';
 import type { SqlSessionFactory } from '../../dispatch/session-factory.ts';
+import { OWN_CONNECTION } from '../../monitoring/process-list.ts';
 import { preparedPrefix, preparedRange } from '../../replication/channels/channel-records.ts';
-import { OWN_CONNECTION } from '../../session/limits.ts';
 import type { Session } from '../../session/session.ts';
 import type { BatchedTransaction } from '../../statement/binlog-metadata.ts';
 import { STRICT_COMPATIBILITY } from '../../statement/compatibility.ts';

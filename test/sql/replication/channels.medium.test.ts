@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { after, beforeEach, test } from 'node:test';
 import { EVENT, SourceDecoder } from '../../../binlog/index.ts';
+import { openInternalSession } from '../../../sql/dispatch/internal-session.ts';
 import { editChannel, fenced } from '../../../sql/replication/channels/channel-records.ts';
 import { openLoggedServer } from '../../binlog/statements/logged-server.ts';
 import { eventually, firstRow, linesOf, REPLICA_ACCOUNT, ReplicaPair } from '../../ecosystem/sources/replica-pair.ts';
@@ -263,11 +264,11 @@ test('an applier cannot commit after another gateway has taken its channel', asy
   await blocker.query('BEGIN');
   await blocker.query('SELECT u FROM t WHERE id = 2 FOR UPDATE');
   await pair.onSource('UPDATE t SET u = u + 10 ORDER BY id');
-  await eventually('the applier has locked the first row', () =>
-    pair.replica.query('SELECT u FROM t WHERE id = 1 FOR UPDATE NOWAIT').then(
-      () => false,
-      ({ errno }) => errno === 3572,
-    ),
+  // Another internal session must not hide the applier's.
+  await openInternalSession(replica.sql.sessions).close();
+  await eventually(
+    'the applier waits for the second row',
+    async () => (await linesOf(pair.replica, 'SELECT 1 FROM performance_schema.data_lock_waits')).length > 0,
   );
   await editChannel(replica.sql.context.sharedPlanner.catalog.storage, '', (stored, transaction) => {
     const next = stored && fenced(stored, transaction);
