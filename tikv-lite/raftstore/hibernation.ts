@@ -3,8 +3,9 @@
  * heartbeats, and a follower runs no election timer.
  *
  * Failures are detected per store instead. A store with hibernated leaders sends a single heartbeat to each store that
- * holds their followers, unless it has just sent another message there. A store that stops hearing from another store wakes the followers whose leaders are on that
- * store. Idle regions thus cost nothing, and a dead store is detected as quickly as without hibernation.
+ * holds their followers, unless it has just sent another message there. A store that stops hearing from other stores
+ * wakes the followers whose leaders are there, and the leaders that may have lost their majority.
+ * Idle regions thus cost nothing, and a dead store is detected as quickly as without hibernation.
  */
 
 import type { StoreId } from '../../base/index.ts';
@@ -83,6 +84,18 @@ export class Hibernation<P> {
       else if (nowMs - heardAtMs >= silenceMs) found.push(...group);
     }
     return found;
+  }
+
+  /**
+   * Returns the hibernated leaders with followers on at least two stores that were silent for `silenceMs`. If this store
+   * can still send, their heartbeats prevent an election, so they must check their quorum and step down.
+   */
+  unansweredLeaders(nowMs: number, silenceMs: number): ReadonlySet<P> {
+    const isSilent = (storeId: StoreId): boolean => (this.silenceOf(storeId, nowMs) ?? 0) >= silenceMs;
+    const silent = [...this.#leadersFor].filter(([storeId]) => isSilent(storeId));
+    if (silent.length < 2) return new Set();
+    const leaders = silent.flatMap(([, group]) => [...group]);
+    return new Set(leaders.filter((leader) => (this.#sleepers.get(leader) ?? []).filter(isSilent).length >= 2));
   }
 
   #lull(peer: P, stores: readonly StoreId[], index: Map<StoreId, Set<P>>): void {

@@ -136,6 +136,9 @@ export class ReplicaClock<P extends TickedPeer> {
     if (this.#hibernation.size === 0) return;
     const orphans = this.#hibernation.orphans(this.attentiveMs, ELECTION_TICKS * TICK_MS);
     for (const peer of orphans) peer.raft.noteSilence();
+    if (this.#ticks % ELECTION_TICKS === 0) {
+      for (const peer of this.#hibernation.unansweredLeaders(this.attentiveMs, ELECTION_TICKS * TICK_MS)) peer.stir();
+    }
     for (const peer of this.#hibernation.speakers(this.#tickedAtMs - IDLE_HEARTBEAT_MS)) {
       peer.raft.ping();
       this.#host.awaken(peer);

@@ -95,6 +95,15 @@ test('a store that dies is noticed by the sleepers, and every region gets a lead
   await cluster.until('all sleep again', () => sleepers(cluster).every((count) => count === 10), 60_000);
 });
 
+test('hibernated leaders on a store that can send but not receive are replaced', async () => {
+  const cluster = await asleep(29, 4);
+  const deaf = cluster.nodes.find(({ store }) => store.regions.some((region) => region.isLeader)) ?? assert.fail();
+  const others = cluster.nodes.filter((node) => node !== deaf);
+  for (const { storeId } of others) cluster.cut(storeId, deaf.storeId);
+  const ledByOthers = () => others.flatMap(({ store }) => store.regions.filter((region) => region.isLeader));
+  await cluster.until('the other stores lead every region', () => ledByOthers().length === 4, 7000);
+});
+
 test('a store that was away only briefly finds its regions asleep and joins them', async () => {
   const cluster = await asleep(25, 3);
   const follower =
