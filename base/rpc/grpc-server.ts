@@ -53,10 +53,11 @@ type AnyHandler = (...args: unknown[]) => unknown;
 export class GrpcServer {
   /** Checks every call. A service also passes it the cluster ids that its messages carry. */
   readonly guard: IdentityGuard | undefined;
+  /** The server runs in the TiKV-only mode, so its services imitate those of TiKV and its PD. */
+  readonly isTikvOnly: boolean;
   readonly #security: RpcSecurity | RpcCertificate | undefined;
   readonly #logger: Logger | undefined;
   readonly #server: Server;
-  readonly #isTikvOnly: boolean;
   readonly #direct: DirectAcceptor | undefined;
   readonly #closeListeners: (() => void)[] = [];
 
@@ -74,7 +75,7 @@ export class GrpcServer {
     this.guard = options.guard;
     this.#security = options.security;
     this.#logger = options.logger;
-    this.#isTikvOnly = options.isTikvOnly === true;
+    this.isTikvOnly = options.isTikvOnly === true;
     // channelz stays enabled, because without it the server does not track its sessions and cannot close them.
     this.#server = new Server({
       'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
@@ -105,8 +106,8 @@ export class GrpcServer {
     const implementation: Record<string, UntypedHandleCall> = {};
     for (const [name, method] of Object.entries(service.methods)) {
       const handler = handlers[name] as AnyHandler | undefined;
-      const filters = this.#isTikvOnly ? tikvFiltersOf(service.fullName, method.name) : undefined;
-      if (handler === undefined || (this.#isTikvOnly && filters === undefined)) continue;
+      const filters = this.isTikvOnly ? tikvFiltersOf(service.fullName, method.name) : undefined;
+      if (handler === undefined || (this.isTikvOnly && filters === undefined)) continue;
       const codecs = {
         path: pathOf(service, method),
         requestStream: method.requestStream,

@@ -62,7 +62,7 @@ export interface PdClient extends TimestampOracle, PdAdmin {
   scanRegions(range: KeyRange, limit: number): Promise<readonly RegionWithLeader[]>;
   /**
    * Splits regions at the given region keys and waits up to a few seconds for the splits. Returns the regions that then
-   * start at one of the keys. A key that is already a region boundary counts as done.
+   * start at one of the keys. A key that is already a region boundary counts as done, except on TiKV's PD.
    */
   splitRegions(
     keys: readonly Key[],

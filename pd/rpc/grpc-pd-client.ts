@@ -39,6 +39,8 @@ import { TsoStream } from './tso-stream.ts';
 export type GrpcPdClientOptions = LeaderFinderOptions;
 
 const SPLIT_TIMEOUT_MS = 30_000;
+/** TiKV's PD skips a region that is being moved or lacks replicas. With this many retries it waits 1.5 s for it. */
+const SPLIT_RETRIES = 3n;
 /** Signals to PD members that this client finds the leader by itself, so that they do not forward its calls. */
 const COMPONENT = 'shoal';
 
@@ -190,7 +192,8 @@ export class GrpcPdClient implements PdClient {
   }
 
   async splitRegions(keys: readonly Key[]): ReturnType<PdClient['splitRegions']> {
-    const request = pdpb.SplitRegionsRequest.create({ header: this.#header, splitKeys: keys.map(keyToBytes) });
+    const splitKeys = keys.map(keyToBytes);
+    const request = pdpb.SplitRegionsRequest.create({ header: this.#header, splitKeys, retryLimit: SPLIT_RETRIES });
     const response = await this.#ask((pd, options) => pd.splitRegions(request, options), SPLIT_TIMEOUT_MS);
     return {
       regionIds: response.regionsId.map((id) => Number(id) as RegionId),

@@ -106,6 +106,18 @@ function changeHandlers(driver: PlacementDriver, responder: Responder): PdHandle
   };
 }
 
+/** Like TiKV's PD, counts a key that is already a boundary as unfinished, and returns only the new regions. */
+export function tikvOnlySplitHandlers(driver: PlacementDriver, responder: Responder): PdHandlers {
+  return {
+    splitRegions: responder.respond(pdpb.SplitRegionsResponse, async ({ splitKeys }: pdpb.SplitRegionsRequest) => {
+      const keys = splitKeys.map(keyFromBytes).filter((key) => driver.getRegion(key)?.region.range.start !== key);
+      const { regionIds } = await driver.splitRegions(keys);
+      const finishedPercentage = BigInt(Math.floor((100 * regionIds.length) / Math.max(1, splitKeys.length)));
+      return { regionsId: regionIds.map(BigInt), finishedPercentage };
+    }),
+  };
+}
+
 function serveHeartbeats(
   driver: PlacementDriver,
   responder: Responder,

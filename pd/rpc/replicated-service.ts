@@ -51,7 +51,7 @@ export function addReplicatedService(
   const group = groupOf(member);
   const leading = new LeadingService({
     member,
-    handlersOf: (driver) => leaderHandlers(driver, clock, server.guard),
+    handlersOf: (driver) => leaderHandlers(driver, clock, server),
     clock,
     security,
   });

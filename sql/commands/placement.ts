@@ -1,7 +1,8 @@
 /** ADMIN WHY REGION n and ADMIN WHY STORE n, which explain PD's scheduling decisions. */
 
 import { sqlErrors } from '../../engine/index.ts';
-import { type AdminAnswer, type AdminQuestion, PdError } from '../../pd/index.ts';
+import type { AdminAnswer, AdminQuestion } from '../../pd/index.ts';
+import { sqlErrorOfPd } from '../cluster/pd-errors.ts';
 import type { Answer, Session } from '../session/session.ts';
 import { answerRows, textColumn } from './rows.ts';
 
@@ -22,12 +23,6 @@ export async function requestFromPd<Question extends AdminQuestion>(
   } catch (error) {
     throw sqlErrorOfPd(error);
   }
-}
-
-/** Converts a PD error to the SQL error for the client. */
-export function sqlErrorOfPd(error: unknown): unknown {
-  if (!(error instanceof PdError)) return error;
-  return error.kind === 'unavailable' ? sqlErrors.pdServerTimeout() : sqlErrors.unknownError(error.message);
 }
 
 export async function explainSchedule(

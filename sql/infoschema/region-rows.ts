@@ -10,12 +10,12 @@ import {
   Json,
   type JsonNode,
   recordRanges,
-  sqlErrors,
   type TableInfo,
   type TimeZone,
 } from '../../engine/index.ts';
 import { FLOW_KINDS, type HotRegionAnswer, PdError } from '../../pd/index.ts';
 import type { ClusterView, RegionStatus, StoreStatus } from '../../tikv-lite/index.ts';
+import { sqlErrorOfPd } from '../cluster/pd-errors.ts';
 import { regionKeyHex } from '../cluster/region-keys.ts';
 import type { RowProvider, RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
@@ -44,7 +44,7 @@ function withCluster(rows: (cluster: ClusterView, context: VirtualContext) => Pr
     try {
       return await rows(cluster, context);
     } catch (error) {
-      throw error instanceof PdError ? sqlErrors.pdServerTimeout() : error;
+      throw sqlErrorOfPd(error);
     }
   };
 }

@@ -76,3 +76,14 @@ test('a columnar node follows a table, and `shoal ctl` lists and removes the nod
   await ctl('columnar-node', 'remove', address);
   assert.deepEqual(JSON.parse(await ctl('--json', 'columnar-nodes')), []);
 });
+
+test('a table can be split at a value where a region already begins', async () => {
+  await client.query('CREATE TABLE parts (id INT PRIMARY KEY, n INT, KEY (n))');
+  const results = [];
+  for (const values of ['(20)', '(20), (30)', '(30)'])
+    results.push(...(await rowsOf(client, `SPLIT TABLE parts BY ${values}`)));
+  assert.deepEqual(results.slice(1), [
+    { TOTAL_SPLIT_REGION: 1, SCATTER_FINISH_RATIO: 1 },
+    { TOTAL_SPLIT_REGION: 0, SCATTER_FINISH_RATIO: 1 },
+  ]);
+});

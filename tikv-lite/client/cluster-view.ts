@@ -31,7 +31,7 @@ export interface StoreStatus {
 }
 
 export interface SplitResult {
-  /** The regions that begin at one of the keys, including those that already existed. */
+  /** The regions that begin at one of the keys, in no order, including those that already existed. */
   readonly regionIds: readonly RegionId[];
   /** The number of regions that this call created. */
   readonly newRegions: number;
@@ -79,18 +79,41 @@ async function conditionsOf(pd: PdClient): Promise<ReadonlyMap<number, StoreCond
   }
 }
 
-/** Counts the keys at which a region begins. Nearby keys share one request. */
-async function countStarts(pd: PdClient, regionKeys: readonly Key[]): Promise<number> {
-  const sorted = [...new Set(regionKeys)].sort();
-  const starts = new Set<Key>();
+/** Returns the ids of regions by their start key, including all that begin at one of the keys. Nearby keys share one request. */
+async function regionsByStart(pd: PdClient, regionKeys: readonly Key[]): Promise<ReadonlyMap<Key, RegionId>> {
+  const sorted = [...regionKeys].sort();
+  const starts = new Map<Key, RegionId>();
   for (let at = 0; at < sorted.length; ) {
     const page = await pd.scanRegions({ start: sorted[at] as Key }, Math.min(sorted.length - at, PAGE_REGIONS));
-    for (const { region } of page) starts.add(region.range.start);
+    for (const { region } of page) starts.set(region.range.start, region.regionId);
     const end = page.at(-1)?.region.range.end;
     if (end === undefined) break;
     while (at < sorted.length && (sorted[at] as Key) < end) at++;
   }
-  return sorted.filter((key) => starts.has(key)).length;
+  return starts;
+}
+
+/** Sends only the keys that are not boundaries yet, because TiKV's PD counts an existing boundary as a failed split. */
+async function splitAt(pd: PdClient, keys: readonly Key[]): Promise<SplitResult> {
+  const regionIds: RegionId[] = [];
+  let missing = [...new Set(keys.map(regionKeyOf))];
+  const lookUp = async (): Promise<void> => {
+    const starts = await regionsByStart(pd, missing);
+    regionIds.push(...missing.flatMap((key) => starts.get(key) ?? []));
+    missing = missing.filter((key) => !starts.has(key));
+  };
+  await lookUp();
+  const existing = regionIds.length;
+  for (let waits = 0; waits < MAX_SPLIT_WAITS && missing.length > 0; waits++) {
+    const split = await pd.splitRegions(missing);
+    // TiKV's PD rounds its progress up, so it may call a split complete that is not.
+    if (split.regionIds.length < missing.length) await lookUp();
+    else if (split.isComplete) {
+      regionIds.push(...split.regionIds);
+      break;
+    }
+  }
+  return { regionIds, newRegions: regionIds.length - existing };
 }
 
 /** Returns the view of a cluster as PD reports it. */
@@ -119,15 +142,10 @@ export function clusterViewOf(pd: PdClient): ClusterView {
       );
     },
     ask: (question) => pd.ask(question),
-    split: async (keys) => {
-      const regionKeys = keys.map(regionKeyOf);
-      const before = await countStarts(pd, regionKeys);
-      let { regionIds, isComplete } = await pd.splitRegions(regionKeys);
-      for (let waits = 1; !isComplete && waits < MAX_SPLIT_WAITS; waits++) {
-        ({ regionIds, isComplete } = await pd.splitRegions(regionKeys));
-      }
-      return { regionIds, newRegions: Math.max(0, regionIds.length - before) };
+    split: (keys) => splitAt(pd, keys),
+    scatter: async (regionIds) => {
+      // PD rejects an empty list.
+      if (regionIds.length > 0) await pd.scatterRegions(regionIds);
     },
-    scatter: (regionIds) => pd.scatterRegions(regionIds),
   };
 }

@@ -8,9 +8,10 @@ import type { ShowTarget } from '../../../parser/index.ts';
 import { type HexRange, PdError, type PlacementState } from '../../../pd/index.ts';
 import { settingsText } from '../../catalog/placement-policy.ts';
 import { newestPolicies, type Policies } from '../../catalog/policy-store.ts';
+import { sqlErrorOfPd } from '../../cluster/pd-errors.ts';
 import { hexRangeOf, policyOf } from '../../placement/placed-table.ts';
 import type { Answer, Session } from '../../session/session.ts';
-import { requestFromPd, sqlErrorOfPd } from '../placement.ts';
+import { requestFromPd } from '../placement.ts';
 import { answerShown } from './shown-rows.ts';
 
 type PlacementTarget =

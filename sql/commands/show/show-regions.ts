@@ -11,8 +11,8 @@ import {
   tableRanges,
 } from '../../../engine/index.ts';
 import type { ShowTarget, TableName } from '../../../parser/index.ts';
-import { PdError } from '../../../pd/index.ts';
 import type { ClusterView, RegionStatus } from '../../../tikv-lite/index.ts';
+import { sqlErrorOfPd } from '../../cluster/pd-errors.ts';
 import { regionKeyText } from '../../cluster/region-keys.ts';
 import type { Answer, Session } from '../../session/session.ts';
 import { answerRows, resultColumn, textColumn } from '../rows.ts';
@@ -52,14 +52,14 @@ export function indexOf(table: TableInfo, name: string): IndexInfo {
   return index;
 }
 
-/** Throws error 1235 if the storage has no regions, and 9001 if PD is unreachable. */
+/** Throws error 1235 if the storage has no regions, 9001 if PD is unreachable, and 1105 if PD refuses. */
 export async function askCluster<T>(session: Session, ask: (cluster: ClusterView) => Promise<T>): Promise<T> {
   const { cluster } = session.server;
   if (cluster === undefined) throw sqlErrors.notSupportedYet('regions on this storage');
   try {
     return await ask(cluster);
   } catch (error) {
-    throw error instanceof PdError ? sqlErrors.pdServerTimeout() : error;
+    throw sqlErrorOfPd(error);
   }
 }
 

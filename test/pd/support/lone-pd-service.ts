@@ -27,7 +27,7 @@ export function addPdService(server: GrpcServer, driver: PlacementDriver, option
       return driver.gcState.txnSafePoint;
     },
   };
-  server.add(pdpb.PDDefinition, { ...memberHandlers(group, isSecure), ...leaderHandlers(driver, clock) });
+  server.add(pdpb.PDDefinition, { ...memberHandlers(group, isSecure), ...leaderHandlers(driver, clock, server) });
   server.add(etcdserverpb.ClusterDefinition, listHandlers(group, isSecure));
   server.add(etcdserverpb.KVDefinition, keyHandlers(group));
   addHealthService(server, [pdpb.PDDefinition.fullName]);
