@@ -7,7 +7,7 @@ import {
   assert,
   NEWEST_FEATURE_VERSION,
   NO_TS,
-  type PeriodicTask,
+  PeriodicTask,
   pause,
   reportIfBug,
   type Timers,
@@ -58,6 +58,7 @@ export interface BinlogOptions extends PipelineOptions {
 interface Running {
   readonly pipeline: Pipeline;
   readonly served: ServedLog;
+  readonly start: BinlogStart;
 }
 
 const RETRY_MS = 2000;
@@ -81,6 +82,7 @@ export class BinlogNode implements BinaryLog {
   #endPause: (() => void) | undefined;
   #isClosed = false;
   readonly #forgetting: PeriodicTask;
+  readonly #resetChecks: PeriodicTask;
   readonly #sides: SideLogs;
 
   private constructor(options: BinlogOptions) {
@@ -89,6 +91,9 @@ export class BinlogNode implements BinaryLog {
     this.#opening = this.#open();
     this.#running = this.#run();
     this.#forgetting = startNoteCleanup(options.storage, options.env.timers, options.logger, () => this.neededAfter);
+    const round = (): Promise<void> => this.#followReset();
+    this.#resetChecks = new PeriodicTask({ timers: options.env.timers, intervalMs: RETRY_MS, round });
+    if (options.others !== undefined) this.#resetChecks.start();
   }
 
   /**
@@ -113,7 +118,8 @@ export class BinlogNode implements BinaryLog {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#forgetting.close();
-    await this.#forgetting.untilIdle();
+    this.#resetChecks.close();
+    await Promise.all([this.#forgetting.untilIdle(), this.#resetChecks.untilIdle()]);
     this.#endPause?.();
     const running = await this.#opening.catch(reportIfBug);
     await running?.pipeline.close();
@@ -220,7 +226,7 @@ export class BinlogNode implements BinaryLog {
     const pipeline = await Pipeline.open({ ...this.#options, used }, start, first);
     used(pipeline.files.settings);
     const served = servePipeline(pipeline, { env, storage, serverUuid, subject: 'the binlog' });
-    this.#current = { pipeline, served };
+    this.#current = { pipeline, served, start };
     return this.#current;
   }
 
@@ -242,6 +248,14 @@ export class BinlogNode implements BinaryLog {
       }
       if (!this.#isClosed) this.#opening = this.#open();
     }
+  }
+
+  /** A pipeline learns of RESET MASTER through its change feed. If that is held up, the pipeline has to be ended here. */
+  async #followReset(): Promise<void> {
+    const running = this.#current;
+    if (running?.pipeline.holdUp === undefined) return;
+    const { start } = await readStart(this.#options.storage);
+    if (start.after !== running.start.after) await running.pipeline.close();
   }
 
   /** Starts a new binlog after the old one was switched off for a while. Consumers need a new snapshot. */

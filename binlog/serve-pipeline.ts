@@ -5,6 +5,7 @@
 
 import { type Env, within } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
+import { BINLOG_IS_HELD_UP } from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
 import type { Pipeline } from './pipeline.ts';
 import { ServedLog } from './serve/served-log.ts';
@@ -31,9 +32,5 @@ export function servePipeline(pipeline: Pipeline, { env, storage, serverUuid, su
 }
 
 function reasonForLag({ holdUp }: Pipeline): string {
-  if (holdUp === undefined) return 'is far behind, or its disk is full';
-  const { regionId, transaction } = holdUp;
-  return transaction === undefined
-    ? `is waiting for region ${regionId}, which has no leader or is being scanned`
-    : `is waiting for the transaction with start_ts ${transaction.startTs} in region ${regionId}`;
+  return holdUp === undefined ? 'is far behind, or its disk is full' : `${BINLOG_IS_HELD_UP} ${holdUp.cause}`;
 }

@@ -157,7 +157,7 @@ export type {
   LogPosition,
   LogStatus,
 } from './statement/binary-log.ts';
-export { BINLOG_HISTORY_LOST } from './statement/binary-log.ts';
+export { BINLOG_HISTORY_LOST, BINLOG_IS_HELD_UP } from './statement/binary-log.ts';
 export type { BatchedTransaction } from './statement/binlog-metadata.ts';
 export type { ColumnMatch, EventDecoder, JsonPatch, ReplayedRow, ReplayedRows } from './statement/event-decoder.ts';
 export type { OkResult, ResultColumn } from './statement/result.ts';

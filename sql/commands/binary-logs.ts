@@ -17,7 +17,7 @@ import {
 import { changeKeys, inTransaction } from '../catalog/metadata-transaction.ts';
 import { restarted } from '../catalog/side-logs.ts';
 import type { Answer, Session } from '../session/session.ts';
-import { BINLOG_HISTORY_LOST, type BinaryLog, type LogStatus } from '../statement/binary-log.ts';
+import { BINLOG_HISTORY_LOST, BINLOG_IS_HELD_UP, type BinaryLog, type LogStatus } from '../statement/binary-log.ts';
 import { forgetAppliedGtids } from './replica.ts';
 
 const LARGEST_FILE_NUMBER = 2_000_000_000;
@@ -59,15 +59,16 @@ export async function rotateBinaryLog({ server }: Session): Promise<void> {
  * file n.
  */
 export async function resetBinaryLogs(session: Session, target: string): Promise<void> {
-  const { server, env } = session;
-  const { binlog, storage } = server;
+  const { binlog, storage } = session.server;
   const text = /\bto\s+(\S+)$/.exec(target)?.[1] ?? '1';
   const firstFile = Number(text);
   if (!(firstFile >= 1 && firstFile <= LARGEST_FILE_NUMBER)) {
     throw sqlErrors.resetMasterToValueOutOfRange(text, LARGEST_FILE_NUMBER);
   }
   await forgetAppliedGtids(session);
-  if (binlog === undefined || (await statusUnlessStopped(binlog))?.file === '') return;
+  if (binlog === undefined) return;
+  const status = await statusUnlessStopped(binlog).catch((error: unknown) => void requireHeldUp(error));
+  if (status?.file === '') return;
   await inTransaction(storage, async (transaction) => {
     const after = String(transaction.startTs);
     const set = await transaction.get(binlogSettingsKey);
@@ -78,12 +79,25 @@ export async function resetBinaryLogs(session: Session, target: string): Promise
     if (settings !== undefined) transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
   });
   storage.notices?.publish('settings');
-  // Wait for the new binlog, so that later readers use it. A stopped node polls for the reset every few seconds.
+  await untilRestarted(session, binlog).catch((error: unknown) => {
+    const { errno, message } = requireHeldUp(error);
+    session.state.warn({ level: 'Warning', errno, message });
+  });
+}
+
+/** Waits for the new binlog, so that later readers use it. A stopped node polls for the reset every few seconds. */
+async function untilRestarted({ env }: Session, binlog: BinaryLog): Promise<void> {
   for (let poll = 0; poll < RESTART_POLLS; poll++) {
     if ((await statusUnlessStopped(binlog)) !== undefined) return;
     await pause(env.timers, RESTART_POLL_MS);
   }
   await binlog.status();
+}
+
+/** Rethrows the error unless it says that the change feed does not advance, which must not prevent a reset. */
+function requireHeldUp(error: unknown): SqlError {
+  if (error instanceof SqlError && error.message.includes(BINLOG_IS_HELD_UP)) return error;
+  throw error;
 }
 
 /** Returns undefined while the binlog is stopped because the history that it needs was garbage collected. */

@@ -65,6 +65,8 @@ export interface FeedHoldUp {
   readonly regionId: RegionId;
   /** The oldest open transaction there, or undefined on TiKV and when the region has no leader or is being scanned. */
   readonly transaction: { readonly startTs: Ts; readonly primary: Key } | undefined;
+  /** What the subscription waits for, as a noun phrase for messages. */
+  readonly cause: string;
 }
 
 export interface FeedSubscription {

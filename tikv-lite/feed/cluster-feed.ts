@@ -13,11 +13,12 @@ export interface ClusterFeedParts {
   connect(storeId: StoreId, follower: FeedSubscriber): FeedStream;
   readonly settleLocks: FeedStores['settleLocks'];
   readonly tikv?: FeedStores['tikv'];
+  readonly logger?: FeedStores['logger'];
 }
 
 const REGIONS_PER_LOOKUP = 1024;
 
-export function feedOfCluster({ pd, timers, connect, settleLocks, tikv }: ClusterFeedParts): ChangeFeed {
+export function feedOfCluster({ pd, timers, connect, settleLocks, tikv, logger }: ClusterFeedParts): ChangeFeed {
   const regionsIn = async (wanted: KeyRange): Promise<readonly LedRegion[]> => {
     const found: LedRegion[] = [];
     for (let rest = regionRangeOf(wanted); ; ) {
@@ -30,6 +31,6 @@ export function feedOfCluster({ pd, timers, connect, settleLocks, tikv }: Cluste
     }
   };
   const gcSafePoint = async () => (await pd.getGcState()).gcSafePoint;
-  const stores: FeedStores = { regionsIn, connect, gcSafePoint, settleLocks, tikv };
+  const stores: FeedStores = { regionsIn, connect, gcSafePoint, settleLocks, tikv, logger };
   return { subscribe: (request) => new Subscription(request, stores, timers) };
 }

@@ -28,6 +28,10 @@ export const GATHER_MS = 20;
 export const IDLE_MS = 5000;
 /** The longest backoff between attempts to register a range. */
 export const MAX_RETRY_MS = 1000;
+/** After this many failed attempts in a row, which take about five seconds, a warning is logged. */
+export const FAILURES_BEFORE_WARNING = 12;
+/** The minimum time between two such warnings of a subscription. */
+export const WARNING_INTERVAL_MS = 60_000;
 /** How often the locks that hold back a region's resolved ts are resolved. */
 export const SETTLE_MS = 500;
 

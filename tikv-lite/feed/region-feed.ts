@@ -71,7 +71,7 @@ export interface FeedSubscriber {
   lost(error: unknown): void;
 }
 
-/** `hurry`, `pushed` and `decided` must not be called on TiKV, which panics when it receives such a notification. */
+/** `hurry`, `pushed` and `decided` have no effect on TiKV, which has no such notifications. */
 export interface FeedStream {
   register(registration: FeedRegistration): void;
   deregister(requestId: number): void;

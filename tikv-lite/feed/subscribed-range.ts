@@ -31,6 +31,8 @@ export class SubscribedRange {
   readonly told = new DeliveredVersions();
   /** The number of attempts since the last successful registration. */
   failures = 0;
+  /** Why the last of them failed. */
+  lastFailure: string | undefined;
   /** During an initial scan, the versions that earlier registrations have already delivered. */
   #known: Set<string> | undefined;
   /** The store may send a version twice in one registration, so `#known` always holds all delivered versions. */
@@ -52,6 +54,7 @@ export class SubscribedRange {
     const part = new SubscribedRange(own, this.regionId, this.resolvedTs);
     this.told.copyInto(part.told, (key) => rangeContains(own, key));
     part.failures = this.failures;
+    part.lastFailure = this.lastFailure;
     return part;
   }
 
@@ -65,6 +68,7 @@ export class SubscribedRange {
   initialized(): void {
     if (!this.#mayRepeat) this.#known = undefined;
     this.failures = 0;
+    this.lastFailure = undefined;
   }
 
   /** Returns false for a change that was already delivered. */

@@ -7,6 +7,7 @@
 import {
   isPromise,
   type KeyRange,
+  type Logger,
   MAX_TS,
   type RegionId,
   recoverWith,
@@ -29,7 +30,15 @@ import {
   type FeedSubscription,
 } from './change-feed.ts';
 import { DecidedTransactions } from './decided-transactions.ts';
-import { GATHER_MS, MAX_RETRY_MS, SETTLE_MS, STALL_CHECK_MS } from './limits.ts';
+import { findHoldUp } from './hold-up.ts';
+import {
+  FAILURES_BEFORE_WARNING,
+  GATHER_MS,
+  MAX_RETRY_MS,
+  SETTLE_MS,
+  STALL_CHECK_MS,
+  WARNING_INTERVAL_MS,
+} from './limits.ts';
 import { PendingRows, PrewriteMemory } from './pending-rows.ts';
 import type {
   DecidedTransaction,
@@ -63,6 +72,7 @@ export interface FeedStores {
   settleLocks(range: KeyRange, upTo: Ts, isWanted: IsWanted): Promise<readonly PushedTransaction[]>;
   /** Set if the stores are TiKV. `pendingBytes` is the memory limit for a subscription's uncommitted prewrites. */
   readonly tikv?: { readonly pendingBytes: number } | undefined;
+  readonly logger?: Logger | undefined;
 }
 
 interface Waiter {
@@ -104,6 +114,8 @@ export class Subscription implements FeedSubscription {
   /** Set while the listener is processing changes. */
   #taking: Promise<void> | undefined;
   #end: Error | undefined;
+  /** Set for a while after a warning about failed registrations. */
+  #warningPause: TimerHandle | undefined;
   /** The next two are used only on TiKV. */
   readonly #prewriteMemory: PrewriteMemory | undefined;
   #stallTimer: TimerHandle | undefined;
@@ -130,14 +142,7 @@ export class Subscription implements FeedSubscription {
   }
 
   get holdUp(): FeedHoldUp | undefined {
-    for (const { regionId, resolvedTs } of this.#unregistered)
-      if (resolvedTs <= this.#resolvedTs) return { regionId, transaction: undefined };
-    for (const { parts, isInitialized, holder, isStalled } of this.#registered.values()) {
-      const last = parts.find(({ resolvedTs }) => resolvedTs <= this.#resolvedTs);
-      if (last === undefined || (isInitialized && holder === undefined && !isStalled)) continue;
-      return { regionId: last.regionId, transaction: isInitialized ? holder : undefined };
-    }
-    return undefined;
+    return findHoldUp(this.#resolvedTs, this.#unregistered, this.#registered.values());
   }
 
   reach(ts: Ts): Promise<void> {
@@ -166,6 +171,7 @@ export class Subscription implements FeedSubscription {
     this.#end = reason;
     this.#hurryTimer?.cancel();
     this.#stallTimer?.cancel();
+    this.#warningPause?.cancel();
     for (const stream of this.#streams.values()) stream.close();
     for (const registered of this.#registered.values()) registered.close();
     this.#registered.clear();
@@ -191,7 +197,7 @@ export class Subscription implements FeedSubscription {
       const parts = this.#ready.splice(0).sort((a, b) => (a.range.start < b.range.start ? -1 : 1));
       const safePoint = await this.#safePoint();
       if (safePoint === undefined) {
-        for (const part of parts) this.#retry(part);
+        for (const part of parts) this.#retry(part, 'PD does not respond');
         continue;
       }
       requireHistory(parts, safePoint);
@@ -235,19 +241,32 @@ export class Subscription implements FeedSubscription {
     if (range.end !== undefined && range.start >= range.end) return;
     for (const part of parts) {
       const rest = part.within(range);
-      if (rest !== undefined) this.#retry(rest);
+      if (rest !== undefined) this.#retry(rest, 'PD knows no leader');
     }
   }
 
-  #retry(part: SubscribedRange): void {
+  #retry(part: SubscribedRange, reason: string): void {
     this.#unregistered.add(part);
     const delayMs = part.failures === 0 ? 0 : Math.min(MAX_RETRY_MS, GATHER_MS * 2 ** (part.failures - 1));
     part.failures++;
+    part.lastFailure = reason;
+    if (part.failures >= FAILURES_BEFORE_WARNING) this.#warn(part);
     this.#timers.after(delayMs, () => {
       if (this.#end !== undefined) return;
       this.#ready.push(part);
       this.#place();
     });
+  }
+
+  #warn({ regionId, failures, lastFailure: reason }: SubscribedRange): void {
+    if (this.#warningPause !== undefined) return;
+    this.#warningPause = this.#timers.after(WARNING_INTERVAL_MS, () => {
+      this.#warningPause = undefined;
+    });
+    this.#stores.logger?.warn(
+      { regionId, failures, reason },
+      'failed to subscribe to the changes of a region; will retry',
+    );
   }
 
   #register({ region, range: regionRange, storeId }: LedRegion, parts: readonly SubscribedRange[]): void {
@@ -271,21 +290,22 @@ export class Subscription implements FeedSubscription {
   #connect(storeId: StoreId): FeedStream {
     const stream = this.#stores.connect(storeId, {
       take: (events) => this.#take(events),
-      lost: () => {
+      lost: (error) => {
         if (this.#streams.get(storeId) !== stream) return;
         this.#streams.delete(storeId);
+        const reason = `store ${storeId}: ${error instanceof Error ? error.message : String(error)}`;
         for (const registered of [...this.#registered.values()])
-          if (registered.stream === stream) this.#unregister(registered);
+          if (registered.stream === stream) this.#unregister(registered, reason);
       },
     });
     this.#streams.set(storeId, stream);
     return stream;
   }
 
-  #unregister(registered: Registered): void {
+  #unregister(registered: Registered, reason: string): void {
     this.#registered.delete(registered.requestId);
     registered.close();
-    for (const part of registered.parts) this.#retry(part);
+    for (const part of registered.parts) this.#retry(part, reason);
   }
 
   // Events from stores.
@@ -371,7 +391,7 @@ export class Subscription implements FeedSubscription {
         registered.initialized();
         scanned.push(registered);
       } else if (event.kind === 'held-up') this.#heldUp(registered, event.transaction);
-      else this.#unregister(registered);
+      else this.#unregister(registered, `store ${registered.storeId}: ${event.error.message}`);
     }
     if (scanned.length > 0) this.#verify(scanned);
     if (this.#prewriteMemory !== undefined) written.push(...this.#prewriteMemory.spillIfFull());

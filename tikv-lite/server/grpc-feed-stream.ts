@@ -33,13 +33,14 @@ export interface GrpcFeedOptions extends StoreConnections {
 
 /** The change feed of a cluster, with a connection to each store for each subscription. */
 export function openGrpcFeed(options: GrpcFeedOptions): ChangeFeed {
-  const { pd, timers, storage } = options;
+  const { pd, timers, storage, logger } = options;
   const connect = (storeId: StoreId, follower: FeedSubscriber): FeedStream =>
     new GrpcFeedStream(options, storeId, follower);
   return feedOfCluster({
     pd,
     timers,
     connect,
+    logger,
     settleLocks: (range, upTo, isWanted) => storage.settleLocks(range, upTo, isWanted),
     tikv: storage.isTikv ? { pendingBytes: MAX_PENDING_BYTES } : undefined,
   });
@@ -135,7 +136,8 @@ class GrpcFeedStream implements FeedStream {
   }
 
   #notify(txnStatus: cdcpb.TxnStatus[]): void {
-    if (this.#stream === undefined) return;
+    // TiKV panics when it receives this request.
+    if (this.#stream === undefined || this.#options.storage.isTikv) return;
     const request: cdcpb.ChangeDataRequest['request'] = {
       $case: 'notifyTxnStatus',
       value: { txnStatus, hurry: true },

@@ -45,13 +45,13 @@ export async function openLoggedServer({ hasOrderRecords = false, memoryBytes = 
     quotaBytes: 1 << 30,
   });
   /** Each writer of the same log has its own directory. */
-  const openNode = (name = 'log', others?: OtherWriters): Promise<BinlogNode> =>
+  const openNode = (name = 'log', others?: OtherWriters, adapt = (own: ChangeFeed) => own): Promise<BinlogNode> =>
     BinlogNode.open({
       env: realEnv,
       logger: createLogger({ level: 'silent' }),
       directory: join(directory, name),
       storage,
-      feed,
+      feed: adapt(feed),
       temporaryFiles,
       memoryBytes,
       serverUuid: '11111111-2222-3333-4444-555555555555',

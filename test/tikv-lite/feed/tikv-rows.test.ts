@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
+  createLogger,
   keyOf,
   MIN_KEY,
   NO_TS,
@@ -59,6 +60,7 @@ class ScriptedTikv {
   readonly folding: Folding;
   /** The `upTo` of each request to resolve locks. */
   readonly settled: Ts[] = [];
+  readonly warnings: unknown[] = [];
   #subscriber: FeedSubscriber | undefined;
   #requestId = 0;
 
@@ -85,6 +87,7 @@ class ScriptedTikv {
         return [{ startTs: upTo, minCommitTs: 1000n as Ts }];
       },
       tikv: { pendingBytes: PENDING_BYTES },
+      logger: { ...createLogger({ level: 'silent' }), warn: (fields: unknown) => void this.warnings.push(fields) },
     };
     const { timers } = this.#machine;
     this.folding = new Folding(
@@ -193,6 +196,19 @@ test('locks are resolved only while the resolved ts stands still, and the store 
   await tikv.wait(2 * STALL_CHECK_MS);
   assert.deepEqual(tikv.settled, [15n]);
   assert.equal(tikv.folding.subscription.holdUp?.regionId, REGION.regionId);
+  assert.match(tikv.folding.subscription.holdUp?.cause ?? '', /^the locks of .* in region 1$/);
   await tikv.send(row('rollback', 'row1', 10), row('rollback', 'row2', 15), 30);
   await reached;
+});
+
+test('a registration that keeps failing is logged once a minute, and named as the cause of the delay', async () => {
+  const tikv = new ScriptedTikv();
+  await tikv.wait(1);
+  assert.equal(tikv.folding.subscription.holdUp?.cause, 'the incremental scan of region 1');
+  for (let second = 0; second < 30; second++) await tikv.send('split').then(() => tikv.wait(1000));
+  assert.deepEqual(tikv.warnings, [{ regionId: 1, failures: 12, reason: 'store 1: split' }]);
+  assert.match(
+    tikv.folding.subscription.holdUp?.cause ?? '',
+    /region 1, whose last registration failed: store 1: split/,
+  );
 });

@@ -1,0 +1,45 @@
+/** Finds out what keeps the resolved ts of a subscription from advancing, for error messages and metrics. */
+
+import type { Ts } from '../../base/index.ts';
+import type { FeedHoldUp } from './change-feed.ts';
+import type { Registered, SubscribedRange } from './subscribed-range.ts';
+
+const MAX_NAMED_REGIONS = 5;
+
+export function findHoldUp(
+  resolvedTs: Ts,
+  unregistered: Iterable<SubscribedRange>,
+  registrations: Iterable<Registered>,
+): FeedHoldUp | undefined {
+  const isLast = (part: SubscribedRange): boolean => part.resolvedTs <= resolvedTs;
+  for (const part of unregistered) if (isLast(part)) return beforeScan(part);
+  const stalled = new Set<SubscribedRange['regionId']>();
+  for (const { parts, isInitialized, holder, isStalled } of registrations) {
+    const last = parts.find(isLast);
+    if (last === undefined) continue;
+    if (!isInitialized) return beforeScan(last);
+    const { regionId } = last;
+    if (holder !== undefined) {
+      const cause = `the transaction with start_ts ${holder.startTs} in region ${regionId}`;
+      return { regionId, transaction: holder, cause };
+    }
+    if (isStalled) stalled.add(regionId);
+  }
+  const [regionId] = stalled;
+  if (regionId === undefined) return undefined;
+  // A transaction also locks keys outside its tables, so the first region alone could mislead.
+  const named = [...stalled].slice(0, MAX_NAMED_REGIONS).join(', ');
+  const regions =
+    stalled.size === 1 ? `region ${named}` : `regions ${named}${stalled.size > MAX_NAMED_REGIONS ? ' and others' : ''}`;
+  const cause = `the locks of a committing, prepared (XA RECOVER) or abandoned transaction in ${regions}`;
+  return { regionId, transaction: undefined, cause };
+}
+
+function beforeScan({ regionId, lastFailure }: SubscribedRange): FeedHoldUp {
+  const region = regionId === 0 ? 'a region' : `region ${regionId}`;
+  const cause =
+    lastFailure === undefined
+      ? `the incremental scan of ${region}`
+      : `the change feed of ${region}, whose last registration failed: ${lastFailure}`;
+  return { regionId, transaction: undefined, cause };
+}
