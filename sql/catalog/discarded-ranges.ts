@@ -40,6 +40,16 @@ export function recordDiscarded(transaction: Transaction, id: number, range: Key
   transaction.put(discardedRangeKey(id), Buffer.from(JSON.stringify(record)));
 }
 
+/**
+ * Destroys ranges that a failed statement has written and that nothing reads. On TiKV, that is not safe while requests for
+ * them may be under way (see `Storage.destroyRange`). It then returns false, and the caller must discard the ranges.
+ */
+export async function destroyAtOnce(storage: Storage, ranges: readonly KeyRange[]): Promise<boolean> {
+  if (storage.isTikv === true) return false;
+  for (const range of ranges) await storage.destroyRange(range);
+  return true;
+}
+
 export class DiscardedRanges {
   readonly #storage: Storage;
   readonly #unregister: (() => void) | undefined;

@@ -8,10 +8,11 @@
 import { type Key, keyOf, prefixRange, reportIfBug, type TableId } from '../../base/index.ts';
 import { type TableInfo, tableRange } from '../../engine/index.ts';
 import type { Reader, Storage, Transaction } from '../../tikv-lite/index.ts';
+import { destroyAtOnce, recordDiscarded } from './discarded-ranges.ts';
 import type { IdAllocator } from './id-allocator.ts';
 import { isSameLease, type JobLease, type JobLeases } from './job-lease.ts';
 import { autoIncrementKey, rowIdKey } from './meta-keys.ts';
-import { changeKeys, inTransaction } from './metadata-transaction.ts';
+import { inTransaction } from './metadata-transaction.ts';
 import { SchemaLeaseError } from './registration.ts';
 import { scanAll } from './schema-loader.ts';
 
@@ -110,10 +111,11 @@ export class HiddenTables {
     const { storage, ids } = this.#home;
     const counters = [rowIdKey(databaseId, id), autoIncrementKey(databaseId, id)];
     for (const key of counters) ids.forget(key);
-    await storage.destroyRange(tableRange(id));
-    await changeKeys(
-      storage,
-      [...counters, recordKey(id)].map((key) => ({ key, value: undefined })),
-    );
+    const isDestroyed = await destroyAtOnce(storage, [tableRange(id)]);
+    await inTransaction(storage, (transaction) => {
+      for (const key of [...counters, recordKey(id)]) transaction.delete(key);
+      // Tables and discarded ranges take their ids from one sequence, so the table's id is free for the record.
+      if (!isDestroyed) recordDiscarded(transaction, id, tableRange(id));
+    });
   }
 }

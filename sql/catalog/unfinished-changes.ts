@@ -7,9 +7,10 @@
 
 import { type KeyRange, PeriodicTask, type TableId, type Timers, type ValueOrPromise } from '../../base/index.ts';
 import { indexRange, type TableInfo, tableRange } from '../../engine/index.ts';
-import type { Storage } from '../../tikv-lite/index.ts';
+import type { Reader, Storage } from '../../tikv-lite/index.ts';
 import type { SchemaEdit } from './catalog.ts';
 import type { CatalogSnapshot } from './catalog-snapshot.ts';
+import { destroyAtOnce } from './discarded-ranges.ts';
 import { unfinishedCopies, unfinishedCopyKey } from './meta-keys.ts';
 import type { TableWait } from './metadata-locks.ts';
 
@@ -89,6 +90,27 @@ export class UnfinishedChanges {
         schema.discard(tableRange(id));
       }
       for (const range of dropUnfinishedIndexes(schema, tableId)) schema.discard(range);
+    });
+  }
+
+  /**
+   * Deletes the shadow tables of a change that has failed. `ids` come from `beginCopy`. A table that was swapped in before
+   * the failure is kept.
+   */
+  async abandonCopies(ids: readonly number[]): Promise<void> {
+    const { storage } = this.#home;
+    const registered = async (reader: Reader): Promise<readonly TableId[]> => {
+      const records = await reader.batchGet(ids.map(unfinishedCopyKey));
+      return ids.filter((id) => records.has(unfinishedCopyKey(id))) as TableId[];
+    };
+    // The rows go first, because the change may have failed on a full disk.
+    const left = await registered(storage.snapshot(await storage.currentTs()));
+    const areDestroyed = await destroyAtOnce(storage, left.map(tableRange));
+    await this.#home.change(async (schema) => {
+      for (const id of await registered(schema.transaction)) {
+        endCopy(schema, id);
+        if (!areDestroyed) schema.discard(tableRange(id));
+      }
     });
   }
 

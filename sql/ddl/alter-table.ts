@@ -15,7 +15,6 @@ import {
   lacksSpatialEntries,
   sqlErrors,
   type TableInfo,
-  tableRanges,
   timestampToUtc,
 } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
@@ -428,8 +427,7 @@ async function copyAltered(
     forgetAllocators(context, before);
     return order !== undefined || isCopyInMysql(before, after) ? rows : 0;
   } catch (error) {
-    for (const range of tableRanges(after)) await storage.destroyRange(range);
-    await changeSchema(context, (schema) => endCopy(schema, ...copyIds));
+    await context.catalog.unfinished.abandonCopies(copyIds);
     throw error;
   }
 }

@@ -187,8 +187,7 @@ async function copyBoth(
     await copyTable(storage, table, { ...other, id: tableId }, (row) => [...row], timeZone, [recordRange(old.id)]);
     return [partitionId, tableId];
   } catch (error) {
-    for (const id of [partitionId, tableId]) await storage.destroyRange(tableRange(id));
-    await changeSchema(context, (schema) => endCopy(schema, partitionId, tableId));
+    await context.catalog.unfinished.abandonCopies([partitionId, tableId]);
     throw error;
   }
 }

@@ -102,8 +102,7 @@ export async function managePartitions(
       endCopy(schema, ...copyIds);
     });
   } catch (error) {
-    for (const id of copyIds) await storage.destroyRange(tableRange(id as TableId));
-    await changeSchema(context, (schema) => endCopy(schema, ...copyIds));
+    await context.catalog.unfinished.abandonCopies(copyIds);
     throw error;
   }
 }

@@ -10,6 +10,7 @@ import { quoteIdentifier } from '../../../parser/index.ts';
 import { BackedUpSchema, type Selection, select } from '../../catalog/backed-up-schema.ts';
 import type { SchemaEdit } from '../../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../../catalog/catalog-snapshot.ts';
+import { destroyAtOnce } from '../../catalog/discarded-ranges.ts';
 import { encodeCounter, parseCounter } from '../../catalog/id-allocator.ts';
 import { JobRecorder } from '../../catalog/job-recorder.ts';
 import { autoIncrementKey, openCounterKey, rowIdKey, unfinishedCopyKey } from '../../catalog/meta-keys.ts';
@@ -154,8 +155,10 @@ export class ObjectRestore {
       return await contents.copy(copies);
     } catch (error) {
       // Discarded ranges would keep their space until garbage collection.
-      const { storage } = this.#context.catalog;
-      for (const range of copies.flatMap(({ to }) => tableRanges(to))) await storage.destroyRange(range);
+      await destroyAtOnce(
+        this.#context.catalog.storage,
+        copies.flatMap(({ to }) => tableRanges(to)),
+      );
       throw error;
     }
   }
