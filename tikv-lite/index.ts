@@ -17,6 +17,7 @@ export { decodeOrderRecord, isOrderRecord, ORDER_RECORD_FORMAT, orderRecords } f
 export { changeRetention, DEFAULT_RETENTION, mayBeCollected, readRetention } from './client/retention.ts';
 export type { ConflictBackOff } from './client/storage.ts';
 export {
+  BatchTooLargeError,
   type BulkWrite,
   type BulkWriteOptions,
   type Checkpoint,

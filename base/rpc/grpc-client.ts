@@ -45,6 +45,8 @@ export interface GrpcChannelOptions {
   readonly isWatched?: boolean | undefined;
   /** The cluster and the store that the server must be. Any other refuses the calls with 'failed-precondition'. */
   readonly expects?: RpcIdentity | undefined;
+  /** A larger response is dropped unread, and its call fails with 'resource-exhausted'. By default there is no limit. */
+  readonly maxMessageBytes?: number | undefined;
 }
 
 type Message = object;
@@ -63,7 +65,7 @@ export class GrpcChannel {
     this.#identityHeaders = identityHeaders(options.expects ?? {});
     this.#security = new ClientSecurity(options.security, options.address, options.clock);
     this.#client = new Client(options.address, this.#security, {
-      'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
+      'grpc.max_receive_message_length': options.maxMessageBytes ?? MAX_MESSAGE_BYTES,
       'grpc.max_send_message_length': -1,
       'grpc.keepalive_time_ms': options.isWatched === true ? WATCHED_KEEPALIVE_TIME_MS : CLIENT_KEEPALIVE_TIME_MS,
       'grpc.keepalive_timeout_ms': CLIENT_KEEPALIVE_TIMEOUT_MS,

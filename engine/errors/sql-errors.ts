@@ -112,6 +112,7 @@ export const sqlErrors = {
   tooManyKeyParts: (max: number) => error(1070, '42000', `Too many key parts specified; max ${max} parts allowed`),
   tooLongKey: (maxBytes: number) =>
     error(1071, '42000', `Specified key was too long; max key length is ${maxBytes} bytes`),
+  tooLongStoredKey: (limit: string) => error(1071, '42000', `Specified key was too long; ${limit}`),
   keyColumnDoesNotExist: (column: string) => error(1072, '42000', `Key column '${column}' doesn't exist in table`),
   blobUsedAsKey: (column: string) =>
     error(1073, '42000', `BLOB column '${column}' can't be used in key specification with the used table type`),

@@ -75,6 +75,7 @@ export class ReplayedKeys {
       await transaction.lockKeys([first], { forUpdateTs, waitTimeoutMs, returnValues: true });
     const parents = [...this.#parents].filter((key) => !this.#written.has(key));
     const values = await locks.readAhead([...this.#written, ...parents]);
+    if (values === undefined) return;
     if (!(await locks.lockAhead([...this.#written], values)) || !locks.hasSharedLocks) return;
     await locks.shareAhead(
       new Map(parents.flatMap((key) => (values.has(key) ? [[key, values.get(key) as Uint8Array]] : []))),

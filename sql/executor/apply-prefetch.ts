@@ -6,7 +6,7 @@
 
 import type { Key, KeyRange } from '../../base/index.ts';
 import type { ApplyOptions, Batch, EvaluationContext } from '../../engine/index.ts';
-import type { Prefetcher } from '../../tikv-lite/index.ts';
+import { BatchTooLargeError, type Prefetcher } from '../../tikv-lite/index.ts';
 import { pastReaderOf } from '../catalog/past-schema.ts';
 import { hasWholeKeys } from '../optimizer/access-path.ts';
 import {
@@ -21,6 +21,7 @@ import { MIN_ROWS_AHEAD, ROWS_AFTER_FAILURE, ROWS_AHEAD } from '../table/lock-ah
 import { tableCodec } from '../table/table-codec.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { compileKey } from './key-function.ts';
+import { MAX_BATCH_BYTES } from './key-list-scanner.ts';
 import { compileRanges, type RangeFunction } from './key-ranges.ts';
 import { predictLeading, withoutWarnings } from './prediction.ts';
 import { lockOf, ScanLocker, takesKeyLocks } from './scan-locker.ts';
@@ -139,12 +140,16 @@ function compilePointPrefetch(
         if (locker?.transaction.lockAhead?.isReady === false) return 1;
         await locker?.releaseAhead();
         const byRow = predictRows(plan, context, outer, [from, end], (quiet) => keyOf(quiet) ?? []);
-        const found = await prefetcher.keys(byRow.flat());
-        await locker?.lockAhead([...found.keys()], found);
-        if (index !== undefined) {
-          const keys = Array.from(found, ([key, value]) => codec.recordKey(index.decodeHandle(key, value)));
-          const records = await prefetcher.keys(keys);
-          await locker?.lockAhead(keys, records);
+        try {
+          const found = await prefetcher.keys(byRow.flat(), MAX_BATCH_BYTES);
+          await locker?.lockAhead([...found.keys()], found);
+          if (index !== undefined) {
+            const keys = Array.from(found, ([key, value]) => codec.recordKey(index.decodeHandle(key, value)));
+            await locker?.lockAhead(keys, await prefetcher.keys(keys, MAX_BATCH_BYTES));
+          }
+        } catch (error) {
+          // Wide rows are read one by one.
+          if (!(error instanceof BatchTooLargeError)) throw error;
         }
         return Math.max(byRow.length, ROWS_AFTER_FAILURE);
       },

@@ -4,21 +4,13 @@
  * key order. A scan with a lock of its own uses `ScanOperator` instead.
  */
 
-import {
-  chain,
-  isPromise,
-  type Key,
-  type KeyRange,
-  type KvPair,
-  reportIfBug,
-  type ValueOrPromise,
-} from '../../base/index.ts';
+import { chain, isPromise, type KeyRange, type KvPair, reportIfBug, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, emptyVectors, type FieldType, type Operator } from '../../engine/index.ts';
 import type { Scanner } from '../../tikv-lite/index.ts';
 import type { PhysicalScan } from '../plan/physical-plan.ts';
 import { countPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
-import { getPairs } from './key-list-scanner.ts';
+import { BATCH_BYTES, KeyListScanner, KeyQueue } from './key-list-scanner.ts';
 import type { CompiledScan } from './scan-operator.ts';
 import { batchOf, gather } from './table-access.ts';
 
@@ -63,6 +55,10 @@ export class RangesOperator implements Operator {
   #batchSize: number;
   /** The index of the first range that was not prefetched from remote stores. */
   #prefetchedEnd = 0;
+  /** The size of the values in the batch that is being filled. */
+  #batchBytes = 0;
+  /** The records of the index entries that were read. */
+  readonly #records = new KeyQueue();
 
   constructor(scan: CompiledScan, context: ExecutionContext, wanted: number) {
     this.#scan = scan;
@@ -82,6 +78,8 @@ export class RangesOperator implements Operator {
   next(): ValueOrPromise<Batch | null> {
     for (;;) {
       this.#context.evaluation.checkInterrupted();
+      if (!this.#records.isEmpty) return chain(this.#readRecords(), (rows) => rows ?? this.next());
+      this.#batchBytes = 0;
       const pairs = this.#scan.hasWholeKeys ? this.#getKeys() : (this.#scanKnown() ?? this.#fill([]));
       const batch = isPromise(pairs) ? pairs.then((late) => this.#answer(late)) : this.#answer(pairs);
       if (isPromise(batch)) return batch.then((late) => (late === undefined ? this.next() : late));
@@ -91,12 +89,8 @@ export class RangesOperator implements Operator {
 
   /** Returns the pairs for the next batch of keys, or undefined after the last key. */
   #getKeys(): ValueOrPromise<readonly KvPair[] | undefined> {
-    if (this.#at >= this.#ranges.length) return undefined;
-    const keys: Key[] = [];
-    for (; keys.length < this.#batchSize && this.#at < this.#ranges.length; this.#at++) {
-      keys.push((this.#ranges[this.#at] as KeyRange).start);
-    }
-    return getPairs(this.#context.reader, keys);
+    this.#scanner ??= new KeyListScanner(this.#context.reader, this.#ranges);
+    return chain(this.#scanner.next(this.#batchSize), (pairs) => (pairs.length === 0 ? undefined : pairs));
   }
 
   /** Reads all ranges in one call if they are few and cached, which is much cheaper than one by one. */
@@ -113,7 +107,7 @@ export class RangesOperator implements Operator {
    * Adds pairs from the current and following ranges until the batch is full. Returns undefined after the last range.
    */
   #fill(pairs: KvPair[]): ValueOrPromise<readonly KvPair[] | undefined> {
-    while (pairs.length < this.#batchSize) {
+    while (pairs.length < this.#batchSize && this.#batchBytes < BATCH_BYTES) {
       const range = this.#ranges[this.#at];
       if (range === undefined) return pairs.length === 0 ? undefined : pairs;
       const prefetched = this.#scanner === undefined && this.#at >= this.#prefetchedEnd ? this.#prefetch() : undefined;
@@ -165,7 +159,10 @@ export class RangesOperator implements Operator {
   }
 
   #take(pairs: KvPair[], page: readonly KvPair[]): void {
-    for (const pair of page) pairs.push(pair);
+    for (const pair of page) {
+      pairs.push(pair);
+      this.#batchBytes += pair.value.length;
+    }
     if (page.length > 0) {
       this.#pageSize *= GROWTH;
       return;
@@ -184,8 +181,12 @@ export class RangesOperator implements Operator {
     if (!this.#scan.lookup) return this.#decode(pairs);
     const { plan, codec } = this.#scan;
     const index = codec.indexCodec(plan.index as NonNullable<typeof plan.index>);
-    const keys = pairs.map(({ key, value }) => codec.recordKey(index.decodeHandle(key, value)));
-    return chain(getPairs(this.#context.reader, keys), (records) => this.#decode(records));
+    this.#records.fill(pairs.map(({ key, value }) => codec.recordKey(index.decodeHandle(key, value))));
+    return this.#readRecords();
+  }
+
+  #readRecords(): ValueOrPromise<Batch | undefined> {
+    return chain(this.#records.read(this.#context.reader), (records) => this.#decode(records));
   }
 
   #decode(pairs: readonly KvPair[]): Batch | undefined {

@@ -166,7 +166,8 @@ export class ScanLocker {
 
   get recordReader(): Pick<Reader, 'batchGet'> {
     const reader = this.#reader;
-    if (reader !== undefined && this.#claimsRecords) return { batchGet: (keys) => reader.claimAll(keys) };
+    if (reader !== undefined && this.#claimsRecords)
+      return { batchGet: (keys, maxBytes) => reader.claimAll(keys, maxBytes) };
     return reader ?? this.#locks.first.reader;
   }
 

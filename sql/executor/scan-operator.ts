@@ -39,7 +39,7 @@ import { type TableCodec, tableCodec } from '../table/table-codec.ts';
 import { countPacked, countPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { compileIndexMerge } from './index-merge-operator.ts';
-import { getPairs, KeyListScanner } from './key-list-scanner.ts';
+import { KeyListScanner, KeyQueue } from './key-list-scanner.ts';
 import { compileScanRanges } from './key-ranges.ts';
 import { type PackedReader, packedReader } from './packed-reader.ts';
 import { compilePartitionMerge } from './partition-merge.ts';
@@ -133,6 +133,8 @@ class ScanOperator implements Operator {
   #aheadEnd: number | undefined;
   #pace: Pace | undefined;
   #scanner: Scanner | undefined;
+  /** The records of the index entries that were read. */
+  #records: KeyQueue | undefined;
   #batchSize: number;
   /** The next batch is the first, and has all the rows that are expected to be needed. */
   #isEstimated: boolean;
@@ -166,6 +168,8 @@ class ScanOperator implements Operator {
   next(): ValueOrPromise<Batch | null> {
     for (;;) {
       if (this.#locker?.hasPending === true) return chain(this.#locker.nextPending(), (rows) => rows ?? this.next());
+      if (this.#records?.isEmpty === false)
+        return chain(this.#readRecords(this.#records), (rows) => rows ?? this.next());
       if (this.#rangeAt === this.#aheadEnd && this.#rangeAt < this.#ranges.length)
         return this.#lockAhead().then(() => this.next());
       const fetched = this.#scanner === undefined ? this.#fetchWithRecords() : undefined;
@@ -294,8 +298,13 @@ class ScanOperator implements Operator {
     const { plan, codec } = this.#scan;
     const index = codec.indexCodec(plan.index as NonNullable<typeof plan.index>);
     const keys = entries.map((entry) => codec.recordKey(index.decodeHandle(entry.key, entry.value)));
-    const reader = this.#locker?.recordReader ?? this.#context.reader;
-    return chain(getPairs(reader, keys), (records) => this.#decode(records));
+    this.#records ??= new KeyQueue();
+    this.#records.fill(keys);
+    return this.#readRecords(this.#records);
+  }
+
+  #readRecords(records: KeyQueue): ValueOrPromise<Batch | undefined> {
+    return chain(records.read(this.#locker?.recordReader ?? this.#context.reader), (pairs) => this.#decode(pairs));
   }
 
   #decode(pairs: readonly KvPair[]): ValueOrPromise<Batch | undefined> {

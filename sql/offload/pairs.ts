@@ -5,6 +5,10 @@
 
 import type { Key, KvPair } from '../../base/index.ts';
 import type { PackedRows } from '../../engine/index.ts';
+import { BatchTooLargeError } from '../../tikv-lite/index.ts';
+
+/** No pairs take 4 bytes, and one pair at least 12. */
+const TOO_LARGE_BYTES = 8;
 
 export function encodePairs(pairs: readonly KvPair[]): Buffer {
   const count = pairs.length;
@@ -51,6 +55,19 @@ export function encodeRows({ bytes: source, places, count }: PackedRows): Buffer
     valueAt += source.copy(bytes, valueAt, places[at + 2], places[at + 3]);
   }
   return bytes;
+}
+
+/** Encodes the response to a batch get that has exceeded its size limit. It is too short to be taken for pairs. */
+export function encodeTooLarge({ bytesPerKey }: BatchTooLargeError): Buffer {
+  const bytes = Buffer.alloc(TOO_LARGE_BYTES);
+  bytes.writeDoubleLE(bytesPerKey);
+  return bytes;
+}
+
+/** Decodes the response to a batch get. Throws BatchTooLargeError. */
+export function decodeBatch(bytes: Buffer): readonly KvPair[] {
+  if (bytes.length === TOO_LARGE_BYTES) throw new BatchTooLargeError(bytes.readDoubleLE());
+  return decodePairs(bytes);
 }
 
 export function countOf(bytes: Buffer): number {

@@ -15,13 +15,13 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { PackedRows } from '../../engine/index.ts';
-import { PACKED_PAIRS, type Reader, type Scanner } from '../../tikv-lite/index.ts';
+import { BatchTooLargeError, PACKED_PAIRS, type Reader, type Scanner } from '../../tikv-lite/index.ts';
 import { DagRows } from '../executor/dag-rows.ts';
 import { countPacked, countPairs } from '../executor/examined-rows.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import { ANSWERING_MS } from './limits.ts';
 import { pack } from './packing.ts';
-import { encodePairs, encodeRows } from './pairs.ts';
+import { encodePairs, encodeRows, encodeTooLarge } from './pairs.ts';
 import { OpenParts, type PartSource } from './parts.ts';
 import type { ReadCall } from './task.ts';
 
@@ -86,10 +86,19 @@ export class QueryReads {
       case 'end':
         return chain(this.#end(call.scan), () => encodePairs([]));
       case 'get':
-        return chain(this.#tables().batchGet(call.keys), (found) => encodePairs(pairsOf(call.keys, found)));
+        return this.#get(call);
       default:
         return defined(this.#parts, 'a query with plan fragments has columnar nodes').answer(call);
     }
+  }
+
+  #get({ keys, maxBytes }: Extract<ReadCall, { kind: 'get' }>): ValueOrPromise<Buffer> {
+    const bytes = chain(this.#tables().batchGet(keys, maxBytes), (found) => encodePairs(pairsOf(keys, found)));
+    if (!isPromise(bytes)) return bytes;
+    return bytes.catch((error: unknown) => {
+      if (error instanceof BatchTooLargeError) return encodeTooLarge(error);
+      throw error;
+    });
   }
 
   /**

@@ -8,7 +8,7 @@ import type { Batch, PackedRows } from '../../engine/index.ts';
 import type { DagSelect, DagStream, Reader, Scanner, ScanOptions } from '../../tikv-lite/index.ts';
 import { FIRST_PAGE_PAIRS, MAX_KEYS_PER_CALL, MAX_PAGE_PAIRS, PAGE_BYTES } from './limits.ts';
 import { unpack } from './packing.ts';
-import { countOf, decodePairs, rowsOf } from './pairs.ts';
+import { countOf, decodeBatch, decodePairs, rowsOf } from './pairs.ts';
 import type { DagStart, ReadCall, ScanStart } from './task.ts';
 
 export type CallServer = (call: ReadCall) => Promise<Buffer>;
@@ -25,11 +25,12 @@ export class RelayedReader implements Reader {
     return decodePairs(await this.#call({ kind: 'get', keys: [key] }))[0]?.value;
   }
 
-  async batchGet(keys: readonly Key[]): Promise<Map<Key, Uint8Array>> {
+  async batchGet(keys: readonly Key[], maxBytes?: number): Promise<Map<Key, Uint8Array>> {
     const found = new Map<Key, Uint8Array>();
     for (let from = 0; from < keys.length; from += MAX_KEYS_PER_CALL) {
       const part = keys.slice(from, from + MAX_KEYS_PER_CALL);
-      for (const { key, value } of decodePairs(await this.#call({ kind: 'get', keys: part }))) found.set(key, value);
+      const bytes = await this.#call({ kind: 'get', keys: part, maxBytes });
+      for (const { key, value } of decodeBatch(bytes)) found.set(key, value);
     }
     return found;
   }

@@ -88,7 +88,7 @@ export type ReadCall =
   | { readonly kind: 'rows'; readonly stream: number; readonly first?: DagStart | undefined }
   /** Closes a scan or a stream. */
   | { readonly kind: 'end'; readonly scan: number }
-  | { readonly kind: 'get'; readonly keys: readonly Key[] }
+  | { readonly kind: 'get'; readonly keys: readonly Key[]; readonly maxBytes?: number | undefined }
   | PartCall;
 
 export type DagStart = Pick<DagSelect, 'dag' | 'ranges' | 'parameters'>;

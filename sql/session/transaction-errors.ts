@@ -42,6 +42,8 @@ export function transactionFailure(
             : sqlErrors.entryTooLarge(`${describeKey(error.key, schema)} has ${error.message}`),
         endsTransaction: true,
       };
+    case 'key-too-large':
+      return { error: sqlErrors.tooLongStoredKey(error.message), endsTransaction: atCommit };
     case 'snapshot-too-old':
       return { error: sqlErrors.gcTooEarly(error.message), endsTransaction: false };
     case 'schema-changed':
@@ -50,6 +52,7 @@ export function transactionFailure(
       return { error: sqlErrors.diskFull('data'), endsTransaction: true };
     case 'undetermined':
       return { error: sqlErrors.errorDuringCommit(149, 'the outcome is undetermined'), endsTransaction: true };
+    case 'rejected':
     case 'unavailable':
       return { error: sqlErrors.getErrno(168, error.message), endsTransaction: true };
   }

@@ -87,6 +87,7 @@ export async function lockNewRows(
   const values = await locks.readAhead(
     plans.flatMap(({ keys, parents }) => [...keys.map(({ key }) => key), ...(parents ?? [])]),
   );
+  if (values === undefined) return rows.length;
   const isReady = transaction.lockAhead?.isReady === true;
   const exclusive = new Set<Key>();
   const shared = new Map<Key, Uint8Array>();
@@ -143,7 +144,7 @@ async function lockStoredRows(
   const { codec } = writer;
   const keys = handles.map((handle) => codec.recordKey(handle));
   const records = await locks.readAhead(keys);
-  if (!(await locks.lockAhead(keys, records))) return false;
+  if (records === undefined || !(await locks.lockAhead(keys, records))) return false;
   if (!withKeys || !codec.hasUniqueIndex) return true;
   const rows = Array.from(records, ([key, value]) => writer.decode(session, codec.handleOf(key), value));
   return locks.lockAhead(rows.flatMap((row) => writer.heldKeys(session, row)));

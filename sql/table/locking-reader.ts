@@ -95,25 +95,25 @@ export class LockingReader implements Reader {
     );
   }
 
-  batchGet(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>> {
+  batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
     const { ts, reader } = this.view;
-    return chain(reader.batchGet(keys), (found) =>
+    return chain(reader.batchGet(keys, maxBytes), (found) =>
       chain(
         this.#lockKeys(keys, (key) => found.has(key), ts),
-        (isUnchanged) => (isUnchanged ? found : this.batchGet(keys)),
+        (isUnchanged) => (isUnchanged ? found : this.batchGet(keys, maxBytes)),
       ),
     );
   }
 
   /** Like `batchGet`, with pessimistic locks on the keys that exist, because the caller expects to write them. */
-  claimAll(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>> {
+  claimAll(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
     const { ts, reader } = this.view;
-    return chain(reader.batchGet(keys), (found) => {
+    return chain(reader.batchGet(keys, maxBytes), (found) => {
       const existing = found.size === keys.length ? keys : keys.filter((key) => found.has(key));
       const missing = found.size === keys.length ? [] : keys.filter((key) => !found.has(key));
       const lockMissing = (): ValueOrPromise<boolean> => this.#lockKeys(missing, () => false, ts);
       const locked = chain(this.#claim(existing, ts), (isUnchanged) => isUnchanged && lockMissing());
-      return chain(locked, (isUnchanged) => (isUnchanged ? found : this.claimAll(keys)));
+      return chain(locked, (isUnchanged) => (isUnchanged ? found : this.claimAll(keys, maxBytes)));
     });
   }
 

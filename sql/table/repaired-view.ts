@@ -93,9 +93,9 @@ export class RepairedView implements Reader {
     });
   }
 
-  batchGet(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>> {
+  batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
     const entries = keys.filter(isIndexKey);
-    return entries.length === 0 ? this.#parts.view().batchGet(keys) : this.#batchGet(keys, entries);
+    return entries.length === 0 ? this.#parts.view().batchGet(keys, maxBytes) : this.#batchGet(keys, entries);
   }
 
   async #batchGet(keys: readonly Key[], entries: readonly Key[]): Promise<Map<Key, Uint8Array>> {

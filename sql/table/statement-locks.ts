@@ -7,11 +7,19 @@
  */
 
 import { chain, defined, type Key, nextKey, type Ts, type ValueOrPromise } from '../../base/index.ts';
-import { type RangeLock, type Reader, type Transaction, TransactionError } from '../../tikv-lite/index.ts';
+import {
+  BatchTooLargeError,
+  type RangeLock,
+  type Reader,
+  type Transaction,
+  TransactionError,
+} from '../../tikv-lite/index.ts';
 import type { StatementTransaction } from '../statement/statement-context.ts';
 
 /** A statement that need not be retried for its correctness is retried only in this many attempts, so that it ends. */
 const CAREFUL_ATTEMPTS = 3;
+/** The limit on the values that are read ahead together. Wider rows are locked one by one. */
+const MAX_BYTES_AHEAD = 16 << 20;
 
 /** The committed data at a timestamp, with the transaction's writes on top. */
 export interface ReadView {
@@ -109,9 +117,18 @@ export class StatementLocks {
     });
   }
 
-  /** Reads the committed values of keys at `forUpdateTs`, for `lockAhead` and `shareAhead`. */
-  async readAhead(keys: readonly Key[]): Promise<ReadonlyMap<Key, Uint8Array>> {
-    return defined(this.first.reader.prefetcher, 'stores that lock ahead also prefetch').keys(keys);
+  /**
+   * Reads the committed values of keys at `forUpdateTs`, for `lockAhead` and `shareAhead`. Returns undefined if they are
+   * too large to be held together.
+   */
+  async readAhead(keys: readonly Key[]): Promise<ReadonlyMap<Key, Uint8Array> | undefined> {
+    const prefetcher = defined(this.first.reader.prefetcher, 'stores that lock ahead also prefetch');
+    try {
+      return await prefetcher.keys(keys, MAX_BYTES_AHEAD);
+    } catch (error) {
+      if (error instanceof BatchTooLargeError) return undefined;
+      throw error;
+    }
   }
 
   /**
@@ -121,7 +138,8 @@ export class StatementLocks {
   async lockAhead(keys: readonly Key[], values?: ReadonlyMap<Key, Uint8Array>): Promise<boolean> {
     const { lockAhead } = this.transaction;
     if (lockAhead === undefined) return false;
-    return lockAhead.lock(keys, values ?? (await this.readAhead(keys)), this.forUpdateTs);
+    const known = values ?? (await this.readAhead(keys));
+    return known !== undefined && lockAhead.lock(keys, known, this.forUpdateTs);
   }
 
   /**

@@ -55,8 +55,8 @@ class RoutedReader implements Reader {
     return this.#of(key).get(key);
   }
 
-  batchGet(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>> {
-    return this.#of(keys[0]).batchGet(keys);
+  batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
+    return this.#of(keys[0]).batchGet(keys, maxBytes);
   }
 
   scan(range: KeyRange, options: ScanOptions): Scanner {
@@ -92,7 +92,7 @@ export class RoutedStorage implements Storage {
       ts,
       hold: () => main.hold(),
       get: (key) => reader.get(key),
-      batchGet: (keys) => reader.batchGet(keys),
+      batchGet: (keys, maxBytes) => reader.batchGet(keys, maxBytes),
       scan: (range, options) => reader.scan(range, options),
       select: (request) => reader.select(request),
     };
@@ -198,8 +198,8 @@ class RoutedTransaction implements Transaction {
     return this.#of(key).get(key);
   }
 
-  batchGet(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>> {
-    return this.#of(keys[0]).batchGet(keys);
+  batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
+    return this.#of(keys[0]).batchGet(keys, maxBytes);
   }
 
   scan(range: KeyRange, options: ScanOptions): Scanner {

@@ -15,6 +15,7 @@ import { ReaderBarrier } from './reader-barrier.ts';
 import { RegionCache } from './region-cache.ts';
 import { SafePointLease } from './safe-point-lease.ts';
 import { TransactionError } from './storage.ts';
+import { TikvStores } from './tikv-stores.ts';
 
 export interface ClusterStorageOptions {
   readonly pd: PdClient;
@@ -79,7 +80,8 @@ export class ClusterStorage extends ClientStorage {
     const { pd, clock, timers, random, gc, safePointTimes = SAFE_POINT_TIMES } = options;
     const near = options.zone === undefined ? undefined : new NearStores(pd, timers, options.zone);
     const causes = new OutageCauses(clock, options.stores);
-    const regions = new RegionCache({ ...options, causes, isNear: (storeId) => near?.has(storeId) === true });
+    const stores = options.isTikv === true ? new TikvStores(options.stores) : options.stores;
+    const regions = new RegionCache({ ...options, stores, causes, isNear: (storeId) => near?.has(storeId) === true });
     const oracle = new ClusterOracle(pd, timers, random, causes);
     const garbage = new SafePointLease(clock);
     const authority = {

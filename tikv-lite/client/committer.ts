@@ -29,6 +29,7 @@ import type { Mutation, PrewriteRequest } from '../mvcc/commands/prewrite.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
 import { NEVER_EXPIRES } from '../mvcc/lock.ts';
 import type { RangeRead } from '../mvcc/range-lock.ts';
+import { RegionError } from '../raftstore/region-kv.ts';
 import type { Done, PrewriteReply, RegionService } from '../txn/region-service.ts';
 import {
   type BackOff,
@@ -38,7 +39,7 @@ import {
 } from './back-off.ts';
 import { ingestPairs } from './bulk-write.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
-import { isRetryable, keyFailure, mayHaveRun, regionFailure, waitAfter } from './failures.ts';
+import { isRetryable, keyFailure, mayHaveRun, mayHaveWritten, regionFailure, waitAfter } from './failures.ts';
 import { ageMsOf, type HeartBeatSender, keepAlive, MANAGED_TTL_MS } from './heart-beats.ts';
 import { MAX_NEW_KEYS } from './membuffer.ts';
 import { lockingKeys, type ManyMutations, manyMutationsOf, mutationsOf, type Writes } from './mutations.ts';
@@ -344,6 +345,8 @@ class Committer implements HeartBeatSender {
 
   async #onePhaseFailed(region: RegionService, error: unknown): Promise<Committed> {
     this.#noteFailure(error, true);
+    // TiKV's Raft entry holds each key up to three times, so a transaction of long keys may not fit into one.
+    if (error instanceof RegionError && error.kind === 'raft-entry-too-large') return this.#runInBatches();
     if (!isRetryable(error)) return this.#giveUp(regionFailure(error));
     this.#context.router.failed(region, error);
     return this.#onePhaseAfter(waitAfter(error, this.#backOff));
@@ -364,6 +367,7 @@ class Committer implements HeartBeatSender {
 
   #failureOf(error: KeyError): TransactionError {
     const failure = keyFailure(error);
+    this.#isOpen ||= mayHaveWritten(error);
     if (this.#committing.hasUnlockedInserts !== true) return failure;
     return new TransactionError(
       'write-conflict',
@@ -517,7 +521,7 @@ class Committer implements HeartBeatSender {
         commitTs = undefined;
         continue;
       }
-      this.#isOpen = false;
+      this.#isOpen = mayHaveWritten(done.error);
       return this.#giveUp(keyFailure(done.error));
     }
   }

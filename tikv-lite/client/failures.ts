@@ -36,6 +36,11 @@ export function mayHaveRun(error: unknown): boolean {
   return error instanceof RegionError && (error.kind === 'stale-command' || error.kind === 'store-failed');
 }
 
+/** TiKV reports failures of its storage engine as aborts too, so an unknown one does not show that nothing was written. */
+export function mayHaveWritten(error: KeyError): boolean {
+  return error.kind === 'invalid-request';
+}
+
 /** Backs off according to the kind of error. */
 export function waitAfter(error: RetryableError, backOff: BackOff): Promise<void> {
   if (error instanceof StoreUnreachableError) return backOff.wait('store-unreachable', describeFailure(error));
@@ -111,6 +116,13 @@ export function keyFailure(error: KeyError): TransactionError {
     case 'pessimistic-lock-rolled-back':
     case 'txn-lock-not-found':
       return new TransactionError('aborted', `${error.kind}: the transaction lost its locks`, error.key);
+    case 'key-too-large':
+      return new TransactionError(
+        'key-too-large',
+        `max key length is ${error.maxBytes} bytes on TiKV (storage.max-key-size), and the encoded key has ${error.sizeBytes}`,
+      );
+    case 'invalid-request':
+      return new TransactionError('rejected', `the store rejected the request: ${error.message}`);
     default:
       return new TransactionError('aborted', error.kind);
   }

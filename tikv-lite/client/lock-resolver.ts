@@ -207,7 +207,7 @@ export class LockResolver {
     if (lock.txnSize >= LITE_TXN_KEYS) {
       const range = { start: lock.key, end: region.range.end };
       const next = await this.#call(region, () => region.scanLocks(range, CLEARED_TOGETHER, startTs, startTs, true));
-      for (const { key, kind } of next) if (kind !== 'pessimistic') keys.add(key);
+      for (const other of next) if (other.startTs === startTs && other.kind !== 'pessimistic') keys.add(other.key);
     }
     const done = await this.#call(region, () => region.resolveLock({ keys: [...keys], startTs, commitTs }));
     if (done.kind === 'failed') throw keyFailure(done.error);

@@ -23,7 +23,7 @@ export interface PrefetchSource {
   readonly context: ClientContext;
   readonly at: ReadTs;
   bypass(): ReadonlySet<Ts> | undefined;
-  batchGet(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>>;
+  batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>>;
   /** Waits for `work`, but ends early if the read is interrupted. */
   until<T>(work: ValueOrPromise<T>): ValueOrPromise<T>;
 }
@@ -84,8 +84,8 @@ export class PrefetchedReads implements Prefetcher {
     return cached !== undefined && cached.end === end && cached.reverse === reverse ? cached.page : undefined;
   }
 
-  async keys(keys: readonly Key[]): Promise<ReadonlyMap<Key, Uint8Array>> {
-    const found = await this.#source.batchGet(keys);
+  async keys(keys: readonly Key[], maxBytes?: number): Promise<ReadonlyMap<Key, Uint8Array>> {
+    const found = await this.#source.batchGet(keys, maxBytes);
     for (const key of keys) this.#remember(key, found.get(key));
     return found;
   }

@@ -9,6 +9,8 @@ import type { RegionRouter } from './region-router.ts';
 
 /** The maximum number of keys in one remote request. */
 const MAX_GROUP_KEYS = 1024;
+/** The limit on their total size, so that the request fits into a Raft entry even if every key is very long. */
+const MAX_GROUP_BYTES = 512 << 10;
 export const PARALLEL_REGIONS = 8;
 
 /** The batch size for large key sets: one log entry locally, or several concurrent requests over the network. */
@@ -19,17 +21,18 @@ export type RegionGroup = readonly [RegionService, readonly Key[]];
 
 export async function groupByRegion(router: RegionRouter, keys: readonly Key[]): Promise<RegionGroup[]> {
   const groups: [RegionService, Key[]][] = [];
-  const open = new Map<RegionService, Key[]>();
+  const open = new Map<RegionService, { readonly keys: Key[]; bytes: number }>();
   for (const key of keys) {
     const located = router.locate(key);
     const region = isPromise(located) ? await located : located;
     let group = open.get(region);
-    if (group === undefined || group.length >= MAX_GROUP_KEYS) {
-      group = [];
+    if (group === undefined || group.keys.length >= MAX_GROUP_KEYS || group.bytes >= MAX_GROUP_BYTES) {
+      group = { keys: [], bytes: 0 };
       open.set(region, group);
-      groups.push([region, group]);
+      groups.push([region, group.keys]);
     }
-    group.push(key);
+    group.keys.push(key);
+    group.bytes += key.length;
   }
   return groups;
 }

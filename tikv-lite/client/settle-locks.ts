@@ -60,6 +60,7 @@ export async function settleLocks(
     const cleared = new Set<Ts>();
     for (const lock of locks) {
       if (lock.kind === 'pessimistic' || cleared.has(lock.startTs)) continue;
+      if (only !== undefined && lock.startTs !== only) continue;
       const resolution = await resolver.resolve(lock, push?.above ?? NO_TS);
       const isPrepared = resolution !== 'resolved' && resolver.isPrepared(lock.startTs);
       if (passesPrepared && isPrepared && (await resolver.resolve(lock, upTo)) === 'bypass') {

@@ -32,6 +32,7 @@ import { isRetryable, type RetryableError, regionFailure, waitAfter } from './fa
 import { PrefetchedReads } from './prefetched-reads.ts';
 import { groupByRegion, inParallel } from './region-groups.ts';
 import {
+  BatchTooLargeError,
   type DagSelect,
   type DagStream,
   PACKED_PAIRS,
@@ -76,7 +77,7 @@ export class SnapshotReader implements Snapshot {
       context: this.#context,
       at: this.#at,
       bypass: () => this.#bypass,
-      batchGet: (keys) => this.batchGet(keys),
+      batchGet: (keys, maxBytes) => this.batchGet(keys, maxBytes),
       until: (work) => this.#until(work),
     });
     return this.#prefetched;
@@ -98,8 +99,8 @@ export class SnapshotReader implements Snapshot {
     return this.#getSlowly(key, { region, value });
   }
 
-  batchGet(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>> {
-    if (this.#context.router.isRemote && keys.length > 1) return this.#batchGetRemotely(keys);
+  batchGet(keys: readonly Key[], maxBytes = Number.POSITIVE_INFINITY): ValueOrPromise<Map<Key, Uint8Array>> {
+    if (this.#context.router.isRemote && keys.length > 1) return this.#batchGetRemotely(keys, maxBytes);
     const found = new Map<Key, Uint8Array>();
     const cached = keys.length > 1 ? this.#getCached(keys) : undefined;
     if (cached !== undefined) {
@@ -118,10 +119,11 @@ export class SnapshotReader implements Snapshot {
   }
 
   /** Sends one request per region, and retries the keys that were locked or whose region moved. */
-  async #batchGetRemotely(keys: readonly Key[]): Promise<Map<Key, Uint8Array>> {
+  async #batchGetRemotely(keys: readonly Key[], maxBytes: number): Promise<Map<Key, Uint8Array>> {
     const { router, garbage } = this.#context;
     const found = new Map<Key, Uint8Array>();
     const backOff = newBackOff(this.#context);
+    let [readKeys, readBytes] = [0, 0];
     let left: Key[] = [];
     for (const key of new Set(keys)) {
       const prefetched = this.#prefetched?.value(key);
@@ -139,13 +141,21 @@ export class SnapshotReader implements Snapshot {
         try {
           while (unread.length > 0) {
             const reply = await this.#until(region.batchGet(unread, this.#at, this.#bypass));
-            for (const { key, value } of reply.pairs) found.set(key, value);
+            for (const { key, value } of reply.pairs) {
+              found.set(key, value);
+              readBytes += value.length;
+            }
+            readKeys += unread.length - (reply.unread?.length ?? 0);
+            if (readBytes > maxBytes) throw new BatchTooLargeError(readBytes / readKeys);
             for (const lock of reply.locks) {
               locks.push(lock);
               again.push(lock.key);
             }
             unread = reply.unread ?? [];
+            // The same lock may keep the store from reading the other keys.
+            if (reply.locks.length > 0 && reply.pairs.length === 0) break;
           }
+          again.push(...unread);
         } catch (error) {
           if (!isRetryable(error)) throw regionFailure(error);
           router.failed(region, error);

@@ -3,7 +3,16 @@
  * mostly returns synchronously. In a cluster the same calls go to the region leaders.
  */
 
-import type { Key, KeyRange, KvPair, TableId, TemporaryFiles, Ts, ValueOrPromise } from '../../base/index.ts';
+import {
+  ExpectedError,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  type TableId,
+  type TemporaryFiles,
+  type Ts,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import type { Batch, Datum, EntryLayout, FixedWidthPairs, PackedRows, SqlWarning } from '../../engine/index.ts';
 import type { DagRequest } from '../coprocessor/dag.ts';
 import type { DagSettings } from '../coprocessor/request.ts';
@@ -27,7 +36,7 @@ export interface ConflictBackOff {
 }
 
 export interface Storage {
-  /** The stores are TiKV, so there is no change feed for the binlog and for columnar replicas. */
+  /** The stores are TiKV, which lacks Shoal's extensions of the protocol. */
   readonly isTikv?: boolean;
   /** Returns why requests are being retried at the moment, if they are. It names regions and stores, but no addresses. */
   outageCause?(): string | undefined;
@@ -56,7 +65,11 @@ export interface Storage {
   getLatest(key: Key, checkInterrupted?: () => void): ValueOrPromise<Uint8Array | undefined>;
   /** Begins to write pairs that the caller derives from the data at `ts`, which must be a fresh timestamp. */
   beginBulkWrite(ts: Ts, options?: BulkWriteOptions): BulkWrite;
-  /** Removes a whole range without MVCC; only for ranges that no transaction uses any more (dropped tables). */
+  /**
+   * Removes a whole range without MVCC; only for ranges that no transaction uses any more (dropped tables). On TiKV it first
+   * waits for the commits in the range to finish, but a prewrite that arrives during the call stops the change feed. A range
+   * that was written recently should therefore be left to garbage collection there.
+   */
   destroyRange(range: KeyRange): Promise<void>;
   close(): Promise<void>;
 }
@@ -211,8 +224,8 @@ export interface CommitBound {
  * usually need none. It takes no locks, and its results lack the transaction's own writes.
  */
 export interface Prefetcher {
-  /** Returns the keys that exist. */
-  keys(keys: readonly Key[]): Promise<ReadonlyMap<Key, Uint8Array>>;
+  /** Returns the keys that exist. `maxBytes` is as in `Reader.batchGet`. */
+  keys(keys: readonly Key[], maxBytes?: number): Promise<ReadonlyMap<Key, Uint8Array>>;
   /** Whether the stores support `ranges`. */
   readonly hasRanges: boolean;
   /**
@@ -246,8 +259,11 @@ export interface Reader {
   /** Absent or undefined if the data is in this process. */
   readonly prefetcher?: Prefetcher | undefined;
   get(key: Key): ValueOrPromise<Uint8Array | undefined>;
-  /** Returns only the keys that exist. */
-  batchGet(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>>;
+  /**
+   * Returns only the keys that exist. With `maxBytes`, a reader of remote stores rejects with BatchTooLargeError instead of
+   * collecting more than that for several keys.
+   */
+  batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>>;
   scan(range: KeyRange, options: ScanOptions): Scanner;
   /** Reads several small ranges in one step. Returns undefined if that is not possible within `limit` pairs; the caller then uses `scan`. */
   scanCached?(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined;
@@ -508,11 +524,14 @@ export type TransactionErrorKind =
   | 'lock-wait-timeout'
   | 'lock-not-available'
   | 'too-large'
+  | 'key-too-large'
   | 'undetermined'
   | 'schema-changed'
   | 'aborted'
   | 'snapshot-too-old'
   | 'disk-full'
+  /** A store has refused a request for a reason that a retry does not change. The message has the store's text. */
+  | 'rejected'
   | 'unavailable';
 
 /** The failure of a transaction. The session maps each kind to a MySQL error. */
@@ -525,6 +544,17 @@ export class TransactionError extends Error {
     super(message);
     this.kind = kind;
     this.key = key;
+  }
+}
+
+/** A batch get has exceeded its `maxBytes`. The caller asks again for fewer keys. */
+export class BatchTooLargeError extends ExpectedError {
+  override readonly name = 'BatchTooLargeError';
+  /** The average size per key that was read. */
+  readonly bytesPerKey: number;
+  constructor(bytesPerKey: number) {
+    super('the values of a batch get exceed its size limit');
+    this.bytesPerKey = bytesPerKey;
   }
 }
 

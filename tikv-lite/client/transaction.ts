@@ -167,8 +167,8 @@ export class ClientTransaction implements Transaction {
     return this.#reader.get(key);
   }
 
-  batchGet(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>> {
-    return this.#reader.batchGet(keys);
+  batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
+    return this.#reader.batchGet(keys, maxBytes);
   }
 
   scan(range: KeyRange, options: ScanOptions): Scanner {

@@ -36,8 +36,8 @@ export class UnionReader implements Reader {
     return this.#snapshot.get(key);
   }
 
-  batchGet(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>> {
-    if (this.#buffer.size === 0) return this.#snapshot.batchGet(keys);
+  batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
+    if (this.#buffer.size === 0) return this.#snapshot.batchGet(keys, maxBytes);
     const own = new Map<Key, Uint8Array>();
     const others: Key[] = [];
     for (const key of keys) {
@@ -45,7 +45,7 @@ export class UnionReader implements Reader {
       if (write === undefined) others.push(key);
       else if (write.value !== null) own.set(key, write.value);
     }
-    return chain(this.#snapshot.batchGet(others), (found) => {
+    return chain(this.#snapshot.batchGet(others, maxBytes), (found) => {
       for (const [key, value] of own) found.set(key, value);
       return found;
     });

@@ -45,4 +45,6 @@ export type KeyError =
   | { readonly kind: 'lock-type-not-match'; readonly key: Key; readonly lock: LockInfo }
   | { readonly kind: 'lock-if-exists-failed'; readonly key: Key }
   | { readonly kind: 'invalid-txn-tso'; readonly startTs: Ts; readonly commitTs: Ts }
+  /** Only TiKV limits the size of a key. It counts the encoded key, which is an eighth longer. */
+  | { readonly kind: 'key-too-large'; readonly sizeBytes: number; readonly maxBytes: number }
   | { readonly kind: 'invalid-request'; readonly message: string };

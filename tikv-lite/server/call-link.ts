@@ -34,6 +34,7 @@ import {
   MAX_PAUSE_MS,
   PROBE_TIMEOUT_MS,
   QUIET_CHECKS_BEFORE_GIVING_UP,
+  QUIET_CHECKS_BEFORE_GIVING_UP_ON_TIKV,
   QUIET_CHECKS_BEFORE_PING,
 } from './limits.ts';
 import { channelToStore, StoreAddress, type StoreConnections } from './store-addresses.ts';
@@ -332,7 +333,8 @@ export class CallLink {
     }
     this.#quietChecks++;
     if (this.#quietChecks === QUIET_CHECKS_BEFORE_PING) stream.send(this.#ping());
-    if (this.#quietChecks >= QUIET_CHECKS_BEFORE_GIVING_UP) this.#broke(stream, 'it does not respond to pings');
+    const limit = this.#address.isTikv ? QUIET_CHECKS_BEFORE_GIVING_UP_ON_TIKV : QUIET_CHECKS_BEFORE_GIVING_UP;
+    if (this.#quietChecks >= limit) this.#broke(stream, 'it does not respond to pings');
   }
 
   #ping(isLast = false): tikvpb.BatchCommandsRequest {

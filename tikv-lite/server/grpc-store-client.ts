@@ -2,6 +2,7 @@
 
 import type { StoreId } from '../../base/index.ts';
 import {
+  type CallLimits,
   type RegionArguments,
   type RegionMethod,
   type RegionReply,
@@ -10,7 +11,7 @@ import {
   StoreUnreachableError,
 } from '../txn/kv-service.ts';
 import type { LinkState } from './call-link.ts';
-import { replyOf, requestOf } from './convert/calls.ts';
+import { replyOf, requestOf, type WireResponse } from './convert/calls.ts';
 import { DEFAULT_CALL_TIMEOUT_MS } from './limits.ts';
 import type { StoreConnections } from './store-addresses.ts';
 import { StoreRoute } from './store-route.ts';
@@ -29,7 +30,7 @@ export class GrpcStoreClient implements StoreClient {
     context: RequestContext,
     method: M,
     args: RegionArguments<M>,
-    options?: { readonly timeoutMs?: number },
+    options?: CallLimits,
   ): Promise<RegionReply<M>> {
     if (this.#isClosed) return Promise.reject(new StoreUnreachableError(storeId, 'the client is closed', false));
     const { tracer } = this.#options;
@@ -45,22 +46,23 @@ export class GrpcStoreClient implements StoreClient {
     context: RequestContext,
     method: M,
     args: RegionArguments<M>,
-    options?: { readonly timeoutMs?: number },
+    options?: CallLimits,
   ): Promise<RegionReply<M>> {
     return new Promise((resolve, reject) => {
-      const request = requestOf(method, context, args);
-      this.#route(storeId)
-        .choose()
-        .send(request, options?.timeoutMs ?? DEFAULT_CALL_TIMEOUT_MS, {
-          answered(response) {
-            try {
-              resolve(replyOf(method, response, args, context.regionId));
-            } catch (error) {
-              reject(error);
-            }
-          },
-          failed: reject,
-        });
+      const { timeoutMs = DEFAULT_CALL_TIMEOUT_MS, maxReplyBytes } = options ?? {};
+      const request = requestOf(method, context, args, timeoutMs);
+      const route = this.#route(storeId);
+      const answered = (response: WireResponse): void => {
+        try {
+          resolve(replyOf(method, response, args, context.regionId));
+        } catch (error) {
+          reject(error);
+        }
+      };
+      const isBounded = maxReplyBytes !== undefined && (request.$case === 'scan' || request.$case === 'batchGet');
+      const bounded = isBounded ? route.sendBounded(request, timeoutMs, maxReplyBytes) : undefined;
+      if (bounded === undefined) route.choose().send(request, timeoutMs, { answered, failed: reject });
+      else bounded.then(answered, reject);
     });
   }
 

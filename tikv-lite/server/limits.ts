@@ -60,6 +60,8 @@ export const CHECK_MS = 250;
  */
 export const QUIET_CHECKS_BEFORE_PING = 2;
 export const QUIET_CHECKS_BEFORE_GIVING_UP = 5;
+/** TiKV does not announce a large response, and its followers wait ten seconds before they elect another leader. */
+export const QUIET_CHECKS_BEFORE_GIVING_UP_ON_TIKV = 20;
 
 /**
  * The ping timeout after a reconnect, long because a store that just started is busy. Calls fail immediately meanwhile.

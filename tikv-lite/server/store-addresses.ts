@@ -10,7 +10,7 @@ import {
   within,
 } from '../../base/index.ts';
 import { GrpcChannel, type GrpcChannelOptions, type RpcSecurity } from '../../base/rpc/index.ts';
-import { type PdClient, PdError } from '../../pd/index.ts';
+import { type PdClient, PdError, type StoreDescriptor } from '../../pd/index.ts';
 import { ADDRESS_LOOKUP_TIMEOUT_MS } from './limits.ts';
 
 /** The dependencies of all code that connects to other stores. */
@@ -33,6 +33,8 @@ export class StoreAddress {
   readonly #storeId: StoreId;
   readonly #moved: () => void;
   #known: string | undefined;
+  /** The store is TiKV, as of the last lookup. */
+  isTikv = false;
 
   /** `moved` is called when a cached address that `find` returned turns out to be wrong. */
   constructor(options: StoreConnections, storeId: StoreId, moved: () => void) {
@@ -44,7 +46,8 @@ export class StoreAddress {
   /** Returns host:port. Rejects if the store is a tombstone or was never resolved. */
   async find(): Promise<string> {
     const former = this.#known;
-    const asked = addressOfStore(this.#options, this.#storeId).then((address) => {
+    const asked = liveStore(this.#options, this.#storeId).then(({ address, tikvBuild }) => {
+      this.isTikv = tikvBuild !== undefined;
       this.#known = address;
       return address;
     });
@@ -73,14 +76,18 @@ export function channelToStore(
     security,
   }: Pick<StoreConnections, 'clock' | 'security'> & { readonly pd: { readonly clusterId?: bigint } },
   { address, storeId }: { readonly address: string; readonly storeId?: StoreId },
-  options?: Pick<GrpcChannelOptions, 'isWatched'>,
+  options?: Pick<GrpcChannelOptions, 'isWatched' | 'maxMessageBytes'>,
 ): GrpcChannel {
   return new GrpcChannel({ address, clock, security, expects: { clusterId: pd.clusterId, storeId }, ...options });
 }
 
 /** Returns the host:port of a store. Rejects if it is a tombstone or unknown, or if PD does not respond. */
-export async function addressOfStore({ pd }: Pick<StoreConnections, 'pd'>, storeId: StoreId): Promise<string> {
+export async function addressOfStore(options: Pick<StoreConnections, 'pd'>, storeId: StoreId): Promise<string> {
+  return (await liveStore(options, storeId)).address;
+}
+
+async function liveStore({ pd }: Pick<StoreConnections, 'pd'>, storeId: StoreId): Promise<StoreDescriptor> {
   const store = await pd.getStore(storeId);
   if (store === undefined || store.state === 'tombstone') throw new Error(`store ${storeId} has no address`);
-  return store.address;
+  return store;
 }

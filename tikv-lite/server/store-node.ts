@@ -41,12 +41,14 @@ import { StoreError } from '../raftstore/store-error.ts';
 import { noTransport, type StoreTransport } from '../raftstore/transport.ts';
 import type { DeadlockClient } from '../txn/deadlock-service.ts';
 import { GcWorker } from '../txn/gc-worker.ts';
+import type { KvService } from '../txn/kv-service.ts';
 import type { LeaderCheckClient } from '../txn/leader-check.ts';
 import type { LockTable } from '../txn/lock-table.ts';
 import { type ClusterDeadlocks, RegionHost } from '../txn/region-host.ts';
 import { ResolvedTsWorker } from '../txn/resolved-ts-worker.ts';
 import { SafeTimestamps } from '../txn/safe-timestamps.ts';
 import { StoreKvService } from '../txn/store-kv-service.ts';
+import { TikvOnlyService } from '../txn/tikv-only-service.ts';
 import { WriteQuota } from '../txn/write-quota.ts';
 import { HealthMonitor } from './health-monitor.ts';
 import { joinCluster, joined } from './join-cluster.ts';
@@ -68,7 +70,7 @@ export interface StoreNodeOptions {
   readonly labels?: StoreDescriptor['labels'] | undefined;
   /** False turns off all caches and shortcuts (see tikv-lite/README.md). The default is true. */
   readonly shortcuts?: boolean | undefined;
-  /** The store identifies itself as TiKV does, announces no feature version, and serves TiKV's form of the change feed. */
+  /** The store identifies itself as TiKV does, announces no feature version, and imitates TiKV's commands and change feed. */
   readonly isTikvOnly?: boolean | undefined;
   readonly cacheBytes?: number | undefined;
   readonly blockCacheBytes?: number | undefined;
@@ -110,7 +112,7 @@ export interface StoreNode {
   readonly storeId: StoreId;
   readonly store: Store;
   readonly host: RegionHost;
-  readonly kv: StoreKvService;
+  readonly kv: KvService;
   readonly worker: PdWorker;
   readonly features: StoreFeatures;
   /** The safe timestamps of its replicas, for stale reads. */
@@ -183,7 +185,8 @@ async function assemble(env: Env, options: StoreNodeOptions, bootstrap: Bootstra
   ]);
   const safe = new SafeTimestamps();
   const collector = new GcWorker({ host, pd, timers: env.timers, logger });
-  const kv = new StoreKvService(store, host, new WriteQuota(), safe, () => collector.safePoint);
+  const service = new StoreKvService(store, host, new WriteQuota(), safe, () => collector.safePoint);
+  const kv = options.isTikvOnly === true ? new TikvOnlyService(service) : service;
   const { leaderChecks: client, resolvedTsIntervalMs: intervalMs } = options;
   const { timers } = env;
   const proved = (): void => feeds.proved();
@@ -309,7 +312,7 @@ async function figuresOf(env: Env, directory: string, store: Store | undefined):
 interface NodeParts {
   readonly store: Store;
   readonly host: RegionHost;
-  readonly kv: StoreKvService;
+  readonly kv: KvService;
   readonly worker: PdWorker;
   readonly features: StoreFeatures;
   readonly checker: SplitChecker;
@@ -326,7 +329,7 @@ interface NodeParts {
 class OpenStoreNode implements StoreNode {
   readonly store: Store;
   readonly host: RegionHost;
-  readonly kv: StoreKvService;
+  readonly kv: KvService;
   readonly worker: PdWorker;
   readonly safe: SafeTimestamps;
   readonly feeds: RegionFeeds;

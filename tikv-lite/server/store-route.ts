@@ -4,9 +4,16 @@
  */
 
 import type { StoreId } from '../../base/index.ts';
-import { CallLink, type ProxyStore } from './call-link.ts';
+import { tikvpb } from '../../base/rpc/index.ts';
+import { StoreUnreachableError } from '../txn/kv-service.ts';
+import { BoundedReads, type BoundedRequest } from './bounded-reads.ts';
+import { CallLink, type PendingCall, type ProxyStore } from './call-link.ts';
+import type { WireResponse } from './convert/calls.ts';
 import { FORWARD_AFTER_MS } from './limits.ts';
 import type { StoreConnections } from './store-addresses.ts';
+
+const PING = { $case: 'empty', value: tikvpb.BatchCommandsEmptyRequest.create() } as const;
+const IGNORED: PendingCall = { answered: () => undefined, failed: () => undefined };
 
 export class StoreRoute {
   readonly direct: CallLink;
@@ -14,6 +21,7 @@ export class StoreRoute {
   readonly #options: StoreConnections;
   readonly #proxies: () => readonly ProxyStore[];
   #forwarded: CallLink | undefined;
+  #bounded: BoundedReads | undefined;
   #attempts = 0;
   #isForwarding = false;
   /** Whether a forwarded connection was closed since the last `tellAlive`. */
@@ -50,6 +58,20 @@ export class StoreRoute {
     return this.#forwarded;
   }
 
+  /**
+   * Sends a read whose response is limited in size. The limit must be the same in all calls. Returns undefined while the
+   * direct connection is down, so that the caller uses `choose`.
+   */
+  sendBounded(request: BoundedRequest, timeoutMs: number, maxReplyBytes: number): Promise<WireResponse> | undefined {
+    if (this.direct.isRefusing) return undefined;
+    this.#bounded ??= new BoundedReads(this.#storeId, this.#options, maxReplyBytes);
+    return this.#bounded.send(request, timeoutMs).catch((error: unknown) => {
+      // The link decides about forwarding and reachability, and notices a failure only while it has calls.
+      if (error instanceof StoreUnreachableError) this.direct.send(PING, timeoutMs, IGNORED);
+      throw error;
+    });
+  }
+
   /** See CallLink. */
   tellAlive(): boolean {
     const broke = [this.direct.tellAlive(), this.#forwarded?.tellAlive(), this.#hasSwitched].includes(true);
@@ -60,6 +82,7 @@ export class StoreRoute {
   close(): void {
     this.direct.close();
     this.#forwarded?.close();
+    this.#bounded?.disconnect();
   }
 
   /** Calls that are under way on the forwarded connection may finish first. */

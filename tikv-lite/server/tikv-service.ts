@@ -46,6 +46,7 @@ import { addDeadlockService, type DeadlockHandler, waitToProto } from './grpc-de
 import { type RaftReceiver, raftHandlers } from './raft-handlers.ts';
 import { rawCommands } from './raw-commands.ts';
 import { splitInSteps } from './split-in-steps.ts';
+import { tikvOnlyCommands } from './tikv-only-commands.ts';
 import { traced } from './traced-commands.ts';
 import { type TxnCommands, txnCommands } from './txn-commands.ts';
 import { TxnOwners } from './txn-owners.ts';
@@ -94,7 +95,8 @@ export function addTikvService(server: GrpcServer, options: TikvServiceOptions):
   const owners = new TxnOwners(timers);
   server.onClose(() => owners.close());
   options.watchClients?.((startTs) => owners.isAbandoned(startTs));
-  const txn = traced(options.tracer, txnCommands({ kv, store, owners, logger }));
+  const own = txnCommands({ kv, store, owners, logger });
+  const txn = traced(options.tracer, server.isTikvOnly ? tikvOnlyCommands(own) : own);
   const raw = rawCommands({ kv, clock, api, logger });
   let feedbacks = 0n;
   const getHealthFeedback = () => healthFeedback(store, ++feedbacks);

@@ -313,7 +313,8 @@ async function inPages(
   let range = region;
   for (;;) {
     const locks = await kv.handle(context, 'scanLocks', [range, LOCKS_PER_PAGE, startTs, startTs]);
-    if (locks.length > 0 && !(await visit(locks))) return;
+    const own = locks.filter((lock) => lock.startTs === startTs);
+    if (own.length > 0 && !(await visit(own))) return;
     if (locks.length < LOCKS_PER_PAGE) return;
     range = { start: `${locks.at(-1)!.key}\0` as Key, end: region.end };
   }

@@ -41,6 +41,12 @@ export interface KvService {
   lead(context: RequestContext): Promise<RegionKv>;
 }
 
+export interface CallLimits {
+  readonly timeoutMs?: number;
+  /** For a scan or a batch get: the transport may drop a larger response, and rejects with ReplyTooLargeError then. */
+  readonly maxReplyBytes?: number | undefined;
+}
+
 /** The client's side: one per process, for all stores. */
 export interface StoreClient {
   /** Rejects with the store's RegionError, or with StoreUnreachableError. */
@@ -49,7 +55,7 @@ export interface StoreClient {
     context: RequestContext,
     method: M,
     args: RegionArguments<M>,
-    options?: { readonly timeoutMs?: number },
+    options?: CallLimits,
   ): Promise<RegionReply<M>>;
   /**
    * Returns whether there is a connection to the store, and starts to reconnect if there is none. It is meant for
@@ -62,6 +68,10 @@ export interface StoreClient {
    */
   tellAlive?(): boolean;
   close(): Promise<void>;
+}
+
+export class ReplyTooLargeError extends Error {
+  override readonly name = 'ReplyTooLargeError';
 }
 
 export class StoreUnreachableError extends Error {

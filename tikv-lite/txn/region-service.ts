@@ -177,7 +177,10 @@ export interface RegionService {
   /** A commit of keys in the region releases the transaction's range locks and write intents there, too. */
   releaseRanges(request: ReleaseRangesRequest): ValueOrPromise<void>;
   txnHeartBeat(request: TxnHeartBeatRequest): ValueOrPromise<{ readonly kind: 'ok'; readonly ttlMs: number } | Failed>;
-  /** With `areWritten`, pessimistic locks may be omitted. */
+  /**
+   * Returns the locks of transactions that started at or below `maxTs`. With `startTs` the locks of other transactions may be
+   * omitted, and with `areWritten` pessimistic locks. TiKV omits neither, so the caller must filter the result.
+   */
   scanLocks(
     range: KeyRange,
     limit: number,

@@ -22,6 +22,7 @@ import type { RegionObserver } from '../../../tikv-lite/raftstore/region-kv.ts';
 import { PdWorker } from '../../../tikv-lite/server/pd-worker.ts';
 import { GcWorker } from '../../../tikv-lite/txn/gc-worker.ts';
 import {
+  type KvService,
   type RegionArguments,
   type RegionMethod,
   type RegionReply,
@@ -34,6 +35,7 @@ import { RegionHost } from '../../../tikv-lite/txn/region-host.ts';
 import { type ResolvedTsOptions, ResolvedTsWorker } from '../../../tikv-lite/txn/resolved-ts-worker.ts';
 import { SafeTimestamps } from '../../../tikv-lite/txn/safe-timestamps.ts';
 import { StoreKvService } from '../../../tikv-lite/txn/store-kv-service.ts';
+import { TikvOnlyService } from '../../../tikv-lite/txn/tikv-only-service.ts';
 import { aStore } from '../../pd/support/fixtures.ts';
 import type { SimulatedMachine } from '../../simulation/env/index.ts';
 import { Cluster, type ClusterOptions, FIRST_REGION } from '../raftstore/cluster.ts';
@@ -132,6 +134,8 @@ export interface Client {
 export type StoresOptions = Pick<ClusterOptions, 'seed' | 'stores' | 'maxProposalBytes' | 'segmentBytes'> & {
   /** The memory limits of the change feeds. */
   readonly feeds?: Pick<RegionFeedsOptions, 'recentBytes' | 'waitingBytes'>;
+  /** The stores imitate TiKV's commands, and clients take them for TiKV. */
+  readonly isTikvOnly?: boolean;
 };
 
 interface Side {
@@ -145,13 +149,15 @@ export class Stores {
   readonly #pdMachine: SimulatedMachine;
   readonly #clientMachine: SimulatedMachine;
   readonly #sides = new Map<StoreId, Side>();
-  readonly #services = new Map<StoreId, StoreKvService>();
+  readonly #services = new Map<StoreId, KvService>();
   readonly #safe = new Map<StoreId, SafeTimestamps>();
   readonly #feeds: StoresOptions['feeds'];
+  readonly #isTikvOnly: boolean;
   #driver: PlacementDriver | undefined;
 
   private constructor(options: StoresOptions) {
     this.#feeds = options.feeds;
+    this.#isTikvOnly = options.isTikvOnly === true;
     this.cluster = new Cluster({ ...options, observers: (storeId) => this.#observers(storeId) });
     this.#pdMachine = this.cluster.world.machine('pd');
     this.#clientMachine = this.cluster.world.machine('client');
@@ -202,7 +208,8 @@ export class Stores {
     const { store } = this.cluster.node(storeId);
     const safe = new SafeTimestamps();
     this.#safe.set(storeId, safe);
-    this.#services.set(storeId, new StoreKvService(store, host, undefined, safe));
+    const service = new StoreKvService(store, host, undefined, safe);
+    this.#services.set(storeId, this.#isTikvOnly ? new TikvOnlyService(service) : service);
     const feeds = this.feeds(storeId);
     const worker = this.#timestampsOf(storeId, { proved: () => feeds.proved(), intervalMs: ONLY_WHEN_ASKED_MS });
     feeds.start(store, { safe, prove: (regionIds) => worker.prove(regionIds) });
@@ -253,7 +260,7 @@ export class Stores {
     this.cluster.node(storeId).crash();
   }
 
-  service(storeId: StoreId): StoreKvService | undefined {
+  service(storeId: StoreId): KvService | undefined {
     return this.cluster.node(storeId).isUp ? this.#services.get(storeId) : undefined;
   }
 
@@ -261,7 +268,7 @@ export class Stores {
     return defined(this.#sides.get(storeId), 'a running store').host;
   }
 
-  client(pd = this.pd, { isTikv = false } = {}): Client {
+  client(pd = this.pd, { isTikv = this.#isTikvOnly } = {}): Client {
     const wire = new WireStores(this);
     const { clock, timers, random } = this.#clientMachine;
     return { wire, storage: openClusterStorage({ pd, stores: wire, clock, timers, random, isTikv }) };

@@ -35,15 +35,19 @@ export interface NetworkedCluster {
 }
 
 /** Opens an in-process PD and `count` stores behind sockets. All are closed when the test ends. */
-export async function openNetworkedCluster(context: TestContext, count: number): Promise<NetworkedCluster> {
+export async function openNetworkedCluster(
+  context: TestContext,
+  count: number,
+  { isTikvOnly = false } = {},
+): Promise<NetworkedCluster> {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-network-'));
   const { clock, timers, random } = realEnv;
   const driver = await PlacementDriver.open({ env: realEnv, directory: join(directory, 'pd') });
   const nodes: NetworkedNode[] = [];
-  for (let at = 0; at < count; at++) nodes.push(await openNode(driver, join(directory, `store-${at}`)));
+  for (let at = 0; at < count; at++) nodes.push(await openNode(driver, join(directory, `store-${at}`), isTikvOnly));
   const pd = new LocalPdClient(driver);
   const stores = new GrpcStoreClient({ pd, clock, timers });
-  const storage = openClusterStorage({ pd, stores, clock, timers, random });
+  const storage = openClusterStorage({ pd, stores, clock, timers, random, isTikv: isTikvOnly });
   context.after(async () => {
     await storage.close();
     await stores.close();
@@ -54,7 +58,7 @@ export async function openNetworkedCluster(context: TestContext, count: number):
   return { driver, nodes, stores, storage };
 }
 
-async function openNode(driver: PlacementDriver, directory: string): Promise<NetworkedNode> {
+async function openNode(driver: PlacementDriver, directory: string, isTikvOnly: boolean): Promise<NetworkedNode> {
   const { clock, timers } = realEnv;
   const pd = new LocalPdClient(driver);
   const transport = new GrpcStoreTransport({ clock, timers, pd });
@@ -64,9 +68,9 @@ async function openNode(driver: PlacementDriver, directory: string): Promise<Net
   const leaderChecks = new GrpcLeaderCheckClient({ pd, clock, timers });
   const cacheBytes = 1 << 20;
   const options = { directory, pd, transport, deadlocks, leaderChecks, address, cacheBytes, resolvedTsIntervalMs: 10 };
-  const node = await openStoreNode(realEnv, options);
+  const node = await openStoreNode(realEnv, { ...options, isTikvOnly });
   const guard = new IdentityGuard({ own: () => ({ clusterId: pd.clusterId, storeId: node.storeId }), clock });
-  const server = new GrpcServer({ directStreams: realEnv.timers, guard });
+  const server = new GrpcServer({ directStreams: realEnv.timers, guard, isTikvOnly });
   addTikvService(server, {
     store: node.store,
     kv: node.kv,
@@ -78,7 +82,7 @@ async function openNode(driver: PlacementDriver, directory: string): Promise<Net
     lockWaits: () => node.host.lockWaits,
     watchClients: (isAbandoned) => node.host.watchClients(isAbandoned),
   });
-  addChangeDataService(server, { feeds: node.feeds, clusterId: pd.clusterId });
+  addChangeDataService(server, { feeds: node.servedFeeds, clusterId: pd.clusterId });
   await server.listen({ host: '127.0.0.1', port });
   await node.registered;
   const channel = new GrpcChannel({ address, clock });

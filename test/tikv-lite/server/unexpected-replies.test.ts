@@ -14,9 +14,14 @@ const RANGE = { start: KEY, end: undefined };
 const error = kvrpcpb.KeyError.create({ abort: 'it cannot be read' });
 const pair = kvrpcpb.KvPair.create({ key: Buffer.from('k'), error });
 
-function refuses<M extends RegionMethod>(method: M, args: RegionArguments<M>, response: WireResponse): void {
+function refuses<M extends RegionMethod>(
+  method: M,
+  args: RegionArguments<M>,
+  response: WireResponse,
+  kind = 'rejected',
+): void {
   test(`${method} with an error`, () => {
-    assert.throws(() => replyOf(method, response, args, REGION), { kind: 'server-is-busy' });
+    assert.throws(() => replyOf(method, response, args, REGION), { kind });
   });
 }
 
@@ -41,10 +46,15 @@ refuses('scanLocks', [RANGE, 10, 9n as Ts], {
   $case: 'scanLock',
   value: kvrpcpb.ScanLockResponse.create({ error }),
 });
-refuses('destroyRange', [RANGE], {
-  $case: 'deleteRange',
-  value: kvrpcpb.DeleteRangeResponse.create({ error: 'not now' }),
-});
+refuses(
+  'destroyRange',
+  [RANGE],
+  {
+    $case: 'deleteRange',
+    value: kvrpcpb.DeleteRangeResponse.create({ error: 'not now' }),
+  },
+  'server-is-busy',
+);
 
 test('a key that should not exist does, under a lock that the transaction has had before', () => {
   const request = { key: KEY, primary: KEY, startTs: 5n as Ts, forUpdateTs: 6n as Ts, lockTtlMs: 3000 };

@@ -15,6 +15,7 @@ import {
 } from '../../../base/index.ts';
 import { type errorpb, kvrpcpb, type tikvpb } from '../../../base/rpc/index.ts';
 import { endToProto, rangeFromProto } from '../../../pd/rpc/index.ts';
+import { keyFailure } from '../../client/failures.ts';
 import {
   replyFromProto as coprocessorReplyFromProto,
   requestToProto as coprocessorToProto,
@@ -65,18 +66,22 @@ function call<M extends RegionMethod, C extends Case>(
   };
 }
 
-/** Returns the lock that a read met. Any other key error is thrown as a retryable RegionError. */
+/** Returns the lock that a read met, and throws for any other key error. */
 function lockIn(error: kvrpcpb.KeyError, regionId: RegionId): LockInfo {
   if (error.locked !== undefined) return lockInfoFromProto(error.locked);
-  throw notAnswered(JSON.stringify(keyErrorFromProto(error), textOfTs), regionId);
+  throw failureOf(error, regionId);
+}
+
+/** Converts a key error that the command's result cannot express. An abort is permanent, and the others are retried. */
+function failureOf(error: kvrpcpb.KeyError, regionId: RegionId): Error {
+  if (error.abort !== '') return keyFailure(keyErrorFromProto(error));
+  const reason =
+    error.locked === undefined ? error.retryable || keyErrorFromProto(error).kind : 'a lock is still being written';
+  return notAnswered(reason, regionId);
 }
 
 function notAnswered(reason: string, regionId: RegionId): RegionError {
   return new RegionError('server-is-busy', regionId, `the store could not answer: ${reason}`);
-}
-
-function textOfTs(_key: string, value: unknown): unknown {
-  return typeof value === 'bigint' ? String(value) : value;
 }
 
 type Bypass = ReadonlySet<Ts> | undefined;
@@ -95,7 +100,12 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
       singlePage: true,
     }),
     ({ pairs, error, unread }, [keys], regionId) => {
-      const locks: LockInfo[] = error === undefined ? [] : [lockIn(error, regionId)];
+      if (error !== undefined) {
+        // TiKV reads none of the keys if one has an in-memory lock, which a commit holds while it is being written.
+        const lock = lockIn(error, regionId);
+        return { pairs: [], locks: [lock], unread: keys.filter((key) => key !== lock.key) };
+      }
+      const locks: LockInfo[] = [];
       const found: { key: Key; value: Uint8Array }[] = [];
       for (const pair of pairs) {
         if (pair.error !== undefined) locks.push(lockIn(pair.error, regionId));
@@ -129,7 +139,7 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
     (context, keys, startTs) => ({ context: contextToProto(context), keys: keys.map(keyToBytes), version: startTs }),
     ({ pairs, error }, _args, regionId) => {
       const wrong = error ?? pairs.find((pair) => pair.error !== undefined)?.error;
-      if (wrong !== undefined) throw notAnswered(wrong.abort || wrong.retryable, regionId);
+      if (wrong !== undefined) throw failureOf(wrong, regionId);
       return pairs.map(({ key, value }) => ({ key: keyFromBytes(key), value }));
     },
   ),
@@ -202,7 +212,7 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
       startVersion: startTs,
     }),
     ({ locks, commitTs, error }, [{ keys }], regionId) => {
-      if (error !== undefined) throw notAnswered(error.abort || error.retryable, regionId);
+      if (error !== undefined) throw failureOf(error, regionId);
       if (commitTs > 0n) return { kind: 'committed', commitTs: commitTs as Ts };
       if (locks.length === 0 && keys.length > 0) return { kind: 'rolled-back' };
       return { kind: 'locked', locks: locks.map(lockInfoFromProto) };
@@ -270,7 +280,7 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
     }),
     ({ locks, error }, _args, regionId) => {
       // TiKV reports an in-memory lock as an error and omits the other locks, so retry.
-      if (error !== undefined) throw notAnswered('a lock is still being written', regionId);
+      if (error !== undefined) throw failureOf(error, regionId);
       return locks.map(lockInfoFromProto);
     },
   ),
@@ -310,12 +320,17 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
   ),
 };
 
+/** TiKV drops a request that is still queued after `timeoutMs`, when its client no longer waits for it. */
 export function requestOf<M extends RegionMethod>(
   method: M,
   context: RequestContext,
   args: RegionArguments<M>,
+  timeoutMs = 0,
 ): WireRequest {
-  return (calls[method] as WireCall<M>).request(context, args);
+  const request = (calls[method] as WireCall<M>).request(context, args);
+  const { context: sent } = request.value as { readonly context?: kvrpcpb.Context | undefined };
+  if (sent !== undefined) sent.maxExecutionDurationMs = BigInt(Math.ceil(timeoutMs));
+  return request;
 }
 
 /** Throws RegionError if the response has a region error. */

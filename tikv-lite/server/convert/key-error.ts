@@ -1,7 +1,6 @@
 /**
  * Converts key errors and locks to and from kvrpcpb's KeyError and LockInfo. Errors that share the `abort` field carry
- * a Shoal-specific detail, from which Shoal's client restores them. An abort from another kind of store counts as an
- * invalid request.
+ * a Shoal-specific detail, from which Shoal's client restores them. TiKV sends only a text (`tikv-aborts.ts`).
  */
 
 import { type Key, keyFromBytes, keyToBytes, NO_TS, type Ts } from '../../../base/index.ts';
@@ -9,6 +8,7 @@ import { kvrpcpb } from '../../../base/rpc/index.ts';
 import type { KeyError, WriteConflictReason } from '../../mvcc/key-error.ts';
 import type { LockInfo, LockKind } from '../../mvcc/lock.ts';
 import { atMostUint32, keysFromBytes, NO_BYTES } from './basics.ts';
+import { abortFromText, abortToText } from './tikv-aborts.ts';
 
 const LOCK_OPS: Readonly<Record<LockKind, kvrpcpb.Op>> = {
   put: kvrpcpb.Op.Put,
@@ -157,6 +157,7 @@ function abortText(error: Aborted): string {
   if (error.kind === 'invalid-request') return error.message;
   if (error.kind === 'invalid-txn-tso')
     return `commit timestamp ${error.commitTs} is not above start timestamp ${error.startTs}`;
+  if (error.kind === 'key-too-large') return abortToText(error) ?? '';
   if (error.kind === 'committed') return `the transaction is committed at ${error.commitTs}`;
   return error.kind.replaceAll('-', ' ');
 }
@@ -226,7 +227,7 @@ const ROLLED_BACK: KeyError = {
 
 function abortedFromProto({ abort, retryable, abortDetail }: kvrpcpb.KeyError): KeyError {
   if (abort === '' && retryable !== '') return ROLLED_BACK;
-  if (abortDetail === undefined) return { kind: 'invalid-request', message: abort };
+  if (abortDetail === undefined) return abortFromText(abort);
   const key: Key = keyFromBytes(abortDetail.key);
   const kind = abortDetail.kind as Aborted['kind'];
   switch (kind) {
@@ -240,6 +241,6 @@ function abortedFromProto({ abort, retryable, abortDetail }: kvrpcpb.KeyError): 
     case 'lock-if-exists-failed':
       return { kind, key };
     default:
-      return { kind: 'invalid-request', message: abort };
+      return abortFromText(abort);
   }
 }

@@ -80,7 +80,7 @@ const FIELDS: readonly (readonly [keyof errorpb.Error, RegionErrorKind])[] = [
 /** An unknown error is treated as 'server-is-busy'. */
 export function regionErrorFromProto(error: errorpb.Error, regionId: RegionId): RegionError {
   const kind = FIELDS.find(([field]) => error[field] !== undefined)?.[1] ?? 'server-is-busy';
-  return new RegionError(kind, regionId, error.message === '' ? kind : error.message, detailsFromProto(error));
+  return new RegionError(kind, regionId, error.message || error.serverIsBusy?.reason || kind, detailsFromProto(error));
 }
 
 function detailsFromProto(error: errorpb.Error): RegionErrorDetails {
@@ -90,5 +90,5 @@ function detailsFromProto(error: errorpb.Error): RegionErrorDetails {
   if (epochNotMatch !== undefined) return { currentRegions: epochNotMatch.currentRegions.map(regionFromProto) };
   if (serverIsBusy === undefined) return {};
   const { backoffMs, estimatedWaitMs } = serverIsBusy;
-  return { ...(backoffMs > 0n && { backOffMs: Number(backoffMs) }), ...(estimatedWaitMs > 0 && { estimatedWaitMs }) };
+  return { backOffMs: Number(backoffMs), ...(estimatedWaitMs > 0 && { estimatedWaitMs }) };
 }

@@ -1,0 +1,106 @@
+/** Tests the transaction client against simulated stores in the TiKV-only mode. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Key, keyOf, MAX_TS, NO_TS, prefixRange, type RegionId, type Ts } from '../../../base/index.ts';
+import { RegionError, StoreUnreachableError } from '../../../tikv-lite/index.ts';
+import { bytes } from './cluster.ts';
+import { Stores } from './stores.ts';
+
+const keysOf = (prefix: string, count: number): Key[] =>
+  Array.from({ length: count }, (_, i) => keyOf(`${prefix}${1000 + i}`));
+
+async function open() {
+  const stores = await Stores.open({ seed: 3, stores: 1, segmentBytes: 32 << 20, isTikvOnly: true });
+  const { storage, wire } = stores.client();
+  const settle = <T>(work: T | Promise<T>): Promise<T> => stores.world.settle(Promise.resolve(work));
+  const region = await settle(storage.regions.locate(keyOf('a')));
+  /** Leaves the locks of a transaction whose client is gone. */
+  const prewrite = async (keys: readonly Key[], lockTtlMs = 60_000): Promise<Ts> => {
+    const startTs = await stores.now(storage);
+    const mutations = keys.map((key) => ({ op: 'put' as const, key, value: bytes('v') }));
+    const times = { startTs, lockTtlMs, forUpdateTs: NO_TS, minCommitTs: (startTs + 1n) as Ts, maxCommitTs: NO_TS };
+    const request = { mutations, primary: keys[0] as Key, txnSize: keys.length, tryOnePc: false, ...times };
+    assert.equal((await settle(region.prewrite(request))).kind, 'prewritten');
+    return startTs;
+  };
+  const commit = async (keys: readonly Key[], startTs: Ts) =>
+    settle(region.commit({ keys, startTs, commitTs: await stores.now(storage) }));
+  const locks = async (): Promise<number> => (await settle(region.scanLocks(region.range, 10_000, MAX_TS))).length;
+  return { stores, storage, wire, settle, region, prewrite, commit, locks };
+}
+
+test('a read resolves the locks of a committed transaction that lie before those of an older one', async () => {
+  const { stores, storage, prewrite, commit, locks } = await open();
+  await prewrite(keysOf('b', 20));
+  const keys = keysOf('a', 20);
+  await commit(keys.slice(0, 1), await prewrite(keys));
+  assert.equal(await stores.read(storage, 'a1001'), 'v');
+  assert.equal(await locks(), 20);
+});
+
+test('the locks of one transaction are resolved for a change feed although an older one is alive', async () => {
+  const { storage, settle, region, prewrite, commit, locks } = await open();
+  await prewrite(keysOf('a', 20));
+  const keys = keysOf('b', 20);
+  const startTs = await prewrite(keys);
+  await commit(keys.slice(0, 1), startTs);
+  await settle(storage.settleLocks(region.range, startTs));
+  assert.equal(await locks(), 20);
+});
+
+test('DeleteRange removes locks, so a range is destroyed only after its commits have finished', async () => {
+  const { storage, wire, settle, region, prewrite, commit, locks } = await open();
+  const lost = await prewrite(keysOf('z', 2));
+  await settle(region.destroyRange(prefixRange(keyOf('z'))));
+  assert.equal((await commit(keysOf('z', 2), lost)).kind, 'failed');
+
+  const keys = keysOf('a', 300);
+  await commit(keys.slice(0, 1), await prewrite(keys));
+  await prewrite(keysOf('ab', 3), 25_000);
+  const stop = new Error('the range is about to be deleted');
+  wire.beforeCall = (method) => {
+    if (method === 'destroyRange') throw stop;
+  };
+  await assert.rejects(settle(storage.destroyRange(prefixRange(keyOf('a')))), stop);
+  assert.equal(await locks(), 0);
+});
+
+test('a transaction of long keys commits although they do not fit into one Raft entry', async () => {
+  const { stores, storage, settle, locks } = await open();
+  for (const count of [560, 700]) {
+    const transaction = await stores.begin(storage);
+    const keys = keysOf(String(count).padEnd(7000, 'k'), count);
+    await settle(transaction.lockKeys(keys, { forUpdateTs: transaction.startTs, waitTimeoutMs: 0 }));
+    for (const key of keys) transaction.put(key, bytes('v'));
+    await settle(transaction.commit());
+    await stores.world.run(1000);
+    assert.equal(await locks(), 0);
+  }
+});
+
+test('a client outlasts its usual backoff limit while TiKV is busy, although TiKV names no time', async () => {
+  const { stores, storage, wire } = await open();
+  const untilMs = stores.world.queue.nowMs + 55_000;
+  wire.beforeCall = () => {
+    if (stores.world.queue.nowMs < untilMs)
+      throw new RegionError('server-is-busy', 1 as RegionId, 'scheduler is busy', { backOffMs: 0 });
+  };
+  await stores.write(storage, { a: '1' });
+  assert.equal(await stores.read(storage, 'a'), '1');
+});
+
+test('a page shrinks after a timeout, and grows again', async () => {
+  const { stores, storage, wire, settle } = await open();
+  const prefix = 'rows of one table ';
+  await stores.write(storage, Object.fromEntries(keysOf(prefix, 1000).map((key) => [key, 'v'])));
+  const limits: unknown[] = [];
+  wire.beforeCall = (method, storeId, args) => {
+    if (method === 'scan' && limits.push(args[2]) === 2) throw new StoreUnreachableError(storeId, 'too late', true);
+  };
+  const scanner = storage.snapshot(await stores.now(storage)).scan(prefixRange(keyOf(prefix)), {});
+  let count = 0;
+  for (let page = await settle(scanner.next(1024)); page.length > 0; page = await settle(scanner.next(1024)))
+    count += page.length;
+  assert.deepEqual([count, limits], [1000, [16, 1024, 128, 256, 512, 1024]]);
+});

@@ -1,0 +1,140 @@
+/**
+ * Adapts the calls of the transaction client to TiKV, which lacks Shoal's extensions of the protocol.
+ *
+ * TiKV returns as many pairs as a scan or a batch get asks for, whatever their size. The number is therefore lowered to
+ * what should fit into a page, judging by the earlier pages of the same table. Rows can suddenly get wider, so a response
+ * also has a hard limit. The transport drops a larger one unread, and the request is repeated for fewer pairs.
+ */
+
+import { type Key, type KvPair, LruCache, type StoreId } from '../../base/index.ts';
+import { areIndexKeys, isIndexKey } from '../mvcc/index-keys.ts';
+import { LockedRead } from '../mvcc/read.ts';
+import { RegionError } from '../raftstore/region-kv.ts';
+import {
+  type CallLimits,
+  type RegionArguments,
+  type RegionMethod,
+  type RegionReply,
+  ReplyTooLargeError,
+  type RequestContext,
+  type StoreClient,
+  StoreUnreachableError,
+} from '../txn/kv-service.ts';
+
+const PAGE_BYTES = 1 << 20;
+const MAX_REPLY_BYTES = 4 << 20;
+/** The first page of a table is short, because TiKV builds a whole response in memory even if it is then dropped. */
+const FIRST_PAGE_PAIRS = 16;
+const MAX_PAGE_PAIRS = 1024;
+/** The divisor of the page size after a response was too large or did not come in time. */
+const SHRINK = 8;
+/** A request for so few pairs needs no hard limit, so it can share the stream of the other calls. */
+const FEW_PAIRS = 2;
+/** The length of the prefix that the rows of one table share. */
+const PREFIX_BYTES = 11;
+const MAX_TABLES = 4096;
+/** TiKV does not say how long it will be busy. Any requested wait makes the client as patient as client-go. */
+const BUSY_MS = 20;
+/** TiKV takes an empty start of a reverse scan for the lowest key, and not for the end of the key space. */
+const HIGHEST_KEY = '\xff'.repeat(16) as Key;
+
+type Send<M extends RegionMethod> = (args: RegionArguments<M>, maxReplyBytes?: number) => Promise<RegionReply<M>>;
+
+/** The result of a request for a page. */
+interface Page<Reply> {
+  readonly reply: Reply;
+  readonly pairs: readonly KvPair[];
+}
+
+export class TikvStores implements StoreClient {
+  readonly #stores: StoreClient;
+  /** The number of pairs in the next page, by key prefix. */
+  readonly #pagePairs = new LruCache<string, number>(MAX_TABLES);
+
+  constructor(stores: StoreClient) {
+    this.#stores = stores;
+  }
+
+  call<M extends RegionMethod>(
+    storeId: StoreId,
+    context: RequestContext,
+    method: M,
+    args: RegionArguments<M>,
+    limits?: CallLimits,
+  ): Promise<RegionReply<M>> {
+    const send =
+      <N extends RegionMethod>(name: N): Send<N> =>
+      (values, maxReplyBytes) =>
+        this.#stores.call(storeId, context, name, values, { ...limits, maxReplyBytes }).catch(throwWithBusyWait);
+    if (method === 'scan') return this.#scan(send('scan'), args as RegionArguments<'scan'>) as Promise<RegionReply<M>>;
+    if (method !== 'batchGet') return send(method)(args);
+    return this.#batchGet(send('batchGet'), args as RegionArguments<'batchGet'>) as Promise<RegionReply<M>>;
+  }
+
+  isReachable(storeId: StoreId): boolean {
+    return this.#stores.isReachable?.(storeId) === true;
+  }
+
+  close(): Promise<void> {
+    return this.#stores.close();
+  }
+
+  #scan(send: Send<'scan'>, args: RegionArguments<'scan'>): Promise<RegionReply<'scan'>> {
+    const [given, at, limit, reverse, bypass] = args;
+    const range = reverse && given.end === undefined ? { start: given.start, end: HIGHEST_KEY } : given;
+    // The size of an index entry is limited by the size of a key.
+    if (range.end !== undefined && areIndexKeys(range.start, range.end)) return send(args);
+    return this.#page(range.start, limit, async (count, maxReplyBytes) => {
+      const reply = await send([range, at, count, reverse, bypass], maxReplyBytes);
+      return { reply, pairs: reply instanceof LockedRead ? [] : reply.pairs };
+    });
+  }
+
+  #batchGet(send: Send<'batchGet'>, args: RegionArguments<'batchGet'>): Promise<RegionReply<'batchGet'>> {
+    const [keys, at, bypass] = args;
+    const first = keys.find((key) => !isIndexKey(key));
+    if (first === undefined) return send(args);
+    return this.#page(first, keys.length, async (count, maxReplyBytes) => {
+      const read = await send([keys.slice(0, count), at, bypass], maxReplyBytes);
+      const reply = count < keys.length ? { ...read, unread: [...(read.unread ?? []), ...keys.slice(count)] } : read;
+      return { reply, pairs: read.pairs };
+    });
+  }
+
+  /** Requests as many of the `wanted` pairs near `key` as fit into a page. */
+  async #page<Reply>(
+    key: Key,
+    wanted: number,
+    request: (count: number, maxReplyBytes: number | undefined) => Promise<Page<Reply>>,
+  ): Promise<Reply> {
+    const prefix = key.slice(0, PREFIX_BYTES);
+    let known = this.#pagePairs.get(prefix);
+    for (;;) {
+      const count = Math.min(wanted, known ?? FIRST_PAGE_PAIRS);
+      try {
+        const { reply, pairs } = await request(count, count > FEW_PAIRS ? MAX_REPLY_BYTES : undefined);
+        // A page at most doubles, so that a scan that nears wider rows does not run into them with full pages again.
+        this.#pagePairs.set(prefix, Math.min(fittingPairs(pairs), 2 * (known ?? MAX_PAGE_PAIRS), MAX_PAGE_PAIRS));
+        return reply;
+      } catch (error) {
+        const isTooLarge = error instanceof ReplyTooLargeError;
+        if (!isTooLarge && !(error instanceof StoreUnreachableError && error.mayHaveRun)) throw error;
+        known = Math.ceil(count / SHRINK);
+        this.#pagePairs.set(prefix, known);
+        if (!isTooLarge) throw error;
+      }
+    }
+  }
+}
+
+/** Returns how many pairs of the same average size fill a page. */
+function fittingPairs(pairs: readonly KvPair[]): number {
+  let bytes = 0;
+  for (const { key, value } of pairs) bytes += key.length + value.length;
+  return bytes === 0 ? MAX_PAGE_PAIRS : Math.ceil((PAGE_BYTES * pairs.length) / bytes);
+}
+
+function throwWithBusyWait(error: unknown): never {
+  if (!(error instanceof RegionError) || error.details.backOffMs !== 0) throw error;
+  throw new RegionError(error.kind, error.regionId, error.message, { ...error.details, backOffMs: BUSY_MS });
+}

@@ -1,0 +1,52 @@
+/**
+ * The key errors for which TiKV's protocol has no field. TiKV sends them as the `abort` text, in Rust's debug format.
+ * The client parses that text, and the TiKV-only mode writes it.
+ */
+
+import { type Key, keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
+import type { KeyError } from '../../mvcc/key-error.ts';
+
+/** The text lists the bytes of keys as decimal numbers, so it can be very long. */
+const MAX_TEXT_LENGTH = 400;
+
+/** An unknown error becomes 'invalid-request', with its text. */
+export function abortFromText(text: string): KeyError {
+  const [, size, limit] = /\bKeyTooLarge \{ size: (\d+), limit: (\d+)/.exec(text) ?? [];
+  if (size !== undefined) return { kind: 'key-too-large', sizeBytes: Number(size), maxBytes: Number(limit) };
+  const [, commitTs] = /\bCommitted \{[^}]*\bcommit_ts: TimeStamp\((\d+)\)/.exec(text) ?? [];
+  if (commitTs !== undefined) return { kind: 'committed', key: keyIn(text), commitTs: BigInt(commitTs) as Ts };
+  if (/\bPessimisticLockNotFound \{/.test(text))
+    return { kind: 'pessimistic-lock-not-found', key: keyIn(text), reason: 'lock-missing' };
+  if (/\bPessimisticLockRolledBack \{/.test(text)) return { kind: 'pessimistic-lock-rolled-back', key: keyIn(text) };
+  const message = text.length > MAX_TEXT_LENGTH ? `${text.slice(0, MAX_TEXT_LENGTH)}...` : text;
+  return { kind: 'invalid-request', message };
+}
+
+function keyIn(text: string): Key {
+  const [, numbers = ''] = /\bkey: \[([\d, ]*)\]/.exec(text) ?? [];
+  return keyFromBytes(Uint8Array.from(numbers.match(/\d+/g) ?? [], Number));
+}
+
+/** Returns TiKV's text for an error, or undefined if `abortFromText` does not know the error. The start_ts is always 0. */
+export function abortToText(error: KeyError): string | undefined {
+  switch (error.kind) {
+    case 'key-too-large':
+      return `Error(KeyTooLarge { size: ${error.sizeBytes}, limit: ${error.maxBytes} })`;
+    case 'committed':
+      return mvccText('Committed', `commit_ts: TimeStamp(${error.commitTs}), ${keyText(error.key)}`);
+    case 'pessimistic-lock-not-found':
+      return mvccText('PessimisticLockNotFound', `${keyText(error.key)}, reason: LockMissingAmendFail`);
+    case 'pessimistic-lock-rolled-back':
+      return mvccText('PessimisticLockRolledBack', keyText(error.key));
+    default:
+      return undefined;
+  }
+}
+
+function mvccText(name: string, fields: string): string {
+  return `Error(Txn(Error(Mvcc(Error(${name} { start_ts: TimeStamp(0), ${fields} })))))`;
+}
+
+function keyText(key: Key): string {
+  return `key: [${keyToBytes(key).join(', ')}]`;
+}

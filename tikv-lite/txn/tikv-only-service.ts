@@ -1,0 +1,138 @@
+/**
+ * The transactional service of a store in the TiKV-only mode. It adds what TiKV 8.5 does differently from Shoal's stores,
+ * so that clients can be tested without a TiKV cluster:
+ *
+ * - ScanLock returns the locks of all transactions up to a timestamp, and ResolveLock fails for a key of another one.
+ * - Keys and Raft entries have TiKV's default size limits.
+ * - DeleteRange removes locks without telling the change feed, whose resolved ts then stays at those locks.
+ * - A busy store does not say how long to wait.
+ */
+
+import { type Key, type KeyRange, MAX_TS, NO_TS, type Ts } from '../../base/index.ts';
+import type { KeyError } from '../mvcc/key-error.ts';
+import { regionKeyOf } from '../raftstore/region-keys.ts';
+import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
+import type { KvService, RegionArguments, RegionMethod, RegionReply, RequestContext } from './kv-service.ts';
+import type { Done, Failed } from './region-service.ts';
+
+/** `storage.max-key-size`, which applies to the encoded key. */
+const MAX_KEY_BYTES = 8192;
+/** `raftstore.raft-entry-max-size`. */
+const MAX_ENTRY_BYTES = 8 << 20;
+/** Once this many locks were removed by DeleteRange, further ones are not remembered. */
+const MAX_DELETED_LOCKS = 65_536;
+
+type Overrides = {
+  readonly [M in RegionMethod]?: (context: RequestContext, ...args: RegionArguments<M>) => Promise<RegionReply<M>>;
+};
+
+export class TikvOnlyService implements KvService {
+  readonly #kv: KvService;
+  /** The start_ts of each lock that DeleteRange has removed. Shoal's leader would still commit or resolve it. */
+  readonly #deletedLocks = new Map<Key, Ts>();
+
+  constructor(kv: KvService) {
+    this.#kv = kv;
+  }
+
+  check(context: RequestContext): RegionKv {
+    return this.#kv.check(context);
+  }
+
+  lead(context: RequestContext): Promise<RegionKv> {
+    return this.#kv.lead(context);
+  }
+
+  async handle<M extends RegionMethod>(
+    context: RequestContext,
+    method: M,
+    args: RegionArguments<M>,
+  ): Promise<RegionReply<M>> {
+    const override: Overrides[M] = this.#overrides[method];
+    try {
+      return await (override === undefined ? this.#kv.handle(context, method, args) : override(context, ...args));
+    } catch (error) {
+      if (!(error instanceof RegionError) || error.kind !== 'server-is-busy') throw error;
+      throw new RegionError(error.kind, error.regionId, 'scheduler is busy', { backOffMs: 0 });
+    }
+  }
+
+  readonly #overrides: Overrides = {
+    prewrite: async (context, request) => {
+      const { mutations, primary, tryOnePc, forUpdateTs } = request;
+      const error = keySizeError(mutations.map(({ key }) => key));
+      if (error !== undefined) return { kind: 'failed', errors: [error] };
+      let bytes = 0;
+      for (const { key, value } of mutations) {
+        // A one-phase commit writes a commit record and deletes the pessimistic lock. A lock names the primary.
+        const records = tryOnePc && forUpdateTs !== NO_TS ? 2 : 1;
+        bytes += records * encodedBytes(key) + (value?.length ?? 0) + (tryOnePc ? 0 : primary.length);
+      }
+      requireEntrySize(context, bytes);
+      return this.#kv.handle(context, 'prewrite', [request]);
+    },
+    pessimisticLock: async (context, request, waitMs) =>
+      failure(keySizeError([request.key])) ?? this.#kv.handle(context, 'pessimisticLock', [request, waitMs]),
+    pessimisticLockAll: async (context, request) =>
+      failure(keySizeError(request.keys)) ?? this.#kv.handle(context, 'pessimisticLockAll', [request]),
+    commit: (context, request) => this.#end(context, request),
+    batchRollback: (context, request) => this.#end(context, { ...request, commitTs: NO_TS }),
+    resolveLock: (context, request) => this.#end(context, request),
+    scanLocks: async (context, range, limit, maxTs) => {
+      const locks = await this.#kv.handle(context, 'scanLocks', [range, limit + this.#deletedLocks.size, maxTs]);
+      return locks.filter(({ key, startTs }) => !this.#isDeleted(key, startTs)).slice(0, limit);
+    },
+    destroyRange: (context, range) => this.#deleteRange(context, range),
+  };
+
+  /** Commits the keys, or rolls them back with NO_TS. Either writes a record for each key and deletes its lock. */
+  async #end(
+    context: RequestContext,
+    { keys, startTs, commitTs }: { readonly keys: readonly Key[]; readonly startTs: Ts; readonly commitTs: Ts },
+  ): Promise<Done> {
+    requireEntrySize(
+      context,
+      keys.reduce((bytes, key) => bytes + 2 * encodedBytes(key), 0),
+    );
+    if (commitTs === NO_TS) {
+      const left = keys.filter((key) => !this.#isDeleted(key, startTs));
+      return left.length === 0 ? { kind: 'ok' } : this.#kv.handle(context, 'batchRollback', [{ keys: left, startTs }]);
+    }
+    const key = keys.find((key) => this.#isDeleted(key, startTs));
+    if (key !== undefined) return { kind: 'failed', error: { kind: 'txn-lock-not-found', key } };
+    return this.#kv.handle(context, 'commit', [{ keys, startTs, commitTs }]);
+  }
+
+  async #deleteRange(context: RequestContext, range: KeyRange): Promise<void> {
+    const locks = await this.#kv.handle(context, 'scanLocks', [range, MAX_DELETED_LOCKS, MAX_TS]);
+    if (this.#deletedLocks.size < MAX_DELETED_LOCKS)
+      for (const { key, startTs } of locks) this.#deletedLocks.set(key, startTs);
+    await this.#kv.handle(context, 'destroyRange', [range]);
+  }
+
+  #isDeleted(key: Key, startTs: Ts): boolean {
+    return this.#deletedLocks.get(key) === startTs;
+  }
+}
+
+function encodedBytes(key: Key): number {
+  return regionKeyOf(key).length;
+}
+
+function keySizeError(keys: readonly Key[]): KeyError | undefined {
+  const sizeBytes = keys.map(encodedBytes).find((bytes) => bytes > MAX_KEY_BYTES);
+  return sizeBytes === undefined ? undefined : { kind: 'key-too-large', sizeBytes, maxBytes: MAX_KEY_BYTES };
+}
+
+function failure(error: KeyError | undefined): Failed | undefined {
+  return error && { kind: 'failed', error };
+}
+
+function requireEntrySize({ regionId }: RequestContext, bytes: number): void {
+  if (bytes > MAX_ENTRY_BYTES)
+    throw new RegionError(
+      'raft-entry-too-large',
+      regionId,
+      `raft entry is too large, region ${regionId}, entry size ${bytes}`,
+    );
+}
