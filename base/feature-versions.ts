@@ -58,6 +58,8 @@ export const FEATURES = {
   'cluster-id-headers': 19,
   /** The Raft commands with which stores compare the replicas of a region. */
   'consistency-check': 20,
+  /** On TiKV, a transaction that removes a parent row checks for new children at its commit, so they need not lock it. */
+  'validated-references': 21,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

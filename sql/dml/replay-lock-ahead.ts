@@ -76,7 +76,7 @@ export class ReplayedKeys {
     const parents = [...this.#parents].filter((key) => !this.#written.has(key));
     const values = await locks.readAhead([...this.#written, ...parents]);
     if (values === undefined) return;
-    if (!(await locks.lockAhead([...this.#written], values)) || !locks.hasSharedLocks) return;
+    if (!(await locks.lockAhead([...this.#written], values)) || !locks.sharesParents) return;
     await locks.shareAhead(
       new Map(parents.flatMap((key) => (values.has(key) ? [[key, values.get(key) as Uint8Array]] : []))),
     );

@@ -132,7 +132,8 @@ function compilePointPrefetch(
     if (prefetcher === undefined) return undefined;
     const lock = lockOf(get.lock, locks);
     const isExclusive = lock !== undefined && locks !== undefined && takesKeyLocks(lock, locks);
-    if (isExclusive && (!takesAll || lock.wait !== 'wait' || !locks.locksGaps)) return undefined;
+    if (isExclusive && (!takesAll || lock.kind === 'share' || lock.wait !== 'wait' || !locks.locksGaps))
+      return undefined;
     const locker = isExclusive ? locks : undefined;
     return {
       fetch: async (outer, from, end) => {

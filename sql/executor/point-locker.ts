@@ -12,7 +12,7 @@ import { shareUnlocked, takesKeyLocks, waitTimeoutOf } from './scan-locker.ts';
 export class PointLocker {
   readonly #locks: StatementLocks;
   readonly #lock: RowLock;
-  readonly #isExclusive: boolean;
+  readonly #takesKeyLocks: boolean;
   /** The keys that were not locked before, if they are to be released when the row is not returned. */
   readonly #taken: Key[] | undefined;
   #reader: LockingReader | undefined;
@@ -20,13 +20,13 @@ export class PointLocker {
   constructor(locks: StatementLocks, lock: RowLock) {
     this.#locks = locks;
     this.#lock = lock;
-    this.#isExclusive = takesKeyLocks(lock, locks);
-    this.#taken = this.#isExclusive && (!locks.locksGaps || lock.wait === 'skip-locked') ? [] : undefined;
+    this.#takesKeyLocks = takesKeyLocks(lock, locks);
+    this.#taken = this.#takesKeyLocks && (!locks.locksGaps || lock.wait === 'skip-locked') ? [] : undefined;
   }
 
   /** Locks a key and returns its newest value. Returns undefined if it is missing or is skipped. */
   read(key: Key): ValueOrPromise<Uint8Array | undefined> {
-    if (this.#isExclusive) return this.#claim(key);
+    if (this.#takesKeyLocks) return this.#claim(key);
     if (this.#lock.wait !== 'skip-locked') return this.#lockingReader().get(key);
     return chain(this.#locks.first.reader.get(key), (value) =>
       value === undefined
@@ -37,7 +37,10 @@ export class PointLocker {
 
   /** Like `read`, for a record whose locked index entry has all the columns that are needed. */
   readCovered(key: Key): ValueOrPromise<Uint8Array | undefined> {
-    return this.#isExclusive ? this.read(key) : this.#lockingReader().view.reader.get(key);
+    if (this.#lock.kind === 'update') return this.read(key);
+    if (!this.#takesKeyLocks) return this.#lockingReader().view.reader.get(key);
+    // A pessimistic lock on the entry may be on a version that is newer than the statement's view.
+    return chain(this.#locks.advanceToNow(), () => this.#locks.latest.reader.get(key));
   }
 
   /** Releases the locks that this read has taken, where the isolation level does not keep them. */
@@ -66,6 +69,7 @@ export class PointLocker {
       forUpdateTs,
       waitTimeoutMs: waitTimeoutOf(this.#lock, locks),
       skipLocked,
+      isShared: this.#lock.kind === 'share',
       returnValues: true,
       failsIfChanged: locks.readsMore,
       // Without gap locks, a pessimistic lock on the missing key has to keep others from inserting it.

@@ -243,7 +243,8 @@ export class ScanLocker {
     if (!takesKeyLocks(this.#lock, locks))
       return skipLocked ? shareUnlocked(locks, keys) : chain(locks.shareKeys(keys, waitTimeoutMs), () => keys);
     const forUpdateTs = this.#reader?.view.ts ?? locks.forUpdateTs;
-    return chain(locks.transaction.lockKeys(keys, { forUpdateTs, waitTimeoutMs, skipLocked }), ({ locked }) => locked);
+    const options = { forUpdateTs, waitTimeoutMs, skipLocked, isShared: this.#lock.kind === 'share' };
+    return chain(locks.transaction.lockKeys(keys, options), ({ locked }) => locked);
   }
 }
 

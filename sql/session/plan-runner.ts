@@ -294,6 +294,7 @@ export class PlanRunner {
     try {
       const count = await drain(outcome.source, (batch) => held.append(batch), pause);
       answer.writer.columns(outcome.columns, answer.more);
+      run.hasSentColumns = true;
       await drain(held.reader(), (batch) => answer.writer.rows(batch), pause);
       await this.#finishRows(run.foundRows ?? count, answer);
     } finally {
@@ -313,7 +314,7 @@ export class PlanRunner {
   ): ValueOrPromise<void> {
     if (error instanceof StatementSuspended) return this.#resume(error, plan, run, answer, attempt);
     const isTransactionError = error instanceof TransactionError;
-    const canRetry = plan.isWrite || (this.#session.transaction.locksReads && run.sentRows === 0);
+    const canRetry = plan.isWrite ? !run.hasSentColumns : this.#session.transaction.locksReads && run.sentRows === 0;
     if (isTransactionError && error.kind === 'write-conflict' && canRetry && attempt < MAX_STATEMENT_ATTEMPTS) {
       this.#session.transaction.prepareRedo();
       this.#forgetEffects(run);

@@ -83,7 +83,7 @@ export function openTransactionControl(session: Session): TransactionControl {
     snapshot: () => state.snapshot,
     serverError: () => readOnlyServerError(server.globals, session.access),
     lockWaitTimeoutMs: () => state.number('innodb_lock_wait_timeout') * 1000,
-    hasRangeLocks: () => server.sharedPlanner.catalog.features.has('range-locks'),
+    features: () => server.sharedPlanner.catalog.features,
     maxBytes: server.transactionBytes,
     spill: server.memory.files && {
       files: server.memory.files,

@@ -9,11 +9,13 @@
  */
 
 import {
+  type ActiveFeatures,
   chain,
   defined,
   type InterruptibleWaits,
   isPromise,
   type Key,
+  NO_TS,
   type Timers,
   type Tracer,
   type Ts,
@@ -71,8 +73,8 @@ export interface TransactionSettings {
   /** Returns the error for writes if the server is read-only and the account is not exempt. */
   serverError(): SqlError | undefined;
   lockWaitTimeoutMs(): number;
-  /** Returns whether every gateway knows range locks. */
-  hasRangeLocks(): boolean;
+  /** Returns the features that every process of the cluster supports. */
+  features(): ActiveFeatures;
   /** The server-wide locks of FLUSH TABLES WITH READ LOCK, and the session's own explicit locks. */
   readonly serverLocks: ServerLocks;
   readonly heldLocks: Pick<HeldLocks, 'keepsOthersFromWriting' | 'patience'>;
@@ -483,7 +485,7 @@ export class TransactionControl implements StatementTransaction {
         maxMemoryBytes: this.#settings.maxBytes,
         spill: this.#settings.spill,
         reads: this.#settings.reads(),
-        withoutRangeLocks: !this.#settings.hasRangeLocks(),
+        features: this.#settings.features(),
         lockWaitTimeoutMs: this.#settings.lockWaitTimeoutMs,
         checkInterrupted: this.#checkInterrupted,
       });
@@ -509,6 +511,7 @@ export class TransactionControl implements StatementTransaction {
     this.#next = undefined;
     if (this.#transaction === undefined) return this.#forget();
     // Locks of a statement without writes protect nothing after it, so whether they were lost does not matter.
+    if (this.#transaction.sizeBytes === 0) this.#transaction.ranges?.forgetSince(NO_TS);
     return this.#transaction.isDirty ? this.commit() : this.rollback();
   }
 

@@ -1,11 +1,20 @@
 /**
  * Foreign key checks for one table. It verifies that a child row has a parent, and finds the children of a parent row
  * that is deleted or changes its key. The children's `RowChanger` applies the referential action. Nothing is checked
- * while foreign_key_checks is off. A parent gets a shared lock, and the search for children locks its range.
+ * while foreign_key_checks is off. A parent gets a shared lock, and the search for children locks its range. TiKV
+ * has neither kind of lock, so there the commit checks that the parent still exists, and that no child has been added.
  */
 
 import type { KvPair } from '../../base/index.ts';
-import { type Key, prefixRange, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import {
+  defined,
+  type Key,
+  type KeyRange,
+  nextKey,
+  prefixRange,
+  type Ts,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import type { Handle } from '../../engine/index.ts';
 import {
   type Datum,
@@ -144,9 +153,11 @@ export class ForeignKeys {
     wanted: readonly Datum[],
   ): Promise<boolean> {
     const search = { table: parent, offsets: referenced, wanted, limit: 1, needsRows: false, locksGaps: false };
-    if ((await findRows(session, search, session.forUpdateTs)).length > 0) return true;
+    const { hasSharedLocks, sharesParents, locksGaps } = session.locks;
+    if (sharesParents && !hasSharedLocks) {
+      if (await requireParent(session, search)) return true;
+    } else if ((await findRows(session, search, session.forUpdateTs)).length > 0) return true;
     // Without a gap lock, the search misses a parent that has been inserted since the statement began.
-    const { hasSharedLocks, locksGaps } = session.locks;
     return !(hasSharedLocks && locksGaps) && (await findRows(session, search, await this.#currentTs())).length > 0;
   }
 
@@ -170,7 +181,7 @@ export class ForeignKeys {
   /**
    * Returns up to `limit` rows that reference the key in `values`. The parent row must have been locked by `ts`, so
    * that no child can have been added since. Unless the rows are to be changed, which is the case without a limit, they
-   * may have no values.
+   * may have no values. The caller must fail or change all of these rows. `after` is the parent row after an update.
    */
   async childrenOf(
     session: WriteSession,
@@ -178,12 +189,21 @@ export class ForeignKeys {
     values: readonly Datum[],
     limit: number,
     ts: Ts,
+    after?: readonly Datum[],
   ): Promise<readonly StoredRow[]> {
     const wanted = referenced.map((offset) => values[offset] ?? null);
+    if (wanted.includes(null)) return [];
+    const { references } = session.transaction;
+    if (references !== undefined) {
+      const range = searchRange(session, { table, offsets: own, wanted });
+      const next = after && referenced.map((offset) => after[offset] ?? null);
+      // The children may stay if the collation takes the new key for the old one.
+      const kept =
+        next?.includes(null) === false ? searchRange(session, { table, offsets: own, wanted: next }) : undefined;
+      if (range !== undefined && range.start !== kept?.start) references.requireNoChildren(range);
+    }
     const needsRows = limit === Number.POSITIVE_INFINITY;
-    return wanted.includes(null)
-      ? []
-      : findRows(session, { table, offsets: own, wanted, limit, needsRows, locksGaps: true }, ts);
+    return findRows(session, { table, offsets: own, wanted, limit, needsRows, locksGaps: true }, ts);
   }
 }
 
@@ -238,9 +258,8 @@ async function findRows(session: WriteSession, search: RowSearch, ts: Ts): Promi
   const { locks } = session;
   const needsRows = search.needsRows || !locks.hasSharedLocks;
   locks.advance(ts);
-  const reader = locks.hasSharedLocks
-    ? new LockingReader(locks, { mode: needsRows ? 'exclusive' : 'shared', isCheck: true, locksGaps })
-    : session.transaction.currentReader(ts);
+  const mode = needsRows ? 'exclusive' : 'shared';
+  const reader = new LockingReader(locks, { mode, isCheck: true, locksGaps, onlyWaits: !locks.hasSharedLocks });
   const codec = tableCodec(table);
   const writer = new TableWriter(table);
   const path = searchPath(session, search);
@@ -274,6 +293,44 @@ async function findRows(session: WriteSession, search: RowSearch, ts: Ts): Promi
     scanner.close();
   }
   return rows;
+}
+
+/** Finds a parent without locking it, and has the commit check that its key still exists. Returns whether there is one. */
+async function requireParent(session: WriteSession, search: RowSearch): Promise<boolean> {
+  const { locks, transaction } = session;
+  const references = defined(transaction.references, 'parents are shared by locks or by references');
+  const path = searchPath(session, search);
+  if (path === undefined) return false;
+  const reader = new LockingReader(locks, { mode: 'shared', isCheck: true, onlyWaits: true });
+  let key: Key | undefined;
+  if (path.kind === 'record') {
+    const record = tableCodec(search.table).recordKey(path.handle);
+    if (references.hasParent(record)) return true;
+    if (locks.sharedValue(record) !== undefined) {
+      references.requireParent(record, locks.forUpdateTs);
+      return true;
+    }
+    if ((await reader.get(record)) !== undefined) key = record;
+  } else {
+    const scanner = reader.scan(prefixRange(path.prefix), { limit: 1 });
+    try {
+      key = (await scanner.next(1))[0]?.key;
+    } finally {
+      scanner.close();
+    }
+  }
+  if (key !== undefined) references.requireParent(key, reader.view.ts);
+  return key !== undefined;
+}
+
+function searchRange(
+  session: WriteSession,
+  search: Pick<RowSearch, 'table' | 'offsets' | 'wanted'>,
+): KeyRange | undefined {
+  const path = searchPath(session, search);
+  if (path?.kind !== 'record') return path && prefixRange(path.prefix);
+  const start = tableCodec(search.table).recordKey(path.handle);
+  return { start, end: nextKey(start) };
 }
 
 /** Where the rows with given values are: in one record, or under a key prefix. */

@@ -118,7 +118,7 @@ export async function lockNewRows(
       const value = values.get(key);
       const written = transaction.buffered(key);
       if (value === undefined || written === null) isCertain = false;
-      else if (!locks.hasSharedLocks) exclusive.add(key);
+      else if (!locks.sharesParents) exclusive.add(key);
       else if (isCertain) shared.set(key, value);
     }
     if (!isReady && exclusive.size > 0) {

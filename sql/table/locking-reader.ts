@@ -38,6 +38,8 @@ export interface LockingOptions {
   readonly locksGaps?: boolean | undefined;
   /** Under READ COMMITTED, the caller locks the rows that it keeps, so that lookups only have to wait. */
   readonly leavesRows?: boolean | undefined;
+  /** It only waits for writers at every isolation level, because the caller protects what it reads in another way. */
+  readonly onlyWaits?: boolean | undefined;
 }
 
 /** This is less than the first page of any scan that reads its whole range. */
@@ -59,6 +61,11 @@ function locksOfPage(range: KeyRange, pairs: readonly KvPair[], mode: ReadLockMo
   ];
 }
 
+function rangeAround(keys: readonly Key[]): KeyRange {
+  const start = keys.reduce((least, key) => (key < least ? key : least));
+  return { start, end: nextKey(keys.reduce((most, key) => (key > most ? key : most))) };
+}
+
 export class LockingReader implements Reader {
   readonly #locks: StatementLocks;
   readonly #options: LockingOptions;
@@ -66,6 +73,8 @@ export class LockingReader implements Reader {
   readonly #locksGaps: boolean;
   /** A change cannot be caught up with, because the statement has read other data without locking it. */
   readonly #retries: boolean;
+  /** With `onlyWaits`: the last call has waited. The read that follows does not, or a busy row could starve it. */
+  #hasWaited = false;
 
   constructor(locks: StatementLocks, options: LockingOptions) {
     this.#locks = locks;
@@ -87,6 +96,7 @@ export class LockingReader implements Reader {
 
   get(key: Key): ValueOrPromise<Uint8Array | undefined> {
     const { ts, reader } = this.view;
+    this.prefetchLocks({ start: key, end: nextKey(key) }, ts);
     return chain(reader.get(key), (value) =>
       chain(
         this.#lockKeys([key], () => value !== undefined, ts),
@@ -97,6 +107,7 @@ export class LockingReader implements Reader {
 
   batchGet(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
     const { ts, reader } = this.view;
+    if (keys.length > 0 && !this.#locks.hasSharedLocks) this.prefetchLocks(rangeAround(keys), ts);
     return chain(reader.batchGet(keys, maxBytes), (found) =>
       chain(
         this.#lockKeys(keys, (key) => found.has(key), ts),
@@ -105,7 +116,14 @@ export class LockingReader implements Reader {
     );
   }
 
-  /** Like `batchGet`, with pessimistic locks on the keys that exist, because the caller expects to write them. */
+  prefetchLocks(range: KeyRange, ts: Ts): void {
+    if (!this.#hasWaited) this.#locks.prefetchLocks(range, ts);
+  }
+
+  /**
+   * Like `batchGet`, with pessimistic locks on the keys that exist, because the caller expects to write them or the stores
+   * have no shared locks.
+   */
   claimAll(keys: readonly Key[], maxBytes?: number): ValueOrPromise<Map<Key, Uint8Array>> {
     const { ts, reader } = this.view;
     return chain(reader.batchGet(keys, maxBytes), (found) => {
@@ -119,13 +137,14 @@ export class LockingReader implements Reader {
 
   #claim(keys: readonly Key[], forUpdateTs: Ts): ValueOrPromise<boolean> {
     const { transaction, hasSharedLocks } = this.#locks;
+    const isShared = this.mode === 'shared';
     const changed = (error: unknown): ValueOrPromise<boolean> => {
       const isChange = error instanceof TransactionError && error.kind === 'write-conflict';
       if (!isChange || this.#retries || !hasSharedLocks) throw error;
       return chain(this.#locks.advanceToNow(), () => false);
     };
     try {
-      const taken = transaction.lockKeys(keys, { forUpdateTs, waitTimeoutMs: this.#waitTimeoutMs });
+      const taken = transaction.lockKeys(keys, { forUpdateTs, waitTimeoutMs: this.#waitTimeoutMs, isShared });
       return taken instanceof Promise ? taken.then(() => true, changed) : true;
     } catch (error) {
       return changed(error);
@@ -148,6 +167,11 @@ export class LockingReader implements Reader {
     const lock = (some: readonly RangeLock[], isInstant: boolean): ValueOrPromise<boolean> =>
       some.length === 0 ||
       this.#settle(this.#locks.lockRanges(some, ts, this.#waitTimeoutMs, isInstant ? instant : undefined));
+    if (this.#options.onlyWaits === true)
+      return chain(this.#hasWaited || lock(locks, true), (isUnchanged) => {
+        this.#hasWaited = !isUnchanged;
+        return isUnchanged;
+      });
     if (this.#locksGaps) return lock(locks, false);
     const kept = keepsRows ? locks.filter(({ mode }) => mode !== 'gap') : [];
     const awaited = keepsRows ? locks.filter(({ mode }) => mode === 'gap') : locks;
@@ -258,6 +282,7 @@ class LockingScanner implements Scanner {
     if (this.#rest === undefined) return undefined;
     if (this.#source === undefined) {
       const { ts, reader } = this.#owner.view;
+      this.#owner.prefetchLocks(this.#rest, ts);
       this.#source = { scanner: reader.scan(this.#rest, this.#options), ts };
     }
     return this.#source.scanner;

@@ -353,7 +353,7 @@ export class RowChanger {
       const action = after === undefined ? key.foreignKey.onDelete : key.foreignKey.onUpdate;
       // Rows that this cascade is already deleting do not count, so search for one more than there can be of those.
       const limit = isCascading(action) ? Number.POSITIVE_INFINITY : step.depth + 2;
-      const found = await this.foreignKeys.childrenOf(session, key, row.values, limit, ts);
+      const found = await this.foreignKeys.childrenOf(session, key, row.values, limit, ts, after);
       const children = found.filter((child) => !isGoing(step, key.table, child));
       if (children.length < found.length && !isCascading(action)) step.restrictsItself = true;
       if (children.length === 0) continue;

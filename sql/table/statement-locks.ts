@@ -6,7 +6,7 @@
  * locked. Where that does not hold, it throws a write conflict and the session runs it again.
  */
 
-import { chain, defined, type Key, nextKey, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { chain, defined, type Key, type KeyRange, nextKey, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import {
   BatchTooLargeError,
   type RangeLock,
@@ -75,9 +75,14 @@ export class StatementLocks {
     return this.#control.freshTs !== undefined && this.transaction.ranges !== undefined;
   }
 
-  /** False on stores without range locks. Rows that need a shared lock are then locked exclusively. */
+  /** False on stores without range locks. Rows that need a shared lock then get pessimistic locks. */
   get hasSharedLocks(): boolean {
     return this.protectsRanges && this.transaction.ranges?.areLocked === true;
+  }
+
+  /** Foreign key checks need not lock a parent exclusively. On TiKV, the commit then checks that it still exists. */
+  get sharesParents(): boolean {
+    return this.hasSharedLocks || (this.protectsRanges && this.transaction.references?.acceptsParents === true);
   }
 
   /** The statement may still be retried where that only makes its result more consistent. */
@@ -94,6 +99,11 @@ export class StatementLocks {
     return chain(this.#control.freshTs?.() ?? this.forUpdateTs, (ts) => this.advance(ts));
   }
 
+  /** Call it before reading a range at `readTs` of which `lockRanges` will be asked for parts. */
+  prefetchLocks(range: KeyRange, readTs: Ts): void {
+    if (this.protectsRanges) this.transaction.ranges?.prefetch(range, readTs);
+  }
+
   /**
    * Locks ranges, in key order, that were read at `readTs`. Returns whether they are unchanged. If not, they are locked
    * all the same, and must be read again from `latest`. With `instant`, it only waits until they could be locked.
@@ -107,6 +117,7 @@ export class StatementLocks {
     const ranges = this.protectsRanges ? this.transaction.ranges : undefined;
     const options = {
       readTs,
+      statementTs: this.forUpdateTs,
       waitTimeoutMs,
       isInstant: instant !== undefined,
       reportsChanges: instant?.reportsChanges,
@@ -146,19 +157,23 @@ export class StatementLocks {
    * Takes range locks unless that needs a wait, and returns whether they are held and unchanged since `readTs`. They
    * cannot be released, so the statement must be certain to request them, and to wait for nothing before that.
    */
-  async lockRangesAhead(locks: readonly RangeLock[], readTs: Ts): Promise<boolean> {
+  async lockRangesAhead(locks: readonly RangeLock[], readTs: Ts, isInstant = false): Promise<boolean> {
     try {
-      return await this.lockRanges(locks, readTs, 0);
+      return await this.lockRanges(locks, readTs, 0, isInstant ? { reportsChanges: false } : undefined);
     } catch (error) {
       if (error instanceof TransactionError && error.kind === 'lock-not-available') return false;
       throw error;
     }
   }
 
-  /** Like `lockRangesAhead`, for shared locks on keys with the values that `readAhead` has returned. */
+  /**
+   * Like `lockRangesAhead`, for shared locks on keys with the values that `readAhead` has returned. On TiKV the keys are
+   * parents, and it only checks that no other transaction is writing them.
+   */
   async shareAhead(values: ReadonlyMap<Key, Uint8Array>): Promise<void> {
     const locks = keyLocks([...values.keys()], () => 'shared');
-    if (values.size > 0 && (await this.lockRangesAhead(locks, this.forUpdateTs))) this.#sharedAhead = values;
+    if (values.size === 0) return;
+    if (await this.lockRangesAhead(locks, this.forUpdateTs, !this.hasSharedLocks)) this.#sharedAhead = values;
   }
 
   /** Returns the value of a key that `shareAhead` has locked and that the transaction has not written. */

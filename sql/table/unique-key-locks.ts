@@ -1,9 +1,9 @@
 /** The locks of duplicate key checks. A free key is locked exclusively, for the row that is about to take it. */
 
-import type { Key, ValueOrPromise } from '../../base/index.ts';
+import { chain, type Key, type ValueOrPromise } from '../../base/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import { LockingReader } from './locking-reader.ts';
-import type { StatementLocks } from './statement-locks.ts';
+import { changedWhileLocking, type StatementLocks } from './statement-locks.ts';
 import type { WriteSession } from './write-session.ts';
 
 /** Locks the key exclusively and returns its value, for a statement that changes the row which has the key. */
@@ -40,5 +40,11 @@ export async function claimOrShare(locks: StatementLocks, key: Key): Promise<Uin
 
 /** Keeps the key that has caused error 1062 until the transaction ends, so that the client can still read its row. */
 export function shareDuplicate({ locks, statement }: WriteSession, key: Key): ValueOrPromise<void> {
-  if (locks.hasSharedLocks && !statement.transaction.isAutocommit) return locks.shareKeys([key], locks.waitTimeoutMs);
+  if (statement.transaction.isAutocommit || !locks.protectsRanges) return undefined;
+  const { transaction, forUpdateTs, waitTimeoutMs } = locks;
+  if (locks.hasSharedLocks) return locks.shareKeys([key], waitTimeoutMs);
+  const options = { forUpdateTs, waitTimeoutMs, isShared: true, returnValues: true, onlyIfExists: true };
+  return chain(transaction.lockKeys([key], options), ({ values }) => {
+    if (!values.has(key)) throw changedWhileLocking();
+  });
 }

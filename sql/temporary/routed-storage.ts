@@ -256,8 +256,14 @@ class RoutedTransaction implements Transaction {
     if (ranges === undefined) return undefined;
     return {
       ...ranges,
+      prefetch: (range, readTs) => (isTemporary(range.start) ? undefined : ranges.prefetch(range, readTs)),
       lock: (locks, options) => (isTemporary(locks[0]?.range.start) ? undefined : ranges.lock(locks, options)),
     };
+  }
+
+  /** Temporary tables have no foreign keys. */
+  get references(): Transaction['references'] {
+    return this.#main.references;
   }
 
   checkpoint(isOnly = false): Checkpoint {

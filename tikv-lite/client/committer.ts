@@ -47,6 +47,7 @@ import { lockedRanges } from './prepared-transactions.ts';
 import type { RangeLocks } from './range-locks.ts';
 import { forEachRegion, inKeyBatches, inParallel, runYielding } from './region-groups.ts';
 import { type CommitBound, MAX_REMOTE_VALUE_BYTES, type PreparedLocks, TransactionError } from './storage.ts';
+import type { References } from './tikv-locks/references.ts';
 import { valueLimitOf, valueTooLarge } from './value-size.ts';
 
 export interface Committing extends Writes {
@@ -69,6 +70,8 @@ export interface Committing extends Writes {
   readonly isPrepared?: boolean | undefined;
   /** The transaction's range locks, which may have to be validated. */
   readonly ranges?: RangeLocks | undefined;
+  /** The foreign key conditions, if they have to be validated. */
+  readonly references?: References | undefined;
   /** Waits until a key lies in no range lock of another transaction. */
   readonly untilWritable?: ((key: Key) => ValueOrPromise<void>) | undefined;
   /** Throws to interrupt a large commit, which is rolled back if it is not yet decided. */
@@ -250,11 +253,11 @@ class Committer implements HeartBeatSender {
   }
 
   run(): ValueOrPromise<Committed> {
-    const { sizeBytes, buffer, hasUnlockedInserts, sharesKeys } = this.#committing;
+    const { sizeBytes, buffer, hasUnlockedInserts, sharesKeys, references } = this.#committing;
     if (buffer.longestValue > MAX_REMOTE_VALUE_BYTES) return this.#runWithLargeValue();
     const few = this.#few;
     const bytes = hasUnlockedInserts === true ? buffer.contentBytes : sizeBytes;
-    if (few === undefined || bytes > ONE_PC_MAX_BYTES) return this.#runInBatches();
+    if (few === undefined || bytes > ONE_PC_MAX_BYTES || references !== undefined) return this.#runInBatches();
     // Shoal's stores keep the versions of a one-phase commit in order, but a remote store may be TiKV.
     if (sharesKeys === true && this.#context.router.isRemote) return this.#runInBatches();
     const located = this.#context.router.locate(few[0]!.key);
@@ -527,10 +530,10 @@ class Committer implements HeartBeatSender {
   }
 
   async #newCommitTs(): Promise<Ts> {
-    const { bound, sharesKeys, ranges } = this.#committing;
+    const { bound, sharesKeys, ranges, references } = this.#committing;
     // Skip one timestamp, which a store may already have chosen as another transaction's commit_ts.
     if (sharesKeys === true) await this.#context.oracle.getTs();
-    const commitTs = await this.#context.oracle.getTs();
+    const commitTs = await (references?.validate() ?? this.#context.oracle.getTs());
     if (bound !== undefined && commitTs > bound.allowedUntil) await bound.allow(commitTs);
     if (ranges?.needsValidation === true) await ranges.validate(commitTs);
     return commitTs;
@@ -707,7 +710,8 @@ class Committer implements HeartBeatSender {
   }
 
   #fitsAsyncCommit(): boolean {
-    if (this.#committing.sharesKeys === true || this.#committing.ranges?.needsValidation === true) return false;
+    const { sharesKeys, ranges, references } = this.#committing;
+    if (sharesKeys === true || ranges?.needsValidation === true || references !== undefined) return false;
     if (this.#few === undefined || this.#few.length > ASYNC_COMMIT_MAX_KEYS) return false;
     let keyBytes = 0;
     for (const { key } of this.#few) keyBytes += key.length;

@@ -43,6 +43,13 @@ export class HeldRanges {
     return covered >= endOf(range) ? sinceTs : undefined;
   }
 
+  /** Returns whether a part of the range is held since another timestamp than `ts`. */
+  overlapsOtherTs(range: KeyRange, ts: Ts): boolean {
+    let overlaps = false;
+    this.#ranges.find(range, ({ value }) => (overlaps = value.sinceTs !== ts));
+    return overlaps;
+  }
+
   /** Returns the locks to request for `locks`, which are in key order. Throws TransactionError 'too-large'. */
   escalated(locks: readonly RangeLock[]): readonly RangeLock[] {
     const load = Math.max((this.#added + locks.length) / MAX_LOCKS, this.#keyBytes / MAX_KEY_BYTES);

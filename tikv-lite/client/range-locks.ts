@@ -1,7 +1,7 @@
 /**
  * The range locks and write intents of one transaction: takes them region by region, keeps them alive, and has them
  * checked and released at the end. On stores without range locks the ranges are only recorded, and the check at the
- * commit is their only protection.
+ * commit is their only protection. On TiKV, the transaction first waits for those that are writing in them.
  */
 
 import {
@@ -28,11 +28,14 @@ import { forEachRangeBatch, splitAtRegion } from './range-batches.ts';
 import { type Validation, validateReads } from './range-validation.ts';
 import { inParallel, PARALLEL_REGIONS } from './region-groups.ts';
 import { type RangeLockOptions, TransactionError } from './storage.ts';
+import { RangeWaits } from './tikv-locks/range-waits.ts';
 
 /** A one-phase commit carries at most this many ranges to check. */
 const MAX_ONE_PHASE_READS = 256;
 /** The maximum number of write intents in one request. */
 const MAX_BATCH_INTENTS = 1024;
+/** With this many repeated reads, all ranges are validated before the commit, so that the list can be emptied. */
+const MAX_REPEATED_READS = 4096;
 const NONE: readonly never[] = [];
 
 export interface RangeLocksParts {
@@ -53,15 +56,31 @@ export class RangeLocks {
   /** Committing its writes releases all that it holds, because that is only intents for those writes. */
   #endsWithWrites = true;
   #hasEnded = false;
+  /** Only on TiKV. */
+  readonly #waits: RangeWaits | undefined;
+  /**
+   * Reads of held ranges at other timestamps. Validation on TiKV compares values, so without these it would miss a change
+   * that the transaction has seen and that was reverted before the commit.
+   */
+  #repeated: RangeRead[] = [];
 
   constructor(parts: RangeLocksParts) {
     this.#parts = parts;
+    const { context, start, waiter } = parts;
+    this.#waits = context.isTikv ? new RangeWaits(context, start.startTs, waiter) : undefined;
+  }
+
+  /** See `TransactionRanges.prefetch`. */
+  prefetch(range: KeyRange, readTs: Ts): void {
+    if (this.#waits === undefined || range.start >= endOf(range)) return;
+    if (this.held.sinceTs({ range, mode: 'gap' }) === undefined) this.#waits.prefetch(range, readTs);
   }
 
   /** See `TransactionRanges.lock`. */
   lock(wanted: readonly RangeLock[], options: RangeLockOptions): ValueOrPromise<Ts | undefined> {
     const { readTs, isInstant = false } = options;
     const { areLocked, waiter } = this.#parts;
+    if (this.#waits !== undefined) return this.#waitAndRecord(this.#waits, wanted, options);
     let sinceTs = readTs;
     const missing: RangeLock[] = [];
     for (const lock of wanted) {
@@ -77,6 +96,57 @@ export class RangeLocks {
     }
     if (!isInstant) this.#endsWithWrites = false;
     return this.#lockFrom(locks, options, waiter.patience(options.waitTimeoutMs), sinceTs);
+  }
+
+  async #waitAndRecord(
+    waits: RangeWaits,
+    wanted: readonly RangeLock[],
+    { readTs, statementTs = readTs, waitTimeoutMs, isInstant = false }: RangeLockOptions,
+  ): Promise<Ts | undefined> {
+    const locks = wanted.filter(({ range }) => range.start < endOf(range));
+    const missing = locks.filter(({ range }) => this.held.sinceTs({ range, mode: 'gap' }) === undefined);
+    const hasWaited = await waits.waitForWriters(missing, readTs, this.#parts.waiter.patience(waitTimeoutMs));
+    const ts = hasWaited ? await this.freshTs() : readTs;
+    // The statement continues at the new timestamp only if what it has read so far is still the same.
+    if (hasWaited) await this.#validateSince(statementTs, ts);
+    if (!isInstant) {
+      for (const { range } of locks)
+        if (this.held.overlapsOtherTs(range, ts)) this.#repeated.push({ range, sinceTs: ts });
+      for (const lock of this.held.escalated(missing)) this.held.add(lock, ts);
+      if (this.#repeated.length >= MAX_REPEATED_READS) await this.#validateRepeated();
+    }
+    return hasWaited ? ts : undefined;
+  }
+
+  async #validateRepeated(): Promise<void> {
+    try {
+      await this.validate(await this.freshTs());
+      this.#repeated = [];
+    } catch (error) {
+      // A retry of the statement would not help, because earlier statements have read these ranges too.
+      const isConflict = error instanceof TransactionError && error.kind === 'write-conflict';
+      throw isConflict ? new TransactionError('aborted', error.message, error.key) : error;
+    }
+  }
+
+  /**
+   * Relies on keys that other readers have locked, in place of locking them. `lockedTs` is the newest for_update_ts of
+   * those locks. Throws TransactionError 'write-conflict' if one of the keys has changed since `options.readTs`.
+   */
+  async joinReaders(keys: readonly Key[], lockedTs: Ts, options: RangeLockOptions): Promise<void> {
+    const ranges = [...new Set(keys)].sort().map((start) => ({ start, end: nextKey(start) }));
+    const locks = ranges.map((range) => ({ range, mode: 'shared' as const }));
+    if ((await this.lock(locks, options)) !== undefined)
+      throw new TransactionError('write-conflict', 'another transaction was writing one of the keys', keys[0]);
+    const reads = ranges.map((range) => ({ range, sinceTs: options.readTs }));
+    if (lockedTs > options.readTs) await validateReads(this.validation, reads, lockedTs);
+  }
+
+  /** See `TransactionRanges.forgetSince`. */
+  forgetSince(ts: Ts): void {
+    if (this.#parts.areLocked) return;
+    this.held.forgetSince(ts);
+    this.#repeated = this.#repeated.filter(({ sinceTs }) => sinceTs < ts);
   }
 
   /** `sinceTs` is the timestamp since which the locks before `locks` are unchanged. */
@@ -189,7 +259,12 @@ export class RangeLocks {
 
   /** Throws TransactionError if another transaction has changed a locked range by `commitTs`. */
   validate(commitTs: Ts): Promise<void> {
-    return validateReads(this.validation, this.held.reads(), commitTs);
+    return this.#validateSince(NO_TS, commitTs);
+  }
+
+  #validateSince(fromTs: Ts, ts: Ts): Promise<void> {
+    const reads = [...this.held.reads(), ...this.#repeated].filter(({ sinceTs }) => sinceTs >= fromTs);
+    return validateReads(this.validation, reads, ts);
   }
 
   /** Returns the ranges for a one-phase commit in `region` to check, or undefined if it cannot check them all. */

@@ -20,7 +20,8 @@ import { forEachRegion, inParallel } from './region-groups.ts';
 import { TransactionError } from './storage.ts';
 
 const PAGE_PAIRS = 1024;
-const PARALLEL_READS = 16;
+/** Each comparison holds two pages, and a page may have a row of several megabytes. */
+const PARALLEL_READS = 8;
 
 export interface Validation {
   readonly context: ClientContext;
@@ -29,16 +30,24 @@ export interface Validation {
   readonly isOnStores: boolean;
 }
 
-/** Throws TransactionError if another transaction has changed one of the ranges by `commitTs`. */
+/**
+ * Throws TransactionError if another transaction has changed one of the ranges by `commitTs`. For stores with range locks,
+ * the ranges must be disjoint and in key order.
+ */
 export async function validateReads(validation: Validation, reads: readonly RangeRead[], commitTs: Ts): Promise<void> {
   const { context, start, isOnStores } = validation;
   const { startTs } = start;
   // Below the safe point, a deletion may have been garbage-collected.
   for (const { sinceTs } of reads) context.garbage.require(sinceTs);
-  await forEachRangeBatch(context, reads, newBackOff(context), async (region, batch) => {
-    if (isOnStores) requireDone(await region.checkRanges({ startTs, commitTs, reads: batch, lockedKeys: [] }));
-    else await inParallel(batch, PARALLEL_READS, (read) => compareReads(validation, region, read, commitTs));
-  });
+  if (isOnStores)
+    return forEachRangeBatch(context, reads, newBackOff(context), async (region, batch) =>
+      requireDone(await region.checkRanges({ startTs, commitTs, reads: batch, lockedKeys: [] })),
+    );
+  await inParallel(reads, PARALLEL_READS, (read) =>
+    forEachRangeBatch(context, [read], newBackOff(context), (region, [part]) =>
+      compareReads(validation, region, part!, commitTs),
+    ),
+  );
 }
 
 /** Throws TransactionError if a transaction without writes has lost one of its pessimistic locks. */
@@ -55,7 +64,8 @@ export async function validateLocks(validation: Validation, locked: ReadonlyMap<
       if (byTs.get(forUpdateTs)?.push(key) === undefined) byTs.set(forUpdateTs, [key]);
     }
     for (const [forUpdateTs, keys] of byTs) {
-      const done = await region.pessimisticLockAll({ keys, primary, startTs, forUpdateTs, lockTtlMs });
+      const minCommitTs = (forUpdateTs + 1n) as Ts;
+      const done = await region.pessimisticLockAll({ keys, primary, startTs, forUpdateTs, lockTtlMs, minCommitTs });
       if (done.kind === 'failed') throw new TransactionError('aborted', 'the transaction lost its locks', keys[0]);
     }
   };
@@ -69,35 +79,35 @@ function requireDone(done: Done): void {
 }
 
 async function compareReads(
-  validation: Validation,
+  { context, start: { startTs } }: Validation,
   region: RegionService,
   { range, sinceTs }: RangeRead,
   commitTs: Ts,
 ): Promise<void> {
-  for (let start = range.start; start < endOf(range); ) {
-    const before = await readPage(validation, region, { start, end: range.end }, sinceTs);
-    const end = before.rest?.start ?? range.end;
-    let at = 0;
-    for (let rest: KeyRange | undefined = { start, end }; rest !== undefined && rest.start < endOf(rest); ) {
-      const now: ScanPage = await readPage(validation, region, rest, commitTs);
-      if (!now.pairs.every((pair) => isSamePair(pair, before.pairs[at++]))) throw changed(start);
-      rest = now.rest;
-    }
-    if (at < before.pairs.length) throw changed(start);
-    start = endOf({ start, end });
+  for (let { start } = range; start < endOf(range); ) {
+    const read = (ts: Ts): Promise<ScanPage> =>
+      readUnlockedPage(context, startTs, region, { start, end: range.end }, ts);
+    const [before, now] = await Promise.all([read(sinceTs), read(commitTs)]);
+    // The pages may end at different keys. What lies beyond the shorter one is read again.
+    const [beforeEnd, nowEnd] = [before.rest?.start ?? endOf(range), now.rest?.start ?? endOf(range)];
+    const end = beforeEnd < nowEnd ? beforeEnd : nowEnd;
+    const [old, current] = [before.pairs.filter(({ key }) => key < end), now.pairs.filter(({ key }) => key < end)];
+    if (old.length !== current.length || !old.every((pair, i) => isSamePair(pair, current[i]))) throw changed(start);
+    start = end;
   }
 }
 
 /** Reads past the transaction's own locks. Waiting for a live transaction could deadlock unnoticed, so that fails. */
-async function readPage(
-  { context, start }: Validation,
+export async function readUnlockedPage(
+  context: ClientContext,
+  startTs: Ts,
   region: RegionService,
   range: KeyRange,
   ts: Ts,
 ): Promise<ScanPage> {
   const backOff = newBackOff(context);
   for (;;) {
-    const page = await region.scan(range, readTsOf(ts), PAGE_PAIRS, false, new Set([start.startTs]));
+    const page = await region.scan(range, readTsOf(ts), PAGE_PAIRS, false, new Set([startTs]));
     if (!(page instanceof LockedRead)) return page;
     if ((await context.resolver.resolve(page.lock, NO_TS)) !== 'resolved') throw changed(page.lock.key);
     await backOff.afterSettledLocks();

@@ -71,6 +71,13 @@ export class SnapshotReader implements Snapshot {
     return this.#context.active.hold(this.#at.ts);
   }
 
+  /** Makes this reader ignore the locks of a transaction, which is the caller's own. */
+  bypassing(startTs: Ts): this {
+    this.#bypass ??= new Set();
+    this.#bypass.add(startTs);
+    return this;
+  }
+
   get prefetcher(): Prefetcher | undefined {
     if (!this.#context.router.isRemote || this.#at.ts === MAX_TS) return undefined;
     this.#prefetched ??= new PrefetchedReads({

@@ -4,6 +4,7 @@
  */
 
 import {
+  type ActiveFeatures,
   ExpectedError,
   type Key,
   type KeyRange,
@@ -184,8 +185,11 @@ export interface TransactionOptions {
    * transaction's.
    */
   readonly behind?: readonly Transaction[] | undefined;
-  /** Another process that writes the same keys does not know range locks, so ranges are only validated at the commit. */
-  readonly withoutRangeLocks?: boolean | undefined;
+  /**
+   * The features that all processes which use the same keys support. Without 'range-locks', ranges are only validated at
+   * the commit. The default is the baseline version.
+   */
+  readonly features?: ActiveFeatures | undefined;
   /** How long `announceWrites` and the commit of a large transaction wait for range locks. The default is 50 seconds. */
   readonly lockWaitTimeoutMs?: (() => number) | undefined;
   /** Without a bound, the transaction may commit at any time. */
@@ -359,10 +363,12 @@ export interface LockWaitState {
  */
 export interface TransactionRanges {
   /**
-   * False on stores without range locks, such as TiKV. Nothing waits there: a change of a range fails the commit with
-   * 'write-conflict' instead.
+   * False on stores without range locks, such as TiKV. Writers do not wait there: a change of a range fails the commit
+   * with 'write-conflict' instead.
    */
   readonly areLocked: boolean;
+  /** Announces that the caller is about to read the range at `readTs` and then to lock parts of it. It saves a round trip. */
+  prefetch(range: KeyRange, readTs: Ts): void;
   /**
    * Locks ranges that the caller has read at `readTs`. They must be disjoint and in key order. Returns undefined if they
    * are still as they were then. Otherwise they are locked all the same, and the caller reads them again at the returned
@@ -379,8 +385,25 @@ export interface TransactionRanges {
   forgetSince(ts: Ts): void;
 }
 
+/**
+ * The foreign key conditions that the commit checks on TiKV, in place of shared locks and gap locks. If one does not hold,
+ * the commit fails with 'write-conflict'. `Transaction.rollbackTo` drops the conditions that were added after its mark.
+ */
+export interface TransactionReferences {
+  /** If false, the caller must lock a parent exclusively instead of calling `requireParent`. */
+  readonly acceptsParents: boolean;
+  /** Returns whether the key is already required, and the transaction has not written it. */
+  hasParent(key: Key): boolean;
+  /** Requires that a key which existed at `readTs` still exists. Its value may change. */
+  requireParent(key: Key, readTs: Ts): void;
+  /** Requires that the range has no committed keys other than those that this transaction overwrites or deletes. */
+  requireNoChildren(range: KeyRange): void;
+}
+
 export interface RangeLockOptions {
   readonly readTs: Ts;
+  /** The timestamp of the statement's first read. The default is `readTs`. */
+  readonly statementTs?: Ts | undefined;
   /** Milliseconds to wait for other holders; 0 does not wait. */
   readonly waitTimeoutMs: number;
   /** Only waits until the locks could be granted, and takes none. A timestamp is returned only after a wait. */
@@ -456,6 +479,8 @@ export interface Transaction extends Reader {
   holdsLock?(key: Key): boolean;
   /** Absent in optimistic transactions, and if there are no other transactions. */
   readonly ranges?: TransactionRanges | undefined;
+  /** Only on TiKV. */
+  readonly references?: TransactionReferences | undefined;
 
   /**
    * Returns a mark for SAVEPOINT and statement rollback; marks nest. `isOnly` promises that no older mark will be
@@ -508,6 +533,11 @@ export interface LockOptions {
   readonly shouldNotExist?: boolean;
   /** With `returnValues`: a key without a committed value is neither locked nor listed in `locked`. */
   readonly onlyIfExists?: boolean;
+  /**
+   * The caller only reads the keys. On TiKV, a key that another reader has locked then counts as locked without a wait,
+   * and is validated at the commit. Other stores ignore this option, because `TransactionRanges` has their shared locks.
+   */
+  readonly isShared?: boolean;
 }
 
 export interface LockResult {

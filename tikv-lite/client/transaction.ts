@@ -5,13 +5,17 @@
  */
 
 import {
+  type ActiveFeatures,
+  BASELINE_FEATURE_VERSION,
   chain,
+  featuresAt,
   isPromise,
   type Key,
   type KeyRange,
   type KvPair,
   MAX_TS,
   NO_TS,
+  nextKey,
   reportIfBug,
   type TableId,
   type Ts,
@@ -33,7 +37,7 @@ import { Membuffer } from './membuffer.ts';
 import { writeOrderRecords } from './order-records.ts';
 import { RangeLocks } from './range-locks.ts';
 import { validateLocks } from './range-validation.ts';
-import { forEachRegion } from './region-groups.ts';
+import { forEachRegion, groupByRegion, inParallel, PARALLEL_REGIONS, type RegionGroup } from './region-groups.ts';
 import { SnapshotReader } from './snapshot.ts';
 import {
   type Checkpoint,
@@ -53,6 +57,8 @@ import {
   type TransactionRanges,
 } from './storage.ts';
 import { TentativeLocks } from './tentative-locks.ts';
+import { passReader, readersLockIn, SHARED_MIN_COMMIT_TS } from './tikv-locks/lock-probe.ts';
+import { References } from './tikv-locks/references.ts';
 import { UnionReader } from './union-reader.ts';
 
 /** The number of keys locked or released individually between two yields. */
@@ -72,8 +78,11 @@ interface Locking {
   readonly patience: Patience;
   readonly locked: Key[];
   readonly values: Map<Key, Uint8Array>;
+  /** Set for shared locks on TiKV. It collects the keys that other readers hold, with the for_update_ts of their locks. */
+  readonly readers?: Map<Key, Ts> | undefined;
 }
 
+const BASELINE_FEATURES = featuresAt(BASELINE_FEATURE_VERSION);
 const NOBODY: readonly Transaction[] = [];
 const NO_VALUES: ReadonlyMap<Key, Uint8Array> = new Map();
 
@@ -93,6 +102,8 @@ export class ClientTransaction implements Transaction {
   #behind: readonly Transaction[];
   /** Locked keys with the for_update_ts of their locks. */
   #locked: Map<Key, Ts> | undefined;
+  /** The locked keys whose locks are marked as shared. */
+  #shared: Set<Key> | undefined;
   #primary: Key | undefined;
   #tentative: TentativeLocks | undefined;
   #forUpdateTs: Ts;
@@ -106,10 +117,12 @@ export class ClientTransaction implements Transaction {
   #firstOrder: StatementOrder = 0;
   #writtenBefore = 0;
   readonly #waiter: LockWaiter;
+  readonly #features: ActiveFeatures;
   readonly #hasRangeLocks: boolean;
   readonly #lockWaitTimeoutMs: (() => number) | undefined;
   #rangeLocks: RangeLocks | undefined;
   #ranges: TransactionRanges | undefined;
+  #references: References | undefined;
   /** The keys that were first written since the last `announceWrites`. */
   #unannounced: Key[] = [];
   #announced = 0;
@@ -127,7 +140,8 @@ export class ClientTransaction implements Transaction {
     this.#behind = options.behind ?? NOBODY;
     this.#checkInterrupted = options.checkInterrupted;
     this.#waiter = new LockWaiter(context, options.checkInterrupted);
-    this.#hasRangeLocks = options.withoutRangeLocks !== true && context.hasRangeLocks();
+    this.#features = options.features ?? BASELINE_FEATURES;
+    this.#hasRangeLocks = this.#features.has('range-locks') && context.hasRangeLocks();
     this.#lockWaitTimeoutMs = options.lockWaitTimeoutMs;
     this.#forUpdateTs = startTs;
     this.#buffer = new Membuffer(options.maxMemoryBytes, options.spill);
@@ -259,12 +273,15 @@ export class ClientTransaction implements Transaction {
   }
 
   checkpoint(isOnly = false): Checkpoint {
-    return this.#buffer.checkpoint(isOnly);
+    const checkpoint = this.#buffer.checkpoint(isOnly);
+    this.#references?.checkpointTaken(checkpoint);
+    return checkpoint;
   }
 
   rollbackTo(checkpoint: Checkpoint): void {
     const { size } = this.#buffer;
     this.#buffer.rollbackTo(checkpoint);
+    this.#references?.rolledBackTo(checkpoint);
     if (this.#buffer.size < size) this.#rangeLocks?.writesUndone();
     if (checkpoint > this.#writtenBefore) return;
     this.#writtenBefore = checkpoint;
@@ -279,12 +296,28 @@ export class ClientTransaction implements Transaction {
       patience: this.#waiter.patience(options.waitTimeoutMs, options.skipLocked ? options.forUpdateTs : undefined),
       locked: [],
       values: options.returnValues === true ? new Map() : (NO_VALUES as Map<Key, Uint8Array>),
+      readers: options.isShared === true && this.#context.isTikv ? new Map() : undefined,
     };
     if (options.forUpdateTs > this.#forUpdateTs) this.#forUpdateTs = options.forUpdateTs;
     if (this.mode !== 'pessimistic') return this.#lockOptimistically(locking);
     const few = this.#context.router.isRemote ? 1 : FEW_KEYS;
-    if (keys.length > few && mayLockTogether(options)) return this.#lockInRuns(locking);
-    return this.#lockFrom(locking, 0);
+    const done = keys.length > few && mayLockTogether(options) ? this.#lockInRuns(locking) : this.#lockFrom(locking, 0);
+    const { readers } = locking;
+    return readers === undefined ? done : chain(done, () => this.#joinReaders(locking, readers));
+  }
+
+  /** Adds the keys that other readers hold to the result, and those that were not requested after the first of them. */
+  async #joinReaders(locking: Locking, readers: ReadonlyMap<Key, Ts>): Promise<LockResult> {
+    const { options, locked, values } = locking;
+    if (readers.size === 0) return { locked, values };
+    const { forUpdateTs: readTs, waitTimeoutMs, returnValues, onlyIfExists } = options;
+    const own = new Set(locked);
+    const keys = locking.keys.filter((key) => (hasMetReader(locking) ? !own.has(key) : readers.has(key)));
+    const lockedTs = [...readers.values()].reduce((newest, ts) => (ts > newest ? ts : newest));
+    await this.#openRangeLocks().joinReaders(keys, lockedTs, { readTs, waitTimeoutMs });
+    if (returnValues === true)
+      for (const [key, value] of await this.currentReader(readTs).batchGet(keys)) values.set(key, value);
+    return { locked: locked.concat(onlyIfExists === true ? keys.filter((key) => values.has(key)) : keys), values };
   }
 
   /**
@@ -294,10 +327,10 @@ export class ClientTransaction implements Transaction {
   async #lockInRuns(locking: Locking): Promise<LockResult> {
     const { keys } = locking;
     const mayHold = new Set<Key>();
-    const isSingle = (key: Key): boolean => this.#needsNoBatch(key);
+    const isSingle = (key: Key): boolean => this.#needsNoBatch(key, locking);
     try {
       let obstacle: Key | undefined;
-      for (let i = 0; i < keys.length; ) {
+      for (let i = 0; i < keys.length && !hasMetReader(locking); ) {
         const key = keys[i]!;
         const region = await this.#waiter.until(this.#context.router.locate(key));
         const run = lockBatchAt(region.range, keys, i, (next) => next === obstacle || isSingle(next));
@@ -338,7 +371,7 @@ export class ClientTransaction implements Transaction {
         primary: this.#primary ?? first,
         startTs: this.startTs,
         lockTtlMs: this.#lockTtlMs(),
-        minCommitTs: this.#leastCommitTs(),
+        minCommitTs: this.#minCommitTsFor(locking),
         forUpdateTs,
         shouldNotExist,
       });
@@ -349,9 +382,21 @@ export class ClientTransaction implements Transaction {
     }
     if (reply.kind === 'failed') return keys.find((key) => key === keyOf(reply.error)) ?? first;
     if (this.#isFinished) return this.#dropLateLocks(keys);
-    setAll(this.#locked ?? this.#firstLock(first), keys, forUpdateTs);
+    for (const key of keys) this.#noteLock(key, forUpdateTs, locking);
     locking.locked.push(...keys);
     return undefined;
+  }
+
+  #noteLock(key: Key, forUpdateTs: Ts, { readers }: Locking): void {
+    const locked = this.#locked ?? this.#firstLock(key);
+    if (readers !== undefined && !locked.has(key)) {
+      this.#shared ??= new Set();
+      this.#shared.add(key);
+    } else if (readers === undefined && this.#shared?.delete(key) === true) {
+      // The upgrade has raised the lock's for_update_ts, so it would not reveal that the shared lock had been lost.
+      this.#openRangeLocks().held.add({ range: { start: key, end: nextKey(key) }, mode: 'shared' }, locked.get(key)!);
+    }
+    locked.set(key, forUpdateTs);
   }
 
   #releaseInBackground(keys: readonly Key[]): ValueOrPromise<unknown> {
@@ -359,7 +404,7 @@ export class ClientTransaction implements Transaction {
   }
 
   #lockFrom(locking: Locking, from: number): ValueOrPromise<LockResult> {
-    for (let i = from; i < locking.keys.length; i++) {
+    for (let i = from; i < locking.keys.length && !hasMetReader(locking); i++) {
       if (i === from + KEYS_PER_SLICE) return this.#lockLater(locking, i);
       const key = locking.keys[i]!;
       if (this.#isLockedAlready(key, locking)) continue;
@@ -389,14 +434,20 @@ export class ClientTransaction implements Transaction {
     const { options, locked } = locking;
     if (this.#locked === undefined) return false;
     if (this.#tentative !== undefined && this.#takeTentative(key, locking)) return true;
-    if (!this.#locked.has(key)) return false;
+    if (!this.#locked.has(key) || this.#isUpgrade(key, locking)) return false;
     if (options.returnValues === true || options.shouldNotExist === true) return false;
     locked.push(key);
     return true;
   }
 
-  #needsNoBatch(key: Key): boolean {
-    return this.holdsLock(key) || this.#buffer.get(key) !== undefined || this.#tentative?.get(key) !== undefined;
+  /** Only a request with a newer for_update_ts rewrites a lock, and with it the mark that lets other readers pass. */
+  #isUpgrade(key: Key, { readers }: Locking): boolean {
+    return readers === undefined && this.#shared?.has(key) === true;
+  }
+
+  #needsNoBatch(key: Key, locking?: Locking): boolean {
+    const isHeld = this.holdsLock(key) && (locking === undefined || !this.#isUpgrade(key, locking));
+    return isHeld || this.#buffer.get(key) !== undefined || this.#tentative?.get(key) !== undefined;
   }
 
   get lockAhead(): LockAhead | undefined {
@@ -456,12 +507,18 @@ export class ClientTransaction implements Transaction {
     let mayHold = false;
     let metRangeLock = false;
     // A store does not report a wait that has ended, so the first request does not wait if the caller needs to know.
-    let probes = locking.options.failsIfChanged === true;
+    // TiKV would also make a reader or a duplicate check wait for another reader.
+    const { readers, options } = locking;
+    const checksDuplicate = options.shouldNotExist === true && this.#context.isTikv;
+    let probes = options.failsIfChanged === true || readers !== undefined || checksDuplicate;
     const reply = this.#waiter.request<Extract<PessimisticLockReply, { kind: 'locked' }>>({
       key,
       patience: locking.patience,
-      send: (region, waitMs, keepsPlace) =>
-        region.pessimisticLock(this.#lockRequest(key, locking.options, keepsPlace), probes ? 0 : waitMs),
+      send: (region, waitMs, keepsPlace) => {
+        const sent = region.pessimisticLock(this.#lockRequest(key, locking, keepsPlace), probes ? 0 : waitMs);
+        if (checksDuplicate) return chain(sent, (late) => this.#findSharedDuplicate(late));
+        return readers === undefined ? sent : chain(sent, (late) => passReader(late, readers));
+      },
       modeAt: keyMode,
       blocked: (kind) => {
         probes = false;
@@ -487,6 +544,15 @@ export class ClientTransaction implements Transaction {
       });
   }
 
+  /** Turns the reply for an existing key that a reader holds into that for a duplicate. */
+  async #findSharedDuplicate(reply: PessimisticLockReply): Promise<PessimisticLockReply> {
+    const lock = readersLockIn(reply);
+    if (lock === undefined) return reply;
+    const { key, forUpdateTs } = lock;
+    const value = await this.currentReader(forUpdateTs > this.#forUpdateTs ? forUpdateTs : this.#forUpdateTs).get(key);
+    return value === undefined ? reply : { kind: 'failed', error: { kind: 'already-exist', key } };
+  }
+
   #locksTaken(key: Key, locking: Locking, reply: PessimisticLockReply): void {
     if (reply.kind === 'failed') {
       if (reply.error.kind === 'write-conflict' && skipsChanged(locking.options)) return;
@@ -495,7 +561,7 @@ export class ClientTransaction implements Transaction {
     const heldAt = this.#locked?.get(key);
     if (!reply.isLocked && heldAt === undefined) return;
     if (heldAt !== undefined && reply.lockedWithConflictTs > heldAt) throw lostLock(key, reply.lockedWithConflictTs);
-    (this.#locked ?? this.#firstLock(key)).set(key, reply.forUpdateTs);
+    this.#noteLock(key, reply.forUpdateTs, locking);
     if (reply.forUpdateTs > this.#forUpdateTs) this.#forUpdateTs = reply.forUpdateTs;
     const { returnValues = false, failsIfChanged = false, forUpdateTs } = locking.options;
     if ((!returnValues || failsIfChanged) && reply.lockedWithConflictTs > forUpdateTs)
@@ -525,7 +591,10 @@ export class ClientTransaction implements Transaction {
    * A lock that is already held is requested with its original for_update_ts. If it was lost (in-memory locks are lost
    * when a leader dies), the response then reveals any version committed since.
    */
-  #lockRequest(key: Key, options: LockOptions, keepsPlace = false) {
+  #lockRequest(key: Key, locking: Locking, keepsPlace: boolean) {
+    const { options } = locking;
+    const heldAt = this.#locked?.get(key);
+    const isNewer = heldAt === undefined || (this.#isUpgrade(key, locking) && options.forUpdateTs > heldAt);
     const own = this.#buffer.get(key);
     if (options.shouldNotExist === true && own !== undefined && own.value !== null)
       throw new TransactionError('key-exists', 'the key exists', key);
@@ -534,8 +603,8 @@ export class ClientTransaction implements Transaction {
       primary: this.#primary ?? key,
       startTs: this.startTs,
       lockTtlMs: this.#lockTtlMs(),
-      minCommitTs: this.#leastCommitTs(),
-      forUpdateTs: this.#locked?.get(key) ?? options.forUpdateTs,
+      minCommitTs: this.#minCommitTsFor(locking),
+      forUpdateTs: isNewer ? options.forUpdateTs : heldAt,
       shouldNotExist: options.shouldNotExist === true && own === undefined,
       returnValues: options.returnValues === true,
       lockOnlyIfExists: options.onlyIfExists === true,
@@ -553,6 +622,10 @@ export class ClientTransaction implements Transaction {
     return (this.#forUpdateTs + 1n) as Ts;
   }
 
+  #minCommitTsFor({ readers }: Locking): Ts {
+    return readers === undefined ? this.#leastCommitTs() : SHARED_MIN_COMMIT_TS;
+  }
+
   holdsLock(key: Key): boolean {
     return this.#locked?.has(key) === true;
   }
@@ -563,7 +636,10 @@ export class ClientTransaction implements Transaction {
     if (this.#tentative !== undefined) return chain(this.#releaseTentative(), () => this.unlockLast(keys));
     // Other locks name the primary, so it is released only with all of them.
     const free = keys.length < locked.size ? keys.filter((key) => key !== this.#primary) : keys;
-    for (const key of free) locked.delete(key);
+    for (const key of free) {
+      locked.delete(key);
+      this.#shared?.delete(key);
+    }
     if (locked.size === 0) {
       this.#locked = undefined;
       this.#primary = undefined;
@@ -575,6 +651,7 @@ export class ClientTransaction implements Transaction {
     if (this.mode !== 'pessimistic') return undefined;
     this.#ranges ??= {
       areLocked: this.#hasRangeLocks,
+      prefetch: (range, readTs) => (this.#context.isTikv ? this.#openRangeLocks().prefetch(range, readTs) : undefined),
       lock: (locks, options) => {
         this.#checkActive();
         return chain(this.#openRangeLocks().lock(locks, options), (changedTs) => {
@@ -583,9 +660,21 @@ export class ClientTransaction implements Transaction {
         });
       },
       announceWrites: () => this.#announceWrites(),
-      forgetSince: (ts) => (this.#hasRangeLocks ? undefined : this.#rangeLocks?.held.forgetSince(ts)),
+      forgetSince: (ts) => this.#rangeLocks?.forgetSince(ts),
     };
     return this.#ranges;
+  }
+
+  get references(): References | undefined {
+    if (!this.#context.isTikv) return undefined;
+    this.#references ??= new References({
+      context: this.#context,
+      startTs: this.startTs,
+      buffer: this.#buffer,
+      sharesParents: this.#features.has('validated-references'),
+      lockedAt: (key) => this.#locked?.get(key),
+    });
+    return this.#references;
   }
 
   #openRangeLocks(): RangeLocks {
@@ -600,12 +689,32 @@ export class ClientTransaction implements Transaction {
   }
 
   #announceWrites(): ValueOrPromise<void> {
-    if (this.#unannounced.length === 0 || !this.#hasRangeLocks) return undefined;
+    // An index backfill writes shared keys without locks, and must not have to wait for this transaction.
+    const locksWrites = this.#context.isTikv && !this.#sharesKeys;
+    if (this.#unannounced.length === 0 || !(this.#hasRangeLocks || locksWrites)) return undefined;
     const keys = this.#unannounced.filter(
       (key) => (isIndexKey(key) || isRecordKey(key)) && !this.holdsLock(key) && this.#buffer.get(key) !== undefined,
     );
     this.#unannounced = [];
-    return keys.length === 0 ? undefined : this.#announce(keys.sort());
+    if (keys.length === 0) return undefined;
+    return locksWrites ? this.#lockWrites(keys) : this.#announce(keys.sort());
+  }
+
+  /**
+   * TiKV has no write intents, so pessimistic locks show the keys to locking reads (`tikv-locks/`). The commit does not
+   * need these locks, so a request that fails is not repeated.
+   */
+  async #lockWrites(keys: readonly Key[]): Promise<void> {
+    const options = { forUpdateTs: this.#forUpdateTs, waitTimeoutMs: 0 };
+    const locking: Locking = { keys, options, patience: this.#waiter.patience(0), locked: [], values: new Map() };
+    const mayHold = new Set<Key>();
+    const groups = await this.#waiter.until(groupByRegion(this.#context.router, keys));
+    const lock = async ([region, group]: RegionGroup): Promise<void> =>
+      void (await this.#lockRun(region, group, locking, mayHold));
+    // The first lock chooses the primary key, which the others must name.
+    while (this.#primary === undefined && groups.length > 0) await lock(groups.pop()!);
+    await inParallel(groups, PARALLEL_REGIONS, lock);
+    if (mayHold.size > 0) await this.#releaseInBackground([...mayHold]);
   }
 
   /** Waits until the keys are in no range lock of another transaction, and keeps it so. */
@@ -710,8 +819,10 @@ export class ClientTransaction implements Transaction {
     this.#isFinished = true;
     this.#release();
     try {
-      await prepareTransaction(this.#context, { ...this.#committing(), isPrepared: true }, record);
-      // A prepared transaction cannot fail any more, so its ranges are checked now.
+      const committing = this.#committing();
+      await prepareTransaction(this.#context, { ...committing, isPrepared: true }, record);
+      // A prepared transaction cannot fail any more, so its references and ranges are checked now.
+      await committing.references?.validate();
       await this.#validate(false);
     } catch (error) {
       this.#ended(NO_TS);
@@ -741,6 +852,7 @@ export class ClientTransaction implements Transaction {
       sharesKeys: this.#sharesKeys,
       checkInterrupted: this.#checkInterrupted,
       ranges: this.#rangeLocks,
+      references: this.#references?.needsValidation === true ? this.#references : undefined,
       untilWritable: (key) => this.#announce([key]),
     };
   }
@@ -770,8 +882,9 @@ function keyMode(): 'key' {
   return 'key';
 }
 
-function setAll(locked: Map<Key, Ts>, keys: readonly Key[], forUpdateTs: Ts): void {
-  for (let i = 0; i < keys.length; i++) locked.set(keys[i]!, forUpdateTs);
+/** The other reader probably holds the remaining keys too, so they are not requested. SKIP LOCKED must try each. */
+function hasMetReader({ readers, options }: Locking): boolean {
+  return readers !== undefined && readers.size > 0 && options.skipLocked !== true;
 }
 
 /** Returns whether the keys can be locked in batches, which return no per-key results. */

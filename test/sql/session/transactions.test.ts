@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { InterruptibleWaits, type Key, keyOf, NO_TS, realEnv } from '../../../base/index.ts';
 import { CatalogSnapshot } from '../../../sql/catalog/catalog-snapshot.ts';
+import { fixedFeatures } from '../../../sql/catalog/gateway-features.ts';
 import { ServerLocks } from '../../../sql/catalog/server-locks.ts';
 import {
   type IsolationLevel,
@@ -25,7 +26,7 @@ class Settings {
   defaults = (): TransactionCharacteristics => this.current;
   snapshot = (): undefined => undefined;
   lockWaitTimeoutMs = (): number => 0;
-  hasRangeLocks = (): boolean => true;
+  features = () => fixedFeatures();
   readonly serverLocks = new ServerLocks(realEnv);
   readonly heldLocks = {
     keepsOthersFromWriting: false,

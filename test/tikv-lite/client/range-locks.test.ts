@@ -173,7 +173,7 @@ test('a deadlock of upgrades on two stores is found', async () => {
   await settle(() => Promise.all([waiting, other.rollback()]));
 });
 
-test('over TiKV nothing waits, and a changed range fails the commit', async () => {
+test('over TiKV no writer waits, and a changed range fails the commit', async () => {
   const { first, holder, settle, begin } = await open({ isTikv: true });
   await settle(() => lock(holder, 'c', 'p', 'shared').then(() => insert(holder, 'x')));
   const writer = await begin();

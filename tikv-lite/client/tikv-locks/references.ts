@@ -1,0 +1,202 @@
+/**
+ * Enforces foreign keys on TiKV without locking the parent row. A transaction records which parent keys must exist, and
+ * which ranges of child keys it has emptied. Both are checked between its prewrite and its commit. `README.md` in this
+ * folder tells why no orphan can commit.
+ */
+
+import { type Key, type KeyRange, MAX_TS, NO_TS, nextKey, type Ts } from '../../../base/index.ts';
+import { endOf } from '../../kv/key-tree.ts';
+import type { LockInfo } from '../../mvcc/lock.ts';
+import type { RegionService } from '../../txn/region-service.ts';
+import { type ClientContext, newBackOff } from '../client-context.ts';
+import { keyFailure, regionFailure } from '../failures.ts';
+import type { Membuffer } from '../membuffer.ts';
+import { forEachRangeBatch } from '../range-batches.ts';
+import { readUnlockedPage } from '../range-validation.ts';
+import { forEachRegion, inParallel } from '../region-groups.ts';
+import { SnapshotReader } from '../snapshot.ts';
+import { type Checkpoint, TransactionError, type TransactionReferences } from '../storage.ts';
+import { probeRequest } from './lock-probe.ts';
+
+/** Each parent costs a request at the commit. Further ones are locked, which takes one request for many. */
+const MAX_PARENTS = 4096;
+const PARALLEL_CHECKS = 16;
+const PAGE_LOCKS = 1024;
+/** How long a child waits for a deletion of its parent that is being committed, and that usually fails because of it. */
+const DELETION_WAIT_MS = 1000;
+
+type Condition = ({ readonly parent: Key } | { readonly children: KeyRange }) & {
+  /** The first checkpoint that was taken after the condition was added. */
+  before?: Checkpoint;
+};
+
+export interface ReferencesParts {
+  readonly context: ClientContext;
+  readonly startTs: Ts;
+  readonly buffer: Membuffer;
+  /** Every process that can delete a parent checks for new children at its commit. */
+  readonly sharesParents: boolean;
+  /** Returns the for_update_ts of the transaction's pessimistic lock on the key, if it has one. */
+  lockedAt(key: Key): Ts | undefined;
+}
+
+export class References implements TransactionReferences {
+  readonly #parts: ReferencesParts;
+  /** In the order in which they were added. Each emptied range belongs to a write, so the buffer's limit bounds them. */
+  readonly #conditions: Condition[] = [];
+  /** The parent keys, each with a timestamp at which it existed. */
+  readonly #parents = new Map<Key, Ts>();
+
+  constructor(parts: ReferencesParts) {
+    this.#parts = parts;
+  }
+
+  get acceptsParents(): boolean {
+    return this.#parts.sharesParents && this.#parents.size < MAX_PARENTS;
+  }
+
+  hasParent(key: Key): boolean {
+    return this.#parents.has(key) && !this.#isWritten(key);
+  }
+
+  requireParent(key: Key, readTs: Ts): void {
+    if (this.#parents.has(key) || this.#isWritten(key)) return;
+    this.#parents.set(key, readTs);
+    this.#conditions.push({ parent: key });
+  }
+
+  requireNoChildren(range: KeyRange): void {
+    this.#conditions.push({ children: range });
+  }
+
+  checkpointTaken(checkpoint: Checkpoint): void {
+    const conditions = this.#conditions;
+    for (let at = conditions.length - 1; at >= 0 && conditions[at]!.before === undefined; at--)
+      conditions[at]!.before = checkpoint;
+  }
+
+  /** Drops the conditions of the writes that were undone. */
+  rolledBackTo(checkpoint: Checkpoint): void {
+    for (let last = this.#conditions.at(-1); last !== undefined; last = this.#conditions.at(-1)) {
+      if (last.before !== undefined && last.before <= checkpoint) return;
+      this.#conditions.pop();
+      if ('parent' in last) this.#parents.delete(last.parent);
+    }
+  }
+
+  #isWritten(key: Key): boolean {
+    return this.#parts.buffer.get(key) !== undefined;
+  }
+
+  // The commit.
+
+  get needsValidation(): boolean {
+    return this.#conditions.length > this.#parents.size || this.#unprotectedParents().length > 0;
+  }
+
+  /** The prewrite itself protects a parent that the transaction writes, or that it had locked before it read it. */
+  #unprotectedParents(): Key[] {
+    const keys: Key[] = [];
+    for (const [key, readTs] of this.#parents)
+      if (!this.#isWritten(key) && (this.#parts.lockedAt(key) ?? MAX_TS) > readTs) keys.push(key);
+    return keys;
+  }
+
+  /**
+   * Checks the conditions once all keys are prewritten, and returns a timestamp at or above which the transaction may
+   * commit. Throws TransactionError 'write-conflict' if one does not hold.
+   */
+  async validate(): Promise<Ts> {
+    const { context, startTs } = this.#parts;
+    const ranges = this.#conditions.flatMap((condition) => ('children' in condition ? [condition.children] : []));
+    const changed: Key[] = [];
+    try {
+      const [earlyTs] = await Promise.all([
+        context.oracle.getTs(),
+        inParallel(this.#unprotectedParents(), PARALLEL_CHECKS, async (key) => {
+          if (!(await this.#probeParent(key))) changed.push(key);
+        }),
+        inParallel(ranges, PARALLEL_CHECKS, (range) => this.#refuseChildLocks(range)),
+      ]);
+      // A parent may have been deleted after `earlyTs`, but not after a timestamp that follows its probe.
+      const ts = changed.length === 0 ? earlyTs : await context.oracle.getTs();
+      const reader = new SnapshotReader(context, ts).bypassing(startTs);
+      await Promise.all([
+        inParallel(changed, PARALLEL_CHECKS, async (key) => {
+          if ((await reader.get(key)) === undefined) throw parentRemoved(key);
+        }),
+        // A prepared child may have committed after `ts` but before the search for its lock. Reading the latest versions
+        // finds it without the round trip for another timestamp.
+        ...[ts, MAX_TS].map((at) => inParallel(ranges, PARALLEL_CHECKS, (range) => this.#refuseChildren(range, at))),
+      ]);
+      return ts;
+    } catch (error) {
+      throw regionFailure(error);
+    }
+  }
+
+  /** Makes sure that no deletion of the key is prewritten. Returns whether the key is unchanged since it was read. */
+  async #probeParent(key: Key): Promise<boolean> {
+    const { context, startTs, lockedAt } = this.#parts;
+    if (lockedAt(key) !== undefined) return false;
+    const request = probeRequest(key, startTs, this.#parents.get(key)!);
+    const deadlineMs = context.clock.monotonicMs() + DELETION_WAIT_MS;
+    const backOff = newBackOff(context);
+    let isUnchanged = false;
+    await forEachRegion(context, [key], backOff, async (region) => {
+      for (;;) {
+        const reply = await region.pessimisticLock(request, 0);
+        if (reply.kind !== 'failed') throw parentRemoved(key);
+        const { error } = reply;
+        isUnchanged = error.kind === 'already-exist';
+        if (isUnchanged || error.kind === 'write-conflict') return;
+        if (error.kind !== 'key-is-locked') throw keyFailure(error);
+        if (error.lock.kind !== 'delete') return;
+        if (await this.#isResolved(error.lock)) await backOff.afterSettledLocks();
+        else if (context.clock.monotonicMs() < deadlineMs) await backOff.wait('lock', 'a lock');
+        else throw parentRemoved(key);
+      }
+    });
+    return isUnchanged;
+  }
+
+  /** Makes sure that no other transaction has prewritten a key in the range. */
+  #refuseChildLocks(range: KeyRange): Promise<void> {
+    const { context, startTs } = this.#parts;
+    const check = async (region: RegionService, part: KeyRange): Promise<void> => {
+      for (let { start } = part; start < endOf(part); ) {
+        const locks = await region.scanLocks({ start, end: part.end }, PAGE_LOCKS, MAX_TS);
+        for (const lock of locks)
+          if (lock.kind === 'put' && lock.startTs !== startTs && !(await this.#isResolved(lock)))
+            throw childAdded(lock.key);
+        const last = locks[PAGE_LOCKS - 1];
+        start = last === undefined ? endOf(part) : nextKey(last.key);
+      }
+    };
+    return forEachRangeBatch(context, [{ range }], newBackOff(context), (region, [part]) => check(region, part!.range));
+  }
+
+  #refuseChildren(range: KeyRange, ts: Ts): Promise<void> {
+    const { context, startTs } = this.#parts;
+    return forEachRangeBatch(context, [{ range }], newBackOff(context), async (region, [part]) => {
+      for (let rest = part?.range; rest !== undefined && rest.start < endOf(rest); ) {
+        const page = await readUnlockedPage(context, startTs, region, rest, ts);
+        const child = page.pairs.find(({ key }) => !this.#isWritten(key));
+        if (child !== undefined) throw childAdded(child.key);
+        rest = page.rest;
+      }
+    });
+  }
+
+  async #isResolved(lock: LockInfo): Promise<boolean> {
+    return (await this.#parts.context.resolver.resolve(lock, NO_TS)) === 'resolved';
+  }
+}
+
+function parentRemoved(key: Key): TransactionError {
+  return new TransactionError('write-conflict', 'another transaction removed a row that this one references', key);
+}
+
+function childAdded(key: Key): TransactionError {
+  return new TransactionError('write-conflict', 'another transaction references a row that this one removes', key);
+}
