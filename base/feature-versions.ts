@@ -60,6 +60,8 @@ export const FEATURES = {
   'consistency-check': 20,
   /** On TiKV, a transaction that removes a parent row checks for new children at its commit, so they need not lock it. */
   'validated-references': 21,
+  /** On TiKV, order records are stored beside the rows (format 2), which binlog nodes and columnar nodes must know. */
+  'order-records-beside-rows': 21,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

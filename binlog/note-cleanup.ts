@@ -2,7 +2,7 @@
  * Periodically deletes binlog notes, which are metadata records that transactions write to the store for the binlog. A
  * note is deleted once the binlog has consumed it and will not need it after a restart. The deletion is an ordinary
  * transaction, so a lagging binlog node can still read the note as an old MVCC version. The same applies to
- * the order records of transactions on TiKV.
+ * the order records of format 1 on TiKV. Garbage collection removes those of format 2.
  */
 
 import { type KeyRange, type Logger, PeriodicTask, type Timers, type Ts, type ValueOrPromise } from '../base/index.ts';

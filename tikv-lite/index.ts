@@ -13,7 +13,13 @@ export {
 } from './client/cluster-view.ts';
 export { GARBAGE_COLLECTION, type GcOptions } from './client/garbage-collector.ts';
 export { LocalStorage, openStorage, type StorageOptions } from './client/local-storage.ts';
-export { decodeOrderRecord, isOrderRecord, ORDER_RECORD_FORMAT, orderRecords } from './client/order-records.ts';
+export {
+  decodeOrderRecord,
+  isOrderRecord,
+  ORDER_RECORD_FORMAT,
+  orderRecordContents,
+  orderRecords,
+} from './client/order-records.ts';
 export { changeRetention, DEFAULT_RETENTION, mayBeCollected, readRetention } from './client/retention.ts';
 export type { ConflictBackOff } from './client/storage.ts';
 export {

@@ -5,7 +5,7 @@
 
 import type { Key, Ts } from '../../base/index.ts';
 import { placeOfBinlogNote } from '../../sql/index.ts';
-import { type CommittedChange, decodeOrderRecord, isOrderRecord } from '../../tikv-lite/index.ts';
+import { type CommittedChange, decodeOrderRecord, isOrderRecord, orderRecordContents } from '../../tikv-lite/index.ts';
 
 export interface GatheredChange {
   readonly commitTs: Ts;
@@ -19,7 +19,7 @@ export interface GatheredChange {
   readonly oldValue: Uint8Array | undefined;
 }
 
-/** Returns undefined for the deletion of an order record. */
+/** Returns undefined for the cleanup of an order record. */
 export function gathered({
   commitTs,
   startTs,
@@ -29,8 +29,19 @@ export function gathered({
   oldValue,
 }: CommittedChange): GatheredChange | undefined {
   if (isOrderRecord(key)) {
-    const [first] = value === undefined ? [] : decodeOrderRecord(value);
-    return first && { commitTs, startTs, order: 0, isNote: false, isOrderRecord: true, key: first[0], value, oldValue };
+    const contents = orderRecordContents(key, value);
+    const [first] = contents === undefined ? [] : decodeOrderRecord(contents);
+    if (first === undefined) return undefined;
+    return {
+      commitTs,
+      startTs,
+      order: 0,
+      isNote: false,
+      isOrderRecord: true,
+      key: first[0],
+      value: contents,
+      oldValue,
+    };
   }
   const place = placeOfBinlogNote(key);
   const isNote = place !== undefined;

@@ -5,7 +5,13 @@
 
 import { type Clock, type KeyRange, MAX_TS, type TableId, type TemporaryFiles, type Ts } from '../../base/index.ts';
 import { isRecordKey, recordRange, tableIdOfKey } from '../../engine/index.ts';
-import { type ChangeFeed, type CommittedChange, encodeChanges, type FeedSubscription } from '../../tikv-lite/index.ts';
+import {
+  type ChangeFeed,
+  type CommittedChange,
+  encodeChanges,
+  type FeedSubscription,
+  isOrderRecord,
+} from '../../tikv-lite/index.ts';
 import { IDLE_RESOLVE_MS } from './limits.ts';
 import type { PhysicalReplica, ReplicaGroup } from './physical-replica.ts';
 
@@ -47,7 +53,8 @@ export class ReplicaSubscription {
   #route(changes: readonly CommittedChange[]): Promise<void> | undefined {
     const routed = new Map<PhysicalReplica, CommittedChange[]>();
     for (const change of changes) {
-      const replica = isRecordKey(change.key) ? this.replicas.get(tableIdOfKey(change.key) as TableId) : undefined;
+      const isRow = isRecordKey(change.key) && !isOrderRecord(change.key);
+      const replica = isRow ? this.replicas.get(tableIdOfKey(change.key) as TableId) : undefined;
       if (replica === undefined || change.commitTs <= replica.resolvedTs) continue;
       const own = routed.get(replica);
       if (own === undefined) routed.set(replica, [change]);

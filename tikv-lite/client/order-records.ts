@@ -1,82 +1,133 @@
 /**
  * Order records tell the binlog in which order a transaction changed its keys when the stores are TiKV. Shoal's stores
  * keep the statement order with each version, but TiKV has no field for it. The transaction therefore commits the order
- * as extra key-value pairs, which the binlog deletes after it has read them.
+ * as extra keys. Each record covers a run of the changed keys in ascending order.
+ *
+ * Format 2 is the deletion of a key that never exists, directly after the first row of the run. It is thus in a region
+ * that the transaction writes anyway. Only the change feed shows it, and garbage collection removes it.
+ *
+ *   key:   first key, its statement order(6), entries for the other keys, length of the first key(2), format(1), marker
+ *
+ * Format 1 is a pair under a common prefix, which the binlog deletes after it has read it. It is written until the
+ * upgrade that allows format 2 is finished, and for keys that are too long for format 2.
  *
  *   key:   prefix, start_ts(8), number of the record(8)
- *   value: format(1), and for each changed key in ascending order:
- *          length shared with the previous key(4), length of the rest(4), the rest, statement order(6)
+ *   value: format(1), entries
+ *
+ * An entry is the length shared with the previous key, the length of the rest, the rest, and the statement order(6).
+ * The lengths have 4 bytes in format 1, and 2 bytes in format 2.
  */
 
 import { encodeUint64, type Key, type KeyRange, keyOf, MIN_KEY, prefixRange, type Ts } from '../../base/index.ts';
+import { isRecordKey } from '../../engine/index.ts';
 import type { StatementOrder } from '../mvcc/statement-order.ts';
 import type { Membuffer } from './membuffer.ts';
 
-export const ORDER_RECORD_FORMAT = 1;
+export const ORDER_RECORD_FORMAT = 2;
+const PAIR_FORMAT = 1;
 const PREFIX = keyOf('mshoal:binlog:order:');
-/** The key range of the order records of all transactions. */
+/** The key range of the order records of format 1. */
 export const orderRecords: KeyRange = prefixRange(PREFIX);
-/** The number of buffered writes that one record covers at most. */
-const WRITES_PER_RECORD = 1024;
-const LENGTH_BYTES = 4;
+/**
+ * No row has a key that ends like this. The encoding of a handle has a type flag or a group marker in every nine bytes,
+ * except within a decimal, and these bytes are not the digits of a decimal.
+ */
+const MARKER = '\x80'.repeat(9);
+/** The number of buffered writes that are processed between two yields. */
+const WRITES_PER_SLICE = 1024;
+/** A record of format 2 takes no further entry once its key has this size. */
+const FULL_KEY_BYTES = 512;
+/** Format 2 covers only keys up to this size, so that its own key stays well below TiKV's limit of 8 KiB. */
+const MAX_ROW_KEY_BYTES = 2048;
+const PAIR_LENGTH_BYTES = 4;
+const LENGTH_BYTES = 2;
 const ORDER_BYTES = 6;
 
 type Entry = readonly [Key, StatementOrder];
 
 export function isOrderRecord(key: Key): boolean {
-  return key.startsWith(PREFIX);
+  return key.startsWith(PREFIX) || (key.endsWith(MARKER) && isRecordKey(key));
 }
 
 /**
- * Adds the order records of a transaction to its buffer, and calls `yieldPoint` between two records. Rejects with
- * TransactionError if the buffer is full.
+ * Adds the order records of a transaction to its buffer, and calls `yieldPoint` in between. `besideRows` allows format 2.
+ * Rejects with TransactionError if the buffer is full.
  */
 export async function writeOrderRecords(
   buffer: Membuffer,
-  startTs: Ts,
+  { startTs, besideRows }: { readonly startTs: Ts; readonly besideRows: boolean },
   yieldPoint: () => Promise<void>,
 ): Promise<void> {
   const writes = buffer.view({ start: MIN_KEY }, false);
   for (let number = 0n, next = writes.next(); next.done !== true; number++) {
     if (number > 0n) await yieldPoint();
     const entries: Entry[] = [];
-    for (let count = 0; count < WRITES_PER_RECORD && next.done !== true; count++, next = writes.next()) {
+    for (let count = 0; count < WRITES_PER_SLICE && next.done !== true; count++, next = writes.next()) {
       const [key, { order }] = next.value;
       if (order !== undefined) entries.push([key, order]);
     }
-    const key = `${PREFIX}${encodeUint64(startTs)}${encodeUint64(number)}` as Key;
-    if (entries.length > 0) buffer.write(key, encodeOrderRecord(entries), undefined, false);
+    if (besideRows && entries.every(([key]) => isRecordKey(key) && key.length <= MAX_ROW_KEY_BYTES)) {
+      for (const key of keysBesideRows(entries)) buffer.write(key, null, undefined, false);
+    } else if (entries.length > 0) {
+      const key = `${PREFIX}${encodeUint64(startTs)}${encodeUint64(number)}` as Key;
+      buffer.write(key, pairValue(entries), undefined, false);
+    }
   }
 }
 
-function encodeOrderRecord(entries: readonly Entry[]): Uint8Array {
-  const parts = [Buffer.of(ORDER_RECORD_FORMAT)];
-  let previous = '';
-  for (const [key, order] of entries) {
-    let shared = 0;
-    while (shared < key.length && key[shared] === previous[shared]) shared++;
-    const rest = key.slice(shared);
-    const entry = Buffer.allocUnsafe(2 * LENGTH_BYTES + rest.length + ORDER_BYTES);
-    entry.writeUInt32BE(shared, 0);
-    entry.writeUInt32BE(rest.length, LENGTH_BYTES);
-    entry.write(rest, 2 * LENGTH_BYTES, 'latin1');
-    entry.writeUIntBE(order, entry.length - ORDER_BYTES, ORDER_BYTES);
-    parts.push(entry);
-    previous = key;
+function pairValue(entries: readonly Entry[]): Uint8Array {
+  const parts = entries.map((entry, i) => encodeEntry(entry, entries[i - 1]?.[0] ?? '', PAIR_LENGTH_BYTES));
+  return Buffer.from(encodeNumber(PAIR_FORMAT, 1) + parts.join(''), 'latin1');
+}
+
+function* keysBesideRows(entries: readonly Entry[]): Generator<Key> {
+  for (let at = 0; at < entries.length; ) {
+    const [first, order] = entries[at++]!;
+    let key = first + encodeNumber(order, ORDER_BYTES);
+    for (; at < entries.length && key.length < FULL_KEY_BYTES; at++)
+      key += encodeEntry(entries[at]!, entries[at - 1]![0], LENGTH_BYTES);
+    yield (key + encodeNumber(first.length, LENGTH_BYTES) + encodeNumber(ORDER_RECORD_FORMAT, 1) + MARKER) as Key;
   }
-  return Buffer.concat(parts);
+}
+
+function encodeEntry([key, order]: Entry, previous: string, lengthBytes: number): string {
+  let shared = 0;
+  while (shared < key.length && key[shared] === previous[shared]) shared++;
+  const lengths = encodeNumber(shared, lengthBytes) + encodeNumber(key.length - shared, lengthBytes);
+  return lengths + key.slice(shared) + encodeNumber(order, ORDER_BYTES);
+}
+
+function encodeNumber(value: number, bytes: number): string {
+  let encoded = '';
+  for (let rest = value; encoded.length < bytes; rest = Math.floor(rest / 256))
+    encoded = String.fromCharCode(rest % 256) + encoded;
+  return encoded;
+}
+
+/**
+ * Returns the contents of a committed order record for `decodeOrderRecord`, which start with its format. Returns
+ * undefined for the deletion of a record of format 1.
+ */
+export function orderRecordContents(key: Key, value: Uint8Array | undefined): Uint8Array | undefined {
+  if (key.startsWith(PREFIX)) return value;
+  const formatAt = key.length - MARKER.length - 1;
+  const lengthAt = formatAt - LENGTH_BYTES;
+  const firstLengths = encodeNumber(0, LENGTH_BYTES) + key.slice(lengthAt, formatAt);
+  return Buffer.from(key[formatAt] + firstLengths + key.slice(0, lengthAt), 'latin1');
 }
 
 /** Yields the keys of a record in ascending order, each with its statement order. There is at least one. */
-export function* decodeOrderRecord(value: Uint8Array): Generator<Entry> {
-  const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
-  if (bytes[0] !== ORDER_RECORD_FORMAT)
-    throw new Error(`a newer version of Shoal wrote an order record of format ${bytes[0]}; upgrade the binlog nodes`);
+export function* decodeOrderRecord(contents: Uint8Array): Generator<Entry> {
+  const bytes = Buffer.from(contents.buffer, contents.byteOffset, contents.byteLength);
+  const [format] = bytes;
+  if (format !== PAIR_FORMAT && format !== ORDER_RECORD_FORMAT)
+    throw new Error(`a newer version of Shoal wrote an order record of format ${format}; upgrade the binlog nodes`);
+  const lengthBytes = format === PAIR_FORMAT ? PAIR_LENGTH_BYTES : LENGTH_BYTES;
   let key = '';
   for (let at = 1; at < bytes.length; ) {
-    const start = at + 2 * LENGTH_BYTES;
-    const end = start + bytes.readUInt32BE(at + LENGTH_BYTES);
-    key = key.slice(0, bytes.readUInt32BE(at)) + bytes.toString('latin1', start, end);
+    const start = at + 2 * lengthBytes;
+    const end = start + bytes.readUIntBE(at + lengthBytes, lengthBytes);
+    key = key.slice(0, bytes.readUIntBE(at, lengthBytes)) + bytes.toString('latin1', start, end);
     yield [key as Key, bytes.readUIntBE(end, ORDER_BYTES)];
     at = end + ORDER_BYTES;
   }

@@ -779,7 +779,8 @@ export class ClientTransaction implements Transaction {
   async #recordOrder(): Promise<void> {
     this.#needsOrderRecords = false;
     try {
-      await writeOrderRecords(this.#buffer, this.startTs, () => this.#yieldPoint());
+      const besideRows = this.#features.has('order-records-beside-rows');
+      await writeOrderRecords(this.#buffer, { startTs: this.startTs, besideRows }, () => this.#yieldPoint());
     } catch (error) {
       await this.rollback();
       throw error;

@@ -10,6 +10,7 @@ const TABLES = [
   'USE d',
   'CREATE TABLE child (id INT PRIMARY KEY, parent INT)',
   'CREATE TABLE parent (id INT PRIMARY KEY, name VARCHAR(10) UNIQUE)',
+  'CREATE TABLE path (name VARBINARY(3000) PRIMARY KEY)',
   'ALTER TABLE child ADD FOREIGN KEY (parent) REFERENCES parent (id) ON DELETE CASCADE ON UPDATE CASCADE',
 ];
 
@@ -23,8 +24,9 @@ const CHANGES = [
   ...["INSERT INTO parent VALUES (0, 'a')", 'COMMIT'],
   ...["XA START 'x'", "INSERT INTO parent VALUES (9, 'z')", 'INSERT INTO child VALUES (9, 9)', "XA END 'x'"],
   ...["XA PREPARE 'x'", "XA COMMIT 'x'"],
-  // The keys of this transaction need two order records.
+  // This transaction needs many order records, and those for the slice with the long keys have format 1.
   'BEGIN',
+  "INSERT INTO path VALUES (REPEAT('b', 3000)), (REPEAT('a', 3000))",
   `INSERT INTO parent VALUES ${Array.from({ length: 600 }, (_, i) => `(${1000 - i}, 'n${i}')`)}`,
   ...['INSERT INTO child VALUES (5, 500)', 'UPDATE parent SET name = NULL WHERE id > 990', 'COMMIT'],
 ];
