@@ -80,6 +80,13 @@ export const SCENARIOS: readonly Scenario[] = [
     run: (plan) => runLocks(plan),
     marks: [...LOCK_MARKS, ...RANGE_MARKS, ...REGION_MARKS],
   },
+  {
+    name: 'locks-tikv',
+    seconds: 4,
+    plan: planLocks,
+    run: (plan) => runLocks(plan, { isTikvOnly: true, raceShare: 0.5 }),
+    marks: [...LOCK_MARKS, ...REGION_MARKS],
+  },
   { name: 'jobs', seconds: 6, plan: planJobs, run: runJobs, marks: JOB_MARKS },
   { name: 'history', seconds: 40, plan: planHistory, run: (plan) => runHistory(plan), marks: HISTORY_MARKS },
   { name: 'partial', plan: planPartial, run: runPartial, marks: PARTIAL_FAULTS },

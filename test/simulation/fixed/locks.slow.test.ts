@@ -8,3 +8,9 @@ test('locking transactions are serializable, and two runs of one seed are the sa
   for (const mark of ['lockRanges', 'checkRanges', 'split']) assert.ok(first.marks.has(mark), `there was no ${mark}`);
   assert.deepEqual(await runLocks(planLocks(3, 6)), first);
 });
+
+test('on TiKV, locking transactions are serializable and no child loses its parent', async () => {
+  const { failure, tail, marks } = await runLocks(planLocks(3, 4), { isTikvOnly: true, raceShare: 0.5 });
+  assert.equal(failure, undefined, tail.join('\n'));
+  assert.ok(marks.has('commit rejected') && !marks.has('lockRanges'));
+});

@@ -5,6 +5,7 @@
 
 import { encodeInt64, type Key, SeededRandom } from '../../../base/index.ts';
 import { encodeIntHandle, indexPrefix, recordKey, type TableInfo } from '../../../engine/index.ts';
+import type { ClusterStorage } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { GatewayClients } from '../binlog/gateway-clients.ts';
 import { type GatewayLife, GatewayProcess } from '../binlog/gateway-process.ts';
@@ -18,11 +19,17 @@ import type { StoreComponents } from '../cluster/store-process.ts';
 import type { ClusterWorld } from '../cluster/world.ts';
 import { check, type Outcome, outcomeOf } from '../support/outcome.ts';
 import { planFaults, type RunPlan } from '../support/plan.ts';
+import { ParentRaces } from './races.ts';
 import { LockingWorkload } from './workload.ts';
 
 export interface LocksOptions {
   readonly components?: Partial<StoreComponents>;
   readonly longestPauseMs?: number;
+  readonly isTikvOnly?: boolean;
+  /** The share of the clients' steps that are races for a parent row. The default is 0. */
+  readonly raceShare?: number;
+  /** Returns the storage that the gateways use in place of their own. */
+  readonly storage?: (storage: ClusterStorage) => ClusterStorage;
 }
 
 const CRASH_GATEWAY = 'crash-gateway';
@@ -61,18 +68,22 @@ class LocksRun {
   readonly #gateways: readonly GatewayProcess[];
   readonly #clients: GatewayClients;
   readonly #workload: LockingWorkload;
+  readonly #races: ParentRaces | undefined;
 
-  constructor(plan: RunPlan, { components, longestPauseMs }: LocksOptions) {
+  constructor(plan: RunPlan, { components, longestPauseMs, isTikvOnly = false, raceShare = 0, storage }: LocksOptions) {
     this.#plan = plan;
-    const cluster = clusterOf(plan, components);
+    const cluster = clusterOf(plan, components, { isTikvOnly });
     this.cluster = cluster;
     this.#workload = new LockingWorkload(cluster.trace, longestPauseMs ?? PAUSES_MS[plan.seed % PAUSES_MS.length] ?? 1);
-    this.#gateways = ['gateway-1', 'gateway-2'].map((name) => new GatewayProcess(cluster, name));
+    const races = raceShare > 0 ? new ParentRaces(() => cluster.nowMs) : undefined;
+    this.#races = races;
+    this.#gateways = ['gateway-1', 'gateway-2'].map((name) => new GatewayProcess(cluster, name, [], storage));
     this.#clients = new GatewayClients(cluster, {
       random: cluster.world.random.fork(),
       count: CLIENTS,
       thinkingMs: THINKING_MS,
-      step: (context) => this.#workload.step(context),
+      step: (context) =>
+        (races !== undefined && context.random.float() < raceShare ? races : this.#workload).step(context),
     });
   }
 
@@ -90,7 +101,9 @@ class LocksRun {
     await cluster.start();
     for (const gateway of this.#gateways) cluster.boot(gateway);
     await this.#until(() => this.#areUp, 'the gateways do not start');
-    await cluster.world.settle(this.#workload.setUp(this.#clients.open(this.#gateway)), LIMIT_MS);
+    const session = this.#clients.open(this.#gateway);
+    await cluster.world.settle(this.#workload.setUp(session), LIMIT_MS);
+    if (this.#races !== undefined) await cluster.world.settle(this.#races.setUp(session), LIMIT_MS);
     const table = this.#gateway.sql.catalog.snapshot().databases.get('d')?.tables.get('items');
     check(table !== undefined, () => 'the table of the workload is missing');
     const splitKeys = splitKeysOf(table);
@@ -143,6 +156,7 @@ class LocksRun {
       const session = this.#clients.open(this.#gateway);
       try {
         await this.#workload.verify(session);
+        await this.#races?.verify(session);
         return true;
       } finally {
         await query(session, 'ROLLBACK');

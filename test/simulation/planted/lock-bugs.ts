@@ -1,7 +1,13 @@
 /** Planted bugs in shared locks and range locks. */
 
 import type { KeyRange } from '../../../base/index.ts';
-import type { KvService, RegionArguments, RegionMethod } from '../../../tikv-lite/index.ts';
+import type {
+  ClusterStorage,
+  KvService,
+  RegionArguments,
+  RegionMethod,
+  Transaction,
+} from '../../../tikv-lite/index.ts';
 import type { RangeLock, RangeRead } from '../../../tikv-lite/mvcc/range-lock.ts';
 import type { ClusterFaultKind } from '../cluster/faults.ts';
 import { planLocks, runLocks } from '../locks/run.ts';
@@ -43,6 +49,23 @@ function locks(
   return { name, firstSeed: 1, run: (seed) => runLocks(planLocks(seed, 6, kinds), options) };
 }
 
+/** Returns a bug of the gateways on TiKV, which `plant` puts into each of their transactions. */
+function onTikv(name: string, raceShare: number, plant: (transaction: Transaction) => void): PlantedBug {
+  const storage = (sound: ClusterStorage): ClusterStorage => {
+    const begin = sound.begin.bind(sound);
+    sound.begin = (startTs, options) => {
+      const transaction = begin(startTs, options);
+      plant(transaction);
+      return transaction;
+    };
+    return sound;
+  };
+  const options = { isTikvOnly: true, storage, raceShare, longestPauseMs: 60 };
+  return { name, firstSeed: 1, run: (seed) => runLocks(planLocks(seed, 4, ['slow-network']), options) };
+}
+
+const ignore = (): void => undefined;
+
 export const LOCK_BUGS: readonly PlantedBug[] = [
   locks(
     'a commit that does not check the ranges whose locks were lost',
@@ -65,4 +88,15 @@ export const LOCK_BUGS: readonly PlantedBug[] = [
     ['slow-network'],
     60,
   ),
+  onTikv('on TiKV, a child that does not check its parent at commit', 1, ({ references }) => {
+    if (references !== undefined) references.requireParent = ignore;
+  }),
+  onTikv('on TiKV, a deletion that does not check for new children at commit', 1, ({ references }) => {
+    if (references !== undefined) references.requireNoChildren = ignore;
+  }),
+  onTikv('on TiKV, a locking read that waits but is not validated', 0, ({ ranges }) => {
+    if (ranges === undefined) return;
+    const lock = ranges.lock.bind(ranges);
+    ranges.lock = (locks, options) => lock(locks, { ...options, isInstant: true });
+  }),
 ];
