@@ -22,6 +22,7 @@ async function openStoreWithSmallCache() {
     storage,
     cluster: clusterViewOf(lone.pd),
     feed: lone.feed,
+    kv: lone.node.kv,
     directory,
     close,
     engine: lone.node.store.engine,

@@ -5,13 +5,14 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { generate } from './random/generate.ts';
 import { describeTrial, runTrial, shrink } from './random/trial.ts';
-import { printScenarios, SYSTEMS } from './scenario-file.ts';
+import { printScenarios, SYSTEMS, type System } from './scenario-file.ts';
 import { appliesTo, differences, loadScenarioFiles, record, runsOf, SCENARIO_FOLDER } from './scenario-suite.ts';
 import { Target } from './target.ts';
 
 const USAGE = `usage: npm run test:isolation -- scenarios [--rewrite] [WORD…] [TARGET]
        npm run test:isolation -- random [--seed 1] [--count 100] [--no-shrink] [TARGET]
-TARGET is --on shoal (the default), --on cluster, --on mysql, or --url URL once for each gateway.
+TARGET is --on shoal (the default), --on cluster, --on mysql, --on tikv, or --url URL once for each gateway.
+--on tikv uses the TiKV-only mode, unless --pd ADDRESS names the PD of a TiKV cluster or --url its gateways.
 --jobs N plays several at a time.`;
 
 const { values, positionals } = parseArgs({
@@ -19,6 +20,7 @@ const { values, positionals } = parseArgs({
   options: {
     on: { type: 'string', default: 'shoal' },
     url: { type: 'string', multiple: true },
+    pd: { type: 'string' },
     jobs: { type: 'string', default: '1' },
     rewrite: { type: 'boolean', default: false },
     seed: { type: 'string', default: '1' },
@@ -85,13 +87,19 @@ async function runRandom(target: Target): Promise<number> {
   return totals.fault;
 }
 
+function openTarget(system: System): Promise<Target> {
+  if (values.url !== undefined) return Target.at(values.url, { isTikv: system === 'tikv' });
+  return values.pd === undefined ? Target.start(system) : Target.onTikv(values.pd);
+}
+
 const [command, ...words] = positionals;
 const system = SYSTEMS.find((each) => each === values.on);
-if (system === undefined || (command !== 'scenarios' && command !== 'random')) {
+const hasStrayPd = values.pd !== undefined && (system !== 'tikv' || values.url !== undefined);
+if (system === undefined || hasStrayPd || (command !== 'scenarios' && command !== 'random')) {
   print(USAGE);
   process.exit(2);
 }
-const target = values.url === undefined ? await Target.start(system) : await Target.at(values.url);
+const target = await openTarget(system);
 try {
   const failed = await (command === 'random' ? runRandom(target) : runScenarios(target, words));
   process.exitCode = failed === 0 ? 0 : 1;

@@ -180,7 +180,7 @@ export async function play(target: Target, script: Script): Promise<readonly Pla
   const sessions = new Map<string, Session>();
   try {
     for (const sql of [`CREATE DATABASE ${database}`, `USE ${database}`, ...script.setup]) await admin.query(sql);
-    if (target.system === 'cluster') await splitTables(admin);
+    if (target.hasSeveralGateways) await splitTables(admin);
     for (const name of [...new Set(script.steps.map(({ session }) => session))].sort()) {
       const connection = await target.connect(sessions.size);
       sessions.set(name, { connection, queue: [], isInTransaction: false, isSkipping: false });

@@ -19,6 +19,7 @@
  *   optional message. `RC -> …` applies to the named levels only.
  * - `shoal -> …` or `shoal RC -> …` states where Shoal differs from MySQL on purpose, and `cluster -> …` where a cluster
  *   differs from one server. A `differs:` line must give the reason.
+ * - `tikv -> …` states where gateways on TiKV differ from a cluster. An `on tikv:` line must give the reason.
  * - While a session waits, its later statements are queued. After error 1213, the rest of its transaction is `skipped`.
  * - `A: await` sends nothing and waits for A's statement, for example until a timeout. `A: disconnect` drops the connection.
  * - `$ID(B)` is the connection id of session B, and `$DATABASE` is the name of the scenario's own database.
@@ -28,7 +29,7 @@ export const LEVELS = { RC: 'READ COMMITTED', RR: 'REPEATABLE READ', SER: 'SERIA
 export type Level = keyof typeof LEVELS;
 
 /** A kind of server. Each one has the results of the previous ones, unless a step states its own. */
-export const SYSTEMS = ['mysql', 'shoal', 'cluster'] as const;
+export const SYSTEMS = ['mysql', 'shoal', 'cluster', 'tikv'] as const;
 export type System = (typeof SYSTEMS)[number];
 
 export interface Step {
@@ -43,7 +44,7 @@ export interface ScenarioStep extends Step {
 export interface Scenario {
   readonly name: string;
   levels: readonly Level[];
-  /** The `differs:` and `one server:` lines. */
+  /** The `differs:`, `on tikv:` and `one server:` lines. */
   readonly notes: string[];
   readonly setup: string[];
   readonly steps: ScenarioStep[];
@@ -55,13 +56,21 @@ export interface ScenarioFile {
   readonly scenarios: Scenario[];
 }
 
-const RESULT_LINE = /^\s+(?:(shoal|cluster) )?((?:(?:RC|RR|SER) )*)-> (.*)$/;
+const RESULT_LINE = /^\s+(?:(shoal|cluster|tikv) )?((?:(?:RC|RR|SER) )*)-> (.*)$/;
 
 export function newStep(session: string, sql: string): ScenarioStep {
-  return { session, sql, results: { mysql: {}, shoal: {}, cluster: {} } };
+  return { session, sql, results: { mysql: {}, shoal: {}, cluster: {}, tikv: {} } };
 }
 
-export function hasNote({ notes }: Scenario, kind: 'differs' | 'one server'): boolean {
+const NOTE_KINDS = ['differs', 'on tikv', 'one server'] as const;
+type NoteKind = (typeof NOTE_KINDS)[number];
+
+/** Returns the kind of note that must explain a result of this system. */
+export function noteKindOf(system: System): NoteKind {
+  return system === 'tikv' ? 'on tikv' : 'differs';
+}
+
+export function hasNote({ notes }: Scenario, kind: NoteKind): boolean {
   return notes.some((note) => note.startsWith(`${kind}: `));
 }
 
@@ -95,11 +104,11 @@ function parseLine(file: ScenarioFile, line: string): void {
   else if (key === 'setup') (scenario ?? file).setup.push(value);
   else if (scenario === undefined && line.startsWith('#')) file.comments.push(line);
   else if (scenario !== undefined && key === 'levels') scenario.levels = parseLevels(value);
-  else if (scenario !== undefined && (key === 'differs' || key === 'one server')) scenario.notes.push(line);
+  else if (scenario !== undefined && NOTE_KINDS.some((kind) => kind === key)) scenario.notes.push(line);
   else if (scenario !== undefined && /^[A-Z]$/.test(key)) scenario.steps.push(newStep(key, value));
   else if (scenario !== undefined && step !== undefined && result !== undefined) {
-    if (system !== 'mysql' && !hasNote(scenario, 'differs'))
-      throw new Error(`"${scenario.name}" needs a differs: line`);
+    const kind = noteKindOf(system as System);
+    if (system !== 'mysql' && !hasNote(scenario, kind)) throw new Error(`"${scenario.name}" needs the line "${kind}:"`);
     for (const level of levels === '' ? scenario.levels : parseLevels(levels))
       step.results[system as System][level] = result;
   } else throw new Error(`unexpected line in a scenario file: ${line}`);

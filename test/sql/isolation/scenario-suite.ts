@@ -8,6 +8,7 @@ import {
   hasNote,
   type Level,
   matches,
+  noteKindOf,
   parseScenarios,
   type Scenario,
   type ScenarioFile,
@@ -49,8 +50,8 @@ export function runsOf(name: string, file: ScenarioFile): ScenarioRun[] {
   );
 }
 
-export function appliesTo({ system }: Target, { scenario }: ScenarioRun): boolean {
-  return system !== 'cluster' || !hasNote(scenario, 'one server');
+export function appliesTo({ system }: Pick<Target, 'system'>, { scenario }: ScenarioRun): boolean {
+  return system === 'mysql' || system === 'shoal' || !hasNote(scenario, 'one server');
 }
 
 /** Plays a scenario, and returns a line for each step whose result is not the expected one. */
@@ -73,7 +74,7 @@ export async function differences(target: Target, { file, scenario, level }: Sce
 export async function record(target: Target, { file, scenario, level }: ScenarioRun): Promise<void> {
   const { system } = target;
   const inherited = SYSTEMS[SYSTEMS.indexOf(system) - 1];
-  if (inherited !== undefined && !hasNote(scenario, 'differs')) return;
+  if (inherited !== undefined && !hasNote(scenario, noteKindOf(system))) return;
   const { steps } = scenario;
   const setup = [...file.setup, ...scenario.setup];
   const actual = resultsOf(steps, await play(target, { setup, steps, levelOf: () => level }));

@@ -2,19 +2,19 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { differences, loadScenarioFiles, runsOf } from './scenario-suite.ts';
+import { appliesTo, differences, loadScenarioFiles, runsOf } from './scenario-suite.ts';
 import { Target } from './target.ts';
 
-/** `npm test` runs the files whose names start with `core-`, and the medium class runs the others. */
-export function testScenarios(part: 'core' | 'others'): void {
+/** Tests the files whose names `selects` accepts. */
+export function testScenarios(selects: (name: string) => boolean, system: 'shoal' | 'tikv' = 'shoal'): void {
   let target: Target;
   before(async () => {
-    target = await Target.start('shoal');
+    target = await (system === 'tikv' ? Target.tikvOnlyInProcess() : Target.start(system));
   });
   after(() => target.close());
   for (const [name, file] of loadScenarioFiles()) {
-    if (name.startsWith('core-') !== (part === 'core')) continue;
-    for (const run of runsOf(name, file)) {
+    if (!selects(name)) continue;
+    for (const run of runsOf(name, file).filter((each) => appliesTo({ system }, each))) {
       test(run.title, async () => assert.equal((await differences(target, run)).join('\n'), ''));
     }
   }

@@ -1,3 +1,3 @@
 import { testScenarios } from './scenario-tests.ts';
 
-testScenarios('others');
+testScenarios((name) => !name.startsWith('core-'));

@@ -1,3 +1,3 @@
 import { testScenarios } from './scenario-tests.ts';
 
-testScenarios('core');
+testScenarios((name) => name.startsWith('core-'));

@@ -4,9 +4,12 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import mysql, { type Connection } from 'mysql2/promise';
+import { startCluster, TIKV_ONLY } from '../../support/cluster-process.ts';
+import { freePorts } from '../../support/free-ports.ts';
 import { startMySql } from '../../support/mysql-server.ts';
 import { PlaygroundProcess } from '../../support/playground-process.ts';
-import { startStoreServer } from '../support/store-server.ts';
+import { type RoleProcess, startRole } from '../../support/role-process.ts';
+import { startStoreServer, startTikvOnlyServer } from '../support/store-server.ts';
 import type { System } from './scenario-file.ts';
 
 const WAITING_FOR_NAMES = `SELECT id FROM information_schema.processlist
@@ -51,32 +54,77 @@ export class Target {
   }
 
   /** Uses running servers. Several URLs are the gateways of one cluster. */
-  static async at(urls: readonly string[], stop = async (): Promise<unknown> => undefined): Promise<Target> {
+  static async at(
+    urls: readonly string[],
+    { isTikv = false, stop = async (): Promise<unknown> => undefined } = {},
+  ): Promise<Target> {
     const observers = await Promise.all(urls.map(connectTo));
     const [comment] = await firstColumn(observers[0] as Connection, 'SELECT @@version_comment');
     const system = comment !== 'Shoal' ? 'mysql' : urls.length > 1 ? 'cluster' : 'shoal';
-    return new Target(system, urls, observers, stop);
+    return new Target(isTikv ? 'tikv' : system, urls, observers, stop);
   }
 
-  /** Starts MySQL 8.0, Shoal in this process, or a playground with two gateways. */
+  /** Starts one gateway and one store in the TiKV-only mode, both in this process. */
+  static async tikvOnlyInProcess(): Promise<Target> {
+    const server = await startTikvOnlyServer();
+    return Target.at([`mysql://root@127.0.0.1:${server.port}`], { isTikv: true, stop: server.close });
+  }
+
+  /** Starts two gateways on the TiKV cluster that has this PD. */
+  static async onTikv(pd: string): Promise<Target> {
+    const directory = await mkdtemp(join(tmpdir(), 'shoal-isolation-'));
+    const gateways: RoleProcess[] = [];
+    const stop = async (): Promise<void> => {
+      await Promise.all(gateways.map((gateway) => gateway.end('SIGTERM')));
+      await rm(directory, { recursive: true, force: true });
+    };
+    try {
+      const ports = await freePorts(2);
+      for (const port of ports) {
+        const own = ['--data-dir', join(directory, String(port)), '--sql-port', String(port), '--status-port', '0'];
+        gateways.push(await startRole('sql', ['--pd', pd, ...own]));
+      }
+      return await Target.at(
+        ports.map((port) => `mysql://root@127.0.0.1:${port}`),
+        { isTikv: true, stop },
+      );
+    } catch (error) {
+      await stop();
+      throw error;
+    }
+  }
+
+  /** Starts MySQL 8.0, Shoal in this process, a playground with two gateways, or two gateways in the TiKV-only mode. */
   static async start(system: System): Promise<Target> {
+    if (system === 'tikv') {
+      const cluster = await startCluster({ stores: 1, gateways: 2, environment: TIKV_ONLY });
+      return Target.at(
+        cluster.gateways.map(({ url }) => url),
+        { isTikv: true, stop: cluster.stop },
+      );
+    }
     if (system === 'mysql') {
       // The binlog is on by default. Without it, an UPDATE does not read every column, and writes a row that it leaves unchanged.
       const server = await startMySql(['--log-bin=binlog']);
-      return Target.at([server.url], server.stop);
+      return Target.at([server.url], { stop: server.stop });
     }
     if (system === 'shoal') {
       const server = await startStoreServer();
-      return Target.at([`mysql://root@127.0.0.1:${server.port}`], server.close);
+      return Target.at([`mysql://root@127.0.0.1:${server.port}`], { stop: server.close });
     }
     const directory = await mkdtemp(join(tmpdir(), 'shoal-isolation-'));
     const playground = await PlaygroundProcess.start(['--data-dir', directory, '--sql', '2']);
     const gateways = playground.parts.filter(({ role }) => role === 'sql');
     const urls = gateways.map(({ host, port }) => `mysql://root@${host}:${port}`);
-    return Target.at(urls, async () => {
+    const stop = async (): Promise<void> => {
       await playground.end('SIGTERM');
       await rm(directory, { recursive: true, force: true });
-    });
+    };
+    return Target.at(urls, { stop });
+  }
+
+  get hasSeveralGateways(): boolean {
+    return this.#urls.length > 1;
   }
 
   /** Consecutive numbers connect to different gateways. */

@@ -24,7 +24,7 @@ async function settle(storage: Storage, range: KeyRange): Promise<void> {
   scanner.close();
 }
 
-export async function openMemoryStore({ recordsOrder = false } = {}) {
+export async function openMemoryStore({ recordsOrder = false, isTikvOnly = false } = {}) {
   const { clock, timers } = realEnv;
   const directory = await mkdtemp(join(tmpdir(), 'shoal-sql-'));
   const engine = new MemoryEngine();
@@ -35,6 +35,7 @@ export async function openMemoryStore({ recordsOrder = false } = {}) {
     labels: [{ key: 'zone', value: 'z1' }],
     openEngine: async () => engine,
     segmentBytes: 1 << 20,
+    isTikvOnly,
   });
   const storage = await openStorage({ host: lone.node.host, oracle: lone.pd, clock, timers, recordsOrder });
   return {
@@ -42,6 +43,7 @@ export async function openMemoryStore({ recordsOrder = false } = {}) {
     cluster: clusterViewOf(lone.pd),
     feed: lone.feed,
     pd: lone.pd,
+    kv: lone.node.kv,
     directory,
     /** Nothing older can be read or followed any more. */
     async forget(): Promise<void> {

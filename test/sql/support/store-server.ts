@@ -1,6 +1,7 @@
 /** Starts a SQL server over its own real store. */
 
-import type { LocalStorage } from '../../../tikv-lite/index.ts';
+import { realEnv } from '../../../base/index.ts';
+import { type LocalStorage, openClusterStorage, type StoreClient } from '../../../tikv-lite/index.ts';
 import { type SqlServer, startSqlServer } from '../session/sql-server.ts';
 import { openMemoryStore } from './memory-store.ts';
 
@@ -16,6 +17,25 @@ export async function startStoreServer(): Promise<StoreServer> {
     storage,
     close: async () => {
       await server.close();
+      await close();
+    },
+  };
+}
+
+/** Starts a server that uses a store in the TiKV-only mode as a gateway would, but without a network in between. */
+export async function startTikvOnlyServer(): Promise<SqlServer> {
+  const { pd, kv, cluster, close } = await openMemoryStore({ isTikvOnly: true });
+  const stores: StoreClient = {
+    call: (_storeId, context, method, args) => kv.handle(context, method, args),
+    close: async () => undefined,
+  };
+  const storage = openClusterStorage({ ...realEnv, pd, stores, isTikv: true });
+  const server = await startSqlServer(undefined, { storage, cluster });
+  return {
+    ...server,
+    close: async () => {
+      await server.close();
+      await storage.close();
       await close();
     },
   };
