@@ -12,6 +12,8 @@ export {
   type StoreStatus,
 } from './client/cluster-view.ts';
 export { GARBAGE_COLLECTION, type GcOptions } from './client/garbage-collector.ts';
+export { BATCH_BYTES, KeyListScanner, KeyQueue, MAX_BATCH_BYTES } from './client/key-list-scanner.ts';
+export { LocalDagStream } from './client/local-dag-stream.ts';
 export { LocalStorage, openStorage, type StorageOptions } from './client/local-storage.ts';
 export {
   decodeOrderRecord,
@@ -109,7 +111,7 @@ export type {
   DagSortItem,
   DagTopN,
 } from './coprocessor/dag.ts';
-export { isPushable, isPushableAggregate } from './coprocessor/pushable.ts';
+export { type CoprocessorAbilities, isPushableAggregate } from './coprocessor/pushable.ts';
 export type { CoprocessorReply, CoprocessorRequest, DagSettings } from './coprocessor/request.ts';
 export {
   type ChangeFeed,

@@ -59,7 +59,7 @@ async function openStorage(env: Env, config: Config, log: Logger, opened: Opened
     it.close(),
   );
   const isTikv = await hasTikvStores({ pd, timers, logger: log });
-  if (isTikv) log.info('the stores are TiKV: coprocessor pushdown is disabled');
+  if (isTikv) log.info('the stores are TiKV');
   const storage = opened.add(
     openClusterStorage({
       pd,
@@ -117,7 +117,8 @@ function unreachable(stores: GrpcStoreClient): readonly StoreId[] {
   return [...stores.links()].filter(([, { isRefusing }]) => isRefusing).map(([id]) => id);
 }
 
-function registerStoreMetrics(metrics: Metrics, stores: GrpcStoreClient): void {
+function registerStoreMetrics(metrics: Metrics, stores: GrpcStoreClient, storage: ClusterStorage): void {
+  exportMetric(metrics, 'shoal_coprocessor_requests', () => new Map(Object.entries(storage.pushdownCounts)));
   type Link = ReturnType<GrpcStoreClient['links']> extends ReadonlyMap<StoreId, infer T> ? T : never;
   const byStore = (figure: (link: Link) => number) => () =>
     new Map([...stores.links()].map(([id, link]) => [String(id), figure(link)]));
@@ -147,7 +148,7 @@ export async function openSqlRole(env: Env, config: Config, log: Logger): Promis
     const frontEnd = await openSqlFrontEnd(env, config, log, opened, {
       ...below,
       isShared: true,
-      registerMetrics: (metrics) => registerStoreMetrics(metrics, stores),
+      registerMetrics: (metrics) => registerStoreMetrics(metrics, stores, below.storage),
       checkHealth: () => undefined,
       status: () => ({ labels: config.server.labels, unreachableStores: unreachable(stores), ...tlsStatus }),
     });

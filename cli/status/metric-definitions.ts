@@ -169,6 +169,11 @@ export const METRICS = {
     ['sql'],
     'Requests to the store that failed immediately because the circuit breaker was open.',
   ),
+  shoal_coprocessor_requests: counterBy(
+    'result',
+    ['sql'],
+    'Pushed-down requests that a store has `evaluated`, or for which the gateway has read the rows as a `fallback`.',
+  ),
   shoal_raft_log_bytes: gauge(STORE, 'The size of the Raft log on disk.'),
   shoal_raft_log_writes: gauge(STORE, 'Synced writes to the Raft log since the process started.'),
   shoal_raft_log_sync_seconds: gauge(

@@ -21,6 +21,7 @@ import {
 } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import type { QueryExpression, Select } from '../../parser/index.ts';
+import type { CoprocessorAbilities } from '../../tikv-lite/index.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { type PastSchema, pastReaderOf } from '../catalog/past-schema.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
@@ -68,8 +69,8 @@ export interface PlanEnvironment {
   readonly past?: PastSchema | undefined;
   /** The current schema, to which grants refer. It is set if the statement reads an earlier time. */
   readonly present?: CatalogSnapshot | undefined;
-  /** Whether filters, partial aggregates and limits are pushed down to the stores where possible. */
-  readonly pushDown?: boolean | undefined;
+  /** What may be pushed down to the stores. If absent, nothing is. */
+  readonly pushDown?: CoprocessorAbilities | undefined;
   /**
    * Returns whether the table is read from its columnar replica unless a hint says otherwise. If absent, no table is.
    */

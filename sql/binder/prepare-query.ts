@@ -109,8 +109,9 @@ export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<
   };
   // The stores have only English month and day names, so other locales disable pushdown.
   const { environment } = context;
-  const pushes = environment.pushDown === true && environment.variable('session', 'lc_time_names').value === 'en_US';
-  const place = pushes ? pushDown(context) : keepPlan;
+  const stores = environment.pushDown;
+  const pushes = stores !== undefined && environment.variable('session', 'lc_time_names').value === 'en_US';
+  const place = pushes ? pushDown(context, stores) : keepPlan;
   const choose = (optimized: LogicalPlan): PhysicalPlan => place(buildPhysical(optimized, build));
   const initial: PhysicalInitialSubquery[] = [];
   for (const { plan, ...subquery } of [...context.initialSubqueries]) {

@@ -61,6 +61,10 @@ export class BoundedStorage implements Storage {
     return this.#storage.pushesDown === true;
   }
 
+  get coprocessor(): Storage['coprocessor'] {
+    return this.#storage.coprocessor;
+  }
+
   /** A timestamp within the lease. */
   outageCause(): string | undefined {
     return this.#storage.outageCause?.();

@@ -6,7 +6,7 @@
 
 import type { Key, KeyRange } from '../../base/index.ts';
 import type { ApplyOptions, Batch, EvaluationContext } from '../../engine/index.ts';
-import { BatchTooLargeError, type Prefetcher } from '../../tikv-lite/index.ts';
+import { BatchTooLargeError, MAX_BATCH_BYTES, type Prefetcher } from '../../tikv-lite/index.ts';
 import { pastReaderOf } from '../catalog/past-schema.ts';
 import { hasWholeKeys } from '../optimizer/access-path.ts';
 import {
@@ -21,7 +21,6 @@ import { MIN_ROWS_AHEAD, ROWS_AFTER_FAILURE, ROWS_AHEAD } from '../table/lock-ah
 import { tableCodec } from '../table/table-codec.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { compileKey } from './key-function.ts';
-import { MAX_BATCH_BYTES } from './key-list-scanner.ts';
 import { compileRanges, type RangeFunction } from './key-ranges.ts';
 import { predictLeading, withoutWarnings } from './prediction.ts';
 import { lockOf, ScanLocker, takesKeyLocks } from './scan-locker.ts';

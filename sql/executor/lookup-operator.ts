@@ -6,6 +6,7 @@
 
 import {
   chain,
+  defined,
   isPromise,
   type Key,
   type KeyRange,
@@ -21,9 +22,10 @@ import {
   type FieldType,
   type Operator,
 } from '../../engine/index.ts';
+import type { DagStream } from '../../tikv-lite/index.ts';
 import type { PhysicalLookup } from '../plan/physical-plan.ts';
 import { tableCodec } from '../table/table-codec.ts';
-import { DagRows } from './dag-rows.ts';
+import type { OpenDag } from './dag-parameters.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import type { CompiledReader } from './reader-operator.ts';
 import { batchOf } from './table-access.ts';
@@ -45,8 +47,8 @@ export class LookupOperator implements Operator {
   readonly #lookup: PhysicalLookup;
   readonly #context: ExecutionContext;
   readonly #recordPrefix: Key;
-  #parameters: readonly Datum[] = [];
-  #entries: DagRows | undefined;
+  #openDag: OpenDag | undefined;
+  #entries: DagStream | undefined;
   /** The last group of entries requested. The next request is chained to it. */
   #gathering: ValueOrPromise<readonly Handle[]> = [];
   #groupSize = FIRST_GROUP;
@@ -63,10 +65,9 @@ export class LookupOperator implements Operator {
   }
 
   open(): void {
-    const { ranges, parameters } = this.#reader;
-    const { evaluation } = this.#context;
-    this.#parameters = parameters(evaluation);
-    this.#entries = new DagRows(this.#context, this.#lookup.dag, ranges(this.#context), this.#parameters);
+    const { ranges, start } = this.#reader;
+    this.#openDag = start(this.#context);
+    this.#entries = this.#openDag(this.#lookup.dag, ranges(this.#context));
   }
 
   next(): ValueOrPromise<Batch | null> {
@@ -122,14 +123,14 @@ export class LookupOperator implements Operator {
   #records(handles: readonly Handle[]): ValueOrPromise<Group> {
     const keys = handles.map((handle) => `${this.#recordPrefix}${encodeIntHandle(handle)}` as Key).sort(compareKeys);
     const ranges = keys.map((start): KeyRange => ({ start, end: nextKey(start) }));
-    const rows = new DagRows(this.#context, this.#reader.plan.dag, ranges, this.#parameters);
+    const rows = defined(this.#openDag, 'the lookup is open')(this.#reader.plan.dag, ranges);
     const collected = this.#collect(rows, []);
     const finish = (batches: readonly Batch[]): ValueOrPromise<Group> =>
       chain(rows.close(), () => inOrder(handles, batches, this.output));
     return chain(collected, finish);
   }
 
-  #collect(rows: DagRows, batches: Batch[]): ValueOrPromise<readonly Batch[]> {
+  #collect(rows: DagStream, batches: Batch[]): ValueOrPromise<readonly Batch[]> {
     for (;;) {
       const batch = rows.next();
       if (isPromise(batch)) {

@@ -7,10 +7,10 @@
 import { chain, isPromise, type KeyRange, type KvPair, reportIfBug, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, emptyVectors, type FieldType, type Operator } from '../../engine/index.ts';
 import type { Scanner } from '../../tikv-lite/index.ts';
+import { BATCH_BYTES, KeyListScanner, KeyQueue } from '../../tikv-lite/index.ts';
 import type { PhysicalScan } from '../plan/physical-plan.ts';
 import { countPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
-import { BATCH_BYTES, KeyListScanner, KeyQueue } from './key-list-scanner.ts';
 import type { CompiledScan } from './scan-operator.ts';
 import { batchOf, gather } from './table-access.ts';
 

@@ -1,45 +1,29 @@
 /** The reader for coprocessor pushdown. The stores run a DAG over their rows and return batches in scan order. */
 
 import type { KeyRange, ValueOrPromise } from '../../base/index.ts';
-import {
-  type Batch,
-  compileExpression,
-  type Datum,
-  type EvaluationContext,
-  type FieldType,
-  type Operator,
-} from '../../engine/index.ts';
+import type { Batch, FieldType, Operator } from '../../engine/index.ts';
+import type { DagStream } from '../../tikv-lite/index.ts';
 import type { PhysicalReader } from '../plan/physical-plan.ts';
-import { DagRows } from './dag-rows.ts';
+import { compileDagParameters, type OpenDag } from './dag-parameters.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { compileScanRanges } from './key-ranges.ts';
 import { LookupOperator } from './lookup-operator.ts';
-
-const NO_ROW: readonly Datum[] = [];
 
 /** The state that all executions of one reader share. */
 export interface CompiledReader {
   readonly plan: PhysicalReader;
   readonly ranges: (context: ExecutionContext) => readonly KeyRange[];
   readonly output: readonly FieldType[];
-  /** Returns the statement's parameters, plus the values that are precomputed here for the DAGs. */
-  readonly parameters: (evaluation: EvaluationContext) => Datum[];
+  /** Begins an execution. */
+  readonly start: (context: ExecutionContext) => OpenDag;
 }
 
 export function compileReader(plan: PhysicalReader): OperatorFactory {
-  const computed = plan.computed.map(({ slot, expression }) => {
-    const { evaluateRow } = compileExpression(expression);
-    return { slot, value: (context: EvaluationContext) => evaluateRow(NO_ROW, context) };
-  });
   const compiled: CompiledReader = {
     plan,
     ranges: compileScanRanges(plan.scan),
     output: plan.columns.map((column) => column.type),
-    parameters: (evaluation) => {
-      const parameters = evaluation.parameters.slice();
-      for (const { slot, value } of computed) parameters[slot] = value(evaluation);
-      return parameters;
-    },
+    start: compileDagParameters(plan.computed),
   };
   const { lookup } = plan;
   if (lookup !== undefined) return (context) => new LookupOperator(compiled, lookup, context);
@@ -50,7 +34,7 @@ class ReaderOperator implements Operator {
   readonly output: readonly FieldType[];
   readonly #reader: CompiledReader;
   readonly #context: ExecutionContext;
-  #rows: DagRows | undefined;
+  #rows: DagStream | undefined;
 
   constructor(reader: CompiledReader, context: ExecutionContext) {
     this.#reader = reader;
@@ -59,9 +43,9 @@ class ReaderOperator implements Operator {
   }
 
   open(): void {
-    const { plan, ranges, parameters } = this.#reader;
-    const { evaluation } = this.#context;
-    this.#rows = new DagRows(this.#context, plan.dag, ranges(this.#context), parameters(evaluation));
+    const { plan, ranges, start } = this.#reader;
+    const scanned = ranges(this.#context);
+    this.#rows = start(this.#context)(plan.dag, scanned);
   }
 
   next(): ValueOrPromise<Batch | null> {

@@ -32,6 +32,7 @@ import {
   recordAppender,
 } from '../../engine/index.ts';
 import type { Scanner } from '../../tikv-lite/index.ts';
+import { KeyListScanner, KeyQueue } from '../../tikv-lite/index.ts';
 import { hasWholeKeys } from '../optimizer/access-path.ts';
 import { findsRecords, type PhysicalScan } from '../plan/physical-plan.ts';
 import { MIN_ROWS_AHEAD, ROWS_AFTER_FAILURE, ROWS_AHEAD } from '../table/lock-ahead.ts';
@@ -39,7 +40,6 @@ import { type TableCodec, tableCodec } from '../table/table-codec.ts';
 import { countPacked, countPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import { compileIndexMerge } from './index-merge-operator.ts';
-import { KeyListScanner, KeyQueue } from './key-list-scanner.ts';
 import { compileScanRanges } from './key-ranges.ts';
 import { type PackedReader, packedReader } from './packed-reader.ts';
 import { compilePartitionMerge } from './partition-merge.ts';

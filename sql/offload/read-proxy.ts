@@ -15,8 +15,8 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { PackedRows } from '../../engine/index.ts';
-import { BatchTooLargeError, PACKED_PAIRS, type Reader, type Scanner } from '../../tikv-lite/index.ts';
-import { DagRows } from '../executor/dag-rows.ts';
+import { BatchTooLargeError, type DagStream, PACKED_PAIRS, type Reader, type Scanner } from '../../tikv-lite/index.ts';
+import { openDagRows } from '../executor/dag-rows.ts';
 import { countPacked, countPairs } from '../executor/examined-rows.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import { ANSWERING_MS } from './limits.ts';
@@ -63,7 +63,7 @@ export class QueryReads {
   readonly #reader: Reader | undefined;
   readonly #statement: ExaminingStatement;
   readonly #scans = new Map<number, Scanner>();
-  readonly #streams = new Map<number, DagRows>();
+  readonly #streams = new Map<number, DagStream>();
   readonly #parts: OpenParts | undefined;
 
   /** `reader` is undefined for a query without tables. `nodes` is given for a query that uses columnar nodes. */
@@ -109,7 +109,7 @@ export class QueryReads {
     if (first !== undefined) {
       const statement = this.#statement;
       const context = { reader: this.#tables(), evaluation: statement.evaluation, statement };
-      this.#streams.set(stream, new DagRows(context, first.dag, first.ranges, first.parameters));
+      this.#streams.set(stream, openDagRows(context, first.dag, first.ranges, first.parameters));
     }
     return chain(this.#streams.get(stream)?.next() ?? null, (batch) => {
       if (batch !== null) return pack(batch);

@@ -4,13 +4,18 @@
  * pushdown.
  *
  * It runs on finished physical plans, in which columns are positions and outer columns are parameters. An operator that
- * a store cannot evaluate (`isPushable`) stays on the gateway, with everything above it. A constant subexpression that
+ * a store cannot evaluate (`CoprocessorAbilities`) stays on the gateway, with everything above it. A constant subexpression that
  * a store cannot evaluate is computed on the gateway once per execution and sent as a parameter.
  */
 
 import type { ColumnExpression, Expression } from '../../engine/index.ts';
-import { type DagExecutor, type DagRequest, isPushable, isPushableAggregate } from '../../tikv-lite/index.ts';
-import { isExecutionConstant, readsFallibleParameter } from '../plan/expressions.ts';
+import {
+  type CoprocessorAbilities,
+  type DagExecutor,
+  type DagRequest,
+  isPushableAggregate,
+} from '../../tikv-lite/index.ts';
+import { isExecutionConstant, isVolatile, readsFallibleParameter, rewrite } from '../plan/expressions.ts';
 import type { PlanColumn, SortItem } from '../plan/logical-plan.ts';
 import {
   findsRecords,
@@ -18,6 +23,7 @@ import {
   type PhysicalAggregate,
   type PhysicalDistinct,
   type PhysicalPlan,
+  type PhysicalProject,
   type PhysicalReader,
   type PhysicalScan,
 } from '../plan/physical-plan.ts';
@@ -30,18 +36,25 @@ import { handleColumn, isForIndex, isLookup, lookupReader, withConditions, withL
 const BRANCHING: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesce', 'nullif']);
 const CONDITION_SHARE = 0.5;
 
+type TopN = Extract<PhysicalPlan, { kind: 'top-n' }>;
+
 /** Returns the pushdown rule for one statement. A subplan that is used in several places stays shared. */
-export function pushDown(context: OptimizerContext): (plan: PhysicalPlan) => PhysicalPlan {
-  const rule = new PushDown(context);
+export function pushDown(
+  context: OptimizerContext,
+  stores: CoprocessorAbilities,
+): (plan: PhysicalPlan) => PhysicalPlan {
+  const rule = new PushDown(context, stores);
   return (plan) => settled(rule.place(plan));
 }
 
 class PushDown {
   readonly #context: OptimizerContext;
+  readonly #stores: CoprocessorAbilities;
   readonly #placed = new Map<PhysicalPlan, PhysicalPlan>();
 
-  constructor(context: OptimizerContext) {
+  constructor(context: OptimizerContext, stores: CoprocessorAbilities) {
     this.#context = context;
+    this.#stores = stores;
   }
 
   readonly place = (plan: PhysicalPlan): PhysicalPlan => {
@@ -79,24 +92,47 @@ class PushDown {
       }
       case 'distinct': {
         const child = this.place(plan.child);
-        return isWhole(child) ? distinct(plan, child) : { ...plan, child: settled(child) };
+        return { ...plan, child: (isWhole(child) ? this.#ifRun(distinct(plan, child)) : undefined) ?? settled(child) };
       }
       case 'top-n': {
         const child = this.place(plan.child);
         if (plan.found === 'all') return { ...plan, child: settled(child) };
-        return { ...plan, child: (isWhole(child) ? this.#topN(plan, child) : undefined) ?? settled(child) };
+        const pushed = isWhole(child)
+          ? this.#topN(plan, child)
+          : this.#belowProjection(plan.child, (reader, project) => this.#topN(overInput(plan, project), reader));
+        return { ...plan, child: pushed ?? settled(child) };
       }
       case 'limit': {
         const child = this.place(plan.child);
         const { count, offset } = plan;
         if (plan.found === 'all') return { ...plan, child: settled(child) };
-        if (isLookup(child)) return { ...plan, child: settled(withLimit(child, { kind: 'limit', count, offset })) };
-        if (!isOpen(child)) return { ...plan, child: settled(child) };
-        return { ...plan, child: extend(child, { kind: 'limit', count, offset }, { rows: plan.estimatedRows }) };
+        const limit = { kind: 'limit', count, offset } as const;
+        if (isLookup(child)) return { ...plan, child: settled(this.#ifRun(withLimit(child, limit)) ?? child) };
+        const limited = (reader: PhysicalReader): PhysicalReader | undefined =>
+          this.#ifRun(extend(reader, limit, { rows: plan.estimatedRows }));
+        const pushed = isOpen(child) ? limited(child) : this.#belowProjection(plan.child, limited);
+        return { ...plan, child: pushed ?? settled(child) };
       }
       default:
         return mapPhysicalChildren(plan, (child) => settled(this.place(child)));
     }
+  }
+
+  /** Pushes a top-N or a limit past a projection that stays on the gateway, which then computes fewer rows. */
+  #belowProjection(
+    plan: PhysicalPlan,
+    push: (reader: PhysicalReader, project: PhysicalProject) => PhysicalReader | undefined,
+  ): PhysicalProject | undefined {
+    if (plan.kind !== 'project' || plan.expressions.some(isVolatile)) return undefined;
+    const input = this.place(plan.child);
+    const child = isWhole(input) ? push(input, plan) : undefined;
+    return child && { ...plan, child };
+  }
+
+  /** Returns the reader if the stores run its DAGs. */
+  #ifRun(reader: PhysicalReader): PhysicalReader | undefined {
+    const { dag, lookup } = reader;
+    return this.#stores.runs(dag) && (lookup === undefined || this.#stores.runs(lookup.dag)) ? reader : undefined;
   }
 
   /**
@@ -117,6 +153,7 @@ class PushDown {
     const scan: PhysicalScan = { ...plan, conditions: [] };
     const reader: PhysicalReader = { kind: 'reader', columns, estimatedRows, scan, dag, computed: [] };
     const open = isLookup ? lookupReader(reader, this.#context.rowIdType) : reader;
+    if (this.#ifRun(open) === undefined || (isLookup && !this.#stores.looksUp(open.dag))) return plan;
     return plan.conditions.length === 0 ? open : this.#filter(open, plan.conditions, plan);
   }
 
@@ -128,9 +165,9 @@ class PushDown {
     const near: Expression[] = [];
     const far: Expression[] = [];
     const nearest: Expression[] = [];
-    const parts = new Parts(this.#context);
+    const parts = new Parts(this.#context, this.#stores);
     for (const condition of conditions) {
-      const part = parts.part(condition);
+      const part = this.#stores.filters(condition) ? parts.part(condition) : undefined;
       if (part === undefined) far.push(condition);
       else if (isForIndex(reader, part)) nearest.push(part);
       else near.push(part);
@@ -150,16 +187,16 @@ class PushDown {
     expressions: readonly Expression[],
     columns: readonly PlanColumn[],
   ): PhysicalReader | undefined {
-    const parts = new Parts(this.#context);
+    const parts = new Parts(this.#context, this.#stores);
     const pushed = parts.all(expressions);
     if (pushed === undefined || (reader.lookup !== undefined && reader.dag.executors.length === 0)) return undefined;
     const options = { rows: reader.estimatedRows, columns, computed: parts.computed };
     const handle = reader.lookup === undefined ? [] : [handleColumn(reader)];
-    return extend(reader, { kind: 'projection', expressions: [...pushed, ...handle] }, options);
+    return this.#ifRun(extend(reader, { kind: 'projection', expressions: [...pushed, ...handle] }, options));
   }
 
   #aggregate(plan: PhysicalAggregate, reader: PhysicalReader): PhysicalAggregate | undefined {
-    const parts = new Parts(this.#context);
+    const parts = new Parts(this.#context, this.#stores);
     const halves = splitAggregation(plan, {
       resolve: this.#context.resolveOptions,
       all: (expressions) => parts.all(expressions),
@@ -168,11 +205,12 @@ class PushDown {
     if (halves === undefined) return undefined;
     const { groupBy, aggregates, columns } = halves;
     const options = { rows: plan.estimatedRows, columns, computed: parts.computed };
-    return halves.final(extend(reader, { kind: 'aggregation', groupBy, aggregates }, options));
+    const partial = this.#ifRun(extend(reader, { kind: 'aggregation', groupBy, aggregates }, options));
+    return partial && halves.final(partial);
   }
 
-  #topN(plan: Extract<PhysicalPlan, { kind: 'top-n' }>, reader: PhysicalReader): PhysicalReader | undefined {
-    const parts = new Parts(this.#context);
+  #topN(plan: TopN, reader: PhysicalReader): PhysicalReader | undefined {
+    const parts = new Parts(this.#context, this.#stores);
     const items: SortItem[] = [];
     for (const { expression, descending } of plan.items) {
       const part = parts.part(expression);
@@ -181,7 +219,7 @@ class PushDown {
     }
     const { count, offset } = plan;
     const options = { rows: plan.estimatedRows, computed: parts.computed };
-    return extend(reader, { kind: 'top-n', items, count, offset }, options);
+    return this.#ifRun(extend(reader, { kind: 'top-n', items, count, offset }, options));
   }
 }
 
@@ -189,9 +227,11 @@ class PushDown {
 class Parts {
   readonly computed: { slot: number; expression: Expression }[] = [];
   readonly #context: OptimizerContext;
+  readonly #stores: CoprocessorAbilities;
 
-  constructor(context: OptimizerContext) {
+  constructor(context: OptimizerContext, stores: CoprocessorAbilities) {
     this.#context = context;
+    this.#stores = stores;
   }
 
   all(expressions: readonly Expression[]): Expression[] | undefined {
@@ -206,14 +246,21 @@ class Parts {
 
   /** Undefined when the store cannot compute it. */
   part(expression: Expression): Expression | undefined {
-    if (isPushable(expression)) return expression;
-    if (expression.kind !== 'call') return undefined;
-    if (isExecutionConstant(expression)) return this.#compute(expression);
-    if (BRANCHING.has(expression.name)) return undefined;
-    const args = this.all(expression.args);
-    if (args === undefined) return undefined;
-    const call = { ...expression, args };
-    return isPushable(call) ? call : undefined;
+    if (this.#stores.evaluates(expression)) return expression;
+    const { length } = this.computed;
+    const part = this.#withParameters(expression);
+    if (this.#stores.evaluates(part)) return part;
+    this.computed.length = length;
+    return undefined;
+  }
+
+  /** Replaces the constant subexpressions that the store cannot evaluate. */
+  #withParameters(expression: Expression): Expression {
+    if (expression.kind !== 'call') return expression;
+    if (isExecutionConstant(expression))
+      return this.#stores.evaluates(expression) ? expression : (this.#compute(expression) ?? expression);
+    if (BRANCHING.has(expression.name)) return expression;
+    return { ...expression, args: expression.args.map((arg) => this.#withParameters(arg)) };
   }
 
   #compute(expression: Expression): Expression | undefined {
@@ -265,13 +312,17 @@ function extend(
   };
 }
 
+/** Returns the top-N with its keys expressed over the input of the projection below it. */
+function overInput(plan: TopN, { expressions }: PhysicalProject): TopN {
+  const inlined = (node: Expression): Expression | undefined =>
+    node.kind === 'column' ? expressions[node.index] : undefined;
+  return { ...plan, items: plan.items.map((item) => ({ ...item, expression: rewrite(item.expression, inlined) })) };
+}
+
 /** Each store removes its own duplicates. The Distinct above removes those between stores. */
-function distinct(plan: PhysicalDistinct, reader: PhysicalReader): PhysicalDistinct {
+function distinct(plan: PhysicalDistinct, reader: PhysicalReader): PhysicalReader {
   const groupBy = reader.columns.map(
     ({ type, name }, index): ColumnExpression => ({ kind: 'column', index, type, name }),
   );
-  return {
-    ...plan,
-    child: extend(reader, { kind: 'aggregation', groupBy, aggregates: [] }, { rows: plan.estimatedRows }),
-  };
+  return extend(reader, { kind: 'aggregation', groupBy, aggregates: [] }, { rows: plan.estimatedRows });
 }

@@ -168,7 +168,7 @@ export class SqlPlanner implements StatementPlanner {
       ...kept,
       catalog,
       present: this.#fixed !== undefined || 'past' in request ? this.catalog.snapshot() : undefined,
-      pushDown: this.#wantsPushDown(request),
+      pushDown: this.#wantsPushDown(request) ? this.catalog.storage.coprocessor : undefined,
       figures: (table) => this.#figures(table, values),
     };
   }
@@ -350,7 +350,7 @@ export class SqlPlanner implements StatementPlanner {
     const copies = this.#columnar;
     const hasColumns = (table: TableInfo): boolean => engines.columns && copies?.isReady(table.id) === true;
     const available = { isReady: (tableId: number) => copies?.isReady(tableId) === true };
-    const overColumns = { ...environment, pushDown: false, hasColumns, isColumnar: hasColumns };
+    const overColumns = { ...environment, pushDown: undefined, hasColumns, isColumnar: hasColumns };
     if (engines.columns && !engines.rows) {
       const plan = yield* prepareInSteps(query, { ...overColumns, readsOnlyColumns: true });
       requireColumns(plan, available);
@@ -469,7 +469,7 @@ export class SqlPlanner implements StatementPlanner {
     });
   }
 
-  /** By default, computation is pushed down if the storage is remote and supports it. */
+  /** By default, computation is pushed down if the storage is remote. */
   #wantsPushDown(request: PlanRequest): boolean {
     const wanted = request.variable('session', 'shoal_coprocessor').value;
     return wanted === 'ON' || (wanted !== 'OFF' && this.catalog.storage.pushesDown === true);

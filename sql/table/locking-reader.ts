@@ -225,11 +225,11 @@ export class LockingReader implements Reader {
       .sort((a, b) => (a.range.start < b.range.start ? -1 : 1));
     const begin = (isUnchanged: boolean): ValueOrPromise<Batch | null> => {
       isLocked = true;
-      if (!isUnchanged) {
-        stream.close();
+      if (isUnchanged) return stream.next();
+      return chain(stream.close(), () => {
         stream = defined(this.view.reader.select?.(request), 'a request that could be pushed down still can');
-      }
-      return stream.next();
+        return stream.next();
+      });
     };
     return { next: () => (isLocked ? stream.next() : chain(this.lock(locks, ts), begin)), close: () => stream.close() };
   }

@@ -71,12 +71,14 @@ class RoutedReader implements Reader {
 export class RoutedStorage implements Storage {
   readonly isTikv: boolean;
   readonly pushesDown: boolean;
+  readonly coprocessor: Storage['coprocessor'];
   readonly #main: Storage;
   readonly #own: TemporaryStorage;
 
   constructor(main: Storage, own: TemporaryStorage) {
     this.isTikv = main.isTikv === true;
     this.pushesDown = main.pushesDown === true;
+    this.coprocessor = main.coprocessor;
     this.#main = main;
     this.#own = own;
   }

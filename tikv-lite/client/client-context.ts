@@ -18,10 +18,19 @@ import type { RetryBudget } from './retry-budget.ts';
 import { SafePointLease } from './safe-point-lease.ts';
 import type { ReadOptions } from './storage.ts';
 
+/** The outcomes of coprocessor requests since the start. */
+export interface PushdownCounts {
+  /** Pages of results that stores have computed. */
+  evaluated: number;
+  /** Times that the client evaluated a DAG itself, because a store refused it or could not take its parameters. */
+  fallback: number;
+}
+
 export interface ClientContext {
   readonly router: RegionRouter;
-  /** The stores are TiKV, whose coprocessor Shoal does not use. */
+  /** The stores are TiKV, which lacks Shoal's extensions. */
   readonly isTikv: boolean;
+  readonly pushdown: PushdownCounts;
   /** Transactions commit the order of their changes for the binlog (`order-records.ts`). */
   readonly recordsOrder: boolean;
   /** Returns whether all stores are known to have range locks. */

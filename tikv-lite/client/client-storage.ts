@@ -12,12 +12,14 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
+import { type CoprocessorAbilities, SHOAL_ABILITIES } from '../coprocessor/pushable.ts';
+import { TIKV_ABILITIES } from '../coprocessor/tikv/dag.ts';
 import type { LockedRead } from '../mvcc/read.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import { ActiveReads } from './active-reads.ts';
 import { BackOff } from './back-off.ts';
 import { IngestedBulkWrite, TransactionalBulkWrite } from './bulk-write.ts';
-import { BackgroundWork, type ClientContext, contextForReads } from './client-context.ts';
+import { BackgroundWork, type ClientContext, contextForReads, type PushdownCounts } from './client-context.ts';
 import { destroyRange } from './destroy-range.ts';
 import { GarbageCollector, type GcOptions, type SafePointAuthority } from './garbage-collector.ts';
 import { HeartBeats } from './heart-beats.ts';
@@ -85,6 +87,7 @@ export class ClientStorage implements Storage {
     this.#context = {
       router,
       isTikv,
+      pushdown: { evaluated: 0, fallback: 0 },
       recordsOrder: parts.recordsOrder === true,
       scansRanges: parts.scansRanges ?? (() => false),
       hasLargeValues: parts.hasLargeValues ?? (() => true),
@@ -127,7 +130,15 @@ export class ClientStorage implements Storage {
   }
 
   get pushesDown(): boolean {
-    return this.#context.router.isRemote && !this.isTikv;
+    return this.#context.router.isRemote;
+  }
+
+  get coprocessor(): CoprocessorAbilities {
+    return this.isTikv ? TIKV_ABILITIES : SHOAL_ABILITIES;
+  }
+
+  get pushdownCounts(): Readonly<PushdownCounts> {
+    return this.#context.pushdown;
   }
 
   currentTs(): ValueOrPromise<Ts> {

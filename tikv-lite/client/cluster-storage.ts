@@ -23,7 +23,7 @@ export interface ClusterStorageOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
-  /** The stores are TiKV, whose coprocessor does not match MySQL's results exactly. */
+  /** The stores are TiKV, which lacks Shoal's extensions. */
   readonly isTikv?: boolean | undefined;
   /** Transactions commit the order of their changes, which a binlog needs on TiKV (`order-records.ts`). */
   readonly recordsOrder?: boolean | undefined;

@@ -3,10 +3,13 @@
  * returns its results in several responses ("pages"), and the pages are passed on in key order. If a region responds
  * asynchronously, a bounded number of the following regions are prefetched. After a region is split or moved, the
  * request continues on the regions that now hold its remaining ranges.
+ *
+ * If a store refuses a request, the client evaluates the ranges that remain in that region. A refused response has no
+ * rows, so none is lost or repeated.
  */
 
 import { chain, isPromise, type KeyRange, reportIfBug, type ValueOrPromise } from '../../base/index.ts';
-import type { Batch, SqlWarning } from '../../engine/index.ts';
+import { type Batch, type SqlWarning, tableIdOfKey, tableRange } from '../../engine/index.ts';
 import { type DagRequest, reducesRows } from '../coprocessor/dag.ts';
 import {
   FIRST_PAGE_ROWS,
@@ -15,7 +18,7 @@ import {
   MAX_REDUCING_PAGE_ROWS,
   STREAM_CONCURRENCY,
 } from '../coprocessor/limits.ts';
-import type { CoprocessorReply } from '../coprocessor/request.ts';
+import type { CoprocessorReply, TikvDag } from '../coprocessor/request.ts';
 import { clip, endOf } from '../kv/key-tree.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import type { DagStream } from './storage.ts';
@@ -26,6 +29,8 @@ export interface DagRegions {
   locate(range: KeyRange, reverse: boolean): ValueOrPromise<RegionService>;
   /** Requests a page from the first region in scan order, for the part of `ranges` that it holds. */
   page(ranges: readonly KeyRange[], pageRows: number): ValueOrPromise<DagPage>;
+  /** Evaluates the DAG on the client, over a scan of the ranges. */
+  evaluate(ranges: readonly KeyRange[]): DagStream;
   warn(warning: SqlWarning): void;
   examined(rows: number, bytes: number): void;
 }
@@ -54,18 +59,24 @@ export class RegionDagStream implements DagStream {
   readonly #tasks: Task[] = [];
   #batches: readonly Batch[] = [];
   #batchAt = 0;
+  /** The evaluation of the ranges that a store has refused. It precedes all tasks. */
+  #local: DagStream | undefined;
+  readonly #isPerPartition: boolean;
+  readonly #maxConcurrency: number;
   #concurrency: number;
   #isClosed = false;
 
-  constructor(dag: DagRequest, ranges: readonly KeyRange[], regions: DagRegions) {
+  constructor(dag: DagRequest, ranges: readonly KeyRange[], regions: DagRegions, translated?: TikvDag) {
     this.#regions = regions;
     this.#reverse = dag.scan.reverse;
     this.#rest = ranges;
     const reduces = reducesRows(dag);
     const isCut = dag.executors.some(({ kind }) => kind === 'limit');
-    this.#firstPageRows = reduces && !isCut ? FIRST_REDUCING_PAGE_ROWS : FIRST_PAGE_ROWS;
-    this.#maxPageRows = reduces ? MAX_REDUCING_PAGE_ROWS : MAX_PAGE_ROWS;
-    this.#concurrency = isCut ? 1 : STREAM_CONCURRENCY;
+    this.#maxPageRows = translated?.maxPageRows ?? (reduces ? MAX_REDUCING_PAGE_ROWS : MAX_PAGE_ROWS);
+    this.#firstPageRows = Math.min(this.#maxPageRows, reduces && !isCut ? FIRST_REDUCING_PAGE_ROWS : FIRST_PAGE_ROWS);
+    this.#isPerPartition = translated?.isPerPartition === true;
+    this.#maxConcurrency = translated?.concurrency ?? STREAM_CONCURRENCY;
+    this.#concurrency = isCut ? 1 : this.#maxConcurrency;
   }
 
   next(): ValueOrPromise<Batch | null> {
@@ -85,6 +96,7 @@ export class RegionDagStream implements DagStream {
   #nextPage(): ValueOrPromise<'page' | 'end'> {
     const [task] = this.#tasks;
     if (this.#isClosed) return 'end';
+    if (this.#local !== undefined) return chain(this.#local.next(), (batch) => this.#takeLocal(batch));
     if (task === undefined) {
       if (this.#rest.length === 0) return 'end';
       return chain(this.#cutTask(), () => this.#nextPage());
@@ -123,7 +135,9 @@ export class RegionDagStream implements DagStream {
     const edge = this.#reverse ? this.#rest.at(-1) : this.#rest[0];
     if (edge === undefined) return undefined;
     return chain(this.#regions.locate(edge, this.#reverse), ({ range }) => {
-      const { inside, outside } = divide(this.#rest, range, this.#reverse);
+      const partition = this.#isPerPartition ? tableIdOfKey(edge.start) : undefined;
+      const within = partition === undefined ? range : clip(tableRange(partition), range);
+      const { inside, outside } = divide(this.#rest, within, this.#reverse);
       // If the cached region no longer holds the range, the page request locates the right one.
       const isStale = inside.length === 0;
       this.#rest = isStale ? this.#rest.filter((other) => other !== edge) : outside;
@@ -132,6 +146,12 @@ export class RegionDagStream implements DagStream {
   }
 
   #take(task: Task, { reply, rest }: DagPage): 'page' {
+    if (this.#isClosed) return 'page';
+    if (reply.kind === 'refused') {
+      this.#local = this.#regions.evaluate(task.ranges);
+      this.#tasks.shift();
+      return 'page';
+    }
     for (const warning of reply.warnings) this.#regions.warn(warning);
     if (reply.kind === 'failed') throw reply.error;
     if (reply.examined !== undefined) this.#regions.examined(reply.examined.rows, reply.examined.bytes);
@@ -140,16 +160,29 @@ export class RegionDagStream implements DagStream {
     task.ranges = rest;
     if (rest.length === 0) {
       this.#tasks.shift();
-      if (this.#concurrency < STREAM_CONCURRENCY) this.#concurrency *= 2;
+      this.#concurrency = Math.min(this.#maxConcurrency, this.#concurrency * 2);
     }
     return 'page';
   }
 
-  close(): void {
+  #takeLocal(batch: Batch | null): ValueOrPromise<'page'> {
+    this.#batches = batch === null ? [] : [batch];
+    this.#batchAt = 0;
+    return batch === null ? chain(this.#closeLocal(), () => 'page' as const) : 'page';
+  }
+
+  #closeLocal(): ValueOrPromise<void> {
+    const local = this.#local;
+    this.#local = undefined;
+    return local?.close();
+  }
+
+  close(): ValueOrPromise<void> {
     this.#isClosed = true;
     this.#tasks.length = 0;
     this.#rest = [];
     this.#batches = [];
+    return this.#closeLocal();
   }
 }
 

@@ -19,7 +19,8 @@ import {
   type YieldPoint,
 } from '../../base/index.ts';
 import { type PackedRows, recordRange } from '../../engine/index.ts';
-import type { CoprocessorReply } from '../coprocessor/request.ts';
+import type { CoprocessorReply, TikvDag } from '../coprocessor/request.ts';
+import { translateDag } from '../coprocessor/tikv/dag.ts';
 import { clip, rangeContains } from '../kv/key-tree.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
@@ -27,8 +28,9 @@ import { LockedRead, type ReadTs, readTsOf, type ScanPage } from '../mvcc/read.t
 import type { RecordCount, RegionService } from '../txn/region-service.ts';
 import type { BackOff } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
-import { type DagPage, divide, RegionDagStream } from './dag-stream.ts';
+import { type DagPage, type DagRegions, divide, RegionDagStream } from './dag-stream.ts';
 import { isRetryable, type RetryableError, regionFailure, waitAfter } from './failures.ts';
+import { LocalDagStream } from './local-dag-stream.ts';
 import { PrefetchedReads } from './prefetched-reads.ts';
 import { groupByRegion, inParallel } from './region-groups.ts';
 import {
@@ -297,18 +299,31 @@ export class SnapshotReader implements Snapshot {
   }
 
   select(request: DagSelect): DagStream | undefined {
-    if (this.#context.isTikv) return undefined;
-    this.#context.garbage.require(this.#at.ts);
-    return new RegionDagStream(request.dag, request.ranges, {
+    const { garbage, isTikv, pushdown } = this.#context;
+    garbage.require(this.#at.ts);
+    const evaluate = (ranges: readonly KeyRange[]): DagStream => {
+      pushdown.fallback++;
+      return new LocalDagStream(this, { ...request, ranges });
+    };
+    const translated = isTikv ? translateDag(request.dag, request) : undefined;
+    if (isTikv && translated === undefined) return evaluate(request.ranges);
+    const regions: DagRegions = {
       locate: (range, reverse) => this.#until(this.#locateEdge(range, reverse)),
-      page: (ranges, pageRows) => this.#dagPage(request, ranges, pageRows),
+      page: (ranges, pageRows) => this.#dagPage(request, translated, ranges, pageRows),
+      evaluate,
       warn: (warning) => request.warn(warning),
       examined: (rows, bytes) => request.examined?.(rows, bytes),
-    });
+    };
+    return new RegionDagStream(request.dag, request.ranges, regions, translated);
   }
 
   /** Requests one page from the first region in scan order, and returns it with the remaining ranges. */
-  #dagPage(request: DagSelect, ranges: readonly KeyRange[], pageRows: number): ValueOrPromise<DagPage> {
+  #dagPage(
+    request: DagSelect,
+    translated: TikvDag | undefined,
+    ranges: readonly KeyRange[],
+    pageRows: number,
+  ): ValueOrPromise<DagPage> {
     const { dag, parameters, settings } = request;
     const { reverse } = dag.scan;
     const edge = (reverse ? ranges.at(-1) : ranges[0])!;
@@ -327,9 +342,11 @@ export class SnapshotReader implements Snapshot {
         parameters,
         settings,
         pageRows,
+        translated,
       });
     };
     const pageOf = (reply: CoprocessorReply): DagPage => {
+      if (reply.kind === 'rows') this.#context.pushdown.evaluated++;
       const rest = reply.kind === 'rows' ? reply.rest : [];
       return { reply, rest: reverse ? [...outside, ...rest] : [...rest, ...outside] };
     };

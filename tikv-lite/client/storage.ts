@@ -14,8 +14,17 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import type { Batch, Datum, EntryLayout, FixedWidthPairs, PackedRows, SqlWarning } from '../../engine/index.ts';
+import type {
+  Batch,
+  Datum,
+  EntryLayout,
+  EvaluationContext,
+  FixedWidthPairs,
+  PackedRows,
+  SqlWarning,
+} from '../../engine/index.ts';
 import type { DagRequest } from '../coprocessor/dag.ts';
+import type { CoprocessorAbilities } from '../coprocessor/pushable.ts';
 import type { DagSettings } from '../coprocessor/request.ts';
 import type { RangeLock, RangeLockMode } from '../mvcc/range-lock.ts';
 import type { ScanPage } from '../mvcc/read.ts';
@@ -43,6 +52,8 @@ export interface Storage {
   outageCause?(): string | undefined;
   /** The default of `shoal_coprocessor`: whether evaluating filters and aggregates on the stores is cheaper than reading the rows. */
   readonly pushesDown?: boolean;
+  /** What `Reader.select` can push down. Absent where nothing can be. */
+  readonly coprocessor?: CoprocessorAbilities | undefined;
   /** Absent where nothing is collected, as in the storage of temporary tables. */
   readonly garbage?: GarbageCollection | undefined;
   /** Absent where transactions cannot be prepared, as in the storage of temporary tables. */
@@ -287,6 +298,8 @@ export interface DagSelect {
   /** Values of the DAG's parameters by index. */
   readonly parameters: readonly Datum[];
   readonly settings: DagSettings;
+  /** The context for the rows that the client evaluates itself. It has the same parameters and settings. */
+  readonly evaluation: EvaluationContext;
   /** Called with the warnings of rows before those rows are returned. */
   warn(warning: SqlWarning): void;
   /** Called with the number and size of the rows examined. */
@@ -297,7 +310,7 @@ export interface DagSelect {
 export interface DagStream {
   /** Throws SqlError if evaluating a row fails, or TransactionError. */
   next(): ValueOrPromise<Batch | null>;
-  close(): void;
+  close(): ValueOrPromise<void>;
 }
 
 export interface ScanOptions {

@@ -28,3 +28,10 @@ export const MAX_REDUCING_PAGE_ROWS = 131_072;
 export const KEPT_DAGS = 64;
 /** The number of regions that one stream queries concurrently. */
 export const STREAM_CONCURRENCY = 8;
+
+/** The size that a response of TiKV cannot exceed. One stream holds responses of at most twice this size. */
+export const TIKV_RESPONSE_BYTES = 8 * 1024 * 1024;
+/** The most rows that TiKV scans between two checks of the page size, and so by which it may exceed it. */
+export const TIKV_BATCH_ROWS = 1024;
+/** The largest top-N that TiKV evaluates. Its result cannot be paged. */
+export const TIKV_TOP_N_ROWS = 2048;

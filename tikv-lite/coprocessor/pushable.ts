@@ -4,7 +4,27 @@
  */
 
 import type { AggregateDescriptor, CallExpression, Expression } from '../../engine/index.ts';
+import type { DagRequest } from './dag.ts';
 import { signatureOf } from './signatures.ts';
+
+/** What the stores of a storage evaluate with exactly the results of the gateway. */
+export interface CoprocessorAbilities {
+  /** Returns whether the expression can be part of a DAG. */
+  evaluates(expression: Expression): boolean;
+  /** Returns whether an expression that the stores evaluate can be a condition of a selection. */
+  filters(condition: Expression): boolean;
+  /** Returns whether the stores run a DAG whose expressions have passed the checks above. */
+  runs(dag: DagRequest): boolean;
+  /** Returns whether the stores run the table scan over many single keys, for an index lookup. */
+  looksUp(dag: DagRequest): boolean;
+}
+
+export const SHOAL_ABILITIES: CoprocessorAbilities = {
+  evaluates: isPushable,
+  filters: () => true,
+  runs: () => true,
+  looksUp: () => true,
+};
 
 const PARTIAL_AGGREGATES: ReadonlySet<string> = new Set([
   'count',

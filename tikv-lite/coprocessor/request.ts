@@ -1,7 +1,17 @@
 /** The request and response of one coprocessor call, independent of the transport. */
 
 import type { KeyRange, Ts } from '../../base/index.ts';
-import type { Batch, Datum, EvaluationContext, SqlError, SqlMode, SqlWarning, TimeZone } from '../../engine/index.ts';
+import type { tipb } from '../../base/rpc/index.ts';
+import type {
+  Batch,
+  Datum,
+  EvaluationContext,
+  FieldType,
+  SqlError,
+  SqlMode,
+  SqlWarning,
+  TimeZone,
+} from '../../engine/index.ts';
 import type { ReadTs } from '../mvcc/read.ts';
 import type { DagRequest } from './dag.ts';
 
@@ -17,6 +27,25 @@ export interface CoprocessorRequest {
   readonly settings: DagSettings;
   /** The response ends after at most this many scanned rows and reports the rest. Infinity disables paging. */
   readonly pageRows: number;
+  /** Present if the store is TiKV. It is sent in place of the DAG, and TiKV counts returned rows toward `pageRows`. */
+  readonly translated?: TikvDag | undefined;
+}
+
+/** A DAG with the values of one execution, translated for TiKV by `tikv/dag.ts`. */
+export interface TikvDag {
+  readonly message: tipb.DAGRequest;
+  /** The types of the response's columns. The DAG's own columns come first. */
+  readonly types: readonly FieldType[];
+  /** Present for groups. Their last columns are these parts of the key of their first row. */
+  readonly groupKey: readonly { readonly type: FieldType; readonly prefixLength: number }[] | undefined;
+  /** Whether the ranges of one request must belong to one partition. */
+  readonly isPerPartition: boolean;
+  /** Whether TiKV refuses the request if a row is too long. */
+  readonly limitsRowSize: boolean;
+  /** Infinity if the result cannot be paged. */
+  readonly maxPageRows: number;
+  /** The number of regions that may be queried at once. */
+  readonly concurrency: number;
 }
 
 /** What expressions need to know of the session. */
@@ -40,5 +69,7 @@ export type CoprocessorReply =
       /** The rows and bytes examined. Older stores do not report them. */
       readonly examined?: { readonly rows: number; readonly bytes: number } | undefined;
     }
+  /** The store has evaluated none of the ranges, so the client must. */
+  | { readonly kind: 'refused' }
   /** A row could not be computed. */
   | { readonly kind: 'failed'; readonly error: SqlError; readonly warnings: readonly SqlWarning[] };

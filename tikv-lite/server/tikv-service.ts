@@ -47,6 +47,7 @@ import { type RaftReceiver, raftHandlers } from './raft-handlers.ts';
 import { rawCommands } from './raw-commands.ts';
 import { splitInSteps } from './split-in-steps.ts';
 import { tikvOnlyCommands } from './tikv-only-commands.ts';
+import { tikvOnlyCoprocessor } from './tikv-only-coprocessor.ts';
 import { traced } from './traced-commands.ts';
 import { type TxnCommands, txnCommands } from './txn-commands.ts';
 import { TxnOwners } from './txn-owners.ts';
@@ -96,7 +97,10 @@ export function addTikvService(server: GrpcServer, options: TikvServiceOptions):
   server.onClose(() => owners.close());
   options.watchClients?.((startTs) => owners.isAbandoned(startTs));
   const own = txnCommands({ kv, store, owners, logger });
-  const txn = traced(options.tracer, server.isTikvOnly ? tikvOnlyCommands(own) : own);
+  const txn = traced(
+    options.tracer,
+    server.isTikvOnly ? tikvOnlyCommands({ ...own, coprocessor: tikvOnlyCoprocessor(kv, logger) }) : own,
+  );
   const raw = rawCommands({ kv, clock, api, logger });
   let feedbacks = 0n;
   const getHealthFeedback = () => healthFeedback(store, ++feedbacks);

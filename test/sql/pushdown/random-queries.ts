@@ -1,7 +1,6 @@
 /** Generates random tables of all column types, and random queries over them with a deterministic row order. */
 
 import type { SeededRandom } from '../../../base/index.ts';
-import type { SqlHarness } from '../support/sql-harness.ts';
 
 export const TABLES: readonly string[] = [
   `create table t(id int primary key, i int, u bigint unsigned, f double, n decimal(12,3),
@@ -47,7 +46,7 @@ export class QueryMaker {
     return this.#random.float() < share;
   }
 
-  async fill(sql: SqlHarness, rows: number): Promise<void> {
+  async fill(sql: { query(text: string): Promise<unknown> }, rows: number): Promise<void> {
     for (const text of TABLES) await sql.query(text);
     const values: Record<string, string[]> = { t: [], w: [], h: [] };
     for (let id = 0; id < rows; id++) {

@@ -24,11 +24,12 @@ test('a region that cannot be found ahead of its turn fails the stream, and noth
     const stream = new RegionDagStream(dag, [{ start: keyOf('a'), end: keyOf('z') }], {
       locate: () => (located++ === 0 ? first : later(1)),
       page: () => later(0),
+      evaluate: () => assert.fail('no store has refused'),
       warn: () => undefined,
       examined: () => undefined,
     });
     await assert.rejects(async () => await stream.next(), { kind: 'unavailable' });
-    stream.close();
+    await stream.close();
     for (let turn = 0; turn < 10; turn++) await new Promise((resolve) => setImmediate(resolve));
   }
 });

@@ -11,6 +11,7 @@ import {
   recordRange,
   type SqlMode,
 } from '../../../engine/index.ts';
+import { DagEvaluation } from '../../../tikv-lite/coprocessor/dag-evaluation.ts';
 import { MAX_PAGE_ROWS } from '../../../tikv-lite/coprocessor/limits.ts';
 import type { DagExecutor, DagRequest, DagSelect } from '../../../tikv-lite/index.ts';
 import { column, table as tableOf } from '../../engine/encoding/fixtures.ts';
@@ -49,7 +50,8 @@ function selecting(executors: readonly DagExecutor[], reverse = false, ranges?: 
     ignoreErrors: false,
     maxAllowedPacket: 1,
   } as const;
-  return { dag, ranges: ranges ?? [recordRange(id)], parameters: [], settings, warn: () => undefined };
+  const evaluation = new DagEvaluation([], settings, () => undefined);
+  return { dag, ranges: ranges ?? [recordRange(id)], parameters: [], settings, evaluation, warn: () => undefined };
 }
 
 async function rowsOf(cluster: Cluster, request: DagSelect): Promise<unknown[][]> {

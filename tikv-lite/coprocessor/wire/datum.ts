@@ -8,6 +8,7 @@ import {
   AssertionError,
   type ByteReader,
   type ByteWriter,
+  decodeBytes,
   decodeDouble,
   decodeInt64,
   decodeUint64,
@@ -30,6 +31,8 @@ import {
 } from '../../../engine/index.ts';
 
 const NULL_FLAG = 0;
+/** A memcomparable string, which TiKV returns as it finds it in a key. */
+const BYTES_FLAG = 1;
 const COMPACT_BYTES_FLAG = 2;
 const INT_FLAG = 3;
 const UINT_FLAG = 4;
@@ -126,10 +129,10 @@ export function readDatum(reader: ByteReader, type: FieldType): Datum {
       return decodeDouble(reader.binaryString(8));
     case DURATION_FLAG:
       return Number(BigInt(decodeInt64(reader.binaryString(8))) / BigInt(NANOS_PER_MICRO));
-    case COMPACT_BYTES_FLAG: {
-      const bytes = reader.compactBytes();
-      return type.class === 'bytes' ? new Uint8Array(bytes) : bytes.toString('utf8');
-    }
+    case BYTES_FLAG:
+      return stringOf(memcomparableBytes(reader), type);
+    case COMPACT_BYTES_FLAG:
+      return stringOf(reader.compactBytes(), type);
     case DECIMAL_FLAG: {
       const [precision, scale] = [reader.u8(), reader.u8()];
       const digits = reader.binaryString(decimalBinarySize(precision, scale));
@@ -140,6 +143,19 @@ export function readDatum(reader: ByteReader, type: FieldType): Datum {
     default:
       throw new AssertionError(`unknown datum type flag ${flag}`);
   }
+}
+
+function memcomparableBytes(reader: ByteReader): Buffer {
+  let groups = '';
+  do groups += reader.binaryString(9);
+  while (groups.endsWith('\xff'));
+  return Buffer.from(decodeBytes(groups, 0).value, 'latin1');
+}
+
+/** TiKV is told that a JSON column is a binary string. */
+function stringOf(bytes: Buffer, type: FieldType): Datum {
+  if (type.class === 'json') return decodeJson(new Uint8Array(bytes));
+  return type.class === 'bytes' ? new Uint8Array(bytes) : bytes.toString('utf8');
 }
 
 function unsigned(value: number | bigint, type: FieldType): Datum {

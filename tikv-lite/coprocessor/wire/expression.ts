@@ -215,10 +215,14 @@ const AGGREGATE_NAMES = new Map([...AGGREGATES].map(([name, tp]) => [tp, name]))
 
 /** COUNT(*) counts a constant. */
 export function aggregateToProto({ name, args, type }: AggregateDescriptor, scope: EncodeScope): tipb.Expr {
-  const tp = AGGREGATES.get(name);
-  if (tp === undefined) throw new WireError(`aggregate ${name} cannot be pushed down`);
   const children =
     args.length === 0 ? [constantToProto(1, fieldTypes.bigint())] : args.map((arg) => expressionToProto(arg, scope));
+  return aggregateCall(name, type, children);
+}
+
+export function aggregateCall(name: string, type: FieldType, children: tipb.Expr[]): tipb.Expr {
+  const tp = AGGREGATES.get(name);
+  if (tp === undefined) throw new WireError(`aggregate ${name} cannot be pushed down`);
   return expr(tp, type, undefined, children);
 }
 

@@ -31,7 +31,7 @@ import { dagFromProto, dagToProto } from './dag.ts';
 import { readDatum, writeDatum } from './datum.ts';
 import { WireError } from './expression.ts';
 
-const DAG_REQUEST = 103n;
+export const DAG_REQUEST = 103n;
 const NO_BYTES = new Uint8Array(0);
 
 /** Builds the request without its context, which is where `bypass` belongs (resolved_locks). */
@@ -77,7 +77,7 @@ function decoded(data: Uint8Array): DecodedDag {
   return known;
 }
 
-function rangeToProto({ start, end }: KeyRange): coprocessor.KeyRange {
+export function rangeToProto({ start, end }: KeyRange): coprocessor.KeyRange {
   return { start: keyToBytes(start), end: end === undefined ? NO_BYTES : keyToBytes(end) };
 }
 
@@ -88,6 +88,7 @@ function rangeFromProto({ start, end }: coprocessor.KeyRange): KeyRange {
 /* ------------------------------------------------------------------ replies */
 
 export function replyToProto(request: CoprocessorRequest, reply: CoprocessorReply): coprocessor.Response {
+  if (reply.kind === 'refused') return coprocessor.Response.create({ otherError: 'the request was refused' });
   const warnings = reply.warnings.map(warningToProto);
   if (reply.kind === 'failed') {
     const { errno, sqlState, message } = reply.error;
@@ -135,9 +136,12 @@ export function replyFromProto(request: CoprocessorRequest, response: coprocesso
   const batches = select.chunks
     .map((chunk, i) => rowsFromBytes(chunk.rowsData ?? NO_BYTES, types, Number(select.outputCounts[i] ?? -1n)))
     .filter((batch) => batch.length > 0);
+  return { kind: 'rows', batches, warnings, rest: remaining(request, response.range), examined: examinedIn(response) };
+}
+
+export function examinedIn(response: coprocessor.Response): { rows: number; bytes: number } | undefined {
   const detail = response.execDetailsV2?.scanDetailV2;
-  const examined = detail && { rows: Number(detail.processedVersions), bytes: Number(detail.processedVersionsSize) };
-  return { kind: 'rows', batches, warnings, rest: remaining(request, response.range), examined };
+  return detail && { rows: Number(detail.processedVersions), bytes: Number(detail.processedVersionsSize) };
 }
 
 function rowsToBytes(batch: Batch, types: readonly FieldType[], settings: DagSettings): Uint8Array {
@@ -152,7 +156,7 @@ function rowsToBytes(batch: Batch, types: readonly FieldType[], settings: DagSet
 }
 
 /** A `count` of −1 means that the row count is not given. */
-function rowsFromBytes(bytes: Uint8Array, types: readonly FieldType[], count: number): Batch {
+export function rowsFromBytes(bytes: Uint8Array, types: readonly FieldType[], count: number): Batch {
   const reader = new ByteReader(bytes);
   const vectors: Datum[][] = types.map(() => []);
   let length = 0;
@@ -175,7 +179,11 @@ function consumed({ dag, ranges }: CoprocessorRequest, rest: readonly KeyRange[]
   return rangeToProto({ start: rest.at(-1)?.end ?? start, end });
 }
 
-function remaining({ dag, ranges }: CoprocessorRequest, range: coprocessor.KeyRange | undefined): readonly KeyRange[] {
+/** Returns the parts of the ranges that lie beyond `range`, which a response has covered. */
+export function remaining(
+  { dag, ranges }: Pick<CoprocessorRequest, 'dag' | 'ranges'>,
+  range: coprocessor.KeyRange | undefined,
+): readonly KeyRange[] {
   if (range === undefined) return [];
   const { start, end } = rangeFromProto(range);
   const left: KeyRange[] = [];

@@ -16,6 +16,7 @@ import {
 import { type errorpb, kvrpcpb, type tikvpb } from '../../../base/rpc/index.ts';
 import { endToProto, rangeFromProto } from '../../../pd/rpc/index.ts';
 import { keyFailure } from '../../client/failures.ts';
+import { tikvReplyFromProto, tikvRequestToProto } from '../../coprocessor/tikv/messages.ts';
 import {
   replyFromProto as coprocessorReplyFromProto,
   requestToProto as coprocessorToProto,
@@ -297,13 +298,14 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
   coprocessor: call<'coprocessor', 'coprocessor'>(
     'coprocessor',
     (context, request) => ({
-      ...coprocessorToProto(request),
+      ...(request.translated ? tikvRequestToProto(request, request.translated) : coprocessorToProto(request)),
       context: contextToProto(context, { resolvedLocks: request.bypass }),
     }),
-    (reply, [request]) =>
-      reply.locked === undefined
-        ? coprocessorReplyFromProto(request, reply)
-        : new LockedRead(lockInfoFromProto(reply.locked)),
+    (reply, [request]) => {
+      if (reply.locked !== undefined) return new LockedRead(lockInfoFromProto(reply.locked));
+      const { translated } = request;
+      return translated ? tikvReplyFromProto(request, translated, reply) : coprocessorReplyFromProto(request, reply);
+    },
   ),
 
   destroyRange: call<'destroyRange', 'deleteRange'>(

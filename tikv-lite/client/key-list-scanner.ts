@@ -1,7 +1,7 @@
 /** Reads lists of whole keys with batch gets whose results are limited in size. */
 
 import { chain, isPromise, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
-import { BatchTooLargeError, type Reader, type Scanner } from '../../tikv-lite/index.ts';
+import { BatchTooLargeError, type Reader, type Scanner } from './storage.ts';
 
 /** The size that a batch of wide rows should have. A batch get of twice this size is repeated with fewer keys. */
 export const BATCH_BYTES = 4 << 20;

@@ -1,0 +1,69 @@
+/**
+ * `npm run test:pushdown -- [--pd ADDRESS] [--queries N] [--seed N] [--random-only]`: checks that pushdown to TiKV changes no outcome.
+ *
+ * It starts a gateway on the TiKV cluster of that PD, or without `--pd` on a store in the TiKV-only mode. It works in the
+ * databases `pushdown_cases` and `pushdown_random`, which it replaces and then drops.
+ */
+
+import { once } from 'node:events';
+import { get, type IncomingMessage } from 'node:http';
+import { text as readText } from 'node:stream/consumers';
+import { parseArgs } from 'node:util';
+import { createConnection } from 'mysql2/promise';
+import { type GatewayProcess, startTikvGateway } from '../../../support/tikv-gateway.ts';
+import { checkCases, checkRandomQueries } from './checks.ts';
+import type { Client, Counts, Rows } from './session.ts';
+
+async function countsOf({ statusPort }: GatewayProcess): Promise<Counts> {
+  const [response] = await once(get(`http://127.0.0.1:${statusPort}/metrics`), 'response');
+  const text = await readText(response as IncomingMessage);
+  const count = (result: string): number =>
+    Number(new RegExp(`^shoal_coprocessor_requests\\{result="${result}"\\} (\\d+)`, 'm').exec(text)?.[1]);
+  return { evaluated: count('evaluated'), fallback: count('fallback') };
+}
+
+/** The values of its rows are the bytes that the gateway has sent. */
+async function connectTo(gateway: GatewayProcess): Promise<Client> {
+  const connection = await createConnection({
+    host: '127.0.0.1',
+    port: gateway.port,
+    user: 'root',
+    charset: 'utf8mb4_0900_ai_ci',
+    rowsAsArray: true,
+    disableEval: true,
+    typeCast: (field) => field.buffer()?.toString('latin1') ?? null,
+  });
+  return {
+    async query(text) {
+      const [rows] = await connection.query(text);
+      return Array.isArray(rows) ? (rows as unknown as Rows) : [];
+    },
+    counts: () => countsOf(gateway),
+    close: () => connection.end(),
+  };
+}
+
+const { values } = parseArgs({
+  options: {
+    pd: { type: 'string' },
+    queries: { type: 'string', default: '1000' },
+    seed: { type: 'string', default: '1' },
+    'random-only': { type: 'boolean', default: false },
+  },
+});
+const [queries, seed] = [Number(values.queries), Number(values.seed)];
+if (!Number.isSafeInteger(queries) || queries < 0 || !Number.isSafeInteger(seed)) {
+  console.error('usage: npm run test:pushdown -- [--pd ADDRESS] [--queries N] [--seed N] [--random-only]');
+  process.exit(2);
+}
+
+const gateway = await startTikvGateway(values.pd);
+const connect = (): Promise<Client> => connectTo(gateway);
+try {
+  const failures = values['random-only'] ? [] : await checkCases(connect, console.log);
+  if (queries > 0) failures.push(...(await checkRandomQueries(connect, { seed, queries }, console.log)));
+  for (const failure of failures) console.error(failure);
+  process.exitCode = failures.length > 0 ? 1 : 0;
+} finally {
+  await gateway.stop();
+}

@@ -1,0 +1,85 @@
+/**
+ * Evaluates a coprocessor DAG on the client, over plain scans. It takes the place of the stores for ranges in which the
+ * transaction has buffered writes, and for those that a store has refused.
+ */
+
+import {
+  bytesOfPairs,
+  chain,
+  isPromise,
+  type KeyRange,
+  type KvPair,
+  nextKey,
+  type ValueOrPromise,
+} from '../../base/index.ts';
+import type { Batch, Operator } from '../../engine/index.ts';
+import { compileDag, type PairSource } from '../coprocessor/compile-dag.ts';
+import { KeyListScanner } from './key-list-scanner.ts';
+import type { DagSelect, DagStream, Reader, Scanner } from './storage.ts';
+
+export class LocalDagStream implements DagStream {
+  readonly #operator: Operator;
+  #isOpen = false;
+
+  constructor(reader: Pick<Reader, 'scan' | 'batchGet'>, request: DagSelect) {
+    const { dag, ranges, evaluation } = request;
+    const { reverse } = dag.scan;
+    const areKeys = ranges.length > 1 && !reverse && ranges.every(({ start, end }) => end === nextKey(start));
+    const source = areKeys ? new KeyListScanner(reader, ranges) : new RangesSource(reader, ranges, reverse);
+    const counted = (pairs: readonly KvPair[]): readonly KvPair[] => {
+      request.examined?.(pairs.length, bytesOfPairs(pairs));
+      return pairs;
+    };
+    const next: PairSource['next'] = (maxPairs) => chain(source.next(maxPairs), counted);
+    this.#operator = compileDag(dag).make({ next, close: () => source.close() }, evaluation);
+  }
+
+  next(): ValueOrPromise<Batch | null> {
+    if (this.#isOpen) return this.#operator.next();
+    this.#isOpen = true;
+    return chain(this.#operator.open(), () => this.#operator.next());
+  }
+
+  close(): ValueOrPromise<void> {
+    return this.#operator.close();
+  }
+}
+
+/** Reads the pairs of several ranges in sequence. */
+class RangesSource implements PairSource {
+  readonly #reader: Pick<Reader, 'scan'>;
+  readonly #ranges: readonly KeyRange[];
+  readonly #reverse: boolean;
+  #at = 0;
+  #scanner: Scanner | undefined;
+
+  constructor(reader: Pick<Reader, 'scan'>, ranges: readonly KeyRange[], reverse: boolean) {
+    this.#reader = reader;
+    this.#ranges = reverse ? ranges.toReversed() : ranges;
+    this.#reverse = reverse;
+  }
+
+  next(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
+    for (;;) {
+      const range = this.#ranges[this.#at];
+      if (range === undefined) return [];
+      this.#scanner ??= this.#reader.scan(range, { reverse: this.#reverse });
+      const pairs = this.#scanner.next(maxPairs);
+      if (isPromise(pairs)) return pairs.then((late) => (late.length > 0 ? late : this.#turn(maxPairs)));
+      if (pairs.length > 0) return pairs;
+      this.close();
+    }
+  }
+
+  #turn(maxPairs: number): ValueOrPromise<readonly KvPair[]> {
+    this.close();
+    return this.next(maxPairs);
+  }
+
+  /** Closes the current range. */
+  close(): void {
+    this.#scanner?.close();
+    this.#scanner = undefined;
+    this.#at++;
+  }
+}
