@@ -9,17 +9,18 @@ export interface EarlierVersion {
   readonly commit: string;
   /** Whether it has the commands `shoal binlog` and `shoal columnar`. */
   readonly hasAllRoles: boolean;
-  /** Whether an upgrade from it can be held and rolled back. */
-  readonly canRollBack: boolean;
+  /** Its feature version, if an upgrade from it can be held there and rolled back. */
+  readonly heldVersion: number | undefined;
   /** Whether its bundler needs the output of the TypeScript compiler. */
   readonly needsCompiler: boolean;
 }
 
 /** The latest release comes first. */
 export const EARLIER_VERSIONS: readonly EarlierVersion[] = [
-  { commit: '60241362', hasAllRoles: true, canRollBack: true, needsCompiler: false },
-  { commit: '6807d3b8', hasAllRoles: true, canRollBack: false, needsCompiler: true },
-  { commit: '4a3c884', hasAllRoles: false, canRollBack: false, needsCompiler: true },
+  { commit: 'd4d8ce2d', hasAllRoles: true, heldVersion: 20, needsCompiler: false },
+  { commit: '60241362', hasAllRoles: true, heldVersion: 17, needsCompiler: false },
+  { commit: '6807d3b8', hasAllRoles: true, heldVersion: undefined, needsCompiler: true },
+  { commit: '4a3c884', hasAllRoles: false, heldVersion: undefined, needsCompiler: true },
 ];
 
 const root = join(import.meta.dirname, '..', '..', '..');

@@ -3,8 +3,8 @@
  *
  * Tests a rolling upgrade from an earlier version, by default the latest release, one process at a time. After each step,
  * gateways of both versions run DDL and DML on the same tables and must agree on the result. Meanwhile clients transfer
- * money on every gateway; they must lose none and see only retryable errors. An upgrade from the latest release is held
- * and rolled back once before it is finished. After that, the earlier version must refuse to run.
+ * money on every gateway; they must lose none and see only retryable errors. An upgrade from 0.8.0 or later is held and
+ * rolled back once before it is finished. After that, the earlier version must refuse to run.
  *
  * The earlier version is built from this repository's history, or taken from a built checkout in DIRECTORY.
  */
@@ -14,7 +14,7 @@ import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { BASELINE_FEATURE_VERSION, NEWEST_FEATURE_VERSION } from '../../base/index.ts';
+import { hasFeature, NEWEST_FEATURE_VERSION } from '../../base/index.ts';
 import { type ClusterProcesses, type Member, startCluster } from '../support/cluster-process.ts';
 import { createAccounts, isBalanced, TransferClients } from '../support/transfer-clients.ts';
 import { buildVersion, EARLIER_VERSIONS, type EarlierVersion } from './earlier-versions.ts';
@@ -74,17 +74,17 @@ class Upgrade {
 
   /** `hold` adds `--hold-upgrade` to the gateways of this checkout that start from then on, or removes it. */
   async run(hold: (isHeld: boolean) => void): Promise<void> {
-    const { commit, hasAllRoles, canRollBack } = this.#version;
+    const { commit, hasAllRoles, heldVersion } = this.#version;
     await createAccounts(this.#url);
     if (hasAllRoles) await this.#followers.create(this.#url);
     const clients = new TransferClients({ urls: this.#urls, clients: 4, perConnection: 20 });
     this.#clients = clients;
     await this.#checkWork(`${commit} alone`);
     const formats = await this.#formats();
-    hold(canRollBack);
+    hold(heldVersion !== undefined);
     await this.#upgradeStepByStep();
-    if (canRollBack) {
-      await this.#rollBack(formats);
+    if (heldVersion !== undefined) {
+      await this.#rollBack(heldVersion, formats);
       hold(false);
       for (const member of this.#members) await this.#restart(member, { isNew: true });
     }
@@ -139,13 +139,13 @@ class Upgrade {
     }
   }
 
-  async #rollBack(formats: ReadonlyMap<string, number>): Promise<void> {
+  async #rollBack(heldVersion: number, formats: ReadonlyMap<string, number>): Promise<void> {
     await this.#checkFollowers('while the upgrade is held');
     await check('a held upgrade activates nothing', async () => {
-      for (const gateway of this.#cluster.gateways)
-        assert.equal(await featureVersionOf(gateway), BASELINE_FEATURE_VERSION);
+      for (const gateway of this.#cluster.gateways) assert.equal(await featureVersionOf(gateway), heldVersion);
       assert.deepEqual(await this.#formats(), formats);
-      await assert.rejects(query(this.#url, "SET gtid_next = 'AUTOMATIC:tag'"), { errno: 1235 });
+      if (!hasFeature(heldVersion, 'tagged-gtids'))
+        await assert.rejects(query(this.#url, "SET gtid_next = 'AUTOMATIC:tag'"), { errno: 1235 });
     });
     for (const member of [...this.#members].reverse()) await this.#restart(member, { isNew: false });
     await this.#checkWork(`${this.#version.commit} after the rollback`);
@@ -153,12 +153,17 @@ class Upgrade {
   }
 
   async #checkFinished(formats: ReadonlyMap<string, number>): Promise<void> {
-    await check('the upgrade finishes by itself, and every directory has a newer format', () =>
-      eventually(async () => {
-        for (const gateway of this.#cluster.gateways)
-          assert.equal(await featureVersionOf(gateway), NEWEST_FEATURE_VERSION);
-        for (const [name, format] of await this.#formats()) assert.ok(format > (formats.get(name) ?? 0), name);
-      }),
+    // A release that does not store its feature version can only be kept out by the format numbers.
+    const keepsFormats = hasFeature(this.#version.heldVersion ?? 0, 'stored-feature-version');
+    await check(
+      `the upgrade finishes by itself, and the directories ${keepsFormats ? 'keep their' : 'have newer'} formats`,
+      () =>
+        eventually(async () => {
+          for (const gateway of this.#cluster.gateways)
+            assert.equal(await featureVersionOf(gateway), NEWEST_FEATURE_VERSION);
+          if (keepsFormats) assert.deepEqual(await this.#formats(), formats);
+          else for (const [name, format] of await this.#formats()) assert.ok(format > (formats.get(name) ?? 0), name);
+        }),
     );
     await this.#checkWork('today alone');
     await this.#checkFollowers('after the upgrade');
