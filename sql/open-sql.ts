@@ -119,12 +119,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   catalog.cluster = cluster;
   const placement = new PlacementSync(env, catalog, cluster);
   const shared = { ...options, storage: catalog.storage };
-  const statistics = await StatisticsManager.open({
-    env,
-    catalog,
-    isShared: sync !== undefined,
-    isAutomatic: () => context.globals.number('innodb_stats_auto_recalc') === 1,
-  });
+  const statistics = await StatisticsManager.open({ env, catalog, isShared: sync !== undefined });
   const { helpers } = options;
   const tableRows = (tableId: number): number => catalog.statistics.rows(tableId) ?? 0;
   const offload = helpers && new Offload(env, helpers, tableRows);
@@ -148,6 +143,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   );
   await context.gateways?.takeGlobals(env.timers);
   await loadGcSettings(storage, context.globals);
+  statistics.start(() => context.globals.number('innodb_stats_auto_recalc') === 1);
   const nextId = (table: TableInfo): ValueOrPromise<bigint> =>
     catalog.ids.peek(autoIncrementKey(table.databaseId, table.id));
   const schemas = createVirtualSchemas(context, () => catalog.snapshot(), { nextId, statistics });

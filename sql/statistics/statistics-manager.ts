@@ -69,8 +69,6 @@ export interface KeeperOptions {
   readonly catalog: Catalog;
   /** True if other gateways also update the counts. */
   readonly isShared: boolean;
-  /** innodb_stats_auto_recalc. */
-  isAutomatic(): boolean;
 }
 
 type LastCollection = Pick<TableCount, 'collected' | 'summary'>;
@@ -106,6 +104,8 @@ export class StatisticsManager {
   /** True if something has changed since the current round began. */
   #isWanted = false;
   #isClosed = false;
+  /** Undefined until `start`. */
+  #isAutomatic: (() => boolean) | undefined;
   #epoch = 0;
   #work: Promise<void> = Promise.resolve();
 
@@ -113,13 +113,19 @@ export class StatisticsManager {
     this.#options = options;
   }
 
-  /** Reads the row counts. Tables without one are counted soon afterwards. */
+  /** Reads the row counts. Tables without one are counted soon after `start`. */
   static async open(options: KeeperOptions): Promise<StatisticsManager> {
     const keeper = new StatisticsManager(options);
     const { statistics } = options.catalog;
     await keeper.reload();
     statistics.onChange = () => keeper.#plan(FIRST_ROUND_MS);
     return keeper;
+  }
+
+  /** Starts the background rounds. `isAutomatic` returns innodb_stats_auto_recalc. */
+  start(isAutomatic: () => boolean): void {
+    this.#isAutomatic = isAutomatic;
+    this.#planFirstRound();
   }
 
   /** Reloads the counts, for tables that were not written through this server. */
@@ -135,8 +141,12 @@ export class StatisticsManager {
       if (isDoubtful || isOutdated(count.rows ?? 0, count.changed)) this.#suspects.add(table.id);
     }
     this.#epoch++;
+    this.#planFirstRound();
+  }
+
+  #planFirstRound(): void {
     if (this.#suspects.size > 0) this.#plan(FIRST_ROUND_MS);
-    else if (isShared) this.#plan(ROUND_MS);
+    else if (this.#options.isShared) this.#plan(ROUND_MS);
   }
 
   /* ------------------------------------------------------------------ estimates */
@@ -352,7 +362,7 @@ export class StatisticsManager {
     }
     const { clock, timers } = this.#options.env;
     const dueMs = clock.monotonicMs() + delayMs;
-    if (this.#isClosed || dueMs >= this.#dueMs) return;
+    if (this.#isClosed || this.#isAutomatic === undefined || dueMs >= this.#dueMs) return;
     this.#timer?.cancel();
     this.#dueMs = dueMs;
     this.#timer = timers.after(delayMs, () => {
@@ -491,7 +501,7 @@ export class StatisticsManager {
   async #renew(): Promise<void> {
     const { env, catalog } = this.#options;
     for (const tableId of [...this.#suspects]) {
-      if (this.#isClosed || !this.#options.isAutomatic()) return;
+      if (this.#isClosed || this.#isAutomatic?.() !== true) return;
       const table = catalog.snapshot().tableById(tableId);
       const nowSeconds = env.clock.nowMs() / 1000;
       const quietSeconds = Math.max(RENEWAL_SECONDS, ((this.#workMs.get(tableId) ?? 0) * RENEWAL_SHARE) / 1000);

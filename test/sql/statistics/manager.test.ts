@@ -2,7 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Env, realEnv } from '../../../base/index.ts';
+import { setImmediate } from 'node:timers/promises';
+import { type Env, realEnv, reportBugsTo } from '../../../base/index.ts';
 import { tableCounts } from '../../../sql/catalog/meta-keys.ts';
 import { openSql } from '../../../sql/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
@@ -26,7 +27,7 @@ const rowsOf = (sql: SqlHarness): Promise<readonly string[]> =>
     .then(({ rows }) => rows.map(([text]) => text ?? ''));
 
 async function until(condition: () => Promise<boolean>): Promise<void> {
-  while (!(await condition())) await new Promise((resolve) => setImmediate(resolve));
+  while (!(await condition())) await setImmediate();
 }
 
 async function isCollected(sql: SqlHarness, table: string, rows: number): Promise<boolean> {
@@ -103,6 +104,30 @@ test('tables of a store without counts are counted soon', async () => {
   await until(() => isCollected(sql, 't', 200));
   assert.deepEqual(await rowsOf(sql), ['t 200']);
   await sql.close();
+});
+
+test('no round runs before a slow start has finished', async () => {
+  const storage = await openTestStorage();
+  await (await filled(storage)).close();
+  await storage.destroyRange(tableCounts);
+  const bugs: Error[] = [];
+  reportBugsTo((error) => bugs.push(error));
+  const currentTs = storage.currentTs.bind(storage);
+  storage.currentTs = () => setImmediate().then(currentTs);
+  // The first round, which is due after three seconds, runs at once.
+  const impatient: Env = {
+    ...realEnv,
+    timers: {
+      ...realEnv.timers,
+      after: (delayMs, callback) => {
+        if (delayMs !== 3000) return hurried.timers.after(delayMs, callback);
+        queueMicrotask(callback);
+        return { cancel: () => undefined };
+      },
+    },
+  };
+  await (await SqlHarness.open(storage, impatient)).close();
+  assert.deepEqual(bugs, []);
 });
 
 test('a table that is being filled is read once it is full', async () => {
