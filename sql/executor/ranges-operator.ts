@@ -57,6 +57,8 @@ export class RangesOperator implements Operator {
   #prefetchedEnd = 0;
   /** The size of the values in the batch that is being filled. */
   #batchBytes = 0;
+  /** The size of the values in the last page that had any. It is undefined before the first page. */
+  #pageBytes: number | undefined;
   /** The records of the index entries that were read. */
   readonly #records = new KeyQueue();
 
@@ -145,9 +147,15 @@ export class RangesOperator implements Operator {
     const { scanner, page } = this.#ahead.shift() ?? this.#start(range, wanted);
     this.#scanner = scanner;
     if (!isPromise(page) || this.#ahead.length > 0) return page;
-    const last = Math.min(this.#ranges.length, this.#prefetchedEnd, this.#at + Math.min(MAX_AHEAD, wanted));
+    const last = Math.min(this.#ranges.length, this.#prefetchedEnd, this.#at + Math.min(this.#rangesAtOnce(), wanted));
     for (let at = this.#at + 1; at < last; at++) this.#ahead.push(this.#start(this.#ranges[at] as KeyRange, wanted));
     return page;
+  }
+
+  /** Records can be wide, so several of their ranges are read at once only after a page has shown their size. */
+  #rangesAtOnce(): number {
+    if (this.#scan.plan.index !== undefined) return MAX_AHEAD;
+    return this.#pageBytes === undefined ? 1 : Math.min(MAX_AHEAD, Math.ceil(BATCH_BYTES / this.#pageBytes));
   }
 
   #start(range: KeyRange, wanted: number): StartedScan {
@@ -159,10 +167,13 @@ export class RangesOperator implements Operator {
   }
 
   #take(pairs: KvPair[], page: readonly KvPair[]): void {
+    let bytes = 0;
     for (const pair of page) {
       pairs.push(pair);
-      this.#batchBytes += pair.value.length;
+      bytes += pair.value.length;
     }
+    this.#batchBytes += bytes;
+    this.#pageBytes = bytes > 0 ? bytes : (this.#pageBytes ?? 0);
     if (page.length > 0) {
       this.#pageSize *= GROWTH;
       return;

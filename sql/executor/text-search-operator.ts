@@ -22,7 +22,7 @@ import {
   type SearchStatistics,
   type Words,
 } from '../../engine/index.ts';
-import type { Reader } from '../../tikv-lite/index.ts';
+import { KeyListScanner, type Reader } from '../../tikv-lite/index.ts';
 import type { PhysicalTextSearch } from '../plan/physical-plan.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import { searchedWords, type WordIndex } from '../table/word-index.ts';
@@ -204,8 +204,12 @@ class TextSearchOperator implements Operator {
     const decode = this.#decoder();
     const names = new Set(namesIn(nodes));
     const keys = [...handles].slice(0, MAX_EXPANDED).map((handle) => (recordPrefix + handle) as Key);
-    for (let at = 0; at < keys.length; at += PAGE) {
-      for (const [key, value] of await this.#reader.batchGet(keys.slice(at, at + PAGE)))
+    const rows = new KeyListScanner(
+      this.#reader,
+      keys.map((start) => ({ start })),
+    );
+    for (let page = await rows.next(PAGE); page.length > 0; page = await rows.next(PAGE)) {
+      for (const { key, value } of page)
         for (const word of decode(key.slice(recordPrefix.length), value).counts.keys()) names.add(word);
       await this.#context.evaluation.yieldIfDue?.();
     }

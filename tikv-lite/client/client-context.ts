@@ -10,7 +10,7 @@ import {
 } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
 import type { ActiveReads } from './active-reads.ts';
-import { BackOff } from './back-off.ts';
+import { BackOff, MAX_TIKV_BACK_OFF_MS } from './back-off.ts';
 import type { HeartBeats } from './heart-beats.ts';
 import type { LockResolver } from './lock-resolver.ts';
 import type { RegionRouter } from './region-router.ts';
@@ -64,7 +64,10 @@ export function contextForReads(context: ClientContext, reads: ReadOptions | und
   return router === undefined ? context : { ...context, router };
 }
 
-export function newBackOff(context: ClientContext, limitMs?: number): BackOff {
+export function newBackOff(
+  context: ClientContext,
+  limitMs = context.isTikv ? MAX_TIKV_BACK_OFF_MS : undefined,
+): BackOff {
   const { timers, random, retries: budget } = context;
   return new BackOff(limitMs === undefined ? { timers, random, budget } : { timers, random, budget, limitMs });
 }

@@ -24,7 +24,7 @@ import {
 const PAGE_BYTES = 1 << 20;
 const MAX_REPLY_BYTES = 4 << 20;
 /** The first page of a table is short, because TiKV builds a whole response in memory even if it is then dropped. */
-const FIRST_PAGE_PAIRS = 16;
+const FIRST_PAGE_PAIRS = 8;
 const MAX_PAGE_PAIRS = 1024;
 /** The divisor of the page size after a response was too large or did not come in time. */
 const SHRINK = 8;
@@ -66,9 +66,13 @@ export class TikvStores implements StoreClient {
       <N extends RegionMethod>(name: N): Send<N> =>
       (values, maxReplyBytes) =>
         this.#stores.call(storeId, context, name, values, { ...limits, maxReplyBytes }).catch(throwWithBusyWait);
-    if (method === 'scan') return this.#scan(send('scan'), args as RegionArguments<'scan'>) as Promise<RegionReply<M>>;
-    if (method !== 'batchGet') return send(method)(args);
-    return this.#batchGet(send('batchGet'), args as RegionArguments<'batchGet'>) as Promise<RegionReply<M>>;
+    let reply: Promise<unknown>;
+    if (method === 'scan') reply = this.#scan(send('scan'), args as RegionArguments<'scan'>);
+    else if (method === 'batchGet') reply = this.#batchGet(send('batchGet'), args as RegionArguments<'batchGet'>);
+    else if (method === 'pessimisticLock')
+      reply = lockKey(send('pessimisticLock'), args as RegionArguments<'pessimisticLock'>);
+    else reply = send(method)(args);
+    return reply as Promise<RegionReply<M>>;
   }
 
   isReachable(storeId: StoreId): boolean {
@@ -125,6 +129,23 @@ export class TikvStores implements StoreClient {
       }
     }
   }
+}
+
+/**
+ * If a key is to be locked only if it exists, and was deleted after for_update_ts, TiKV reports a write conflict even though
+ * the request allows one. The request is then repeated as of that deletion.
+ */
+async function lockKey(
+  send: Send<'pessimisticLock'>,
+  [request, waitMs]: RegionArguments<'pessimisticLock'>,
+): Promise<RegionReply<'pessimisticLock'>> {
+  const reply = await send([request, waitMs]);
+  if (request.lockOnlyIfExists !== true || request.allowLockWithConflict !== true) return reply;
+  if (reply.kind !== 'failed' || reply.error.kind !== 'write-conflict') return reply;
+  const forUpdateTs = reply.error.conflictCommitTs;
+  if (forUpdateTs <= request.forUpdateTs) return reply;
+  const again = await send([{ ...request, forUpdateTs }, 0]);
+  return again.kind === 'locked' && again.isLocked ? { ...again, lockedWithConflictTs: again.forUpdateTs } : again;
 }
 
 /** Returns how many pairs of the same average size fill a page. */

@@ -50,7 +50,7 @@ export class GrpcStoreClient implements StoreClient {
   ): Promise<RegionReply<M>> {
     return new Promise((resolve, reject) => {
       const { timeoutMs = DEFAULT_CALL_TIMEOUT_MS, maxReplyBytes } = options ?? {};
-      const request = requestOf(method, context, args, timeoutMs);
+      const request = requestOf(method, context, args, { timeoutMs, clusterId: this.#options.pd.clusterId });
       const route = this.#route(storeId);
       const answered = (response: WireResponse): void => {
         try {

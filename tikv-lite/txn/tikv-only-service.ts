@@ -3,6 +3,7 @@
  * so that clients can be tested without a TiKV cluster:
  *
  * - ScanLock returns the locks of all transactions up to a timestamp, and ResolveLock fails for a key of another one.
+ * - A request to lock a key only if it exists fails with a write conflict if the key was deleted after for_update_ts.
  * - Keys and Raft entries have TiKV's default size limits.
  * - DeleteRange removes locks without telling the change feed, whose resolved ts then stays at those locks.
  * - A busy store does not say how long to wait.
@@ -71,8 +72,12 @@ export class TikvOnlyService implements KvService {
       requireEntrySize(context, bytes);
       return this.#kv.handle(context, 'prewrite', [request]);
     },
-    pessimisticLock: async (context, request, waitMs) =>
-      failure(keySizeError([request.key])) ?? this.#kv.handle(context, 'pessimisticLock', [request, waitMs]),
+    pessimisticLock: async (context, request, waitMs) => {
+      const reply =
+        failure(keySizeError([request.key])) ?? (await this.#kv.handle(context, 'pessimisticLock', [request, waitMs]));
+      if (reply.kind === 'failed' || reply.isLocked) return reply;
+      return this.#kv.handle(context, 'pessimisticLock', [{ ...request, allowLockWithConflict: false }, 0]);
+    },
     pessimisticLockAll: async (context, request) =>
       failure(keySizeError(request.keys)) ?? this.#kv.handle(context, 'pessimisticLockAll', [request]),
     commit: (context, request) => this.#end(context, request),

@@ -90,6 +90,25 @@ test('a client outlasts its usual backoff limit while TiKV is busy, although TiK
   assert.equal(await stores.read(storage, 'a'), '1');
 });
 
+test('a key that was deleted after for_update_ts is missing, and no write conflict', async () => {
+  const { stores, storage, settle } = await open();
+  await stores.write(storage, { a: '1' });
+  const [locking, deleting] = [await stores.begin(storage), await stores.begin(storage, 'optimistic')];
+  deleting.delete(keyOf('a'));
+  await settle(deleting.commit());
+  const options = { forUpdateTs: locking.startTs, waitTimeoutMs: 0, returnValues: true, onlyIfExists: true };
+  assert.deepEqual((await settle(locking.lockKeys([keyOf('a')], options))).locked, []);
+});
+
+test('a read outlasts an election of TiKV', async () => {
+  const { stores, storage, wire } = await open();
+  const untilMs = stores.world.queue.nowMs + 25_000;
+  wire.beforeCall = (_, storeId) => {
+    if (stores.world.queue.nowMs < untilMs) throw new StoreUnreachableError(storeId, 'the leader is down', false);
+  };
+  assert.equal(await stores.read(storage, 'a'), undefined);
+});
+
 test('a page shrinks after a timeout, and grows again', async () => {
   const { stores, storage, wire, settle } = await open();
   const prefix = 'rows of one table ';
@@ -102,5 +121,5 @@ test('a page shrinks after a timeout, and grows again', async () => {
   let count = 0;
   for (let page = await settle(scanner.next(1024)); page.length > 0; page = await settle(scanner.next(1024)))
     count += page.length;
-  assert.deepEqual([count, limits], [1000, [16, 1024, 128, 256, 512, 1024]]);
+  assert.deepEqual([count, limits], [1000, [8, 1024, 128, 256, 512, 1024]]);
 });

@@ -57,9 +57,10 @@ test('a busy store differs from an unknown error, and its reason is kept', () =>
   assert.equal(closing.details.backOffMs, undefined);
 });
 
-test('a request tells the store when its client gives up', () => {
+test('a request tells the store its cluster, and when its client gives up', () => {
   const peer = { peerId: 1 as PeerId, storeId: 1 as StoreId, role: 'voter' } as const;
   const context = { regionId: REGION, epoch: { confVer: 1, version: 1 }, peer };
-  const request = requestOf('getLatest', context, [KEY], 5000.5);
-  assert.equal(request.$case === 'get' && request.value.context?.maxExecutionDurationMs, 5001n);
+  const request = requestOf('getLatest', context, [KEY], { timeoutMs: 5000.5, clusterId: 9n });
+  const sent = request.$case === 'get' ? request.value.context : undefined;
+  assert.deepEqual([sent?.maxExecutionDurationMs, sent?.clusterId], [5001n, 9n]);
 });

@@ -322,16 +322,22 @@ const calls: { readonly [M in RegionMethod]: WireCall<M> } = {
   ),
 };
 
-/** TiKV drops a request that is still queued after `timeoutMs`, when its client no longer waits for it. */
+/**
+ * TiKV drops a request that is still queued after `timeoutMs`, when its client no longer waits for it. It does not know
+ * Shoal's identity headers, but refuses a request with another `clusterId`.
+ */
 export function requestOf<M extends RegionMethod>(
   method: M,
   context: RequestContext,
   args: RegionArguments<M>,
-  timeoutMs = 0,
+  { timeoutMs = 0, clusterId = 0n }: { readonly timeoutMs?: number; readonly clusterId?: bigint | undefined } = {},
 ): WireRequest {
   const request = (calls[method] as WireCall<M>).request(context, args);
   const { context: sent } = request.value as { readonly context?: kvrpcpb.Context | undefined };
-  if (sent !== undefined) sent.maxExecutionDurationMs = BigInt(Math.ceil(timeoutMs));
+  if (sent !== undefined) {
+    sent.maxExecutionDurationMs = BigInt(Math.ceil(timeoutMs));
+    sent.clusterId = clusterId;
+  }
   return request;
 }
 
