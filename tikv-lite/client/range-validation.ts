@@ -79,22 +79,32 @@ function requireDone(done: Done): void {
 }
 
 async function compareReads(
+  validation: Validation,
+  region: RegionService,
+  read: RangeRead,
+  commitTs: Ts,
+): Promise<void> {
+  const { range, sinceTs } = read;
+  for (let { start } = range; start < endOf(range); )
+    start = await comparePages(validation, region, { range: { start, end: range.end }, sinceTs }, commitTs);
+}
+
+/** Compares the first pages, and returns the key to continue from. In the caller's loop, they would outlive the next read. */
+async function comparePages(
   { context, start: { startTs } }: Validation,
   region: RegionService,
   { range, sinceTs }: RangeRead,
   commitTs: Ts,
-): Promise<void> {
-  for (let { start } = range; start < endOf(range); ) {
-    const read = (ts: Ts): Promise<ScanPage> =>
-      readUnlockedPage(context, startTs, region, { start, end: range.end }, ts);
-    const [before, now] = await Promise.all([read(sinceTs), read(commitTs)]);
-    // The pages may end at different keys. What lies beyond the shorter one is read again.
-    const [beforeEnd, nowEnd] = [before.rest?.start ?? endOf(range), now.rest?.start ?? endOf(range)];
-    const end = beforeEnd < nowEnd ? beforeEnd : nowEnd;
-    const [old, current] = [before.pairs.filter(({ key }) => key < end), now.pairs.filter(({ key }) => key < end)];
-    if (old.length !== current.length || !old.every((pair, i) => isSamePair(pair, current[i]))) throw changed(start);
-    start = end;
-  }
+): Promise<Key> {
+  const read = (ts: Ts): Promise<ScanPage> => readUnlockedPage(context, startTs, region, range, ts);
+  const [before, now] = await Promise.all([read(sinceTs), read(commitTs)]);
+  // The pages may end at different keys. What lies beyond the shorter one is read again.
+  const [beforeEnd, nowEnd] = [before.rest?.start ?? endOf(range), now.rest?.start ?? endOf(range)];
+  const end = beforeEnd < nowEnd ? beforeEnd : nowEnd;
+  const [old, current] = [before.pairs.filter(({ key }) => key < end), now.pairs.filter(({ key }) => key < end)];
+  if (old.length !== current.length || !old.every((pair, i) => isSamePair(pair, current[i])))
+    throw changed(range.start);
+  return end;
 }
 
 /** Reads past the transaction's own locks. Waiting for a live transaction could deadlock unnoticed, so that fails. */

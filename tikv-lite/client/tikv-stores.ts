@@ -6,7 +6,7 @@
  * also has a hard limit. The transport drops a larger one unread, and the request is repeated for fewer pairs.
  */
 
-import { type Key, type KvPair, LruCache, type StoreId } from '../../base/index.ts';
+import { type Key, type KvPair, LruCache, reportIfBug, type StoreId } from '../../base/index.ts';
 import { areIndexKeys, isIndexKey } from '../mvcc/index-keys.ts';
 import { LockedRead } from '../mvcc/read.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
@@ -43,13 +43,16 @@ type Send<M extends RegionMethod> = (args: RegionArguments<M>, maxReplyBytes?: n
 /** The result of a request for a page. */
 interface Page<Reply> {
   readonly reply: Reply;
-  readonly pairs: readonly KvPair[];
+  /** Undefined if the result says nothing about the size of the next page. */
+  readonly pairs: readonly KvPair[] | undefined;
 }
 
 export class TikvStores implements StoreClient {
   readonly #stores: StoreClient;
   /** The number of pairs in the next page, by key prefix. */
   readonly #pagePairs = new LruCache<string, number>(MAX_TABLES);
+  /** Resolves when the last queued request for a wide row has ended. */
+  #lastWideRead: Promise<void> = Promise.resolve();
 
   constructor(stores: StoreClient) {
     this.#stores = stores;
@@ -90,7 +93,7 @@ export class TikvStores implements StoreClient {
     if (range.end !== undefined && areIndexKeys(range.start, range.end)) return send(args);
     return this.#page(range.start, limit, async (count, maxReplyBytes) => {
       const reply = await send([range, at, count, reverse, bypass], maxReplyBytes);
-      return { reply, pairs: reply instanceof LockedRead ? [] : reply.pairs };
+      return { reply, pairs: reply instanceof LockedRead || reply.pairs.length === 0 ? undefined : reply.pairs };
     });
   }
 
@@ -116,18 +119,31 @@ export class TikvStores implements StoreClient {
     for (;;) {
       const count = Math.min(wanted, known ?? FIRST_PAGE_PAIRS);
       try {
-        const { reply, pairs } = await request(count, count > FEW_PAIRS ? MAX_REPLY_BYTES : undefined);
+        const read = (): Promise<Page<Reply>> => request(count, count > FEW_PAIRS ? MAX_REPLY_BYTES : undefined);
+        const { reply, pairs } = await (known === 1 ? this.#queueWideRead(read) : read());
+        if (pairs === undefined) return reply;
         // A page at most doubles, so that a scan that nears wider rows does not run into them with full pages again.
         this.#pagePairs.set(prefix, Math.min(fittingPairs(pairs), 2 * (known ?? MAX_PAGE_PAIRS), MAX_PAGE_PAIRS));
         return reply;
       } catch (error) {
         const isTooLarge = error instanceof ReplyTooLargeError;
         if (!isTooLarge && !(error instanceof StoreUnreachableError && error.mayHaveRun)) throw error;
-        known = Math.ceil(count / SHRINK);
+        // A timeout may have any cause, so it does not make the rows count as wide.
+        known = Math.max(
+          Math.ceil(count / SHRINK),
+          isTooLarge ? 1 : Math.min(known ?? FIRST_PAGE_PAIRS, FIRST_PAGE_PAIRS),
+        );
         this.#pagePairs.set(prefix, known);
         if (!isTooLarge) throw error;
       }
     }
+  }
+
+  /** Rows that fill a page alone are read one at a time, because concurrent responses of 6 MiB would add up. */
+  #queueWideRead<T>(read: () => Promise<T>): Promise<T> {
+    const result = this.#lastWideRead.then(read);
+    this.#lastWideRead = result.then(() => undefined, reportIfBug);
+    return result;
   }
 }
 

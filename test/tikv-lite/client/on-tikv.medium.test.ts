@@ -100,6 +100,22 @@ test('a key that was deleted after for_update_ts is missing, and no write confli
   assert.deepEqual((await settle(locking.lockKeys([keyOf('a')], options))).locked, []);
 });
 
+test('rows that fill a page are requested one at a time', async () => {
+  const { stores, storage, wire, settle } = await open();
+  const key = keyOf('rows of one table');
+  await stores.write(storage, { [key]: 'x'.repeat(1 << 20) });
+  const snapshot = storage.snapshot(await stores.now(storage));
+  const scan = async (): Promise<number> => (await snapshot.scan(prefixRange(key), {}).next(1)).length;
+  await settle(scan());
+  let [running, most] = [0, 0];
+  wire.beforeCall = () => {
+    most = Math.max(most, ++running);
+  };
+  wire.beforeReply = () => void running--;
+  assert.deepEqual(await settle(Promise.all(Array.from({ length: 6 }, scan))), [1, 1, 1, 1, 1, 1]);
+  assert.equal(most, 1);
+});
+
 test('a read outlasts an election of TiKV', async () => {
   const { stores, storage, wire } = await open();
   const untilMs = stores.world.queue.nowMs + 25_000;
