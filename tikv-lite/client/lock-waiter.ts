@@ -92,6 +92,7 @@ export class LockWaiter {
     const { skipsAt } = patience;
     const backOff = newBackOff(this.#context);
     let isLeaving = false;
+    let isResolving = false;
     try {
       for (let attempt = 0, sent = first; ; attempt++, sent = undefined) {
         const region = sent?.region ?? (await this.until(router.locate(request.key)));
@@ -114,6 +115,16 @@ export class LockWaiter {
         if (isLeaving) continue;
         this.#checkInterrupted?.();
         if (skipsAt !== undefined && (attempt > 0 || isSurelyHeld(blocked, skipsAt))) return undefined;
+        if (blocked.kind === 'key-is-locked' && this.#context.isTikv && this.#sliceMs(patience) > 0) {
+          // TiKV forgets a waiter between two requests. Another could overtake it then, or close a cycle and leave it to be
+          // the victim. So the holder is checked during the next request, which ends if the lock is resolved.
+          if (isResolving) continue;
+          isResolving = true;
+          await this.#context.background.run(() =>
+            resolver.resolve(blocked.lock, NO_TS).finally(() => (isResolving = false)),
+          );
+          continue;
+        }
         // The stores themselves remove the range locks of dead transactions.
         if (blocked.kind === 'key-is-locked' && (await resolver.resolve(blocked.lock, NO_TS)) === 'resolved') {
           await backOff.afterSettledLocks();

@@ -156,3 +156,24 @@ test('a change that a transaction has seen fails its commit even if it was rever
   await expect('', b, 'DELETE FROM product WHERE id = 6');
   await expect(1213, a, 'INSERT INTO line VALUES (1, 1)', 'COMMIT');
 });
+
+test('a waiter renews its request without first checking the holder, so that TiKV does not forget it for long', async (t) => {
+  await expect('', a, 'BEGIN', 'UPDATE product SET stock = 1 WHERE id = 1');
+  const updated = await waiting(b, 'UPDATE product SET stock = 2 WHERE id = 1');
+  const calls: string[] = [];
+  client.wire.beforeReply = (method) => {
+    if (method === 'pessimisticLock') calls.push('timed out');
+    if (method === 'checkTxnStatus') calls.push('holder checked');
+  };
+  client.wire.beforeCall = (method) => {
+    if (method === 'pessimisticLock') calls.push('renewed');
+  };
+  t.after(() => {
+    client.wire.beforeReply = undefined;
+    client.wire.beforeCall = undefined;
+  });
+  await stores.world.run(200);
+  assert.deepEqual(calls.slice(calls.indexOf('timed out')).slice(0, 3), ['timed out', 'renewed', 'holder checked']);
+  await expect('', a, 'COMMIT');
+  assert.equal(await updated(), '');
+});
