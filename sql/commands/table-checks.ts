@@ -121,7 +121,11 @@ async function checksumOf(session: Session, name: TableName, options: readonly s
   const { transaction } = session;
   transaction.startStatement({ readTables: [table.id] });
   const checksum = new RecordChecksum(table);
-  await eachRow(hostOf(session, await transaction.consistentReader()), table, (_handle, row) => checksum.add(row));
+  try {
+    await eachRow(hostOf(session, await transaction.consistentReader()), table, (_handle, row) => checksum.add(row));
+  } finally {
+    await transaction.finishStatement();
+  }
   return checksum.value;
 }
 

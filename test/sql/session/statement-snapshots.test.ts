@@ -45,6 +45,8 @@ test('statements that end, well or not, hold nothing afterwards', async () => {
   assert.equal(reads(), 0);
   await connection.execute('SELECT v FROM t WHERE id > ? LIMIT 3', [3]);
   assert.equal(reads(), 0);
+  await connection.query('CHECKSUM TABLE t');
+  assert.equal(reads(), 0);
   await connection.query('SET autocommit = 0, transaction_isolation = "READ-COMMITTED"');
   await connection.query('SELECT COUNT(*) FROM t');
   assert.equal(reads(), 0);
