@@ -140,6 +140,7 @@ program
     parseCount,
   )
   .option('--labels <key=a/b/…>', 'store labels, assigned round-robin, such as region=us/eu/eu')
+  .option('--tikv [folder]', "use TiKV's pd-server and tikv-server, from this folder or from the PATH")
   .option('--tls', 'use mutual TLS between the processes, with certificates in the data directory')
   .option('--data-dir <dir>', 'the parent of all data directories', 'shoal-playground')
   .option('--base-port <port>', 'the MySQL port; the next 99 ports are used too', parsePort, 4000)

@@ -29,6 +29,7 @@ export * as tipb from './generated/tipb.ts';
 export { GrpcChannel, type GrpcChannelOptions } from './grpc-client.ts';
 export { GrpcServer } from './grpc-server.ts';
 export { addHealthService } from './health-service.ts';
+export { httpGet } from './http-get.ts';
 export { IdentityGuard, type RpcIdentity } from './identity.ts';
 export { encodeMessage } from './message-codec.ts';
 export { messagesOf } from './messages-of.ts';

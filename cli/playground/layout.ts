@@ -7,6 +7,7 @@
  */
 
 import { join } from 'node:path';
+import type { TikvNode } from './tikv/nodes.ts';
 
 export type PlaygroundRole = 'pd' | 'store' | 'columnar' | 'sql' | 'binlog';
 
@@ -36,6 +37,9 @@ export interface PlannedProcess {
   readonly directory: string;
   /** The arguments for `shoal`, starting with the role's command. */
   readonly words: readonly string[];
+  readonly labels?: string | undefined;
+  /** If this is set, a program of TiKV runs instead of `shoal`. */
+  readonly tikv?: TikvNode;
 }
 
 export const HOST = '127.0.0.1';
@@ -91,8 +95,15 @@ export function layOut(options: LayoutOptions): readonly PlannedProcess[] {
       const place = { port, statusPort: port + STATUS_OFFSET, directory: join(directory, name) };
       const common = ['--status-port', String(place.statusPort), '--data-dir', place.directory, ...tlsFlags];
       const listen = role === 'sql' ? ['--sql-port', String(port)] : ['--addr', `${HOST}:${port}`];
-      const own = role === 'store' && labels !== undefined ? ['--labels', labelsOf(labels, i)] : [];
-      return { role, name, ...place, words: [role, ...inCluster(role, i + 1), ...listen, ...common, ...own] };
+      const own = role === 'store' && labels !== undefined ? labelsOf(labels, i) : undefined;
+      const words = [
+        role,
+        ...inCluster(role, i + 1),
+        ...listen,
+        ...common,
+        ...(own === undefined ? [] : ['--labels', own]),
+      ];
+      return { role, name, ...place, labels: own, words };
     }),
   );
 }

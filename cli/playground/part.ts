@@ -9,6 +9,10 @@ import type { Readable } from 'node:stream';
 import { isatty } from 'node:tty';
 import { readableLine, reportIfBug } from '../../base/index.ts';
 import type { PlannedProcess } from './layout.ts';
+import { isTikvChatter, spawnTikvNode, untilTikvServes } from './tikv/launch.ts';
+
+/** TiKV's shutdown waits for PD without a limit. It loses nothing when it is killed. */
+const TIKV_SHUTDOWN_MS = 15_000;
 
 /** How a process exited, such as `signal SIGKILL` or `exit code 1`. */
 export type Ending = string;
@@ -36,6 +40,15 @@ function logText(line: string): string {
   }
 }
 
+/**
+ * The child gets its own process group, so that Ctrl+C reaches only the playground, which stops its children in order.
+ * If the playground dies, their standard input closes and they exit.
+ */
+function spawnShoal(words: readonly string[]): ChildProcess {
+  const args = [...process.execArgv, process.argv[1] ?? '', ...words, '--json', '--end-with-input'];
+  return spawn(process.execPath, args, { stdio: ['pipe', 'pipe', 'pipe'], detached: true });
+}
+
 export class Part {
   readonly plan: PlannedProcess;
   readonly #child: ChildProcess;
@@ -44,18 +57,14 @@ export class Part {
 
   constructor(plan: PlannedProcess, { common, onEnd }: PartOptions) {
     this.plan = plan;
-    // The child gets its own process group, so that Ctrl+C reaches only the playground, which stops its children in
-    // order. If the playground dies, their standard input closes and they exit.
-    this.#child = spawn(
-      process.execPath,
-      [...process.execArgv, process.argv[1] ?? '', ...plan.words, ...common, '--json', '--end-with-input'],
-      { stdio: ['pipe', 'pipe', 'pipe'], detached: true },
-    );
+    this.#child = plan.tikv === undefined ? spawnShoal([...plan.words, ...common]) : spawnTikvNode(plan.tikv);
     this.#child.stdin?.on('error', () => undefined);
     this.#ended = once(this.#child, 'close').then(([code, signal]) => {
       if (!this.#isAskedToEnd) onEnd(this, signal === null ? `exit code ${String(code)}` : `signal ${String(signal)}`);
     });
-    lines(this.#child.stderr).on('line', (line) => process.stderr.write(`[${plan.name}] ${logText(line)}\n`));
+    lines(this.#child.stderr).on('line', (line) => {
+      if (!isTikvChatter(line)) process.stderr.write(`[${plan.name}] ${logText(line)}\n`);
+    });
   }
 
   get pid(): number | undefined {
@@ -64,6 +73,7 @@ export class Part {
 
   /** Resolves with true when the process is ready, or with false if it exits first. */
   async isReady(): Promise<boolean> {
+    if (this.plan.tikv !== undefined) return await untilTikvServes(this.plan.tikv, this.#child);
     const output = lines(this.#child.stdout);
     return await new Promise((resolve) => {
       output.on('line', (line) => {
@@ -77,6 +87,9 @@ export class Part {
   async end(): Promise<void> {
     this.#isAskedToEnd = true;
     this.#child.kill('SIGTERM');
+    const child = this.#child;
+    const late = this.plan.tikv && setTimeout(() => child.kill('SIGKILL'), TIKV_SHUTDOWN_MS);
     await this.#ended;
+    clearTimeout(late);
   }
 }

@@ -7,7 +7,7 @@ import { existsSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { ConfigError } from '../../base/index.ts';
 import { untilStopped } from '../run-role.ts';
-import { flagsFor, prepareCertificates } from './certificates.ts';
+import { certificatesIn, flagsFor, prepareCertificates } from './certificates.ts';
 import {
   HOST,
   layOut,
@@ -21,6 +21,9 @@ import {
 } from './layout.ts';
 import type { Part } from './part.ts';
 import { ProcessGroup } from './process-group.ts';
+import { checkTikvNodes, fatalErrorOf, tikvCommandOf, untilTikvReplicates } from './tikv/launch.ts';
+import { type NodePlace, planTikv, REPLICAS } from './tikv/nodes.ts';
+import { findTikvPrograms } from './tikv/programs.ts';
 
 export interface PlaygroundFlags {
   readonly pd?: number;
@@ -30,6 +33,8 @@ export interface PlaygroundFlags {
   readonly columnar?: number;
   readonly labels?: string;
   readonly tls?: boolean;
+  /** The folder with TiKV's programs, or true if they are in the PATH. */
+  readonly tikv?: string | true;
   readonly dataDir: string;
   readonly basePort: number;
   readonly config?: string;
@@ -92,15 +97,50 @@ function plan({ dataDir, basePort, ...flags }: PlaygroundFlags): readonly Planne
   });
 }
 
-function commandOf({ words }: PlannedProcess): string {
-  return ['shoal', ...words].map((word) => (/^[\w./:,=-]+$/.test(word) ? word : `'${word}'`)).join(' ');
+/** Throws ConfigError if an earlier run used the other kind of stores, or on TiKV another number of PD members. */
+function checkStorage({ dataDir, tikv, pd }: PlaygroundFlags): void {
+  const members = formerCount(dataDir, 'pd');
+  if (members === 0) return;
+  const wasTikv = existsSync(join(dataDir, nameOf('pd', 1), 'pd.toml'));
+  if (wasTikv && tikv !== undefined && pd !== undefined && pd !== members)
+    throw new ConfigError(`--pd ${pd}: on TiKV, the number of PD members stays ${members}; choose another --data-dir`);
+  if (wasTikv === (tikv !== undefined)) return;
+  const problem = wasTikv ? 'the data of TiKV; add --tikv' : "the data of Shoal's own stores; omit --tikv";
+  throw new ConfigError(`${dataDir} holds ${problem}, or choose another --data-dir`);
+}
+
+/** Replaces the PD members and the stores by TiKV's. A PD member's status port becomes its peer port. */
+function onTikv(
+  planned: readonly PlannedProcess[],
+  { dataDir, tikv, tls }: PlaygroundFlags,
+): readonly PlannedProcess[] {
+  const placesOf = (wanted: PlaygroundRole): readonly NodePlace[] =>
+    planned
+      .filter(({ role }) => role === wanted)
+      .map(({ name, port, statusPort, labels }) => ({ name, port, secondPort: statusPort, labels }));
+  const nodes = planTikv({
+    programs: findTikvPrograms(tikv === true ? undefined : tikv),
+    directory: dataDir,
+    pd: placesOf('pd'),
+    stores: placesOf('store'),
+    certificates: tls === true ? certificatesIn(dataDir) : undefined,
+  });
+  return planned.map((one) => {
+    const node = nodes.find(({ name }) => name === one.name);
+    return node === undefined ? one : { ...one, statusPort: node.statusPort, tikv: node };
+  });
+}
+
+function commandOf({ words, tikv }: PlannedProcess): string {
+  const command = tikv === undefined ? ['shoal', ...words] : tikvCommandOf(tikv);
+  return command.map((word) => (/^[\w./:,=-]+$/.test(word) ? word : `'${word}'`)).join(' ');
 }
 
 function say(text: string): void {
   process.stderr.write(`[playground] ${text}\n`);
 }
 
-function announce(parts: readonly Part[], { dataDir, json, tls }: PlaygroundFlags): void {
+function announce(parts: readonly Part[], { dataDir, json, tls, tikv }: PlaygroundFlags): void {
   if (json === true) {
     const lines: object[] = parts.map(({ plan: { role, name, port, statusPort, directory }, pid }) => ({
       role,
@@ -115,10 +155,12 @@ function announce(parts: readonly Part[], { dataDir, json, tls }: PlaygroundFlag
     process.stdout.write(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
     return;
   }
-  const rows = parts.map(({ plan: { role, name, port, statusPort }, pid }) => {
+  const rows = parts.map(({ plan: { role, name, port, statusPort, tikv: node }, pid }) => {
+    const scheme = node?.certificates === undefined ? 'http' : 'https';
     const address = role === 'sql' ? `mysql://root@${HOST}:${port}` : `${HOST}:${port}`;
-    return `  ${name.padEnd(12)}${address.padEnd(30)}http://${HOST}:${statusPort}  process ${pid}\n`;
+    return `  ${name.padEnd(12)}${address.padEnd(30)}${scheme}://${HOST}:${statusPort}  process ${pid}\n`;
   });
+  if (tikv !== undefined) rows.push('TiKV and PD write their logs to their own directories.\n');
   if (tls === true) rows.push(`Mutual TLS is on. \`shoal ctl\` needs: ${flagsFor(dataDir, 'client').join(' ')}\n`);
   process.stdout.write(`The cluster is ready; its data is in ${dataDir}/\n${rows.join('')}Press Ctrl+C to stop it.\n`);
 }
@@ -127,7 +169,11 @@ export class Playground {
   readonly #flags: PlaygroundFlags;
   readonly #group: ProcessGroup;
   #isReady = false;
+  readonly #stopping = new AbortController();
   readonly #nothingLeft: Promise<string>;
+  /** Resolves when a process exits during the startup. The others might wait for it forever. */
+  readonly #failure: Promise<false>;
+  #failed: () => void = () => undefined;
   #allEnded: (reason: string) => void = () => undefined;
 
   constructor(flags: PlaygroundFlags) {
@@ -138,6 +184,9 @@ export class Playground {
       ...(logLevel === undefined ? [] : ['--log-level', logLevel]),
     ];
     this.#group = new ProcessGroup({ common, onEnd: (plan, ending) => this.#ended(plan, ending) });
+    this.#failure = new Promise((resolve) => {
+      this.#failed = () => resolve(false);
+    });
     this.#nothingLeft = new Promise((resolve) => {
       this.#allEnded = resolve;
     });
@@ -145,31 +194,46 @@ export class Playground {
 
   /** Runs until it is stopped or every process has exited. Rejects with ConfigError if the flags are invalid. */
   async run(): Promise<void> {
-    const planned = plan(this.#flags);
+    checkStorage(this.#flags);
+    const planned = this.#flags.tikv === undefined ? plan(this.#flags) : onTikv(plan(this.#flags), this.#flags);
+    await checkTikvNodes(planned.flatMap(({ tikv }) => tikv ?? []));
     mkdirSync(this.#flags.dataDir, { recursive: true });
     if (this.#flags.tls === true) await prepareCertificates(this.#flags.dataDir);
     const stopped = untilStopped();
     const started = this.#start(planned);
-    const outcome = await Promise.race([started, stopped]);
+    const outcome = await Promise.race([started, stopped, this.#failure]);
     if (outcome === true) {
       this.#isReady = true;
       announce(this.#group.parts, this.#flags);
       await Promise.race([stopped, this.#nothingLeft]);
     }
+    this.#stopping.abort();
     await this.#group.end();
     if (outcome === false) process.exitCode = 1;
   }
 
   /** Starts the roles in order, and the processes of each role in parallel. Returns false if one fails to start. */
   async #start(planned: readonly PlannedProcess[]): Promise<boolean> {
-    for (const role of ROLES) if (!(await this.#group.start(planned.filter((one) => one.role === role)))) return false;
+    const { signal } = this.#stopping;
+    const nodes = planned.flatMap(({ tikv }) => tikv ?? []);
+    const formerStores = formerCount(this.#flags.dataDir, 'store');
+    const isNew = formerStores === 0;
+    if (!isNew && formerStores < Math.min(REPLICAS, nodes.filter(({ role }) => role === 'store').length))
+      say('PD keeps its number of replicas; raise it with `pd-ctl config set max-replicas N`');
+    for (const role of ROLES)
+      if (signal.aborted || !(await this.#group.start(planned.filter((one) => one.role === role)))) return false;
+    if (nodes.length > 0 && isNew && !(await untilTikvReplicates(nodes, signal)) && !signal.aborted)
+      say('some regions still lack replicas, so the cluster may not survive the loss of a store yet');
     return true;
   }
 
   #ended(ended: PlannedProcess, ending: string): void {
-    const { name } = ended;
+    const { name, tikv } = ended;
+    const fatal = tikv && fatalErrorOf(tikv);
+    if (fatal !== undefined) process.stderr.write(`[${name}] ${fatal}\n`);
     if (!this.#isReady) {
-      say(`${name} could not start (${ending}); see its log lines above`);
+      say(`${name} could not start (${ending}); see its log lines above${tikv ? ` and ${tikv.logFile}` : ''}`);
+      this.#failed();
       return;
     }
     say(`${name} has exited: ${ending}. To start it again: ${commandOf(ended)}`);
