@@ -28,7 +28,7 @@ Examples:
 export function addMigrateCommand(program: Command, portOf: (text: string) => number): void {
   const command = program
     .command('migrate')
-    .description('move the databases and accounts of a running MySQL server into Shoal')
+    .description('move the databases and accounts of a running MySQL or Shoal server into Shoal')
     .argument('[source]', 'mysql://USER@HOST:PORT; optional once the migration has begun')
     .option('--source-password-file <file>', "a file with the source's password")
     .option('--databases <names>', 'migrate only these databases (default: all)', addNames)

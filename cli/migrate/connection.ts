@@ -110,6 +110,10 @@ export class Connection {
     return Object.fromEntries(rows);
   }
 
+  async isShoal(): Promise<boolean> {
+    return (await this.variables('shoal_strict_compatibility'))['shoal_strict_compatibility'] !== undefined;
+  }
+
   /** Streams a result in bounded memory. If the caller stops early, it must close the connection. */
   async *batches(sql: string): AsyncGenerator<readonly RawRow[], void> {
     const { connection: core } = this.#driver as unknown as { readonly connection: CoreConnection };

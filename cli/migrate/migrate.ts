@@ -14,6 +14,7 @@ import { MigrationError } from './errors.ts';
 import type { MigrateFlags } from './flags.ts';
 import { type Migration, Servers, updateState } from './migration.ts';
 import { listDatabases } from './schema.ts';
+import { pauseRowExpiry, warnAboutShoalObjects } from './shoal-source.ts';
 import { parseSourceUrl, type SourceUrl, withPassword } from './source-url.ts';
 import { dropState, loadState, type MigrationState } from './state.ts';
 import { adoptReplicatedObjects } from './target-schema.ts';
@@ -23,9 +24,9 @@ function givenSelection(url: SourceUrl | undefined, flags: MigrateFlags): Select
   return { databases: [...databases].sort(), excluded: flags.exclude ?? [], hasAccounts: flags.accounts };
 }
 
-async function identify(server: Connection): Promise<{ id: string; isMariaDb: boolean }> {
+async function identify(server: Connection): Promise<{ id: string; isMariaDb: boolean; isShoal: boolean }> {
   const { server_uuid, server_id = '', version = '' } = await server.variables('server_uuid', 'server_id', 'version');
-  return { id: server_uuid ?? server_id, isMariaDb: version.includes('MariaDB') };
+  return { id: server_uuid ?? server_id, isMariaDb: version.includes('MariaDB'), isShoal: await server.isShoal() };
 }
 
 async function newState(
@@ -58,10 +59,10 @@ async function openMigration(
   if (login === undefined) throw new MigrationError('name the source, as in shoal migrate mysql://USER@HOST:3306');
   const sourceLogin = withPassword(login, flags.sourcePasswordFile);
   const source = await servers.openSource(sourceLogin);
-  const { id, isMariaDb } = await identify(source);
+  const { id, ...kind } = await identify(source);
   if (id === (await identify(target)).id) throw new MigrationError('the source and the target are the same server');
   const { password: _, ...address } = login;
-  const parts = { servers, sourceLogin, source, target, isMariaDb, threads: flags.threads, progress };
+  const parts = { servers, sourceLogin, source, target, ...kind, threads: flags.threads, progress };
   if (isBegun && saved.sourceId !== id) {
     const remedy = 'finish it with --cutover or end it with --abandon';
     throw new MigrationError(
@@ -105,6 +106,7 @@ async function copyAndFollow(migration: Migration, isResync: boolean): Promise<v
     if (migration.state.phase === 'replicating') await adoptReplicatedObjects(migration);
     await updateState(migration, { phase: 'copying' });
     await removeChannel(target);
+    if (migration.isShoal) await pauseRowExpiry(target);
     await progress.during(
       () => 'Waiting for the statements of an earlier command to end',
       () => servers.waitForEarlierWorkers(target),
@@ -140,6 +142,7 @@ async function migrate(servers: Servers, text: string | undefined, flags: Migrat
   const migration = await openMigration({ servers, target, progress }, url, flags);
   const { phase } = migration.state;
   if (phase === 'checking') {
+    if (migration.isShoal) await warnAboutShoalObjects(migration);
     await runChecks(migration);
     if (flags.check) await undoTrial(migration);
     progress.line('The checks found no problem');

@@ -49,9 +49,8 @@ export class Servers {
   /** Opens the main connection, which keeps other `shoal migrate` commands away from the target. */
   async openTarget(): Promise<Connection> {
     const connection = await this.#connectTarget();
-    const { shoal_strict_compatibility: shoalOnly } = await connection.variables('shoal_strict_compatibility');
     const address = `${this.#target.host}:${this.#target.port}`;
-    if (shoalOnly === undefined)
+    if (!(await connection.isShoal()))
       throw new MigrationError(`the target ${address} is not a Shoal server; check --host and --port`);
     if ((await connection.variables('binlog_replica_selections'))['binlog_replica_selections'] === undefined) {
       throw new MigrationError(`the target ${address} is older than this command; upgrade it, or use its own command`);
@@ -122,7 +121,9 @@ export interface Migration {
   /** The main connections. */
   readonly source: Connection;
   readonly target: Connection;
+  /** The kind of the source. */
   readonly isMariaDb: boolean;
+  readonly isShoal: boolean;
   readonly threads: number;
   readonly progress: Progress;
   state: MigrationState;

@@ -2,7 +2,7 @@
 
 import { quoteString } from '../../parser/index.ts';
 import { type Selection, selectsDatabase, selectsObject } from '../../sql/index.ts';
-import type { Connection } from './connection.ts';
+import type { Connection, RawRow } from './connection.ts';
 import { ERRNO, hasErrno, ServerError, unlessErrno } from './errors.ts';
 import { plainName, type QualifiedName, quoteQualified, replaceInBytes } from './sql-text.ts';
 
@@ -67,8 +67,10 @@ export function problemWith(object: ObjectName, reason: string): Problem {
 const COUNTER = /(\n\)[^\n']*?) AUTO_INCREMENT=(\d+)/;
 const GONE = [ERRNO.badDatabase, ERRNO.noSuchTable, ERRNO.noSuchRoutine, ERRNO.noSuchTrigger, ERRNO.noSuchEvent];
 
+type ShownSettings = Readonly<Record<string, number> & { character_set_client: number }>;
+
 /** The result columns of SHOW CREATE: the statement, and the session variables that belong to it. */
-const SHOWN: Readonly<Record<string, { readonly statement: number; readonly settings: Record<string, number> }>> = {
+const SHOWN: Readonly<Record<string, { readonly statement: number; readonly settings: ShownSettings }>> = {
   VIEW: { statement: 1, settings: { character_set_client: 2, collation_connection: 3 } },
   EVENT: { statement: 3, settings: { sql_mode: 1, time_zone: 2, character_set_client: 4, collation_connection: 5 } },
 };
@@ -137,6 +139,8 @@ async function readTableFacts(server: Connection, databases: readonly string[]):
   const rows =
     await server.rows(`SELECT TABLE_SCHEMA, TABLE_NAME, TABLE_TYPE, ENGINE, CREATE_TIME, CREATE_OPTIONS, TABLE_ROWS
     FROM information_schema.TABLES WHERE TABLE_SCHEMA ${among(databases)} AND TABLE_TYPE <> 'VIEW'`);
+  // Shoal keeps the name of the engine that a table was given, but all its tables have transactions.
+  const isShoal = await server.isShoal();
   const facts = new Map<string, TableFacts>();
   for (const [database = '', name = '', type, engine, createTime, options = '', count = '0'] of rows) {
     const key = quoteQualified({ database, name });
@@ -144,7 +148,7 @@ async function readTableFacts(server: Connection, databases: readonly string[]):
       type,
       createTime,
       columns: columns.get(key) ?? [],
-      isTransactional: engine === 'InnoDB',
+      isTransactional: isShoal || engine === 'InnoDB',
       isPartitioned: options.includes('partitioned'),
       estimatedRows: Number(count),
     });
@@ -152,10 +156,24 @@ async function readTableFacts(server: Connection, databases: readonly string[]):
   return facts;
 }
 
+/** Returns the first row of a result, converted to a character set. */
+async function rowIn(server: Connection, charset: string, sql: string): Promise<RawRow> {
+  await server.run(`SET character_set_results = ${quoteString(charset)}`);
+  try {
+    return (await server.rawRows(sql))[0] ?? [];
+  } finally {
+    await server.run('SET character_set_results = binary');
+  }
+}
+
 export async function readProgram(server: Connection, object: ObjectName): Promise<Program | undefined> {
-  const [row = []] = await server.rawRows(`SHOW CREATE ${object.kind} ${quoteQualified(object)}`);
+  const show = `SHOW CREATE ${object.kind} ${quoteQualified(object)}`;
+  const [row = []] = await server.rawRows(show);
   const shown = SHOWN[object.kind] ?? SHOWN_ROUTINE;
-  const definition = row[shown.statement];
+  const charset = String(row[shown.settings.character_set_client] ?? 'utf8mb4');
+  // Unless it is asked for a character set, Shoal returns the statement in UTF-8, and MySQL as the client sent it.
+  const isRecoded = !charset.startsWith('utf8') && (await server.isShoal());
+  const definition = (isRecoded ? await rowIn(server, charset, show) : row)[shown.statement];
   const settings = Object.entries(shown.settings).map(
     ([name, column]) => `${name} = ${quoteString(String(row[column]).replace(REMOVED_MODES, ''))}`,
   );
@@ -216,6 +234,7 @@ export async function isUnchanged(server: Connection, table: Table): Promise<boo
 
 /** Returns whether a selected table has another engine than InnoDB. */
 export async function hasOtherEngines(server: Connection, selection: Selection): Promise<boolean> {
+  if (await server.isShoal()) return false;
   const rows = await server.rows(`SELECT TABLE_SCHEMA, TABLE_NAME FROM information_schema.TABLES
     WHERE TABLE_SCHEMA NOT IN ('information_schema', 'performance_schema') AND ENGINE <> 'InnoDB'`);
   return rows.some(([database = '', name = '']) => selectsObject(selection, { database, name }));

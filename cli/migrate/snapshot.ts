@@ -5,6 +5,9 @@
  * FLUSH TABLES WITH READ LOCK stops writes while the transactions start. DDL stays blocked until the schema has been
  * read: by a backup lock if the account may take one, and otherwise by the read lock. After that, DDL is possible again,
  * and `readTables` reports the tables that it has changed.
+ *
+ * A table is pinned against DDL by its reader's metadata lock. On Shoal, readers take none, so the backup lock is kept until
+ * the pinned tables have been read.
  */
 
 import { setTimeout as delay } from 'node:timers/promises';
@@ -78,11 +81,7 @@ export async function startSnapshotTransaction(connection: Connection): Promise<
 }
 
 /** Tables without transactions are in no snapshot. They are locked against writes until they have been read. */
-async function lockTables(
-  { servers, sourceLogin }: Migration,
-  tables: readonly Table[],
-): Promise<Connection | undefined> {
-  if (tables.length === 0) return undefined;
+async function lockTables({ servers, sourceLogin }: Migration, tables: readonly Table[]): Promise<Connection> {
   const holder = await servers.openSource(sourceLogin);
   await holder.run(`SET lock_wait_timeout = ${LOCK_WAIT_SECONDS}`);
   await holder.run(`LOCK TABLES ${tables.map((table) => `${quoteQualified(table)} READ`).join(', ')}`);
@@ -126,34 +125,35 @@ export interface Snapshot {
   readonly tables: readonly Table[];
   /** For each reader, the tables on which it holds metadata locks. */
   readonly pinned: readonly (readonly Table[])[];
-  /** The connection that locks the tables without transactions. */
-  readonly holder: Connection | undefined;
+  /** Each connection holds a lock until its tables have been read. */
+  readonly holders: ReadonlyMap<Connection, readonly Table[]>;
 }
 
 export async function openSnapshot(migration: Migration, { wants, pins }: SnapshotOptions): Promise<Snapshot> {
   const { servers, sourceLogin, source, state, threads } = migration;
   const readers = await Promise.all(Array.from({ length: threads }, () => servers.openSource(sourceLogin)));
   const { locker, hasBackupLock } = await lockSource(migration);
+  const holders = new Map<Connection, readonly Table[]>();
   try {
     await Promise.all(readers.map(startSnapshotTransaction));
     const position = await readPosition(locker);
-    if (hasBackupLock && !(await hasOtherEngines(source, state.selection))) await locker.run('UNLOCK TABLES');
+    const allowsWrites = hasBackupLock && !(await hasOtherEngines(source, state.selection));
+    if (allowsWrites) await locker.run('UNLOCK TABLES');
     const schema = await readSchema(source, state.selection);
     const accounts = await readAccounts(migration);
     const tables = inReadingOrder(schema.tables.filter(wants));
-    const holder = await lockTables(
-      migration,
-      tables.filter(({ isTransactional }) => !isTransactional),
-    );
+    const unversioned = tables.filter(({ isTransactional }) => !isTransactional);
+    if (unversioned.length > 0) holders.set(await lockTables(migration, unversioned), unversioned);
     const toPin = tables.filter((table) => pins(table) || !table.isTransactional);
+    if (migration.isShoal && allowsWrites && toPin.length > 0) holders.set(locker, toPin);
     const pinned = readers.map((_, i) => toPin.filter((_, at) => at % threads === i));
     for (const [i, reader] of readers.entries()) {
       await reader.run('SAVEPOINT unlocked');
       for (const table of pinned[i] ?? []) await openTable(reader, table);
     }
-    return { readers, position, schema, accounts, tables, pinned, holder };
+    return { readers, position, schema, accounts, tables, pinned, holders };
   } finally {
-    servers.close([locker]);
+    if (!holders.has(locker)) servers.close([locker]);
   }
 }
 
@@ -163,19 +163,19 @@ export async function openSnapshot(migration: Migration, { wants, pins }: Snapsh
  */
 export async function readTables(
   { servers, source }: Migration,
-  { readers, tables, pinned, holder }: Snapshot,
+  { readers, tables, pinned, holders }: Snapshot,
   read: (reader: number, table: Table) => Promise<void>,
 ): Promise<readonly Table[]> {
   const first = new Set(pinned.flat());
   const queue = tables.filter((table) => !first.has(table)).reverse();
-  const locked = new Set(tables.filter(({ isTransactional }) => !isTransactional));
+  const locks = [...holders].map(([holder, held]) => ({ holder, unread: new Set(held) }));
   const changed: Table[] = [];
   const work = async (reader: Connection, index: number): Promise<void> => {
     const readAndUnlock = async (batch: readonly Table[]): Promise<void> => {
       for (const table of batch) {
         if ((await openTable(reader, table)) && (await isUnchanged(source, table))) await read(index, table);
         else changed.push(table);
-        if (locked.delete(table) && locked.size === 0 && holder !== undefined) servers.close([holder]);
+        for (const { holder, unread } of locks) if (unread.delete(table) && unread.size === 0) servers.close([holder]);
       }
       // This releases the metadata locks. It fails if a deadlock has ended the transaction, and with it the snapshot.
       await reader.run('ROLLBACK TO SAVEPOINT unlocked');
@@ -187,6 +187,6 @@ export async function readTables(
     await Promise.all(readers.map(work));
     return changed;
   } finally {
-    servers.close(readers);
+    servers.close([...readers, ...holders.keys()]);
   }
 }
