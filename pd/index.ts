@@ -25,10 +25,11 @@ export {
   type NoticeCursor,
 } from './client/pd-admin.ts';
 export type { PdClient } from './client/pd-client.ts';
+export type { RegionFigures, StoreBalance, StoreFigures, TikvPdFigures } from './client/tikv-figures.ts';
 export type { TimestampOracle } from './client/timestamp-oracle.ts';
 export { storeVersions, withFeatureVersion } from './cluster/features.ts';
 export { CATCH_UP_SHARE, SAVE_AHEAD_MS, TimestampState } from './cluster/tso.ts';
-export { type ClusterHealth, idsText, PD_CONDITIONS } from './health/cluster-problems.ts';
+export { type ClusterHealth, idsText, PD_CONDITIONS, quorumProblem } from './health/cluster-problems.ts';
 export { type Health, healthOf, type Problem, problem } from './health/conditions.ts';
 export { REGION_FAULTS, type RegionFault } from './health/region-faults.ts';
 export { LOAD_KEYS, loadOfRead, loadOfWrite } from './protocol/load.ts';

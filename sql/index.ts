@@ -71,6 +71,7 @@ export {
   whyNotEmpty,
 } from './catalog/restored-schema.ts';
 export { gatewayRecords } from './catalog/schema-records.ts';
+export { hasShoalData, hasTidbData } from './catalog/tidb-data.ts';
 export type { VirtualSchema, VirtualTable } from './catalog/virtual-schema.ts';
 export { type ClockHistory, type SkewedPeriod, whyTimeIsUnreliable } from './cluster/clock-history.ts';
 export { ClockSkew, MAX_SKEW_MS } from './cluster/clock-skew.ts';

@@ -61,6 +61,7 @@ export {
   type TransactionRanges,
 } from './client/storage.ts';
 export { areTikv, hasTikvStores } from './client/store-vendor.ts';
+export { tikvClusterViewOf } from './client/tikv-cluster-view.ts';
 export { overlayScanner } from './client/union-reader.ts';
 export { untilServed } from './client/until-served.ts';
 export { type ChangeBatch, decodeChanges, encodeChanges } from './columnar/change-batch.ts';

@@ -1,9 +1,9 @@
 /** `shoal ctl health`: the problems that PD sees, and those of all processes except the gateways. */
 
-import { createLogger, realEnv } from '../../base/index.ts';
+import { createLogger, realEnv, recoverWith } from '../../base/index.ts';
 import { type Health, healthOf, problem } from '../../pd/index.ts';
-import type { GrpcPdClient } from '../../pd/rpc/index.ts';
-import { areTikv, clusterViewOf, openClusterStorage } from '../../tikv-lite/index.ts';
+import { type GrpcPdClient, TikvPdApi } from '../../pd/rpc/index.ts';
+import { areTikv, clusterViewOf, openClusterStorage, tikvClusterViewOf } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient } from '../../tikv-lite/server/index.ts';
 import { type MemberLinks, MemberSurvey } from '../members/member-service.ts';
 import { memberProblems } from '../status/health/member-problems.ts';
@@ -18,10 +18,17 @@ export async function clusterHealth(
   place: Pick<MemberLinks, 'endpoints' | 'security'>,
 ): Promise<Health> {
   const { clock, timers, random } = realEnv;
-  const view = await new PdObserver(clusterViewOf(pd), timers).ask();
+  // If PD cannot list the stores, the observer reports why.
+  const isTikv = await pd.getAllStores().then(
+    areTikv,
+    recoverWith(() => false),
+  );
+  const api = new TikvPdApi({ address: () => pd.leaderAddress, security: place.security, timers });
+  const observer = new PdObserver(isTikv ? tikvClusterViewOf(pd, api) : clusterViewOf(pd), timers);
+  const view = await observer.ask();
   if (view.stores.length === 0) return healthOf(view.problems);
   const stores = new GrpcStoreClient({ pd, clock, timers, security: place.security });
-  const storage = openClusterStorage({ pd, stores, isTikv: areTikv(await pd.getAllStores()), clock, timers, random });
+  const storage = openClusterStorage({ pd, stores, isTikv, clock, timers, random });
   const links = { ...place, pd, storage, clock, timers, logger: createLogger({ level: 'silent' }) };
   const request = { topic: 'metrics', sinceMs: clock.nowMs() };
   const { value: reports, error } = await new MemberSurvey(links, LIST_WAIT_MS).reports(request);
@@ -30,7 +37,7 @@ export async function clusterHealth(
     found.push(
       problem('status-incomplete', `Not all processes can be listed: ${storage.outageCause() ?? error.message}`),
     );
-  return healthOf(found);
+  return healthOf(await observer.complete(found));
 }
 
 export function healthText({ state, problems }: Health): string {

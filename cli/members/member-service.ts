@@ -6,7 +6,7 @@
 import { type Clock, type Logger, recoverWith, reportIfBug, type Timers } from '../../base/index.ts';
 import { GrpcChannel, type GrpcServer, memberinfo, pdpb, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
 import { binlogAddresses } from '../../binlog/remote/index.ts';
-import type { GrpcPdClient } from '../../pd/rpc/index.ts';
+import { type GrpcPdClient, TikvPdApi } from '../../pd/rpc/index.ts';
 import type { ClusterMembers, DetailRequest, MemberReport } from '../../sql/index.ts';
 import { withColumnarNodeList } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
@@ -78,10 +78,13 @@ async function drivers(links: MemberLinks): Promise<readonly Place[]> {
     const channel = new GrpcChannel({ address, clock, security });
     try {
       const request = pdpb.GetMembersRequest.create();
-      const { members } = await channel.client(pdpb.PDDefinition).getMembers(request, { timeoutMs: TIMEOUT_MS });
-      return members.map(({ clientUrls }) => ({
+      const { members, leader } = await channel
+        .client(pdpb.PDDefinition)
+        .getMembers(request, { timeoutMs: TIMEOUT_MS });
+      return members.map(({ clientUrls, memberId }) => ({
         type: 'pd',
         instance: (clientUrls[0] ?? '').replace(/^https?:\/\//, ''),
+        isLeader: memberId === leader?.memberId,
       }));
     } catch (error) {
       // Try the next endpoint.
@@ -99,7 +102,12 @@ function configuredDrivers({ endpoints }: MemberLinks): readonly Place[] {
 
 async function stores({ pd }: MemberLinks): Promise<readonly Place[]> {
   const known = await pd.getAllStores();
-  return known.map(({ address, statusAddress }) => ({ type: 'tikv', instance: address, statusAddress }));
+  return known.map(({ address, statusAddress, tikvBuild, version, startedAtMs }) => ({
+    type: 'tikv',
+    instance: address,
+    statusAddress,
+    ...(tikvBuild !== undefined && { version, startedAtMs }),
+  }));
 }
 
 /** An older version of PD does not support the request, and has no columnar nodes. */
@@ -114,11 +122,15 @@ async function binlogs({ storage }: MemberLinks): Promise<readonly Place[]> {
   return (await binlogAddresses(storage)).map((instance) => ({ type: 'binlog', instance }));
 }
 
-async function reportOf(
-  { clock, security, logger }: MemberLinks,
-  place: Place,
-  wanted: DetailRequest | undefined,
-): Promise<MemberReport> {
+/** TiKV and its PD have no member service. What is known about them comes from PD. */
+async function withoutReport({ storage, security, timers }: MemberLinks, place: Place): Promise<Place> {
+  if (place.type !== 'pd' || storage.isTikv !== true) return { ...place, isLeader: undefined };
+  const api = new TikvPdApi({ address: () => place.instance, security, timers });
+  return { ...place, statusAddress: place.instance, ...(await api.member().catch(recoverWith(() => ({})))) };
+}
+
+async function reportOf(links: MemberLinks, place: Place, wanted: DetailRequest | undefined): Promise<MemberReport> {
+  const { clock, security, logger } = links;
   const channel = new GrpcChannel({ address: place.instance, clock, security });
   const request = memberinfo.ReportRequest.create(wanted && { ...wanted, sinceMs: BigInt(wanted.sinceMs) });
   try {
@@ -128,7 +140,9 @@ async function reportOf(
     // The process is down, or runs a version without this service.
     logger.debug({ err: error, address: place.instance }, 'failed to get the report of a cluster member');
     const isDown = !(error instanceof RpcError && error.code === 'unimplemented');
-    return { statusAddress: '', version: '', startedAtMs: 0, config: {}, load: [], isDown, ...place };
+    const { type, instance, statusAddress = '' } = place;
+    const known = isDown ? { type, instance, statusAddress } : await withoutReport(links, place);
+    return { statusAddress, version: '', startedAtMs: 0, config: {}, load: [], isDown, ...known };
   } finally {
     channel.close();
   }

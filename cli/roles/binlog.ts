@@ -9,13 +9,7 @@ import { type OtherWriters, openBinlogNode } from '../../binlog/index.ts';
 import { addBinlogService, announceNode, RemoteLog, startStatusNotices } from '../../binlog/remote/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { ClockSkew, readActiveVersion, serverUuid as readServerUuid } from '../../sql/index.ts';
-import {
-  GARBAGE_COLLECTION,
-  hasTikvStores,
-  openClusterStorage,
-  type Storage,
-  untilServed,
-} from '../../tikv-lite/index.ts';
+import { GARBAGE_COLLECTION, openClusterStorage, type Storage, untilServed } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
 import { registerBinlogMetrics } from '../binlog.ts';
 import { openSecurity } from '../certificates/cluster-security.ts';
@@ -34,6 +28,7 @@ import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
 import { MetricHistory } from '../status/history/metric-history.ts';
 import { BinlogMembers } from './binlog-members.ts';
+import { detectTikv } from './detect-tikv.ts';
 import { openRoleStatus } from './role-status.ts';
 
 /** The shutdown timeout. The files are safe even without a graceful shutdown. */
@@ -54,7 +49,7 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
       (it) => it.close(),
     );
     const links = { pd, clock, timers, security, logger: log };
-    const isTikv = await hasTikvStores(links);
+    const isTikv = await detectTikv({ ...links, random });
     const stores = opened.add(new GrpcStoreClient(links), (it) => it.close());
     const storage = opened.add(
       openClusterStorage({ pd, stores, isTikv, clock, timers, random, gc: GARBAGE_COLLECTION }),

@@ -9,7 +9,7 @@ import { GrpcServer, IdentityGuard } from '../../base/rpc/index.ts';
 import { PdError } from '../../pd/index.ts';
 import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { ColumnarNode, withColumnarNodeList } from '../../sql/index.ts';
-import { GARBAGE_COLLECTION, hasTikvStores, openClusterStorage } from '../../tikv-lite/index.ts';
+import { GARBAGE_COLLECTION, openClusterStorage } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
 import { openSecurity } from '../certificates/cluster-security.ts';
 import { checkExposure } from '../certificates/exposure.ts';
@@ -28,6 +28,7 @@ import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
 import { MetricHistory } from '../status/history/metric-history.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
+import { detectTikv } from './detect-tikv.ts';
 import { openRoleStatus } from './role-status.ts';
 
 /** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
@@ -49,7 +50,7 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
       (it) => it.close(),
     );
     const common = { pd, clock, timers, security, logger: log };
-    const isTikv = await hasTikvStores(common);
+    const isTikv = await detectTikv({ ...common, random });
     const stores = opened.add(new GrpcStoreClient(common), (it) => it.close());
     const storage = opened.add(
       openClusterStorage({ pd, stores, isTikv, clock, timers, random, gc: GARBAGE_COLLECTION }),

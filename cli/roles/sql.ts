@@ -4,7 +4,7 @@ import type { GcHold } from '../../backup/index.ts';
 import { barrierHold } from '../../backup/index.ts';
 import { type Env, type Logger, type Metrics, Opened, type ProcessVersion, type StoreId } from '../../base/index.ts';
 import { RemoteLog } from '../../binlog/remote/index.ts';
-import { GrpcPdClient } from '../../pd/rpc/index.ts';
+import { GrpcPdClient, TikvPdApi } from '../../pd/rpc/index.ts';
 import { type ClusterMembers, serverUuid, withColumnarNodeList } from '../../sql/index.ts';
 import {
   type ChangeFeed,
@@ -12,8 +12,8 @@ import {
   type ClusterView,
   clusterViewOf,
   GARBAGE_COLLECTION,
-  hasTikvStores,
   openClusterStorage,
+  tikvClusterViewOf,
   untilServed,
 } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
@@ -28,6 +28,7 @@ import type { RunningRole } from '../run-role.ts';
 import { type ColumnarNodesLink, openSqlFrontEnd } from '../sql-front-end.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { BinlogMembers } from './binlog-members.ts';
+import { detectTikv } from './detect-tikv.ts';
 
 /** The time allowed after draining for a gateway to deregister from the cluster. */
 const GOODBYE_MS = 5000;
@@ -58,7 +59,7 @@ async function openStorage(env: Env, config: Config, log: Logger, opened: Opened
   const stores = opened.add(new GrpcStoreClient({ pd, clock, timers, security, logger: log, tracer }), (it) =>
     it.close(),
   );
-  const isTikv = await hasTikvStores({ pd, timers, logger: log });
+  const isTikv = await detectTikv({ pd, clock, timers, random, security, logger: log });
   if (isTikv) log.info('the stores are TiKV');
   const storage = opened.add(
     openClusterStorage({
@@ -96,7 +97,9 @@ async function openStorage(env: Env, config: Config, log: Logger, opened: Opened
   return {
     stores,
     storage,
-    cluster: clusterViewOf(pd),
+    cluster: isTikv
+      ? tikvClusterViewOf(pd, new TikvPdApi({ address: () => pd.leaderAddress, security, timers }))
+      : clusterViewOf(pd),
     feed,
     garbage,
     binlog,

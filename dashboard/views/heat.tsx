@@ -1,7 +1,7 @@
 /** The heat map of reads or writes by key range over time, and the busiest ranges as a table. */
 
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { HeatGroup, HeatMap } from '../../cli/status/dashboard/api.ts';
+import type { HeatGroup, HeatMap, Status } from '../../cli/status/dashboard/api.ts';
 import { clockTime, compact, decimal } from '../format.ts';
 import { Await, Card, Choice, Empty, SpanChoice, ViewHead } from '../parts/layout.tsx';
 import { numeric, Table } from '../parts/table.tsx';
@@ -173,7 +173,21 @@ function Busiest({ map, kind }: { readonly map: HeatMap; readonly kind: Kind }) 
   );
 }
 
-export function Heat() {
+export function Heat({ status }: { readonly status: Status }) {
+  if (!status.isTikv) return <HeatOfStores />;
+  return (
+    <>
+      <ViewHead title="Heat map" />
+      <Card title="Key ranges over time">
+        <Empty title="There is no heat map on TiKV">
+          The table information_schema.TIDB_HOT_REGIONS lists the busiest regions.
+        </Empty>
+      </Card>
+    </>
+  );
+}
+
+function HeatOfStores() {
   const [kind, setKind] = useState<Kind>('reads');
   const view = useView('heat', 10_000, `?minutes=${useShared(spanMinutes)}`);
   const unit = `keys ${kind === 'reads' ? 'read' : 'written'} per second`;

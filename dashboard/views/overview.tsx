@@ -22,6 +22,8 @@ const GRAPHS: readonly (readonly [name: GraphName, title: string, unit: string, 
   ['sync', 'Sync latency', 'median of the Raft log', seconds],
 ];
 const CLUSTER_GRAPHS: readonly GraphName[] = ['replicas', 'elections'];
+/** The graphs of what only Shoal's stores and PD members report. */
+const STORE_GRAPHS: readonly GraphName[] = [...CLUSTER_GRAPHS, 'sync'];
 
 function Tiles({ status: { load, members } }: { readonly status: Status }) {
   const up = members.filter((member) => member.state === 'Up').length;
@@ -46,20 +48,15 @@ function Tiles({ status: { load, members } }: { readonly status: Status }) {
   );
 }
 
-function Graphs({
-  history: { timesMs, graphs },
-  isCluster,
-}: {
-  readonly history: History;
-  readonly isCluster: boolean;
-}) {
+function Graphs({ history: { timesMs, graphs }, status }: { readonly history: History; readonly status: Status }) {
+  const hidden = status.isTikv ? STORE_GRAPHS : status.members[0]?.role === 'server' ? CLUSTER_GRAPHS : [];
   // The host tells the members apart only if they are on several.
   const hosts = new Set(graphs.cpu.map(({ name }) => / (.*):/.exec(name)?.[1]));
   const short = (name: string): string => (hosts.size === 1 ? name.replace(/ \S*:(\d+)$/, ' :$1') : name);
   const members = graphs.cpu.map(({ name }) => short(name));
   return (
     <div class="grid">
-      {GRAPHS.filter(([name]) => isCluster || !CLUSTER_GRAPHS.includes(name)).map(([name, title, unit, format]) => (
+      {GRAPHS.filter(([name]) => !hidden.includes(name)).map(([name, title, unit, format]) => (
         <Card key={name} title={title} note={unit}>
           {graphs[name].length > 0 ? (
             <Graph
@@ -116,9 +113,7 @@ export function Overview({ status }: { readonly status: Status }) {
         <SpanChoice />
       </ViewHead>
       <Tiles status={status} />
-      <Await view={history}>
-        {(data) => <Graphs history={data} isCluster={status.members[0]?.role !== 'server'} />}
-      </Await>
+      <Await view={history}>{(data) => <Graphs history={data} status={status} />}</Await>
       <div class="grid">
         <Card title="Connect">
           <Connect status={status} database={tables.data?.[0]?.database ?? ''} />

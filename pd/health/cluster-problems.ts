@@ -1,6 +1,7 @@
 /** Finds the problems of stores and regions in PD's view of the cluster. */
 
 import type { StoreId } from '../../base/index.ts';
+import type { Region } from '../protocol/meta.ts';
 import type { StoreTroubleKind } from '../protocol/store-trouble.ts';
 import type { ClusterView, StoreView } from '../schedule/cluster-view.ts';
 import { isMissing, regionsWithoutMajority } from '../schedule/quorum.ts';
@@ -78,12 +79,16 @@ function storeProblems(view: ClusterView, seen: StoreView, { silent }: RegionSur
 
 function quorumProblems(view: ClusterView): readonly Problem[] {
   const regions = regionsWithoutMajority(view, view.stores.keys());
-  if (regions.length === 0) return [];
+  return regions.length === 0 ? [] : [quorumProblem(regions, (storeId) => isMissing(view, storeId))];
+}
+
+/** Describes regions that have lost their quorum, and names the stores that they miss. */
+export function quorumProblem(regions: readonly Region[], isAway: (storeId: StoreId) => boolean): Problem {
   const missing = new Set<StoreId>();
-  for (const { peers } of regions) for (const { storeId } of peers) if (isMissing(view, storeId)) missing.add(storeId);
+  for (const { peers } of regions) for (const { storeId } of peers) if (isAway(storeId)) missing.add(storeId);
   const regionIds = regions.map(({ regionId }) => regionId);
   const message = `Without ${idsText('store', missing)}, there is no quorum in ${idsText('region', regionIds)}, whose data can be neither read nor written`;
-  return [problem('quorum-lost', message, { regionIds: regionIds.slice(0, MAX_LISTED_REGIONS) })];
+  return problem('quorum-lost', message, { regionIds: regionIds.slice(0, MAX_LISTED_REGIONS) });
 }
 
 function missingReplicas({ incomplete }: RegionSurvey): readonly Problem[] {

@@ -80,6 +80,11 @@ export class GrpcPdClient implements PdClient {
     return new GrpcPdClient(await LeaderFinder.connect(options), options);
   }
 
+  /** The host:port of the last known leader. */
+  get leaderAddress(): string {
+    return this.#leader.current.address;
+  }
+
   getTs(): Promise<Ts> {
     return this.#tso.getTs();
   }

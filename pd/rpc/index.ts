@@ -23,3 +23,4 @@ export {
   storeToProto,
 } from './metapb.ts';
 export { addReplicatedService } from './replicated-service.ts';
+export { TikvPdApi } from './tikv-pd-api.ts';

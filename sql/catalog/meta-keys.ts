@@ -26,6 +26,9 @@ export const nextGlobalIdKey: Key = stringKey('NextGlobalID');
 export const schemaVersionKey: Key = stringKey('SchemaVersionKey');
 export const databasesRange: KeyRange = prefixRange(hashPrefix('DBs'));
 
+/** TiDB writes these when it first starts on a cluster, beginning with the last two. Shoal never writes them. */
+export const tidbBootstrapKeys: readonly Key[] = ['BootstrapKey', 'BootTableVersion', 'DDLTableVersion'].map(stringKey);
+
 /** The schema diff of each version. */
 export const schemaDiffs: KeyRange = { start: stringKey('Diff:'), end: stringKey('Diff;') };
 

@@ -24,6 +24,8 @@ export interface MemberReport {
   readonly load: readonly LoadMetric[];
   /** True if the process could not be reached. */
   readonly isDown?: boolean | undefined;
+  /** Set for the members of TiKV's PD. Shoal's members report it in their metrics. */
+  readonly isLeader?: boolean | undefined;
   /** The response to a `DetailRequest`, as plain JSON. Absent if the process does not know the topic. */
   readonly details?: unknown;
 }

@@ -19,6 +19,11 @@ import { LoadedAccounts } from './loaded-accounts.ts';
 
 /** Longer than a failover, and shorter than the 10 seconds after which most drivers give up on a login. */
 const ACCOUNTS_WAIT_MS = 8000;
+/**
+ * TiKV elects a leader after 10 to 20 seconds. A login waits for that, as a statement does, although some drivers give up
+ * first. The accounts that were loaded last might admit one that has been dropped since.
+ */
+const TIKV_ACCOUNTS_WAIT_MS = 30_000;
 
 export class SqlSessionFactory implements SessionFactory {
   readonly loaded: LoadedAccounts;
@@ -61,10 +66,11 @@ export class SqlSessionFactory implements SessionFactory {
   /** Loads the changes of other gateways. Throws SqlError 1030, which names the cause, if the cluster is unavailable. */
   async refreshAccounts(): Promise<void> {
     const { accounts, env, storage } = this.#server;
-    let cause = `no response within ${ACCOUNTS_WAIT_MS / 1000} seconds`;
+    const waitMs = storage.isTikv === true ? TIKV_ACCOUNTS_WAIT_MS : ACCOUNTS_WAIT_MS;
+    let cause = `no response within ${waitMs / 1000} seconds`;
     try {
       const refreshed = accounts.refresh().then(() => true);
-      if (await within(env.timers, ACCOUNTS_WAIT_MS, refreshed)) return;
+      if (await within(env.timers, waitMs, refreshed)) return;
       cause = storage.outageCause?.() ?? cause;
     } catch (error) {
       if (!(error instanceof TransactionError)) throw error;

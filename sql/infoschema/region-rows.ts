@@ -13,13 +13,13 @@ import {
   type TableInfo,
   type TimeZone,
 } from '../../engine/index.ts';
-import { FLOW_KINDS, type HotRegionAnswer, PdError } from '../../pd/index.ts';
+import { FLOW_KINDS, type HotRegionAnswer, PdError, type StoreBalance } from '../../pd/index.ts';
 import type { ClusterView, RegionStatus, StoreStatus } from '../../tikv-lite/index.ts';
 import { sqlErrorOfPd } from '../cluster/pd-errors.ts';
+import { shownFigures } from '../cluster/region-figures.ts';
 import { regionKeyHex } from '../cluster/region-keys.ts';
 import type { RowProvider, RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
-const MEGABYTE = 1 << 20;
 const GIB = 2 ** 30;
 /** A store's administrative state is shown as a number, and its health as a name. */
 const STATES = { up: 0, offline: 1, tombstone: 2 } as const;
@@ -133,7 +133,9 @@ function partsOf(database: string, table: TableInfo): Part[] {
   return [...recordRanges(table).map((range) => ({ range, row: common })), ...indexes];
 }
 
-function regionRow({ region, statistics }: RegionStatus): VirtualRow {
+function regionRow(status: RegionStatus): VirtualRow {
+  const { region } = status;
+  const { writtenBytes, readBytes, sizeMb, keys } = shownFigures(status);
   return {
     REGION_ID: region.regionId,
     START_KEY: regionKeyHex(region.range.start),
@@ -142,21 +144,31 @@ function regionRow({ region, statistics }: RegionStatus): VirtualRow {
     IS_PARTITION: 0,
     EPOCH_CONF_VER: region.epoch.confVer,
     EPOCH_VERSION: region.epoch.version,
-    WRITTEN_BYTES: statistics.bytesWritten,
-    READ_BYTES: statistics.bytesRead,
-    APPROXIMATE_SIZE: Math.ceil(statistics.approximateBytes / MEGABYTE),
-    APPROXIMATE_KEYS: statistics.approximateKeys,
+    WRITTEN_BYTES: writtenBytes,
+    READ_BYTES: readBytes,
+    APPROXIMATE_SIZE: sizeMb,
+    APPROXIMATE_KEYS: keys,
   };
 }
 
 async function storeStatus(cluster: ClusterView, { server, statement }: VirtualContext): Promise<VirtualRow[]> {
-  const [stores, regions] = await Promise.all([cluster.stores(), cluster.regions({ start: MIN_KEY })]);
+  const stores = await cluster.stores();
+  const regions = cluster.isTikv === true ? [] : await cluster.regions({ start: MIN_KEY });
   const { timeZone } = statement.evaluation;
   return stores.map((status) => storeRow(status, regions, timeZone, server.env.clock.nowMs()));
 }
 
+/** Shoal's PD balances leaders by their number, and replicas by their size. */
+function balanceOf(regions: readonly RegionStatus[], scoreBy: 'count' | 'sizeMb'): StoreBalance {
+  const sums = {
+    count: regions.length,
+    sizeMb: regions.reduce((sum, one) => sum + (shownFigures(one).sizeMb ?? 0), 0),
+  };
+  return { ...sums, weight: 1, score: sums[scoreBy] };
+}
+
 function storeRow(
-  { store, report, condition }: StoreStatus,
+  { store, report, condition, figures }: StoreStatus,
   regions: readonly RegionStatus[],
   zone: TimeZone,
   nowMs: number,
@@ -164,8 +176,8 @@ function storeRow(
   const { storeId } = store;
   const led = regions.filter(({ leader }) => leader?.storeId === storeId);
   const held = regions.filter(({ region }) => region.peers.some((peer) => peer.storeId === storeId));
-  const sizeOf = (some: readonly RegionStatus[]): number =>
-    some.reduce((sum, { statistics }) => sum + Math.ceil(statistics.approximateBytes / MEGABYTE), 0);
+  const leaders = figures?.leaders ?? balanceOf(led, 'count');
+  const replicas = figures?.regions ?? balanceOf(held, 'sizeMb');
   const gibibytes = (bytes: number | undefined): string | null =>
     bytes === undefined ? null : `${(bytes / GIB).toPrecision(4)}GiB`;
   return {
@@ -185,14 +197,14 @@ function storeRow(
     VERSION: store.version,
     CAPACITY: gibibytes(report?.capacityBytes),
     AVAILABLE: gibibytes(report?.availableBytes),
-    LEADER_COUNT: led.length,
-    LEADER_WEIGHT: 1,
-    LEADER_SCORE: led.length,
-    LEADER_SIZE: sizeOf(led),
-    REGION_COUNT: held.length,
-    REGION_WEIGHT: 1,
-    REGION_SCORE: sizeOf(held),
-    REGION_SIZE: sizeOf(held),
+    LEADER_COUNT: leaders.count,
+    LEADER_WEIGHT: leaders.weight,
+    LEADER_SCORE: leaders.score,
+    LEADER_SIZE: leaders.sizeMb,
+    REGION_COUNT: replicas.count,
+    REGION_WEIGHT: replicas.weight,
+    REGION_SCORE: replicas.score,
+    REGION_SIZE: replicas.sizeMb,
     START_TS: localTime(store.startedAtMs, zone),
     LAST_HEARTBEAT_TS: localTime(store.lastHeartbeatMs, zone),
     UPTIME: store.startedAtMs === 0 ? null : uptime(nowMs - store.startedAtMs),

@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
+import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type Connection, createConnection } from 'mysql2/promise';
 import { realEnv } from '../../base/index.ts';
@@ -14,6 +15,8 @@ import { type ClusterProcesses, startCluster, TIKV_ONLY } from '../support/clust
 
 const mainScript = join(import.meta.dirname, '..', '..', 'cli', 'shoal.cjs');
 
+const SHORTEST_ELECTION_MS = 10_000;
+
 let cluster: ClusterProcesses;
 let client: Connection;
 let pdAddress: string;
@@ -22,6 +25,7 @@ before(async () => {
   cluster = await startCluster({ stores: 1, gateways: 1, binlogs: 1, columnars: 1, environment: TIKV_ONLY });
   pdAddress = `${cluster.pd.host}:${cluster.pd.port}`;
   client = await createConnection(cluster.gateways[0]?.url ?? '');
+  client.on('error', () => undefined);
   await client.query('CREATE DATABASE d');
   await client.query('USE d');
   await client.query('CREATE TABLE a (id INT PRIMARY KEY, n INT)');
@@ -86,4 +90,27 @@ test('a table can be split at a value where a region already begins', async () =
     { TOTAL_SPLIT_REGION: 1, SCATTER_FINISH_RATIO: 1 },
     { TOTAL_SPLIT_REGION: 0, SCATTER_FINISH_RATIO: 1 },
   ]);
+});
+
+test('the sizes of regions are NULL, because this PD has no HTTP API', async () => {
+  const sql = 'SELECT DISTINCT APPROXIMATE_SIZE, WRITTEN_BYTES FROM information_schema.TIKV_REGION_STATUS';
+  assert.deepEqual(await rowsOf(client, sql), [{ APPROXIMATE_SIZE: null, WRITTEN_BYTES: null }]);
+  assert.deepEqual(await rowsOf(client, 'SELECT * FROM information_schema.TIDB_HOT_REGIONS'), []);
+});
+
+test('a login waits for as long as an election takes on TiKV', async () => {
+  const [store = assert.fail()] = cluster.stores;
+  store.signal('SIGSTOP');
+  const login = createConnection({ uri: cluster.gateways[0]?.url ?? '', connectTimeout: 60_000 });
+  await Promise.race([login, delay(SHORTEST_ELECTION_MS)]).finally(() => store.signal('SIGCONT'));
+  await (await login).end();
+});
+
+test("`shoal ctl health` names a lost quorum, with TiKV's remedy", async () => {
+  // Without the store, a graceful shutdown would wait for its timeout.
+  const { gateways, binlogs, columnars, stores } = cluster;
+  await Promise.all([...gateways, ...binlogs, ...columnars, ...stores].map((member) => member.end('SIGKILL')));
+  await assert.rejects(ctl('health'), {
+    stdout: /^quorum-lost: Without store \d+.*\n.*pd-ctl unsafe remove-failed-stores/m,
+  });
 });

@@ -12,6 +12,7 @@ import {
   type RegionWithLeader,
   type StoreCondition,
   type StoreDescriptor,
+  type StoreFigures,
   type StoreHeartbeat,
 } from '../../pd/index.ts';
 import { regionKeyOf, regionRangeOf, userRangeOf } from '../raftstore/region-keys.ts';
@@ -20,6 +21,8 @@ export interface RegionStatus extends RegionWithLeader {
   /** The user keys it holds. */
   readonly keys: KeyRange;
   readonly statistics: RegionStatistics;
+  /** The statistics that are 0 only because TiKV's PD has not reported them. */
+  readonly unknown?: 'size' | 'size-and-traffic';
 }
 
 export interface StoreStatus {
@@ -28,6 +31,8 @@ export interface StoreStatus {
   readonly report: StoreHeartbeat | undefined;
   /** The observed health of the store, independent of its administrative state. */
   readonly condition: StoreCondition;
+  /** Set on TiKV, where the report and the regions do not tell the load of a store. */
+  readonly figures?: StoreFigures;
 }
 
 export interface SplitResult {
@@ -39,6 +44,7 @@ export interface SplitResult {
 
 /** Every call may reject with PdError. */
 export interface ClusterView extends PdAdmin {
+  readonly isTikv?: boolean;
   /** Returns the regions that overlap a range, in key order. */
   regions(range: KeyRange): Promise<readonly RegionStatus[]>;
   stores(): Promise<readonly StoreStatus[]>;
@@ -49,7 +55,7 @@ export interface ClusterView extends PdAdmin {
 }
 
 /** The number of regions requested from PD at a time. */
-const PAGE_REGIONS = 1024;
+export const PAGE_REGIONS = 1024;
 
 /** The number of times PD is asked whether the splits are done. Each call takes at most 20 s. */
 const MAX_SPLIT_WAITS = 6;

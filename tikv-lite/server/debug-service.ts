@@ -5,7 +5,7 @@
  */
 
 import { recoverWith, type Timers, within } from '../../base/index.ts';
-import { debugpb, type GrpcServer } from '../../base/rpc/index.ts';
+import { debugpb, type GrpcServer, kvrpcpb } from '../../base/rpc/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import { serveRegionCheck } from './check-region.ts';
 import type { StoreNode } from './store-node.ts';
@@ -34,6 +34,7 @@ export function addDebugService(server: GrpcServer, { node, pd, address, timers 
       ]);
       return {
         storeId: BigInt(store.storeId),
+        apiVersion: kvrpcpb.APIVersion.V1,
         maxTs: host.concurrency.maxTs.current,
         maxId: BigInt(ids.reduce((most, id) => Math.max(most, id), store.storeId as number)),
         gcSafePoint: node.gcSafePoint,

@@ -55,6 +55,8 @@ export interface Status {
   readonly host: string;
   readonly port: number;
   readonly members: readonly Member[];
+  /** TiKV's stores and PD members do not report their load to Shoal. */
+  readonly isTikv: boolean;
   readonly load: Load;
 }
 

@@ -19,7 +19,7 @@ const REPORTS_LAST_MS = 2000;
 /** Longer than the time after which a request gives up on one unresponsive gateway. */
 const GATEWAYS_WAIT_MS = 4000;
 
-type ClusterStatus = Pick<Status, 'state' | 'problems' | 'problemDetails' | 'members' | 'load'>;
+type ClusterStatus = Pick<Status, 'state' | 'problems' | 'problemDetails' | 'members' | 'load' | 'isTikv'>;
 
 interface Survey extends Pick<Status, 'members' | 'load'> {
   readonly found: readonly Problem[];
@@ -66,7 +66,8 @@ export class ClusterMonitor {
     const own =
       failure === undefined ? [] : [problem('server-unavailable', `This server cannot run queries: ${failure}`)];
     const { state, problems } = healthOf([...own, ...found]);
-    return { state, problems: problems.map(({ message }) => message), problemDetails: problems, members, load };
+    const isTikv = this.#sql.context.cluster?.isTikv === true;
+    return { state, problems: problems.map(({ message }) => message), problemDetails: problems, members, load, isTikv };
   }
 
   /** While the cluster does not respond, the graphs end at the last samples that were collected. */
@@ -105,7 +106,7 @@ export class ClusterMonitor {
       this.#samples.update(this.#env.clock.nowMs(), collect, (details) => (details as MetricReport).samples),
       this.#pd.ask(),
     ]);
-    const found = [...pd.problems, ...memberProblems(reports, pd, 'this gateway')];
+    const found = [...(await this.#pd.complete([...pd.problems, ...memberProblems(reports, pd, 'this gateway')]))];
     const members = reports.map((report) => memberOf(report, pd.stores, this.#isCluster));
     if (listError !== undefined) {
       found.push(problem('status-incomplete', `The other gateways cannot be asked: ${listError.message}`));

@@ -45,10 +45,10 @@ export function memberOf(report: MemberReport, stores: readonly StoreSummary[], 
     version: report.version || (report.isDown === true ? '' : (store?.version ?? '')),
     startedMs: report.startedAtMs,
     labels: labelsOf(report, role === 'store' ? store : undefined),
-    isLeader: sample?.isPdLeader === 1,
+    isLeader: report.isLeader ?? sample?.isPdLeader === 1,
     cpuCores: sample?.cpuCores ?? null,
     memoryBytes: sample?.memoryBytes ?? null,
-    disk: freeBytes === undefined || capacityBytes === undefined ? null : { freeBytes, capacityBytes },
+    disk: freeBytes === undefined || capacityBytes === undefined ? (store?.disk ?? null) : { freeBytes, capacityBytes },
     store: store === undefined ? null : { id: store.storeId, regions: store.regionCount, leaders: store.leaderCount },
   };
 }

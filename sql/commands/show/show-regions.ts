@@ -13,11 +13,11 @@ import {
 import type { ShowTarget, TableName } from '../../../parser/index.ts';
 import type { ClusterView, RegionStatus } from '../../../tikv-lite/index.ts';
 import { sqlErrorOfPd } from '../../cluster/pd-errors.ts';
+import { shownFigures } from '../../cluster/region-figures.ts';
 import { regionKeyText } from '../../cluster/region-keys.ts';
 import type { Answer, Session } from '../../session/session.ts';
 import { answerRows, resultColumn, textColumn } from '../rows.ts';
 
-const MEGABYTE = 1 << 20;
 const number = (name: string) => resultColumn(name, fieldTypes.bigint());
 const KEY_LENGTH = 64;
 const PEERS_LENGTH = 100;
@@ -87,7 +87,9 @@ export async function showTableRegions(
   await session.statements.runText(`SELECT * FROM (VALUES ${values}) AS shown (${names})${where}`, answer);
 }
 
-function rowOf({ region, leader, keys, statistics }: RegionStatus): readonly Datum[] {
+function rowOf(status: RegionStatus): readonly Datum[] {
+  const { region, leader, keys, statistics } = status;
+  const figures = shownFigures(status);
   return [
     region.regionId,
     regionKeyText(keys.start),
@@ -96,10 +98,10 @@ function rowOf({ region, leader, keys, statistics }: RegionStatus): readonly Dat
     leader?.storeId ?? 0,
     region.peers.map(({ peerId }) => peerId).join(', '),
     statistics.isScheduling ? 1 : 0,
-    statistics.bytesWritten,
-    statistics.bytesRead,
-    Math.ceil(statistics.approximateBytes / MEGABYTE),
-    statistics.approximateKeys,
+    figures.writtenBytes,
+    figures.readBytes,
+    figures.sizeMb,
+    figures.keys,
     '',
     '',
   ];

@@ -1,0 +1,86 @@
+/** The first step of a gateway, binlog node or columnar node: detects TiKV, and checks that Shoal can use the cluster. */
+
+import { ConfigError, type Env, type Logger, pause } from '../../base/index.ts';
+import { debugpb, GrpcChannel, kvrpcpb, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
+import { PdError } from '../../pd/index.ts';
+import type { GrpcPdClient } from '../../pd/rpc/index.ts';
+import { hasShoalData, hasTidbData } from '../../sql/index.ts';
+import { hasTikvStores, openClusterStorage, TransactionError, untilServed } from '../../tikv-lite/index.ts';
+import { GrpcStoreClient } from '../../tikv-lite/server/index.ts';
+
+const { V1, V1TTL } = kvrpcpb.APIVersion;
+const TIMEOUT_MS = 3000;
+const RETRY_MS = 500;
+const SUPPORTED_API = 'Shoal needs storage.api-version = 1 and storage.enable-ttl = false';
+const TIDB_DATA = "this TiKV cluster holds TiDB's data, which uses the same keys as Shoal's";
+
+export interface ClusterLinks extends Pick<Env, 'clock' | 'timers' | 'random'> {
+  readonly pd: GrpcPdClient;
+  readonly security: RpcSecurity | undefined;
+  readonly logger: Logger;
+}
+
+async function apiVersionAt(address: string, { clock, security }: ClusterLinks): Promise<kvrpcpb.APIVersion> {
+  const channel = new GrpcChannel({ address, clock, security });
+  try {
+    return (await channel.client(debugpb.DebugDefinition).getStoreInfo({}, { timeoutMs: TIMEOUT_MS })).apiVersion;
+  } finally {
+    channel.close();
+  }
+}
+
+/** Returns the first API version other than V1 among the stores that respond. Waits until one does. */
+async function apiVersionOf(links: ClusterLinks): Promise<kvrpcpb.APIVersion> {
+  for (let isTold = false; ; isTold = true) {
+    const stores = await links.pd.getAllStores().catch((error: unknown) => {
+      if (error instanceof PdError) return [];
+      throw error;
+    });
+    const results = await Promise.allSettled(stores.map(({ address }) => apiVersionAt(address, links)));
+    const versions = results.flatMap((result) => {
+      if (result.status === 'fulfilled') return [result.value];
+      if (!(result.reason instanceof RpcError)) throw result.reason;
+      // A store that cannot report its version is tested by the first read.
+      return result.reason.code === 'unimplemented' ? [V1] : [];
+    });
+    if (versions.length > 0) return versions.find((version) => version !== V1) ?? V1;
+    if (!isTold) links.logger.warn('no store is responding yet; waiting for one');
+    await pause(links.timers, RETRY_MS);
+  }
+}
+
+/** Reads through a storage without garbage collection, which would write to PD. */
+async function readOwners(links: ClusterLinks): Promise<{ readonly isTidb: boolean; readonly isShoal: boolean }> {
+  const stores = new GrpcStoreClient(links);
+  const storage = openClusterStorage({ ...links, stores, isTikv: true });
+  try {
+    await untilServed({ ...links, storage });
+    const snapshot = storage.snapshot(await storage.currentTs());
+    return { isTidb: await hasTidbData(snapshot), isShoal: await hasShoalData(snapshot) };
+  } catch (error) {
+    if (!(error instanceof TransactionError) || !/api.?version/i.test(error.message)) throw error;
+    throw new ConfigError(`TiKV refuses Shoal's API version (${error.message}); ${SUPPORTED_API}`);
+  } finally {
+    await storage.close();
+    await stores.close();
+  }
+}
+
+/**
+ * Returns whether the stores are TiKV. Throws ConfigError, without writing anything, if they hold TiDB's data or use
+ * another API version. A cluster that Shoal has already used only gets a warning, so that its data stays accessible.
+ */
+export async function detectTikv(links: ClusterLinks): Promise<boolean> {
+  if (!(await hasTikvStores(links))) return false;
+  const version = await apiVersionOf(links);
+  const name = Object.entries(kvrpcpb.APIVersion).find(([, value]) => value === version)?.[0] ?? version;
+  const api = `this TiKV cluster uses API ${name}, but ${SUPPORTED_API}`;
+  // With V1TTL, TiKV serves no transactions at all.
+  if (version === V1TTL) throw new ConfigError(`${api}; use a new cluster with these settings`);
+  const { isTidb, isShoal } = await readOwners(links);
+  const problem = isTidb ? TIDB_DATA : version === V1 ? undefined : api;
+  if (problem === undefined) return true;
+  if (!isShoal) throw new ConfigError(`${problem}; nothing was written. Give Shoal a TiKV cluster of its own`);
+  links.logger.warn(`${problem}; starting because Shoal has used it before. Move Shoal's data to a cluster of its own`);
+  return true;
+}

@@ -1,0 +1,34 @@
+/** The statistics that TiKV's PD serves only over HTTP. Shoal's PD sends their equivalents over gRPC. */
+
+import type { KeyRange } from '../../base/index.ts';
+import type { RegionStatistics } from '../protocol/messages.ts';
+import type { HotRegionAnswer } from './pd-admin.ts';
+
+/** The size is 0 until the region's leader has measured it. Even an empty region then counts as 1 MiB. */
+export type RegionFigures = Pick<
+  RegionStatistics,
+  'approximateBytes' | 'approximateKeys' | 'bytesWritten' | 'bytesRead'
+>;
+
+/** The values by which PD balances either the leaders or all replicas of a store. */
+export interface StoreBalance {
+  readonly count: number;
+  readonly weight: number | null;
+  readonly score: number | null;
+  readonly sizeMb: number | null;
+}
+
+export interface StoreFigures {
+  /** Set if the store's heartbeats are overdue. */
+  readonly trouble: 'disconnected' | 'down' | undefined;
+  readonly leaders: StoreBalance;
+  readonly regions: StoreBalance;
+}
+
+/** The maps are by id. Every call may reject with PdError. */
+export interface TikvPdFigures {
+  /** Returns the first `limit` regions that overlap a range of region keys. */
+  regions(range: KeyRange, limit: number): Promise<ReadonlyMap<number, RegionFigures>>;
+  stores(): Promise<ReadonlyMap<number, StoreFigures>>;
+  hotRegions(flow: string): Promise<readonly HotRegionAnswer[]>;
+}

@@ -1,0 +1,150 @@
+/** The client of the HTTP API of TiKV's PD. It has the sizes, the traffic and the store health that pdpb leaves out. */
+
+import { z } from 'zod';
+import type { KeyRange, Timers } from '../../base/index.ts';
+import { httpGet, RpcError, type RpcSecurity } from '../../base/rpc/index.ts';
+import type { HotRegionAnswer } from '../client/pd-admin.ts';
+import type { RegionFigures, StoreFigures, TikvPdFigures } from '../client/tikv-figures.ts';
+import { PdError } from '../protocol/messages.ts';
+import { CALL_TIMEOUT_MS } from './leader-finder.ts';
+
+const MEGABYTE = 1 << 20;
+const number = z.number().default(0);
+
+const REGIONS = z.object({
+  regions: z
+    .array(
+      z.object({
+        id: z.number(),
+        approximate_size: number,
+        approximate_keys: number,
+        written_bytes: number,
+        read_bytes: number,
+      }),
+    )
+    .nullish(),
+});
+
+const STORES = z.object({
+  stores: z.array(
+    z.object({
+      store: z.object({ id: z.number(), state_name: z.string() }),
+      status: z.object({
+        leader_count: number,
+        leader_weight: number,
+        leader_score: number,
+        leader_size: number,
+        region_count: number,
+        region_weight: number,
+        region_score: number,
+        region_size: number,
+      }),
+    }),
+  ),
+});
+
+const HOT_PEER = z.object({
+  region_id: z.number(),
+  store_id: z.number(),
+  stores: z.array(z.number()).nullish(),
+  hot_degree: number,
+  flow_bytes: number,
+  flow_keys: number,
+  flow_query: number,
+});
+const HOT_REGIONS = z
+  .object({ as_leader: z.record(z.string(), z.object({ statistics: z.array(HOT_PEER).nullish() })).nullish() })
+  .nullable();
+
+const STATUS = z.object({ version: z.string(), start_timestamp: number });
+
+export interface TikvPdApiOptions {
+  /** Returns the host:port of the member to ask. */
+  readonly address: () => string;
+  readonly security: RpcSecurity | undefined;
+  readonly timers: Timers;
+}
+
+/** Every call rejects with PdError: 'unsupported' if PD has no such API, and otherwise 'unavailable'. */
+export class TikvPdApi implements TikvPdFigures {
+  readonly #options: TikvPdApiOptions;
+
+  constructor(options: TikvPdApiOptions) {
+    this.#options = options;
+  }
+
+  async regions({ start, end }: KeyRange, limit: number): Promise<ReadonlyMap<number, RegionFigures>> {
+    const escaped = (key = ''): string => Buffer.from(key, 'latin1').toString('hex').replace(/../g, '%$&');
+    const path = `regions/key?key=${escaped(start)}&end_key=${escaped(end)}&limit=${limit}`;
+    const { regions } = await this.#get(path, REGIONS);
+    return new Map(
+      regions?.map((region) => [
+        region.id,
+        {
+          approximateBytes: region.approximate_size * MEGABYTE,
+          approximateKeys: region.approximate_keys,
+          bytesWritten: region.written_bytes,
+          bytesRead: region.read_bytes,
+        },
+      ]),
+    );
+  }
+
+  async stores(): Promise<ReadonlyMap<number, StoreFigures>> {
+    const { stores } = await this.#get('stores', STORES);
+    return new Map(
+      stores.map(({ store: { id, state_name: state }, status }) => [
+        id,
+        {
+          trouble: state === 'Down' ? 'down' : state === 'Disconnected' ? 'disconnected' : undefined,
+          leaders: {
+            count: status.leader_count,
+            weight: status.leader_weight,
+            score: status.leader_score,
+            sizeMb: status.leader_size,
+          },
+          regions: {
+            count: status.region_count,
+            weight: status.region_weight,
+            score: status.region_score,
+            sizeMb: status.region_size,
+          },
+        },
+      ]),
+    );
+  }
+
+  async hotRegions(flow: string): Promise<readonly HotRegionAnswer[]> {
+    const stores = (await this.#get(`hotspot/regions/${flow}`, HOT_REGIONS))?.as_leader ?? {};
+    return Object.values(stores)
+      .flatMap(({ statistics }) => statistics ?? [])
+      .map((peer) => ({
+        regionId: peer.region_id,
+        leaderStoreId: peer.store_id,
+        storeIds: peer.stores ?? [],
+        hotDegree: peer.hot_degree,
+        bytesPerSecond: Math.round(peer.flow_bytes),
+        keysPerSecond: Math.round(peer.flow_keys),
+        requestsPerSecond: Math.round(peer.flow_query),
+      }));
+  }
+
+  /** Describes the member itself. Without the header, a follower would forward the request to the leader. */
+  async member(): Promise<{ readonly version: string; readonly startedAtMs: number }> {
+    const status = await this.#get('status', STATUS, { 'PD-Allow-follower-handle': 'true' });
+    return { version: status.version.replace(/^v/, ''), startedAtMs: status.start_timestamp * 1000 };
+  }
+
+  async #get<T>(name: string, schema: z.ZodType<T>, headers: Readonly<Record<string, string>> = {}): Promise<T> {
+    const { address, security, timers } = this.#options;
+    const request = { address: address(), path: `/pd/api/v1/${name}`, headers, security, timers };
+    try {
+      return schema.parse(JSON.parse(await httpGet({ ...request, timeoutMs: CALL_TIMEOUT_MS })));
+    } catch (error) {
+      if (error instanceof RpcError)
+        throw new PdError(error.code === 'unimplemented' ? 'unsupported' : 'unavailable', error.message);
+      if (!(error instanceof SyntaxError || error instanceof z.ZodError)) throw error;
+      throw new PdError('unsupported', `the response of PD to ${request.path} has an unknown format`);
+    }
+  }
+}

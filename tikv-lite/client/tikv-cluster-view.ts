@@ -1,0 +1,79 @@
+/**
+ * The `ClusterView` of a TiKV cluster. The regions and stores come from PD's gRPC API, and their statistics from its HTTP
+ * API. If that does not respond, the statistics are marked as unknown.
+ */
+
+import { type KeyRange, MIN_KEY } from '../../base/index.ts';
+import {
+  type AdminAnswer,
+  type AdminQuestion,
+  type PdClient,
+  PdError,
+  type RegionFigures,
+  type StoreFigures,
+  type TikvPdFigures,
+} from '../../pd/index.ts';
+import { type ClusterView, clusterViewOf, PAGE_REGIONS, type RegionStatus } from './cluster-view.ts';
+
+function unlessPdFails(error: unknown): undefined {
+  if (error instanceof PdError) return undefined;
+  throw error;
+}
+
+function withFigures(status: RegionStatus, figures: RegionFigures | undefined): RegionStatus {
+  if (figures === undefined) return { ...status, unknown: 'size-and-traffic' };
+  const statistics = { ...status.statistics, ...figures };
+  return figures.approximateBytes === 0 ? { ...status, statistics, unknown: 'size' } : { ...status, statistics };
+}
+
+/** Counts the regions of a store, which is all that the gRPC API tells about its load. */
+function countedFigures(storeId: number, regions: readonly RegionStatus[]): StoreFigures {
+  const balance = ({ length }: readonly RegionStatus[]) => ({ count: length, weight: null, score: null, sizeMb: null });
+  return {
+    trouble: undefined,
+    leaders: balance(regions.filter(({ leader }) => leader?.storeId === storeId)),
+    regions: balance(regions.filter(({ region }) => region.peers.some((peer) => peer.storeId === storeId))),
+  };
+}
+
+export function tikvClusterViewOf(pd: PdClient, api: TikvPdFigures): ClusterView {
+  const plain = clusterViewOf(pd);
+  const regions = async (range: KeyRange): Promise<readonly RegionStatus[]> => {
+    const listed = await plain.regions(range);
+    const found: RegionStatus[] = [];
+    let isResponding = true;
+    for (let at = 0; at < listed.length; at += PAGE_REGIONS) {
+      const page = listed.slice(at, at + PAGE_REGIONS);
+      const keys = { start: page[0]?.region.range.start ?? MIN_KEY, end: page.at(-1)?.region.range.end };
+      // The limit leaves room for regions that have split since they were listed.
+      const figures: ReadonlyMap<number, RegionFigures> | undefined = isResponding
+        ? await api.regions(keys, 2 * PAGE_REGIONS).catch(unlessPdFails)
+        : undefined;
+      isResponding = figures !== undefined;
+      found.push(...page.map((status) => withFigures(status, figures?.get(status.region.regionId))));
+    }
+    return found;
+  };
+  return {
+    ...plain,
+    isTikv: true,
+    regions,
+    stores: async () => {
+      const [stores, known] = await Promise.all([plain.stores(), api.stores().catch(unlessPdFails)]);
+      const isComplete = stores.every(({ store }) => known?.has(store.storeId) === true);
+      const all = isComplete ? [] : await plain.regions({ start: MIN_KEY });
+      return stores.map((status) => {
+        const figures = known?.get(status.store.storeId) ?? countedFigures(status.store.storeId, all);
+        return { ...status, condition: figures.trouble ?? status.condition, figures };
+      });
+    },
+    ask: async <Question extends AdminQuestion>(question: Question) => {
+      if (question.kind !== 'hot-regions') return await plain.ask(question);
+      const hot = await api.hotRegions(question.flow).catch((error: unknown) => {
+        if (error instanceof PdError && error.kind === 'unsupported') return [];
+        throw error;
+      });
+      return hot as AdminAnswer<Question['kind']>;
+    },
+  };
+}
