@@ -1,9 +1,10 @@
 /**
  * `node scripts/run-suites.mjs ci | all | NAME… [--resume]`: runs the suites of `suites.mjs` and ends with
  * `N passed, N failed`. `--resume` leaves out the suites that have already passed on the current sources.
+ * `--tikv [--short] [PART…]` runs the suites on a real TiKV, and fails without one.
  *
  * A suite that cannot start, times out, exits with an error or passes no test counts as failed. Only a suite whose
- * external data is missing is skipped, and that is reported.
+ * external data or TiKV is missing is skipped, and that is reported.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -12,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { PassedSuites } from './passed-suites.mjs';
 import { excerptOf, outcomeOf } from './suite-outcome.mjs';
-import { CI, MORE } from './suites.mjs';
+import { CI, MORE, tikvSuites } from './suites.mjs';
 
 const root = join(import.meta.dirname, '..');
 const AT_ONCE = 2;
@@ -20,7 +21,19 @@ const MINUTE_MS = 60_000;
 /** The CI run stops itself at this time, before it would be killed, so that it can still report what failed. */
 const CI_LIMIT_MS = 29.5 * MINUTE_MS;
 
+function chosenTikvSuites(words) {
+  const all = tikvSuites(words.includes('--short'));
+  const parts = words.filter((word) => word !== '--short');
+  const named = parts.map((word) => all.find(({ part }) => part === word));
+  const usage = `usage: npm run test:tikv -- [--short] [--resume] [PART…]\nthe parts are: ${all.map(({ part }) => part).join(' ')}`;
+  const problem = named.includes(undefined) ? usage : all[0].lacks;
+  if (problem === undefined) return parts.length === 0 ? all : named;
+  console.error(problem);
+  process.exit(2);
+}
+
 function chosenSuites(words) {
+  if (words[0] === '--tikv') return chosenTikvSuites(words.slice(1));
   const all = [...CI, ...MORE];
   if (words[0] === 'ci') return CI;
   if (words[0] === 'all') return all;
@@ -89,7 +102,13 @@ async function run({ name, command: [program, ...args], env, minutes, isSingleTe
   const limitMs = Math.max(0, Math.min(minutes * MINUTE_MS, deadlineMs - startedMs));
   const path = join(logs, name);
   const log = openSync(path, 'w');
-  const options = { cwd: root, env: { ...process.env, ...env }, stdio: ['ignore', log, log], detached: true };
+  // TEST_TIKV_DIR would move every cluster to TiKV, so only the suites that set it themselves get it.
+  const options = {
+    cwd: root,
+    env: { ...process.env, TEST_TIKV_DIR: undefined, ...env },
+    stdio: ['ignore', log, log],
+    detached: true,
+  };
   const child = spawn(program, args, options);
   children.add(child);
   let remark = '';

@@ -16,16 +16,21 @@ const failOnBugs = pathToFileURL(join(import.meta.dirname, 'fail-on-bugs.mjs')).
 /**
  * Files named `*.medium.test.ts` (several seconds, run by CI) and `*.slow.test.ts` run with `--medium` and `--slow`, or
  * if a word matches them. Files named `*.external.test.ts` need data that is not in the repository, and run only with
- * `--external`.
+ * `--external`. Files named `*.tikv.test.ts` need TiKV, and run only with `--tikv`.
  */
-const CLASSES = ['medium', 'slow', 'external'];
+const ONLY_ON_REQUEST = ['external', 'tikv'];
+const CLASSES = ['medium', 'slow', ...ONLY_ON_REQUEST];
 const classOf = (name) => CLASSES.find((each) => name.endsWith(`.${each}.test.js`));
 const wanted = CLASSES.find((each) => process.argv.includes(`--${each}`));
 const isSlow = wanted === 'slow';
 const words = process.argv.slice(2).filter((word) => !word.startsWith('--'));
 const files = readdirSync(tests, { recursive: true })
   .filter((name) => name.endsWith('.test.js'))
-  .filter((name) => classOf(name) === wanted || (words.length > 0 && ![classOf(name), wanted].includes('external')))
+  .filter(
+    (name) =>
+      classOf(name) === wanted ||
+      (words.length > 0 && !ONLY_ON_REQUEST.some((each) => [classOf(name), wanted].includes(each))),
+  )
   .filter((name) => words.length === 0 || words.some((word) => join('dist', 'test', name).includes(word)))
   .sort();
 if (files.length === 0) {
@@ -39,7 +44,7 @@ const MAX_FILES_PER_PROCESS = wanted === 'medium' ? 6 : 45;
  * The timeout for all tests of one process. A failing test may leave a handle open, which would keep the process alive
  * forever.
  */
-const LIMIT_MS = words.length > 0 || isSlow ? 900_000 : 300_000;
+const LIMIT_MS = process.env.TEST_TIKV_DIR ? 7_200_000 : words.length > 0 || isSlow ? 900_000 : 300_000;
 /**
  * Test files in these folders get their own process, because they inspect whole processes or use a core for a long
  * time.

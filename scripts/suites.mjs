@@ -7,7 +7,7 @@
  * suite that prints no counts, and `lacks` says why a suite is skipped.
  */
 import { readdirSync } from 'node:fs';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 
 const npmRun = (script, ...args) => ['npm', 'run', '--silent', script, '--', ...args];
 const unitTests = (...args) => ['node', 'scripts/run-tests.mjs', ...args];
@@ -89,6 +89,53 @@ function external() {
   ].map((suite) => ({ ...suite, lacks, minutes: 20 }));
 }
 
+/**
+ * The parts of `npm run test:tikv`, which run on the TiKV in the folder `TEST_TIKV_DIR`. With `isShort`, the parts that have
+ * a size run a small sample.
+ */
+export function tikvSuites(isShort) {
+  const folder = process.env['TEST_TIKV_DIR'] ?? '';
+  const size = (full, short) => String(isShort ? short : full);
+  const withCluster = (script, ...args) => ['node', 'dist/test/tikv/with-cluster.js', `dist/test/${script}`, ...args];
+  const only = (pattern) => (isShort ? ['--only', pattern] : []);
+  const parts = {
+    playground: { command: unitTests('--tikv', 'tikv/playground') },
+    features: { command: unitTests('tikv/features.slow') },
+    gc: { command: unitTests('--tikv', 'tikv/garbage') },
+    refusal: { command: unitTests('tikv/refusal') },
+    corpus: { command: unitTests('sql/cases'), env: { SHOAL_TEST_SAMPLE: size(1, 40) } },
+    isolation: {
+      command: withCluster(
+        'sql/isolation/main.js',
+        'scenarios',
+        '--on',
+        'tikv',
+        '--jobs',
+        '3',
+        ...(isShort ? ['foreign-keys.txt'] : []),
+      ),
+    },
+    pushdown: { command: withCluster('sql/pushdown/tikv/main.js', '--queries', size(5000, 100)) },
+    equivalence: { command: npmRun('fuzz', 'equivalence', '--statements', size(2500, 100), '--seed', '2') },
+    copies: ecosystem('copies', '--schemas', size(6, 1)),
+    replica: ecosystem('replica', ...only('flashback')),
+    sources: ecosystem('sources', '--source', 'mysql8', ...only('XA')),
+    cdc: ecosystem('cdc', 'mysql-gtid', ...(isShort ? ['--transactions', '30'] : ['debezium'])),
+    backup: { command: unitTests('cli/backup.slow') },
+    move: ecosystem('migrate', 'shoal'),
+    chaos: { command: npmRun('test:chaos', '--rounds', size(30, 3), '--seed', '1'), installs: true },
+  };
+  return Object.entries(parts).map(([part, suite]) => ({
+    ...suite,
+    part,
+    name: `on-tikv-${part}${isShort ? '-short' : ''}`,
+    env: { ...suite.env, TEST_TIKV_DIR: resolve(folder) },
+    lacks: folder === '' ? 'TEST_TIKV_DIR does not name a folder with pd-server and tikv-server' : undefined,
+    minutes: 120,
+    alone: true,
+  }));
+}
+
 export const MORE = [
   { name: 'slow', command: npmRun('test:slow'), minutes: 30, alone: true },
   { name: 'hostile', command: npmRun('test:hostile'), minutes: 15, alone: true },
@@ -122,7 +169,7 @@ export const MORE = [
   { name: 'fuzz-plans', command: npmRun('fuzz', 'plans', '--seed', '1'), minutes: 20, installs: true },
   { name: 'fuzz-planted', command: npmRun('fuzz', 'planted'), minutes: 20, installs: true },
   {
-    ...ecosystem('migrate', 'dump', 'bad-input', 'partial', 'exact', 'mariadb', 'server', 'playground'),
+    ...ecosystem('migrate', 'dump', 'bad-input', 'partial', 'exact', 'mariadb', 'server', 'playground', 'shoal'),
     minutes: 30,
     alone: true,
   },
@@ -147,7 +194,6 @@ export const MORE = [
   ecosystem('sources'),
   { ...ecosystem('sources', '--cluster', '--source', 'mysql8'), name: 'sources-cluster' },
   { ...ecosystem('cdc', 'mysql-gtid', 'debezium', '--source', 'tikv-only'), name: 'cdc-tikv-only' },
-  ...['tikv', 'tikv-pd', 'tikv-gateway', 'dumps', 's3', 'alerts', 'orm', 'tpch', 'flight', 'kubernetes'].map((name) =>
-    ecosystem(name),
-  ),
+  ...['tikv', 'tikv-pd', 'dumps', 's3', 'alerts', 'orm', 'tpch', 'flight', 'kubernetes'].map((name) => ecosystem(name)),
+  ...tikvSuites(false),
 ];

@@ -12,10 +12,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { promisify } from 'node:util';
 import { type Connection, createConnection } from 'mysql2/promise';
 import { isAlive, PlaygroundProcess } from '../support/playground-process.ts';
+import { isOnTikv, TIKV_STORES } from '../support/tikv.ts';
 
 const mainScript = join(import.meta.dirname, '..', '..', 'cli', 'shoal.cjs');
 const run = promisify(execFile);
-const PARTS = ['--pd', '1', '--store', '1', '--sql', '2', '--binlog', '1'];
+const PARTS = ['--pd', '1', '--store', String(isOnTikv ? TIKV_STORES : 1), '--sql', '2', '--binlog', '1'];
+/** A row on TiKV has at most 6 MiB. */
+const LARGE_ROW_BYTES = (isOnTikv ? 5 : 9) << 20;
 const LOG_CHARACTERS = 8000;
 const CHECKS = [
   'CHECKSUM TABLE d.t, d.u, d.doc',
@@ -69,7 +72,7 @@ export async function comesBack(target: string, keyFile?: string): Promise<void>
     await connection.query("INSERT INTO d.t (v) VALUES ('a'), ('b'), ('c'), ('d')");
     for (let i = 0; i < 8; i++) await connection.query('INSERT INTO d.t (v) SELECT CONCAT(v, id) FROM d.t');
     await connection.query('CREATE TABLE d.doc (id INT PRIMARY KEY, seen INT, body LONGBLOB)');
-    await connection.query("INSERT INTO d.doc VALUES (1, 0, REPEAT('a', 9 << 20))");
+    await connection.query(`INSERT INTO d.doc VALUES (1, 0, REPEAT('a', ${LARGE_ROW_BYTES}))`);
     await shoal(playground, 'backup', target, '--log');
     await connection.query('UPDATE d.doc SET seen = 1');
     await connection.query("CREATE USER anna IDENTIFIED BY 'secret'");

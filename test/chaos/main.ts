@@ -13,6 +13,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { SeededRandom } from '../../base/index.ts';
 import { startServer } from '../support/server-process.ts';
+import { isOnTikv } from '../support/tikv.ts';
 import { audit } from './audit.ts';
 import { runCluster } from './cluster/main.ts';
 import { createSchema, type Progress, runAlters, runClient } from './transfers.ts';
@@ -68,4 +69,4 @@ async function main(): Promise<number> {
   return 0;
 }
 
-process.exitCode = argv.includes('--cluster') ? await runCluster(argv) : await main();
+process.exitCode = isOnTikv || argv.includes('--cluster') ? await runCluster(argv) : await main();

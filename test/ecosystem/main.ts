@@ -39,7 +39,6 @@ import { runOrm } from './orm/run-orm.ts';
 import { runReplica } from './replica/run-replica.ts';
 import { runS3 } from './s3/run-s3.ts';
 import { runSources } from './sources/run-sources.ts';
-import { runTikvGateway } from './tikv-gateway/run-gateway.ts';
 import { runDrivers } from './tikv-pd/run-drivers.ts';
 import { runTpcds } from './tpcds/run-tpcds.ts';
 import { runTpch } from './tpch/run-tpch.ts';
@@ -95,7 +94,6 @@ async function exitCodeOf(child: ChildProcess): Promise<number> {
 /** Suites that start their own servers. */
 const others: Readonly<Record<string, (args: readonly string[]) => Promise<number>>> = {
   'tikv-pd': runDrivers,
-  'tikv-gateway': runTikvGateway,
   clients: runClients,
   orm: runOrm,
   apps: runApps,

@@ -12,7 +12,9 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Shoal } from '../../embedded/index.ts';
+import { startCluster } from '../support/cluster-process.ts';
 import { startMySql } from '../support/mysql-server.ts';
+import { isOnTikv, TIKV_STORES } from '../support/tikv.ts';
 import { openServer, type Servers } from './answers.ts';
 import { NAMED_ZONES, systemZoneOf } from './conditions.ts';
 import { Differ, type Finding } from './diff.ts';
@@ -54,11 +56,11 @@ function print({ sql, difference: { aspect, ours, theirs }, definitions, conditi
   for (const definition of [conditions, ...definitions]) console.log(`  ${definition}`);
 }
 
-async function withServers<T>(mysql: string, run: (servers: Servers) => Promise<T>): Promise<T> {
-  await using shoal = await Shoal.create({ timeZone: systemTimeZone });
-  const url = values.shoal ?? (await shoal.listen()).url;
-  const ours = await (values.columns ? openOverColumns : openServer)('Shoal', url);
-  return await run({ ours, theirs: await openServer('MySQL', mysql) });
+function withServers<T>(mysql: string, run: (servers: Servers) => Promise<T>): Promise<T> {
+  return withShoal(async (url) => {
+    const ours = await (values.columns ? openOverColumns : openServer)('Shoal', url);
+    return await run({ ours, theirs: await openServer('MySQL', mysql) });
+  });
 }
 
 async function runRounds(test: Differ | Equivalence): Promise<void> {
@@ -77,9 +79,24 @@ async function runRounds(test: Differ | Equivalence): Promise<void> {
   }
 }
 
-async function compareVariants(): Promise<number> {
+/** Runs `work` on the server that `--shoal` names, on a gateway over TiKV, or else on a server in this process. */
+async function withShoal<T>(work: (url: string) => Promise<T>): Promise<T> {
+  if (values.shoal !== undefined) return await work(values.shoal);
+  if (isOnTikv) {
+    const environment = { TZ: systemTimeZone, SHOAL_BINLOG_MODE: 'off' };
+    const cluster = await startCluster({ stores: TIKV_STORES, gateways: 1, environment });
+    try {
+      return await work(cluster.gateways[0]?.url ?? '');
+    } finally {
+      await cluster.stop();
+    }
+  }
   await using shoal = await Shoal.create({ timeZone: systemTimeZone });
-  const test = new Equivalence(await openVariants(values.shoal ?? (await shoal.listen()).url), console.log);
+  return await work((await shoal.listen()).url);
+}
+
+async function compareVariants(url: string): Promise<number> {
+  const test = new Equivalence(await openVariants(url), console.log);
   await runRounds(test);
   const { statements, refused, empty, failed } = test.progress;
   console.log(
@@ -124,7 +141,7 @@ function missedPlants(mysql: string): number {
 
 const OPTIONS = ['--innodb-autoinc-lock-mode=0', '--performance-schema=OFF'];
 
-if (positionals[0] === 'equivalence') process.exit((await compareVariants()) === 0 ? 0 : FOUND_DIFFERENCES);
+if (positionals[0] === 'equivalence') process.exit((await withShoal(compareVariants)) === 0 ? 0 : FOUND_DIFFERENCES);
 // The server stops when this process exits.
 const mysql = values.mysql ?? (await startMySql(OPTIONS, { systemTimeZone, timeZones: NAMED_ZONES })).url;
 if (positionals[0] === 'plans') {

@@ -1,13 +1,17 @@
 /**
  * Starts a cluster as a user would. PD, stores and SQL gateways are separate processes, each of which keeps its address
- * and directory across restarts.
+ * and directory across restarts. With `TEST_TIKV_DIR`, PD and the stores are TiKV's.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { untilTikvReplicates } from '../../cli/playground/tikv/launch.ts';
+import { type NodePlace, planTikv, type TikvNode } from '../../cli/playground/tikv/nodes.ts';
+import { findTikvPrograms } from '../../cli/playground/tikv/programs.ts';
 import { freePorts } from './free-ports.ts';
 import { type RoleProcess, startRole } from './role-process.ts';
+import { isOnTikv, startTikvNode, TIKV_STORES, type TikvTuning, tikvFolder } from './tikv.ts';
 
 export type MemberKind = 'pd' | 'store' | 'sql' | 'binlog' | 'columnar';
 
@@ -40,6 +44,8 @@ export interface ClusterOptions {
   readonly argumentsOf?: ((name: string) => readonly string[]) | undefined;
   /** Settings of all members as variables. */
   readonly environment?: Readonly<Record<string, string>> | undefined;
+  /** The counterpart of `environment` for TiKV's stores and PD. */
+  readonly tikv?: TikvTuning | undefined;
   readonly storeArguments?: readonly string[] | undefined;
   readonly pdArguments?: readonly string[] | undefined;
   readonly sqlArguments?: readonly string[] | undefined;
@@ -114,6 +120,28 @@ export const TIKV_ONLY = { SHOAL_PD_TIKV_ONLY: 'on', SHOAL_STORE_TIKV_ONLY: 'on'
 
 const LOOPBACK: Site = { host: '127.0.0.1', listenHost: '127.0.0.1', wrapper: [] };
 
+function driverName(index: number): string {
+  return index === 0 ? 'pd' : `pd${index + 1}`;
+}
+
+async function planTikvNodes(options: ClusterOptions, directory: string): Promise<readonly TikvNode[]> {
+  const placesOf = async (count: number, nameOf: (index: number) => string): Promise<readonly NodePlace[]> => {
+    const ports = await freePorts(2 * count);
+    return Array.from({ length: count }, (_, i) => ({
+      name: nameOf(i),
+      port: ports[i]!,
+      secondPort: ports[count + i]!,
+    }));
+  };
+  return planTikv({
+    ...options.tikv,
+    programs: findTikvPrograms(tikvFolder),
+    directory,
+    pd: await placesOf(options.drivers ?? 1, driverName),
+    stores: await placesOf(Math.max(TIKV_STORES, options.stores), (i) => `store${i + 1}`),
+  });
+}
+
 /** Starts everything and waits until it is ready; ends what was started when something fails. */
 export async function startCluster(options: ClusterOptions): Promise<ClusterProcesses> {
   const directory = options.directory ?? (await mkdtemp(join(tmpdir(), 'shoal-cluster-')));
@@ -133,14 +161,20 @@ export async function startCluster(options: ClusterOptions): Promise<ClusterProc
       }),
     );
   };
-  const drivers: Member[] = Array.from({ length: driverCount }, (_, i) => {
-    const name = i === 0 ? 'pd' : `pd${i + 1}`;
+  const nodes = isOnTikv ? await planTikvNodes(options, directory) : [];
+  const ofTikv = (kind: MemberKind): Member[] =>
+    nodes
+      .filter(({ role }) => role === kind)
+      .map((node) => new Member(kind, node.name, LOOPBACK, node.port, () => startTikvNode(node)));
+  const makeDriver = (i: number): Member => {
+    const name = driverName(i);
     return make('pd', name, (address) => {
       const group = drivers.map((driver) => `${driver.name}=${driver.host}:${driver.port}`).join(',');
       const among = driverCount === 1 ? [] : ['--name', name, '--initial-cluster', group];
       return ['--addr', address, '--data-dir', join(directory, name), ...among, ...(options.pdArguments ?? [])];
     });
-  });
+  };
+  const drivers: Member[] = isOnTikv ? ofTikv('pd') : Array.from({ length: driverCount }, (_, i) => makeDriver(i));
   const [pd] = drivers;
   if (pd === undefined) throw new Error('a cluster has a placement driver');
   const pdAddress = drivers.map((driver) => `${driver.host}:${driver.port}`).join(',');
@@ -149,7 +183,7 @@ export async function startCluster(options: ClusterOptions): Promise<ClusterProc
     const own = ['--pd', pdAddress, '--data-dir', join(directory, name), ...(options.storeArguments ?? [])];
     return make('store', name, (address) => ['--addr', address, ...own]);
   };
-  const stores = Array.from({ length: options.stores }, (_, i) => makeStore(i));
+  const stores = isOnTikv ? ofTikv('store') : Array.from({ length: options.stores }, (_, i) => makeStore(i));
   const gateways = Array.from({ length: options.gateways }, (_, i) => {
     const name = `sql${i + 1}`;
     const own = ['--pd', pdAddress, '--data-dir', join(directory, name), ...(options.sqlArguments ?? [])];
@@ -170,12 +204,14 @@ export async function startCluster(options: ClusterOptions): Promise<ClusterProc
   const endAll = async (signal: NodeJS.Signals): Promise<void> => {
     await Promise.all(gateways.map((member) => member.end(signal)));
     await Promise.all([...binlogs, ...columnars].map((member) => member.end(signal)));
-    await Promise.all(stores.map((member) => member.end(signal)));
-    await Promise.all(drivers.map((member) => member.end(signal)));
+    // TiKV's graceful shutdown is slow, and has no time limit.
+    for (const group of [stores, drivers])
+      await Promise.all(group.map((member) => member.end(isOnTikv ? 'SIGKILL' : signal)));
   };
   try {
     await Promise.all(drivers.map((member) => member.start()));
     await Promise.all(stores.map((member) => member.start()));
+    if (isOnTikv && !(await untilTikvReplicates(nodes))) throw new Error('the regions did not get three replicas');
     await Promise.all([...gateways, ...binlogs, ...columnars].map((member) => member.start()));
   } catch (error) {
     await endAll('SIGKILL');
@@ -191,6 +227,7 @@ export async function startCluster(options: ClusterOptions): Promise<ClusterProc
     columnars,
     members,
     addStores: async (count) => {
+      if (isOnTikv) throw new Error('stores cannot be added to a test cluster on TiKV');
       ports.push(...(await freePorts(count)));
       const added = Array.from({ length: count }, (_, i) => makeStore(stores.length + i));
       stores.push(...added);

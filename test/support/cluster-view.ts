@@ -2,6 +2,7 @@
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { ClusterProcesses, Member } from './cluster-process.ts';
+import { isOnTikv } from './tikv.ts';
 
 /** The response of the PD leader's `/status` route. */
 export interface ClusterStatus {
@@ -33,6 +34,16 @@ export async function leadingDriver({
 
 export async function clusterStatus(cluster: Pick<ClusterProcesses, 'drivers'>): Promise<ClusterStatus> {
   return (await leadingDriver(cluster)).status;
+}
+
+/** Waits for a PD leader. */
+export async function regionCount(cluster: Pick<ClusterProcesses, 'drivers' | 'pd'>): Promise<number> {
+  if (!isOnTikv) return (await clusterStatus(cluster)).regions.length;
+  for (;;) {
+    const answer = await fetch(`http://${cluster.pd.host}:${cluster.pd.port}/pd/api/v1/regions/count`);
+    if (answer.ok) return ((await answer.json()) as { readonly count: number }).count;
+    await delay(POLL_MS);
+  }
 }
 
 async function statusOf({ host, statusPort }: Member): Promise<ClusterStatus> {

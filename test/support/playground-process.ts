@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { noteInternalErrors } from './internal-errors.ts';
+import { tikvFolder } from './tikv.ts';
 
 const mainScript = join(import.meta.dirname, '..', '..', 'cli', 'shoal.cjs');
 /** Below the ephemeral port range. On a shared machine, TEST_BASE_PORT selects another base. */
@@ -39,7 +40,8 @@ export class PlaygroundProcess {
   /** Resolves when it is ready. Rejects with its log when it ends before. */
   static async start(args: readonly string[]): Promise<PlaygroundProcess> {
     const port = GIVEN_PORT ?? FIRST_PORT + (process.pid % 120) * 100;
-    const words = [mainScript, 'playground', '--json', '--base-port', String(port), ...args];
+    const tikv = tikvFolder === undefined ? [] : [`--tikv=${tikvFolder}`];
+    const words = [mainScript, 'playground', '--json', '--base-port', String(port), ...tikv, ...args];
     const child = spawn(process.execPath, words, { stdio: ['ignore', 'pipe', 'pipe'] });
     const playground = new PlaygroundProcess(child);
     const parts: PlaygroundPart[] = [];

@@ -72,7 +72,10 @@ export async function startRole(
   const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('SHOAL_TEST_'));
   const env = { ...Object.fromEntries(inherited), ...options.environment };
   const child = spawn(words[0] ?? '', words.slice(1), { stdio: ['ignore', 'pipe', serverLog()], env });
-  const roles = await readUntilReady(child);
+  return roleProcessOf(child, await readUntilReady(child));
+}
+
+export function roleProcessOf(child: ChildProcess, roles: ReadonlyMap<string, RoleLine>): RoleProcess {
   const isRunning = (): boolean => child.exitCode === null && child.signalCode === null;
   return {
     child,

@@ -6,12 +6,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Connection, createConnection } from 'mysql2/promise';
 import { CheckFailed } from '../../simulation/support/outcome.ts';
+import { isOnTikv } from '../../support/tikv.ts';
 
 /** The outcome of a transaction as its client saw it. */
 export type Outcome = 'committed' | 'aborted' | 'unknown';
 
-const STATEMENT_LIMIT_MS = 10_000;
-const CONNECT_LIMIT_MS = 10_000;
+/** It outlasts a failover. */
+const STATEMENT_LIMIT_MS = isOnTikv ? 30_000 : 10_000;
+const CONNECT_LIMIT_MS = STATEMENT_LIMIT_MS;
 const RECONNECT_PAUSE_MS = 100;
 /** Error 1180: the server itself does not know the outcome of the commit. */
 const ERROR_DURING_COMMIT = 1180;

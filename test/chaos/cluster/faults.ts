@@ -7,6 +7,7 @@ import type { SeededRandom } from '../../../base/index.ts';
 import type { ClusterProcesses, Member, MemberKind } from '../../support/cluster-process.ts';
 import type { Disks } from '../../support/disks.ts';
 import type { Networks } from '../../support/networks.ts';
+import { isOnTikv } from '../../support/tikv.ts';
 
 export type FaultKind =
   /** Killed with -9 and started again. */
@@ -45,6 +46,8 @@ const MIN_LENGTH_MS = 300;
 const MAX_LENGTH_MS = 4000;
 /** Longer than any lease or timeout that depends on PD. */
 const LONG_STOP_MS = 8000;
+/** TiKV elects another leader only after 10 to 20 seconds, so a third of the faults there last this much longer. */
+const TIKV_ELECTION_MS = 20_000;
 const MAX_LEFT_BYTES = 20 * 2 ** 20;
 const MAX_STALL_MS = 400;
 
@@ -56,7 +59,10 @@ export function planFaults(tools: Tools, random: SeededRandom): readonly Fault[]
   const { cluster, disks } = tools;
   const timing = (): Pick<Fault, 'afterMs' | 'lastsMs'> => ({
     afterMs: random.below(MAX_DELAY_MS),
-    lastsMs: MIN_LENGTH_MS + random.below(MAX_LENGTH_MS - MIN_LENGTH_MS),
+    lastsMs:
+      MIN_LENGTH_MS +
+      random.below(MAX_LENGTH_MS - MIN_LENGTH_MS) +
+      (isOnTikv && random.below(3) === 0 ? TIKV_ELECTION_MS : 0),
   });
   if (tools.aim !== undefined) return planCommonFaults(tools, random, timing);
   const store = cluster.stores[random.below(cluster.stores.length)] ?? cluster.pd;
@@ -69,7 +75,7 @@ export function planFaults(tools: Tools, random: SeededRandom): readonly Fault[]
     case 1:
       return [{ ...timing(), kind: 'stop', member: driver, lastsMs: LONG_STOP_MS }];
     case 2:
-      if (cluster.drivers.length === 1) return [{ ...timing(), kind: 'restore', member: cluster.pd }];
+      if (cluster.drivers.length === 1 && !isOnTikv) return [{ ...timing(), kind: 'restore', member: cluster.pd }];
       break;
     case 3:
       if (disks !== undefined) return [{ ...timing(), kind: 'fill', member: store }];

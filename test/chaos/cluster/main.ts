@@ -11,6 +11,9 @@
  *
  * The checks: no acknowledged write is lost, no failed write is present, every sum was constant, histories have no
  * cycle, and no timestamp is issued twice.
+ *
+ * With `TEST_TIKV_DIR`, PD and the stores are TiKV's. Members are then only killed and paused, and a MySQL replica must
+ * equal the source at the end.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -19,11 +22,13 @@ import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { SeededRandom } from '../../../base/index.ts';
+import { AttachedReplica } from '../../ecosystem/replica/attached-replica.ts';
 import { type ClusterProcesses, type MemberKind, startCluster } from '../../support/cluster-process.ts';
-import { clusterStatus } from '../../support/cluster-view.ts';
+import { regionCount } from '../../support/cluster-view.ts';
 import { Disks } from '../../support/disks.ts';
 import { makeAccount, urlOf } from '../../support/make-account.ts';
 import { Networks } from '../../support/networks.ts';
+import { isOnTikv, SMALL_TIKV_REGIONS } from '../../support/tikv.ts';
 import { audit } from '../audit.ts';
 import { createSchema } from '../transfers.ts';
 import { Bank } from './bank.ts';
@@ -72,10 +77,10 @@ function settingsOf(argv: readonly string[]): Settings {
       cluster: { type: 'boolean' },
       rounds: { type: 'string', default: '100' },
       seed: { type: 'string' },
-      drivers: { type: 'string', default: '1' },
+      drivers: { type: 'string', default: isOnTikv ? '3' : '1' },
       stores: { type: 'string', default: '3' },
       gateways: { type: 'string', default: '2' },
-      binlogs: { type: 'string', default: '0' },
+      binlogs: { type: 'string', default: isOnTikv ? '1' : '0' },
       columnars: { type: 'string', default: '0' },
       clients: { type: 'string', default: '8' },
       aim: { type: 'string' },
@@ -127,7 +132,7 @@ async function runRounds(tools: Tools, settings: Settings, timestamps: Timestamp
   for (let round = 1; round <= settings.rounds; round++) {
     const lists = new Lists(round);
     await checked(url, (query) => lists.setUp(query));
-    if (settings.drivers === 1 && round % ROUNDS_PER_BACKUP === 1) await backUp(tools, cluster.pd.name);
+    if (settings.drivers === 1 && !isOnTikv && round % ROUNDS_PER_BACKUP === 1) await backUp(tools, cluster.pd.name);
     const isPartial = settings.isPartial || (settings.aim === undefined && round % ROUNDS_PER_PARTIAL_FAULT === 0);
     const partial = isPartial ? planPartialFault(tools, random) : undefined;
     if (settings.isPartial && partial === undefined)
@@ -155,11 +160,11 @@ async function runRounds(tools: Tools, settings: Settings, timestamps: Timestamp
       throw error;
     }
     if (round % ROUNDS_PER_AUDIT === 0 || round === settings.rounds) await auditAll(url, bank);
-    const { regions } = await clusterStatus(cluster);
+    const regions = await regionCount(cluster);
     const errors = [...run.errors].map(([errno, count]) => `${errno}: ${count}`).join(', ');
     console.log(
       `round ${round}: ${described}; ${bank.acknowledged.size - before} transfers, ${lists.size} list ` +
-        `transactions, index ${run.definition ?? 'left alone'}, ${regions.length} regions, writes again after ${recoveryMs.toFixed(0)} ms${errors === '' ? '' : `; errors ${errors}`}`,
+        `transactions, index ${run.definition ?? 'left alone'}, ${regions} regions, writes again after ${recoveryMs.toFixed(0)} ms${errors === '' ? '' : `; errors ${errors}`}`,
     );
   }
   recoveries.sort((a, b) => a - b);
@@ -189,26 +194,41 @@ export async function runCluster(argv: readonly string[]): Promise<number> {
   for (let i = 1; i <= settings.gateways; i++) names.push(`sql${i}`);
   for (let i = 1; i <= settings.binlogs; i++) names.push(`binlog${i}`);
   for (let i = 1; i <= settings.columnars; i++) names.push(`columnar${i}`);
-  const networks = Networks.make(names);
-  if (networks === undefined)
+  const networks = isOnTikv ? undefined : Networks.make(names);
+  if (networks === undefined && !isOnTikv)
     console.log('no networks can be made here (Linux, root, iproute2): members are not cut off');
   console.log(`seed ${settings.seed}, ${settings.rounds} rounds on ${names.join(', ')}`);
   const directory = await mkdtemp(join(tmpdir(), 'shoal-chaos-'));
-  const disks = Disks.make(
-    directory,
-    names.filter((name) => name.startsWith('store') || (name.startsWith('pd') && settings.drivers > 2)),
-  );
-  if (disks === undefined)
+  const disks = isOnTikv
+    ? undefined
+    : Disks.make(
+        directory,
+        names.filter((name) => name.startsWith('store') || (name.startsWith('pd') && settings.drivers > 2)),
+      );
+  if (disks === undefined && !isOnTikv)
     console.log('no disks can be made here (Linux, root, loop devices): none fills up or stalls');
   let cluster: ClusterProcesses | undefined;
+  let replica: AttachedReplica | undefined;
   let timestamps: TimestampWatch | undefined;
   try {
     const siteOf = networks && ((name: string) => networks.siteOf(name));
     // With so small a quota, replicas seal blocks early, merge them and read them from disk.
     const environment = { ...STORMS, SHOAL_COLUMNAR_MEMORY_MB: '1' };
-    cluster = await startCluster({ ...settings, directory, environment, ...(siteOf && { siteOf }) });
+    cluster = await startCluster({
+      ...settings,
+      directory,
+      environment,
+      tikv: SMALL_TIKV_REGIONS,
+      ...(siteOf && { siteOf }),
+    });
     timestamps = new TimestampWatch(cluster);
+    if (isOnTikv && settings.binlogs > 0) replica = await AttachedReplica.start(cluster.gateways[0]?.port ?? 0);
     await runRounds({ cluster, networks, disks, aim: settings.aim }, settings, timestamps);
+    if (replica !== undefined) {
+      await replica.reconnect();
+      await replica.verify('bank', 'lists');
+      console.log('the MySQL replica equals the source');
+    }
     await timestamps.close();
     await cluster.stop();
     disks?.remove();
@@ -223,6 +243,7 @@ export async function runCluster(argv: readonly string[]): Promise<number> {
     console.log('0 passed, 1 failed');
     return 1;
   } finally {
+    await replica?.stop();
     networks?.remove();
   }
 }

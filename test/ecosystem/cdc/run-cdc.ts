@@ -12,6 +12,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
 import { type MySqlServer, startMySql } from '../../support/mysql-server.ts';
+import { isOnTikv } from '../../support/tikv.ts';
 import { folders } from '../clients/folders.ts';
 import { statementsOf } from '../clients/statements.ts';
 import { prepareAll } from '../tools.ts';
@@ -264,7 +265,7 @@ export async function runCdc(args: readonly string[]): Promise<number> {
     args: [...args],
     allowPositionals: true,
     options: {
-      source: { type: 'string', default: 'shoal' },
+      source: { type: 'string', default: isOnTikv ? 'cluster' : 'shoal' },
       seed: { type: 'string', default: '1' },
       transactions: { type: 'string', default: '300' },
       patience: { type: 'string', default: '120' },

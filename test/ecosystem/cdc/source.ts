@@ -6,6 +6,7 @@
 import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
 import { startCluster, TIKV_ONLY } from '../../support/cluster-process.ts';
 import { startServer } from '../../support/server-process.ts';
+import { SMALL_TIKV_REGIONS } from '../../support/tikv.ts';
 import type { LogPosition, Source } from './consumer.ts';
 import { startWithGtids } from './mysql-replica.ts';
 
@@ -32,7 +33,7 @@ export interface RunningSource {
 
 /** Three stores with small regions, and two processes that write the log. */
 async function openCluster(environment: Readonly<Record<string, string>>): Promise<RunningSource> {
-  const cluster = await startCluster({ stores: 3, gateways: 1, binlogs: 2, environment });
+  const cluster = await startCluster({ stores: 3, gateways: 1, binlogs: 2, environment, tikv: SMALL_TIKV_REGIONS });
   const url = cluster.gateways[0]?.url ?? '';
   await untilLogged(url);
   let rounds = 0;

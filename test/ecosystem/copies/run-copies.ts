@@ -7,6 +7,7 @@
 
 import { parseArgs } from 'node:util';
 import { systemZoneOf } from '../../fuzz/conditions.ts';
+import { isOnTikv } from '../../support/tikv.ts';
 import { startShoal, startShoalCluster } from '../sources/servers.ts';
 import { copyFromMySql, copyFromShoal } from './copies.ts';
 import { Round } from './round.ts';
@@ -60,7 +61,7 @@ export async function runCopies(args: readonly string[]): Promise<number> {
     options: {
       seed: { type: 'string', default: '1' },
       schemas: { type: 'string', default: '10' },
-      cluster: { type: 'boolean', default: false },
+      cluster: { type: 'boolean', default: isOnTikv },
       source: { type: 'string' },
     },
   });

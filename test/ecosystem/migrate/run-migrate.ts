@@ -10,7 +10,16 @@ import { loadWholeDump, surviveBadInput } from './bad-input.ts';
 import { copyAndCompareExactly } from './exact-copy.ts';
 import { moveFromMariaDb } from './mariadb-move.ts';
 import { stayInsideSelection } from './partial-move.ts';
-import { type Source, startPlayground, startSingleServer, startSource, type Target } from './servers.ts';
+import {
+  type Source,
+  startPlayground,
+  startShoalSource,
+  startSingleServer,
+  startSmallCluster,
+  startSource,
+  type Target,
+} from './servers.ts';
+import { moveFromShoal } from './shoal-move.ts';
 import { moveEverything } from './whole-move.ts';
 
 type Scenario = () => Promise<void>;
@@ -18,10 +27,10 @@ type Scenario = () => Promise<void>;
 function scenario(
   work: (source: Source, target: Target) => Promise<void>,
   startTarget: () => Promise<Target>,
-  hasGtids = true,
+  startOld = (): Promise<Source> => startSource({ hasGtids: true }),
 ): Scenario {
   return async () => {
-    const source = await startSource({ hasGtids });
+    const source = await startOld();
     try {
       const target = await startTarget();
       try {
@@ -40,11 +49,12 @@ function scenario(
 
 const SCENARIOS: Readonly<Record<string, Scenario>> = {
   dump: scenario(loadWholeDump, startSingleServer),
-  'bad-input': scenario(surviveBadInput, startSingleServer, false),
+  'bad-input': scenario(surviveBadInput, startSingleServer, () => startSource({ hasGtids: false })),
   partial: scenario(stayInsideSelection, startSingleServer),
   exact: scenario(copyAndCompareExactly, () => startShoal({ TZ: 'Asia/Kathmandu' })),
   server: scenario(moveEverything, startSingleServer),
   playground: scenario(moveEverything, startPlayground),
+  shoal: scenario(moveFromShoal, startSmallCluster, startShoalSource),
   mariadb: moveFromMariaDb,
   sources: async () => {
     if ((await runSources(['--source', 'mysql9,mariadb,shoal'])) !== 0)

@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as delay } from 'node:timers/promises';
+import { startCluster } from '../../support/cluster-process.ts';
 import { externalData, hasExternalData } from '../../support/external-data.ts';
 import { freePorts } from '../../support/free-ports.ts';
 import { startMySql } from '../../support/mysql-server.ts';
@@ -35,14 +36,22 @@ export interface Target {
 /** Starts a MySQL 8.0 with the objects of source.sql. */
 export async function startSource({ hasGtids }: { readonly hasGtids: boolean }): Promise<Source> {
   const gtids = hasGtids ? ['--gtid-mode=ON', '--enforce-gtid-consistency=ON'] : [];
-  const mySql = await startMySql(['--log-bin=binlog', '--sync-binlog=0', ...gtids]);
-  const server = await connect('MySQL', mySql.port);
+  return await withFixture('MySQL', await startMySql(['--log-bin=binlog', '--sync-binlog=0', ...gtids]));
+}
+
+/** Starts `shoal start` with the objects of source.sql. */
+export async function startShoalSource(): Promise<Source> {
+  return await withFixture('the old Shoal', await startSingleServer());
+}
+
+async function withFixture(name: string, running: Pick<Target, 'port' | 'stop'>): Promise<Source> {
+  const server = await connect(name, running.port);
   run('mysql', server, ['--default-character-set=utf8mb4'], readFileSync(FIXTURE));
   const stop = async (): Promise<void> => {
     server.connection.destroy();
-    await mySql.stop();
+    await running.stop();
   };
-  return { ...server, url: `mysql://mover@127.0.0.1:${mySql.port}`, stop };
+  return { ...server, url: `mysql://mover@127.0.0.1:${running.port}`, stop };
 }
 
 /** Loads Sakila if its files are available, as in the dumps suite. */
@@ -70,6 +79,19 @@ export async function startSingleServer(): Promise<Target> {
       await server.kill();
       rmSync(dataDirectory, { recursive: true, force: true, maxRetries: 3 });
     },
+  };
+}
+
+/** Starts the processes that docs/tikv.md names: one gateway and one binlog node. */
+export async function startSmallCluster(): Promise<Target> {
+  const cluster = await startCluster({ stores: 1, gateways: 1, binlogs: 1 });
+  return {
+    port: cluster.gateways[0]?.port ?? 0,
+    crash: async () => {
+      await Promise.all(cluster.members.map((member) => member.end('SIGKILL')));
+      await Promise.all(cluster.members.map((member) => member.start()));
+    },
+    stop: () => cluster.stop(),
   };
 }
 

@@ -29,7 +29,7 @@ function untilLargeTable(command: MigrateProcess, target: Target): Promise<void>
 }
 
 /** On a busy machine, a load at a fixed rate would outrun the channel, and the migration would never catch up. */
-async function pauseIfBehind(target: Target): Promise<void> {
+export async function pauseIfBehind(target: Target): Promise<void> {
   const lagOf = async ({ connection }: Server): Promise<number> => {
     const [rows] = await connection.query('SHOW REPLICA STATUS');
     return Number((rows as Record<string, unknown>[])[0]?.['Seconds_Behind_Source'] ?? 0);
@@ -83,7 +83,7 @@ async function refuseEarlyCutover(source: Source, target: Target): Promise<void>
   assert.match(await command.expect(1), /the source is still being written/);
 }
 
-async function checkCutOver(source: Source, shoal: Server): Promise<void> {
+export async function checkCutOver(source: Source, shoal: Server): Promise<void> {
   await requireEqual(source, shoal);
   assert.deepEqual(await rowsOf(shoal, EVENTS), [['ENABLED'], ['DISABLED']]);
   assert.deepEqual(await rowsOf(shoal, "SHOW DATABASES LIKE 'shoal%'"), []);
@@ -100,7 +100,7 @@ async function checkCutOver(source: Source, shoal: Server): Promise<void> {
   }
 }
 
-async function followBack(source: Source, shoal: Server, output: string, workload: Workload): Promise<void> {
+export async function followBack(source: Source, shoal: Server, output: string, workload: Workload): Promise<void> {
   await source.connection.query(output.slice(output.indexOf('\n\n')).trim());
   await workload.runCycle(shoal);
   await shoal.connection.query('INSERT INTO edges.numbers () VALUES ()');

@@ -8,7 +8,7 @@ const ACCOUNTS = 100;
 const ROUNDS_PER_DDL = 5;
 const PAUSE_MS = 300;
 
-export async function createShop({ connection }: Server): Promise<void> {
+export async function createShop({ connection }: Server, rows = LARGE_ROWS): Promise<void> {
   await connection.query(`CREATE DATABASE shop; USE shop; SET cte_max_recursion_depth = ${LARGE_ROWS};
     CREATE TABLE account (id INT PRIMARY KEY, balance INT NOT NULL);
     CREATE TABLE large (id INT PRIMARY KEY, account INT NOT NULL, code INT NOT NULL, note VARCHAR(100),
@@ -16,7 +16,7 @@ export async function createShop({ connection }: Server): Promise<void> {
     CREATE TABLE journal (account INT, amount INT, at TIMESTAMP(6) DEFAULT CURRENT_TIMESTAMP(6));
     CREATE TABLE changing (id INT AUTO_INCREMENT PRIMARY KEY, v INT);
     INSERT INTO account WITH RECURSIVE n (i) AS (SELECT 0 UNION ALL SELECT i + 1 FROM n WHERE i < ${ACCOUNTS - 1}) SELECT i, 1000 FROM n;
-    INSERT INTO large WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${LARGE_ROWS})
+    INSERT INTO large WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < ${rows})
       SELECT i, i % ${ACCOUNTS}, i, SHA2(i, 256) FROM n;
     CREATE TRIGGER logged AFTER UPDATE ON account FOR EACH ROW
       INSERT INTO journal (account, amount) VALUES (NEW.id, NEW.balance - OLD.balance)`);

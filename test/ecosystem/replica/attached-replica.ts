@@ -1,5 +1,6 @@
 /** A real MySQL 8.0 that replicates from a server under test, and the comparison of the two. */
 
+import { setTimeout as delay } from 'node:timers/promises';
 import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
 import { type MySqlServer, type MySqlSettings, startMySql } from '../../support/mysql-server.ts';
 import { skipWhatWas } from '../cdc/mysql-replica.ts';
@@ -50,7 +51,7 @@ export function catalogQueries(database: string): readonly string[] {
 export class AttachedReplica {
   readonly #server: MySqlServer;
   readonly #sourcePort: number;
-  readonly #source: Connection;
+  #source: Connection;
   readonly #replica: Connection;
 
   private constructor(server: MySqlServer, sourcePort: number, source: Connection, replica: Connection) {
@@ -65,6 +66,8 @@ export class AttachedReplica {
     const server = await startMySql(OPTIONS, settings);
     const [source, own] = [await connect(sourcePort), await connect(server.port)];
     for (const connection of [source, own]) await connection.query("SET time_zone = '+00:00'");
+    // The next query reports a lost connection.
+    source.on('error', () => undefined);
     const replica = new AttachedReplica(server, sourcePort, source, own);
     await replica.restart();
     return replica;
@@ -82,10 +85,22 @@ export class AttachedReplica {
     await skipWhatWas(this.#replica, await this.#sourceGtids());
     await this.#replica.query(
       `CHANGE REPLICATION SOURCE TO SOURCE_HOST = '127.0.0.1', SOURCE_PORT = ?, SOURCE_USER = 'root',
-         SOURCE_AUTO_POSITION = 1, GET_SOURCE_PUBLIC_KEY = 1`,
+         SOURCE_AUTO_POSITION = 1, GET_SOURCE_PUBLIC_KEY = 1, SOURCE_CONNECT_RETRY = 1`,
       [this.#sourcePort],
     );
     await this.#replica.query('START REPLICA');
+  }
+
+  /** Waits until this object and the replica are connected again, after the source was restarted or frozen. */
+  async reconnect(): Promise<void> {
+    this.#source.destroy();
+    this.#source = await connect(this.#sourcePort);
+    await this.#source.query("SET time_zone = '+00:00'");
+    for (let waits = 0; waits < MAX_WAITS; waits++) {
+      const [[status]] = await this.#replica.query<RowDataPacket[]>('SHOW REPLICA STATUS');
+      if (status?.['Replica_IO_Running'] !== 'Connecting') return;
+      await delay(WAIT_SECONDS * 1000);
+    }
   }
 
   /** Waits like `catchUp`, and throws if one of the databases differs. */

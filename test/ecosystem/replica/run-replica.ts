@@ -10,6 +10,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { PlaygroundProcess } from '../../support/playground-process.ts';
 import { type ServerProcess, startServer } from '../../support/server-process.ts';
+import { isOnTikv } from '../../support/tikv.ts';
 import { AttachedReplica } from './attached-replica.ts';
 import { runRandomChanges } from './random-changes.ts';
 import { readScenarios, runScenario } from './scenarios.ts';
@@ -54,7 +55,7 @@ async function startCluster(): Promise<Pick<ServerProcess, 'sqlPort' | 'stop'>> 
 /** Ends with a line `N passed, N failed`, and returns the exit code. */
 export async function runReplica(args: readonly string[]): Promise<number> {
   const checks = checksOf(args);
-  const shoal = args.includes('--cluster') ? await startCluster() : await startServer();
+  const shoal = isOnTikv || args.includes('--cluster') ? await startCluster() : await startServer();
   let failed = 0;
   try {
     const replica = await AttachedReplica.start(shoal.sqlPort);

@@ -4,6 +4,7 @@
  */
 
 import { parseArgs } from 'node:util';
+import { isOnTikv } from '../../support/tikv.ts';
 import { type Check, type CheckContext, CONTENT_CHECKS } from './content-checks.ts';
 import { FAULT_CHECKS } from './fault-checks.ts';
 import { MEANING_CHECKS } from './meaning-checks.ts';
@@ -30,7 +31,7 @@ export async function runSources(args: readonly string[]): Promise<number> {
     args: [...args],
     options: {
       source: { type: 'string', default: SOURCES.join() },
-      cluster: { type: 'boolean', default: false },
+      cluster: { type: 'boolean', default: isOnTikv },
       only: { type: 'string', default: '' },
     },
   });

@@ -9,6 +9,7 @@ import { SqlError, textFunction } from '../../../engine/index.ts';
 import { parse } from '../../../parser/index.ts';
 import { CapturingWriter } from '../../../sql/index.ts';
 import { sampleOf } from '../../support/sample.ts';
+import { isOnTikv } from '../../support/tikv.ts';
 import { type ColumnarHarness, openColumnarHarness } from '../support/columnar-harness.ts';
 import { columnsOfTests, isLeftOut, reasonToSkip } from '../support/columns.ts';
 import { SqlHarness, testsSpill } from '../support/sql-harness.ts';
@@ -69,7 +70,7 @@ function comparable(lines: readonly string[], { sql }: CaseRecord): readonly str
 /** A session that runs the cases of one file. */
 type Cases = Pick<SqlHarness, 'run' | 'query' | 'close'>;
 
-const store = process.env['SHOAL_TEST_STORE'] ?? 'memory';
+const store = process.env['SHOAL_TEST_STORE'] ?? (isOnTikv ? 'cluster' : 'memory');
 let columnar: Promise<ColumnarHarness> | undefined;
 let stores: Promise<CaseStores> | undefined;
 

@@ -1,12 +1,12 @@
 /**
  * The stores that the SQL cases run on. `SHOAL_TEST_STORE` chooses one: `memory` (the default), `leveldb` or `cluster`.
- * `SHOAL_TEST_SHORTCUTS=off` turns off their caches and shortcuts.
+ * With `TEST_TIKV_DIR`, the default is a cluster of TiKV. `SHOAL_TEST_SHORTCUTS=off` turns off their caches and shortcuts.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { createLogger, MIN_KEY, Opened, pause, realEnv, type TableId } from '../../../base/index.ts';
+import { createLogger, keyOf, MIN_KEY, Opened, pause, realEnv, type TableId } from '../../../base/index.ts';
 import { recordPrefix } from '../../../engine/index.ts';
 import { GrpcPdClient } from '../../../pd/rpc/index.ts';
 import {
@@ -20,6 +20,7 @@ import {
 } from '../../../tikv-lite/index.ts';
 import { GrpcStoreClient } from '../../../tikv-lite/server/index.ts';
 import { startCluster } from '../../support/cluster-process.ts';
+import { isOnTikv } from '../../support/tikv.ts';
 import { openTestStorage } from '../support/test-storage.ts';
 
 export interface CaseStores {
@@ -35,6 +36,8 @@ const shortcuts = process.env['SHOAL_TEST_SHORTCUTS'] !== 'off';
 const REPLICAS = 3;
 /** The rows of these tables begin a region, so that rows, indexes and the catalog are in different regions. */
 const SPLIT_TABLES = Array.from({ length: 12 }, (_, i) => (2 * i + 1) as TableId);
+/** The metadata begins with `m`, and the tables with `t`. */
+const ALL_DATA = { start: keyOf('m'), end: keyOf('u') };
 const REPLICATION_TIMEOUT_MS = 120_000;
 
 /** Without the range cache, so that reads reach LevelDB. */
@@ -64,7 +67,8 @@ async function openCluster(): Promise<CaseStores> {
   const endpoints = [`${processes.pd.host}:${processes.pd.port}`];
   const pd = opened.add(await GrpcPdClient.connect({ endpoints, clock, timers, logger }), (it) => it.close());
   const stores = opened.add(new GrpcStoreClient({ pd, clock, timers, logger }), (it) => it.close());
-  const storage = opened.add(openClusterStorage({ pd, stores, clock, timers, random }), (it) => it.close());
+  const options = { pd, stores, clock, timers, random, isTikv: isOnTikv };
+  const storage = opened.add(openClusterStorage(options), (it) => it.close());
   await untilServed({ storage, timers, logger });
   const cluster = clusterViewOf(pd);
   await untilReplicated(cluster);
@@ -72,8 +76,8 @@ async function openCluster(): Promise<CaseStores> {
   return {
     isShared: true,
     empty: async (ofFile) => {
-      await storage.destroyRange({ start: MIN_KEY });
-      return ofFile.add(openClusterStorage({ pd, stores, clock, timers, random }), (it) => it.close());
+      await storage.destroyRange(ALL_DATA);
+      return ofFile.add(openClusterStorage(options), (it) => it.close());
     },
     close: () => opened.close(),
   };
