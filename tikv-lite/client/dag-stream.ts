@@ -17,6 +17,7 @@ import {
   MAX_PAGE_ROWS,
   MAX_REDUCING_PAGE_ROWS,
   STREAM_CONCURRENCY,
+  TIKV_FIRST_PAGE_ROWS,
 } from '../coprocessor/limits.ts';
 import type { CoprocessorReply, TikvDag } from '../coprocessor/request.ts';
 import { clip, endOf } from '../kv/key-tree.ts';
@@ -73,7 +74,8 @@ export class RegionDagStream implements DagStream {
     const reduces = reducesRows(dag);
     const isCut = dag.executors.some(({ kind }) => kind === 'limit');
     this.#maxPageRows = translated?.maxPageRows ?? (reduces ? MAX_REDUCING_PAGE_ROWS : MAX_PAGE_ROWS);
-    this.#firstPageRows = Math.min(this.#maxPageRows, reduces && !isCut ? FIRST_REDUCING_PAGE_ROWS : FIRST_PAGE_ROWS);
+    const firstReducingRows = translated === undefined ? FIRST_REDUCING_PAGE_ROWS : TIKV_FIRST_PAGE_ROWS;
+    this.#firstPageRows = Math.min(this.#maxPageRows, reduces && !isCut ? firstReducingRows : FIRST_PAGE_ROWS);
     this.#isPerPartition = translated?.isPerPartition === true;
     this.#maxConcurrency = translated?.concurrency ?? STREAM_CONCURRENCY;
     this.#concurrency = isCut ? 1 : this.#maxConcurrency;

@@ -29,9 +29,11 @@ export const KEPT_DAGS = 64;
 /** The number of regions that one stream queries concurrently. */
 export const STREAM_CONCURRENCY = 8;
 
-/** The size that a response of TiKV cannot exceed. One stream holds responses of at most twice this size. */
+/** The size that a response of TiKV cannot exceed. The responses that one stream prefetches share one such size. */
 export const TIKV_RESPONSE_BYTES = 8 * 1024 * 1024;
 /** The most rows that TiKV scans between two checks of the page size, and so by which it may exceed it. */
 export const TIKV_BATCH_ROWS = 1024;
+/** The size of a first page, and of all pages of long rows. It is the sum of TiKV's first five batches. */
+export const TIKV_FIRST_PAGE_ROWS = 992;
 /** The largest top-N that TiKV evaluates. Its result cannot be paged. */
 export const TIKV_TOP_N_ROWS = 2048;

@@ -9,7 +9,14 @@
 import { tipb } from '../../../base/rpc/index.ts';
 import type { AggregateDescriptor, Expression, FieldType } from '../../../engine/index.ts';
 import type { DagAggregation, DagExecutor, DagLimit, DagRequest, DagTopN } from '../dag.ts';
-import { MAX_PAGE_ROWS, STREAM_CONCURRENCY, TIKV_BATCH_ROWS, TIKV_RESPONSE_BYTES, TIKV_TOP_N_ROWS } from '../limits.ts';
+import {
+  MAX_PAGE_ROWS,
+  STREAM_CONCURRENCY,
+  TIKV_BATCH_ROWS,
+  TIKV_FIRST_PAGE_ROWS,
+  TIKV_RESPONSE_BYTES,
+  TIKV_TOP_N_ROWS,
+} from '../limits.ts';
 import { type CoprocessorAbilities, isPushableAggregate } from '../pushable.ts';
 import type { TikvDag } from '../request.ts';
 import { aggregateCall, WireError } from '../wire/expression.ts';
@@ -252,13 +259,15 @@ function pagingOf({ outputs, rows, isBlocking, mixesRows }: Ending): Paging {
   const fixedBytes = outputs.length * VALUE_BYTES;
   const declaredBytes = strings.reduce((sum, { type }) => sum + mostBytesOf(type), fixedBytes);
   const fitting = Math.floor(TIKV_RESPONSE_BYTES / declaredBytes) - TIKV_BATCH_ROWS;
-  const leastRows = Math.min(TIKV_BATCH_ROWS, Math.floor(TIKV_RESPONSE_BYTES / fixedBytes) - TIKV_BATCH_ROWS);
+  const leastRows = Math.min(TIKV_FIRST_PAGE_ROWS, Math.floor(TIKV_RESPONSE_BYTES / fixedBytes) - TIKV_BATCH_ROWS);
   const maxPageRows = Math.min(MAX_PAGE_ROWS, Math.max(fitting, leastRows, MIN_PAGE_ROWS));
   const mostRows = isBlocking === true ? rows : Math.min(rows, maxPageRows + TIKV_BATCH_ROWS);
-  const responseBytes = Math.min(TIKV_RESPONSE_BYTES, mostRows * declaredBytes);
+  // Only first pages are prefetched.
+  const firstRows = isBlocking === true ? rows : Math.min(mostRows, TIKV_FIRST_PAGE_ROWS + TIKV_BATCH_ROWS);
+  const firstBytes = Math.min(TIKV_RESPONSE_BYTES, firstRows * declaredBytes);
   const paging = {
     maxPageRows: isBlocking === true ? Number.POSITIVE_INFINITY : maxPageRows,
-    concurrency: Math.min(STREAM_CONCURRENCY, Math.floor((2 * TIKV_RESPONSE_BYTES) / responseBytes)),
+    concurrency: Math.min(STREAM_CONCURRENCY, Math.floor(TIKV_RESPONSE_BYTES / firstBytes)),
   };
   const stringBytes = Math.max(MIN_STRING_BYTES, Math.floor(TIKV_RESPONSE_BYTES / mostRows) - fixedBytes);
   if (declaredBytes - fixedBytes <= stringBytes) return { ...paging, guard: undefined };
