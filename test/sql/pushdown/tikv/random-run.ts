@@ -22,6 +22,7 @@ const GENERAL_EVERY = 6;
 const PROGRESS_EVERY = 250;
 const EXCERPT_LENGTH = 150;
 const CONVERSION = /Truncated incorrect (DOUBLE|DECIMAL|INTEGER) value/;
+const EVALUATED_TWICE = /avg\(|\(distinct /;
 const OUT_OF_RANGE = '1690 ';
 
 export interface RandomReport {
@@ -112,16 +113,18 @@ function record(report: RandomReport, text: string, comparison: Comparison): str
  * SQL does not say whether a condition is evaluated for a row that another one rejects, or for rows beyond a LIMIT. The
  * warnings and overflows of such rows may therefore differ. The rows of the result may not.
  *
- * The gateway also converts a string constant to a number once per batch of rows, so that warning may repeat.
+ * The gateway itself also repeats some warnings, depending on the plan. It converts a string constant to a number once
+ * per batch of rows, and may evaluate the argument of AVG or of a DISTINCT aggregate twice.
  */
 function isUnspecified(text: string, { plain, pushed }: Comparison): boolean {
-  if (isDeepStrictEqual(withoutRepeatedConversions(plain), withoutRepeatedConversions(pushed))) return true;
+  if (isDeepStrictEqual(withoutRepeats(text, plain), withoutRepeats(text, pushed))) return true;
   if (!/ (limit|and) /.test(text)) return false;
   if (plain.error === undefined && pushed.error === undefined) return isDeepStrictEqual(plain.rows, pushed.rows);
   return [plain, pushed].every(({ error }) => error === undefined || error.startsWith(OUT_OF_RANGE));
 }
 
-function withoutRepeatedConversions({ warnings = [], ...outcome }: Outcome): Outcome {
-  const isRepeated = (warning: string, i: number): boolean => CONVERSION.test(warning) && warning === warnings[i - 1];
+function withoutRepeats(text: string, { warnings = [], ...outcome }: Outcome): Outcome {
+  const isRepeated = (warning: string, i: number): boolean =>
+    (EVALUATED_TWICE.test(text) || CONVERSION.test(warning)) && warning === warnings[i - 1];
   return { ...outcome, warnings: warnings.filter((warning, i) => !isRepeated(warning, i)) };
 }
