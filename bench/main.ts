@@ -27,6 +27,7 @@ import { runRpc } from './rpc/main.ts';
 import { runScaleOut } from './scale-out/main.ts';
 import { runSchemaChanges } from './schema-changes/main.ts';
 import { runStatements } from './statements/main.ts';
+import { runTikv } from './tikv/main.ts';
 import { runTimestampsBench } from './timestamps/main.ts';
 import { runCh } from './tpcc/ch.ts';
 import { runTpcc } from './tpcc/main.ts';
@@ -59,6 +60,7 @@ const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<n
   'scale-out': runScaleOut,
   statements: runStatements,
   'schema-changes': runSchemaChanges,
+  tikv: runTikv,
   timestamps: runTimestampsBench,
   tpcc: runTpcc,
   tpcds: (argv) => runAnalytics(tpcds, argv),
