@@ -171,7 +171,7 @@ export async function readProgram(server: Connection, object: ObjectName): Promi
   const [row = []] = await server.rawRows(show);
   const shown = SHOWN[object.kind] ?? SHOWN_ROUTINE;
   const charset = String(row[shown.settings.character_set_client] ?? 'utf8mb4');
-  // Unless it is asked for a character set, Shoal returns the statement in UTF-8, and MySQL as the client sent it.
+  // Unless it is asked for a character set, Shoal before 0.10.0 returns the statement in UTF-8, not as the client sent it.
   const isRecoded = !charset.startsWith('utf8') && (await server.isShoal());
   const definition = (isRecoded ? await rowIn(server, charset, show) : row)[shown.statement];
   const settings = Object.entries(shown.settings).map(

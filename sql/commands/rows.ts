@@ -1,6 +1,6 @@
 /** Builds small result sets for statements that have no plan. */
 
-import { type Batch, type Datum, type FieldType, fieldTypes } from '../../engine/index.ts';
+import { type Batch, type Datum, type FieldType, fieldTypes, findCharset, findCollation } from '../../engine/index.ts';
 import type { Answer, Session } from '../session/session.ts';
 import type { ResultColumn } from '../statement/result.ts';
 
@@ -10,6 +10,16 @@ export function resultColumn(name: string, type: FieldType): ResultColumn {
 
 export function textColumn(name: string, length: number): ResultColumn {
   return resultColumn(name, fieldTypes.varchar(length));
+}
+
+/**
+ * The column for the CREATE statement of a view or a stored program. As in MySQL, it has the character set of the client
+ * that sent the statement, because mysqldump reads it unconverted and declares that character set in the dump.
+ */
+export function definitionColumn(name: string, length: number, text: string, characterSetClient: string): ResultColumn {
+  const charset = characterSetClient === 'binary' ? undefined : findCharset(characterSetClient);
+  const collation = charset?.canEncode(text) === true ? findCollation(charset.defaultCollation) : undefined;
+  return resultColumn(name, fieldTypes.varchar(length, collation));
 }
 
 export function batchOf(columns: readonly ResultColumn[], rows: readonly (readonly Datum[])[]): Batch {

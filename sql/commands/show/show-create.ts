@@ -19,7 +19,7 @@ import type { CreateText } from '../../session/statement-planner.ts';
 import { resolveAccount } from '../accounts/account-names.ts';
 import { showCreatePolicy } from '../change-policies.ts';
 import { showCreateGroup } from '../resource-groups.ts';
-import { answerRows, textColumn } from '../rows.ts';
+import { answerRows, definitionColumn, textColumn } from '../rows.ts';
 import { showEngineStatus } from './show-engine-status.ts';
 import { showFixed } from './show-fixed.ts';
 import { showProgram } from './show-programs.ts';
@@ -166,13 +166,13 @@ function asQuoted(session: Session, text: string): string {
 }
 
 function sendView(session: Session, name: string, create: CreateText & { kind: 'view' }, answer: Answer): void {
+  const { text, characterSetClient, collationConnection } = create;
   const columns = [
     textColumn('View', 64),
-    textColumn('Create View', MAX_TEXT),
+    definitionColumn('Create View', MAX_TEXT, text, characterSetClient),
     textColumn('character_set_client', 32),
     textColumn('collation_connection', 64),
   ];
-  const { text, characterSetClient, collationConnection } = create;
   answerRows(session, columns, [[name, text, characterSetClient, collationConnection]], answer);
 }
 

@@ -6,7 +6,7 @@ import { showCreateProgram } from '../../ddl/program-text.ts';
 import { readsRoutine, seesRoutine } from '../../privilege/program-privileges.ts';
 import type { Answer, Session } from '../../session/session.ts';
 import type { ProgramInfo, ProgramKind } from '../../statement/program-info.ts';
-import { answerRows, resultColumn, textColumn } from '../rows.ts';
+import { answerRows, definitionColumn, resultColumn, textColumn } from '../rows.ts';
 
 const MAX_TEXT = 16_777_215;
 const MICROS = 1_000_000;
@@ -44,7 +44,7 @@ export function showProgram(session: Session, kind: ProgramKind, named: TableNam
     textColumn(first, 64),
     textColumn('sql_mode', 520),
     ...(kind === 'event' ? [textColumn('time_zone', 64)] : []),
-    textColumn(second, MAX_TEXT),
+    definitionColumn(second, MAX_TEXT, text ?? '', program.characterSetClient),
     textColumn('character_set_client', 32),
     textColumn('collation_connection', 64),
     textColumn('Database Collation', 64),

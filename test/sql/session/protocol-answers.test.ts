@@ -188,3 +188,23 @@ test('COM_STATISTICS reports the number of statements', async () => {
   assert.ok(server.sql.context.status.questions > 0);
   assert.match(text, new RegExp(`Questions: ${server.sql.context.status.questions} `));
 });
+
+test('unconverted results have a stored definition in the character set of its client, as mysqldump expects', async () => {
+  const creator = await server.connect({ database: 'db', charset: 'latin1' });
+  const dumper = await server.connect({ database: 'db' });
+  await dumper.query('SET character_set_results = binary');
+  for (const [kind, definition, column] of [
+    ['VIEW', "AS SELECT 'café' AS c", 1],
+    ['PROCEDURE', "() SELECT 'café'", 2],
+    ['TRIGGER', "BEFORE INSERT ON things FOR EACH ROW SET NEW.note = 'café'", 2],
+  ] as const) {
+    await creator.query(`CREATE ${kind} accented ${definition}`);
+    const [rows] = await dumper.query({
+      sql: `SHOW CREATE ${kind} accented`,
+      rowsAsArray: true,
+      typeCast: (field) => field.buffer()?.toString('latin1'),
+    });
+    assert.match((rows as unknown as string[][])[0]![column]!, /'café'/, kind);
+    await creator.query(`DROP ${kind} accented`);
+  }
+});
