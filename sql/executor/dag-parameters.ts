@@ -26,7 +26,10 @@ export type OpenDag = (dag: DagRequest, ranges: readonly KeyRange[]) => DagStrea
 const NO_ROW: readonly Datum[] = [];
 
 export function compileDagParameters(computed: PhysicalReader['computed']): (context: ExecutionContext) => OpenDag {
-  const compiled = computed.map(({ slot, expression }) => ({ slot, evaluateRow: compileExpression(expression).evaluateRow }));
+  const compiled = computed.map(({ slot, expression }) => ({
+    slot,
+    evaluateRow: compileExpression(expression).evaluateRow,
+  }));
   const originals = new Map<DagRequest, DagRequest>();
 
   const parametersOf = (evaluation: EvaluationContext): Datum[] | undefined => {

@@ -2,7 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { featuresAt, type Key, type KeyRange, keyOf, NEWEST_FEATURE_VERSION, type TableId } from '../../../base/index.ts';
+import {
+  featuresAt,
+  type Key,
+  type KeyRange,
+  keyOf,
+  NEWEST_FEATURE_VERSION,
+  type TableId,
+} from '../../../base/index.ts';
 import { encodeIntHandle, recordKey, recordRange } from '../../../engine/index.ts';
 import {
   decodeOrderRecord,

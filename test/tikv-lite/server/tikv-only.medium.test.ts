@@ -61,7 +61,8 @@ test('no page exceeds 4 MiB, even if the rows suddenly get wider', async (contex
         pairs.reduce((bytes, { value }) => bytes + value.length, 0),
       );
     });
-    assert.equal(await read(storage).finally(() => storage.close()), keys.length);
+    context.after(() => storage.close());
+    assert.equal(await read(storage), keys.length);
     assert.ok(largest > 0 && largest <= 4 << 20, `${name}: ${largest}`);
   }
 });
@@ -93,7 +94,8 @@ test('a commit with an undetermined result is recognized by the text of the fail
   const storage = watched(cluster, (method) => {
     if (method === 'prewrite') throw new RegionError('store-failed', 1 as RegionId, 'the result is undetermined');
   });
-  await write(storage, [keyAt(0)], Buffer.from('v')).finally(() => storage.close());
+  context.after(() => storage.close());
+  await write(storage, [keyAt(0)], Buffer.from('v'));
   assert.equal((await cluster.storage.getLatest(keyAt(0)))?.length, 1);
 });
 
