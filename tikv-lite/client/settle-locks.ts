@@ -29,7 +29,7 @@ export type IsWanted = () => boolean;
 
 interface Choice {
   readonly within?: KeyRange;
-  readonly push?: Push;
+  readonly push?: Push | undefined;
   readonly only?: Ts;
   /** Prepared transactions do not block the scan. They are made to commit above `upTo`. */
   readonly passesPrepared?: boolean;
@@ -40,6 +40,7 @@ interface Settling {
   readonly router: RegionRouter;
   readonly resolver: LockResolver;
   readonly oracle: TimestampOracle;
+  readonly isTikv?: boolean;
 }
 
 /**
@@ -82,15 +83,19 @@ export async function settleLocks(
 
 /**
  * Runs `settleLocks` on all regions of a range that are reachable now, and returns the transactions that were pushed.
+ *
+ * Nothing is pushed on TiKV, whose change feed ignores that. Each push also makes a commit under way start again, so a slow
+ * one would never finish.
  */
 export async function settleLocksIn(
-  { router, resolver, oracle }: Settling,
+  { router, resolver, oracle, isTikv }: Settling,
   range: KeyRange,
   upTo: Ts,
   isWanted?: IsWanted,
 ): Promise<readonly PushedTransaction[]> {
-  const push = { above: await oracle.getTs(), transactions: [] };
-  const lasting = earlierTs(push.above, LASTING_MS);
+  const now = await oracle.getTs();
+  const push: Push | undefined = isTikv ? undefined : { above: now, transactions: [] };
+  const lasting = earlierTs(now, LASTING_MS);
   for (let start: Key | undefined = range.start; start !== undefined; ) {
     const region = await router.locate(start);
     const part = clip({ start, end: range.end }, region.range);
@@ -108,5 +113,5 @@ export async function settleLocksIn(
     }
     start = part.end === range.end ? undefined : part.end;
   }
-  return push.transactions;
+  return push?.transactions ?? [];
 }

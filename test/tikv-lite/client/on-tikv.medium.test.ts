@@ -49,6 +49,15 @@ test('the locks of one transaction are resolved for a change feed although an ol
   assert.equal(await locks(), 20);
 });
 
+test('a change feed that waits for a live transaction does not invalidate its commit timestamp', async () => {
+  const { stores, storage, settle, region, prewrite } = await open();
+  const keys = keysOf('a', 20);
+  const startTs = await prewrite(keys);
+  const commitTs = await stores.now(storage);
+  await settle(storage.settleLocks(region.range, startTs));
+  assert.equal((await settle(region.commit({ keys: keys.slice(0, 1), startTs, commitTs }))).kind, 'ok');
+});
+
 test('DeleteRange removes locks, so a range is destroyed only after its commits have finished', async () => {
   const { storage, wire, settle, region, prewrite, commit, locks } = await open();
   const lost = await prewrite(keysOf('z', 2));
