@@ -23,7 +23,8 @@ const PROGRESS_EVERY = 250;
 const EXCERPT_LENGTH = 150;
 const CONVERSION = /Truncated incorrect (DOUBLE|DECIMAL|INTEGER) value/;
 const EVALUATED_TWICE = /avg\(|\(distinct /;
-const OUT_OF_RANGE = '1690 ';
+/** An overflow, or an invalid date constant. */
+const EVALUATION_ERROR = /^(1690|1525) /;
 
 export interface RandomReport {
   /** The queries for which EXPLAIN shows a filter, an aggregate, a top-N or a limit on the stores. */
@@ -111,7 +112,7 @@ function record(report: RandomReport, text: string, comparison: Comparison): str
 
 /**
  * SQL does not say whether a condition is evaluated for a row that another one rejects, or for rows beyond a LIMIT. The
- * warnings and overflows of such rows may therefore differ. The rows of the result may not.
+ * warnings and errors of such rows may therefore differ. The rows of the result may not.
  *
  * The gateway itself also repeats some warnings, depending on the plan. It converts a string constant to a number once
  * per batch of rows, and may evaluate the argument of AVG or of a DISTINCT aggregate twice.
@@ -120,7 +121,7 @@ function isUnspecified(text: string, { plain, pushed }: Comparison): boolean {
   if (isDeepStrictEqual(withoutRepeats(text, plain), withoutRepeats(text, pushed))) return true;
   if (!/ (limit|and) /.test(text)) return false;
   if (plain.error === undefined && pushed.error === undefined) return isDeepStrictEqual(plain.rows, pushed.rows);
-  return [plain, pushed].every(({ error }) => error === undefined || error.startsWith(OUT_OF_RANGE));
+  return [plain, pushed].every(({ error }) => error === undefined || EVALUATION_ERROR.test(error));
 }
 
 function withoutRepeats(text: string, { warnings = [], ...outcome }: Outcome): Outcome {
