@@ -149,6 +149,7 @@ export const MORE = [
   corpus('cluster-no-shortcuts', { SHOAL_TEST_STORE: 'cluster', SHOAL_TEST_SHORTCUTS: 'off' }),
   { ...isolation('mysql', 'scenarios', '--on', 'mysql'), installs: true },
   { ...isolation('cluster', 'scenarios', '--on', 'cluster', '--jobs', '3'), alone: true },
+  { ...isolation('tikv-only', 'scenarios', '--on', 'tikv', '--jobs', '3'), alone: true },
   isolation('random', 'random', '--seed', '1000', '--count', '5000', '--jobs', '2'),
   { ...isolation('random-mysql', 'random', '--on', 'mysql', '--count', '1000', '--jobs', '2'), installs: true },
   { ...isolation('random-cluster', 'random', '--on', 'cluster', '--count', '300', '--jobs', '3'), alone: true },
