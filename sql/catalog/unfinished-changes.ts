@@ -7,7 +7,7 @@
 
 import { type KeyRange, PeriodicTask, type TableId, type Timers, type ValueOrPromise } from '../../base/index.ts';
 import { indexRange, type TableInfo, tableRange } from '../../engine/index.ts';
-import type { Reader, Storage } from '../../tikv-lite/index.ts';
+import type { Storage } from '../../tikv-lite/index.ts';
 import type { SchemaEdit } from './catalog.ts';
 import type { CatalogSnapshot } from './catalog-snapshot.ts';
 import { destroyAtOnce } from './discarded-ranges.ts';
@@ -94,22 +94,18 @@ export class UnfinishedChanges {
   }
 
   /**
-   * Deletes the shadow tables of a change that has failed. `ids` come from `beginCopy`. A table that was swapped in before
-   * the failure is kept.
+   * Deletes the shadow tables of a change that has failed. `ids` come from `beginCopy`. If the commit that swaps them in
+   * has begun, it may have succeeded or may still arrive. Deleting their records settles that, because the swap does so too.
    */
-  async abandonCopies(ids: readonly number[]): Promise<void> {
-    const { storage } = this.#home;
-    const registered = async (reader: Reader): Promise<readonly TableId[]> => {
-      const records = await reader.batchGet(ids.map(unfinishedCopyKey));
-      return ids.filter((id) => records.has(unfinishedCopyKey(id))) as TableId[];
-    };
-    // The rows go first, because the change may have failed on a full disk.
-    const left = await registered(storage.snapshot(await storage.currentTs()));
-    const areDestroyed = await destroyAtOnce(storage, left.map(tableRange));
+  async abandonCopies(ids: readonly number[], { mayBeSwapped }: { readonly mayBeSwapped: boolean }): Promise<void> {
+    const rangeOf = (id: number): KeyRange => tableRange(id as TableId);
+    // Where it is safe, the rows go first, because the change may have failed on a full disk.
+    const areDestroyed = !mayBeSwapped && (await destroyAtOnce(this.#home.storage, ids.map(rangeOf)));
     await this.#home.change(async (schema) => {
-      for (const id of await registered(schema.transaction)) {
+      const records = await schema.transaction.batchGet(ids.map(unfinishedCopyKey));
+      for (const id of ids.filter((each) => records.has(unfinishedCopyKey(each)))) {
         endCopy(schema, id);
-        if (!areDestroyed) schema.discard(tableRange(id));
+        if (!areDestroyed) schema.discard(rangeOf(id));
       }
     });
   }

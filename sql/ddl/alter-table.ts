@@ -402,6 +402,7 @@ async function copyAltered(
     columns: draft.columns.map((column) => ({ ...column, originDefault: undefined })),
   };
   const evaluation = strictInsert(context.statement.evaluation);
+  let mayBeSwapped = false;
   try {
     const mapping = rowMapping(context, before, after, evaluation);
     const { timeZone } = evaluation;
@@ -417,6 +418,7 @@ async function copyAltered(
     await changeSchema(context, async (schema) => {
       replaceUnchanged(context, schema, database, before, after);
       endCopy(schema, ...copyIds);
+      mayBeSwapped = true;
       const handedOut = (await context.catalog.ids.peek(autoIncrementKey(before.databaseId, before.id))) - 1n;
       const used = mapping.numbering.last > handedOut ? mapping.numbering.last : handedOut;
       if (used > 0n) schema.transaction.put(autoIncrementKey(after.databaseId, after.id), encodeCounter(used));
@@ -427,7 +429,7 @@ async function copyAltered(
     forgetAllocators(context, before);
     return order !== undefined || isCopyInMysql(before, after) ? rows : 0;
   } catch (error) {
-    await context.catalog.unfinished.abandonCopies(copyIds);
+    await context.catalog.unfinished.abandonCopies(copyIds, { mayBeSwapped });
     throw error;
   }
 }

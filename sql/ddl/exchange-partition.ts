@@ -187,7 +187,7 @@ async function copyBoth(
     await copyTable(storage, table, { ...other, id: tableId }, (row) => [...row], timeZone, [recordRange(old.id)]);
     return [partitionId, tableId];
   } catch (error) {
-    await context.catalog.unfinished.abandonCopies([partitionId, tableId]);
+    await context.catalog.unfinished.abandonCopies([partitionId, tableId], { mayBeSwapped: false });
     throw error;
   }
 }

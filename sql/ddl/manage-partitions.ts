@@ -92,6 +92,7 @@ export async function managePartitions(
     };
     return manage(context, table, partitioning, action, nextId) as Managed;
   });
+  let mayBeSwapped = false;
   try {
     const ranges = made.moved.flatMap(leafIds).map(recordRange);
     const after = { ...table, partitioning: made.partitioning };
@@ -100,9 +101,10 @@ export async function managePartitions(
     await changeSchema(context, (schema) => {
       replace(schema, made.partitioning);
       endCopy(schema, ...copyIds);
+      mayBeSwapped = true;
     });
   } catch (error) {
-    await context.catalog.unfinished.abandonCopies(copyIds);
+    await context.catalog.unfinished.abandonCopies(copyIds, { mayBeSwapped });
     throw error;
   }
 }

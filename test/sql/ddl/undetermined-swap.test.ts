@@ -1,0 +1,60 @@
+/** Tests table copies whose final commit has an unknown outcome, as after the loss of a region's leader. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { unfinishedCopies } from '../../../sql/catalog/meta-keys.ts';
+import { type Storage, TransactionError } from '../../../tikv-lite/index.ts';
+import { SqlHarness } from '../support/sql-harness.ts';
+import { openTestStorage } from '../support/test-storage.ts';
+
+type Arrival = 'before the error' | 'during the cleanup';
+
+/** Makes the commit that swaps a copy in report an unknown outcome, although it reaches the store. */
+function loseSwapResponse(storage: Storage, arrival: Arrival): void {
+  const begin = storage.begin.bind(storage);
+  const destroyRange = storage.destroyRange.bind(storage);
+  let isArmed = true;
+  let inFlight: (() => unknown) | undefined;
+  storage.destroyRange = async (range) => {
+    await destroyRange(range);
+    const commit = inFlight;
+    inFlight = undefined;
+    await commit?.();
+  };
+  storage.begin = (startTs, options) => {
+    const transaction = begin(startTs, options);
+    const remove = transaction.delete.bind(transaction);
+    transaction.delete = (key, order) => {
+      if (isArmed && key.startsWith(unfinishedCopies.start)) {
+        isArmed = false;
+        const commit = transaction.commit.bind(transaction);
+        transaction.rollback = () => undefined;
+        transaction.commit = async () => {
+          if (arrival === 'before the error') await commit();
+          else inFlight = commit;
+          throw new TransactionError('undetermined', 'the response was lost');
+        };
+      }
+      return remove(key, order);
+    };
+    return transaction;
+  };
+}
+
+for (const arrival of ['before the error', 'during the cleanup'] as const) {
+  for (const change of ['MODIFY s VARCHAR(5), ALGORITHM = COPY', 'COALESCE PARTITION 1']) {
+    test(`ALTER TABLE ${change} keeps the rows if its commit arrives ${arrival}`, async (context) => {
+      const storage = await openTestStorage();
+      const sql = await SqlHarness.open(storage);
+      context.after(() => sql.close());
+      await sql.query('CREATE DATABASE db');
+      await sql.query('CREATE TABLE db.t (id INT PRIMARY KEY, s VARCHAR(9)) PARTITION BY HASH (id) PARTITIONS 3');
+      await sql.query("INSERT INTO db.t VALUES (1, 'a'), (2, 'b'), (3, 'c')");
+      loseSwapResponse(storage, arrival);
+      await assert.rejects(sql.query(`ALTER TABLE db.t ${change}`), /undetermined/);
+      const reopened = await SqlHarness.open(storage);
+      context.after(() => reopened.close());
+      assert.deepEqual((await reopened.query('SELECT s FROM db.t ORDER BY id')).rows.flat(), ['a', 'b', 'c']);
+    });
+  }
+}
