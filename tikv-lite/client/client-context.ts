@@ -9,6 +9,7 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
+import type { TikvDialect } from '../coprocessor/pushable.ts';
 import type { ActiveReads } from './active-reads.ts';
 import { BackOff, MAX_TIKV_BACK_OFF_MS } from './back-off.ts';
 import type { HeartBeats } from './heart-beats.ts';
@@ -30,6 +31,8 @@ export interface ClientContext {
   readonly router: RegionRouter;
   /** The stores are TiKV, which lacks Shoal's extensions. */
   readonly isTikv: boolean;
+  /** See `StoreClient.tikvDialect`. */
+  readonly tikvDialect?: TikvDialect | undefined;
   readonly pushdown: PushdownCounts;
   /** Transactions commit the order of their changes for the binlog (`order-records.ts`). */
   readonly recordsOrder: boolean;

@@ -12,8 +12,7 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
-import { type CoprocessorAbilities, SHOAL_ABILITIES } from '../coprocessor/pushable.ts';
-import { TIKV_ABILITIES } from '../coprocessor/tikv/dag.ts';
+import { type CoprocessorAbilities, SHOAL_ABILITIES, type TikvDialect } from '../coprocessor/pushable.ts';
 import type { LockedRead } from '../mvcc/read.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import { ActiveReads } from './active-reads.ts';
@@ -47,6 +46,7 @@ import { ClientTransaction } from './transaction.ts';
 export interface ClientParts {
   readonly router: RegionRouter;
   readonly isTikv?: boolean | undefined;
+  readonly tikvDialect?: TikvDialect | undefined;
   /** See `ClientContext.recordsOrder`. The default is false. */
   readonly recordsOrder?: boolean | undefined;
   readonly oracle: TimestampOracle;
@@ -87,6 +87,7 @@ export class ClientStorage implements Storage {
     this.#context = {
       router,
       isTikv,
+      tikvDialect: parts.tikvDialect,
       pushdown: { evaluated: 0, fallback: 0 },
       recordsOrder: parts.recordsOrder === true,
       scansRanges: parts.scansRanges ?? (() => false),
@@ -133,8 +134,8 @@ export class ClientStorage implements Storage {
     return this.#context.router.isRemote;
   }
 
-  get coprocessor(): CoprocessorAbilities {
-    return this.isTikv ? TIKV_ABILITIES : SHOAL_ABILITIES;
+  get coprocessor(): CoprocessorAbilities | undefined {
+    return this.isTikv ? this.#context.tikvDialect : SHOAL_ABILITIES;
   }
 
   get pushdownCounts(): Readonly<PushdownCounts> {

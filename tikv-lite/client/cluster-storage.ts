@@ -94,6 +94,7 @@ export class ClusterStorage extends ClientStorage {
     super({
       router: regions,
       isTikv: options.isTikv,
+      tikvDialect: options.stores.tikvDialect,
       recordsOrder: options.recordsOrder,
       oracle,
       clock,

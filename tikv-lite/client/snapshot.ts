@@ -20,7 +20,6 @@ import {
 } from '../../base/index.ts';
 import { type PackedRows, recordRange } from '../../engine/index.ts';
 import type { CoprocessorReply, TikvDag } from '../coprocessor/request.ts';
-import { translateDag } from '../coprocessor/tikv/dag.ts';
 import { clip, rangeContains } from '../kv/key-tree.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
@@ -299,13 +298,13 @@ export class SnapshotReader implements Snapshot {
   }
 
   select(request: DagSelect): DagStream | undefined {
-    const { garbage, isTikv, pushdown } = this.#context;
+    const { garbage, isTikv, tikvDialect, pushdown } = this.#context;
     garbage.require(this.#at.ts);
     const evaluate = (ranges: readonly KeyRange[]): DagStream => {
       pushdown.fallback++;
       return new LocalDagStream(this, { ...request, ranges });
     };
-    const translated = isTikv ? translateDag(request.dag, request) : undefined;
+    const translated = isTikv ? tikvDialect?.translate(request.dag, request) : undefined;
     if (isTikv && translated === undefined) return evaluate(request.ranges);
     const regions: DagRegions = {
       locate: (range, reverse) => this.#until(this.#locateEdge(range, reverse)),

@@ -5,6 +5,7 @@
 
 import type { AggregateDescriptor, CallExpression, Expression } from '../../engine/index.ts';
 import type { DagRequest } from './dag.ts';
+import type { CoprocessorRequest, TikvDag } from './request.ts';
 import { signatureOf } from './signatures.ts';
 
 /** What the stores of a storage evaluate with exactly the results of the gateway. */
@@ -17,6 +18,12 @@ export interface CoprocessorAbilities {
   runs(dag: DagRequest): boolean;
   /** Returns whether the stores run the table scan over many single keys, for an index lookup. */
   looksUp(dag: DagRequest): boolean;
+}
+
+/** TiKV's abilities. The transport supplies them, because they need its protobuf code, which the library must not load. */
+export interface TikvDialect extends CoprocessorAbilities {
+  /** Returns undefined if TiKV might not evaluate the DAG as Shoal does with these values. */
+  translate(dag: DagRequest, execution: Pick<CoprocessorRequest, 'parameters' | 'settings'>): TikvDag | undefined;
 }
 
 export const SHOAL_ABILITIES: CoprocessorAbilities = {

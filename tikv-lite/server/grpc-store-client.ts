@@ -1,6 +1,7 @@
 /** Implements `StoreClient` over gRPC, with one route to each store, opened on first use. */
 
 import type { StoreId } from '../../base/index.ts';
+import { TIKV_DIALECT } from '../coprocessor/tikv/dag.ts';
 import {
   type CallLimits,
   type RegionArguments,
@@ -17,6 +18,7 @@ import type { StoreConnections } from './store-addresses.ts';
 import { StoreRoute } from './store-route.ts';
 
 export class GrpcStoreClient implements StoreClient {
+  readonly tikvDialect = TIKV_DIALECT;
   readonly #options: StoreConnections;
   readonly #routes = new Map<StoreId, StoreRoute>();
   #isClosed = false;

@@ -5,6 +5,7 @@
 
 import type { RegionId, StoreId } from '../../base/index.ts';
 import type { PeerDescriptor, RegionEpoch } from '../../pd/index.ts';
+import type { TikvDialect } from '../coprocessor/pushable.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { RegionService } from './region-service.ts';
 
@@ -49,6 +50,8 @@ export interface CallLimits {
 
 /** The client's side: one per process, for all stores. */
 export interface StoreClient {
+  /** Without it, nothing is pushed down to TiKV. */
+  readonly tikvDialect?: TikvDialect | undefined;
   /** Rejects with the store's RegionError, or with StoreUnreachableError. */
   call<M extends RegionMethod>(
     storeId: StoreId,

@@ -17,7 +17,7 @@ import {
   TIKV_RESPONSE_BYTES,
   TIKV_TOP_N_ROWS,
 } from '../limits.ts';
-import { type CoprocessorAbilities, isPushableAggregate } from '../pushable.ts';
+import { isPushableAggregate, type TikvDialect } from '../pushable.ts';
 import type { TikvDag } from '../request.ts';
 import { aggregateCall, WireError } from '../wire/expression.ts';
 import { MAX_DECIMAL_DIGITS } from './constants.ts';
@@ -43,7 +43,8 @@ const VALUE_BYTES = 16;
 const MIN_STRING_BYTES = 1024;
 const MIN_PAGE_ROWS = 32;
 
-export const TIKV_ABILITIES: CoprocessorAbilities = {
+export const TIKV_DIALECT: TikvDialect = {
+  translate: translateDag,
   evaluates: (expression) =>
     !isCastOfConstant(expression) &&
     attempt(() => translatedToProto(new ExpressionTranslator().value(expression))) !== undefined,
@@ -54,7 +55,7 @@ export const TIKV_ABILITIES: CoprocessorAbilities = {
 };
 
 /** Returns undefined if TiKV might not evaluate the DAG as Shoal does, with the values of this execution if given. */
-export function translateDag(dag: DagRequest, execution: Execution | undefined): TikvDag | undefined {
+function translateDag(dag: DagRequest, execution: Execution | undefined): TikvDag | undefined {
   return attempt(() => new DagTranslator(dag, execution).translate());
 }
 
