@@ -226,6 +226,9 @@ async function otherEnvironmentsRun(directory: string): Promise<void> {
   await examplesOfPageRun(directory, 'docs/orms.md');
 }
 
+/** If the installation has failed, npx must not fetch and run another package of the same name. */
+const NPX_START = ['--no-install', 'shoal', 'start'];
+
 async function buildsAlone(clone: string): Promise<void> {
   for (const made of ['dist', 'base/rpc/generated']) await rm(join(clone, made), { recursive: true });
   await run('npm', ['run', 'build'], { cwd: clone, env: environment });
@@ -245,7 +248,7 @@ async function fromFile(directory: string): Promise<void> {
   await check('it holds what runs', () => holdsWhatRuns(installed));
   await check('the links of its manual resolve', () => linksResolve(installed));
   await check('it is small', () => isSmall(installed, packed));
-  await check('npx shoal start', () => servesWhileNpmRuns(installed, 'npx', ['shoal', 'start']));
+  await check('npx shoal start', () => servesWhileNpmRuns(installed, 'npx', NPX_START));
   await check('shoal pd, store and sql', () => rolesStart(installed));
   await examplesRun(installed);
   await otherEnvironmentsRun(installed);
@@ -259,7 +262,7 @@ async function fromGit(directory: string): Promise<void> {
   await check('npm install from git', async () => {
     await run('npm', ['install', `git+file://${repository}`], { cwd: installed, env: environment });
   });
-  await check('npx shoal start, installed from git', () => servesWhileNpmRuns(installed, 'npx', ['shoal', 'start']));
+  await check('npx shoal start, installed from git', () => servesWhileNpmRuns(installed, 'npx', NPX_START));
   await examplesRun(installed);
 }
 
