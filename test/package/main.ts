@@ -165,7 +165,7 @@ async function rolesStart(directory: string): Promise<void> {
 async function holdsWhatRuns(directory: string): Promise<void> {
   const names = await readdir(join(directory, 'node_modules', 'shoal'), { recursive: true });
   const strange = names.filter((name) =>
-    /\.(map|ts)$|^(test|scripts)|^bench\/(?!README\.md$)|^dist\/(test|bench)/.test(name),
+    /\.(map|ts)$|^(test|scripts)|^bench\/(?!(README|components)\.md$)|^dist\/(test|bench)/.test(name),
   );
   if (strange.length > 0) throw new Error(`not needed to run: ${strange.slice(0, 5).join(', ')}`);
 }
