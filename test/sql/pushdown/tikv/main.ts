@@ -60,10 +60,12 @@ if (!Number.isSafeInteger(queries) || queries < 0 || !Number.isSafeInteger(seed)
 const gateway = await startTikvGateway(values.pd);
 const connect = (): Promise<Client> => connectTo(gateway);
 try {
-  const failures = values['random-only'] ? [] : await checkCases(connect, console.log);
-  if (queries > 0) failures.push(...(await checkRandomQueries(connect, { seed, queries }, console.log)));
-  for (const failure of failures) console.error(failure);
-  process.exitCode = failures.length > 0 ? 1 : 0;
+  const parts = values['random-only'] ? [] : [await checkCases(connect, console.log)];
+  if (queries > 0) parts.push(await checkRandomQueries(connect, { seed, queries }, console.log));
+  for (const failure of parts.flat()) console.error(failure);
+  const failed = parts.filter((failures) => failures.length > 0).length;
+  console.log(`${parts.length - failed} passed, ${failed} failed`);
+  process.exitCode = failed > 0 ? 1 : 0;
 } finally {
   await gateway.stop();
 }
