@@ -151,7 +151,13 @@ export const badInput: readonly Hostile[] = [
   answers('eight million replacements', `SELECT LENGTH(REGEXP_REPLACE(${LONG_TEXT}, '[, ]', ''))`, 8e6),
   answers(
     'weights of a long text',
-    `SELECT LENGTH(WEIGHT_STRING(${LONG_TEXT} COLLATE utf8mb4_general_ci)) > 3e7`,
+    "SELECT LENGTH(WEIGHT_STRING(REPEAT('a,b ', 2e6) COLLATE utf8mb4_general_ci))",
+    16e6,
+    EXHAUSTED,
+  ),
+  answers(
+    'weights above max_allowed_packet',
+    `SELECT (WEIGHT_STRING(${LONG_TEXT} COLLATE utf8mb4_general_ci) IS NULL) = (@@max_allowed_packet < 32e6)`,
     1,
     EXHAUSTED,
   ),
