@@ -1,16 +1,19 @@
 /**
- * `npm run bench -- oltp [--json] [--seconds 10] [--rounds 3] [--threads 8] [--rows 100000] [--text] [--only oltp_insert,…]
- *                        [--warm-up 0] [--peer mysql://root@host:port]`
+ * `npm run bench -- oltp [--json] [--seconds 10] [--rounds 3] [--warm-up 5] [--threads 8] [--text] [--only oltp_insert,…]
+ *                        [--rows 100000] [--large-rows 2000000] [--cache-mb 128] [--peer mysql://root@host:port]`
  *
  * Runs sysbench's scripts against Shoal and MySQL, interleaved and both with durable commits, and times the table load.
- * The main result is the median of the per-round ratios, because absolute numbers vary with other load on the machine.
- * `--peer` may also be an older Shoal. Each script first runs unmeasured for `--warm-up` seconds, because V8 is still
- * compiling during a server's first half minute.
+ * It does so twice, on new servers: with `--rows` rows, which fit into the default caches, and with `--large-rows` rows,
+ * uniform access and `--cache-mb` of cache for each server. A size of 0 skips that part. A server that `--peer` names keeps
+ * its own cache size, and may be an older Shoal.
+ *
+ * The main results are medians of the per-round ratios, because absolute numbers vary with other load on the machine. Each
+ * script first runs unmeasured for `--warm-up` seconds, because V8 is still compiling during a server's first half minute.
  */
 
 import { parseArgs } from 'node:util';
 import { startServer } from '../../test/support/server-process.ts';
-import { cpuMicros, residentMb } from './cpu-time.ts';
+import { cpuMicros, peakMb, residentMb } from './cpu-time.ts';
 import { openPeer } from './peer.ts';
 import { untilAtRest } from './rest.ts';
 import { type Load, prepare, reset, run, type Target } from './sysbench.ts';
@@ -45,9 +48,27 @@ interface Measured {
 
 interface Line {
   readonly script: string;
+  /** Shoal's throughput and its CPU time per transaction, relative to the peer's. */
   readonly ratio: number;
+  readonly cpuRatio: number;
   readonly shoal: Measured;
   readonly peer: Measured;
+}
+
+interface Method {
+  readonly scripts: readonly string[];
+  readonly rounds: number;
+  readonly warmUpSeconds: number;
+  readonly peerUrl: string | undefined;
+  readonly print: (text: string) => void;
+}
+
+interface Results {
+  readonly load: Load;
+  readonly readyMs: number;
+  readonly idleMb: number | undefined;
+  readonly peakMb: { readonly shoal: number | undefined; readonly peer: number | undefined };
+  readonly lines: readonly Line[];
 }
 
 function median<T>(items: readonly T[], by: (item: T) => number): T {
@@ -99,9 +120,14 @@ function describe(figures: Measured): string {
   return `${transactionsPerSecond.toFixed(0)} tps${cost}`.padEnd(34);
 }
 
-function print({ script, ratio, shoal, peer }: Line): void {
+function lineOf(script: string, shoal: Measured, peer: Measured): Line {
+  const cpuRatio = (shoal.cpuMicros ?? Number.NaN) / (peer.cpuMicros ?? Number.NaN);
+  return { script, ratio: shoal.transactionsPerSecond / peer.transactionsPerSecond, cpuRatio, shoal, peer };
+}
+
+function textOf({ script, ratio, shoal, peer }: Line): string {
   const errors = shoal.ignoredErrors > 0 ? `  ${shoal.ignoredErrors} retried errors` : '';
-  console.log(`${script.padEnd(22)} ${ratio.toFixed(2)}×  Shoal ${describe(shoal)} MySQL ${describe(peer)}${errors}`);
+  return `${script.padEnd(22)} ${ratio.toFixed(2)}×  Shoal ${describe(shoal)} MySQL ${describe(peer)}${errors}`;
 }
 
 async function measureScript(
@@ -109,19 +135,59 @@ async function measureScript(
   shoal: Target,
   peer: Target,
   options: Load,
-  { rounds, warmUpSeconds }: { readonly rounds: number; readonly warmUpSeconds: number },
+  method: Method,
 ): Promise<Line> {
-  if (warmUpSeconds > 0 && script !== LAST_SCRIPT) {
-    for (const target of [shoal, peer]) await measure(script, target, { ...options, seconds: warmUpSeconds });
+  if (method.warmUpSeconds > 0 && script !== LAST_SCRIPT) {
+    for (const target of [shoal, peer]) await measure(script, target, { ...options, seconds: method.warmUpSeconds });
   }
-  const pairs: { readonly ratio: number; readonly shoal: Measured; readonly peer: Measured }[] = [];
-  for (let round = 0; round < rounds; round++) {
-    const shoalFigures = await measure(script, shoal, options);
-    const peerFigures = await measure(script, peer, options);
-    const ratio = shoalFigures.transactionsPerSecond / peerFigures.transactionsPerSecond;
-    pairs.push({ ratio, shoal: shoalFigures, peer: peerFigures });
+  const rounds: Line[] = [];
+  for (let round = 0; round < method.rounds; round++)
+    rounds.push(lineOf(script, await measure(script, shoal, options), await measure(script, peer, options)));
+  return { ...median(rounds, ({ ratio }) => ratio), cpuRatio: median(rounds, ({ cpuRatio }) => cpuRatio).cpuRatio };
+}
+
+/** Without `cacheMb`, both servers have their default cache sizes. */
+async function measureAll(options: Load, method: Method, cacheMb?: number): Promise<Results> {
+  const peer = await openPeer(method.peerUrl, cacheMb === undefined ? [] : [`--innodb-buffer-pool-size=${cacheMb}M`]);
+  const startedAt = performance.now();
+  const server = await startServer({ environment: cacheMb === undefined ? {} : cacheSettings(cacheMb) });
+  const readyMs = performance.now() - startedAt;
+  const shoal: Target = { name: 'Shoal', host: server.host, port: server.sqlPort, pid: server.child.pid };
+  const idleMb = residentMb(server.child.pid ?? 0);
+  const lines: Line[] = [];
+  const add = (line: Line): void => {
+    lines.push(line);
+    method.print(textOf(line));
+  };
+  try {
+    method.print(`ready in ${(readyMs / 1000).toFixed(2)} s, ${idleMb?.toFixed(0)} MB resident when idle`);
+    method.print(
+      `${options.threads} threads, ${options.tableSize} rows, ${options.seconds} s, median of ${method.rounds} rounds`,
+    );
+    add(lineOf('loading (rows)', await load(shoal, options), await load(peer, options)));
+    for (const script of method.scripts) add(await measureScript(script, shoal, peer, options, method));
+    const peaks = { shoal: peakMb(shoal.pid), peer: peakMb(peer.pid) };
+    method.print(`peak resident memory: Shoal ${peaks.shoal?.toFixed(0)} MB, MySQL ${peaks.peer?.toFixed(0)} MB\n`);
+    return { load: options, readyMs, idleMb, peakMb: peaks, lines };
+  } finally {
+    await server.stop();
+    await peer.close();
   }
-  return { script, ...median(pairs, (pair) => pair.ratio) };
+}
+
+function cacheSettings(cacheMb: number): Record<string, string> {
+  const blockMb = Math.ceil(cacheMb / 3);
+  return { SHOAL_STORE_RANGE_CACHE_MB: String(cacheMb - blockMb), SHOAL_STORE_BLOCK_CACHE_MB: String(blockMb) };
+}
+
+function printSideBySide(cached: Results, large: Results): void {
+  const row = (name: string, cells: readonly string[]): void =>
+    console.log(name.padEnd(22), ...cells.map((cell) => cell.padStart(18)));
+  row('Shoal/MySQL', ['cached: CPU', 'throughput', 'larger: CPU', 'throughput']);
+  for (const [at, line] of cached.lines.entries()) {
+    const ratios = [line, large.lines[at]!].flatMap(({ cpuRatio, ratio }) => [cpuRatio.toFixed(2), ratio.toFixed(2)]);
+    row(line.script, ratios);
+  }
 }
 
 export async function runOltp(argv: readonly string[]): Promise<number> {
@@ -131,48 +197,29 @@ export async function runOltp(argv: readonly string[]): Promise<number> {
       json: { type: 'boolean', default: false },
       seconds: { type: 'string', default: '10' },
       rounds: { type: 'string', default: '3' },
-      'warm-up': { type: 'string', default: '0' },
+      'warm-up': { type: 'string', default: '5' },
       threads: { type: 'string', default: '8' },
       rows: { type: 'string', default: '100000' },
+      'large-rows': { type: 'string', default: '2000000' },
+      'cache-mb': { type: 'string', default: '128' },
       text: { type: 'boolean', default: false },
       only: { type: 'string' },
       peer: { type: 'string' },
     },
   });
-  const options: Load = {
-    threads: Number(flags.threads),
-    tableSize: Number(flags.rows),
-    seconds: Number(flags.seconds),
-    preparedStatements: !flags.text,
+  const common = { threads: Number(flags.threads), seconds: Number(flags.seconds), preparedStatements: !flags.text };
+  const method: Method = {
+    scripts: flags.only === undefined ? SCRIPTS : flags.only.split(','),
+    rounds: Number(flags.rounds),
+    warmUpSeconds: Number(flags['warm-up']),
+    peerUrl: flags.peer,
+    print: flags.json ? () => {} : console.log,
   };
-  const scripts = flags.only === undefined ? SCRIPTS : flags.only.split(',');
-  const peer = await openPeer(flags.peer);
-  const startedAt = performance.now();
-  const server = await startServer();
-  const readyMs = performance.now() - startedAt;
-  const shoal: Target = { name: 'Shoal', host: server.host, port: server.sqlPort, pid: server.child.pid };
-  const idleMb = residentMb(server.child.pid ?? 0);
-  const lines: Line[] = [];
-  const add = (line: Line): void => {
-    lines.push(line);
-    if (!flags.json) print(line);
-  };
-  try {
-    if (!flags.json) {
-      console.log(`ready in ${(readyMs / 1000).toFixed(2)} s, ${idleMb?.toFixed(0)} MB resident when idle`);
-      console.log(
-        `${options.threads} threads, ${options.tableSize} rows, ${options.seconds} s, median of ${flags.rounds} rounds`,
-      );
-    }
-    const loads = { shoal: await load(shoal, options), peer: await load(peer, options) };
-    const ratio = loads.shoal.transactionsPerSecond / loads.peer.transactionsPerSecond;
-    add({ script: 'loading (rows)', ratio, ...loads });
-    const rounds = { rounds: Number(flags.rounds), warmUpSeconds: Number(flags['warm-up']) };
-    for (const script of scripts) add(await measureScript(script, shoal, peer, options, rounds));
-  } finally {
-    await server.stop();
-    await peer.close();
-  }
-  if (flags.json) console.log(JSON.stringify({ load: options, readyMs, idleMb, lines }));
+  const [rows, largeRows] = [Number(flags.rows), Number(flags['large-rows'])];
+  const cached = rows > 0 ? await measureAll({ ...common, tableSize: rows }, method) : undefined;
+  const largeLoad = { ...common, tableSize: largeRows, isUniform: true };
+  const large = largeRows > 0 ? await measureAll(largeLoad, method, Number(flags['cache-mb'])) : undefined;
+  if (flags.json) console.log(JSON.stringify({ ...cached, large }));
+  else if (cached !== undefined && large !== undefined) printSideBySide(cached, large);
   return 0;
 }

@@ -16,6 +16,8 @@ export interface Load {
   readonly tableSize: number;
   readonly seconds: number;
   readonly preparedStatements: boolean;
+  /** By default, sysbench sends most accesses to 1% of the rows. */
+  readonly isUniform?: boolean;
 }
 
 export interface Report {
@@ -44,6 +46,7 @@ function commonArguments(target: Target, load: Load, database = DATABASE): strin
     `--threads=${load.threads}`,
     `--time=${load.seconds}`,
     `--db-ps-mode=${load.preparedStatements ? 'auto' : 'disable'}`,
+    ...(load.isUniform === true ? ['--rand-type=uniform'] : []),
   ];
 }
 
